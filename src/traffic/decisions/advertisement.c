@@ -33,7 +33,8 @@ static enum offer_rank get_usual_rank(const struct vip *vip, const struct catalo
                              .is_stale = vip->vips->advertisements.is_stale});
 }
 
-/* The topic `backends` is left out: it compares the node with the holder, for the leader. */
+/* The topic `backends` is left out. Its findings compare the node with the holder, and are meant
+ * for the leader. */
 static bool is_unfit(const struct address_findings *of)
 {
     for (size_t i = 0; i < FINDING_TOPICS; i++) {
@@ -55,9 +56,10 @@ static bool has_online_target(const struct service *service)
     return false;
 }
 
-/* A port that is down everywhere is no reason to turn clients to another node. A confirmed holder is
- * about to report its own, and the leader then moves the address if that helps. What concerns all
- * addresses is a fault of connection tracking, which direct return doesn't need. */
+/* A port that is down everywhere is no reason to turn clients to another node. A confirmed holder
+ * is about to report its own ports that are down, and the leader then moves the address if a move
+ * helps. A finding for all addresses is a fault of connection tracking, which direct return doesn't
+ * need. */
 static enum fitness judge(const struct vip *vip, const struct catalog_record *record)
 {
     const struct finding *port = vip->findings.topics[FINDING_PORT];
@@ -158,7 +160,8 @@ static void note_holder(struct vip *vip, const struct catalog_record *record)
     advertisement->knows_holder = record != NULL;
 }
 
-/* Marks the VIP that offers the route of AGGREGATE, which may be NULL, unless that is UPDATED. */
+/* Marks the VIP that offers the route of AGGREGATE, unless that VIP is UPDATED. AGGREGATE may be
+ * NULL. */
 static void mark_anchor(const struct aggregate *aggregate, const struct vip *updated)
 {
     struct aggregate_member *anchor = aggregate_get_anchor(aggregate);

@@ -12,20 +12,20 @@
 struct vip;
 struct vips;
 
-/* Embedded in a VIP. */
+/* Embedded in struct vip. */
 struct advertisement {
-    bool is_routed;       /* Its network has BGP, so the link knows nothing of it. */
-    enum offer_rank rank; /* That it has if addresses are offered singly. */
+    bool is_routed;       /* The network has BGP, so the link knows nothing of the address. */
+    enum offer_rank rank; /* The address' rank if addresses are offered singly. */
 
     /* Private. */
-    uint64_t n_reports; /* Of its record, when its probes last started or were compared. */
+    uint64_t n_reports; /* Of the record, when the probes last started or were compared. */
     uint64_t holder;
     bool knows_holder;
     struct aggregate_member in_aggregate; /* Only with bgp-routes. */
     struct queue in_exceptions;
 };
 
-/* Embedded in the VIPs. */
+/* Embedded in struct vips. */
 struct advertisements {
     struct offers *offers;
     struct uplinks *uplinks; /* NULL: no network has BGP. */
@@ -35,13 +35,13 @@ struct advertisements {
     /* Private. */
     size_t n_logged; /* N_OFFERED as the log has last said it. */
     bool is_stale;
-    uint64_t loaded_us;      /* When the records came. 0: they haven't. */
-    struct queue exceptions; /* Their ranks aren't the usual ones. */
+    uint64_t loaded_us;      /* When the records came. 0: not yet. */
+    struct queue exceptions; /* The VIPs whose ranks aren't the usual ones. */
 };
 
 /* Sets the rank of VIP from its findings, which must be up to date. RECORD is NULL unless its
- * network has BGP. ROUTE may be NULL. CAN_SERVE: the node has no refusal of it. HAS_INTERFACE: its
- * route works. ERROR_NO_MEMORY. */
+ * network has BGP. ROUTE may be NULL. CAN_SERVE: the node has no refusal of the address.
+ * HAS_INTERFACE: the address' route works. ERROR_NO_MEMORY. */
 MUST_CHECK int advertisement_update(struct vip *vip, const struct catalog_record *record,
                                     const struct route *route, bool can_serve, bool has_interface,
                                     struct error *error);
@@ -50,14 +50,15 @@ MUST_CHECK int advertisement_update(struct vip *vip, const struct catalog_record
 void advertisement_forget(struct vip *vip);
 
 /* Decides whether the records are stale. To be called after the marked VIPs were updated, and
- * several times a second. True: all with BGP must be updated again. */
+ * several times a second. True: all VIPs with BGP must be updated again. */
 bool advertisement_review(struct vips *vips);
 
 /* Returns the rank of the offer that leads to VIP. */
 enum offer_rank advertisement_get_rank(const struct vip *vip);
 
-/* VIP probes, and isn't the holder. If the holder has reported something else since the last call,
- * this stops the probes, and their next start decides at once. So all nodes agree soon. */
+/* This node probes the targets of VIP, and isn't the holder. If the holder has reported other
+ * results since the last call, this stops the probes, and their next start decides at once. So all
+ * nodes agree soon. */
 void advertisement_follow_holder(struct vip *vip, const struct catalog_record *record);
 
 /* Returns why no router learns of VIP from this node, or NULL. RET_REMEDY gets what helps. Both

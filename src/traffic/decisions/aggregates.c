@@ -19,7 +19,7 @@ const struct aggregate *aggregates_find(const struct aggregates *aggregates,
     return find(aggregates, route);
 }
 
-/* A pending address keeps an offer from beginning, but a new record must not end one. */
+/* A pending address keeps an offer from beginning, but a new record must not end an offer. */
 static void choose_rank(struct aggregate *aggregate)
 {
     if (queue_empty(&aggregate->served) ||
@@ -50,7 +50,7 @@ bool aggregates_join(struct aggregates *aggregates, struct aggregate_member *mem
     if (member->aggregate == NULL) {
         member->aggregate = aggregate;
         queue_init(&member->in_served);
-        /* One that never was pending is from an earlier run, whose offer goes on. */
+        /* A member that never was pending is from an earlier run, whose offer goes on. */
         aggregate->rank = share >= SHARE_WEAK ? OFFER_STANDBY : aggregate->rank;
     } else {
         aggregate->counts[member->share]--;

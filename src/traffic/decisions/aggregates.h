@@ -11,7 +11,7 @@
 
 /* How well the node serves an address. */
 enum aggregate_share {
-    SHARE_PENDING, /* It is about to. */
+    SHARE_PENDING, /* The node is about to serve the address. */
     SHARE_NONE,
     SHARE_WEAK,
     SHARE_FULL,
@@ -29,7 +29,7 @@ struct aggregate {
 
 /* Embedded in its owner, who zeroes it. */
 struct aggregate_member {
-    struct aggregate *aggregate; /* Read-only. NULL: it is in none. */
+    struct aggregate *aggregate; /* Read-only. NULL: the member is in no aggregate. */
 
     /* Private. */
     enum aggregate_share share;
@@ -45,20 +45,21 @@ struct aggregates {
 /* AGGREGATES must have no member. */
 void aggregates_close(struct aggregates *aggregates);
 
-/* Puts MEMBER into the aggregate of ROUTE, or changes its SHARE there. It must be in no other.
- * False: out of memory. */
+/* Puts MEMBER into the aggregate of ROUTE, or changes its SHARE there. MEMBER must be in no other
+ * aggregate. False: out of memory. */
 MUST_CHECK bool aggregates_join(struct aggregates *aggregates, struct aggregate_member *member,
                                 const struct ip_subnet *route, enum aggregate_share share);
 
-/* Returns the aggregate that MEMBER has left. NULL: it was in none, or that one has ended. */
+/* Returns the aggregate that MEMBER has left. NULL: MEMBER was in none, or the aggregate has
+ * ended. */
 struct aggregate *aggregates_leave(struct aggregates *aggregates, struct aggregate_member *member);
 
 /* NULL: ROUTE has no address. */
 const struct aggregate *aggregates_find(const struct aggregates *aggregates,
                                         const struct ip_subnet *route);
 
-/* Returns the member whose address stands for the route. It stays the same while it is served. NULL:
- * AGGREGATE is NULL, or no member is served. */
+/* Returns the member whose address stands for the route. The result stays the same while that
+ * member is served. NULL: AGGREGATE is NULL, or no member is served. */
 struct aggregate_member *aggregate_get_anchor(const struct aggregate *aggregate);
 
 #endif

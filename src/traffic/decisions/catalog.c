@@ -144,7 +144,7 @@ const struct catalog_record *catalog_find(const struct catalog *catalog, const s
     return &best->record;
 }
 
-/* NULL: ADDRESS has none. */
+/* NULL: ADDRESS has no stray route. */
 static const struct route *find_stray_route(const struct catalog *catalog, const struct ip *address)
 {
     const struct route *route;
@@ -302,7 +302,7 @@ static const char *get(const struct lbstate_network *record, const char *key)
     return service_config_get(record->config, record->n_config, key);
 }
 
-/* Only SQL can store an invalid value. It counts as none. */
+/* Only SQL can store an invalid value. Such a value counts as unset. */
 static uint16_t read_failover_ms(const char *text)
 {
     int64_t ms;
@@ -343,7 +343,8 @@ static bool read_network(struct network *network, const struct lbstate_network *
 }
 
 /* Gives the service of ENTRY the source that follows from its keys and its network's. Each version
- * has a service of its own, because a health may share the earlier one. False: out of memory. */
+ * has a service of its own, because a health may share the earlier service. False: out of
+ * memory. */
 static bool resolve_source(struct catalog *catalog, struct entry *entry)
 {
     struct service *service = entry->record.service;
@@ -659,7 +660,7 @@ static bool change_entry(struct catalog *catalog, struct network *network,
     struct entry *entry;
     struct ip address;
 
-    /* Only SQL can store another name. No packet is meant for such a record. */
+    /* Only SQL can store a name that is no address. No packet is meant for such a record. */
     if (!ip_parse(change->name, &address)) {
         return true;
     }

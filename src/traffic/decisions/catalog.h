@@ -1,5 +1,5 @@
-/* catalog.h - what the store says: networks, and records with their holders and health. It is made
- * of the watch's events, and does no I/O. */
+/* catalog.h - what the store says: networks, and records with their holders and health. The catalog
+ * is made of the watch's events, and does no I/O. */
 #ifndef LBSTATE_TRAFFIC_CATALOG_H
 #define LBSTATE_TRAFFIC_CATALOG_H
 
@@ -8,15 +8,17 @@
 #include "lbstate/watch.h"
 #include "traffic/net/service.h"
 
-/* A valid parent fits with its VLAN. No interface has so long a name, so a truncated one matches none. */
+/* A valid parent fits with its VLAN. No interface has so long a name, so a truncated name matches
+ * none. */
 #define ROUTE_PARENT_SIZE 24
 
 /* Listen addresses on one link. Has no padding, and unused bytes are 0. */
 struct route {
     struct ip_subnet subnet;
     char parent[ROUTE_PARENT_SIZE]; /* "": the interface is found by the subnet. */
-    uint16_t is_stray; /* 1: it is only a record's address, outside the routes of a lan network. */
-    uint16_t is_bgp;   /* 1: the network that uses it has traffic.announce=bgp. */
+    /* 1: the route is only a record's address, outside the routes of a lan network. */
+    uint16_t is_stray;
+    uint16_t is_bgp; /* 1: the route's network has traffic.announce=bgp. */
 };
 
 struct catalog_backend {
@@ -27,12 +29,12 @@ struct catalog_backend {
 };
 
 struct stored_target {
-    struct service_check check; /* With the status. An address that is none has the family 0. */
+    struct service_check check; /* With the status. An invalid address has the family 0. */
     int64_t since;
     const char *reason;
 };
 
-/* A struct lbstate_health in a third of its size. It is one allocation. */
+/* A struct lbstate_health in a third of its size, in one allocation. */
 struct stored_health {
     int64_t record_revision;
     struct stored_target *targets;
@@ -58,8 +60,8 @@ struct catalog_record {
 
     uint64_t holder; /* A member's id; 0: none. */
     bool is_stranded;
-    bool is_whole;                /* Its network has traffic.announce=bgp-routes. */
-    bool is_bgp;                  /* It has that, or bgp. */
+    bool is_whole;                /* The network has traffic.announce=bgp-routes. */
+    bool is_bgp;                  /* The network has traffic.announce=bgp-routes or bgp. */
     uint16_t failover_ms;         /* Of its network. */
     struct stored_health *health; /* NULL: none is stored. */
     uint64_t n_reports;           /* Counts the changes of HEALTH. */
@@ -69,7 +71,7 @@ struct catalog_record {
 
 struct catalog_member {
     uint64_t id;
-    char name[64]; /* Only for messages, so a longer one is cut. */
+    char name[64]; /* Only for messages, so a longer name is cut. */
 };
 
 /* A zeroed catalog with ON_CHANGED is empty. */
@@ -78,19 +80,19 @@ struct catalog {
     /* What catalog_find() returns for ADDRESS is about to change, or has changed. */
     void (*on_changed)(void *data, const struct ip *address);
 
-    bool is_loaded;      /* It has had all records. */
+    bool is_loaded;      /* The catalog has had all records. */
     bool routes_changed; /* For the owner to clear. */
     int64_t revision;    /* Of the last event. */
-    uint64_t history;    /* A hash of the one that the records are from. 0: it isn't loaded. */
+    uint64_t history;    /* A hash of the records' history. 0: the catalog isn't loaded. */
 
     bool has_had_network; /* In that history. */
-    bool is_emptied;      /* It hasn't, but had one in the history before. */
+    bool is_emptied;      /* This history has had no network, but the one before had. */
 
     /* Private. */
     struct hash_table networks;
     struct hash_table listings;
     int64_t last_version;
-    struct catalog_member members[CATALOG_MEMBERS_MAX]; /* A new one replaces the oldest. */
+    struct catalog_member members[CATALOG_MEMBERS_MAX]; /* A new member replaces the oldest. */
     size_t n_named;
 };
 
@@ -106,16 +108,17 @@ MUST_CHECK int catalog_apply(struct catalog *catalog, const struct lbstate_watch
 const struct catalog_record *catalog_find(const struct catalog *catalog, const struct ip *address,
                                           const struct route **ret_route);
 
-/* Returns the name of a member that has held an address, or NULL. It is valid until the next event. */
+/* Returns the name of a member that has held an address, or NULL. The name is valid until the next
+ * event. */
 const char *catalog_find_member(const struct catalog *catalog, uint64_t id);
 
-/* Calls VISIT for the routes of all served networks, and then for the stray ones. A route may come
- * more than once. */
+/* Calls VISIT for the routes of all served networks, and then for the stray routes. A route may
+ * come more than once. */
 void catalog_visit_routes(const struct catalog *catalog,
                           void (*visit)(void *data, const struct route *route), void *data);
 
-/* Returns by how much the highest traffic.failover_ms of the served networks exceeds its default, or 0. It
- * changes only with ROUTES_CHANGED. */
+/* Returns by how much the highest traffic.failover_ms of the served networks exceeds its default,
+ * or 0. The result changes only with ROUTES_CHANGED. */
 unsigned catalog_get_patience_ms(const struct catalog *catalog);
 
 static inline const char *route_parent(const struct route *route)

@@ -1,9 +1,9 @@
 #include "traffic/decisions/dsr_backends.h"
 
-/* A record's first so many targets are looked at. Ranges of ports repeat them. */
+/* Only so many targets of a record are looked at. Ranges of ports repeat the targets. */
 #define TARGETS_MAX 1024
 
-/* Returns the address of a target that has one of the N MACS. The family 0: there is none. */
+/* Returns the address of a target that has one of the N MACS. The family 0: no target has. */
 static struct ip find_target(const struct vip *vip, const struct service *service,
                              const struct mac *macs, size_t n)
 {
@@ -59,7 +59,7 @@ void dsr_backends_update(struct vip *vip)
     struct mac macs[ARP_BACKENDS_MAX];
     size_t n = has_acd ? link_get_arp_backends(vip->vips->link, &vip->address, macs) : 0;
 
-    /* The record may have a new backend, and a new holder knows of none. */
+    /* The record may have a new backend, and a new holder knows of no ARP backend. */
     if (has_acd && vip->probed_version != health->version) {
         link_probe_soon(vip->vips->link, &vip->address);
     }

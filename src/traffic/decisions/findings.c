@@ -62,7 +62,7 @@ static void drop(struct findings *findings, struct finding **slot)
     }
 }
 
-/* Returns how many bytes of TEXT are kept. It isn't cut within a character. */
+/* Returns how many bytes of TEXT are kept. TEXT isn't cut within a character. */
 static size_t kept_size(const char *text)
 {
     size_t size = strnlen(text, FINDING_TEXT_MAX);

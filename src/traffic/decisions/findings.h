@@ -9,7 +9,7 @@
 #include "rules/traffic_body.h"
 
 #define FINDINGS_SENT_MAX 256
-#define FINDING_TEXT_MAX  400 /* Bytes of a cause or a remedy. A longer one is cut. */
+#define FINDING_TEXT_MAX  400 /* Bytes of a cause or a remedy. A longer text is cut. */
 
 struct finding {
     enum finding_topic topic;
@@ -26,14 +26,15 @@ struct finding {
 /* Embedded in its owner, who zeroes it and sets ADDRESS. */
 struct address_findings {
     struct ip address;
-    bool is_yielded; /* Set by the owner. Another machine serves it, so its findings aren't sent. */
-    bool stands_in;  /* Set by the owner. This node serves it in place of its holder. */
-    bool is_assigned;                       /* Read-only, as is the next. */
+    /* Set by the owner. Another machine serves the address, so no finding is sent. */
+    bool is_yielded;
+    bool stands_in;   /* Set by the owner. This node serves the address in place of its holder. */
+    bool is_assigned; /* Read-only, as is the next. */
     struct finding *topics[FINDING_TOPICS]; /* NULL: nothing is wrong. */
 };
 
 struct findings {
-    struct address_findings all; /* Those that concern every address. */
+    struct address_findings all; /* The findings that concern every address. */
 
     /* Set by the owner, or NULL. OF has got or lost a finding of the severity unfit. */
     void (*on_unfit)(struct findings *findings, struct address_findings *of);
@@ -63,7 +64,7 @@ void findings_forget(struct findings *findings, struct address_findings *of);
 /* The findings of addresses that are assigned to this node are logged as warnings, and sent first. */
 void findings_assign(struct findings *findings, struct address_findings *of, bool is_assigned);
 
-/* True: a finding above a warning concerns an assigned address, or all. */
+/* True: a finding above a warning concerns an assigned address, or all addresses. */
 bool findings_fail_clients(const struct findings *findings);
 
 /* Writes the members "findings" and "omits_unfit" of a lease. */

@@ -11,15 +11,15 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* The kernel answers for an address so long after the daemon's last turn. That outlasts any silence that
- * causes no move, and ends before the last announcement of the next holder. The kernel counts whole
- * seconds. */
+/* The kernel answers for an address so long after the daemon's last turn. This time outlasts any
+ * silence that causes no move, and ends before the last announcement of the next holder. The kernel
+ * counts whole seconds. */
 #define ANSWER_S MUTE_VOUCH_MIN_S
 #define TURN_US  UINT64_C(500000)
 
-/* ntpd looks for new addresses only after 2 s without a message about any, and each renewal is one. So an
- * address for which the kernel will fall silent gets a longer lifetime, and all are renewed together. The
- * kernel may remove one a second late. */
+/* ntpd looks for new addresses only after 2 s without a message about any address, and each renewal
+ * is such a message. So an address for which the kernel will fall silent gets a longer lifetime,
+ * and all addresses are renewed together. The kernel may remove an address a second late. */
 #define LIFETIME_S 7
 #define RENEWAL_US UINT64_C(4000000)
 
@@ -29,14 +29,14 @@ _Static_assert(RENEWAL_US + 2 * TURN_US <= (LIFETIME_S - ANSWER_S) * UINT64_C(10
 _Static_assert(ANSWER_S + (FAILOVER_MAX_MS - FAILOVER_SILENT_MS + 999) / 1000 <= MUTE_VOUCH_MAX_S,
                "The rules have each time");
 
-/* Services often fail on all nodes at once. The holder may then have let the address go already, for a
- * node that the leader took for fit. If that one refused, no node would have it. */
+/* Services often fail on all nodes at once. The holder may then have let the address go already,
+ * for a node that the leader took for fit. If that node refused, no node would have the address. */
 #define GRACE_US UINT64_C(2000000)
 
 #define RETRY_US       UINT64_C(5000000)
 #define WARNING_GAP_US UINT64_C(10000000)
 
-/* Returns the first one for NULL, and NULL after the last one. */
+/* Returns the first entry for NULL, and NULL after the last entry. */
 static struct floating *next(const struct floats *floats, const struct floating *floating)
 {
     struct queue *link = floating == NULL ? floats->all.next : floating->link.next;
@@ -240,7 +240,8 @@ bool floats_passes(const struct vip *vip)
     return vip->floating->passes;
 }
 
-/* The first result takes a moment. A refusal meanwhile would move a new address, and those tied to it. */
+/* The first result takes a moment. A refusal meanwhile would move a new address, and the addresses
+ * tied to it. */
 const char *floats_get_refusal(const struct vip *vip, bool has_other_holder)
 {
     const struct floating *floating = vip->floating;
@@ -286,7 +287,7 @@ void floats_release(struct vip *vip)
 {
     if (vip->floating != NULL) {
         set_interface(vip->floating, 0);
-        vips_mark(vip); /* It may have a refusal now. */
+        vips_mark(vip); /* The VIP may have a refusal now. */
     }
 }
 
@@ -350,8 +351,9 @@ enum upkeep {
     UPKEEP_PARTING
 };
 
-/* Nobody vouches for an address in doubt: after a pause of the daemon, the kernel must stay silent until
- * the contest is over. Without the kernel's silence, only a short lifetime ends its answers. */
+/* Nobody vouches for an address in doubt: after a pause of the daemon, the kernel must stay silent
+ * until the contest is over. Where the rules can't silence the kernel, only a short lifetime ends
+ * its answers. */
 static int keep(struct floating *floating, enum upkeep upkeep, struct error *error)
 {
     const struct vips *vips = floating->vip->vips;
@@ -378,8 +380,8 @@ static int keep(struct floating *floating, enum upkeep upkeep, struct error *err
     return rv;
 }
 
-/* Removes the addresses that the node shouldn't have, and keeps the others. Only what the kernel has just
- * listed is touched, because an administrator may have replaced one. */
+/* Removes the addresses that the node shouldn't have, and keeps the others. Only what the kernel
+ * has just listed is touched, because an administrator may have replaced an address. */
 static int review(struct vips *vips, enum upkeep upkeep, struct error *error)
 {
     struct floats *floats = &vips->floats;

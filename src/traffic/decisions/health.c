@@ -13,7 +13,7 @@ struct health_target {
     int64_t since;
     char *reason;             /* NULL: "", which most targets have. */
     enum check_status stored; /* See health_note_stored(). */
-    bool has_former_reason;   /* It is from before an edit, which may have changed the check. */
+    bool has_former_reason;   /* REASON is from before an edit, which may have changed the check. */
     uint8_t bar;              /* An enum probe_advice; see health_bar(). */
 };
 
@@ -50,8 +50,8 @@ static void inherit_check(struct health *health, size_t index, const struct heal
     }
 }
 
-/* A port that gets its first key of its own, or loses its last, has other checks than before. Its
- * targets keep their state, as with any other change of a key. */
+/* A port that gets its first key of its own, or loses its last such key, has other checks than
+ * before. The port's targets keep their state, as with any other change of a key. */
 static void inherit_by_ports(struct health *health, const struct health *before)
 {
     const struct service *service = health->service;

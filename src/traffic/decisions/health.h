@@ -1,5 +1,5 @@
-/* health.h - what this node knows of the targets and drained backends of one version of a record.
- * It knows what is stored, unless it probes. */
+/* health.h - what this node knows of the targets and drained backends of one version of a record. A
+ * node that doesn't probe knows what is stored. */
 #ifndef LBSTATE_TRAFFIC_HEALTH_H
 #define LBSTATE_TRAFFIC_HEALTH_H
 
@@ -7,7 +7,7 @@
 #include "traffic/checks/prober.h"
 #include "traffic/decisions/catalog.h"
 
-/* Targets in a report. If a service has more checks, only those that are offline are reported. */
+/* Targets in a report. If a service has more checks, only the offline targets are reported. */
 #define HEALTH_REPORTED_MAX 1024
 
 struct health {
@@ -19,16 +19,19 @@ struct health {
     /* Read-only. */
     struct service *service; /* Shared with the record. Its checks have the statuses. */
     int64_t version;
-    struct prober *prober;    /* NULL: it doesn't probe. */
-    bool lacks_listen_source; /* Its probes should have it, but the prober takes no more. */
-    bool lacks_memory;        /* The reason of a target was lost. */
+    struct prober *prober; /* NULL: the node doesn't probe. */
+    /* The probes should have the listen address as their source, but the prober takes no more
+     * sources. */
+    bool lacks_listen_source;
+    bool lacks_memory; /* The reason of a target was lost. */
 
     /* Private. */
     struct health_target *targets; /* One for each check. */
     bool *is_drained;              /* One for each of the record's N_BACKENDS. */
-    bool *is_swept; /* The same for connection tracking, which lacks direct connections. */
+    bool *is_swept; /* As IS_DRAINED, for connection tracking, which lacks direct connections. */
     size_t n_backends;
-    enum { HEALTH_TRUSTED, HEALTH_OFFLINE_DOUBTED, HEALTH_DOUBTED } trust; /* Until it probes. */
+    /* Until the probes start. */
+    enum { HEALTH_TRUSTED, HEALTH_OFFLINE_DOUBTED, HEALTH_DOUBTED } trust;
 };
 
 /* RECORD must have a service, and no other health of its version. The targets that BEFORE has, too,
@@ -50,14 +53,14 @@ bool health_is_stored_offline(const struct health *health, size_t check);
 /* When the probes start, the first result decides for each offline target. */
 void health_doubt_offline(struct health *health);
 
-/* Probes each target whose last probe has failed at once. Does nothing unless HEALTH probes. */
+/* Probes at once each target whose last probe has failed. Does nothing unless HEALTH probes. */
 void health_repeat_failed(struct health *health);
 
 /* Stops the probes. When they start again, the first result decides for each target. */
 void health_doubt_all(struct health *health);
 
-/* Returns a check that has STATUS here, but not in the store. NULL: there is none. One that is online
- * counts only if the store has it offline, because a report may leave the others out. */
+/* Returns a check that has STATUS here, but not in the store, or NULL. An online check counts only
+ * if the store has it offline, because a report may leave out the targets that aren't offline. */
 const struct service_check *health_find_dissent(const struct health *health,
                                                 const struct catalog_record *record,
                                                 enum check_status status);
@@ -78,7 +81,7 @@ bool health_lacks_way_back(const struct health *health, size_t check);
 const char *health_get_reason(const struct health *health, size_t check);
 
 /* With ADVICE_ARP or ADVICE_LINK, the target is offline for that reason, whatever its probes say.
- * ADVICE_NONE ends that. HEALTH must probe, and forgets this when it stops. */
+ * ADVICE_NONE lifts the bar. HEALTH must probe, and forgets the bar when the probes stop. */
 void health_bar(struct health *health, size_t check, enum probe_advice bar);
 
 void health_set_drained(struct health *health, size_t backend);

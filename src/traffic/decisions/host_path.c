@@ -18,7 +18,7 @@
 #define PAUSE_MAX_MS 5000
 #define PAUSE_FACTOR 50
 
-/* While somebody waits for a finding, they may take a twentieth. */
+/* While somebody waits for a finding, readings may take a twentieth of a core. */
 #define URGENT_PAUSE_MS     250
 #define URGENT_PAUSE_FACTOR 20
 
@@ -35,43 +35,44 @@
 /* Another node is told the ports of so many VIPs at a time. */
 #define TOLD_VIPS_MAX 128
 
-/* A greater age of a port is cut, so that it fits the time of struct known_port. */
+/* A greater age of a port is cut, so that the age fits the time of struct known_port. */
 #define AGE_MAX_S (365 * 24 * 3600)
 
 struct host_path_vip {
     struct vip *vip;
     char parent[ROUTE_PARENT_SIZE];
-    int64_t version; /* Of the service. Another one begins anew. */
+    int64_t version; /* Of the service. With another version the diagnosis begins anew. */
     struct queue in_all;
     struct queue in_stale;
-    struct queue in_waiting; /* Time may change its finding. */
-    struct queue in_wide;    /* It needs KNOWN_PORTS. */
+    struct queue in_waiting; /* Time may change the VIP's finding. */
+    struct queue in_wide;    /* The VIP needs KNOWN_PORTS. */
 
-    uint64_t blocked_since_us; /* By what is foreseen. 0: it isn't. */
+    uint64_t blocked_since_us; /* By a foreseen obstacle. 0: the VIP isn't blocked. */
     bool was_held;
     bool was_examined;
-    bool blames_backends; /* Its finding does. */
+    bool blames_backends; /* The VIP's finding blames the backends. */
 
     struct loss *losses; /* One for each port index. NULL: no client has come. */
     uint64_t losses_epoch;
     struct known_ports known_ports; /* Of ranges and the default target. */
     struct suspect *suspects;       /* SUSPECTS_MAX of them. NULL: no target has failed a client. */
 
-    /* The loss for which this node is unfit. It outlasts the holding, when no sample can end it. */
+    /* The loss for which this node is unfit. It is kept after the node has lost the address, when
+     * no sample can end the loss. */
     bool is_unfit;
     size_t unfit_port_index;
     struct loss unfit_loss;
-    uint64_t unfit_epoch; /* That of the firewall, or else of the routes. */
+    uint64_t unfit_epoch; /* The epoch of the firewall, or else of the routes. */
     struct backoff backoff;
 };
 
-/* While it runs, the thread owns it. */
+/* The thread owns a reading while the reading runs. */
 struct reading {
     uv_work_t work;
     bool insists;
     bool has_firewall;
     struct firewall firewall;
-    uint64_t traces_since_us; /* 0: they aren't read. */
+    uint64_t traces_since_us; /* 0: the traces aren't read. */
     uint64_t started_us;
     struct buffer traces;
     struct tracking_sample tracking;
@@ -91,18 +92,19 @@ struct host_path {
     bool insists; /* Packets were lost without a known cause. */
 
     struct firewall firewall; /* The thread reads it, too. */
-    uint64_t firewall_epoch;  /* 0: it hasn't been read. */
+    uint64_t firewall_epoch;  /* 0: the firewall hasn't been read. */
     uint64_t routes_epoch;
     uint64_t changed_us; /* Of the firewall. */
 
     struct crowding crowding;
     struct backoff crowding_backoff;
-    long crowded_max; /* The table's size while it is reported. 0: it isn't. */
+    /* The size of the table of flows while it is reported as full. 0: it isn't. */
+    long crowded_max;
 
     struct queue all;
     struct queue stale;
     struct queue waiting;
-    struct queue wide; /* Those that were told longest ago come first. */
+    struct queue wide; /* The VIPs whose ports were told longest ago come first. */
     unsigned n_at_once;
 
     bool is_closing;
@@ -159,7 +161,7 @@ static void forget_served(struct host_path_vip *entry)
     }
 }
 
-/* What clients have met under other rules says nothing of the present ones. */
+/* What clients have met under other rules says nothing of the present rules. */
 static void forget_old_losses(const struct host_path *host_path, struct host_path_vip *entry)
 {
     if (entry->losses_epoch != host_path->firewall_epoch) {
@@ -263,7 +265,7 @@ static bool foresee(struct host_path_vip *entry, const struct obstacle_scene *sc
         entry->blocked_since_us = now_us;
         forget_served(entry);
     }
-    /* Only clients that were served since then refute it. */
+    /* Only clients that were served since the obstacle appeared refute the obstacle. */
     return entry->losses == NULL || obstacles_foresee(scene, entry->losses, ret_obstacle);
 }
 
@@ -283,7 +285,8 @@ static void examine(struct host_path *host_path, struct host_path_vip *entry)
     forget_old_losses(host_path, entry);
     is_found = foresee(entry, &scene, now_us, &obstacle);
     if (is_found) {
-        /* Rules that a later reading has confirmed, or that have blocked for long enough. */
+        /* A new finding waits until a later reading has confirmed the rules, or until they have
+         * blocked for long enough. */
         waits = of->topics[FINDING_PASSAGE] == NULL && entry->was_examined &&
                 host_path->reading.started_us < host_path->changed_us + SETTLING_US &&
                 now_us < entry->blocked_since_us + 2 * SETTLING_US;
@@ -375,7 +378,7 @@ static size_t count_of_port(const struct trace *traces, size_t n)
 }
 
 /* With the source `node`, clients and probes share a host's few ICMP errors. KEY is the trace of a
- * UDP target. It has no target port, so a host with several targets in the port index is left
+ * UDP target. A trace has no target port, so a host with several targets at PORT_INDEX is left
  * out. */
 static void tell_of_refusal(const struct host_path *host_path, const struct service *service,
                             size_t port_index, const struct trace *key)
@@ -441,8 +444,8 @@ static void add_target_samples(struct host_path *host_path, struct host_path_vip
     }
 }
 
-/* TRACES are sorted, and have one address. The ports of a range make one sample, and so do all that
- * lead to the default target. */
+/* TRACES are sorted, and have one address. The ports of a range make one sample, and so do all
+ * ports that lead to the default target. */
 static void add_samples(struct host_path *host_path, const struct trace *traces, size_t n)
 {
     const struct vip *vip = vips_find(host_path->vips, &traces->address);
@@ -452,7 +455,8 @@ static void add_samples(struct host_path *host_path, const struct trace *traces,
     unsigned stages = 0;
     size_t port_index = 0;
 
-    /* Of direct return, only the node's own clients are traced. They say nothing of the others. */
+    /* Of direct return, only the node's own clients are traced. They say nothing of other
+     * clients. */
     if (entry == NULL || !entry->was_held || get_service(entry)->is_direct) {
         return;
     }
@@ -510,7 +514,7 @@ static void take_tracking(struct host_path *host_path, const struct tracking_sam
     uint64_t now_us = host_path->reading.started_us;
 
     crowding_add_sample(&host_path->crowding, sample);
-    if (vips->n_direct > 0 && vips->n_direct == vips->table.n_entries) { /* They need no flows. */
+    if (vips->n_direct > 0 && vips->n_direct == vips->table.n_entries) { /* No VIP needs flows. */
         host_path->crowded_max = 0;
         findings_clear(findings, &findings->all, FINDING_PASSAGE);
     } else if (host_path->crowding.is_full && host_path->crowded_max == 0) {
@@ -556,7 +560,7 @@ static void take_reading(struct host_path *host_path, struct reading *reading)
     host_path->n_at_once = 0;
     host_path->taken_us = reading->started_us;
     take_tracking(host_path, &reading->tracking);
-    /* After a change, the traces are partly from before it. */
+    /* After a change of the firewall, some traces are from before the change. */
     if (!has_changed) {
         take_traces(host_path, &reading->traces);
     }

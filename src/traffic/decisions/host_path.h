@@ -1,9 +1,9 @@
-/* host_path.h - finds out whether this host passes the clients' packets and the backends' answers.
- * It sets the findings of the topic `passage`. All functions run on the loop.
+/* host_path.h - host path diagnosis: finds out whether this host passes the clients' packets and
+ * the backends' answers. Sets the findings of the topic `passage`. All functions run on the loop.
  *
  * Once a second, libuv's thread pool reads the firewall and the traces. Each node judges the rules
- * for each address, so one with a blocking firewall is unfit before it holds any. The holder also
- * judges by what happens to packets. */
+ * for each address, so a node with a blocking firewall is unfit before it holds any address. The
+ * holder also judges by what happens to packets. */
 #ifndef LBSTATE_TRAFFIC_HOST_PATH_H
 #define LBSTATE_TRAFFIC_HOST_PATH_H
 
@@ -29,14 +29,15 @@ void host_path_close(struct host_path *host_path);
  * its route. */
 void host_path_follow(struct host_path *host_path, struct vip *vip, const char *parent);
 
-/* Ends the finding of VIP, too. It needn't have been followed. */
+/* Ends the finding of VIP, too. VIP needn't have been followed. */
 void host_path_forget(struct vip *vip);
 
-/* Returns what stops the packets of VIP on this host, whether it holds the address or not. NULL:
- * nothing is known to. The finding is about a second old. It is valid until the loop goes on.
+/* Returns what stops the packets of VIP on this host, whether the host holds the address or not.
+ * NULL: no obstacle is known. The finding is about a second old, and is valid until the loop goes
+ * on.
  *
- * What clients have lately met at the backends is left out, because a probe knows the present. It
- * counts only for the source `client`, which no probe can have. */
+ * What clients have lately met at the backends is left out, because a probe knows the present.
+ * Their failures count only for the source `client`, which no probe can have. */
 const struct finding *host_path_get_finding(const struct vip *vip);
 
 /* True: the finding on VIP reflects the host at SINCE_US or later. Otherwise this brings the next
@@ -47,10 +48,12 @@ bool host_path_catch_up(const struct vip *vip, uint64_t since_us);
  * nodes tell each other these ports, and a new holder knows them. True: this node has such a record. */
 bool host_path_shares_ports(const struct host_path *host_path);
 
-/* Writes an object with those ports. If they are too many, the next call goes on with the others. */
+/* Writes an object with the open ports of ranges and default targets. If they are too many, the
+ * next call goes on with the others. */
 void host_path_write_ports(struct host_path *host_path, struct json_writer *w);
 
-/* Takes such an object of another node, or NULL. What is malformed is left out. */
+/* Takes what host_path_write_ports() has written on another node, or NULL. What is malformed is
+ * left out. */
 void host_path_read_ports(struct host_path *host_path, const json_t *ports);
 
 /* True: this host's own packets have no route to ADDRESS. */

@@ -75,7 +75,8 @@ static struct liveness_group *find_or_add(struct liveness *liveness, const struc
     return group;
 }
 
-/* Usually the holder has had the first address for the longest time, so it surely knows of it. */
+/* Usually the holder has had a group's first address for the longest time, so the holder surely
+ * knows of that address. */
 int liveness_set(struct liveness *liveness, struct liveness_address *entry,
                  const struct liveness_facts *facts, bool has_spoken, struct error *error)
 {
@@ -89,7 +90,7 @@ int liveness_set(struct liveness *liveness, struct liveness_address *entry,
         if (group == NULL) {
             return error_no_memory(error);
         }
-        /* What is pushed to a link comes before it. */
+        /* queue_push() puts the entry before the given link. */
         queue_push(has_spoken ? group->addresses.next : &group->addresses, &entry->in_group);
         group->restarts |= has_spoken;
     }
@@ -221,7 +222,7 @@ static size_t gather_heard(const struct liveness *liveness, const struct link *l
     return n;
 }
 
-/* Lowers *LEFT_MS to the time until SILENT_MS makes its holder lost. */
+/* Lowers *LEFT_MS to the time until a holder with the silence SILENT_MS counts as lost. */
 static void write_silence(struct json_writer *w, const char *key, uint64_t silent_ms,
                           unsigned patience_ms, uint64_t *left_ms)
 {

@@ -1,6 +1,6 @@
 /* liveness.h - listens on each link for the other machines that have addresses, by one address of
- * each. The leader needs that to tell a dead holder from one whose lbstated is away, and a stand-in
- * to take over. */
+ * each machine. The leader needs the result to tell a dead holder from a holder whose lbstated is
+ * away. A stand-in needs it to take over. */
 #ifndef LBSTATE_TRAFFIC_LIVENESS_H
 #define LBSTATE_TRAFFIC_LIVENESS_H
 
@@ -22,19 +22,20 @@ struct liveness_key {
     uint64_t holder_id; /* By the store. */
     uint64_t member_id; /* Who is asked: the holder, or its successor by liveness_id_of(). */
     int interface;
-    bool is_stranded; /* A holder that lives may not answer for them. */
+    bool is_stranded; /* A holder that lives may not answer for the addresses. */
 };
 
 /* Read-only. */
 struct liveness_group {
     struct liveness_group *next;
     struct liveness_key key;
-    struct queue addresses; /* The first is observed. */
+    struct queue addresses; /* The first address is observed. */
     size_t n_addresses;
-    size_t n_taken;  /* Those for which this node stands in, */
-    size_t n_served; /* and answers. */
+    size_t n_taken;  /* The addresses for which this node stands in. */
+    size_t n_served; /* Those of N_TAKEN for which this node answers. */
     struct pinged *pinged;
-    bool restarts; /* Its silence is over, but the link doesn't know before liveness_settle(). */
+    /* The member's silence is over, but the link doesn't know before liveness_settle(). */
+    bool restarts;
 
     /* Private. */
     size_t n_quick;
@@ -46,8 +47,8 @@ struct liveness_group {
 
 struct liveness_facts {
     struct liveness_key key;
-    struct route route; /* Its subnet's address is the address itself. */
-    bool is_quick;      /* Its network shortens the failover. */
+    struct route route; /* The address of its subnet is the listen address. */
+    bool is_quick;      /* The address' network shortens the failover. */
     bool is_floating;
     bool is_taken;
     bool is_served;
@@ -56,7 +57,7 @@ struct liveness_facts {
 /* An address for which another machine should answer. Embedded in its owner, and zeroed at first. */
 struct liveness_address {
     /* Read-only. */
-    struct liveness_group *group; /* NULL: it isn't set. */
+    struct liveness_group *group; /* NULL: the entry isn't set. */
     struct queue in_group;
     struct liveness_facts facts;
 };
@@ -64,8 +65,8 @@ struct liveness_address {
 /* The addresses needn't have been removed. The link frees its part. */
 void liveness_close(struct liveness *liveness);
 
-/* HAS_SPOKEN: the member has just claimed the address, so it is asked for this one, and isn't silent.
- * ERROR_NO_MEMORY. */
+/* HAS_SPOKEN: the member has just claimed the address. So the member isn't silent, and is asked for
+ * this address. ERROR_NO_MEMORY. */
 MUST_CHECK int liveness_set(struct liveness *liveness, struct liveness_address *entry,
                             const struct liveness_facts *facts, bool has_spoken,
                             struct error *error);
@@ -73,7 +74,8 @@ MUST_CHECK int liveness_set(struct liveness *liveness, struct liveness_address *
 /* Does nothing unless ENTRY is set. */
 void liveness_remove(struct liveness *liveness, struct liveness_address *entry);
 
-/* Returns the member's id of the sender of FRAME. If that is unknown, its MAC address stands for it. */
+/* Returns the member's id of the sender of FRAME. If the id is unknown, the sender's MAC address
+ * stands for it. */
 uint64_t liveness_id_of(const struct frame *frame);
 
 static inline bool liveness_is_member(uint64_t id)

@@ -5,14 +5,14 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Rules that have served clients may single some out by a test that isn't understood. They are
- * blamed only after so many samples without a served client. */
+/* Rules that have served clients may single some clients out by a test that isn't understood. Such
+ * rules are blamed only after so many samples without a served client. */
 #define DOUBTING_SAMPLES 8
 
 #define CLIENT_LOOKUPS_MAX   32
 #define PORT_INDEX_TEXT_SIZE 40
 
-/* The way of a port index to one of its targets. */
+/* The way from a port, or from the default target's ports, to one target. */
 struct path {
     const struct obstacle_scene *scene;
     struct firewall_way way;
@@ -250,7 +250,7 @@ bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *lo
     const struct service *service = scene->service;
     size_t n_port_indexes = count_port_indexes(service);
     size_t step = (n_port_indexes + OBSTACLES_TARGETS_MAX - 1) / OBSTACLES_TARGETS_MAX;
-    size_t n_targets = 1; /* Of each port index. */
+    size_t n_targets = 1; /* For each port. */
     struct hop front;
 
     /* Without rules only blame_forwarding() is left, which needs another source. */
@@ -283,7 +283,7 @@ bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *lo
     return false;
 }
 
-/* Container runtimes accept the packets of their own subnets. Those admit no client. */
+/* Container runtimes accept the packets of their own subnets. Such rules admit no client. */
 static bool may_be_client(void *data, const struct ip *first, const struct ip *last)
 {
     struct path *path = data;

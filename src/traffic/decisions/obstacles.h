@@ -1,5 +1,5 @@
-/* obstacles.h - says what on this host stops the connections of a service, with the remedy. It asks
- * only for routes, and so may run on the loop. */
+/* obstacles.h - says what on this host stops the connections of a service, with the remedy. The
+ * functions ask only for routes, and so may run on the loop. */
 #ifndef LBSTATE_TRAFFIC_OBSTACLES_H
 #define LBSTATE_TRAFFIC_OBSTACLES_H
 
@@ -12,7 +12,7 @@
 /* So many targets of one service are looked at, spread over its ports. */
 #define OBSTACLES_TARGETS_MAX 64
 
-/* A *port index* is one of the service's ports, or with the number N_PORTS its default target. */
+/* A *port index* is an index into the service's ports. N_PORTS stands for the default target. */
 struct obstacle_scene {
     const struct firewall *firewall;
     struct route_lookup *route_lookup;
@@ -28,22 +28,22 @@ struct obstacle {
     char remedy[FINDING_TEXT_MAX];
 };
 
-/* Finds the port index of a listen port. False: it has no target that gets connections. */
+/* Finds the port index of a listen port. False: the port has no target that gets connections. */
 bool obstacles_find_port_index(const struct service *service, uint8_t protocol, uint16_t port,
                                size_t *ret_port_index);
 
 /* Looks for what is certain without any traffic. LOSSES has an entry for each port index, or is
- * NULL. A port index that has served clients is blamed only for some of its targets: else the
- * packets are right, and the rules were misread. */
+ * NULL. A port that has served clients is blamed only if just some of its targets are blocked. If
+ * all seem blocked, the packets are right, and the rules were misread. */
 bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *losses,
                        struct obstacle *ret_obstacle);
 
-/* Looks for the cause of the LOSS of PORT_INDEX, which must be certain. False: it may be
+/* Looks for the cause of the LOSS at PORT_INDEX. The loss must be certain. False: the loss may be
  * intended. */
 bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
                        const struct loss *loss, struct obstacle *ret_obstacle);
 
-/* Names a target whose loss is certain. False: it gets no connections. */
+/* Names a target whose loss is certain. False: the target gets no connections. */
 bool obstacles_name_suspect(const struct service *service, const struct suspect *suspect,
                             struct obstacle *ret_obstacle);
 

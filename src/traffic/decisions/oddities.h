@@ -6,8 +6,8 @@
 #include "traffic/decisions/findings.h"
 #include "traffic/decisions/target_routes.h"
 
-/* Sets or clears the finding of OF. SERVICE is NULL unless this node holds the address. IS_STRAY: it
- * is outside the routes of its network. WAYS are as in struct service_routes. */
+/* Sets or clears the finding of OF. SERVICE is NULL unless this node holds the address. IS_STRAY:
+ * the address is outside the routes of its network. WAYS are as in struct service_routes. */
 void oddities_check(struct findings *findings, struct address_findings *of,
                     const struct service *service, bool is_stray, const uint8_t *ways);
 

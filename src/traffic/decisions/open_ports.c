@@ -23,7 +23,7 @@ static bool is_closed(const struct service *service, const struct service_port *
     return true;
 }
 
-/* PORT has a usable target. True: only backups are, and it has other targets. */
+/* PORT has a usable target. True: only backups are usable, and PORT has other targets. */
 static bool has_fallen_back(const struct service *service, const struct service_port *port)
 {
     return service_port_in_use(service, port).targets != port->targets;

@@ -1,5 +1,5 @@
-/* open_ports.h - the finding that a listen port has no usable backend, or only backups. The
- * holder sends it in its lease, so the status shows it also while no health can be stored. */
+/* open_ports.h - the finding that a listen port has no usable backend, or only backups. The holder
+ * sends the finding in its lease, so the status shows it also while no health can be stored. */
 #ifndef LBSTATE_TRAFFIC_OPEN_PORTS_H
 #define LBSTATE_TRAFFIC_OPEN_PORTS_H
 

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* Some services open a socket for each address, soon after it appears. */
+/* Some services open a socket for each address, soon after the address appears. */
 #define DEAF_AFTER_US UINT64_C(2000000)
 
 static bool is_probed(const struct own_service *service)
@@ -112,7 +112,7 @@ int own_service_follow(struct own_service *service, struct prober *prober,
     settings = *record->own_check;
     check.protocol = resolve(&settings);
     check.first = check.last = settings.port;
-    settings.port = 0; /* Reasons would begin with it. */
+    settings.port = 0; /* Reasons would begin with the port. */
     *next = (struct probe_subscriber){
         .data = service, .on_status = on_status, .on_outcome = on_outcome};
     rv = prober_add(prober, next, &check, &settings, error);
@@ -128,7 +128,7 @@ int own_service_follow(struct own_service *service, struct prober *prober,
     service->version = record->version;
     service->only_connects = settings.type == CHECK_TCP && settings.texts[CHECK_SEND] == NULL &&
                              settings.texts[CHECK_EXPECT] == NULL;
-    /* At most a day, so that it can't overflow. */
+    /* At most a day, so that the time can't overflow. */
     service->patience_us =
         1000 * MIN((uint64_t)(settings.n_failures - 1) * settings.interval_ms, UINT64_C(86400000));
     return ERROR_NONE;

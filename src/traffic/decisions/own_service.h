@@ -1,7 +1,7 @@
 /* own_service.h - checks this node's service behind a floating address. On the loop.
  *
- * Only the holder has that address, so the probes go to the node's own one on the same link. Thus all
- * nodes are judged alike, and a move changes no result. */
+ * Only the holder has the floating address, so the probes go to the node's own address on the same
+ * link. Thus all nodes are judged alike, and a move changes no result. */
 #ifndef LBSTATE_TRAFFIC_OWN_SERVICE_H
 #define LBSTATE_TRAFFIC_OWN_SERVICE_H
 
@@ -17,11 +17,12 @@ struct own_service {
     /* Read-only. */
     struct service_check check;     /* Its family is 0 while nothing is probed. */
     char reason[PROBE_REASON_SIZE]; /* Of CHECK_OFFLINE. */
-    bool has_socket; /* It passes, because a socket listens at the floating address alone. */
-    bool is_deaf;    /* For some seconds, the port has been open only at the node's own address. */
+    /* The service passes, because a socket listens at the floating address alone. */
+    bool has_socket;
+    bool is_deaf; /* For some seconds, the port has been open only at the node's own address. */
 
     /* Private. */
-    struct probe_subscriber subscribers[2]; /* The next one is added before the last is removed. */
+    struct probe_subscriber subscribers[2]; /* A new one is added before the old one is removed. */
     unsigned current;
     struct prober *prober;
     int64_t version;
@@ -34,7 +35,7 @@ struct own_service {
 /* Returns the protocol of the probes for RECORD, which must have a check of its own. */
 uint8_t own_service_protocol(const struct catalog_record *record);
 
-/* Probes OWN as RECORD says, whose address floats. The status survives a change of either.
+/* Probes OWN as RECORD says, whose address floats. The status survives a change of OWN or RECORD.
  * ERROR_NO_MEMORY. */
 MUST_CHECK int own_service_follow(struct own_service *service, struct prober *prober,
                                   const struct catalog_record *record, const struct ip *own,
@@ -43,8 +44,8 @@ MUST_CHECK int own_service_follow(struct own_service *service, struct prober *pr
 /* Ends the probes, and forgets their results. */
 void own_service_stop(struct own_service *service);
 
-/* Looks at the sockets of the port; call it about twice a second. HAS_ADDRESS: the node has the floating
- * address. ERROR_IO. */
+/* Looks at the sockets of the port. To be called about twice a second. HAS_ADDRESS: the node has
+ * the floating address. ERROR_IO. */
 MUST_CHECK int own_service_look(struct own_service *service, bool has_address, struct error *error);
 
 /* CHECK_ONLINE if nothing is probed. */

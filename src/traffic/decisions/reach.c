@@ -7,11 +7,12 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* By then the leader knows what the other nodes have made of the stored health, or of a fault that all
- * of them have. */
+/* After this time the leader knows what the other nodes have made of the stored health, or of a
+ * fault that all nodes have. */
 #define NOTICE_US (FAILOVER_NOTICE_MS * UINT64_C(1000))
 
-/* After the second loss in a row; then four times as long each time. */
+/* How long a node stays unfit after its second loss of the address in a row. Each further loss
+ * makes the time four times as long. */
 #define BARRED_US        UINT64_C(5000000)
 #define BARRED_STEPS_MAX 4
 
@@ -34,18 +35,19 @@ struct port_state {
     const struct ip *cut;
     enum way cut_way;
     const struct ip *without_way_back;
-    const char *reason;        /* Of that one. */
+    const char *reason;        /* Why WITHOUT_WAY_BACK is offline. */
     const struct ip *unproven; /* On another link, and no probe has shown its way back. */
 };
 
-/* The first port of each kind. One without N_ACTIVE means that there is none. */
+/* The first port of each kind. N_ACTIVE is 0 if no port is of that kind. */
 struct summary {
-    struct port_state cut;         /* All of its targets are, or one that no check takes out. */
-    struct port_state down;        /* All of its targets are. */
-    struct port_state failing;     /* The same, */
-    struct port_state stored_down; /* and the same. */
-    struct port_state missed;      /* It has a usable target, and the standby probe reaches none. */
-    bool is_better;                /* The standby probe reaches a port that is down. */
+    struct port_state cut;  /* All its targets are cut, or a target that no check takes out is. */
+    struct port_state down; /* All its targets are down. */
+    struct port_state failing;     /* All its targets are failing. */
+    struct port_state stored_down; /* All its targets are down in the store. */
+    /* The port has a usable target, and the standby probe reaches none. */
+    struct port_state missed;
+    bool is_better; /* The standby probe reaches a port that is down. */
     bool has_closed_port;
     bool has_hope; /* A port is down, but the holder's last probes of it haven't all failed. */
     struct port_state without_way_back;
@@ -65,7 +67,8 @@ static void add_way(struct port_state *state, const struct ip *target, enum way 
     }
 }
 
-/* Behind BGP each node probes. One that isn't the holder must still see the holder's failures. */
+/* Behind BGP each node probes. A node that isn't the holder must still see the holder's
+ * failures. */
 static void add_checked(struct port_state *state, const struct reach *reach,
                         const struct health *health, const struct target *target, enum way way)
 {
@@ -291,7 +294,8 @@ static void judge_holder(struct reach *reach, const struct reach_facts *facts,
     } else if (is_unfit) {
         say_unreached(finding, &summary->failing);
     } else if (facts->stands_in && summary->stored_down.n_active > 0) {
-        /* Otherwise the leader would take it for better than a holder that has the same port down. */
+        /* Otherwise the leader would take this stand-in for better than a holder that has the same
+         * port down. */
         say_unreached(finding, &summary->stored_down);
     } else if (facts->health->service->source == SOURCE_LISTEN) {
         say_way_back(finding, summary);
@@ -340,7 +344,8 @@ static void stop_standby_probe(struct reach *reach)
     reach->standby_probe = NULL;
 }
 
-/* The earlier standby probe ends last, so that the prober keeps the targets that both have. */
+/* The earlier standby probe ends last, so that the prober keeps the targets that the new probe has,
+ * too. */
 static int update_standby_probe(struct reach *reach, const struct reach_facts *facts,
                                 bool is_outdated, struct summary *summary, struct error *error)
 {

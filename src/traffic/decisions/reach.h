@@ -8,8 +8,8 @@
 #include "traffic/decisions/standby_probe.h"
 #include "traffic/decisions/target_routes.h"
 
-/* Embedded in its owner, who zeroes it and sets the callback of SERVICE_ROUTES. The probes call it,
- * too: the finding may have changed. */
+/* Embedded in its owner, who zeroes it and sets the callback of SERVICE_ROUTES. The probes use that
+ * callback, too: the finding may have changed. */
 struct reach {
     struct service_routes service_routes;
 
@@ -25,15 +25,17 @@ struct reach {
     bool were_ports_up; /* At the last update. */
     int64_t version;    /* Of the record that SERVICE_ROUTES and STANDBY_PROBE have. */
     struct standby_probe *standby_probe;
-    uint64_t unfit_us;  /* As the holder: from when on its closed port makes it unfit. 0: none. */
-    bool has_failed;    /* Its probes have made it unfit as the holder, and haven't passed since. */
-    unsigned n_losses;  /* Of the address for that reason, since it last served all ports. */
-    uint64_t barred_us; /* Until then it stays unfit after such a loss. */
+    uint64_t unfit_us; /* From then on a closed port makes this holder unfit. 0: no port does. */
+    /* The node's probes have made it unfit as the holder, and haven't passed since. */
+    bool has_failed;
+    /* Losses of the address by HAS_FAILED, since the node last served all ports. */
+    unsigned n_losses;
+    uint64_t barred_us; /* Until then the node stays unfit after such a loss. */
 };
 
 struct reach_facts {
     const struct catalog_record *record;
-    struct health *health; /* Of RECORD's version. It is borrowed until the next update. */
+    struct health *health; /* Of RECORD's version. Borrowed until the next update. */
     const char *parent;
     bool is_held;
     bool is_confirmed; /* RECORD is up to date. */

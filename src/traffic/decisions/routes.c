@@ -10,7 +10,7 @@ struct checked_route {
     struct hash_entry entry;
     struct route route;
     struct route resolved;
-    char fault[]; /* "": it works. */
+    char fault[]; /* "": the route works. */
 };
 
 struct check {
@@ -60,8 +60,8 @@ static void log_route(const struct checked_route *checked)
     }
 }
 
-/* Such a route is in no subnet of an interface, and the nodes needn't share a link. Sets the parent of
- * ROUTE if it has none. */
+/* A route with BGP is in no subnet of an interface, and the nodes needn't share a link. Sets the
+ * parent of ROUTE if it has none. */
 static int check_bgp_route(const struct check *check, struct route *route, struct error *error)
 {
     int family = route->subnet.address.family;
@@ -174,7 +174,7 @@ void routes_find_bridges(const struct routes *routes, const struct link *link, s
     }
 }
 
-/* An interface without a carrier keeps its hook, so that no packet misses it later. */
+/* An interface without a carrier keeps its hook, so that no packet misses the hook later. */
 void routes_find_entrances(const struct routes *routes, const struct link *link,
                            struct entrances *out)
 {

@@ -9,7 +9,7 @@
 #include "traffic/kernel/entrances.h"
 #include "traffic/link/link.h"
 
-#define ROUTES_MAX 1024 /* Working ones; a lease can't have more. */
+#define ROUTES_MAX 1024 /* Working routes; a lease can't have more. */
 
 /* A zeroed struct has no routes. */
 struct routes {
@@ -38,7 +38,7 @@ void routes_visit_bgp(const struct routes *routes,
                       void (*visit)(void *data, const struct route *route, const char *fault),
                       void *data);
 
-/* Returns the fault of a route if none works. Otherwise, and without routes, NULL. */
+/* Returns the fault of a route if no route works. Otherwise, and without routes, returns NULL. */
 const char *routes_failure(const struct routes *routes);
 
 /* Adds the bridges of the routes to OUT. */

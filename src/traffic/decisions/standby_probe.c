@@ -32,7 +32,8 @@ static void on_status(struct probe_subscriber *subscriber, enum check_status sta
     standby_probe->on_changed(standby_probe->data);
 }
 
-/* The holder withdraws its finding at its first probe that passes. These passes span more time. */
+/* The holder withdraws its finding at its first probe that passes. A standby probe needs several
+ * passes, which span more time. */
 static struct check_settings settings_of(const struct service *service,
                                          const struct service_check *check)
 {

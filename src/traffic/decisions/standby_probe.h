@@ -17,8 +17,8 @@ MUST_CHECK int standby_probe_new(struct prober *prober, const struct health *hea
 /* STANDBY_PROBE may be NULL. */
 void standby_probe_free(struct standby_probe *standby_probe);
 
-/* True: the target of the service's check with the index CHECK passes its probes. A target that
- * recovers does so later than the holder sees it, so the address doesn't move for that. */
+/* True: the target of the service's check with the index CHECK passes its probes. The holder sees
+ * the recovery of a target first, so a recovery doesn't move the address. */
 bool standby_probe_reaches(const struct standby_probe *standby_probe, size_t check);
 
 #endif

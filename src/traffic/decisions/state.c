@@ -8,13 +8,13 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define LOGGED_MAX    200 /* Warnings in the next time. Further ones have the level debug. */
+#define LOGGED_MAX    200 /* Warnings in LOG_PERIOD_US. Further lines have the level debug. */
 #define LOG_PERIOD_US UINT64_C(10000000)
 
 #define TO(STATE) (1U << VIP_##STATE)
 #define TO_ANSWER (TO(IN_DOUBT) | TO(HOLDER) | TO(STAND_IN))
 
-/* The store can lead from any state to the first two. */
+/* The store can lead from any state to VIP_IDLE and VIP_BACKUP. */
 #define BY_STORE (TO(IDLE) | TO(BACKUP))
 
 static const struct {

@@ -12,16 +12,16 @@ struct vip;
 
 /* The order matters for vip_is_wanted() and vip_is_answered(). */
 enum vip_state {
-    VIP_IDLE,    /* It has no holder on a link: no record, none yet, or it is behind BGP. */
-    VIP_BACKUP,  /* The store names another node. This one listens for its silence. */
+    VIP_IDLE,    /* No holder is on a link: there is no record or no holder yet, or BGP is used. */
+    VIP_BACKUP,  /* The store names another node. This node listens for its silence. */
     VIP_YIELDED, /* The store names this node, but another machine has the address. */
 
     /* The node should have the address, as its holder or as a stand-in. */
-    VIP_FAULT,   /* It is the holder, and can't serve it. */
-    VIP_PROBING, /* It waits for the detection of conflicts, the kernel, or a first check. */
+    VIP_FAULT,   /* The node is the holder, and can't serve the address. */
+    VIP_PROBING, /* The node waits for conflict detection, the kernel, or a first check. */
 
     /* The link answers pings for the address. */
-    VIP_IN_DOUBT, /* It answers no neighbour while another node may meet its challenges. */
+    VIP_IN_DOUBT, /* The node answers no neighbour while another may meet its challenges. */
     VIP_HOLDER,
     VIP_STAND_IN,
 };
@@ -39,18 +39,18 @@ struct vip_cause {
     uint64_t peer_id;
 };
 
-/* Embedded in the VIPs, and zeroed at first. */
+/* Embedded in struct vips, and zeroed at first. */
 struct vip_states {
-    size_t counts[VIP_STATES]; /* Read-only. The idle ones aren't counted. */
+    size_t counts[VIP_STATES]; /* Read-only. Idle VIPs aren't counted. */
 
-    /* May be set. It is told whether the node has ADDRESS, at least after each change. A passage through
-     * VIP_IN_DOUBT changes nothing. */
+    /* May be set. The callback is told whether the node has ADDRESS, at least after each change. A
+     * stay in VIP_IN_DOUBT changes nothing. */
     void (*on_has)(void *data, const struct ip *address, bool has);
     void *data;
 
     /* Private. */
-    uint64_t log_period_us; /* The start of the time in which */
-    unsigned n_logged;      /* so many warnings were logged. */
+    uint64_t log_period_us; /* The start of the period that N_LOGGED counts. */
+    unsigned n_logged;      /* Warnings in that period. */
 };
 
 const char *vip_state_name(enum vip_state state);

@@ -5,9 +5,9 @@
 #include "traffic/decisions/target_routes.h"
 #include "traffic/link/link.h"
 
-/* Sets HAS_OWN_TARGET. Under direct return it also sets IS_OWN and INTERFACE of each target. The
- * interfaces' subnets are asked first, which is faster than the routes, unless SERVICE_ROUTES
- * HAS_ODD_LINKS. Sets *IS_STALE if that changes SERVICE. ERROR_NO_MEMORY. */
+/* Sets HAS_OWN_TARGET. Under direct return also sets IS_OWN and INTERFACE of each target. The
+ * interfaces' subnets are asked first, which is faster than the routes, unless HAS_ODD_LINKS (see
+ * struct service_routes). Sets *IS_STALE if SERVICE changes. ERROR_NO_MEMORY. */
 MUST_CHECK int target_places_note(struct service *service, struct link *link,
                                   struct target_routes *target_routes, bool has_odd_links,
                                   bool *is_stale, struct error *error);

@@ -19,11 +19,11 @@
 
 /* The kernel's route to one address. */
 struct memo {
-    struct ip address;  /* Without a family: the entry is empty. */
-    uint32_t front;     /* On which the packets arrive. 0: they are this node's own. */
+    struct ip address; /* Without a family: the entry is empty. */
+    uint32_t front;    /* The interface on which the packets arrive. 0: they are this node's own. */
     struct ip next_hop; /* The address itself, or its gateway. */
     enum way way;       /* Not WAY_OTHER_LINK. */
-    uint32_t interface; /* 0: unknown, or it doesn't leave this node. */
+    uint32_t interface; /* 0: unknown, or the route doesn't leave this node. */
     bool is_checked;    /* The link was asked whether that interface is cut off. */
     bool is_cut_off;
 };
@@ -90,8 +90,8 @@ void target_routes_expect_gateway(struct target_routes *target_routes, int famil
     }
 }
 
-/* Where there are health checks, they find a dead link, and need a route for the node's own packets.
- * False: out of memory. */
+/* Health checks find a dead link by themselves, and need a route for the node's own packets. False:
+ * out of memory. */
 static bool find_way(struct target_routes *target_routes, const struct service *service,
                      const struct ip *target, bool is_checked, uint32_t listen_interface,
                      uint8_t *ret_way)

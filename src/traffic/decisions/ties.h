@@ -1,5 +1,5 @@
-/* ties.h - the groups of addresses that the key traffic.with connects. A stand-in needs them only
- * while a holder is silent, so they are found anew each time. A part of vips.h. */
+/* ties.h - the groups of addresses that the key traffic.with connects. A stand-in needs the groups
+ * only while a holder is silent, so they are found anew each time. A part of vips.h. */
 #ifndef LBSTATE_TRAFFIC_TIES_H
 #define LBSTATE_TRAFFIC_TIES_H
 
@@ -10,13 +10,13 @@ struct vips;
 
 /* What holds for some address of a group. */
 struct tie_facts {
-    bool is_refused; /* This node can't serve it. */
+    bool is_refused; /* This node can't serve the address. */
     bool is_unfit;
-    bool is_taken; /* This node stands in for it, because its holder is silent, */
-    bool pulls;    /* and is sure that its own link isn't the dead one. */
+    bool is_taken; /* This node stands in for the address, because its holder is silent. */
+    bool pulls;    /* IS_TAKEN, and the node is sure that its own link isn't the dead one. */
 };
 
-/* Embedded in a VIP, and zeroed at first. All members are private. */
+/* Embedded in struct vip, and zeroed at first. All members are private. */
 struct vip_tie {
     struct ip with; /* The family 0: none. */
     struct tie_facts facts;
@@ -26,7 +26,8 @@ struct vip_tie {
 /* WITH is the address that the record of VIP names, or NULL. */
 void ties_set(struct vip *vip, const struct ip *with);
 
-/* Finds the groups, and sums up what DESCRIBE says of their VIPs. It takes time for each VIP. */
+/* Finds the groups, and sums up what DESCRIBE says of their VIPs. The time grows with the number of
+ * all VIPs. */
 void ties_gather(struct vips *vips, struct tie_facts (*describe)(const struct vip *vip));
 
 /* Valid after ties_gather(), until a VIP changes. */

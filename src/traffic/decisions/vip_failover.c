@@ -16,7 +16,8 @@ enum takeover vip_failover_judge(const struct silence *silence, unsigned failove
     const struct line *line = &silence->line;
     uint64_t wait_ms =
         FAILOVER_TURN_MS * (uint64_t)(line->n_before + (is_unfit ? line->n_others : 0));
-    /* Release 0.2.0 doesn't say that it stops. One that wasn't heard may have said it. */
+    /* A daemon of release 0.2.0 doesn't say that it stops. A daemon that this node hasn't heard may
+     * have said so. */
     bool may_restart = !silence->is_private || silence->speaker.is_stopping;
     unsigned daemon_ms = may_restart ? FAILOVER_STOPPING_MS : FAILOVER_SILENT_MS;
 
@@ -28,7 +29,7 @@ enum takeover vip_failover_judge(const struct silence *silence, unsigned failove
                                                                        : TAKEOVER_NONE;
 }
 
-/* Changes the state, and forgets how the node came to the former one. */
+/* Changes the state, and forgets how the node came to the former state. */
 static void restart(struct vip *vip, enum vip_state state, struct vip_cause cause)
 {
     vip->failover = (struct vip_failover){.holder = vip->failover.holder};
@@ -76,7 +77,7 @@ void vip_failover_follow(struct vip *vip, const struct catalog_record *record, b
     uint64_t holder = record == NULL ? 0 : record->holder;
     bool stands_in = vip_stands_in(vip) && !is_assigned && holder != 0;
 
-    /* What was yielded before the records came stays so. */
+    /* An address that was yielded before the records came stays yielded. */
     if (holder != s->holder && s->holder != 0) {
         if (stands_in) {
             stop_standing_in(vip, "The leader has given it to another member");
@@ -85,7 +86,7 @@ void vip_failover_follow(struct vip *vip, const struct catalog_record *record, b
         *s = (struct vip_failover){0};
     }
     s->holder = holder;
-    /* An earlier run may have stood in. If not, the holder meets the challenges. */
+    /* An earlier run may have stood in. If it hasn't, the holder meets this node's challenges. */
     if (vip->is_adopted && vip->vips->member_id != 0) {
         vip->is_adopted = false;
         stands_in = vip_is_answered(vip) && !is_assigned && holder != 0;
@@ -216,7 +217,8 @@ static struct tie_facts describe(const struct vip *vip)
     return facts;
 }
 
-/* Only the first in line announces without asking, and only if it has heard the machine go. */
+/* Only the first node in line announces without a challenge, and only if it has heard the other
+ * machine fall silent. */
 static void take(struct vip *vip, const struct silence *silence, enum takeover takeover)
 {
     bool is_machine = takeover == TAKEOVER_MACHINE_SILENT;
@@ -231,7 +233,7 @@ static void take(struct vip *vip, const struct silence *silence, enum takeover t
                               (is_machine || silence->voice_ms >= FAILOVER_SILENT_MS);
 }
 
-/* If several nodes take it, their contest leaves one. */
+/* If several nodes take the address, their contest leaves one of them. */
 void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
 {
     struct vips *vips = vip->vips;
@@ -260,15 +262,16 @@ void vip_failover_on_handover_taken(struct vip *vip, const struct frame *frame)
     yield(vip, frame, "The service of this node fails the health check");
 }
 
-/* An evacuated node is the last resort. Its own service may be stopped for the maintenance. */
+/* An evacuated node is the last resort. That node's own service may be stopped for the
+ * maintenance. */
 static bool may_stand_in(const struct vip *vip, const struct line *line)
 {
     return vips_is_willing(vip->vips) || (vips_can_stand_in(vip->vips) && line->n_others == 0 &&
                                           (vip->floating == NULL || floats_passes(vip)));
 }
 
-/* On a split link the leader knows that both sides live, and the clients may reach both. Old records
- * may have an address that is deleted, so the daemon with newer ones decides. */
+/* On a split link the leader knows that both sides live, and the clients may reach both. Old
+ * records may have an address that is deleted, so the daemon with newer records decides. */
 static void consider(struct vips *vips, const struct liveness_group *group,
                      const struct silence *silence)
 {
@@ -299,7 +302,8 @@ static void consider(struct vips *vips, const struct liveness_group *group,
     }
 }
 
-/* The holder may still answer for a tied address on another link. If it has a leader, that moves both. */
+/* The holder may still answer for a tied address on another link. If the holder has a leader, the
+ * leader moves both addresses. */
 static void follow_ties(const struct liveness_group *group, const struct silence *silence)
 {
     bool may_pull = group->key.member_id == group->key.holder_id && silence->is_private &&
@@ -339,7 +343,7 @@ static void report_lacking_kernel(struct vips *vips, const struct liveness_group
                  "40 echo requests a second between the nodes");
 }
 
-/* False: nothing can be judged by its silence now. */
+/* False: the silence of GROUP allows no judgement now. */
 static bool get_silence(const struct vips *vips, const struct liveness_group *group,
                         struct silence *ret_silence)
 {
@@ -387,7 +391,7 @@ void vip_failover_take(struct vips *vips)
     }
 }
 
-/* A move back would reset the connections again. */
+/* A move back to this node would reset the connections again. */
 bool vip_failover_hands_over(const struct vip *vip)
 {
     const struct vips *vips = vip->vips;
@@ -400,8 +404,8 @@ bool vip_failover_hands_over(const struct vip *vip)
            silence.daemon_ms < FAILOVER_SILENT_MS;
 }
 
-/* True: the successor of VIP has said that it is evacuated or leaving. The leader won't choose
- * it. */
+/* True: the successor of VIP has said that it is evacuated or leaving. The leader won't choose that
+ * successor. */
 static bool has_unwilling_successor(const struct vip *vip)
 {
     struct silence silence;
@@ -411,7 +415,8 @@ static bool has_unwilling_successor(const struct vip *vip)
            !silence.speaker.is_stopping;
 }
 
-/* A lease has room for a few hundred refusals, so the wait lasts while addresses move. */
+/* A lease has room for only a few hundred refusals, so the wait for the leader lasts while
+ * addresses move. */
 void vip_failover_confirm(struct vips *vips, uint64_t until_us)
 {
     struct vip_failovers *all = &vips->failovers;

@@ -1,5 +1,6 @@
-/* vip_failover.h - who has an address while the holder that the store names doesn't: when this node
- * stands in, yields, and takes back (doc/development/traffic-protocol.md). A part of vips.h. */
+/* vip_failover.h - who has an address while the holder that the store names doesn't have it.
+ * Decides when this node stands in, yields, and takes back (doc/development/traffic-protocol.md). A
+ * part of vips.h. */
 #ifndef LBSTATE_TRAFFIC_VIP_FAILOVER_H
 #define LBSTATE_TRAFFIC_VIP_FAILOVER_H
 
@@ -9,7 +10,7 @@
 struct vip;
 struct vips;
 
-/* Embedded in a VIP, and zeroed at first. */
+/* Embedded in struct vip, and zeroed at first. */
 struct vip_failover {
     /* Read-only. */
     uint64_t successor; /* The other machine that has the address, by liveness_id_of(). 0: none. */
@@ -17,12 +18,12 @@ struct vip_failover {
     bool is_pulled;
 
     /* Private. */
-    bool is_handed_over; /* So a holder that lives doesn't answer for it. */
+    bool is_handed_over; /* So a holder that lives doesn't answer for the address. */
     bool has_spoken;     /* See liveness_set(). */
     uint64_t holder;
 };
 
-/* Embedded in the VIPs, and zeroed at first. */
+/* Embedded in struct vips, and zeroed at first. */
 struct vip_failovers {
     bool has_silence; /* Set by the owner: see on_silence() of the link. */
 
@@ -49,8 +50,8 @@ enum takeover vip_failover_judge(const struct silence *silence, unsigned failove
 void vip_failover_follow(struct vip *vip, const struct catalog_record *record, bool is_assigned,
                          bool can_serve);
 
-/* Has the liveness monitor listen for the machine that should answer for VIP, on the link of ROUTE.
- * NULL: for none. ERROR_NO_MEMORY. */
+/* Has liveness.h listen for the machine that should answer for VIP, on the link of ROUTE. If ROUTE
+ * is NULL, the node listens for no machine. ERROR_NO_MEMORY. */
 MUST_CHECK int vip_failover_watch(struct vip *vip, const struct catalog_record *record,
                                   const struct route *route, struct error *error);
 
@@ -58,8 +59,8 @@ MUST_CHECK int vip_failover_watch(struct vip *vip, const struct catalog_record *
 void vip_failover_on_yielded(struct vip *vip, const struct frame *frame);
 bool vip_failover_on_usage(struct vip *vip, const struct frame *frame);
 
-/* Another daemon hands over the floating address of VIP in FRAME. If this node takes it, VIP is
- * marked. */
+/* With FRAME, another daemon asks for a hand-over of the floating address of VIP. If this node
+ * takes the address, VIP is marked. */
 void vip_failover_on_handover(struct vip *vip, const struct frame *frame);
 
 /* FRAME announces the address that this node is handing over. */

@@ -14,19 +14,21 @@
 
 /* What is known of an address. */
 struct facts {
-    const struct catalog_record *record; /* NULL: it isn't served. */
+    const struct catalog_record *record; /* NULL: the address isn't served. */
     const struct route *route;
     bool is_assigned; /* To this node. */
-    bool is_routed;   /* Its network has BGP: every node balances it, and none answers for it. */
-    bool is_mine;     /* It is, and isn't yielded; or the node stands in for its holder. */
-    bool has_rules;   /* The kernel should have its rules. */
-    bool is_floating; /* It has none, and goes on the interface instead. */
-    bool is_valid;    /* One of those two is set. */
+    /* The network has BGP: every node balances the address, and none answers for it. */
+    bool is_routed;
+    /* The address is assigned and not yielded, or the node stands in for its holder. */
+    bool is_mine;
+    bool has_rules;   /* The kernel should have rules for the address. */
+    bool is_floating; /* The address has no rules, and goes on the interface instead. */
+    bool is_valid;    /* HAS_RULES or IS_FLOATING is set. */
     bool has_interface;
-    const char *refusal; /* NULL: this node can serve it. */
+    const char *refusal; /* NULL: this node can serve the address. */
 };
 
-/* Has LINK in QUEUE, or in none. It keeps its place. */
+/* Puts LINK into QUEUE if IS_WANTED, and else takes it out. A queued LINK keeps its place. */
 static void enqueue(struct queue *queue, struct queue *link, bool is_wanted)
 {
     if (!is_wanted) {
@@ -85,7 +87,7 @@ void vip_remove(struct vip *vip)
     floats_forget(vip);
     findings_forget(&vip->vips->findings, &vip->findings);
     advertisement_forget(vip);
-    queue_remove(&vip->in_marked); /* Last, because the end of a finding may mark it. */
+    queue_remove(&vip->in_marked); /* Last, because the end of a finding may mark VIP. */
     hash_table_remove(&vip->vips->table, &vip->entry);
     health_free(vip->health);
     free(vip->traced);
@@ -148,7 +150,7 @@ static bool is_direct(const struct catalog_record *record)
     return record != NULL && record->service != NULL && record->service->is_direct;
 }
 
-/* The first and the last of these records change what a route needs. */
+/* The first and the last record with direct return change what a route needs. */
 static void count_direct(struct vip *vip, const struct catalog_record *record)
 {
     struct vips *vips = vip->vips;
@@ -179,7 +181,8 @@ static struct facts gather(const struct vips *vips, const struct vip *vip)
         fault = link_find_excused_fault(vips->link, &vip->address, facts.route->parent);
     }
     facts.is_routed = facts.record->is_bgp;
-    /* A node that is a backend of direct return has the address as any other does. */
+    /* A node that is a backend of direct return has the address on its loopback, as any other
+     * backend does. */
     is_own = link_is_own_address(vips->link, &vip->address) &&
              !(is_direct(facts.record) && link_is_on_loopback(vips->link, &vip->address));
     facts.is_assigned =
@@ -265,8 +268,9 @@ static int update_conflict_check(struct vip *vip, const struct facts *facts, str
                                  &vip->findings, error);
 }
 
-/* An interface that is down doesn't end the translation, so that the flows survive its restart. It
- * ends the probes, which would blame the targets. They also wait until neighbours get answers. */
+/* An interface that is down doesn't end the translation, so that the flows survive its restart.
+ * Such an interface ends the probes, which would blame the targets. The probes also wait until
+ * neighbours get answers. */
 static int update_rules(struct vip *vip, const struct facts *facts, struct error *error)
 {
     struct vips *vips = vip->vips;
@@ -294,7 +298,8 @@ static int update_rules(struct vip *vip, const struct facts *facts, struct error
         rv = forwarding_set(vips->forwarding, vip->health->service, vip->health->version, error);
     }
     if (rv == ERROR_NONE && is_held != vip->is_held) {
-        /* One that attracts clients already was adopted: the kernel still has the earlier rules. */
+        /* A VIP that attracts clients already was adopted: the kernel still has the earlier
+         * rules. */
         bool must_wait = is_held && !vip_attracts(vip);
 
         vip->is_held = is_held;
@@ -306,7 +311,7 @@ static int update_rules(struct vip *vip, const struct facts *facts, struct error
     return rv;
 }
 
-/* Has the kernel trace the checked port of a floating address. It must follow the update of the rules,
+/* Has the kernel trace the checked port of a floating address. Must follow the update of the rules,
  * because the address may have had rules until now, or have them from now on. */
 static int update_traced(struct vip *vip, const struct facts *facts, struct error *error)
 {
@@ -380,7 +385,8 @@ static void update_refusal(struct vip *vip, const struct facts *facts)
                                facts->has_interface && !vip->floating->is_refused;
     if (set_text(vips, &vip->refusal, facts->refusal)) {
         vips->has_news = true;
-        /* The fault of a route is logged once for all its addresses, and a check as a finding. */
+        /* The fault of a route is logged once for all its addresses. A failed check is logged as a
+         * finding. */
         if (facts->refusal != NULL && (!facts->is_floating || vip->floating->is_refused) &&
             (facts->has_interface || !facts->is_valid || facts->route == NULL)) {
             log_vip(LOG_LEVEL_WARNING, "Can't serve an address", vip, facts->refusal);
@@ -487,7 +493,7 @@ int vip_update(struct vip *vip, struct error *error)
                    vip, facts.record,
                    facts.is_valid && facts.has_interface && !facts.is_routed ? facts.route : NULL,
                    error);
-    /* A floating address has its own finding of that topic. */
+    /* A floating address has its own finding of the topic `backends`. */
     if (rv == ERROR_NONE && (!facts.is_floating || had_rules)) {
         rv = update_reach(vip, &facts, error);
     }
@@ -510,7 +516,7 @@ int vip_update(struct vip *vip, struct error *error)
     } else {
         host_path_forget(vip);
     }
-    /* It may be in a batch that was written before this change. */
+    /* VIP may be in a batch of reports that was written before this change. */
     queue_remove(&vip->in_reports);
     enqueue(&vips->reports, &vip->in_reports,
             vips->member_id != 0 && facts.is_assigned && vip->health != NULL &&

@@ -67,7 +67,7 @@ static void on_adopted(void *data, const struct ip *address, const char *parent)
     }
 }
 
-/* Somebody may have flushed the rules since. */
+/* Somebody may have flushed the rules since the earlier run made the offer. */
 static bool adopts_offer(void *data, const struct exported_address *shown)
 {
     struct vips *vips = data;
@@ -293,7 +293,8 @@ static void update_speaker(const struct vips *vips)
 {
     const size_t *counts = vips->states.counts;
     const struct speaker speaker = {
-        /* Others would take an empty server for a recovered one that has deleted its addresses. */
+        /* Other daemons would take an empty server for a recovered server that has deleted its
+         * addresses. */
         .history = vips->catalog.has_had_network ? vips->catalog.history : 0,
         .member_id = vips->member_id,
         .revision = (uint64_t)vips->catalog.revision,

@@ -1,7 +1,8 @@
 /* vips.h - decides what this node does for each listen address, and has the kernel, the link and
- * the prober do it.
+ * the prober do it. A *VIP* (virtual IP address) is a listen address with all that this node knows
+ * of it.
  *
- * An event only marks the addresses that it concerns. vips_settle() then derives for each of them
+ * An event only marks the VIPs that it concerns. vips_settle() then derives for each marked VIP
  * what should be from what is known, and changes the difference. So the order of events is
  * irrelevant, and a delivery of all records disturbs nothing. */
 #ifndef LBSTATE_TRAFFIC_VIPS_H
@@ -22,7 +23,7 @@
 #include "traffic/decisions/vip_failover.h"
 #include "traffic/kernel/forwarding.h"
 
-/* A node may have 10,000 of these, so the order of the fields leaves few gaps. */
+/* A node may have 10,000 VIPs, so the order of the fields leaves few gaps. */
 struct vip {
     struct hash_entry entry;
     struct vips *vips;
@@ -30,27 +31,28 @@ struct vip {
     enum vip_state state; /* Only vip_enter() changes it. */
 
     /* What is known, besides the catalog. */
-    bool is_adopted;       /* An earlier run held it. Only until the member's id is known. */
-    bool is_assigned;      /* To this node, by the store. */
-    bool was_cut_off;      /* It is direct, and had no interface at the last update. */
-    bool awaits_flows;     /* See vips_doubt_flows(). */
-    struct health *health; /* NULL: the kernel has no rules for it. */
+    bool is_adopted;   /* An earlier run held the address. Only until the member's id is known. */
+    bool is_assigned;  /* To this node, by the store. */
+    bool was_cut_off;  /* The VIP is direct, and had no interface at the last update. */
+    bool awaits_flows; /* See vips_doubt_flows(). */
+    struct health *health; /* NULL: the kernel has no rules for the address. */
     struct vip_failover failover;
     struct vip_tie tie;
     struct conflict_check conflict_check;
     char *kernel_refusal;
-    struct floating *floating; /* NULL: it is no floating address. One has no HEALTH. */
+    struct floating *floating; /* NULL: the address doesn't float. If it does, HEALTH is NULL. */
 
     /* What was done. */
     struct service *traced; /* The checked port of a floating address. NULL: there is none. */
     int64_t traced_version; /* Of its record; 0 without one. */
-    uint64_t commit;        /* Takes IS_HELD to the kernel. 0: done. UINT64_MAX: the next one. */
-    bool is_held;           /* The kernel was told to translate its packets. */
+    /* The commit that takes IS_HELD to the kernel. 0: done. UINT64_MAX: the next. */
+    uint64_t commit;
+    bool is_held; /* The kernel was told to translate the address' packets. */
     bool are_rules_stale;
-    bool is_direct;                 /* It counts in N_DIRECT. */
-    char parent[ROUTE_PARENT_SIZE]; /* With which an earlier run has held it. */
+    bool is_direct;                 /* The VIP counts in N_DIRECT. */
+    char parent[ROUTE_PARENT_SIZE]; /* With which an earlier run has held the address. */
     bool is_refused_by_check; /* REFUSAL comes from the check of a floating address' service. */
-    char *refusal;            /* Why this node can't serve it. */
+    char *refusal;            /* Why this node can't serve the address. */
     struct advertisement advertisement;
     struct liveness_address monitored;
     struct address_findings findings;
@@ -83,12 +85,12 @@ struct vips {
     struct advertisements advertisements;
     uint64_t member_id;               /* 0: unknown. */
     bool has_committed;               /* The kernel has taken or refused the first commit. */
-    char failure[ERROR_MESSAGE_SIZE]; /* Why it refuses the table; "": it doesn't. */
+    char failure[ERROR_MESSAGE_SIZE]; /* Why the kernel refuses the table; "": it doesn't. */
     size_t n_assigned;
     size_t n_logged;  /* vips_count_answered() as the log has last said it. */
-    size_t n_refused; /* Without those that only a check refuses. */
-    size_t n_direct;  /* Their records have direct return. */
-    size_t n_tied;    /* Their records have traffic.with. */
+    size_t n_refused; /* Without the VIPs that only a check refuses. */
+    size_t n_direct;  /* VIPs whose records have direct return. */
+    size_t n_tied;    /* VIPs whose records have traffic.with. */
 
     /* Set by the owner. */
     bool is_stopping; /* The daemon expects to be back soon. */
@@ -106,17 +108,17 @@ struct vips {
     struct findings findings;
     int64_t leader_level; /* A lease has no members of a higher level. */
     bool has_news;        /* The next lease differs from the last. */
-    struct queue refused; /* Those that have a refusal. */
-    struct queue reports; /* Their health differs from the stored one. */
-    struct queue yielded; /* Those with the state VIP_YIELDED. */
+    struct queue refused; /* The VIPs that have a refusal. */
+    struct queue reports; /* The VIPs whose health differs from the stored health. */
+    struct queue yielded; /* The VIPs with the state VIP_YIELDED. */
 
     /* Private. */
     uv_loop_t *loop;
     struct hash_table table;
     struct queue marked;
-    struct queue uncommitted; /* Held, and waiting for the next commit, */
-    struct queue committed;   /* or for the kernel; oldest first. */
-    struct queue waiting;     /* For time to pass. Each confirmation marks them. */
+    struct queue uncommitted; /* Held VIPs that wait for the next commit. */
+    struct queue committed;   /* Held VIPs that wait for the kernel; oldest first. */
+    struct queue waiting;     /* VIPs that wait for time to pass. Each confirmation marks them. */
     bool needs_commit;
     bool lacks_memory;
 };
@@ -133,15 +135,15 @@ void vips_close(struct vips *vips);
  * is loaded. After ERROR_NO_MEMORY, VIPS can only be closed. */
 MUST_CHECK int vips_settle(struct vips *vips, struct error *error);
 
-/* NULL: this node knows no record with ADDRESS. Until VIPS is settled, the VIP may lag behind the
- * catalog. */
+/* NULL: this node knows no record with ADDRESS. Until vips_settle() has run, the result may lag
+ * behind the catalog. */
 static inline struct vip *vips_find(const struct vips *vips, const struct ip *address)
 {
     return hash_table_object(hash_table_find(&vips->table, address, sizeof *address), struct vip,
                              entry);
 }
 
-/* Returns the VIP after VIP, or the first one for NULL, in no order. NULL: there is none. */
+/* Returns the entry after VIP, or the first entry for NULL, in no order. NULL: there is none. */
 static inline struct vip *vips_next(const struct vips *vips, const struct vip *vip)
 {
     return hash_table_object(hash_table_next(&vips->table, vip == NULL ? NULL : &vip->entry),
@@ -157,7 +159,7 @@ static inline const struct service *vip_service(const struct vip *vip,
                                                                           : record->service;
 }
 
-/* Has VIP updated when the VIPs are settled. */
+/* Has the next vips_settle() update VIP. */
 static inline void vips_mark(struct vip *vip)
 {
     if (queue_empty(&vip->in_marked)) {
@@ -176,7 +178,7 @@ static inline bool vip_is_answered(const struct vip *vip)
     return vip->state >= VIP_IN_DOUBT;
 }
 
-/* True: it should have it in place of the holder, whether it answers yet or not. */
+/* True: this node should have the address in place of the holder, whether it answers yet or not. */
 static inline bool vip_stands_in(const struct vip *vip)
 {
     return vip_is_wanted(vip) && !vip->is_assigned;
@@ -200,21 +202,21 @@ static inline bool vips_attract(const struct vips *vips)
     return vips_count_answered(vips) > 0 || vips->advertisements.n_offered > 0;
 }
 
-/* True: this node would stand in for a holder if no other one did. */
+/* True: this node would stand in for a holder if no other node did. */
 static inline bool vips_can_stand_in(const struct vips *vips)
 {
     return vips->member_id != 0 && vips->has_committed && vips->failure[0] == '\0' &&
            !vips->is_stopping && !vips->is_leaving;
 }
 
-/* True: it has a place in the line of stand-ins. */
+/* True: this node has a place in the line of stand-ins. */
 static inline bool vips_is_willing(const struct vips *vips)
 {
     return vips_can_stand_in(vips) && !vips->is_evacuated;
 }
 
-/* The node may lack connections of direct return that other nodes have had. It would reset them, so it
- * begins to attract no direct address until vips_note_flows(). */
+/* The node may lack connections of direct return that other nodes have had. The node would reset
+ * those connections, so it begins to attract no direct address until vips_note_flows(). */
 static inline void vips_doubt_flows(struct vips *vips)
 {
     vips->lacks_flows = vips->shares_flows;

@@ -2,7 +2,8 @@
 
 #define PROBE_GAP_US UINT64_C(1000000)
 
-/* Missed probes after which one has left. One that has never answered needs time to speak. */
+/* Missed probes after which a backend counts as gone. A backend that has never answered needs more
+ * time to speak. */
 #define GONE_AFTER      3
 #define MUTE_GONE_AFTER 10
 
@@ -11,7 +12,7 @@ static uint64_t bit(size_t index)
     return UINT64_C(1) << index;
 }
 
-/* ARP_BACKENDS_MAX: there is none. */
+/* Returns ARP_BACKENDS_MAX if no backend has MAC in FAMILY. */
 static size_t find(const struct arp_backends *arp_backends, const struct mac *mac, int family)
 {
     for (size_t i = 0; i < ARP_BACKENDS_MAX; i++) {

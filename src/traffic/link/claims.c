@@ -14,11 +14,11 @@
 #define CHALLENGE_GAP_US       SECOND
 #define REMINDER_GAP_US        (10 * MS) /* For all resting addresses together. */
 
-/* Between two refreshes of all addresses: strangers can cause them. */
+/* The least time between two refreshes of all addresses. Strangers can cause refreshes. */
 #define REFRESH_GAP_US           SECOND
 #define REFRESH_GAP_PER_CLAIM_US (4 * MS)
 
-/* The same for rounds of private challenges. */
+/* The least time between two rounds of private challenges. */
 #define ROUND_GAP_US           (200 * MS)
 #define ROUND_GAP_PER_CLAIM_US (MS / 4)
 
@@ -26,7 +26,8 @@
 #define BURST          3
 #define REACTION_BURST 4
 
-/* Frames in a second that show that the switch doesn't limit ARP, or that it is too late. */
+/* More frames than this in a second show that the switch doesn't limit ARP, or that it is too late
+ * to keep its limit. */
 #define FLOOD 15
 
 static const struct {
@@ -176,7 +177,8 @@ void claims_confirm(struct claims *claims, uint64_t until_us, uint64_t now_us)
     if (was_confirmed || !is_confirmed(claims, now_us)) {
         return;
     }
-    /* Clients wait for the addresses that have just moved here, so the others follow them. */
+    /* Clients wait for the addresses that have just moved here, so those are announced before the
+     * others. */
     take_all(claims, &all);
     while ((claim = first_of(&all)) != NULL) {
         if (claim->is_stand_in) {
@@ -202,8 +204,8 @@ void claims_doubt(struct claims *claims, uint64_t now_us)
     }
 }
 
-/* The answer to a ping directs no traffic here. That to a probe would keep the rightful holder
- * from the address, which only a stand-in should do. */
+/* The answer to a ping directs no traffic here. The answer to a probe would keep the rightful
+ * holder from the address, which only a stand-in should do. */
 bool claims_may_answer(const struct claims *claims, const struct claim *claim,
                        const struct frame *frame, uint64_t now_us)
 {
@@ -230,8 +232,9 @@ static bool may_react(const struct claims *claims, uint64_t now_us)
     return now_us >= pace_due_us(&claims->pace, REACTION_BURST);
 }
 
-/* Beyond the pace a challenge is private, which only some links drop. That of a claim in doubt is urgent.
- * Any other must leave room for the announcements, or frequent requests would hold those up for ever. */
+/* Beyond the pace a challenge is sent as a private frame, which only some links drop. The challenge
+ * of a claim in doubt is urgent. Any other challenge must leave room for the announcements, or
+ * frequent requests would hold those up for ever. */
 static bool challenge(struct claims *claims, struct claim *claim, uint64_t now_us)
 {
     unsigned burst = claims_is_in_doubt(claim) ? REACTION_BURST : BURST - 1;
@@ -247,7 +250,8 @@ void claims_answered(struct claims *claims, struct claim *claim, const struct fr
 {
     if (frame->kind != FRAME_PING && !is_backed(claims, claim, now_us) &&
         now_us >= claim->next_challenge_us) {
-        /* Another holder can't see the answer. Its reaction to the challenge corrects it. */
+        /* Another holder can't see the answer. But that holder sees the challenge, and its reaction
+         * corrects what the neighbour has learnt. */
         challenge(claims, claim, now_us);
     }
 }
@@ -297,7 +301,7 @@ static void win(struct claims *claims, struct claim *claim, enum claim_priority 
     }
 }
 
-/* Both daemons come to the same result. */
+/* Both daemons of a contest come to the same result. False: this node has lost. */
 static bool compare_priorities(struct claims *claims, struct claim *claim,
                                const struct frame *frame, const struct contest *contest,
                                uint64_t now_us)
@@ -305,7 +309,7 @@ static bool compare_priorities(struct claims *claims, struct claim *claim,
     enum claim_priority own = claims_get_priority(claims, claim, contest->is_isolated, now_us);
 
     if (own == PRIORITY_CONFIRMED && frame->priority == PRIORITY_CONFIRMED) {
-        defend(claims, claim, now_us); /* The store is about to end that. */
+        defend(claims, claim, now_us); /* The store is about to drop one of the two holders. */
         return true;
     }
     if (own != frame->priority ? own > frame->priority
@@ -319,9 +323,10 @@ static bool compare_priorities(struct claims *claims, struct claim *claim,
     return false;
 }
 
-/* An announcement has no priority. An announcer that doesn't answer the challenge can't hear this
- * node, so this node announces the address unless it loses before. False: the link carries no
- * private frames, or the claim is in doubt, and the node yields. */
+/* An announcement has no priority, so this node challenges the announcer. An announcer that doesn't
+ * answer the challenge can't hear this node. So this node announces the address unless it loses
+ * before. False: the node yields, because the link carries no private frames or the claim is in
+ * doubt. */
 static bool ask_for_priority(struct claims *claims, struct claim *claim,
                              const struct contest *contest, uint64_t now_us)
 {
@@ -343,8 +348,8 @@ bool claims_contest(struct claims *claims, struct claim *claim, const struct fra
     if (frame->is_private) {
         return compare_priorities(claims, claim, frame, contest, now_us);
     }
-    /* The sender takes this node for dead, and may hear no client either. If this node is the mute one,
-     * its announcements do no harm. */
+    /* The sender takes this node for dead, and may hear no client either. If instead this node's
+     * frames get lost, its announcements do no harm. */
     if (frame->kind == FRAME_CLAIM && contest->is_deaf && !claims_is_in_doubt(claim)) {
         claims->send(claims->data, claim, FRAME_CLAIM, true);
         schedule(claims, claim, CLAIM_ANNOUNCE, now_us);
@@ -366,8 +371,8 @@ bool claims_contest(struct claims *claims, struct claim *claim, const struct fra
     return true;
 }
 
-/* Clients wait for a first announcement. A burst of them may overflow a queue, so the second one of
- * a flood doesn't wait either. Challenges keep the pace by themselves. */
+/* Clients wait for a first announcement. A burst of announcements may overflow a queue, so in a
+ * flood the first repetition doesn't wait either. challenge() keeps the pace by itself. */
 static bool is_rushed(const struct claims *claims, size_t step, uint64_t due_us)
 {
     return step <= CLAIM_CHALLENGE ||
@@ -400,7 +405,7 @@ static bool take_step(struct claims *claims, struct claim *claim, uint64_t now_u
         is_done = challenge(claims, claim, now_us);
     } else if (claim->step == CLAIM_REST && !is_backed(claims, claim, now_us)) {
         is_done = challenge(claims, claim, now_us);
-        /* A node that only sends would take the clients from a holder that it can't hear. */
+        /* A node that can only send would take the clients from a holder that it can't hear. */
         if (claims->is_isolated == NULL || !claims->is_isolated(claims->data, claim)) {
             next = CLAIM_REPEAT_LAST;
         }
@@ -431,8 +436,8 @@ static uint64_t step_due_us(const struct claims *claims, size_t step)
                  step == CLAIM_REST ? claims->next_reminder_us : 0);
 }
 
-/* Claims that don't rest will be announced soon anyway. The round of challenges removes a claim with
- * the worse right before it is announced. */
+/* Claims that don't rest will be announced soon anyway. The round of challenges removes a claim
+ * with the lower priority before that claim is announced. */
 static void refresh(struct claims *claims, uint64_t now_us)
 {
     struct claim *claim;

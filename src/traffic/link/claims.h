@@ -1,5 +1,6 @@
 /* claims.h - decides when this node answers for a held address, announces it, or yields it
- * (doc/development/traffic-protocol.md). It has no socket and no clock. */
+ * (doc/development/traffic-protocol.md). An announcement is a gratuitous ARP, or an unsolicited
+ * neighbour advertisement. The module has no socket and no clock. */
 #ifndef LBSTATE_TRAFFIC_CLAIMS_H
 #define LBSTATE_TRAFFIC_CLAIMS_H
 
@@ -7,11 +8,11 @@
 #include "traffic/link/frame.h"
 #include "traffic/link/pace.h"
 
-/* claims_run() sends a burst of at most so many frames, and wants one call in this time. */
+/* claims_run() sends at most CLAIMS_BURST frames at a time, and wants one call in each period. */
 #define CLAIMS_BURST     32
 #define CLAIMS_PERIOD_MS 4
 
-/* What is done next for a claim. Those that stand first are the most urgent. */
+/* What is done next for a claim. The first steps of the list are the most urgent. */
 enum claim_step {
     CLAIM_ANNOUNCE,
     CLAIM_TRUST, /* Nobody has met the challenges. */
@@ -28,8 +29,8 @@ enum claim_step {
 
 /* How a node comes to answer for an address. */
 struct claim_terms {
-    bool is_stand_in;  /* The store names another holder, so it doesn't confirm the claim. */
-    bool is_announced; /* An earlier run has announced it, so usually no client waits. */
+    bool is_stand_in;  /* The store names another holder, and doesn't confirm the claim. */
+    bool is_announced; /* An earlier run has announced the address, so usually no client waits. */
     bool is_urgent;    /* The holder has just fallen silent, so nobody is challenged. */
     bool is_pulled;    /* For a stand-in: see PRIORITY_PULLED. */
 };
@@ -43,7 +44,7 @@ struct claim {
     bool is_pulled;
     bool is_announced;
     uint64_t due_us;
-    uint64_t next_defence_us; /* The earliest time of each. */
+    uint64_t next_defence_us; /* Each of these three is an earliest time. */
     uint64_t next_foreign_defence_us;
     uint64_t next_challenge_us;
 };
@@ -51,24 +52,24 @@ struct claim {
 /* The claims of one family. */
 struct claims {
     void *data;
-    /* Sends an announcement (FRAME_CLAIM) or a challenge to all. False: it wasn't sent. */
+    /* Sends an announcement (FRAME_CLAIM) or a challenge to all. False: the frame wasn't sent. */
     bool (*send)(void *data, struct claim *claim, enum frame_kind kind, bool is_private);
-    /* True: nobody answers this node on the link of CLAIM. NULL: somebody does. */
+    /* True: nobody answers this node on the link of CLAIM. NULL: the node is never isolated. */
     bool (*is_isolated)(void *data, const struct claim *claim);
     /* CLAIM is new, or claims_is_in_doubt() has another result for it. May be NULL. */
     void (*on_doubt)(void *data, struct claim *claim);
     bool is_paced; /* The frames are ARP. */
 
     /* Private. */
-    struct queue steps[CLAIM_STEPS]; /* Each is ordered by the time that its claims are due. */
+    struct queue steps[CLAIM_STEPS]; /* Each queue is ordered by its claims' due times. */
     size_t n_claims;
     uint64_t confirmed_until_us;
     bool wants_refresh;
-    uint64_t next_refresh_us; /* The earliest time of each. */
+    uint64_t next_refresh_us; /* This and the next are earliest times. */
     uint64_t next_reminder_us;
     struct pace pace;
-    uint64_t rush_start_us; /* Of the second in which */
-    unsigned n_rushed;      /* so many frames were sent regardless of the pace. */
+    uint64_t rush_start_us; /* The start of the second that N_RUSHED counts. */
+    unsigned n_rushed;      /* Frames that were sent regardless of the pace. */
     uint64_t flood_until_us;
     struct queue round; /* The claims that claims_compare() has yet to name. */
     bool wants_round;
@@ -90,18 +91,18 @@ void claims_add(struct claims *claims, struct claim *claim, struct claim_terms t
                 uint64_t now_us);
 void claims_remove(struct claims *claims, struct claim *claim);
 
-/* Changes that one of the terms of CLAIM. */
+/* Changes only the term IS_STAND_IN of CLAIM. */
 void claims_set_stand_in(struct claim *claim, bool is_stand_in);
 
 enum claim_priority claims_get_priority(const struct claims *claims, const struct claim *claim,
                                         bool is_isolated, uint64_t now_us);
 
-/* Another daemon may have some of the addresses, too. Soon sends a private challenge for each that
- * isn't confirmed. */
+/* Another daemon may have some of the addresses, too. Soon sends a private challenge for each
+ * address that isn't confirmed. */
 void claims_compare(struct claims *claims);
 
-/* Neighbours may remember another holder. Soon announces all addresses again. One that isn't confirmed
- * is challenged a second before. */
+/* Neighbours may remember another holder. Soon announces all addresses again. An address that isn't
+ * confirmed gets a challenge a second before. */
 void claims_refresh(struct claims *claims);
 
 /* See link_confirm(). */
@@ -110,8 +111,8 @@ void claims_confirm(struct claims *claims, uint64_t until_us, uint64_t now_us);
 /* The process hasn't run for so long that its addresses may have moved. */
 void claims_doubt(struct claims *claims, uint64_t now_us);
 
-/* True: the node answers FRAME, which is a request, a probe or a ping for the address of CLAIM. After it
- * has sent the answer, it calls claims_answered(). */
+/* True: the node answers FRAME, which is a request, a probe or a ping for the address of CLAIM. The
+ * caller sends the answer, and then calls claims_answered(). */
 bool claims_may_answer(const struct claims *claims, const struct claim *claim,
                        const struct frame *frame, uint64_t now_us);
 void claims_answered(struct claims *claims, struct claim *claim, const struct frame *frame,
@@ -123,7 +124,8 @@ bool claims_is_in_doubt(const struct claim *claim);
 /* A foreign machine has told the neighbours that it has the address of CLAIM. */
 void claims_defend(struct claims *claims, struct claim *claim, uint64_t now_us);
 
-/* No foreign machine has the address now, but neighbours may remember one. Announces it soon. */
+/* No foreign machine has the address now, but neighbours may remember such a machine. Announces the
+ * address soon. */
 void claims_repeat(struct claims *claims, struct claim *claim, uint64_t now_us);
 
 /* Another lbtrafficd has sent FRAME for the address of CLAIM: an announcement, a challenge, or a private
@@ -131,10 +133,10 @@ void claims_repeat(struct claims *claims, struct claim *claim, uint64_t now_us);
 bool claims_contest(struct claims *claims, struct claim *claim, const struct frame *frame,
                     const struct contest *contest, uint64_t now_us);
 
-/* Sends what is due. Frames that are waiting should be read before. */
+/* Sends what is due. The caller should read the waiting frames before. */
 void claims_run(struct claims *claims, uint64_t now_us);
 
-/* Returns when claims_run() has work; CLOCK_NEVER_US if it has none. */
+/* Returns when claims_run() has work, or CLOCK_NEVER_US if there is none. */
 uint64_t claims_due_us(const struct claims *claims);
 
 #endif

@@ -13,8 +13,8 @@
 #define QUESTIONS_PER_TURN                                                                         \
     32 /* Each asks the kernel for the MAC addresses of a record's backends. */
 
-/* Missed probes after which a conflicting host has left. One that has never answered needs time to
- * speak. */
+/* Missed probes after which a conflicting host counts as gone. A host that has never answered needs
+ * more time to speak. */
 #define GONE_AFTER      3
 #define MUTE_GONE_AFTER 6
 
@@ -25,8 +25,9 @@ static const uint64_t delays_us[ACD_STEPS] = {[ACD_PROBE_AGAIN] = FAILOVER_PROBE
                                               [ACD_RECHECK] = 1000 * MS,
                                               [ACD_REST] = 3000 * MS};
 
-/* Change the last byte of an IPv4 address into that of a decoy: one near it and one far from it. A
- * proxy answers for both, and an owner hardly has both. */
+/* These masks change the last byte of an IPv4 address into that of a decoy. One decoy is near the
+ * address, and the other is far from it. A proxy answers for both decoys, and an owner hardly has
+ * both. */
 static const uint8_t decoy_masks[] = {0x05, 0x55};
 #define N_DECOYS   (sizeof decoy_masks)
 #define ALL_DECOYS ((1U << N_DECOYS) - 1)
@@ -43,7 +44,7 @@ static struct acd *next(const struct conflicts *conflicts, const struct acd *acd
                              struct acd, entry);
 }
 
-/* NULL: no ACD entry is due for STEP. */
+/* NULL: no address is due for STEP. */
 static struct acd *first_due(const struct conflicts *conflicts, size_t step, uint64_t now_us)
 {
     const struct queue *queue = &conflicts->steps[step];
@@ -150,7 +151,8 @@ static bool probe(const struct conflicts *conflicts, const struct acd *acd, bool
     return send_frame(conflicts, acd, place_make_frame(&acd->place, FRAME_PROBE), is_paced);
 }
 
-/* A router may be a proxy for other addresses and own this one. Then it answers the echo. */
+/* A router may be a proxy for other addresses, and own the probed address. Such a router answers
+ * the echo. */
 static void test_for_proxy(const struct conflicts *conflicts, const struct acd *acd)
 {
     place_send_echo(&acd->place, &acd->conflict.mac, &conflicts->outlet);
@@ -184,8 +186,8 @@ static void note_arp_backend(struct conflicts *conflicts, struct acd *acd, const
     }
 }
 
-/* A daemon may answer for itself, and not as a backend. That shows only when it stays a conflicting
- * host. */
+/* A daemon may answer for itself, and not as a backend. The difference shows only when the daemon
+ * stays in conflict. */
 static bool is_from_arp_backend(struct conflicts *conflicts, struct acd *acd,
                                 const struct frame *frame, bool is_daemon)
 {
@@ -195,7 +197,7 @@ static bool is_from_arp_backend(struct conflicts *conflicts, struct acd *acd,
                        is_backend(conflicts, acd, &frame->sender))) {
         return true;
     }
-    acd->arp_backends &= ~known; /* It has left the record. */
+    acd->arp_backends &= ~known; /* The sender is no longer a backend of the record. */
     return !is_daemon && !mac_equal(&frame->sender, &acd->proxy) &&
            !(acd->has_conflict && mac_equal(&frame->sender, &acd->conflict.mac)) &&
            conflicts->n_questions++ < QUESTIONS_PER_TURN &&
@@ -212,7 +214,8 @@ static void note_conflict(struct conflicts *conflicts, struct acd *acd, const st
         note_arp_backend(conflicts, acd, &frame->sender, is_answer, now_us);
         return;
     }
-    /* Daemons settle their announcements among themselves. One of release 0.2.0 may be unknown. */
+    /* Daemons settle their announcements among themselves. A daemon of release 0.2.0 may not be
+     * known as a daemon. */
     if (is_answer ? mac_equal(&frame->sender, &acd->proxy)
                   : frame->kind == FRAME_CLAIM && (is_daemon || now_us < acd->moved_until_us)) {
         return;
@@ -268,7 +271,7 @@ static void set_free(struct conflicts *conflicts, struct acd *acd, uint64_t now_
     }
 }
 
-/* Of two daemons with one address, the one that isn't confirmed yields. */
+/* Of two daemons with the same address, the daemon that isn't confirmed yields. */
 static bool is_settled_by_claims(const struct conflicts *conflicts, const struct acd *acd,
                                  const struct frame *frame, uint64_t now_us)
 {
@@ -298,7 +301,8 @@ void conflicts_hear(struct conflicts *conflicts, const struct received_frame *re
     if (frame->kind == FRAME_CLAIM && !frame->is_private && !frame->is_by_proxy) {
         note_conflict(conflicts, acd, frame, is_daemon, now_us);
     } else if (frame->kind == FRAME_REQUEST && acd->arp_backends != 0) {
-        conflicts->on_changed(conflicts->outlet.data, acd); /* Their answers aren't heard here. */
+        /* The backends' answers aren't heard here. */
+        conflicts->on_changed(conflicts->outlet.data, acd);
     } else if (frame->kind == FRAME_ECHO_REPLY) {
         acd->conflict.is_owner = true;
     } else if (frame->kind == FRAME_PING && frame->is_private && !acd->is_free) {
@@ -317,8 +321,8 @@ static bool waits_for_link(const struct conflicts *conflicts, const struct acd *
     return !acd->is_free && segments_are_silent(conflicts->segments, acd->place.interface->index);
 }
 
-/* Judges the conflicting host by what it has done since the last probe. False: it is none any
- * more. */
+/* Judges the conflicting host by what it has done since the last probe. False: the conflict has
+ * ended. */
 static bool keeps_conflict(struct conflicts *conflicts, struct acd *acd, uint64_t now_us)
 {
     struct conflict *conflict = &acd->conflict;
@@ -356,7 +360,8 @@ static bool keeps_conflict(struct conflicts *conflicts, struct acd *acd, uint64_
     return true;
 }
 
-/* An ARP backend may have hidden a true conflicting host, so a new address begins anew. */
+/* An ARP backend may have hidden a true conflicting host, so the probes of a new address begin
+ * anew. */
 static void end_conflict(struct conflicts *conflicts, struct acd *acd, uint64_t now_us)
 {
     if (acd->has_conflict && acd->conflict.is_arp_backend && !acd->is_free) {
@@ -429,7 +434,7 @@ void conflicts_turn(struct conflicts *conflicts, uint64_t now_us)
     conflicts->n_questions = 0;
     while ((acd = first_due(conflicts, ACD_RECHECK, now_us)) != NULL) {
         if (!acd->has_conflict) {
-            /* It starts again as a new address, for which the pace would be too slow. */
+            /* The address starts again as a new address, for which the pace would be too slow. */
             schedule(conflicts, acd, waits_for_link(conflicts, acd) ? ACD_RECHECK : ACD_PROBE,
                      now_us);
         } else if (n++ == RECHECKS_PER_TURN || !probe(conflicts, acd, true)) {
@@ -452,7 +457,7 @@ static void hurry(struct conflicts *conflicts, struct acd *acd)
     if (acd->step == ACD_REST && acd->place.interface != NULL) {
         acd->due_us = 0;
         queue_remove(&acd->link);
-        queue_push(conflicts->steps[ACD_REST].next, &acd->link); /* Before the first. */
+        queue_push(conflicts->steps[ACD_REST].next, &acd->link); /* At the queue's head. */
     }
 }
 
@@ -461,7 +466,7 @@ void conflicts_hurry(struct conflicts *conflicts, const struct ip *address)
     hurry(conflicts, find(conflicts, address));
 }
 
-/* An ARP backend may have given up only the address for which it was asked. */
+/* An ARP backend may have given up only the address for which it was probed. */
 void conflicts_watch_arp_backends(struct conflicts *conflicts, const struct interfaces *interfaces,
                                   uint64_t now_us)
 {

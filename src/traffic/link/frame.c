@@ -45,7 +45,7 @@ enum {
 
     AT_PRIVATE_KIND = 18,
     AT_PRIVATE_FAMILY = 19,
-    AT_PRIVATE_SENDER = 20, /* A bond may replace the one in the header. */
+    AT_PRIVATE_SENDER = 20, /* A bond may replace the sender in the header. */
     AT_PRIVATE_ADDRESS = 26,
     AT_PRIVATE_FLAGS = 42,
     AT_PRIVATE_PRIORITY = 43,
@@ -62,24 +62,24 @@ enum {
     FLAG_CONFIRMED = 8,
 };
 
-#define ND_HOP_LIMIT    255 /* No router has forwarded it. */
+#define ND_HOP_LIMIT    255 /* No router has forwarded the packet. */
 #define ND_ROUTER       0x80
 #define ND_SOLICITED    0x40
 #define ND_OVERRIDE     0x20
 #define ND_OPTION_NONCE 14
 #define ND_OPTION_UNIT  8
 
-/* The header of the C library for these has another struct ip. */
+/* The header of the C library for these constants has another struct ip. */
 #define IP_DF          0x4000
 #define ICMP_ECHOREPLY 0
 #define ICMP_ECHO      8
 
 #define ECHO_SIZE 12
 
-/* Others may use the EtherType, too. */
+/* Other protocols may use the EtherType, too. */
 static const uint8_t private_header[] = {'l', 'b', 's', 't'};
 
-/* The numbers of the kinds in private frames. 0: there is none. */
+/* The numbers of the kinds in private frames. 0: the kind is never private. */
 static const uint8_t private_kinds[] = {
     [FRAME_PING] = 1,  [FRAME_CHALLENGE] = 2,   [FRAME_CLAIM] = 3,    [FRAME_BLOCKED] = 4,
     [FRAME_HELLO] = 5, [FRAME_HELLO_REPLY] = 6, [FRAME_HANDOVER] = 7,
@@ -94,7 +94,7 @@ static const uint8_t arp_header[] = {0, ARPHRD_ETHER, 0x08, 0x00, MAC_SIZE, 4};
 
 static const struct ip all_nodes = {.family = 6, .bytes = {0xff, 0x02, [15] = 1}};
 
-/* As MAC addresses they are unicast and locally administered. */
+/* As MAC addresses, the marks are unicast and locally administered. */
 static const struct mac marks[] = {
     [FRAME_REQUEST] = {{0}},
     [FRAME_PING] = {{0x02, 'l', 'b', 's', 't', 1}},
@@ -160,7 +160,7 @@ static enum frame_kind kind_of_request(const uint8_t *mark)
     return FRAME_REQUEST;
 }
 
-/* That of RFC 1071, which continues SUM. SIZE is even. */
+/* Returns the checksum of RFC 1071, which continues SUM. SIZE is even. */
 static unsigned checksum(size_t sum, const uint8_t *data, size_t size)
 {
     for (size_t at = 0; at < size; at += 2) {
@@ -337,7 +337,7 @@ bool frame_parse_echo(const uint8_t *data, size_t size, const struct ip *source,
     return true;
 }
 
-/* An announcement is a request for the sender's own address (RFC 5227). */
+/* An announcement is a gratuitous ARP: a request for the sender's own address (RFC 5227). */
 static size_t write_arp(const struct frame *frame, uint8_t *out)
 {
     bool is_claim = frame->kind == FRAME_CLAIM;
@@ -380,7 +380,7 @@ static void finish_icmpv6(uint8_t *out, size_t size, const struct ip *source,
 }
 
 /* A request goes to the group even in a unicast frame (RFC 6085). The receiver's kernel would try
- * to forward one that is sent to the address itself. */
+ * to forward a request that is sent to the address itself. */
 static size_t write_nd(const struct frame *frame, uint8_t *out)
 {
     const struct ip *source = &frame->asker;
@@ -412,7 +412,8 @@ static size_t write_nd(const struct frame *frame, uint8_t *out)
     return size;
 }
 
-/* Its one hop keeps a receiver that doesn't translate the address from forwarding it. */
+/* An echo request has one hop. So a receiver that doesn't translate the address doesn't forward the
+ * request. */
 static size_t write_echo(const struct frame *frame, uint8_t *out)
 {
     size_t at = frame->address.family == 4 ? AT_IPV4_END : AT_ND_TYPE;

@@ -6,30 +6,30 @@
 #include "rules/ip.h"
 #include "traffic/net/mac.h"
 
-#define FRAME_SIZE_MAX 94 /* Of those that frame_write() makes. */
+#define FRAME_SIZE_MAX 94 /* Of the frames that frame_write() makes. */
 
 /* In ARP and neighbour discovery, pings, challenges and probes are ordinary requests. They have a
  * mark in a field that other software ignores: the target hardware address, or a nonce option. */
 enum frame_kind {
     FRAME_REQUEST,   /* A neighbour asks who has the address. Never private. */
     FRAME_PING,      /* A member asks whether the holder's daemon is alive. */
-    FRAME_CHALLENGE, /* A holder that isn't confirmed asks whether there is another one. */
+    FRAME_CHALLENGE, /* A holder that isn't confirmed asks whether there is another holder. */
     FRAME_PROBE,     /* A holder asks whether a foreign machine has the address. Never private. */
     FRAME_CLAIM,     /* An answer or an announcement: the sender has the address. */
 
     /* Only private. */
     FRAME_BLOCKED,     /* The address is assigned to the sender, which may not use it. */
     FRAME_HANDOVER,    /* The sender's service behind the floating address fails. */
-    FRAME_HELLO,       /* Asks daemons whether they hear the sender. It has no address, */
-    FRAME_HELLO_REPLY, /* and neither has the answer. */
+    FRAME_HELLO,       /* Asks daemons whether they hear the sender. Has no address. */
+    FRAME_HELLO_REPLY, /* The answer to a hello. Has no address. */
 
     /* ICMP. A reply has only an address. */
     FRAME_ECHO_REQUEST, /* Asks the kernel of the receiver. */
     FRAME_ECHO_REPLY,
 };
 
-/* How good a daemon's right to an address is. Of two daemons that have it, that with the lower
- * priority yields. */
+/* How good a daemon's right to an address is. Of two daemons that have the address, the daemon with
+ * the lower priority yields. */
 enum claim_priority {
     PRIORITY_DOUBTING_STAND_IN, /* These two haven't answered a neighbour yet. */
     PRIORITY_DOUBTING_HOLDER,
@@ -37,41 +37,41 @@ enum claim_priority {
     PRIORITY_ISOLATED_HOLDER,
     PRIORITY_STAND_IN,
     PRIORITY_HOLDER,
-    PRIORITY_PULLED, /* A stand-in that has an address to which this one is tied. */
+    PRIORITY_PULLED, /* A stand-in that has an address to which the claimed one is tied. */
     PRIORITY_CONFIRMED,
 };
 
 /* What each private frame says of its sender. Clusters may share a link, so ids and revisions mean
  * something only within one history. */
 struct speaker {
-    uint64_t history;   /* A hash of that of its records. 0: it has no records. */
+    uint64_t history;   /* A hash of its records' history. 0: the sender has no records. */
     uint64_t member_id; /* 0: unknown. */
-    uint64_t revision;  /* Of its records. */
-    bool is_failing;    /* Clients of one of its addresses fail. */
-    bool is_willing;    /* It would stand in for a holder. */
-    bool is_stopping;   /* It expects to be back soon. */
+    uint64_t revision;  /* Of the sender's records. */
+    bool is_failing;    /* Clients of one of the sender's addresses fail. */
+    bool is_willing;    /* The sender would stand in for a holder. */
+    bool is_stopping;   /* The sender expects to be back soon. */
     bool is_confirmed;  /* By the store. */
 };
 
 struct frame {
     enum frame_kind kind;
     struct ip address; /* What is asked for, or claimed. */
-    /* Who asks, or who is answered; of the same family. All zeros: one without an address. */
+    /* Who asks, or who is answered; of the same family. All zeros: a machine without an address. */
     struct ip asker;
     struct mac sender;
     bool is_unicast;        /* A claim that isn't unicast is an announcement, and has no asker. */
     struct mac receiver;    /* Only if IS_UNICAST. */
-    bool is_private;        /* It has FRAME_PRIVATE_TYPE, and no asker. */
-    bool is_by_proxy;       /* A claim in IPv6 that gives way to any other. It is only parsed. */
-    bool is_router;         /* A claim in IPv6 of a node that forwards. It is only written. */
+    bool is_private;        /* The frame has FRAME_PRIVATE_TYPE, and no asker. */
+    bool is_by_proxy;       /* A claim in IPv6 that gives way to any other. Only parsed. */
+    bool is_router;         /* A claim in IPv6 of a node that forwards. Only written. */
     struct speaker speaker; /* Only private. */
     enum claim_priority priority; /* Only in a private claim or challenge. */
 };
 
-/* Parses an Ethernet frame without a VLAN tag. False: it is of another kind, or invalid. */
+/* Parses an Ethernet frame without a VLAN tag. False: the frame is of another kind, or invalid. */
 bool frame_parse(const uint8_t *data, size_t size, struct frame *ret_frame);
 
-/* Parses what a raw socket has got from SOURCE: an IPv4 packet, or an ICMPv6 message. False: it
+/* Parses what a raw socket has got from SOURCE: an IPv4 packet, or an ICMPv6 message. False: DATA
  * isn't the reply to a FRAME_ECHO_REQUEST. */
 bool frame_parse_echo(const uint8_t *data, size_t size, const struct ip *source,
                       struct frame *ret_frame);

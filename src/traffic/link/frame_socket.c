@@ -69,7 +69,7 @@ static int enlarge_queue(int fd)
 static int open_packet_socket(enum socket_kind kind, int *ret_fd, struct error *error)
 {
     struct sockaddr_ll address = {.sll_family = AF_PACKET, .sll_protocol = htons(protocols[kind])};
-    /* Without a protocol it receives nothing, until it has its filter and is bound. */
+    /* Without a protocol the socket receives nothing, until it has its filter and is bound. */
     int fd = socket(AF_PACKET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
     if (fd < 0 && errno == EPERM) {
@@ -92,7 +92,7 @@ static int open_packet_socket(enum socket_kind kind, int *ret_fd, struct error *
 
 static int pass_only_echo_replies(int fd, bool is_ipv4)
 {
-    uint32_t blocked = ~UINT32_C(1); /* A bit for each type; that of a reply is 0. */
+    uint32_t blocked = ~UINT32_C(1); /* A bit for each type; a reply has the type 0. */
     struct icmp6_filter filter;
 
     if (is_ipv4) {

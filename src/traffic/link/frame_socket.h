@@ -1,7 +1,7 @@
 /* frame_socket.h - a socket for one kind of frame, on all interfaces.
  *
- * It is bound to no interface, so it outlives each of them. A packet socket gets a frame once, on
- * the bridge, bond or VLAN interface that the frame is for, and before the firewall. */
+ * The socket is bound to no interface, so it outlives each of them. A packet socket gets a frame
+ * once, on the bridge, bond or VLAN interface that the frame is for, and before the firewall. */
 #ifndef LBSTATE_TRAFFIC_FRAME_SOCKET_H
 #define LBSTATE_TRAFFIC_FRAME_SOCKET_H
 
@@ -25,7 +25,7 @@ enum socket_kind {
 #define N_FRAME_SOCKETS  (SOCKET_ECHO_IPV6 + 1)
 
 struct received_frame {
-    int interface; /* Its index; 0 for an echo reply. */
+    int interface; /* An index; 0 for an echo reply. */
     struct frame frame;
 };
 

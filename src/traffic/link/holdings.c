@@ -6,9 +6,9 @@
 struct held {
     struct hash_entry entry;
     struct place place;
-    struct claim claim;            /* In the claims while it has an interface. */
-    struct membership *membership; /* IPv6: from its first frame on, which paces the joins. */
-    struct claim_terms terms;      /* Of its next claim. */
+    struct claim claim;            /* In the claims while the address has an interface. */
+    struct membership *membership; /* IPv6: from the first frame on, which paces the joins. */
+    struct claim_terms terms;      /* Of the address' next claim. */
 };
 
 static struct held *find(const struct holdings *holdings, const struct ip *address)
@@ -199,7 +199,8 @@ static void answer(struct holdings *holdings, struct held *held, const struct fr
     struct claims *claims = claims_of(holdings, held);
     struct frame reply = frame_answer(frame, &held->place.interface->mac);
 
-    /* Its private ping is answered. Public ones may have gathered while this process was frozen. */
+    /* The sender's private ping is answered. Public pings may have gathered while this process was
+     * frozen. */
     if (frame->kind == FRAME_PING && !frame->is_private && sender == SENDER_REACHED) {
         return;
     }
@@ -208,7 +209,7 @@ static void answer(struct holdings *holdings, struct held *held, const struct fr
         return;
     }
     if (frame->kind == FRAME_PROBE) {
-        reply.is_private = true; /* It tells the sender that no kernel has answered. */
+        reply.is_private = true; /* This copy tells the asker that no kernel has answered. */
         send_frame(holdings, held, reply);
     }
     claims_answered(claims, &held->claim, frame, now_us);
@@ -218,8 +219,8 @@ static void answer(struct holdings *holdings, struct held *held, const struct fr
     }
 }
 
-/* An announcement that meets this node's first challenges may be from a daemon of release 0.2.0,
- * which has had no other cause to show itself. A kernel would have answered by unicast. */
+/* An announcement that meets this node's first challenges may be from a daemon of release 0.2.0.
+ * Such a daemon has had no other cause to show itself. A kernel would have answered by unicast. */
 static bool is_from_daemon(const struct held *held, enum sender sender)
 {
     return sender == SENDER_UNKNOWN ? claims_is_in_doubt(&held->claim) : sender != SENDER_FOREIGN;
@@ -249,7 +250,7 @@ bool holdings_hear(struct holdings *holdings, const struct received_frame *recei
             .tells_priority = sender >= SENDER_PRIVATE,
             .is_deaf = segments_is_deaf(holdings->segments, received->interface, &frame->sender)};
 
-        /* What has caused one contest has usually caused others. */
+        /* The cause of one contest has usually caused contests for other addresses. */
         if (frame->is_private) {
             holdings_compare(holdings);
         }

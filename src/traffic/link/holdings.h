@@ -1,5 +1,5 @@
 /* holdings.h - the addresses for which this node answers: their interfaces, claims and multicast
- * groups. It has no clock. */
+ * groups. The module has no clock. */
 #ifndef LBSTATE_TRAFFIC_HOLDINGS_H
 #define LBSTATE_TRAFFIC_HOLDINGS_H
 
@@ -11,27 +11,28 @@ struct holdings {
     struct outlet outlet;
     const struct segments *segments; /* Borrowed. */
     bool is_anonymous; /* The node doesn't know its member's id, so it may be no holder. */
-    /* It gets the data of OUTLET. ERROR says why an address isn't in its multicast group. */
+    /* The callbacks get the data of OUTLET. ERROR says why an address isn't in its multicast
+     * group. */
     void (*on_unjoined)(void *data, const struct error *error);
-    /* The same. ADDRESS is about to be announced. */
+    /* ADDRESS is about to be announced. */
     void (*on_announcing)(void *data, const struct ip *address);
-    /* The same. See struct link_options. It may be NULL. */
+    /* See struct link_options. May be NULL. */
     void (*on_doubt)(void *data, const struct ip *address, bool is_in_doubt);
 
     /* Private. */
     struct hash_table held;  /* By address. */
     struct claims claims[2]; /* For IPv4 and IPv6. */
     struct multicast multicast;
-    uint64_t now_us; /* Of the call that sends private frames. */
+    uint64_t now_us; /* The time of the running function, for the priority in private frames. */
 };
 
 /* What is known of a machine that has sent a frame. */
 enum sender {
     SENDER_UNKNOWN,
-    SENDER_FOREIGN, /* It has the frame's address, and is no lbtrafficd. */
+    SENDER_FOREIGN, /* The machine has the frame's address, and is no lbtrafficd. */
     SENDER_DAEMON,
-    SENDER_PRIVATE, /* A daemon that has sent a private frame, */
-    SENDER_REACHED, /* and answers them. */
+    SENDER_PRIVATE, /* A daemon that has sent a private frame. */
+    SENDER_REACHED, /* A daemon that also answers private frames. */
 };
 
 /* The caller has set the public members of HOLDINGS, and zeroed the others. */

@@ -21,7 +21,7 @@
 #define LATENESS_MAX_US (3 * BURST_PERIOD_US)
 
 /* Batches that are read at a time, so that a flood leaves time for other work. Before silence is
- * judged, it is enough for a full queue. */
+ * judged, the limit is high enough for a full queue. */
 #define BATCHES_MAX         8
 #define BATCHES_BEFORE_TURN 256
 
@@ -44,7 +44,7 @@ struct link {
     bool has_missed[N_FRAME_SOCKETS]; /* In this turn, a frame wasn't read in time. */
 
     uint64_t last_awake_us;
-    uint64_t next_burst_us; /* The earliest time of each. */
+    uint64_t next_burst_us; /* This and the next are earliest times. */
     uint64_t next_warning_us;
 
     uv_poll_t polls[N_PACKET_SOCKETS]; /* Echo replies wait for the timers. */
@@ -94,7 +94,8 @@ static bool send_frame(void *data, const struct interface *interface, const stru
     if (code != ERROR_NONE && code != ERROR_UNAVAILABLE) {
         warn(link, "Could not send on the link", LOG_TEXT("error", error.message));
     }
-    /* These test the link. One that refuses them is as dead as one that loses them. */
+    /* Hellos and requests test the link. A link that refuses them is as dead as a link that loses
+     * them. */
     return code == ERROR_NONE || frame->kind == FRAME_HELLO || frame->kind == FRAME_REQUEST;
 }
 
@@ -149,7 +150,7 @@ static uint64_t wake_up(struct link *link)
     return now_us;
 }
 
-/* Gives a public frame the member's id of its sender, if that is known. */
+/* Gives a public frame the member's id of its sender, if the id is known. */
 static enum sender identify(const struct link *link, struct received_frame *received)
 {
     const struct mac *mac = &received->frame.sender;
@@ -171,7 +172,7 @@ static enum sender identify(const struct link *link, struct received_frame *rece
                                                                                   : SENDER_UNKNOWN;
 }
 
-/* A unicast answer may be that of the kernel of the daemon's machine. */
+/* A unicast answer doesn't count: it may come from the kernel of the daemon's machine. */
 static void note_usage(struct link *link, const struct frame *frame)
 {
     if (frame->kind == FRAME_BLOCKED || frame->kind == FRAME_HANDOVER ||
@@ -180,7 +181,8 @@ static void note_usage(struct link *link, const struct frame *frame)
     }
 }
 
-/* The asker may not know yet that the address has left. It must not take this machine for dead. */
+/* The asker may not know yet that the address has left. A hello reply keeps the asker from taking
+ * this machine for dead. */
 static void excuse(struct link *link, const struct interface *interface, const struct frame *ping)
 {
     const struct frame hello = {
@@ -258,8 +260,8 @@ static void schedule_burst(struct link *link)
     }
 }
 
-/* The first health checks of new addresses keep the loop busy. A late burst makes up for that, so that
- * the other addresses are still probed at the full rate. */
+/* The first health checks of new addresses keep the loop busy. A late burst is larger, so that the
+ * other addresses are still probed at the full rate. */
 static unsigned count_probes(const struct link *link, uint64_t now_us)
 {
     uint64_t late_us = now_us - MIN(now_us, link->next_burst_us);
@@ -297,7 +299,7 @@ static void on_frames(uv_poll_t *poll, int status, int events)
     schedule_burst(link);
 }
 
-/* Those that come first get the pace first. */
+/* The modules share the pace, so those that run first here send first. */
 static void on_tick(uv_timer_t *timer)
 {
     struct link *link = timer->data;

@@ -1,6 +1,6 @@
-/* link.h - this node on its Ethernet links: it answers for the addresses that it holds, announces
- * them, and listens for other holders (doc/development/traffic-protocol.md). It follows the changes
- * of the interfaces by itself. All functions and callbacks run on the loop. */
+/* link.h - this node on its Ethernet links. The module answers for the addresses that the node
+ * holds, announces them, and listens for other holders (doc/development/traffic-protocol.md). It
+ * follows the changes of the interfaces by itself. All functions and callbacks run on the loop. */
 #ifndef LBSTATE_TRAFFIC_LINK_H
 #define LBSTATE_TRAFFIC_LINK_H
 
@@ -24,38 +24,41 @@ struct link_options {
      * differ now. */
     void (*on_interfaces)(void *data);
 
-    /* Another lbtrafficd has the better right to the address of FRAME, and this node no longer holds
-     * it. Here and below, a public frame has the member's id too, if its sender is known. */
+    /* Another lbtrafficd has the better right to the address of FRAME, and this node no longer
+     * holds the address. Here and below, a public frame has the member's id too, if its sender is
+     * known. */
     void (*on_yielded)(void *data, const struct frame *frame);
 
-    /* link_inspect() has another result for ADDRESS. It may call no function of the link. */
+    /* link_inspect() has another result for ADDRESS. The callback may call no function of the
+     * link. */
     void (*on_acd_changed)(void *data, const struct ip *address);
 
-    /* Another lbtrafficd serves the address of FRAME, which may be any. With FRAME_BLOCKED it says
-     * that it may not, and with FRAME_HANDOVER that its service fails. It may call
-     * link_release(). */
+    /* Another lbtrafficd serves the address of FRAME, which may be any address. With FRAME_BLOCKED
+     * that daemon says that it may not serve the address. With FRAME_HANDOVER it says that its
+     * service fails. The callback may call link_release(). */
     void (*on_usage)(void *data, const struct frame *frame);
 
     /* Pings were sent, so silences may have grown. */
     void (*on_silence)(void *data);
 
-    /* The held ADDRESS is about to be announced. It may call no function of the link. */
+    /* The held ADDRESS is about to be announced. The callback may call no function of the link. */
     void (*on_announcing)(void *data, const struct ip *address);
 
-    /* True: the machine with MAC, which has taken ADDRESS under ACD, is one of its backends of
-     * direct return. It may call no function of the link. NULL: none is. */
+    /* The machine with MAC has taken ADDRESS, which is under ACD. True: that machine is a backend
+     * of ADDRESS with direct return. The callback may call no function of the link. NULL: no
+     * machine is such a backend. */
     bool (*is_backend)(void *data, const struct ip *address, const struct mac *mac);
 
-    /* The result of link_is_in_doubt() has changed for the held ADDRESS. It may call no function of the
-     * link, and may be NULL. */
+    /* The result of link_is_in_doubt() has changed for the held ADDRESS. The callback may call no
+     * function of the link, and may be NULL. */
     void (*on_doubt)(void *data, const struct ip *address, bool is_in_doubt);
 };
 
 struct link_report {
-    bool is_free;                        /* The node may use the address. It then stays so. */
-    char conflict[MAC_TEXT_SIZE];        /* A foreign machine that has it; "": none. */
-    char interface[INTERFACE_NAME_SIZE]; /* "": it has no working one. */
-    enum segment_fault fault;            /* Of that. */
+    bool is_free;                 /* The node may use the address. Once true, this stays true. */
+    char conflict[MAC_TEXT_SIZE]; /* A foreign machine that has the address; "": none. */
+    char interface[INTERFACE_NAME_SIZE]; /* "": the address has no working interface. */
+    enum segment_fault fault;            /* Of INTERFACE. */
 };
 
 /* ERROR_FORBIDDEN: the process lacks CAP_NET_RAW. ERROR_IO, ERROR_NO_MEMORY. */
@@ -76,7 +79,8 @@ void link_forget_routes(struct link *link);
 /* A daemon that has fallen silent stays in the "links" of a lease for so much longer. */
 void link_set_patience(struct link *link, unsigned patience_ms);
 
-/* Direct return needs no forwarding. While IS_EXCUSED, link_check_route() doesn't demand it. */
+/* Direct return needs no forwarding. While IS_EXCUSED, link_check_route() doesn't demand
+ * forwarding. */
 void link_excuse_forwarding(struct link *link, bool is_excused);
 
 /* Returns what was excused for the route of ADDRESS, or NULL. PARENT may be "". */
@@ -94,16 +98,17 @@ const char *link_name_only_interface(const struct link *link, int family);
  * there from now on. False: out of memory. */
 MUST_CHECK bool link_check_backends(struct link *link, int index, bool *ret_is_cut_off);
 
-/* Writes the array "links" of a lease, and takes the leader's verdict on one of them; see segments_judge(). */
+/* The first writes the array "links" of a lease. The second takes the leader's verdict on one link;
+ * see segments_judge(). */
 void link_write_segments(const struct link *link, struct json_writer *w);
 void link_judge(struct link *link, const char *name, enum split_status verdict,
                 const struct ip *hint);
 
-/* Returns the working interface of ROUTE, or NULL. It is valid until the loop goes on. */
+/* Returns the working interface of ROUTE, or NULL. The result is valid until the loop goes on. */
 const struct interface *link_find_interface(const struct link *link, const struct ip_subnet *route,
                                             const char *parent);
 
-/* The same for one address. PARENT may be "", too. */
+/* As link_find_interface(), for one address. PARENT may be "", too. */
 const struct interface *link_find_place(const struct link *link, const struct ip *address,
                                         const char *parent);
 
@@ -116,7 +121,7 @@ const struct interface *link_next_interface(const struct link *link,
 /* See segments_expect(). */
 void link_expect_neighbour(struct link *link, int index, const struct ip *address);
 
-/* NULL: there is none with INDEX. It is valid until the loop goes on. */
+/* NULL: no interface has INDEX. The result is valid until the loop goes on. */
 const struct interface *link_get_interface(const struct link *link, int index);
 
 /* Returns this node's own address on the link of ADDRESS; see interfaces_find_own(). PARENT may be "". */
@@ -126,11 +131,12 @@ struct ip link_find_own_address(const struct link *link, const struct ip *addres
 /* True: ADDRESS is on an interface of this machine, and not as a floating address. */
 bool link_is_own_address(const struct link *link, const struct ip *address);
 
-/* True: ADDRESS is on the loopback interface, and on no other. */
+/* True: ADDRESS is on the loopback interface, and on no other interface. */
 bool link_is_on_loopback(const struct link *link, const struct ip *address);
 
-/* Watches for foreign machines that have ADDRESS. With IS_NEW it isn't free before a probe of 0.2 s
- * has found none. Calling it again changes only the parent. ERROR_NO_MEMORY. */
+/* Starts address conflict detection (ACD): watches for foreign machines that have ADDRESS. With
+ * IS_NEW the address isn't free before a probe of 0.2 s has found no such machine. A further call
+ * changes only the parent. ERROR_NO_MEMORY. */
 MUST_CHECK int link_start_acd(struct link *link, const struct ip *address, const char *parent,
                               bool is_new, struct error *error);
 void link_stop_acd(struct link *link, const struct ip *address);
@@ -139,50 +145,51 @@ void link_stop_acd(struct link *link, const struct ip *address);
 void link_inspect(const struct link *link, const struct ip *address,
                   struct link_report *ret_report);
 
-/* Gets the backends that take ADDRESS under ACD, and returns their number. ON_ACD_CHANGED follows
- * a change. */
+/* Gets the backends that take ADDRESS on the link, and returns their number. ADDRESS must be under
+ * ACD. ON_ACD_CHANGED follows a change. */
 size_t link_get_arp_backends(const struct link *link, const struct ip *address,
                              struct mac out[ARP_BACKENDS_MAX]);
 
-/* ADDRESS, which is under ACD, is the next one that is probed. */
+/* Makes ADDRESS the next address that is probed. ADDRESS must be under ACD. */
 void link_probe_soon(struct link *link, const struct ip *address);
 
-/* Answers for ADDRESS from now on, whenever it has an interface, and announces it some times. Calling
- * it again changes only the parent and IS_STAND_IN. ERROR_NO_MEMORY. */
+/* Answers for ADDRESS from now on, whenever the address has an interface, and announces it several
+ * times. A further call changes only the parent and IS_STAND_IN. ERROR_NO_MEMORY. */
 MUST_CHECK int link_hold(struct link *link, const struct ip *address, const char *parent,
                          struct claim_terms terms, struct error *error);
 
 /* Does nothing unless ADDRESS is held. */
 void link_release(struct link *link, const struct ip *address);
 
-/* True: the node doesn't answer neighbours for ADDRESS now, because another one may have it. */
+/* True: the node doesn't answer neighbours for ADDRESS now, because another node may have the
+ * address. */
 bool link_is_in_doubt(struct link *link, const struct ip *address);
 
-/* Sends a FRAME_HANDOVER on the interface with INDEX. False: it wasn't sent, as while the store
- * confirms this node, whose leader then moves ADDRESS. */
+/* Sends a FRAME_HANDOVER on the interface with INDEX. False: the frame wasn't sent. None is sent
+ * while the store confirms this node, because the leader then moves ADDRESS. */
 bool link_request_handover(struct link *link, const struct ip *address, int index);
 
-/* The store confirms this node's addresses until UNTIL_US (monotonic). If it didn't just before,
- * they are announced again, because a neighbour may remember another holder. */
+/* The store confirms this node's addresses until UNTIL_US (monotonic). If they weren't confirmed
+ * just before, they are announced again, because a neighbour may remember another holder. */
 void link_confirm(struct link *link, uint64_t until_us);
 
 /* Sets what private frames say of this node, except for IS_CONFIRMED. */
 void link_set_speaker(struct link *link, const struct speaker *speaker);
 
 /* Keeps asking for an address, to learn whether a member is alive. *PINGED is NULL at first; later
- * calls change the address. The link owns it. ERROR_NO_MEMORY. */
+ * calls change the address. The link owns *PINGED. ERROR_NO_MEMORY. */
 MUST_CHECK int link_observe(struct link *link, struct pinged **pinged,
                             const struct ping_order *order, struct error *error);
 
 /* Frees PINGED, which may be NULL. */
 void link_unobserve(struct pinged *pinged);
 
-/* Gets for how long this node has asked without an answer. Time in which it couldn't ask doesn't
- * count. False: PINGED is NULL, or has no working interface. */
+/* Gets for how long this node has asked without an answer. Time in which the node couldn't ask
+ * doesn't count. False: PINGED is NULL, or has no working interface. */
 bool link_get_silence(const struct link *link, const struct pinged *pinged,
                       struct silence *ret_silence);
 
-/* Returns when the member has last answered (monotonic). 0: never, or it isn't observed. */
+/* Returns when the member has last answered (monotonic). 0: never, or the member isn't observed. */
 uint64_t link_get_heard_us(const struct link *link, uint64_t member_id);
 
 /* Asks the link who has ADDRESS. LOOKUP's callback follows within 0.3 s, never from this call, and
@@ -190,7 +197,8 @@ uint64_t link_get_heard_us(const struct link *link, uint64_t member_id);
 void link_look_up(struct link *link, struct lookup *lookup, const struct ip *address,
                   const char *parent);
 
-/* LOOKUP must have been started. Does nothing after its callback. Call it before link_close(). */
+/* LOOKUP must have been started. Does nothing after LOOKUP's callback. To be called before
+ * link_close(). */
 void link_cancel_lookup(struct lookup *lookup);
 
 #endif

@@ -64,7 +64,8 @@ void lookups_hear(struct queue *lookups, const struct received_frame *received)
     }
 }
 
-/* A callback may add and cancel lookups, so they wait in a queue of their own. */
+/* A callback may add and cancel lookups, so the lookups of this turn wait in a queue of their
+ * own. */
 void lookups_turn(struct queue *lookups, const struct outlet *outlet)
 {
     struct queue waiting;

@@ -1,4 +1,5 @@
-/* lookups.h - asks the link who has an address, as a client would. It has no socket and no clock. */
+/* lookups.h - asks the link who has an address, as a client would. The module has no socket and no
+ * clock. */
 #ifndef LBSTATE_TRAFFIC_LOOKUPS_H
 #define LBSTATE_TRAFFIC_LOOKUPS_H
 
@@ -11,13 +12,13 @@
 struct lookup {
     void *data;
     void (*done)(struct lookup *lookup);
-    bool only_locates; /* It finds the interface, and asks nobody. */
+    bool only_locates; /* The lookup finds the interface, and asks nobody. */
 
     /* The result. */
-    char interface[INTERFACE_NAME_SIZE];       /* "": the address has no working one. */
-    char own_mac[MAC_TEXT_SIZE];               /* That of INTERFACE. */
-    bool is_answered;                          /* By this node. */
-    bool is_cut_off;                           /* INTERFACE is, from the other members. */
+    char interface[INTERFACE_NAME_SIZE];       /* "": the address has no working interface. */
+    char own_mac[MAC_TEXT_SIZE];               /* Of INTERFACE. */
+    bool is_answered;                          /* This node answers for the address. */
+    bool is_cut_off;                           /* INTERFACE is cut off from the other members. */
     char macs[LOOKUP_MACS_MAX][MAC_TEXT_SIZE]; /* Of the other machines that have answered. */
     size_t n_macs;
 
@@ -25,7 +26,7 @@ struct lookup {
     struct queue link;
     struct place place;
     unsigned n_turns;
-    struct mac proxy; /* Its answers are ignored. */
+    struct mac proxy; /* A machine whose answers are ignored. */
 };
 
 /* LOOKUPS is a queue of struct lookup, here and below. */

@@ -7,7 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* Each takes about 56 bytes of net.core.optmem_max, which may be only 10,240. */
+/* Each membership takes about 56 bytes of net.core.optmem_max, which may be only 10,240. */
 #define MEMBERSHIPS_PER_SOCKET 128
 
 struct multicast_socket {
@@ -110,7 +110,7 @@ void multicast_leave(struct multicast *multicast, struct membership *membership)
     if (membership == NULL || --membership->n_users > 0) {
         return;
     }
-    /* It fails only for a membership that the socket doesn't have. */
+    /* The call fails only for a membership that the socket doesn't have. */
     (void)set_option(membership, IPV6_LEAVE_GROUP);
     membership->socket->n_memberships--;
     hash_table_remove(&multicast->memberships, &membership->entry);

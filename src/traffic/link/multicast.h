@@ -1,8 +1,8 @@
 /* multicast.h - memberships in IPv6 multicast groups.
  *
  * For a membership the kernel opens the filter of the network card, and reports to switches that
- * snoop on MLD. A socket can have only a few hundred, so they are spread over several. A zeroed
- * struct multicast has none. */
+ * snoop on MLD. A socket can have only a few hundred memberships, so they are spread over several
+ * sockets. A zeroed struct multicast has no membership. */
 #ifndef LBSTATE_TRAFFIC_MULTICAST_H
 #define LBSTATE_TRAFFIC_MULTICAST_H
 
@@ -21,8 +21,8 @@ struct multicast {
 /* Also ends the memberships that are left. */
 void multicast_close(struct multicast *multicast);
 
-/* Joins GROUP on the interface with that index. Those who join the same get the same membership,
- * and each of them leaves it. ERROR_IO, ERROR_NO_MEMORY. */
+/* Joins GROUP on the interface with that index. Callers that join the same group there get the same
+ * membership, and each of them must leave it. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int multicast_join(struct multicast *multicast, int interface, const struct ip *group,
                               struct membership **ret_membership, struct error *error);
 

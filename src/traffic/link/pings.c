@@ -5,7 +5,7 @@
 
 /* Times without an answer. */
 #define PUBLIC_AFTER_MS      200  /* The holder may not know private frames. */
-#define ASK_ALL_AFTER_MS     500  /* Its MAC address may have changed. */
+#define ASK_ALL_AFTER_MS     500  /* The holder's MAC address may have changed. */
 #define PUBLIC_GAP_MS        1000 /* Between two public pings to a holder that stays silent. */
 #define KERNEL_RARE_AFTER_MS 3000 /* A firewall may log each echo request. */
 #define KERNEL_RARE_GAP_MS   5000
@@ -16,13 +16,14 @@
 
 #define KERNEL_LACKING 200 /* Answered quick pings without that proof. */
 
-/* For each holder. Its kernel checks the MAC addresses of all askers by ARP in the same second. */
+/* So many nodes ask each holder's kernel. That kernel checks the MAC addresses of all askers by ARP
+ * in the same second. */
 #define KERNEL_ASKERS 2
 
 struct question {
-    unsigned awaited_ms; /* The time that the last request has for its answer. 0: there is none. */
+    unsigned awaited_ms;   /* The time that the last request has for its answer. 0: none is open. */
     uint64_t n_unanswered; /* In a row. */
-    uint64_t silent_ms;    /* The time that those had. */
+    uint64_t silent_ms;    /* The time that the unanswered requests had. */
 };
 
 enum way {
@@ -43,9 +44,9 @@ struct pinged {
     struct mac mac;
 
     struct question daemon;
-    struct question voice;  /* The same, but any private frame answers it. */
+    struct question voice;  /* As DAEMON, but any private frame is an answer. */
     enum way way;           /* On which the daemon has last answered. */
-    struct speaker speaker; /* By that answer. */
+    struct speaker speaker; /* From the daemon's last answer. */
     bool was_asked_publicly;
     uint64_t next_public_ms; /* The silence at which a public ping is due. */
 
@@ -56,7 +57,7 @@ struct pinged {
     unsigned n_unproven; /* Answered quick pings since the kernel last answered reliably. */
 };
 
-/* Returns the first one for NULL, and NULL after the last one. */
+/* Returns the first entry for NULL, and NULL after the last entry. */
 static struct pinged *next(const struct pings *pings, const struct pinged *pinged)
 {
     struct queue *link = pinged == NULL ? pings->all.next : pinged->link.next;
@@ -258,8 +259,9 @@ void pings_hear(struct pings *pings, const struct received_frame *received, uint
     }
 }
 
-/* The machine that answers public pings may not be the holder, which must get a private one. A
- * holder without private frames tells its stand-in that it is back only after a ping to all. */
+/* The machine that answers public pings may not be the holder, and the holder must get a private
+ * ping. A holder without private frames tells its stand-in that it is back only after a ping to
+ * all. */
 static bool send_ping(const struct pinged *pinged, struct frame frame, bool is_paced,
                       const struct outlet *outlet)
 {
@@ -269,7 +271,7 @@ static bool send_ping(const struct pinged *pinged, struct frame frame, bool is_p
     return outlet->send(outlet->data, pinged->place.interface, &frame, is_paced);
 }
 
-/* A daemon that answers only public pings sends ten of them a second itself, so its link allows
+/* A daemon that answers only public pings sends ten of them a second itself. So the link allows
  * that rate. */
 static void ask_publicly(struct pinged *pinged, const struct outlet *outlet)
 {
@@ -278,7 +280,8 @@ static void ask_publicly(struct pinged *pinged, const struct outlet *outlet)
     bool is_due =
         silent_ms >= pinged->next_public_ms &&
         (pinged->way == WAY_UNKNOWN ? pinged->daemon.awaited_ms > 0 : silent_ms >= PUBLIC_AFTER_MS);
-    /* Silence counts only after the first one, and a dead link can use up the pace for ever. */
+    /* Silence counts only after the first public ping, and a dead link can use up the pace for
+     * ever. */
     bool is_paced = !is_usual && (pinged->was_asked_publicly || pinged->way != WAY_UNKNOWN);
 
     if ((is_usual || is_due) && !(pinged->is_floating && pinged->way == WAY_PRIVATE) &&
@@ -303,7 +306,8 @@ static void ask_daemon(struct pinged *pinged, unsigned interval_ms, const bool *
     enum socket_kind public = pinged->place.address.family == 4 ? SOCKET_ARP : SOCKET_ND;
     bool is_sent;
 
-    /* A holder that was never heard isn't silent before it was asked in both ways. */
+    /* A holder that was never heard isn't silent before it has got both a private and a public
+     * ping. */
     if (has_heard_all[SOCKET_PRIVATE] &&
         (pinged->way == WAY_PRIVATE || (pinged->was_asked_publicly && has_heard_all[public]))) {
         count_silence(&pinged->daemon, interval_ms);

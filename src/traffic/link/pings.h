@@ -1,7 +1,7 @@
 /* pings.h - asks other holders' daemons and kernels for one of their addresses, and measures their
- * silence. It has no socket and no clock.
+ * silence. The module has no socket and no clock.
  *
- * Silence is counted in pings, so time in which this process didn't run adds nothing to it. */
+ * Silence is counted in pings, so time in which this process didn't run adds no silence. */
 #ifndef LBSTATE_TRAFFIC_PINGS_H
 #define LBSTATE_TRAFFIC_PINGS_H
 
@@ -29,15 +29,15 @@ struct ping_order {
 };
 
 struct silence {
-    uint64_t daemon_ms; /* It hasn't answered for the address, */
-    uint64_t voice_ms;  /* or sent any private frame. */
+    uint64_t daemon_ms; /* For so long the daemon hasn't answered for the address. */
+    uint64_t voice_ms;  /* For so long the daemon has sent no private frame. */
 
     /* The kernel has answered reliably, so its silence isn't that of a firewall. */
     bool asks_kernel;
     uint64_t kernel_ms; /* Only if ASKS_KERNEL. */
     bool lacks_kernel;  /* For seconds, only the daemon has answered quick pings reliably. */
 
-    bool is_private;        /* Its last answer was, and came after the last loss of the carrier. */
+    bool is_private; /* The last answer was private, and came after the last loss of the carrier. */
     struct speaker speaker; /* Only if IS_PRIVATE. */
     struct line line;
 };
@@ -46,8 +46,8 @@ struct silence {
 void pings_init(struct pings *pings);
 void pings_close(struct pings *pings);
 
-/* See link_observe(), link_unobserve(), link_get_silence() and link_get_heard_us(). False: out of
- * memory, or it can't ask. */
+/* See link_observe(), link_unobserve(), link_get_silence() and link_get_heard_us(). pings_set()
+ * returns false without memory, and pings_get_silence() if the node can't ask. */
 MUST_CHECK bool pings_set(struct pings *pings, const struct interfaces *interfaces,
                           struct pinged **pinged, const struct ping_order *order);
 void pings_remove(struct pinged *pinged);
@@ -60,9 +60,9 @@ void pings_locate(struct pings *pings, const struct interfaces *interfaces);
 
 void pings_hear(struct pings *pings, const struct received_frame *received, uint64_t now_us);
 
-/* Sends the quick pings, and with IS_TURN all. Ticks are at least PINGS_QUICK_MS apart, and turns
- * PINGS_INTERVAL_MS. HAS_HEARD_ALL says for each socket that all its frames since the last turn were
- * passed to pings_hear(). False: it needs no tick before the next turn. */
+/* Sends the quick pings, and with IS_TURN all pings. Ticks are at least PINGS_QUICK_MS apart, and
+ * turns PINGS_INTERVAL_MS. HAS_HEARD_ALL says for each socket that all its frames since the last
+ * turn were passed to pings_hear(). False: no tick is needed before the next turn. */
 bool pings_tick(struct pings *pings, bool is_turn, const bool has_heard_all[N_FRAME_SOCKETS],
                 const struct outlet *outlet);
 

@@ -8,14 +8,14 @@
 struct place {
     struct ip address;
     char parent[INTERFACE_NAME_SIZE + 1]; /* A name that was cut is still too long to match. */
-    const struct interface *interface;    /* NULL: it has no working one. */
-    uint64_t epoch;                       /* That of INTERFACE, or 0. */
+    const struct interface *interface;    /* NULL: the address has no working interface. */
+    uint64_t epoch;                       /* Of INTERFACE, or 0. */
 };
 
 /* The way to the link. */
 struct outlet {
     void *data;
-    /* False: it wasn't sent. With IS_PACED, ARP isn't sent if too much was lately. A hello or
+    /* False: the frame wasn't sent. With IS_PACED, no ARP is sent beyond the pace. A hello or
      * request that the interface refuses counts as sent. */
     bool (*send)(void *data, const struct interface *interface, const struct frame *frame,
                  bool is_paced);
@@ -24,24 +24,24 @@ struct outlet {
 /* PARENT may be NULL. */
 void place_set_parent(struct place *place, const char *parent);
 
-/* Finds the interface. It must be called after each change of the place or of INTERFACES. True: it
- * is another one now, or it was interrupted. */
+/* Finds the interface. To be called after each change of the place or of INTERFACES. True: the
+ * place has another interface now, or its interface was interrupted. */
 bool place_locate(struct place *place, const struct interfaces *interfaces);
 
-/* True: its interface has that index. */
+/* True: the interface of PLACE has that index. */
 bool place_is_on(const struct place *place, int interface);
 
-/* True: the frame is about the address, and has arrived on its interface. An echo reply may come on
- * any. */
+/* True: the frame is about the address of PLACE, and has arrived on its interface. An echo reply
+ * may come on any interface. */
 bool place_has_frame(const struct place *place, const struct received_frame *received);
 
 /* Returns a frame to all. The place must have an interface. */
 struct frame place_make_frame(const struct place *place, enum frame_kind kind);
 
-/* The same as a private frame. */
+/* As place_make_frame(), but the frame is private. */
 struct frame place_make_private(const struct place *place, enum frame_kind kind);
 
-/* Asks the kernel of RECEIVER for an echo from the address. False: it wasn't sent. */
+/* Asks the kernel of RECEIVER for an echo from the address. False: the request wasn't sent. */
 bool place_send_echo(const struct place *place, const struct mac *receiver,
                      const struct outlet *outlet);
 

@@ -28,20 +28,22 @@
 #define SILENT_AFTER (FAILOVER_SILENT_MS / (HELLO_GAP * PINGS_INTERVAL_MS))
 #define QUIET_AFTER                                                                                \
     (BROADCAST_GAP / HELLO_GAP + 1) /* A daemon that hears nobody only broadcasts its hellos. */
-#define GONE_AFTER 50               /* Then only the broadcast hellos reach it. */
+#define GONE_AFTER 50               /* Then only broadcast hellos reach the daemon. */
 
 #define ROUND_REQUESTS_MIN 4
 #define ROUND_HINTS_MAX    2
 
 struct daemon {
     struct mac mac;
-    bool is_private;        /* It has sent a private frame. */
-    struct speaker speaker; /* By the last one. */
+    bool is_private;        /* The daemon has sent a private frame. */
+    struct speaker speaker; /* From its last private frame. */
     bool awaits_answer;
     unsigned n_unanswered; /* In a row. */
-    uint64_t silent_ms;    /* The time that those had. UINT64_MAX: it has never answered. */
-    unsigned n_quiet;      /* Hellos since its last private frame, up to QUIET_AFTER. */
-    unsigned n_ignored;    /* Hellos that it hasn't answered, although it has spoken after each. */
+    /* The time of the unanswered hellos. UINT64_MAX: the daemon has never answered. */
+    uint64_t silent_ms;
+    unsigned n_quiet; /* Hellos since the daemon's last private frame, up to QUIET_AFTER. */
+    /* Hellos that the daemon hasn't answered, although it has spoken after each. */
+    unsigned n_ignored;
 };
 
 struct neighbour {
@@ -54,23 +56,25 @@ struct segment {
     const struct interface *interface;
     int index;
     uint64_t n_turns;
-    uint32_t
-        unanswered_turns; /* A bit for each in which nobody answered; the lowest is this one. */
+    /* A bit for each turn without an answer. The lowest bit is the present turn. */
+    uint32_t unanswered_turns;
 
-    /* The first of its routes names it, on each member alike. IPv4 sorts first. */
+    /* The first of its routes names the segment, on each member alike. IPv4 sorts first. */
     bool has_route;
     char name[LEASE_LINK_NAME_SIZE];
-    char back_name[LEASE_LINK_NAME_SIZE]; /* Without a route. "": it has led to no backend. */
+    /* The name without a route. "": the segment has led to no backend. */
+    char back_name[LEASE_LINK_NAME_SIZE];
 
     struct daemon daemons[LEASE_HEARD_MAX];
     size_t n_daemons;
-    bool has_lost_daemon;       /* One has fallen silent, and nobody has answered since. */
+    bool has_lost_daemon;       /* A daemon has fallen silent, and nobody has answered since. */
     bool has_answer_after_loss; /* Until segments_take_reunion(). */
-    struct neighbour neighbours[NEIGHBOURS_MAX]; /* The one that was heard last comes first. */
+    struct neighbour neighbours[NEIGHBOURS_MAX]; /* The last one heard comes first. */
     size_t n_neighbours;
-    struct ip expected[EXPECTED_MAX]; /* The one that was named last comes first. */
+    struct ip expected[EXPECTED_MAX]; /* The last one named comes first. */
     size_t n_expected;
-    size_t n_expected_requests; /* And for hints. Since the last answer of any neighbour. */
+    /* Requests for EXPECTED and for hints, since the last answer of any neighbour. */
+    size_t n_expected_requests;
 
     enum split_status verdict;
     unsigned verdict_life; /* Turns. */
@@ -82,10 +86,10 @@ struct segment {
     unsigned n_round_requests;
     unsigned n_round_hints;
     bool has_round_answer;
-    struct ip hint; /* The family 0: there is none that wasn't asked. */
+    struct ip hint; /* The family 0: no hint is left to ask for. */
 };
 
-/* Returns the first one for NULL, and NULL after the last one. */
+/* Returns the first segment for NULL, and NULL after the last segment. */
 static struct segment *next(const struct segments *segments, const struct segment *segment)
 {
     struct queue *link = segment == NULL ? segments->all.next : segment->link.next;
@@ -234,7 +238,7 @@ static size_t index_of_daemon(const struct segment *segment, const struct mac *m
     return i;
 }
 
-/* In a full list it replaces the daemon that has been silent for longest. */
+/* In a full list the new daemon replaces the daemon that has been silent for longest. */
 static struct daemon *add_daemon(struct segment *segment, const struct mac *mac)
 {
     struct daemon *daemon = &segment->daemons[0];
@@ -318,7 +322,7 @@ static bool hear_daemon(struct segment *segment, struct daemon *daemon, const st
         daemon->n_ignored = 0;
         note_contact(segment);
     } else {
-        daemon->n_unanswered = MIN(daemon->n_unanswered, SILENT_AFTER); /* It isn't gone. */
+        daemon->n_unanswered = MIN(daemon->n_unanswered, SILENT_AFTER); /* The daemon isn't gone. */
     }
     return has_returned;
 }
@@ -524,8 +528,8 @@ static bool ask_neighbour(const struct segment *segment, const struct outlet *ou
     return outlet->send(outlet->data, segment->interface, &frame, true);
 }
 
-/* A node may have heard no neighbour yet, or only such that have left. It then asks for the leader's
- * hint, or for an expected machine. One that answers becomes a neighbour. */
+/* A node may have heard no neighbour yet, or only neighbours that have left. The node then asks for
+ * the leader's hint, or for an expected machine. A machine that answers becomes a neighbour. */
 static bool ask_hint(struct segment *segment, const struct outlet *outlet)
 {
     bool is_expected = segment->hint.family == 0 && segment->n_expected > 0;
@@ -555,7 +559,7 @@ static bool has_asked_enough(const struct segment *segment)
             segment->n_round_requests >= segment->n_neighbours);
 }
 
-/* True: it has sent a request. */
+/* True: a request was sent. */
 static bool ask_neighbours(struct segment *segment, const struct outlet *outlet)
 {
     bool is_done = has_asked_enough(segment);
@@ -575,7 +579,7 @@ static bool ask_neighbours(struct segment *segment, const struct outlet *outlet)
 
         end_round(segment, has_asked ? NEIGHBOURS_SILENT : NEIGHBOURS_NONE);
     } else if (segment->result == NEIGHBOURS_NONE || segment->result == NEIGHBOURS_SILENT) {
-        /* If a switch has returned, the other members get a round to notice that, too. */
+        /* If a switch has returned, the other members get a round to notice its return, too. */
         end_round(segment, NEIGHBOURS_UNASKED);
     } else {
         end_round(segment, NEIGHBOURS_ANSWERING);
@@ -593,7 +597,8 @@ static bool reaches_a_daemon(const struct segment *segment)
     return false;
 }
 
-/* Only the neighbours can tell such a node that its link to the clients is dead. */
+/* Only the neighbours can tell a node that reaches no daemon that its link to the clients is
+ * dead. */
 static bool is_alone(const struct segment *segment)
 {
     return segment->has_route && !reaches_a_daemon(segment);

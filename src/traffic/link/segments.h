@@ -1,6 +1,6 @@
 /* segments.h - whom this node reaches through each interface: other daemons, and their neighbours.
- * The leader compares that between the members, to find a link that is dead although it has a
- * carrier (doc/development/traffic-protocol.md). It has no socket and no clock. */
+ * The leader compares these lists between the members, to find a link that is dead although it has
+ * a carrier (doc/development/traffic-protocol.md). The module has no socket and no clock. */
 #ifndef LBSTATE_TRAFFIC_SEGMENTS_H
 #define LBSTATE_TRAFFIC_SEGMENTS_H
 
@@ -12,16 +12,17 @@
 /* What is known to be wrong with the link behind an interface. */
 enum segment_fault {
     SEGMENT_WORKS,
-    SEGMENT_SPLIT,    /* A member isn't reached, and it is unknown whose link is at fault. */
-    SEGMENT_DESERTED, /* The same, or no daemon is reached; and the neighbours are silent. */
-    SEGMENT_CUT_OFF,  /* Another member is better connected. */
+    SEGMENT_SPLIT, /* A member isn't reached, and it is unknown whose link is at fault. */
+    /* The neighbours are silent, and the link is split or no daemon is reached. */
+    SEGMENT_DESERTED,
+    SEGMENT_CUT_OFF, /* Another member is better connected. */
 };
 
 /* This node among the daemons that could stand in for a holder on a link. */
 struct line {
-    unsigned n_others; /* Those that answer and are willing, without the holder. */
-    unsigned
-        n_before;     /* Of those: between the holder and this node, in the circle of member ids. */
+    unsigned n_others; /* The daemons that answer and are willing, without the holder. */
+    /* Those of N_OTHERS between the holder and this node, in the circle of member ids. */
+    unsigned n_before;
     bool is_behind;   /* One of the others, or the holder, has newer records. */
     bool is_split;    /* The link has the fault SEGMENT_SPLIT. */
     bool is_isolated; /* See segments_is_isolated(). */
@@ -35,26 +36,27 @@ struct segments {
 void segments_init(struct segments *segments);
 void segments_close(struct segments *segments);
 
-/* Forgets the routes. Only an interface with a route or with backends sends hellos. */
+/* Forgets the routes. The node sends hellos only on an interface with a route or with backends. */
 void segments_clear_routes(struct segments *segments);
 
 /* Notes that ROUTE with PARENT, which may be "", is on INTERFACE. False: out of memory. */
 MUST_CHECK bool segments_add_route(struct segments *segments, const struct interface *interface,
                                    const struct ip_subnet *route, const char *parent);
 
-/* Notes that INTERFACE, which is in SUBNET, leads to backends. That lasts as long as the interface.
- * False: out of memory. */
+/* Notes that INTERFACE, which is in SUBNET, leads to backends. The note lasts as long as the
+ * interface. False: out of memory. */
 MUST_CHECK bool segments_add_backends(struct segments *segments, const struct interface *interface,
                                       const struct ip_subnet *subnet);
 
-/* Notes that a machine with ADDRESS, such as a gateway, should answer on the interface with INDEX. The
- * last four are asked while no other machine answers. An interface without a route is ignored. */
+/* Notes that a machine with ADDRESS, such as a gateway, should answer on the interface with INDEX.
+ * The last four such machines are asked while no other machine answers. An interface without a
+ * route is ignored. */
 void segments_expect(struct segments *segments, int index, const struct ip *address);
 
 /* The interfaces have changed. */
 void segments_locate(struct segments *segments, const struct interfaces *interfaces);
 
-/* FRAME is from another machine, and has arrived on INTERFACE. Answers a hello. True: its sender is
+/* FRAME is from another machine, and has arrived on INTERFACE. Answers a hello. True: the sender is
  * a daemon that answers again, or for the first time. */
 bool segments_hear(struct segments *segments, const struct interface *interface,
                    const struct frame *frame, const struct outlet *outlet);
@@ -62,14 +64,14 @@ bool segments_hear(struct segments *segments, const struct interface *interface,
 /* True: MAC has sent a frame that only lbtrafficd sends. */
 bool segments_know_daemon(const struct segments *segments, int interface, const struct mac *mac);
 
-/* Returns what the last private frame of MAC has said. NULL: it has sent none. */
+/* Returns what the last private frame of MAC has said. NULL: MAC has sent no private frame. */
 const struct speaker *segments_find_speaker(const struct segments *segments, int interface,
                                             const struct mac *mac);
 
 /* True: the daemon with MAC answers private frames. */
 bool segments_reach_daemon(const struct segments *segments, int interface, const struct mac *mac);
 
-/* True: that daemon keeps sending private frames, but answers no hello. */
+/* True: the daemon with MAC keeps sending private frames, but answers no hello. */
 bool segments_is_deaf(const struct segments *segments, int interface, const struct mac *mac);
 
 /* OWN is this node. Only daemons with its history count. */
@@ -77,18 +79,18 @@ struct line segments_get_line(const struct segments *segments, int interface, ui
                               const struct speaker *own);
 
 /* True: nobody has answered on INTERFACE for two seconds. The last half second doesn't count, so
- * after a repair it still tells whose link was dead. */
+ * after a repair the result still tells whose link was dead. */
 bool segments_is_isolated(const struct segments *segments, int interface);
 
 /* Sends a hello to all daemons at once, so that they learn what private frames say of this node. */
 void segments_broadcast_hello(const struct segments *segments, const struct outlet *outlet);
 
-/* Takes the leader's verdict on the link with that NAME. It lapses unless it is repeated. HINT is
- * the address of another member's neighbour, or NULL. */
+/* Takes the leader's verdict on the link with that NAME. The verdict lapses unless it is repeated.
+ * HINT is the address of another member's neighbour, or NULL. */
 void segments_judge(struct segments *segments, const char *name, enum split_status verdict,
                     const struct ip *hint);
 
-/* Call it every PINGS_INTERVAL_MS; see pings_tick(). True: a fault has changed. */
+/* To be called every PINGS_INTERVAL_MS; see pings_tick(). True: a fault has changed. */
 bool segments_turn(struct segments *segments, const bool has_heard_all[N_FRAME_SOCKETS],
                    const struct outlet *outlet);
 
@@ -101,8 +103,8 @@ enum segment_fault segments_fault(const struct segments *segments, int interface
 /* True: the node has asked its neighbours on INTERFACE, and none has answered lately. */
 bool segments_are_silent(const struct segments *segments, int interface);
 
-/* True: unless the pace lets the node ask a neighbour, some link will become silent, or that of INTERFACE
- * will stay so. */
+/* True: the node needs the pace to ask a neighbour. Otherwise some link will count as silent, or
+ * the link of INTERFACE will stay silent. */
 bool segments_are_asking(const struct segments *segments, int interface);
 
 /* Writes the array "links" of a lease. */
