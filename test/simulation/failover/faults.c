@@ -154,7 +154,7 @@ static void apply_to_power(struct node *node)
 
 static void apply_to_lbstated(struct node *node)
 {
-    struct member *member = &store.members[node->index];
+    struct member *member = &replicas.members[node->index];
 
     if (node->lbstated.runs &&
         (has(STORE_KILLED, node) || has(STORE_EMPTIED, node) != member->is_emptied)) {

@@ -51,7 +51,7 @@ static void finish_write(struct wakeup *wakeup)
 
     wakeup_cancel(wakeup);
     daemon->request = NULL;
-    if (daemon->is_canceled || store.leader != running->node || !store_has_quorum()) {
+    if (daemon->is_canceled || replicas.leader != running->node || !store_has_quorum()) {
         error_set(&request->error, ERROR_NOT_LEADER, "This member no longer leads");
     } else {
         must(request->run(request, NULL, &request->error), &request->error);
@@ -115,7 +115,7 @@ json_t *leader_take_lease(const struct node *sender, const struct buffer *body, 
     struct error error;
     json_t *links;
 
-    running = &store.leader->lbstated;
+    running = &replicas.leader->lbstated;
     must(traffic_body_lease(body->data, body->size, &arena, &lease, &error), &error);
     lease.revision = read_number(query, "revision=");
     lease.patience_ms = read_number(query, "patience_ms=");
@@ -140,7 +140,7 @@ static const char *write_health(const struct traffic_health *health)
     }
     json_writer_init(&w, &text, false);
     json_type_write(&w, &traffic_health_v2_0_json, health);
-    copy = arena_memdup(&store.texts, text.data, text.size);
+    copy = arena_memdup(&replicas.texts, text.data, text.size);
     buffer_close(&text);
     return copy;
 }
@@ -179,7 +179,7 @@ static void on_rebalanced(struct cluster_task *task)
 
 void leader_rebalance(void)
 {
-    running = &store.leader->lbstated;
+    running = &replicas.leader->lbstated;
     if (own()->rebalance.done == NULL) {
         own()->rebalance = (struct cluster_task){.deadline_us = clock_monotonic_us() + 5000000,
                                                  .done = on_rebalanced};
@@ -220,7 +220,7 @@ static void feed(struct wakeup *wakeup)
     struct change_follower *follower = own()->follower;
 
     (void)wakeup;
-    while (follower->revision < store.copies[running->node->index]) {
+    while (follower->revision < replicas.copies[running->node->index]) {
         struct change_entry entry = {.revision = ++follower->revision};
         struct buffer changes = {0};
 
@@ -233,10 +233,10 @@ static void feed(struct wakeup *wakeup)
 
 void leader_note_commit(void)
 {
-    struct lbstated *daemon = &daemons[store.leader->index];
+    struct lbstated *daemon = &daemons[replicas.leader->index];
 
     if (daemon->follower != NULL && daemon->feed.due_ms == 0) {
-        process_wake(&store.leader->lbstated, &daemon->feed, 1, feed);
+        process_wake(&replicas.leader->lbstated, &daemon->feed, 1, feed);
     }
 }
 
@@ -252,7 +252,7 @@ struct change_reader *api_change_log(struct api *api)
 int change_reader_update(struct change_reader *reader, struct db_image **ret_image,
                          struct error *error)
 {
-    reader->position.revision = store.copies[running->node->index];
+    reader->position.revision = replicas.copies[running->node->index];
     return ERROR_NONE;
 }
 
@@ -271,8 +271,8 @@ void change_feed_remove(struct change_feed *feed, struct change_follower *follow
 void leadership_get(const struct leadership *leadership, struct leadership_view *ret_view)
 {
     *ret_view = (struct leadership_view){
-        .place = store.leader == running->node ? LEADERSHIP_HERE : LEADERSHIP_NOWHERE,
-        .epoch = store.epoch};
+        .place = replicas.leader == running->node ? LEADERSHIP_HERE : LEADERSHIP_NOWHERE,
+        .epoch = replicas.epoch};
 }
 
 uint64_t cluster_own_id(const struct cluster *cluster)
@@ -301,12 +301,12 @@ void directory_free(const struct directory *directory)
 {
 }
 
-uint64_t store_image_number(struct store *unused, enum store_kind kind)
+uint64_t store_image_number(struct store *store, enum store_kind kind)
 {
-    return (uint64_t)store.copies[running->node->index];
+    return (uint64_t)replicas.copies[running->node->index];
 }
 
-bool store_traffic_has_records(struct store *unused)
+bool store_traffic_has_records(struct store *store)
 {
     bool has_records = false;
 
@@ -321,7 +321,7 @@ void store_request_init(struct store_request *request)
     *request = (struct store_request){0};
 }
 
-void store_submit(struct store *unused, struct store_request *request)
+void store_submit(struct store *store, struct store_request *request)
 {
     assert(own()->request == NULL);
     own()->request = request;

@@ -55,7 +55,7 @@ static void on_request(struct wakeup *wakeup)
     struct peers *call = (struct peers *)wakeup;
     const struct caller *caller = call->caller;
     const struct node *node = running->node;
-    const struct member *member = &store.members[node->index];
+    const struct member *member = &replicas.members[node->index];
     uint64_t waited_ms = world.now_ms - caller->sent_us / 1000;
     unsigned timeout_ms = caller->options.timeout_ms;
     bool is_awake = process_is_awake(&node->lbstated);
@@ -73,7 +73,7 @@ static void on_request(struct wakeup *wakeup)
         respond(call, 503, NULL, 1);
     } else if (!store_reaches_leader(node)) {
         wakeup_set(wakeup, RETRY_MS, on_request);
-    } else if (member->loses_answers && node != store.leader) {
+    } else if (member->loses_answers && node != replicas.leader) {
         json_decref(ask_leader(caller));
         respond(call, 503, NULL, timeout_ms - waited_ms);
     } else {

@@ -246,7 +246,7 @@ static bool can_serve(const struct node *node, const struct address *address)
 static bool is_confirmed(const struct node *node)
 {
     return store_reaches_leader(node) &&
-           (!store.members[node->index].loses_answers || node == store.leader);
+           (!replicas.members[node->index].loses_answers || node == replicas.leader);
 }
 
 static bool hears_newer_records(const struct node *node, const struct address *address)

@@ -9,7 +9,7 @@
 #define ELECTION_MS       400 /* At least; and up to three times that. */
 #define QUICK_ELECTION_MS 50  /* After the leader's process has ended. */
 
-struct replicas store;
+struct replicas replicas;
 
 static struct state states[REVISIONS_MAX];
 static int64_t head;
@@ -18,14 +18,14 @@ static void (*committed)(void);
 
 void store_reset(void (*on_commit)(void))
 {
-    arena_close(&store.texts);
-    store = (struct replicas){0};
+    arena_close(&replicas.texts);
+    replicas = (struct replicas){0};
     committed = on_commit;
     election_ms = 0;
     head = 1;
     states[head] = (struct state){.revision = head};
     FOR_NODES(node) {
-        store.copies[node->index] = head;
+        replicas.copies[node->index] = head;
     }
 }
 
@@ -42,14 +42,14 @@ const struct state *store_head(void)
 
 static bool takes_part(const struct node *node)
 {
-    return process_is_awake(&node->lbstated) && !store.members[node->index].is_emptied;
+    return process_is_awake(&node->lbstated) && !replicas.members[node->index].is_emptied;
 }
 
 /* True: FROM can send requests to TO. */
 static bool calls(const struct node *from, const struct node *to)
 {
-    const struct member *a = &store.members[from->index];
-    const struct member *b = &store.members[to->index];
+    const struct member *a = &replicas.members[from->index];
+    const struct member *b = &replicas.members[to->index];
 
     return takes_part(from) && takes_part(to) &&
            (from == to ||
@@ -74,19 +74,19 @@ static bool has_majority(const struct node *candidate)
 
 bool store_has_quorum(void)
 {
-    return store.leader != NULL && has_majority(store.leader);
+    return replicas.leader != NULL && has_majority(replicas.leader);
 }
 
 bool store_reaches_leader(const struct node *node)
 {
-    return store_has_quorum() && calls(node, store.leader);
+    return store_has_quorum() && calls(node, replicas.leader);
 }
 
 static void replicate(void)
 {
     FOR_NODES(node) {
-        if (calls(store.leader, node)) {
-            store.copies[node->index] = head;
+        if (calls(replicas.leader, node)) {
+            replicas.copies[node->index] = head;
         }
     }
 }
@@ -108,14 +108,14 @@ static void elect(void)
 {
     unsigned first = random_below(world.n_nodes);
 
-    store.leader = NULL;
-    for (unsigned i = 0; i < world.n_nodes && store.leader == NULL; i++) {
+    replicas.leader = NULL;
+    for (unsigned i = 0; i < world.n_nodes && replicas.leader == NULL; i++) {
         struct node *node = &world.nodes[(first + i) % world.n_nodes];
 
-        if (store.copies[node->index] == head && !store_head()->is_evacuated[node->index] &&
+        if (replicas.copies[node->index] == head && !store_head()->is_evacuated[node->index] &&
             has_majority(node)) {
-            store.leader = node;
-            store.epoch++;
+            replicas.leader = node;
+            replicas.epoch++;
             TRACE("%s leads", node->name);
         }
     }
@@ -123,13 +123,13 @@ static void elect(void)
 
 void store_tick(void)
 {
-    bool has_ended = store.leader != NULL && !store.leader->lbstated.runs;
+    bool has_ended = replicas.leader != NULL && !replicas.leader->lbstated.runs;
 
     if (store_has_quorum()) {
         election_ms = 0;
         replicate();
     } else if (has_ended) {
-        store.leader = NULL;
+        replicas.leader = NULL;
         election_ms = world.now_ms + QUICK_ELECTION_MS +
                       random_below(random_percent(50) ? QUICK_ELECTION_MS : 2 * ELECTION_MS);
     } else if (election_ms == 0) {

@@ -43,7 +43,7 @@ struct replicas {
     int64_t copies[NODES_MAX]; /* The revision of each member's own copy. */
     struct arena texts;        /* Lives as long as the run. */
 };
-extern struct replicas store;
+extern struct replicas replicas;
 
 /* ON_COMMIT is called after each write. */
 void store_reset(void (*on_commit)(void));

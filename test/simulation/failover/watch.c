@@ -151,7 +151,7 @@ static void write_changes(struct buffer *out, const struct state *before, const 
 
 static bool is_emptied(void)
 {
-    return store.members[running->node->index].is_emptied;
+    return replicas.members[running->node->index].is_emptied;
 }
 
 /* Delivers all up to REVISION. An emptied server has only the revision 1. */
@@ -173,7 +173,7 @@ static void deliver(struct lbstate_watch *watch, int64_t revision)
     buffer_printf(&collector->input, "{\"revision\":%" PRId64 ",\"type\":\"progress\"}\n",
                   revision);
     do {
-        event = (struct lbstate_watch_event){0};
+        memset(&event, 0, sizeof event);
         if (collector_next(collector, &event, &failure) != LBSTATE_OK) {
             must(error_set(&error, ERROR_INVALID, "%s", failure.message), &error);
         }
@@ -213,16 +213,16 @@ static void step(struct wakeup *wakeup)
     struct lbstate_watch *watch = (struct lbstate_watch *)wakeup;
     const struct node *node = running->node;
     bool is_local = watch->follower->options.is_local;
-    bool is_served = is_local || is_emptied()
-                         ? process_is_awake(&node->lbstated)
-                         : store_reaches_leader(node) &&
-                               (!store.members[node->index].loses_answers || node == store.leader);
+    bool is_served = is_local || is_emptied() ? process_is_awake(&node->lbstated)
+                                              : store_reaches_leader(node) &&
+                                                    (!replicas.members[node->index].loses_answers ||
+                                                     node == replicas.leader);
 
     if (watch->is_broken || !node->lbstated.runs) {
         lose(watch, "lbstated doesn't run");
     } else if (is_served) {
         int64_t revision = is_emptied() ? 1
-                           : is_local   ? store.copies[node->index]
+                           : is_local   ? replicas.copies[node->index]
                                         : store_head()->revision;
         bool is_new = !watch->is_connected;
 
@@ -247,7 +247,7 @@ void watch_note_commit(void)
         struct lbstate_watch *watch = watches[node->index][0];
 
         if (watch != NULL && watch->is_connected) {
-            bool is_slow = store.members[node->index].is_slow;
+            bool is_slow = replicas.members[node->index].is_slow;
             unsigned delay_ms = 1 + random_below(is_slow ? SLOW_MS_MAX : 8);
 
             if (is_slow || world.now_ms + delay_ms < watch->wakeup.due_ms) {
