@@ -95,6 +95,7 @@ def test_wait_covers_a_standby_until_the_holder_changes(site):
 
     def open_on_standby():
         """Returns a connection that holds up a drain. A late move of the address ends it."""
+        site.router.host.ip(f"route flush {address} metric 1")  # That of an earlier attempt.
         site.set_backends(address, backend(b1))
         holder = await_holder_preferred(site, address, *site.nodes)
         standby = next(node for node in site.nodes if node is not holder)
