@@ -3,6 +3,8 @@
 #include "test/lib/cmocka_all.h"
 #include "test/unit/traffic_watch.h"
 
+#include <stdio.h>
+
 #define OWN     WORLD_NODE_ADDRESS
 #define LAN     "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28','parent':'eth0'}"
 #define KEYS    "'healthcheck':'true','healthcheck.port':'80','healthcheck.interval':'1'"
@@ -199,6 +201,18 @@ static unsigned take_turn(void)
     return world.lifetime_s;
 }
 
+static void set_failover_ms(const char *ms)
+{
+    char network[128];
+
+    snprintf(network, sizeof network,
+             "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28','parent':'eth0',"
+             "'traffic.failover_ms':'%s'}",
+             ms);
+    line("network", "lan", "lan", network);
+    deliver(NULL);
+}
+
 static void test_renewals_pause_if_the_kernel_falls_silent_by_itself(void **state)
 {
     (void)state;
@@ -222,12 +236,12 @@ static void test_renewals_pause_if_the_kernel_falls_silent_by_itself(void **stat
     assert_int_equal(take_turn(), 2);
     assert_int_equal(world.vouch_s, 0);
     world.is_in_doubt = false;
-    vips.liveness.patience_ms = 9200;
+    set_failover_ms("10000");
     assert_int_equal(take_turn(), 16);
     assert_int_equal(world.vouch_s, 12);
 
     /* The rules forget the address, so the lifetime alone must end the kernel's answers. */
-    vips.liveness.patience_ms = 0;
+    set_failover_ms("800");
     restart();
     assert_int_equal(world.lifetime_s, 2);
     assert_int_equal(world.vouch_s, 0);

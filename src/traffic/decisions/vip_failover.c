@@ -245,6 +245,10 @@ void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
         frame->speaker.revision > (uint64_t)vips->catalog.revision) {
         return;
     }
+    /* A sender that is cut off may not know that a third node has the address by now. */
+    if (liveness_id_of(frame) != vip->monitored.group->key.member_id) {
+        return;
+    }
     if (vips->n_tied > 0) {
         ties_gather(vips, describe);
         if (ties_get(vip).is_refused) {

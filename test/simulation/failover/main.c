@@ -19,6 +19,7 @@
 
 #define TICK_MS       25 /* For the store, the faults and the rules. */
 #define START_MS      2500
+#define RESTLESS_MS   150000
 #define LONG_QUIET_MS 35000 /* Longer than each timer of the protocol. */
 
 struct options {
@@ -92,10 +93,14 @@ static void run_for(unsigned ms)
 static void run_quietly(void)
 {
     unsigned quiet_ms = random_percent(8) ? LONG_QUIET_MS : 1500 + random_below(5000);
+    uint64_t start_ms = world.now_ms;
 
     broken_ms = world.now_ms;
     while (!world.has_failed && world.now_ms < broken_ms + quiet_ms) {
         run_for(100);
+        if (broken_ms > start_ms + RESTLESS_MS) {
+            world_fail("no rest: rules are broken for a moment again and again");
+        }
     }
 }
 

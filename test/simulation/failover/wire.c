@@ -39,7 +39,9 @@ static struct host make_host(const char *name, unsigned number, unsigned link, u
 {
     return (struct host){.name = name,
                          .number = number,
-                         .port = {link, at_switch, {{2, 1, 0, 0, (uint8_t)link, (uint8_t)number}}}};
+                         .port = {.link = link,
+                                  .at_switch = at_switch,
+                                  .mac = {{2, 1, 0, 0, (uint8_t)link, (uint8_t)number}}}};
 }
 
 void wire_reset(void)
