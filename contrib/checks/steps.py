@@ -1,10 +1,12 @@
 """Runs commands with logs and time limits, shows their progress, and adds the results."""
 import concurrent.futures
+import contextlib
 import dataclasses
 import os
 import pathlib
 import re
 import shlex
+import signal
 import subprocess
 import threading
 import time
@@ -148,3 +150,6 @@ class Run:
             process.terminate()
         for process in processes:
             process.wait()
+            # timeout ends without passing a signal on that comes just after its fork.
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGTERM)
