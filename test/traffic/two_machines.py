@@ -1,4 +1,5 @@
 """The procedures of doc/cluster.md on two nodes, with and without a third that only votes."""
+import os
 import shlex
 import shutil
 import signal
@@ -35,7 +36,9 @@ class Machines:
                 case ["systemctl", *words]:
                     systemctl(node, words)
                 case ["sudo", "-u", "lbstate", "lbstated", *options]:
-                    node.run(*node.store.command, *options, "--yes")
+                    # test/lsan.supp names the engine's leak by a frame that only this finds.
+                    unwind = os.environ.get("ASAN_OPTIONS", "") + ":fast_unwind_on_malloc=0"
+                    node.run(*node.store.command, *options, "--yes", env={"ASAN_OPTIONS": unwind})
                 case _:
                     script = (f"cd {shlex.quote(str(self.site.lab.folder))}; " +
                               line.replace("n2.example.net", self.n2.ipv4))
