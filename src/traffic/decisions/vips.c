@@ -189,6 +189,11 @@ static bool is_backend(void *data, const struct ip *address, const struct mac *m
     return dsr_backends_have_mac(vips_find(data, address), mac);
 }
 
+static bool is_listen_address(void *data, const struct ip *address)
+{
+    return vips_find(data, address) != NULL;
+}
+
 static void on_announcing(void *data, const struct ip *address)
 {
     floats_on_announcing(vips_find(data, address));
@@ -415,7 +420,8 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
                                       .on_usage = on_usage,
                                       .on_silence = on_silence,
                                       .on_announcing = on_announcing,
-                                      .is_backend = is_backend};
+                                      .is_backend = is_backend,
+                                      .is_listen_address = is_listen_address};
     int rv;
 
     /* The first commit removes what an earlier run has left, even if there are no records. */

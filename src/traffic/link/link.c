@@ -138,6 +138,14 @@ static bool is_backend(void *data, const struct ip *address, const struct mac *m
            link->options.is_backend(link->options.data, address, mac);
 }
 
+static bool is_listen_address(void *data, const struct ip *address)
+{
+    const struct link *link = data;
+
+    return link->options.is_listen_address != NULL &&
+           link->options.is_listen_address(link->options.data, address);
+}
+
 /* Returns the time. Requests that have waited for a frozen process must not be answered blindly. */
 static uint64_t wake_up(struct link *link)
 {
@@ -458,6 +466,7 @@ int link_open(const struct link_options *options, struct link **ret_link, struct
                                          .is_backend = is_backend};
     holdings_init(&link->holdings);
     conflicts_init(&link->conflicts);
+    link->segments.is_listen_address = is_listen_address;
     segments_init(&link->segments);
     queue_init(&link->lookups);
     code = open_sockets(link, error);

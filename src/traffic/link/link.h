@@ -49,6 +49,9 @@ struct link_options {
      * machine is such a backend. */
     bool (*is_backend)(void *data, const struct ip *address, const struct mac *mac);
 
+    /* True: ADDRESS has a record. The callback may call no function of the link, and may be NULL. */
+    bool (*is_listen_address)(void *data, const struct ip *address);
+
     /* The result of link_is_in_doubt() has changed for the held ADDRESS. The callback may call no
      * function of the link, and may be NULL. */
     void (*on_doubt)(void *data, const struct ip *address, bool is_in_doubt);

@@ -281,23 +281,28 @@ static void note_answer(struct segment *segment)
     note_contact(segment);
 }
 
-static void hear_neighbour(struct segment *segment, const struct frame *frame)
+/* A node's kernel speaks for a floating address without its daemon. The address then moves, and the
+ * silence of that kernel says nothing about the link. So a listen address is no neighbour. */
+static void hear_neighbour(const struct segments *segments, struct segment *segment,
+                           const struct frame *frame, const struct outlet *outlet)
 {
     bool is_claim = frame->kind == FRAME_CLAIM;
+    const struct ip *address = is_claim ? &frame->address : &frame->asker;
 
     if (frame->is_unicast) {
         note_answer(segment);
     }
     if ((!is_claim && !frame_has_asker(frame)) ||
-        (frame->address.family == 6 && !segment->interface->has_ipv6)) {
+        (frame->address.family == 6 && !segment->interface->has_ipv6) ||
+        (segments->is_listen_address != NULL &&
+         segments->is_listen_address(outlet->data, address))) {
         return;
     }
     remove_neighbour(segment, &frame->sender);
     segment->n_neighbours += segment->n_neighbours < NEIGHBOURS_MAX;
     memmove(&segment->neighbours[1], &segment->neighbours[0],
             (segment->n_neighbours - 1) * sizeof *segment->neighbours);
-    segment->neighbours[0] =
-        (struct neighbour){frame->sender, is_claim ? frame->address : frame->asker};
+    segment->neighbours[0] = (struct neighbour){frame->sender, *address};
 }
 
 /* True: DAEMON is reached again. */
@@ -366,7 +371,7 @@ bool segments_hear(struct segments *segments, const struct interface *interface,
         return hear_daemon(segment, daemon, frame);
     }
     if (daemon == NULL || !daemon->is_private) {
-        hear_neighbour(segment, frame);
+        hear_neighbour(segments, segment, frame, outlet);
     } else if (is_from_expected(segment, frame)) {
         note_answer(segment); /* A backend on a node whose lbtrafficd may be stopped. */
     }

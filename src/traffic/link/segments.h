@@ -30,7 +30,9 @@ struct line {
 
 struct segments {
     unsigned patience_ms; /* Set by the owner: see link_set_patience(). */
-    struct queue all;     /* Private. */
+    /* Set by the owner. Gets the data of the outlet. NULL: no address is a listen address. */
+    bool (*is_listen_address)(void *data, const struct ip *address);
+    struct queue all; /* Private. */
 };
 
 void segments_init(struct segments *segments);

@@ -18,6 +18,12 @@ echo "$report"
 [ "$(echo "$report" | grep -c ' fault: ')" = 29 ] || fail "not each fault has happened"
 [ "$(echo "$report" | grep -c ' order: ')" = 9 ] || fail "not each order was given"
 
+# These seeds have found faults that the first ones don't.
+rare=22950
+for seed in $rare; do
+    report=$("$simulate" --seed "$seed") || fail "$report"
+done
+
 # A seed runs in a process of its own as it does after other seeds.
 together=$(trace 1 10 | cksum)
 alone=$(for seed in $(seq 10); do trace "$seed" 1; done | cksum)

@@ -297,8 +297,8 @@ bool frame_socket_has_dropped(int fd)
 static void trace_frame(const struct frame *frame)
 {
     static const char *const names[] = {
-        [FRAME_CHALLENGE] = "challenge", [FRAME_PROBE] = "probe",    [FRAME_CLAIM] = "claim",
-        [FRAME_BLOCKED] = "blocked",     [FRAME_HANDOVER] = "offer", [FRAME_ECHO_REPLY] = NULL};
+        [FRAME_CHALLENGE] = "challenge", [FRAME_PROBE] = "probe",        [FRAME_CLAIM] = "claim",
+        [FRAME_BLOCKED] = "blocked",     [FRAME_HANDOVER] = "hand-over", [FRAME_ECHO_REPLY] = NULL};
     char address[IP_TEXT_SIZE];
 
     if (names[frame->kind] == NULL || (frame->is_private && frame->is_unicast)) {
