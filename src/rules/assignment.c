@@ -233,8 +233,8 @@ static struct assignment strand_elsewhere(struct assignment_member *members, siz
     return (struct assignment){0};
 }
 
-/* Returns an evacuated member that can serve SUBJECT, if all others are gone. Without a holder, no node
- * could stand in. */
+/* Returns an evacuated member that can serve SUBJECT, if no other member may do so soon. Without a
+ * holder, no node could stand in. */
 static struct assignment_member *find_last_resort(struct assignment_member *members,
                                                   size_t n_members,
                                                   const struct assignment_subject *subject)
@@ -242,7 +242,8 @@ static struct assignment_member *find_last_resort(struct assignment_member *memb
     struct assignment_member *found = NULL;
 
     for (size_t i = 0; i < n_members; i++) {
-        if (!members[i].is_evacuated && members[i].standing <= STANDING_SERVING) {
+        if (!members[i].is_evacuated && (members[i].standing == STANDING_KEEPING ||
+                                         takes_subject(&members[i], subject, true))) {
             return NULL;
         }
         found = found == NULL && can_serve(&members[i], subject) ? &members[i] : found;

@@ -249,20 +249,20 @@ static void check_address(const struct world *world, size_t i, struct assignment
         was != NULL && (serves(was, i) || (was->standing == STANDING_KEEPING && !old.is_stranded));
     bool has_taker = false;
     bool has_evacuated_taker = false;
-    bool are_others_gone = true;
+    bool awaits_member = false;
 
     for (size_t j = 0; j < world->n_members; j++) {
         const struct assignment_member *member = &world->members[j];
 
         has_taker |= serves(member, i) && !member->is_evacuated;
         has_evacuated_taker |= serves(member, i) && member->is_evacuated;
-        are_others_gone &= member->is_evacuated || member->standing >= STANDING_LOST;
+        awaits_member |= !member->is_evacuated && member->standing == STANDING_KEEPING;
     }
     if (has_taker && !(works && !was->is_evacuated)) {
         assert_true(serves(&world->members[new.member_id - 1], i));
         assert_false(world->members[new.member_id - 1].is_evacuated || new.is_stranded);
     } else if (was == NULL || was->standing == STANDING_LEAVING) {
-        assert_int_equal(new.member_id != 0, has_evacuated_taker && are_others_gone);
+        assert_int_equal(new.member_id != 0, has_evacuated_taker && !awaits_member);
         assert_true(new.member_id == 0 || serves(&world->members[new.member_id - 1], i));
     } else {
         assert_int_equal(new.member_id, old.member_id);

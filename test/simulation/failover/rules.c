@@ -40,7 +40,7 @@ static struct judge {
         uint64_t served_ms;           /* and when it was last served or refused. */
         uint64_t known_ms[HOSTS_MAX]; /* When that host last had the right entry. */
         uint64_t ordered_until_ms;
-        const struct node *conn_sync; /* It must keep the address. NULL: any move is right. */
+        const struct node *keeper; /* It must keep the address. NULL: any move is right. */
         const struct node *answerer[HOSTS_MAX];
         uint64_t answered_ms[HOSTS_MAX]; /* Since then that host has had that one. */
         const char *refusal;             /* The last one that was counted. */
@@ -308,13 +308,14 @@ static bool is_unknown_to_holder(const struct state *known, const struct address
            store_at(watch_revision(holder))->records[address->index].holder.member_id != holder->id;
 }
 
-static bool has_serving_member(void)
+static bool has_serving_member(const struct address *address)
 {
     bool has_any = false;
 
     FOR_NODES(node) {
         has_any |= process_is_awake(&node->lbtrafficd) && is_confirmed(node) &&
-                   !store_head()->is_evacuated[node->index];
+                   !store_head()->is_evacuated[node->index] &&
+                   !wire_port(node, address->link)->is_unplugged;
     }
     return has_any;
 }
@@ -332,7 +333,7 @@ static const char *find_refusal(const struct node *node, const struct address *a
     known = store_at(watch_revision(node));
     if (store_head()->is_evacuated[node->index] &&
         (holder != NULL || address->network == NETWORK_BGP || hears_willing_node(node, address) ||
-         (store_record(address)->holder.member_id == 0 && has_serving_member()))) {
+         (store_record(address)->holder.member_id == 0 && has_serving_member(address)))) {
         return "refusal: the node is evacuated, and another one answers";
     }
     if (holder == NULL && is_served_beyond_split(address)) {
@@ -433,22 +434,22 @@ static bool is_apart(const struct address *address)
 
 static void check_kept(const struct address *address)
 {
-    const struct node **conn_sync = &judge.addresses[address->index].conn_sync;
+    const struct node **keeper = &judge.addresses[address->index].keeper;
     int64_t holder_id = store_record(address)->holder.member_id;
     const struct node *holder = world_find_node(holder_id);
 
     if (world.now_ms < judge.addresses[address->index].ordered_until_ms ||
-        (*conn_sync != NULL &&
-         (is_faulty(*conn_sync) || (holder != *conn_sync && is_preferred(address, holder_id))))) {
-        *conn_sync = NULL;
-    } else if (*conn_sync == NULL) {
+        (*keeper != NULL &&
+         (is_faulty(*keeper) || (holder != *keeper && is_preferred(address, holder_id))))) {
+        *keeper = NULL;
+    } else if (*keeper == NULL) {
         bool is_settled = holder != NULL && !is_faulty(holder) && attracts(holder, address) &&
                           kernel_serves(holder, address) && !is_apart(address);
 
-        *conn_sync = is_settled ? holder : NULL;
-    } else if (holder != *conn_sync) {
+        *keeper = is_settled ? holder : NULL;
+    } else if (holder != *keeper) {
         world_fail("needless move: the leader has taken %s from %s", address->text,
-                   (*conn_sync)->name);
+                   (*keeper)->name);
     } else if (!kernel_serves(holder, address)) {
         world_fail("needless move: %s has given up %s", holder->name, address->text);
     }
@@ -475,7 +476,7 @@ bool rules_check(void)
     judge.holds = true;
     FOR_ADDRESSES(address) {
         if (!store_record(address)->exists) {
-            judge.addresses[address->index].conn_sync = NULL;
+            judge.addresses[address->index].keeper = NULL;
             continue;
         }
         if (address->network != NETWORK_BGP) {
