@@ -1,6 +1,8 @@
 """What direct return needs of a backend, and what is said when it lacks that."""
 import contextlib
 import json
+import signal
+import time
 import types
 
 import pytest
@@ -8,10 +10,13 @@ import pytest
 from direct_health import HASTY, LACKS_ADDRESS, await_reasons, create, get_reasons, targets_of
 from direct_lab import PORT, await_backends, prepare
 from fixture import COMMAND_PAUSE_S, FAMILIES, await_text, running_site
+from holders import translates
 from lab import Failure, wait_for
-from peers import Server, await_answer, await_outcomes
+from peers import UDP, Server, await_answer, await_outcomes
 
 TAKES_ADDRESS = "It takes the listen address on the link; it needs arp_ignore"
+REMINDER_S = 30  # A holder announces its address so often without a cause.
+N_FIRST_ANNOUNCEMENTS = 4  # Of a new holder.
 
 REDIRECT = """table inet direct {{
     chain prerouting {{
@@ -98,6 +103,53 @@ def test_nodes_that_are_backends_need_the_setup_too(keep_for_test):
         await_reasons(site, address, *["online"] * 3)
         await_backends(site.client, address, *site.nodes)
         await_all_well(site, address)
+
+
+def test_a_backend_that_answers_arp_loses_without_a_majority_too(keep_for_test):
+    """It has a site of its own, too."""
+    def get_neighbour():
+        return site.client.run("ip", "neighbour", "show", address)
+
+    def wins_the_client_back():
+        """False: the machine was too slow to show that each request causes an announcement."""
+        end = time.monotonic() + REMINDER_S / 2
+        for _ in range(N_FIRST_ANNOUNCEMENTS + 1):
+            site.client.ip("neighbour flush all")
+            with site.client.make_socket(address, UDP) as client:
+                client.sendto(b"?", (address, 9))
+            if b2.mac not in get_neighbour():  # A kernel answers faster than a daemon.
+                return False
+            wait_for("an announcement", lambda: any(
+                node.mac in get_neighbour() for node in site.nodes), COMMAND_PAUSE_S)
+        return time.monotonic() < end
+
+    def await_winner(among):
+        winner = wait_for("a holder", lambda: next(
+            (node for node in among if translates(node, address)), None), COMMAND_PAUSE_S)
+        wait_for("an announcement after each request", wins_the_client_back, COMMAND_PAUSE_S)
+        await_backends(site.client, address, b1)
+        return winner
+
+    site = keep_for_test(running_site(2))
+    site.add_network()
+    site.lab.await_serving()
+    b1, b2, _ = site.backends
+    address = site.free_address()
+    prepare(b1, address)
+    prepare(b2, address)
+    forget_settings(b2)
+    create(site, [b1, b2], address)
+    await_reasons(site, address, "online", TAKES_ADDRESS)
+    wait_for("each copy to name a holder", lambda: all(
+        each["member"] for node in site.nodes for each in node.request(
+            "GET", "/internal/traffic/status?consistency=local")["addresses"]))
+    for node in site.nodes:
+        node.store.stop(signal.SIGKILL)
+    holder = await_winner(site.nodes)
+
+    print("A stand-in wins, too.")
+    holder.traffic.stop(signal.SIGKILL)
+    await_winner([node for node in site.nodes if node is not holder])
 
 
 def test_setup_is_enough_for_a_backend(site):
