@@ -158,14 +158,21 @@ static bool send_with_pace(void *data, const struct interface *interface, const 
         }
         pace_count(&link->pace, now_us);
     }
-    link->was_asked |=
-        frame->kind == FRAME_REQUEST && mac_equal(&frame->receiver, &link->neighbours[0].sender);
+    link->was_asked |= frame->kind == FRAME_REQUEST &&
+                       ip_compare(&frame->address, &link->neighbours[0].address) == 0;
     return true;
 }
 
+/* What the node knows of a link before it gets its addresses. */
+enum knowledge {
+    HAS_HEARD_NEIGHBOURS,
+    EXPECTS_A_MACHINE /* It has heard nobody, and has asked for its gateway in vain. */
+};
+
 /* The second probes come more often than the turns, so they would get each free place of the pace. No
  * neighbour answers for DEAD_MS. */
-static void probe_many_beside_requests_on(const char *name, unsigned dead_ms)
+static void probe_many_beside_requests_on(const char *name, enum knowledge knowledge,
+                                          unsigned dead_ms)
 {
     const struct interface *asking = interfaces_get(interfaces, (int)if_nametoindex(name));
     struct paced_link link = {
@@ -178,14 +185,21 @@ static void probe_many_beside_requests_on(const char *name, unsigned dead_ms)
 
     assert_non_null(asking);
     conflicts.outlet = (struct outlet){.send = send_with_pace, .data = &link};
+    assert_true(segments_add_route(&segments, asking, &route, ""));
+    if (knowledge == HAS_HEARD_NEIGHBOURS) {
+        segments_hear(&segments, asking, &link.neighbours[0], &conflicts.outlet);
+        segments_hear(&segments, asking, &link.neighbours[1], &conflicts.outlet);
+    } else {
+        segments_expect(&segments, asking->index, &link.neighbours[0].address);
+        for (unsigned turn = 0; turn < 25; turn++, now_us += TURN_US) {
+            segments_turn(&segments, has_heard_all, &conflicts.outlet);
+        }
+    }
     for (unsigned i = 0; i < N_MANY; i++) {
         assert_true(conflicts_add(&conflicts, interfaces, &address, NULL, true, now_us));
         last = conflicts_find(&conflicts, &address);
         assert_true(ip_next(&address, &address));
     }
-    assert_true(segments_add_route(&segments, asking, &route, ""));
-    segments_hear(&segments, asking, &link.neighbours[0], &conflicts.outlet);
-    segments_hear(&segments, asking, &link.neighbours[1], &conflicts.outlet);
     link.neighbours[0].is_unicast = true;
 
     for (unsigned ms = 1; ms <= N_MANY + 200; ms++, now_us += 1000) {
@@ -210,19 +224,25 @@ static void probe_many_beside_requests_on(const char *name, unsigned dead_ms)
 static void many_new_addresses_dont_make_the_link_seem_silent(void **state)
 {
     (void)state;
-    probe_many_beside_requests_on("eth0", 0);
+    probe_many_beside_requests_on("eth0", HAS_HEARD_NEIGHBOURS, 0);
 }
 
 static void many_new_addresses_dont_make_another_link_seem_silent(void **state)
 {
     (void)state;
-    probe_many_beside_requests_on("peer0", 0);
+    probe_many_beside_requests_on("peer0", HAS_HEARD_NEIGHBOURS, 0);
 }
 
 static void many_new_addresses_dont_hide_the_return_of_their_link(void **state)
 {
     (void)state;
-    probe_many_beside_requests_on("eth0", 1300);
+    probe_many_beside_requests_on("eth0", HAS_HEARD_NEIGHBOURS, 1300);
+}
+
+static void many_new_addresses_dont_hide_the_return_of_an_expected_machine(void **state)
+{
+    (void)state;
+    probe_many_beside_requests_on("eth0", EXPECTS_A_MACHINE, 300);
 }
 
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
@@ -235,6 +255,7 @@ int main(void)
         TEST(many_new_addresses_dont_make_the_link_seem_silent),
         TEST(many_new_addresses_dont_make_another_link_seem_silent),
         TEST(many_new_addresses_dont_hide_the_return_of_their_link),
+        TEST(many_new_addresses_dont_hide_the_return_of_an_expected_machine),
     };
 
     wire_isolate();
