@@ -32,7 +32,7 @@ static void on_ready(uv_poll_t *poll, int status, int events)
         if (event->type == LBSTATE_WATCH_DISCONNECTED) {
             options->on_loss(options->data, event->reason->message);
         } else {
-            rv = options->on_event(options->data, event, &follower->failure);
+            options->on_event(options->data, event);
         }
     }
 }

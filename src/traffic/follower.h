@@ -14,8 +14,8 @@ struct follower_options {
     bool is_local; /* Follows this member's own copy, which needs no leader. */
     void *data;
 
-    /* May take the records of EVENT. After an error no further event comes. */
-    int (*on_event)(void *data, const struct lbstate_watch_event *event, struct error *error);
+    /* May take the records of EVENT. */
+    void (*on_event)(void *data, const struct lbstate_watch_event *event);
 
     /* The connection has ended, or an attempt to connect has failed. */
     void (*on_loss)(void *data, const char *reason);
@@ -37,7 +37,7 @@ MUST_CHECK int follower_open(struct follower *follower, const struct follower_op
 /* FOLLOWER may be zeroed or closed. It must live until the loop has ended. */
 void follower_close(struct follower *follower);
 
-/* Returns the error of ON_EVENT, or ERROR_IO if polling has failed. FOLLOWER may be zeroed. */
+/* ERROR_IO: polling has failed. FOLLOWER may be zeroed. */
 MUST_CHECK int follower_check(const struct follower *follower, struct error *error);
 
 #endif

@@ -13,6 +13,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include "config.h"
 
@@ -99,6 +100,23 @@ static void raise_file_limit(void)
     }
 }
 
+static int report_failure(const struct error *error)
+{
+    log_event(LOG_LEVEL_ERROR, "daemon", "Can't run", LOG_TEXT("error", error_name(error->code)),
+              LOG_TEXT("detail", error->message));
+    return error->code == ERROR_FORBIDDEN || error->code == ERROR_CONFLICT ? END_REFUSED
+                                                                           : END_TEMPORARY;
+}
+
+/* With exit(), OpenSSL would free what the thread for TLS still uses. */
+static void give_up(const struct error *error)
+{
+    int end = report_failure(error);
+
+    log_queue_stop();
+    _exit(end);
+}
+
 /* The descriptors end with the process. */
 static int run(const struct traffic_options *options, struct error *error)
 {
@@ -116,7 +134,7 @@ static int run(const struct traffic_options *options, struct error *error)
     rv = rv != ERROR_NONE ? rv : process_drop_privileges(options->socket, error);
     rv = rv != ERROR_NONE ? rv : log_queue_start(error);
     rv = rv != ERROR_NONE ? rv : stop_limit_start(STOP_LIMIT_MS, error);
-    rv = rv != ERROR_NONE ? rv : traffic_run(options, metrics_fd, error);
+    rv = rv != ERROR_NONE ? rv : traffic_run(options, metrics_fd, give_up, error);
     stop_limit_end();
     return rv;
 }
@@ -131,10 +149,7 @@ static int serve(const struct traffic_options *options)
         log_event(LOG_LEVEL_INFO, "daemon", "Stopped");
         return END_DONE;
     }
-    log_event(LOG_LEVEL_ERROR, "daemon", "Can't run", LOG_TEXT("error", error_name(error.code)),
-              LOG_TEXT("detail", error.message));
-    return error.code == ERROR_FORBIDDEN || error.code == ERROR_CONFLICT ? END_REFUSED
-                                                                         : END_TEMPORARY;
+    return report_failure(&error);
 }
 
 int main(int argc, char **argv)

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/xalloc.h"
 #include "rules/failover.h"
 #include "traffic/program.h"
 
@@ -67,11 +68,7 @@ void notifier_note(struct notifier *notifier, const struct ip *address, bool has
         hash_table_find(&notifier->addresses, address, sizeof *address), struct notice, entry);
 
     if (notice == NULL && has && notifier->options.path != NULL) {
-        notice = calloc(1, sizeof *notice);
-        if (notice == NULL) {
-            notifier->lacks_memory = true;
-            return;
-        }
+        notice = xcalloc(1, sizeof *notice);
         notice->address = *address;
         queue_init(&notice->link);
         hash_table_add(&notifier->addresses, &notice->entry, &notice->address, sizeof *address);
@@ -164,14 +161,10 @@ static void plan_held(struct notifier *notifier, uint64_t now_us)
     notifier->doubt_end_us = 0;
 }
 
-int notifier_advance(struct notifier *notifier, bool is_in_doubt, uint64_t now_us,
-                     struct error *error)
+void notifier_advance(struct notifier *notifier, bool is_in_doubt, uint64_t now_us)
 {
     struct error result;
 
-    if (notifier->lacks_memory) {
-        return error_no_memory(error);
-    }
     if (notifier->running != NULL && program_reap(notifier->running, &result)) {
         notifier->running = NULL;
         log_result(notifier, &result);
@@ -181,7 +174,7 @@ int notifier_advance(struct notifier *notifier, bool is_in_doubt, uint64_t now_u
     }
     if (notifier->options.path == NULL || notifier->running != NULL ||
         now_us < notifier->next_call_us) {
-        return ERROR_NONE;
+        return;
     }
     /* Losses come first, because another node is about to start what this one has to stop. */
     if (!queue_empty(&notifier->lost)) {
@@ -192,10 +185,9 @@ int notifier_advance(struct notifier *notifier, bool is_in_doubt, uint64_t now_u
     } else if (notifier->has_begun && !queue_empty(&notifier->gained)) {
         tell_changes(notifier, "gained", &notifier->gained);
     } else {
-        return ERROR_NONE;
+        return;
     }
     notifier->next_call_us = now_us + NOTIFIER_GAP_MS * UINT64_C(1000);
-    return ERROR_NONE;
 }
 
 /* False: the call is stuck, so no other may follow. */

@@ -28,7 +28,6 @@ struct notifier {
     struct hash_table addresses; /* Those that the node has, or of which the program thinks so. */
     struct queue gained;
     struct queue lost;
-    bool lacks_memory;
 
     struct program *running; /* NULL: none. */
     const char *event;       /* Of the last call. */
@@ -46,9 +45,8 @@ void notifier_note(struct notifier *notifier, const struct ip *address, bool has
 
 /* Makes the next call if one is due. Call it ten times a second, when the kernel has what was noted.
  * IS_IN_DOUBT: another node may have an address that this one had before its start or a pause. A failed
- * call is only logged. ERROR_NO_MEMORY: a note is lost, and NOTIFIER can only be closed. */
-MUST_CHECK int notifier_advance(struct notifier *notifier, bool is_in_doubt, uint64_t now_us,
-                                struct error *error);
+ * call is only logged. */
+void notifier_advance(struct notifier *notifier, bool is_in_doubt, uint64_t now_us);
 
 /* Tells the remaining losses, and then that the daemon stops. Blocks for about two seconds at most.
  * NOTIFIER may be zeroed. */

@@ -19,16 +19,16 @@ static void on_identity(void *data, const json_t *metadata)
     }
 }
 
-static int on_event(void *data, const struct lbstate_watch_event *event, struct error *error)
+static void on_event(void *data, const struct lbstate_watch_event *event)
 {
     struct own_copy *copy = data;
 
     if (event->type != LBSTATE_WATCH_ALL || copy->vips->catalog.is_loaded) {
-        return ERROR_NONE;
+        return;
     }
     log_event(LOG_LEVEL_INFO, "store", "No leader answers; serving from this member's own copy",
               LOG_INTEGER("revision", event->revision));
-    return catalog_apply(&copy->vips->catalog, event, error);
+    catalog_apply(&copy->vips->catalog, event);
 }
 
 /* The session's own watch says what is wrong with lbstated. */

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/stop_limit.h"
+#include "base/xalloc.h"
 #include "traffic/kernel/floods.h"
 #include "traffic/metrics.h"
 #include "traffic/near_targets.h"
@@ -33,6 +34,7 @@ struct run {
     struct metrics metrics;
     struct near_targets near_targets;
     struct notifier notifier;
+    void (*give_up)(const struct error *error);
     struct error *error;
     int result;
 };
@@ -44,8 +46,8 @@ static void on_prepare(uv_prepare_t *prepare)
     sync_peers_advance(&run->peers);
     run->result = session_advance(&run->session, run->error);
     if (run->result == ERROR_NONE) {
-        run->result = notifier_advance(&run->notifier, run->vips.states.counts[VIP_IN_DOUBT] > 0,
-                                       clock_monotonic_us(), run->error);
+        notifier_advance(&run->notifier, run->vips.states.counts[VIP_IN_DOUBT] > 0,
+                         clock_monotonic_us());
     }
     if (run->result != ERROR_NONE || session_has_stopped(&run->session)) {
         uv_stop(&run->loop);
@@ -186,9 +188,24 @@ static void finish(struct run *run)
     notifier_close(&run->notifier); /* Last, so that its program delays nothing else. */
 }
 
-int traffic_run(const struct traffic_options *options, int metrics_fd, struct error *error)
+/* A callback of the loop may be in the middle of a change, so finish() can't run. This does only
+ * those of its steps whose effects outlast the process. */
+static void on_no_memory(void *data)
 {
-    struct run run = {.error = error};
+    struct run *run = data;
+
+    stop_limit_begin();
+    vips_part(&run->vips);
+    uv_library_shutdown(); /* Waits for the pool's threads, so that a load of rules is completed. */
+    notifier_close(&run->notifier);
+    error_no_memory(run->error);
+    run->give_up(run->error);
+}
+
+int traffic_run(const struct traffic_options *options, int metrics_fd,
+                void (*give_up)(const struct error *error), struct error *error)
+{
+    struct run run = {.give_up = give_up, .error = error};
     int rv = uv_loop_init(&run.loop);
 
     if (rv != 0) {
@@ -200,11 +217,13 @@ int traffic_run(const struct traffic_options *options, int metrics_fd, struct er
     counters_init(&run.counters, &run.loop);
     uv_prepare_init(&run.loop, &run.prepare);
     uv_timer_init(&run.loop, &run.watchdog);
+    xalloc_set_end(on_no_memory, &run);
     run.result = start(&run, options->socket, metrics_fd, error);
     if (run.result == ERROR_NONE) {
         start_notifier(&run, options);
         serve(&run);
     }
+    xalloc_set_end(NULL, NULL);
     finish(&run);
     return run.result;
 }

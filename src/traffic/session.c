@@ -28,12 +28,11 @@ static uint64_t after_ms(uint64_t start_us, uint64_t ms)
     return start_us + ms * 1000;
 }
 
-static int on_event(void *data, const struct lbstate_watch_event *event, struct error *error)
+static void on_event(void *data, const struct lbstate_watch_event *event)
 {
     struct session *session = data;
     struct catalog *catalog = &session->vips->catalog;
     bool was_emptied = catalog->is_emptied;
-    int rv;
 
     session->revision = event->revision;
     if (!session->is_connected) {
@@ -42,12 +41,11 @@ static int on_event(void *data, const struct lbstate_watch_event *event, struct 
         session->vips->has_news = true;
         session->is_connected = true;
     }
-    rv = catalog_apply(catalog, event, error);
+    catalog_apply(catalog, event);
     if (catalog->is_emptied && !was_emptied) {
         log_event(LOG_LEVEL_ERROR, "store", "All records are gone",
                   LOG_TEXT("reason", REPORTS_EMPTIED));
     }
-    return rv;
 }
 
 static void on_loss(void *data, const char *reason)

@@ -1,6 +1,11 @@
 # Included by the Makefile.am at the top.
 EXTRA_DIST += test/traffic/README.md test/traffic/docker.rules test/traffic/torture/README.md
 
+test_tools += test/traffic/failing-lbtrafficd
+test_traffic_failing_lbtrafficd_SOURCES = src/traffic/main.c test/traffic/failing_allocator.c
+test_traffic_failing_lbtrafficd_LINK = $(LINK) -Wl,--wrap=xcalloc
+test_traffic_failing_lbtrafficd_LDADD = $(traffic_libraries)
+
 # make traffic-torture SEED=7 TIME=1800 TORTURE_FLAGS='--keep-going'
 traffic-torture: lbstated$(EXEEXT) lbtrafficd$(EXEEXT) lbctl$(EXEEXT)
 	$(top_srcdir)/test/traffic/torture/torture.py --time $(TIME) $(SEED:%=--seed %) $(TORTURE_FLAGS)

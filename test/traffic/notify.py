@@ -133,6 +133,33 @@ def test_is_told_of_each_move(site):
     await_told(programs.values(), [], site.nodes)
 
 
+def test_is_told_of_an_end_without_memory(site):
+    node, build = site.node, site.lab.build
+    usual = node.traffic.command
+    lack = site.lab.folder / "no-memory"
+    at = list(usual).index(build / "lbtrafficd")
+    node.traffic.command = [*usual[:at], "env", f"LBSTATE_NO_MEMORY={lack}",
+                            build / "test/traffic/failing-lbtrafficd", *usual[at + 1:]]
+    other(site, node).traffic.stop()
+    program = Program(node, "memory")
+    node.traffic.command = usual
+    address = site.create(site.backends)
+    await_told([program], [address], [node])
+
+    lack.touch()
+    site.write("POST", "networks/lan/addresses", {"listen_address": site.free_address()})
+    node.traffic.reap(os.EX_TEMPFAIL)
+    log = node.traffic.log.read_text()
+    assert '"message":"Can\'t run","error":"out of memory"' in log.splitlines()[-1]
+    assert program.calls()[-1] == ["stopping", address] or KILLED in log
+    assert address in node.run("nft", "list", "table", "inet", "lbstate")
+
+    for each in site.nodes:
+        start(each)
+    site.lab.await_serving()
+    site.delete_all()
+
+
 def test_inherits_nothing(site):
     program = Program(site.node, "look", """[ "$1" = held ] || exit 0
         for each in /proc/$PPID/task/*/mem; do (: <"$each") 2>/dev/null && : >"$0.opened"; done

@@ -363,10 +363,8 @@ void fixture_commit(void)
 
 static void serve(const struct service *service, int64_t tag)
 {
-    struct error error = ERROR_INIT;
-
-    assert_int_equal(forwarding_set(fixture.forwarding, service, tag, &error), ERROR_NONE);
-    assert_int_equal(forwarding_hold(fixture.forwarding, &service->address, true, &error), 0);
+    forwarding_set(fixture.forwarding, service, tag);
+    forwarding_hold(fixture.forwarding, &service->address, true);
     fixture_commit();
 }
 
@@ -381,13 +379,12 @@ void fixture_await_sweep(void)
     struct target target = {.address = lan_address(SERVER_A), .weight = 1, .state = TARGET_DRAIN};
     struct service_port port = {IPPROTO_TCP, 1, 1, false, &target, 1};
     struct service service = {.address = lan_address(250), .ports = &port, .n_ports = 1};
-    struct error error = ERROR_INIT;
 
     is_swept = false;
     serve(&service, SWEEP_TAG);
     while (!is_swept) {
         fixture_step();
     }
-    assert_int_equal(forwarding_remove(fixture.forwarding, &service.address, &error), ERROR_NONE);
+    forwarding_remove(fixture.forwarding, &service.address);
     fixture_commit();
 }

@@ -256,11 +256,12 @@ $(test_unit_test_traffic_floats_OBJECTS): $(client_header)
 test_unit_test_traffic_advertisement_SOURCES = test/unit/test_traffic_advertisement.c $(traffic_watch_sources)
 test_unit_test_traffic_advertisement_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_advertisement_OBJECTS): $(client_header)
-test_unit_test_traffic_routes_SOURCES = test/unit/test_traffic_routes.c $(traffic_watch_sources)
-test_unit_test_traffic_routes_LDADD = $(traffic_test_libraries)
-test_unit_test_traffic_routes_LINK = $(LINK) -Wl,--wrap=malloc
+test_unit_test_traffic_memory_SOURCES = test/unit/test_traffic_memory.c $(traffic_watch_sources)
+test_unit_test_traffic_memory_LDADD = $(traffic_test_libraries)
+test_unit_test_traffic_memory_LINK = $(LINK) -Wl,--wrap=malloc,--wrap=calloc,--wrap=strdup \
+	-Wl,--wrap=clock_monotonic_us
 test_unit_test_traffic_target_routes_LDADD = $(traffic_test_libraries)
-$(test_unit_test_traffic_routes_OBJECTS) $(test_unit_test_traffic_target_routes_OBJECTS): $(client_header)
+$(test_unit_test_traffic_memory_OBJECTS) $(test_unit_test_traffic_target_routes_OBJECTS): $(client_header)
 test_unit_test_traffic_reach_SOURCES = test/unit/test_traffic_reach.c test/unit/traffic_world.c \
 	test/unit/traffic_world.h
 test_unit_test_traffic_reach_LDADD = $(traffic_test_libraries)

@@ -81,8 +81,8 @@ static void probes_cope_with_a_dead_link(void **state)
 
     (void)state;
     conflicts.outlet.send = send_only_ipv4;
-    assert_true(conflicts_add(&conflicts, interfaces, &both[1], NULL, true, now_us));
-    assert_true(conflicts_add(&conflicts, interfaces, &both[0], NULL, true, now_us));
+    conflicts_add(&conflicts, interfaces, &both[1], NULL, true, now_us);
+    conflicts_add(&conflicts, interfaces, &both[0], NULL, true, now_us);
     blocked = conflicts_find(&conflicts, &both[0]);
     answer.interface = blocked->place.interface->index;
     answer.frame.sender = (struct mac){{2, 0, 0, 0, 0, 1}};
@@ -124,7 +124,7 @@ static void addresses_that_awaited_the_link_dont_await_the_pace(void **state)
 
     (void)state;
     conflicts.outlet.send = refuse_paced_probes;
-    assert_true(conflicts_add(&conflicts, interfaces, &route.address, NULL, true, now_us));
+    conflicts_add(&conflicts, interfaces, &route.address, NULL, true, now_us);
     waiting = conflicts_find(&conflicts, &route.address);
     assert_true(segments_add_route(&segments, waiting->place.interface, &route, ""));
     segments_hear(&segments, waiting->place.interface, &heard, &conflicts.outlet);
@@ -196,7 +196,7 @@ static void probe_many_beside_requests_on(const char *name, enum knowledge knowl
         }
     }
     for (unsigned i = 0; i < N_MANY; i++) {
-        assert_true(conflicts_add(&conflicts, interfaces, &address, NULL, true, now_us));
+        conflicts_add(&conflicts, interfaces, &address, NULL, true, now_us);
         last = conflicts_find(&conflicts, &address);
         assert_true(ip_next(&address, &address));
     }

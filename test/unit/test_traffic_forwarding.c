@@ -76,9 +76,8 @@ static struct connection try_udp(int port)
 static void hold(bool is_held)
 {
     struct ip address = lan_address(LISTEN_ADDRESS);
-    struct error error = ERROR_INIT;
 
-    assert_int_equal(forwarding_hold(fixture.forwarding, &address, is_held, &error), ERROR_NONE);
+    forwarding_hold(fixture.forwarding, &address, is_held);
     fixture_commit();
 }
 
@@ -275,7 +274,6 @@ static void affinity_survives_a_new_table_and_a_failure(void **state)
 static void a_udp_socket_follows_the_changes(void **state)
 {
     int fd = open_udp(80);
-    struct error error = ERROR_INIT;
     struct web web;
     int first;
 
@@ -301,7 +299,7 @@ static void a_udp_socket_follows_the_changes(void **state)
 
     web_serve(&web);
     assert_int_equal(lan_exchange(fd).error, 0);
-    assert_int_equal(forwarding_remove(fixture.forwarding, &web.service.address, &error), 0);
+    forwarding_remove(fixture.forwarding, &web.service.address);
     fixture_await_sweep();
     web.service.n_ports = 0;
     fixture_serve(&web.service);
@@ -466,7 +464,6 @@ static void only_a_live_holder_translates_its_own_clients(void **state)
 
 static void many_services_load_in_parts(void **state)
 {
-    struct error error = ERROR_INIT;
     struct web web;
 
     (void)state;
@@ -474,7 +471,7 @@ static void many_services_load_in_parts(void **state)
     for (int i = 1; i <= 1000; i++) {
         web.service.address.bytes[8] = (uint8_t)(i >> 8);
         web.service.address.bytes[9] = (uint8_t)i;
-        assert_int_equal(forwarding_set(fixture.forwarding, &web.service, 1, &error), ERROR_NONE);
+        forwarding_set(fixture.forwarding, &web.service, 1);
     }
     web_serve(&web);
     assert_int_equal(try(CLIENTS, 0, 80).error, 0);
@@ -492,7 +489,6 @@ static void many_services_load_in_parts(void **state)
 
 static void the_translation_of_many_direct_services_follows(void **state)
 {
-    struct error error = ERROR_INIT;
     struct web web;
 
     (void)state;
@@ -502,7 +498,7 @@ static void the_translation_of_many_direct_services_follows(void **state)
     for (int i = 1; i <= 1000; i++) {
         web.service.address.bytes[8] = (uint8_t)(i >> 8);
         web.service.address.bytes[9] = (uint8_t)i;
-        assert_int_equal(forwarding_set(fixture.forwarding, &web.service, 1, &error), ERROR_NONE);
+        forwarding_set(fixture.forwarding, &web.service, 1);
     }
     web.service.address = lan_address(LISTEN_ADDRESS);
     fixture_serve(&web.service);
@@ -549,7 +545,6 @@ static void a_floating_address_keeps_the_flows_of_other_programs(void **state)
 {
     const struct ip address = lan_address(LISTEN_ADDRESS);
     struct service *service = service_from_floating(&address, IPPROTO_TCP, 80);
-    struct error error = ERROR_INIT;
     int fd = open_udp(53);
 
     (void)state;
@@ -557,7 +552,7 @@ static void a_floating_address_keeps_the_flows_of_other_programs(void **state)
     assert_int_equal(lan_exchange(fd).target, SERVER_A);
     assert_true(lan_run(NODE, PUBLISH_PORT("192.0.2.12")));
 
-    assert_int_equal(forwarding_set(fixture.forwarding, service, 1, &error), ERROR_NONE);
+    forwarding_set(fixture.forwarding, service, 1);
     fixture_commit();
     fixture_await_sweep();
     assert_int_equal(lan_exchange(fd).target, SERVER_A);
@@ -618,7 +613,6 @@ static void the_table_loads_with_many_descriptors(void **state)
 
 static void a_refused_service_stops_no_other(void **state)
 {
-    struct error error = ERROR_INIT;
     struct web other;
     struct web web;
 
@@ -628,7 +622,7 @@ static void a_refused_service_stops_no_other(void **state)
     web_init(&other);
     other.service.address = lan_address(LISTEN_ADDRESS + 1);
     other.service.source = SOURCE_CLIENT;
-    assert_int_equal(forwarding_set(fixture.forwarding, &other.service, 1, &error), ERROR_NONE);
+    forwarding_set(fixture.forwarding, &other.service, 1);
     web_serve(&web);
     assert_string_equal(fixture.refusal, "netfilter: a set is full");
     assert_int_equal(fixture.refused.bytes[3], LISTEN_ADDRESS + 1);

@@ -193,15 +193,15 @@ static void hold(const struct node *node, bool is_confirmed)
     const struct ip both[] = {wire_ip(IPV4), wire_ip(IPV6)};
 
     link_confirm(node->link, is_confirmed ? CLOCK_NEVER_US : 0);
-    assert_int_equal(link_hold(node->link, &both[0], NULL, (struct claim_terms){0}, &error), 0);
-    assert_int_equal(link_hold(node->link, &both[1], NULL, (struct claim_terms){0}, &error), 0);
+    link_hold(node->link, &both[0], NULL, (struct claim_terms){0});
+    link_hold(node->link, &both[1], NULL, (struct claim_terms){0});
 }
 
 static void observe(struct node *node, uint64_t member_id, const char *text)
 {
     const struct ping_order order = {.member_id = member_id, .address = wire_ip(text)};
 
-    assert_int_equal(link_observe(node->link, &node->pinged[member_id], &order, &error), 0);
+    link_observe(node->link, &node->pinged[member_id], &order);
 }
 
 static uint64_t silence_ms(const struct node *node, uint64_t member_id)
@@ -495,7 +495,7 @@ static void acd(const struct node *node, const char *text, bool is_new)
 {
     const struct ip address = wire_ip(text);
 
-    assert_int_equal(link_start_acd(node->link, &address, NULL, is_new, &error), 0);
+    link_start_acd(node->link, &address, NULL, is_new);
 }
 
 static bool reports(const struct node *node, const char *text, bool is_free, const char *conflict)
@@ -612,7 +612,7 @@ static void a_stand_in_pings_all_for_an_old_holder(void **state)
     (void)state;
     n_old_pings = n_old_pings_to_all = 0;
     imitate = imitate_old_holder;
-    assert_int_equal(link_observe(a.link, &a.pinged[4], &order, &error), 0);
+    link_observe(a.link, &a.pinged[4], &order);
     WIRE_WAIT(n_old_pings >= 5);
     assert_int_equal(n_old_pings_to_all, n_old_pings);
     observe(&a, 4, IPV4);
@@ -648,7 +648,7 @@ static void announces_thousands_of_addresses(void **state)
     (void)state;
     link_confirm(a.link, CLOCK_NEVER_US);
     for (unsigned i = 0; i < 2 * N_MANY; i++) {
-        assert_int_equal(link_hold(a.link, &both[i % 2], NULL, (struct claim_terms){0}, &error), 0);
+        link_hold(a.link, &both[i % 2], NULL, (struct claim_terms){0});
         assert_true(ip_next(&both[i % 2], &both[i % 2]));
     }
     WIRE_WAIT(n_announced == 2 * N_MANY);

@@ -43,9 +43,7 @@ static void note(const char *text, bool has)
 
 static void advance(bool is_in_doubt)
 {
-    struct error error;
-
-    assert_int_equal(notifier_advance(&notifier, is_in_doubt, now_us, &error), ERROR_NONE);
+    notifier_advance(&notifier, is_in_doubt, now_us);
 }
 
 /* The notifier's clock stands still meanwhile, so no further call begins. */

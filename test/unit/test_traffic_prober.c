@@ -89,11 +89,10 @@ static struct check *add_known(struct ip address, uint8_t protocol, unsigned por
 {
     const struct service_check target = TARGET(address, protocol, (uint16_t)port, status);
     struct check *check = &checks[n_checks++];
-    struct error error;
 
     *check =
         (struct check){.subscriber = {.data = check, .on_status = on_status}, .status = status};
-    assert_int_equal(prober_add(prober, &check->subscriber, &target, settings, &error), 0);
+    prober_add(prober, &check->subscriber, &target, settings);
     assert_int_equal(check->n_changes, 0);
     return check;
 }
@@ -214,8 +213,6 @@ static void on_datagram(uv_poll_t *poll, int status, int events)
 
 static int set_up(void **state)
 {
-    struct error error;
-
     (void)state;
     wire_start(&peer);
     wire_start(&node);
@@ -234,7 +231,7 @@ static int set_up(void **state)
     serve(open_port(SOCK_DGRAM, PORT_ECHO), on_datagram);
     mute_fds[0] = open_port(SOCK_STREAM, PORT_MUTE);
     mute_fds[1] = open_port(SOCK_DGRAM, PORT_MUTE);
-    assert_int_equal(prober_open(&node.loop, &prober, &error), 0);
+    prober = prober_open(&node.loop);
     memset(n_by_status, 0, sizeof n_by_status);
     n_requests = 0;
     return 0;
@@ -568,11 +565,10 @@ static struct check *add_from(const struct ip *source, uint16_t port,
 {
     const struct service_check target = TARGET(wire_ip(peers[0]), IPPROTO_TCP, port, CHECK_UNKNOWN);
     struct check *check = &checks[n_checks++];
-    struct error error;
 
     *check =
         (struct check){.subscriber = {.data = check, .source = source, .on_status = on_status}};
-    assert_int_equal(prober_add(prober, &check->subscriber, &target, settings, &error), 0);
+    prober_add(prober, &check->subscriber, &target, settings);
     return check;
 }
 
@@ -583,14 +579,13 @@ static void counts_late_errors_of_the_control(void **state)
         TARGET(wire_ip("198.18.0.3"), IPPROTO_UDP, PORT_ECHO, CHECK_ONLINE);
     const struct ip source = wire_ip("192.0.2.200");
     struct check *check = &checks[n_checks++];
-    struct error error;
 
     (void)state;
     allow_sources();
     wire_do(&node, "echo 100 >/proc/sys/net/ipv4/neigh/eth0/retrans_time_ms");
     *check =
         (struct check){.subscriber = {.data = check, .source = &source, .on_status = on_status}};
-    assert_int_equal(prober_add(prober, &check->subscriber, &target, &settings, &error), 0);
+    prober_add(prober, &check->subscriber, &target, &settings);
     WIRE_WAIT(check->status == CHECK_OFFLINE);
     assert_string_equal(check->reason, "No route to host");
 }

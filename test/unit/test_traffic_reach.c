@@ -44,10 +44,8 @@ static void renew_record(void)
 /* Returns the severity after SECONDS more, or NONE. */
 static int after(unsigned seconds)
 {
-    struct error error;
-
     facts.now_us += seconds * UINT64_C(1000000);
-    assert_int_equal(reach_update(&reach, &facts, &findings, &of, &error), ERROR_NONE);
+    reach_update(&reach, &facts, &findings, &of);
     return of.topics[FINDING_BACKENDS] == NULL ? NONE : (int)of.topics[FINDING_BACKENDS]->severity;
 }
 
@@ -75,11 +73,9 @@ static void probe(const char *reason_a, const char *reason_b)
 
 static void hold(void)
 {
-    struct error error;
-
     facts.is_held = true;
     after(0);
-    assert_int_equal(health_start_probes(facts.health, facts.prober, &error), ERROR_NONE);
+    health_start_probes(facts.health, facts.prober);
 }
 
 static void lose(void)
@@ -90,8 +86,6 @@ static void lose(void)
 
 static int set_up(void **state)
 {
-    struct error error;
-
     (void)state;
     world = (struct traffic_world){0};
     for (uint32_t i = 0; i < 2; i++) {
@@ -116,7 +110,8 @@ static int set_up(void **state)
     of = (struct address_findings){.address = service.address};
     findings_init(&findings);
     renew_record();
-    return prober_open(NULL, &facts.prober, &error);
+    facts.prober = prober_open(NULL);
+    return 0;
 }
 
 static int tear_down(void **state)

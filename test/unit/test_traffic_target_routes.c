@@ -119,8 +119,7 @@ static void a_service_follows_the_routes(void **state)
     assert_int_equal(uv_loop_init(&loop), 0);
     assert_int_equal(target_routes_open(&loop, NULL, NULL, &target_routes, &error), ERROR_NONE);
     uv_walk(&loop, wait_only_for_timers, NULL);
-    assert_int_equal(target_routes_set(target_routes, &service_routes, &service, "", &error),
-                     ERROR_NONE);
+    target_routes_set(target_routes, &service_routes, &service, "");
     repeat(target_routes, &loop, HOP_INTERFACE, true);
     assert_int_equal(n_changes, 0);
 

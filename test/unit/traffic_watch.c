@@ -59,6 +59,18 @@ void expect(const char *transcript)
     buffer_reset(&world.transcript);
 }
 
+struct lbstate_watch_event next_event(void)
+{
+    struct lbstate_watch_event event = {0};
+    struct lbstate_error failure;
+
+    if (collector_next(&collector, &event, &failure) != LBSTATE_OK) {
+        fail_msg("%s", failure.message);
+    }
+    event.history = collector.history;
+    return event;
+}
+
 void deliver(const char *transcript)
 {
     struct lbstate_watch_event event;
@@ -66,15 +78,8 @@ void deliver(const char *transcript)
     mark("progress");
     revision++;
     do {
-        struct lbstate_error failure;
-        struct error error;
-
-        memset(&event, 0, sizeof event);
-        if (collector_next(&collector, &event, &failure) != LBSTATE_OK) {
-            fail_msg("%s", failure.message);
-        }
-        event.history = collector.history;
-        assert_int_equal(catalog_apply(&vips.catalog, &event, &error), ERROR_NONE);
+        event = next_event();
+        catalog_apply(&vips.catalog, &event);
     } while (event.type != 0);
     expect(transcript);
 }

@@ -22,6 +22,9 @@ void network(const char *name, const char *fields);
 void put(const char *kind, const char *fields); /* For VIP in the network lan. */
 void mark(const char *type);
 
+/* Collects the lines up to a mark, without applying them. The type 0: there is no event. */
+struct lbstate_watch_event next_event(void);
+
 /* Settles the VIPs, and compares what they have done. NULL: anything. */
 void expect(const char *transcript);
 

@@ -73,26 +73,22 @@ void forwarding_close(struct forwarding *forwarding, void (*closed)(void *data),
 }
 
 /* The line has a character for each check: unknown, online or offline. */
-int forwarding_set(struct forwarding *forwarding, const struct service *service, int64_t tag,
-                   struct error *error)
+void forwarding_set(struct forwarding *forwarding, const struct service *service, int64_t tag)
 {
     char statuses[8] = "";
 
     (void)forwarding;
-    (void)error;
     for (size_t i = 0; i < service->n_checks && i < sizeof statuses - 1; i++) {
         statuses[i] = "?+-"[service->checks[i].status];
     }
     world.last_tag = tag;
-    return note("set", &service->address, service->n_checks == 0 ? NULL : statuses);
+    note("set", &service->address, service->n_checks == 0 ? NULL : statuses);
 }
 
-int forwarding_hold(struct forwarding *forwarding, const struct ip *address, bool is_held,
-                    struct error *error)
+void forwarding_hold(struct forwarding *forwarding, const struct ip *address, bool is_held)
 {
     (void)forwarding;
-    (void)error;
-    return note(is_held ? "translate" : "pass", address, NULL);
+    note(is_held ? "translate" : "pass", address, NULL);
 }
 
 void forwarding_set_bridges(struct forwarding *forwarding, const struct bridges *bridges)
@@ -107,11 +103,10 @@ void forwarding_set_entrances(struct forwarding *forwarding, const struct entran
     (void)entrances;
 }
 
-int forwarding_remove(struct forwarding *forwarding, const struct ip *address, struct error *error)
+void forwarding_remove(struct forwarding *forwarding, const struct ip *address)
 {
     (void)forwarding;
-    (void)error;
-    return note("remove", address, NULL);
+    note("remove", address, NULL);
 }
 
 uint64_t forwarding_commit(struct forwarding *forwarding)
@@ -331,16 +326,14 @@ void link_write_segments(const struct link *link, struct json_writer *w)
     json_write_array_end(w);
 }
 
-int link_start_acd(struct link *link, const struct ip *address, const char *parent, bool is_new,
-                   struct error *error)
+void link_start_acd(struct link *link, const struct ip *address, const char *parent, bool is_new)
 {
     (void)link;
-    (void)error;
     if (!world.shows_acd) {
-        return ERROR_NONE;
+        return;
     }
     world.is_blocked = is_new;
-    return note(is_new ? "try" : "guard", address, parent);
+    note(is_new ? "try" : "guard", address, parent);
 }
 
 void link_stop_acd(struct link *link, const struct ip *address)
@@ -424,16 +417,15 @@ bool world_release(const struct ip *address)
 }
 
 /* The transcript has only the calls that change something. */
-int link_hold(struct link *link, const struct ip *address, const char *parent,
-              struct claim_terms terms, struct error *error)
+void link_hold(struct link *link, const struct ip *address, const char *parent,
+               struct claim_terms terms)
 {
     struct held *held = find_held(address);
 
     (void)link;
-    (void)error;
     if (held != NULL && held->is_stand_in == terms.is_stand_in &&
         strcmp(held->parent, parent == NULL ? "" : parent) == 0) {
-        return ERROR_NONE;
+        return;
     }
     held = held != NULL ? held : find_held(&(struct ip){0});
     assert_non_null(held);
@@ -441,7 +433,7 @@ int link_hold(struct link *link, const struct ip *address, const char *parent,
     snprintf(held->parent, sizeof held->parent, "%s", parent == NULL ? "" : parent);
     buffer_append_string(&world.transcript, terms.is_urgent ? "at once " : "");
     buffer_append_string(&world.transcript, terms.is_pulled ? "pulled " : "");
-    return note(terms.is_stand_in ? "stand in" : "answer", address, parent);
+    note(terms.is_stand_in ? "stand in" : "answer", address, parent);
 }
 
 void link_release(struct link *link, const struct ip *address)
@@ -465,11 +457,9 @@ void link_set_speaker(struct link *link, const struct speaker *speaker)
     world.speaker = *speaker;
 }
 
-int link_observe(struct link *link, struct pinged **pinged, const struct ping_order *order,
-                 struct error *error)
+void link_observe(struct link *link, struct pinged **pinged, const struct ping_order *order)
 {
     (void)link;
-    (void)error;
     if (*pinged == NULL) {
         *pinged = malloc(sizeof **pinged);
         assert_non_null(*pinged);
@@ -481,13 +471,12 @@ int link_observe(struct link *link, struct pinged **pinged, const struct ping_or
     if ((*pinged)->is_taken != order->is_taken) {
         (*pinged)->is_taken = order->is_taken;
         if (!order->restarts) {
-            return ERROR_NONE; /* The transcript shows the takeover itself. */
+            return; /* The transcript shows the takeover itself. */
         }
     }
     buffer_printf(&world.transcript, "observe %" PRIu64 " %s%s%s\n", order->member_id,
                   text_of(&order->address), order->is_quick ? " quickly" : "",
                   order->restarts ? " anew" : "");
-    return ERROR_NONE;
 }
 
 void link_unobserve(struct pinged *pinged)
@@ -505,13 +494,11 @@ bool link_get_silence(const struct link *link, const struct pinged *pinged,
     return pinged != NULL;
 }
 
-int prober_open(uv_loop_t *loop, struct prober **ret_prober, struct error *error)
+struct prober *prober_open(uv_loop_t *loop)
 {
     (void)loop;
-    (void)error;
     queue_init(&world.subscribers);
-    *ret_prober = (void *)&world;
-    return ERROR_NONE;
+    return (void *)&world;
 }
 
 void prober_close(struct prober *prober, void (*closed)(void *data), void *data)
@@ -528,18 +515,16 @@ bool prober_takes_source(const struct prober *prober, const struct ip *address)
     return true;
 }
 
-int prober_add(struct prober *prober, struct probe_subscriber *subscriber,
-               const struct service_check *check, const struct check_settings *settings,
-               struct error *error)
+void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
+                const struct service_check *check, const struct check_settings *settings)
 {
     (void)prober;
     (void)settings;
-    (void)error;
     subscriber->probe = malloc(sizeof *subscriber->probe);
     assert_non_null(subscriber->probe);
     subscriber->probe->target = check->address;
     queue_push(&world.subscribers, &subscriber->link);
-    return note("probe", &check->address, (char[]){"?+-"[check->status], '\0'});
+    note("probe", &check->address, (char[]){"?+-"[check->status], '\0'});
 }
 
 void prober_remind(struct probe_subscriber *subscriber)
@@ -605,16 +590,14 @@ void target_routes_close(struct target_routes *target_routes)
     (void)target_routes;
 }
 
-int target_routes_set(struct target_routes *target_routes, struct service_routes *service_routes,
-                      const struct service *service, const char *parent, struct error *error)
+void target_routes_set(struct target_routes *target_routes, struct service_routes *service_routes,
+                       const struct service *service, const char *parent)
 {
     (void)target_routes;
     (void)service;
-    (void)error;
     target_routes_remove(service_routes);
     snprintf(service_routes->parent, sizeof service_routes->parent, "%s", parent);
     world.service_routes = service_routes;
-    return ERROR_NONE;
 }
 
 uint32_t target_routes_find_link(struct target_routes *target_routes, const struct ip *target)
@@ -680,15 +663,13 @@ bool link_is_on_loopback(const struct link *link, const struct ip *address)
     return false;
 }
 
-int offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct exported_address *shown),
-                void *data, struct offers **ret_offers, struct error *error)
+void offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct exported_address *shown),
+                 void *data, struct offers **ret_offers)
 {
     (void)loop;
     (void)adopts;
     (void)data;
-    (void)error;
     *ret_offers = NULL;
-    return ERROR_NONE;
 }
 
 void offers_close(struct offers *offers, bool withdraws)
@@ -697,12 +678,11 @@ void offers_close(struct offers *offers, bool withdraws)
     (void)withdraws;
 }
 
-int offers_set(struct offers *offers, const struct exported_address *wanted, struct error *error)
+void offers_set(struct offers *offers, const struct exported_address *wanted)
 {
     (void)offers;
     world.rank = wanted->rank;
-    return world.has_bgp ? ERROR_NONE
-                         : error_set(error, ERROR_IO, "A node without BGP has made an offer");
+    assert_true(world.has_bgp);
 }
 
 void offers_apply(struct offers *offers)

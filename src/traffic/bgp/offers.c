@@ -4,6 +4,7 @@
 #include "base/hash_table.h"
 #include "base/log.h"
 #include "base/queue.h"
+#include "base/xalloc.h"
 #include "rules/failover.h"
 
 #include <stdlib.h>
@@ -60,19 +61,16 @@ static struct offer *next(const struct offers *offers, const struct offer *offer
                              struct offer, entry);
 }
 
-/* NULL: out of memory. */
 static struct offer *add(struct offers *offers, const struct ip_subnet *subnet)
 {
-    struct offer *offer = calloc(1, sizeof *offer);
+    struct offer *offer = xcalloc(1, sizeof *offer);
 
-    if (offer != NULL) {
-        offer->shown.subnet = *subnet;
-        queue_init(&offer->in_changes);
-        queue_init(&offer->in_renewals);
-        hash_table_add(&offers->table, &offer->entry, &offer->shown.subnet.address,
-                       sizeof subnet->address);
-        offers->n_offers++;
-    }
+    offer->shown.subnet = *subnet;
+    queue_init(&offer->in_changes);
+    queue_init(&offer->in_renewals);
+    hash_table_add(&offers->table, &offer->entry, &offer->shown.subnet.address,
+                   sizeof subnet->address);
+    offers->n_offers++;
     return offer;
 }
 
@@ -227,23 +225,19 @@ void offers_apply(struct offers *offers)
     }
 }
 
-int offers_set(struct offers *offers, const struct exported_address *wanted, struct error *error)
+void offers_set(struct offers *offers, const struct exported_address *wanted)
 {
     struct offer *offer = find(offers, &wanted->subnet.address);
 
     if (offer == NULL ? wanted->rank == OFFER_NONE : are_same(wanted, &offer->wanted)) {
-        return ERROR_NONE;
+        return;
     }
     offer = offer != NULL ? offer : add(offers, &wanted->subnet);
-    if (offer == NULL) {
-        return error_no_memory(error);
-    }
     offer->wanted = *wanted;
     /* A route comes first, because it replaces the offers of its addresses. */
     queue_remove(&offer->in_changes);
     queue_push(is_route(wanted) ? offers->changes.next : &offers->changes, &offer->in_changes);
-    return ERROR_NONE; /* NOLINT(clang-analyzer-unix.Malloc): the table owns OFFER. */
-}
+} /* NOLINT(clang-analyzer-unix.Malloc): the table owns OFFER. */
 
 const char *offers_get_failure(const struct offers *offers, int family)
 {
@@ -255,31 +249,26 @@ const char *offers_get_failure(const struct offers *offers, int family)
 }
 
 /* An address that the list repeats, or that is on both bridges, is adopted once. */
-static int adopt(struct offers *offers,
-                 bool (*adopts)(void *data, const struct exported_address *shown), void *data,
-                 struct error *error)
+static void adopt(struct offers *offers,
+                  bool (*adopts)(void *data, const struct exported_address *shown), void *data)
 {
     struct buffer all = {0};
     int errno_value = export_interface_adopt(&offers->exports, &all);
     const struct exported_address *shown = (const void *)all.data;
-    size_t n = buffer_failed(&all) ? 0 : all.size / sizeof *shown;
-    bool lacks_memory = buffer_failed(&all);
 
-    for (size_t i = 0; i < n && !lacks_memory; i++) {
+    xalloc_check_buffer(&all);
+    for (size_t i = 0; i < all.size / sizeof *shown; i++) {
         struct offer *offer;
 
         if (find(offers, &shown[i].subnet.address) != NULL) {
             continue;
         }
         offer = add(offers, &shown[i].subnet);
-        lacks_memory = offer == NULL;
-        if (offer != NULL) {
-            offer->wanted = offer->shown = shown[i];
-            queue_push(&offers->renewals, &offer->in_renewals);
-            if (!adopts(data, &shown[i])) {
-                offer->wanted.rank = OFFER_NONE;
-                queue_push(&offers->changes, &offer->in_changes);
-            }
+        offer->wanted = offer->shown = shown[i];
+        queue_push(&offers->renewals, &offer->in_renewals);
+        if (!adopts(data, &shown[i])) {
+            offer->wanted.rank = OFFER_NONE;
+            queue_push(&offers->changes, &offer->in_changes);
         }
     }
     buffer_close(&all);
@@ -288,32 +277,22 @@ static int adopt(struct offers *offers,
         log_event(LOG_LEVEL_WARNING, "traffic", "Can't read all offers of the last run",
                   LOG_TEXT("reason", strerror(errno_value)));
     }
-    return lacks_memory ? error_no_memory(error) : ERROR_NONE;
 }
 
-int offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct exported_address *shown),
-                void *data, struct offers **ret_offers, struct error *error)
+void offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct exported_address *shown),
+                 void *data, struct offers **ret_offers)
 {
-    struct offers *offers = calloc(1, sizeof *offers);
-    int rv;
+    struct offers *offers = xcalloc(1, sizeof *offers);
 
-    if (offers == NULL) {
-        return error_no_memory(error);
-    }
     queue_init(&offers->changes);
     queue_init(&offers->renewals);
     uv_timer_init(loop, &offers->timer);
     offers->timer.data = offers;
-    rv = adopt(offers, adopts, data, error);
-    if (rv != ERROR_NONE) {
-        offers_close(offers, false);
-        return rv;
-    }
+    *ret_offers = offers;
+    adopt(offers, adopts, data);
     if (offers->n_offers > 0) {
         advance(offers);
     }
-    *ret_offers = offers;
-    return ERROR_NONE;
 }
 
 static void on_closed(uv_handle_t *handle)

@@ -13,18 +13,17 @@
 struct offers;
 
 /* Calls ADOPTS for each offer of an earlier run. If that returns true, the offer is renewed until it is
- * set otherwise. The others end. ERROR_IO, ERROR_NO_MEMORY. */
-MUST_CHECK int offers_open(uv_loop_t *loop,
-                           bool (*adopts)(void *data, const struct exported_address *shown),
-                           void *data, struct offers **ret_offers, struct error *error);
+ * set otherwise. The others end. Sets *RET_OFFERS first, so that the daemon can close the offers if it
+ * ends for lack of memory meanwhile. */
+void offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct exported_address *shown),
+                 void *data, struct offers **ret_offers);
 
 /* With WITHDRAWS all offers end now. Otherwise they last long enough for a restart. OFFERS may be
  * NULL. The loop must run afterwards. */
 void offers_close(struct offers *offers, bool withdraws);
 
-/* Notes a change of the offer that has the address of WANTED. ERROR_NO_MEMORY. */
-MUST_CHECK int offers_set(struct offers *offers, const struct exported_address *wanted,
-                          struct error *error);
+/* Notes a change of the offer that has the address of WANTED. */
+void offers_set(struct offers *offers, const struct exported_address *wanted);
 
 /* Applies the first changes at once, and the others soon. Cheap if there are none. */
 void offers_apply(struct offers *offers);

@@ -1,6 +1,7 @@
 #include "traffic/bgp/uplinks.h"
 
 #include "base/log.h"
+#include "base/xalloc.h"
 #include "traffic/bgp/peerings.h"
 #include "traffic/net/route_lookup.h"
 
@@ -62,11 +63,8 @@ static void on_timer(uv_timer_t *timer)
 int uplinks_open(uv_loop_t *loop, void (*on_changed)(void *data), void *data,
                  struct uplinks **ret_uplinks, struct error *error)
 {
-    struct uplinks *uplinks = calloc(1, sizeof *uplinks);
+    struct uplinks *uplinks = xcalloc(1, sizeof *uplinks);
 
-    if (uplinks == NULL) {
-        return error_no_memory(error);
-    }
     if (route_lookup_open(&uplinks->route_lookup, error) != ERROR_NONE) {
         free(uplinks);
         return (int)error->code;

@@ -2,6 +2,7 @@
 
 #include "base/hash_table.h"
 #include "base/log.h"
+#include "base/xalloc.h"
 #include "traffic/checks/alarms.h"
 #include "traffic/checks/crowd.h"
 #include "traffic/checks/probe_attempt.h"
@@ -384,8 +385,7 @@ static void on_work(uv_timer_t *timer)
     }
 }
 
-/* False: out of memory. */
-static bool join_crowd(struct probe *probe)
+static void join_crowd(struct probe *probe)
 {
     struct hash_table *crowds = &probe->prober->crowds;
     struct probe_key key = probe->subject.key;
@@ -394,10 +394,7 @@ static bool join_crowd(struct probe *probe)
     key.listen = (struct ip){0};
     members = hash_table_object(hash_table_find(crowds, &key, sizeof key), struct members, entry);
     if (members == NULL) {
-        members = calloc(1, sizeof *members);
-        if (members == NULL) {
-            return false;
-        }
+        members = xcalloc(1, sizeof *members);
         members->key = key;
         queue_init(&members->probes);
         hash_table_add(crowds, &members->entry, &members->key, sizeof key);
@@ -405,7 +402,6 @@ static bool join_crowd(struct probe *probe)
     probe->in_crowd->members = members;
     members->crowd.n_members[probe->count.status]++;
     queue_push(&members->probes, &probe->in_crowd->link);
-    return true;
 }
 
 static void leave_crowd(struct probe *probe)
@@ -420,16 +416,12 @@ static void leave_crowd(struct probe *probe)
     }
 }
 
-/* Takes over the settings of KEY. NULL: out of memory. */
+/* Takes over the settings of KEY. */
 static struct probe *probe_new(struct prober *prober, const struct probe_key *key,
                                enum check_status status)
 {
-    struct probe *probe = malloc(sizeof *probe + (key->is_direct ? sizeof *probe->in_crowd : 0));
+    struct probe *probe = xmalloc(sizeof *probe + (key->is_direct ? sizeof *probe->in_crowd : 0));
 
-    if (probe == NULL) {
-        probe_settings_release(&prober->tools.settings, key->settings);
-        return NULL;
-    }
     *probe = (struct probe){
         .subject = {.key = *key, .done = on_done},
         .prober = prober,
@@ -437,13 +429,10 @@ static struct probe *probe_new(struct prober *prober, const struct probe_key *ke
         .count = {.status = status},
     };
     if (!probe_subject_init(&probe->subject, &prober->tools)) {
-        free(probe);
-        return NULL;
+        xalloc_die();
     }
-    if (key->is_direct && !join_crowd(probe)) {
-        probe_subject_close(&probe->subject);
-        free(probe);
-        return NULL;
+    if (key->is_direct) {
+        join_crowd(probe);
     }
     probe->queue = (uint8_t)first_queue(probe);
     queue_init(&probe->subscribers);
@@ -522,9 +511,8 @@ void prober_repeat(struct probe_subscriber *subscriber)
     }
 }
 
-int prober_add(struct prober *prober, struct probe_subscriber *subscriber,
-               const struct service_check *check, const struct check_settings *settings,
-               struct error *error)
+void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
+                const struct service_check *check, const struct check_settings *settings)
 {
     const struct probe_target target = {check->address, check->first};
     bool is_direct = subscriber->destination != NULL;
@@ -534,7 +522,7 @@ int prober_add(struct prober *prober, struct probe_subscriber *subscriber,
     if (!probe_key_init(&key, &prober->tools, &target, check->protocol,
                         is_direct ? subscriber->destination : subscriber->source, is_direct,
                         settings)) {
-        return error_no_memory(error);
+        xalloc_die();
     }
     probe =
         hash_table_object(hash_table_find(&prober->probes, &key, sizeof key), struct probe, entry);
@@ -543,14 +531,10 @@ int prober_add(struct prober *prober, struct probe_subscriber *subscriber,
     } else {
         probe_settings_release(&prober->tools.settings, key.settings);
     }
-    if (probe == NULL) {
-        return error_no_memory(error);
-    }
     probe->subject.expects_answer |= subscriber->expects_answer;
     subscriber->probe = probe;
     queue_push(&probe->subscribers, &subscriber->link);
     introduce(subscriber, check->status);
-    return ERROR_NONE;
 }
 
 void prober_remove(struct prober *prober, struct probe_subscriber *subscriber)
@@ -587,16 +571,12 @@ static size_t connections_limit(void)
     return CONNECTIONS_MAX;
 }
 
-int prober_open(uv_loop_t *loop, struct prober **ret_prober, struct error *error)
+struct prober *prober_open(uv_loop_t *loop)
 {
-    struct prober *prober = calloc(1, sizeof *prober);
+    struct prober *prober = xcalloc(1, sizeof *prober);
 
-    if (prober == NULL) {
-        return error_no_memory(error);
-    }
     if (!probe_tools_init(&prober->tools, loop)) {
-        free(prober);
-        return error_no_memory(error);
+        xalloc_die();
     }
     prober->loop = loop;
     for (size_t i = 0; i < QUEUES; i++) {
@@ -609,8 +589,7 @@ int prober_open(uv_loop_t *loop, struct prober **ret_prober, struct error *error
     prober->timer.data = prober;
     alarms_init(&prober->alarms, loop);
     prober->alarms.timer.data = prober;
-    *ret_prober = prober;
-    return ERROR_NONE;
+    return prober;
 }
 
 static void on_closed(uv_handle_t *handle)

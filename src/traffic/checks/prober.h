@@ -45,7 +45,7 @@ struct probe_subscriber {
     struct queue link;
 };
 
-MUST_CHECK int prober_open(uv_loop_t *loop, struct prober **ret_prober, struct error *error);
+struct prober *prober_open(uv_loop_t *loop);
 
 /* There must be no subscriber. */
 void prober_close(struct prober *prober, void (*closed)(void *data), void *data);
@@ -68,10 +68,9 @@ struct probe_tools *prober_get_tools(struct prober *prober);
  * ON_STATUS is called soon, but not before this returns. An unknown target is probed at once, and
  * its first result decides. To keep a target's state across an edit, add the new subscriber before
  * removing the old one. Of CHECK, only the address, protocol, first port and status count. The texts
- * of SETTINGS are copied. ERROR_NO_MEMORY. */
-MUST_CHECK int prober_add(struct prober *prober, struct probe_subscriber *subscriber,
-                          const struct service_check *check, const struct check_settings *settings,
-                          struct error *error);
+ * of SETTINGS are copied. */
+void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
+                const struct service_check *check, const struct check_settings *settings);
 
 /* The subscriber has ignored its callbacks, and takes the target for offline. They soon follow as if it
  * were new. */

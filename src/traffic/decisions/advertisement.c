@@ -184,8 +184,8 @@ static enum aggregate_share judge_share(const struct vip *vip, const struct cata
 }
 
 /* A record that no node can serve doesn't count. */
-static int update_offer(struct vip *vip, const struct catalog_record *record,
-                        const struct route *route, bool is_pending, struct error *error)
+static void update_offer(struct vip *vip, const struct catalog_record *record,
+                         const struct route *route, bool is_pending)
 {
     struct advertisements *all = &vip->vips->advertisements;
     struct aggregate_member *member = &vip->advertisement.in_aggregate;
@@ -197,9 +197,9 @@ static int update_offer(struct vip *vip, const struct catalog_record *record,
         (!counts || memcmp(&member->aggregate->route, &route->subnet, sizeof route->subnet) != 0)) {
         mark_anchor(aggregates_leave(&all->aggregates, member), vip);
     }
-    if (counts && !aggregates_join(&all->aggregates, member, &route->subnet,
-                                   judge_share(vip, record, is_pending))) {
-        return error_no_memory(error);
+    if (counts) {
+        aggregates_join(&all->aggregates, member, &route->subnet,
+                        judge_share(vip, record, is_pending));
     }
     mark_anchor(member->aggregate, vip);
     if (counts) {
@@ -207,12 +207,11 @@ static int update_offer(struct vip *vip, const struct catalog_record *record,
                                                                         : OFFER_NONE;
         wanted.subnet.prefix = route->subnet.prefix;
     }
-    return offers_set(all->offers, &wanted, error);
+    return offers_set(all->offers, &wanted);
 }
 
-int advertisement_update(struct vip *vip, const struct catalog_record *record,
-                         const struct route *route, bool can_serve, bool has_interface,
-                         struct error *error)
+void advertisement_update(struct vip *vip, const struct catalog_record *record,
+                          const struct route *route, bool can_serve, bool has_interface)
 {
     struct advertisement *advertisement = &vip->advertisement;
     struct vips *vips = vip->vips;
@@ -222,7 +221,7 @@ int advertisement_update(struct vip *vip, const struct catalog_record *record,
     bool is_exception;
 
     if (record == NULL && !advertisement->is_routed) {
-        return ERROR_NONE;
+        return;
     }
     if (record != NULL && can_serve) {
         /* An adopted offer stays as it is until the node knows better. */
@@ -252,7 +251,7 @@ int advertisement_update(struct vip *vip, const struct catalog_record *record,
         findings_clear(&vips->findings, &vip->findings, FINDING_OFFER);
     }
     note_holder(vip, record);
-    return update_offer(vip, record, route, is_pending, error);
+    update_offer(vip, record, route, is_pending);
 }
 
 void advertisement_forget(struct vip *vip)

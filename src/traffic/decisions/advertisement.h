@@ -41,10 +41,9 @@ struct advertisements {
 
 /* Sets the rank of VIP from its findings, which must be up to date. RECORD is NULL unless its
  * network has BGP. ROUTE may be NULL. CAN_SERVE: the node has no refusal of the address.
- * HAS_INTERFACE: the address' route works. ERROR_NO_MEMORY. */
-MUST_CHECK int advertisement_update(struct vip *vip, const struct catalog_record *record,
-                                    const struct route *route, bool can_serve, bool has_interface,
-                                    struct error *error);
+ * HAS_INTERFACE: the address' route works. */
+void advertisement_update(struct vip *vip, const struct catalog_record *record,
+                          const struct route *route, bool can_serve, bool has_interface);
 
 /* For a VIP that is about to be freed. */
 void advertisement_forget(struct vip *vip);

@@ -1,5 +1,7 @@
 #include "traffic/decisions/aggregates.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 
 void aggregates_close(struct aggregates *aggregates)
@@ -32,17 +34,14 @@ static void choose_rank(struct aggregate *aggregate)
     }
 }
 
-bool aggregates_join(struct aggregates *aggregates, struct aggregate_member *member,
+void aggregates_join(struct aggregates *aggregates, struct aggregate_member *member,
                      const struct ip_subnet *route, enum aggregate_share share)
 {
     struct aggregate *aggregate =
         member->aggregate != NULL ? member->aggregate : find(aggregates, route);
 
     if (aggregate == NULL) {
-        aggregate = calloc(1, sizeof *aggregate);
-        if (aggregate == NULL) {
-            return false;
-        }
+        aggregate = xcalloc(1, sizeof *aggregate);
         aggregate->route = *route;
         queue_init(&aggregate->served);
         hash_table_add(&aggregates->table, &aggregate->entry, &aggregate->route, sizeof *route);
@@ -63,7 +62,6 @@ bool aggregates_join(struct aggregates *aggregates, struct aggregate_member *mem
         queue_push(&aggregate->served, &member->in_served);
     }
     choose_rank(aggregate);
-    return true;
 }
 
 struct aggregate *aggregates_leave(struct aggregates *aggregates, struct aggregate_member *member)

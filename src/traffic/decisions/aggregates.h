@@ -46,9 +46,9 @@ struct aggregates {
 void aggregates_close(struct aggregates *aggregates);
 
 /* Puts MEMBER into the aggregate of ROUTE, or changes its SHARE there. MEMBER must be in no other
- * aggregate. False: out of memory. */
-MUST_CHECK bool aggregates_join(struct aggregates *aggregates, struct aggregate_member *member,
-                                const struct ip_subnet *route, enum aggregate_share share);
+ * aggregate. */
+void aggregates_join(struct aggregates *aggregates, struct aggregate_member *member,
+                     const struct ip_subnet *route, enum aggregate_share share);
 
 /* Returns the aggregate that MEMBER has left. NULL: MEMBER was in none, or the aggregate has
  * ended. */

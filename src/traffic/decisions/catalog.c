@@ -2,6 +2,7 @@
 
 #include "base/buffer.h"
 #include "base/fnv.h"
+#include "base/xalloc.h"
 #include "rules/config_key.h"
 #include "rules/failover.h"
 #include "rules/mode.h"
@@ -245,26 +246,21 @@ void catalog_close(struct catalog *catalog)
     hash_table_close(&catalog->listings);
 }
 
-/* Finds or adds the network of CHANGE. NULL: out of memory. */
+/* Finds or adds the network of CHANGE. */
 static struct network *get_network(struct catalog *catalog, const struct lbstate_change *change)
 {
     struct network *network;
     struct buffer key = {0};
 
     write_key(&key, change->project, change->network);
-    if (buffer_failed(&key)) {
-        buffer_close(&key);
-        return NULL;
-    }
+    xalloc_check_buffer(&key);
     network = find_network(catalog, &key);
     if (network == NULL) {
-        network = calloc(1, sizeof *network + key.size);
-        if (network != NULL) {
-            queue_init(&network->entries);
-            network->failover_ms = FAILOVER_SILENT_MS;
-            memcpy(network->key, key.data, key.size);
-            hash_table_add(&catalog->networks, &network->in_catalog, network->key, key.size);
-        }
+        network = xcalloc(1, sizeof *network + key.size);
+        queue_init(&network->entries);
+        network->failover_ms = FAILOVER_SILENT_MS;
+        memcpy(network->key, key.data, key.size);
+        hash_table_add(&catalog->networks, &network->in_catalog, network->key, key.size);
     }
     buffer_close(&key);
     return network;
@@ -278,13 +274,13 @@ static void note_entries(const struct catalog *catalog, const struct network *ne
     }
 }
 
-static bool add_routes(struct network *network, const char *list, struct route *route)
+static void add_routes(struct network *network, const char *list, struct route *route)
 {
     struct text_list elements;
     const char *element;
 
     if (!text_list_init(&elements, list)) {
-        return false;
+        xalloc_die();
     }
     while ((element = text_list_next(&elements)) != NULL) {
         /* The key of a bridge's address may say "none". */
@@ -294,7 +290,7 @@ static bool add_routes(struct network *network, const char *list, struct route *
         }
     }
     text_list_close(&elements);
-    return !buffer_failed(&network->routes);
+    xalloc_check_buffer(&network->routes);
 }
 
 static const char *get(const struct lbstate_network *record, const char *key)
@@ -312,8 +308,7 @@ static uint16_t read_failover_ms(const char *text)
                : FAILOVER_SILENT_MS;
 }
 
-/* False: out of memory. */
-static bool read_network(struct network *network, const struct lbstate_network *record)
+static void read_network(struct network *network, const struct lbstate_network *record)
 {
     /* A listen address may be in the subnet of an uplink, too. */
     static const char *const keys[] = {"ipv4.routes",  "ipv6.routes",  "ipv4.gateway",
@@ -321,7 +316,6 @@ static bool read_network(struct network *network, const struct lbstate_network *
     const char *parent = get(record, "parent");
     const char *vlan = *parent == '\0' ? "" : get(record, "vlan");
     struct route route = {0};
-    bool is_done = true;
 
     network->type = record->type;
     network->source = source_read(get(record, SOURCE_KEY), "").source;
@@ -332,55 +326,50 @@ static bool read_network(struct network *network, const struct lbstate_network *
         if (config_is_true(get(record, "traffic.serve"))) {
             write_key(&network->uplink, UPLINKS_PROJECT, get(record, "network"));
         }
-        return !buffer_failed(&network->uplink);
+        xalloc_check_buffer(&network->uplink);
+        return;
     }
     snprintf(route.parent, sizeof route.parent, "%s%s%s", parent, *vlan == '\0' ? "" : ".", vlan);
     memcpy(network->parent, route.parent, sizeof network->parent);
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0] && is_done; i++) {
-        is_done = add_routes(network, get(record, keys[i]), &route);
+    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+        add_routes(network, get(record, keys[i]), &route);
     }
-    return is_done;
 }
 
 /* Gives the service of ENTRY the source that follows from its keys and its network's. Each version
- * has a service of its own, because a health may share the earlier service. False: out of
- * memory. */
-static bool resolve_source(struct catalog *catalog, struct entry *entry)
+ * has a service of its own, because a health may share the earlier service. */
+static void resolve_source(struct catalog *catalog, struct entry *entry)
 {
     struct service *service = entry->record.service;
     enum service_source source;
 
     if (service == NULL) {
-        return true;
+        return;
     }
     source = source_resolve(service->source_keys, entry->network->source);
     /* Answers to the listen address would go to the router's choice, which may be another node. */
     source = source == SOURCE_LISTEN && entry->network->is_bgp ? SOURCE_NODE : source;
     if (source == service->source && service->is_bgp == entry->network->is_bgp) {
-        return true;
+        return;
     }
     service = service_copy(service);
-    if (service == NULL) {
-        return false;
-    }
     service->source = source;
     service->is_bgp = entry->network->is_bgp;
     service_release(entry->record.service);
     entry->record.service = service;
     entry->record.version = ++catalog->last_version;
-    return true;
 }
 
-static bool change_network(struct catalog *catalog, struct network *network,
+static void change_network(struct catalog *catalog, struct network *network,
                            const struct lbstate_network *record)
 {
-    bool is_done;
-
     catalog->routes_changed |= pool_of(catalog, network) != NULL;
     buffer_close(&network->uplink);
     buffer_close(&network->routes);
     network->exists = record != NULL;
-    is_done = record == NULL || read_network(network, record);
+    if (record != NULL) {
+        read_network(network, record);
+    }
     catalog->routes_changed |= pool_of(catalog, network) != NULL;
     for (struct queue *i = network->entries.next; i != &network->entries; i = i->next) {
         struct entry *entry = queue_object(i, struct entry, in_network);
@@ -388,11 +377,11 @@ static bool change_network(struct catalog *catalog, struct network *network,
         entry->record.failover_ms = network->failover_ms;
         entry->record.is_bgp = network->is_bgp;
         entry->record.is_whole = network->is_whole;
-        is_done &= resolve_source(catalog, entry);
+        resolve_source(catalog, entry);
     }
     note_entries(catalog, network);
     if (network->type == LBSTATE_NETWORK_TYPE_OVN) {
-        return is_done;
+        return;
     }
     for (const struct network *other = next_network(catalog, NULL); other != NULL;
          other = next_network(catalog, other)) {
@@ -401,7 +390,6 @@ static bool change_network(struct catalog *catalog, struct network *network,
             note_entries(catalog, other);
         }
     }
-    return is_done;
 }
 
 static struct entry *find_entry(const struct catalog *catalog, const struct network *network,
@@ -422,22 +410,14 @@ static struct entry *find_entry(const struct catalog *catalog, const struct netw
     return NULL;
 }
 
-/* NULL: out of memory. */
 static struct entry *add_entry(struct catalog *catalog, struct network *network,
                                const struct ip *address)
 {
     struct listing *listing = find_listing(catalog, address);
-    struct entry *entry = calloc(1, sizeof *entry);
+    struct entry *entry = xcalloc(1, sizeof *entry);
 
-    if (entry == NULL) {
-        return NULL;
-    }
     if (listing == NULL) {
-        listing = calloc(1, sizeof *listing);
-        if (listing == NULL) {
-            free(entry);
-            return NULL;
-        }
+        listing = xcalloc(1, sizeof *listing);
         listing->address = *address;
         queue_init(&listing->entries);
         hash_table_add(&catalog->listings, &listing->in_catalog, &listing->address,
@@ -464,18 +444,15 @@ static const char *append_text(char **next, const char *text)
     return copy;
 }
 
-static bool read_backends(struct catalog_record *record, const struct lbstate_load_balancer *lb)
+static void read_backends(struct catalog_record *record, const struct lbstate_load_balancer *lb)
 {
-    size_t size = 1; /* Not 0, for which malloc() may return NULL. */
+    size_t size = 0;
     char *next;
 
     for (size_t i = 0; i < lb->n_backends; i++) {
         size += sizeof *record->backends + strlen(lb->backends[i].name) + 1;
     }
-    record->backends = malloc(size);
-    if (record->backends == NULL) {
-        return false;
-    }
+    record->backends = xmalloc(size);
     record->n_backends = lb->n_backends;
     next = (char *)(record->backends + lb->n_backends);
     for (size_t i = 0; i < lb->n_backends; i++) {
@@ -485,7 +462,6 @@ static bool read_backends(struct catalog_record *record, const struct lbstate_lo
             append_text(&next, backend->name), service_backend_state(backend),
             service_backend_weight(backend), backend->backup};
     }
-    return true;
 }
 
 static struct ip read_with(const struct lbstate_pair *config, size_t n_config)
@@ -496,7 +472,7 @@ static struct ip read_with(const struct lbstate_pair *config, size_t n_config)
                                                                                 : (struct ip){0};
 }
 
-/* ERROR_INVALID, ERROR_NO_MEMORY. */
+/* ERROR_INVALID. */
 static int read_own_check(struct catalog_record *record, const struct lbstate_address *address,
                           struct error *error)
 {
@@ -519,10 +495,7 @@ static int read_own_check(struct catalog_record *record, const struct lbstate_ad
     for (size_t i = 0; i < N_CHECK_TEXTS; i++) {
         size += settings.texts[i] == NULL ? 0 : strlen(settings.texts[i]) + 1;
     }
-    record->own_check = malloc(size);
-    if (record->own_check == NULL) {
-        return error_no_memory(error);
-    }
+    record->own_check = xmalloc(size);
     next = (char *)(record->own_check + 1);
     for (size_t i = 0; i < N_CHECK_TEXTS; i++) {
         settings.texts[i] =
@@ -532,7 +505,7 @@ static int read_own_check(struct catalog_record *record, const struct lbstate_ad
     return ERROR_NONE;
 }
 
-static bool read_record(struct catalog *catalog, struct entry *entry,
+static void read_record(struct catalog *catalog, struct entry *entry,
                         const struct lbstate_change *change)
 {
     struct catalog_record *record = &entry->record;
@@ -555,16 +528,14 @@ static bool read_record(struct catalog *catalog, struct entry *entry,
         record->revision = change->record.load_balancer->revision;
         record->with =
             read_with(change->record.load_balancer->config, change->record.load_balancer->n_config);
-        rv =
-            read_backends(record, change->record.load_balancer)
-                ? service_from_load_balancer(change->record.load_balancer, &record->service, &error)
-                : ERROR_NO_MEMORY;
+        read_backends(record, change->record.load_balancer);
+        rv = service_from_load_balancer(change->record.load_balancer, &record->service, &error);
     }
-    if (rv == ERROR_NONE || rv == ERROR_NO_MEMORY) {
-        return rv == ERROR_NONE && resolve_source(catalog, entry);
+    if (rv == ERROR_NONE) {
+        resolve_source(catalog, entry);
+    } else {
+        record->fault = xstrdup(error.message);
     }
-    record->fault = strdup(error.message);
-    return record->fault != NULL;
 }
 
 static struct service_check read_check(const struct lbstate_health_target *target)
@@ -585,7 +556,7 @@ static struct service_check read_check(const struct lbstate_health_target *targe
     return check;
 }
 
-static bool read_health(struct catalog_record *record, const struct lbstate_health *health)
+static void read_health(struct catalog_record *record, const struct lbstate_health *health)
 {
     struct stored_health *stored;
     size_t size = sizeof *stored;
@@ -597,10 +568,7 @@ static bool read_health(struct catalog_record *record, const struct lbstate_heal
     for (size_t i = 0; i < health->n_drained; i++) {
         size += sizeof *stored->drained + strlen(health->drained[i]) + 1;
     }
-    stored = malloc(size);
-    if (stored == NULL) {
-        return false;
-    }
+    stored = xmalloc(size);
     stored->record_revision = health->record_revision;
     stored->targets = (void *)(stored + 1);
     stored->n_targets = health->n_targets;
@@ -617,7 +585,6 @@ static bool read_health(struct catalog_record *record, const struct lbstate_heal
         stored->drained[i] = append_text(&next, health->drained[i]);
     }
     record->health = stored;
-    return true;
 }
 
 /* Returns CATALOG_MEMBERS_MAX if ID has no name. */
@@ -654,7 +621,7 @@ static bool is_about_record(const struct lbstate_change *change)
     return change->kind == LBSTATE_KIND_HOLDER || change->kind == LBSTATE_KIND_HEALTH;
 }
 
-static bool change_entry(struct catalog *catalog, struct network *network,
+static void change_entry(struct catalog *catalog, struct network *network,
                          const struct lbstate_change *change)
 {
     struct entry *entry;
@@ -662,21 +629,19 @@ static bool change_entry(struct catalog *catalog, struct network *network,
 
     /* Only SQL can store a name that is no address. No packet is meant for such a record. */
     if (!ip_parse(change->name, &address)) {
-        return true;
+        return;
     }
     catalog->on_changed(catalog->data, &address);
     entry = find_entry(catalog, network, &address);
     if (!is_about_record(change) && change->record.any != NULL) {
         entry = entry != NULL ? entry : add_entry(catalog, network, &address);
         catalog->routes_changed |= find_stray_route(catalog, &address) != NULL;
-        if (entry == NULL || !read_record(catalog, entry, change)) {
-            return false;
-        }
+        read_record(catalog, entry, change);
         catalog->routes_changed |= find_stray_route(catalog, &address) != NULL;
-        return true;
+        return;
     }
     if (entry == NULL) {
-        return true;
+        return;
     }
     if (change->kind == LBSTATE_KIND_HOLDER) {
         const struct lbstate_holder *holder = change->record.holder;
@@ -690,36 +655,35 @@ static bool change_entry(struct catalog *catalog, struct network *network,
         free(entry->record.health);
         entry->record.health = NULL;
         entry->record.n_reports++;
-        return change->record.health == NULL || read_health(&entry->record, change->record.health);
+        if (change->record.health != NULL) {
+            read_health(&entry->record, change->record.health);
+        }
     } else if (change->kind == entry->kind) {
         catalog->routes_changed |= find_stray_route(catalog, &address) != NULL;
         remove_entry(catalog, entry);
         catalog->routes_changed |= find_stray_route(catalog, &address) != NULL;
     }
-    return true;
 }
 
-static bool apply_change(struct catalog *catalog, const struct lbstate_change *change)
+static void apply_change(struct catalog *catalog, const struct lbstate_change *change)
 {
     struct network *network;
 
     if (change->kind == LBSTATE_KIND_PROJECT || change->kind == LBSTATE_KIND_UNKNOWN) {
-        return true;
+        return;
     }
     network = get_network(catalog, change);
-    if (network == NULL || !(change->kind == LBSTATE_KIND_NETWORK
-                                 ? change_network(catalog, network, change->record.network)
-                                 : change_entry(catalog, network, change))) {
-        return false;
+    if (change->kind == LBSTATE_KIND_NETWORK) {
+        change_network(catalog, network, change->record.network);
+    } else {
+        change_entry(catalog, network, change);
     }
     if (!network->exists && queue_empty(&network->entries)) {
         remove_network(catalog, network);
     }
-    return true;
 }
 
-int catalog_apply(struct catalog *catalog, const struct lbstate_watch_event *event,
-                  struct error *error)
+void catalog_apply(struct catalog *catalog, const struct lbstate_watch_event *event)
 {
     catalog->revision = event->revision;
     if (event->type == LBSTATE_WATCH_ALL) {
@@ -741,13 +705,11 @@ int catalog_apply(struct catalog *catalog, const struct lbstate_watch_event *eve
     /* A holder may come before its record. */
     for (int pass = 0; pass < 2; pass++) {
         for (size_t i = 0; i < event->n_changes; i++) {
-            if (is_about_record(event->changes[i]) == (pass == 1) &&
-                !apply_change(catalog, event->changes[i])) {
-                return error_no_memory(error);
+            if (is_about_record(event->changes[i]) == (pass == 1)) {
+                apply_change(catalog, event->changes[i]);
             }
         }
     }
     catalog->has_had_network |= catalog->networks.n_entries > 0;
     catalog->is_emptied &= !catalog->has_had_network;
-    return ERROR_NONE;
 }

@@ -98,9 +98,8 @@ struct catalog {
 
 void catalog_close(struct catalog *catalog);
 
-/* Applies an event of any type. After ERROR_NO_MEMORY the catalog can only be closed. */
-MUST_CHECK int catalog_apply(struct catalog *catalog, const struct lbstate_watch_event *event,
-                             struct error *error);
+/* Applies an event of any type. */
+void catalog_apply(struct catalog *catalog, const struct lbstate_watch_event *event);
 
 /* Returns the served record of ADDRESS, or NULL. Networks with different uplinks may have the same
  * address; every node then chooses the same record. RET_ROUTE, which may be NULL, gets the route

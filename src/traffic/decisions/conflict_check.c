@@ -70,9 +70,9 @@ static void report_link(const struct link_report *report, struct findings *findi
                       "link passes the EtherType 0x88b5");
 }
 
-int conflict_check_update(struct conflict_check *conflict_check, struct link *link,
-                          const struct route *route, struct findings *findings,
-                          struct address_findings *of, struct error *error)
+void conflict_check_update(struct conflict_check *conflict_check, struct link *link,
+                           const struct route *route, struct findings *findings,
+                           struct address_findings *of)
 {
     struct link_report report = {0};
 
@@ -81,10 +81,9 @@ int conflict_check_update(struct conflict_check *conflict_check, struct link *li
             link_stop_acd(link, &of->address);
         }
     } else {
-        if ((!conflict_check->has_acd || strcmp(conflict_check->parent, route->parent) != 0) &&
+        if (!conflict_check->has_acd || strcmp(conflict_check->parent, route->parent) != 0) {
             link_start_acd(link, &of->address, route_parent(route),
-                           !was_served(conflict_check, link), error) != ERROR_NONE) {
-            return (int)error->code;
+                           !was_served(conflict_check, link));
         }
         memcpy(conflict_check->parent, route->parent, sizeof conflict_check->parent);
         link_inspect(link, &of->address, &report);
@@ -93,5 +92,4 @@ int conflict_check_update(struct conflict_check *conflict_check, struct link *li
     conflict_check->has_acd = route != NULL;
     report_conflict(&report, findings, of);
     report_link(&report, findings, of);
-    return ERROR_NONE;
 }

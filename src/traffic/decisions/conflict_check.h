@@ -33,9 +33,9 @@ void conflict_check_follow(struct conflict_check *conflict_check,
                            const struct catalog_record *record);
 
 /* Has LINK run ACD for the address of OF on the link of ROUTE, and sets USAGE and the findings by
- * the result. ROUTE is NULL if the node doesn't want the address. ERROR_NO_MEMORY. */
-MUST_CHECK int conflict_check_update(struct conflict_check *conflict_check, struct link *link,
-                                     const struct route *route, struct findings *findings,
-                                     struct address_findings *of, struct error *error);
+ * the result. ROUTE is NULL if the node doesn't want the address. */
+void conflict_check_update(struct conflict_check *conflict_check, struct link *link,
+                           const struct route *route, struct findings *findings,
+                           struct address_findings *of);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/xalloc.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -103,11 +104,7 @@ void findings_set(struct findings *findings, struct address_findings *of, enum f
         is_text(finding->remedy, remedy, remedy_size)) {
         return;
     }
-    finding = calloc(1, sizeof *finding + cause_size + remedy_size + 2);
-    if (finding == NULL) {
-        findings->lacks_memory = true;
-        return;
-    }
+    finding = xcalloc(1, sizeof *finding + cause_size + remedy_size + 2);
     finding->topic = topic;
     finding->severity = severity;
     finding->cause = memcpy(finding->texts, cause, cause_size);

@@ -39,8 +39,7 @@ struct findings {
     /* Set by the owner, or NULL. OF has got or lost a finding of the severity unfit. */
     void (*on_unfit)(struct findings *findings, struct address_findings *of);
 
-    bool has_news;     /* Until findings_write(). */
-    bool lacks_memory; /* A finding was lost. */
+    bool has_news; /* Until findings_write(). */
 
     /* Private. */
     struct queue queues[2][FINDING_SEVERITIES]; /* By is_assigned and severity. */

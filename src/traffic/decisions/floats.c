@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/xalloc.h"
 #include "rules/failover.h"
 #include "traffic/decisions/vips.h"
 #include "traffic/kernel/mute.h"
@@ -82,20 +83,17 @@ static void on_service_changed(void *data)
     vips_mark(data);
 }
 
-/* NULL: out of memory. */
 static struct floating *get(struct vip *vip)
 {
     if (vip->floating != NULL) {
         return vip->floating;
     }
-    vip->floating = calloc(1, sizeof *vip->floating);
-    if (vip->floating != NULL) {
-        vip->floating->vip = vip;
-        vip->floating->service = (struct own_service){
-            .floating = vip->address, .data = vip, .on_changed = on_service_changed};
-        queue_push(&vip->vips->floats.all, &vip->floating->link);
-        forwarding_expect_floating(vip->vips->forwarding);
-    }
+    vip->floating = xcalloc(1, sizeof *vip->floating);
+    vip->floating->vip = vip;
+    vip->floating->service = (struct own_service){
+        .floating = vip->address, .data = vip, .on_changed = on_service_changed};
+    queue_push(&vip->vips->floats.all, &vip->floating->link);
+    forwarding_expect_floating(vip->vips->forwarding);
     return vip->floating;
 }
 
@@ -126,11 +124,7 @@ int floats_adopt(struct vips *vips,
         const struct interface *interface = link_get_interface(vips->link, found[i].interface);
         struct vip *vip = adopt(vips, &found[i].ip, interface == NULL ? "" : interface->name);
 
-        if (vip == NULL || get(vip) == NULL) {
-            rv = error_no_memory(error);
-        } else {
-            vip->floating->interface = found[i].interface;
-        }
+        get(vip)->interface = found[i].interface;
     }
     buffer_close(&all);
     return rv;
@@ -196,16 +190,11 @@ static void note_result(struct floating *floating, bool passes)
     }
 }
 
-int floats_follow(struct vip *vip, const struct catalog_record *record, const struct route *route,
-                  struct error *error)
+void floats_follow(struct vip *vip, const struct catalog_record *record, const struct route *route)
 {
     struct floating *floating = get(vip);
     const struct interface *interface = find_interface(vip, route);
-    int rv = ERROR_NONE;
 
-    if (floating == NULL) {
-        return error_no_memory(error);
-    }
     floating->patience_ms = MAX(record->failover_ms, FAILOVER_SILENT_MS) - FAILOVER_SILENT_MS;
     /* Without backends, the node may know no other machine by which to tell a dead port. */
     if (interface != NULL) {
@@ -217,7 +206,7 @@ int floats_follow(struct vip *vip, const struct catalog_record *record, const st
     } else {
         const struct ip own = link_find_own_address(vip->vips->link, &vip->address, route->parent);
 
-        rv = own_service_follow(&floating->service, vip->vips->prober, record, &own, error);
+        own_service_follow(&floating->service, vip->vips->prober, record, &own);
         look(floating);
     }
     if (floating->retry_us == 0) {
@@ -225,7 +214,6 @@ int floats_follow(struct vip *vip, const struct catalog_record *record, const st
     }
     note_result(floating, route != NULL && own_service_status(&floating->service) == CHECK_ONLINE);
     describe(floating);
-    return rv;
 }
 
 bool floats_is_ready(const struct vip *vip)
@@ -478,7 +466,7 @@ void floats_settle(struct vips *vips)
     }
 }
 
-/* The addresses get a short lifetime, because the rules forget them with their VIPs. */
+/* The addresses get a short lifetime, because the rules stop vouching for them. */
 void floats_part(struct vips *vips)
 {
     struct floats *floats = &vips->floats;
@@ -492,5 +480,11 @@ void floats_part(struct vips *vips)
     }
     if (review(vips, UPKEEP_PARTING, &error) != ERROR_NONE) {
         warn(floats, &error);
+    }
+    for (struct floating *i = next(floats, NULL); i != NULL; i = next(floats, i)) {
+        if (i->interface != 0) {
+            stop_vouching(vips, &i->vip->address);
+            i->interface = 0;
+        }
     }
 }

@@ -47,17 +47,16 @@ struct floats {
 
 void floats_init(struct floats *floats);
 
-/* Takes the addresses that an earlier run has left. ADOPT returns the VIP of each address, or NULL
- * without memory. The errors are those of addresses_list(). */
+/* Takes the addresses that an earlier run has left. ADOPT returns the VIP of each address. The
+ * errors are those of addresses_list(). */
 MUST_CHECK int floats_adopt(struct vips *vips,
                             struct vip *(*adopt)(struct vips *vips, const struct ip *address,
                                                  const char *parent),
                             struct error *error);
 
 /* To be called first in each update of VIP, whose RECORD floats. ROUTE is NULL while the node has
- * no interface for the address. ERROR_NO_MEMORY. */
-MUST_CHECK int floats_follow(struct vip *vip, const struct catalog_record *record,
-                             const struct route *route, struct error *error);
+ * no interface for the address. */
+void floats_follow(struct vip *vip, const struct catalog_record *record, const struct route *route);
 
 /* The address of VIP doesn't float, or no longer. */
 void floats_forget(struct vip *vip);

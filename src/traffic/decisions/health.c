@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/xalloc.h"
 
 #include <assert.h>
 #include <netinet/in.h>
@@ -27,12 +28,12 @@ static const char *get_reason(const struct health_target *target)
     return target->reason == NULL ? "" : target->reason;
 }
 
-static void set_reason(struct health *health, struct health_target *target, const char *reason)
+static void set_reason(struct health_target *target, const char *reason)
 {
     if (strcmp(get_reason(target), reason) != 0) {
         free(target->reason);
-        target->reason = *reason == '\0' ? NULL : strndup(reason, PROBE_REASON_SIZE - 1);
-        health->lacks_memory |= target->reason == NULL && *reason != '\0';
+        target->reason =
+            *reason == '\0' ? NULL : xalloc_check(strndup(reason, PROBE_REASON_SIZE - 1));
     }
 }
 
@@ -46,7 +47,7 @@ static void inherit_check(struct health *health, size_t index, const struct heal
         health->service->checks[index].status = same->status;
         health->targets[index].since = target->since;
         health->targets[index].has_former_reason = true;
-        set_reason(health, &health->targets[index], get_reason(target));
+        set_reason(&health->targets[index], get_reason(target));
     }
 }
 
@@ -101,11 +102,8 @@ struct health *health_new(const struct catalog_record *record, const struct heal
 {
     size_t n_checks = record->service->n_checks;
     struct health *health =
-        calloc(1, sizeof *health + n_checks * sizeof *health->targets + 2 * record->n_backends);
+        xcalloc(1, sizeof *health + n_checks * sizeof *health->targets + 2 * record->n_backends);
 
-    if (health == NULL) {
-        return NULL;
-    }
     health->service = service_share(record->service);
     assert(health->service->n_shares == 1);
     health->version = record->version;
@@ -179,7 +177,7 @@ bool health_follow_store(struct health *health, const struct catalog_record *rec
             struct health_target *target = &health->targets[check - service->checks];
 
             target->since = stored->since;
-            set_reason(health, target, stored->reason);
+            set_reason(target, stored->reason);
         }
     }
     for (size_t i = 0; i < service->n_checks; i++) {
@@ -214,7 +212,7 @@ static void set_status(struct health *health, struct health_target *target,
     log_status(health->service, check, status, reason);
     target->since = check->status == status ? target->since : clock_wall_s();
     check->status = status;
-    set_reason(health, target, reason);
+    set_reason(target, reason);
     health->on_changed(health->data);
 }
 
@@ -274,7 +272,7 @@ static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
         (target->has_former_reason ? strcmp(reason, get_reason(target)) != 0
                                    : get_blame(reason) != get_blame(get_reason(target)))) {
         log_status(health->service, check, CHECK_OFFLINE, reason);
-        set_reason(health, target, reason);
+        set_reason(target, reason);
     }
     target->has_former_reason = false;
     health->on_outcome(health->data);
@@ -329,14 +327,7 @@ const struct service_check *health_find_dissent(const struct health *health,
     return NULL;
 }
 
-static void unsubscribe(struct health *health, struct prober *prober, size_t n_targets)
-{
-    for (size_t i = 0; i < n_targets; i++) {
-        prober_remove(prober, &health->targets[i].subscriber);
-    }
-}
-
-int health_start_probes(struct health *health, struct prober *prober, struct error *error)
+void health_start_probes(struct health *health, struct prober *prober)
 {
     const struct service *service = health->service;
     bool wants_source = service->source == SOURCE_LISTEN;
@@ -346,7 +337,6 @@ int health_start_probes(struct health *health, struct prober *prober, struct err
     for (size_t i = 0; i < service->n_checks; i++) {
         struct probe_subscriber *subscriber = &health->targets[i].subscriber;
         bool is_offline = service->checks[i].status == CHECK_OFFLINE;
-        int rv;
 
         health->targets[i].bar = ADVICE_NONE;
         *subscriber = (struct probe_subscriber){
@@ -360,23 +350,20 @@ int health_start_probes(struct health *health, struct prober *prober, struct err
             .on_status = on_status,
             .on_outcome = on_outcome,
         };
-        rv = prober_add(prober, subscriber, &service->checks[i],
-                        &service->settings[service->checks[i].settings], error);
-        if (rv != ERROR_NONE) {
-            unsubscribe(health, prober, i);
-            return rv;
-        }
+        prober_add(prober, subscriber, &service->checks[i],
+                   &service->settings[service->checks[i].settings]);
     }
     health->prober = prober;
     health->lacks_listen_source = wants_source && !has_source;
     health->trust = HEALTH_TRUSTED;
-    return ERROR_NONE;
 }
 
 void health_stop_probes(struct health *health)
 {
     if (health->prober != NULL) {
-        unsubscribe(health, health->prober, health->service->n_checks);
+        for (size_t i = 0; i < health->service->n_checks; i++) {
+            prober_remove(health->prober, &health->targets[i].subscriber);
+        }
         health->prober = NULL;
         health->lacks_listen_source = false;
     }

@@ -23,7 +23,6 @@ struct health {
     /* The probes should have the listen address as their source, but the prober takes no more
      * sources. */
     bool lacks_listen_source;
-    bool lacks_memory; /* The reason of a target was lost. */
 
     /* Private. */
     struct health_target *targets; /* One for each check. */
@@ -35,7 +34,7 @@ struct health {
 };
 
 /* RECORD must have a service, and no other health of its version. The targets that BEFORE has, too,
- * keep their state; BEFORE may be NULL. Returns NULL without memory. */
+ * keep their state; BEFORE may be NULL. */
 struct health *health_new(const struct catalog_record *record, const struct health *before);
 
 /* Stops the probes. HEALTH may be NULL. */
@@ -66,9 +65,8 @@ const struct service_check *health_find_dissent(const struct health *health,
                                                 enum check_status status);
 
 /* The probes have the source of the service's traffic, or the node's for SOURCE_CLIENT. So this node
- * must answer for the address, except with direct return. ERROR_NO_MEMORY. */
-MUST_CHECK int health_start_probes(struct health *health, struct prober *prober,
-                                   struct error *error);
+ * must answer for the address, except with direct return. */
+void health_start_probes(struct health *health, struct prober *prober);
 void health_stop_probes(struct health *health);
 
 /* CHECK is an index of the service's checks. The outcome is unknown unless HEALTH probes. */

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/xalloc.h"
 #include "traffic/decisions/obstacles.h"
 #include "traffic/decisions/vips.h"
 #include "traffic/kernel/flows.h"
@@ -348,11 +349,7 @@ static void add_sample(struct host_path *host_path, struct host_path_vip *entry,
 
     forget_old_losses(host_path, entry);
     if (entry->losses == NULL) {
-        entry->losses = calloc(get_service(entry)->n_ports + 1, sizeof(*entry->losses));
-    }
-    if (entry->losses == NULL) {
-        host_path->vips->findings.lacks_memory = true;
-        return;
+        entry->losses = xcalloc(get_service(entry)->n_ports + 1, sizeof(*entry->losses));
     }
     loss = &entry->losses[port_index];
     is_news = !loss->has_served && entry->blocked_since_us != 0;
@@ -434,8 +431,7 @@ static void add_target_samples(struct host_path *host_path, struct host_path_vip
             forget_suspects(entry);
         }
         if (entry->suspects == NULL && (stages & 1U << TRACE_DELIVERED) == 0) {
-            entry->suspects = calloc(SUSPECTS_MAX, sizeof(*entry->suspects));
-            host_path->vips->findings.lacks_memory |= entry->suspects == NULL;
+            entry->suspects = xcalloc(SUSPECTS_MAX, sizeof(*entry->suspects));
         }
         if (entry->suspects != NULL &&
             suspects_add_sample(entry->suspects, key, stages, host_path->reading.started_us)) {
@@ -667,11 +663,8 @@ static void on_reading_due(uv_timer_t *timer)
 int host_path_open(uv_loop_t *loop, struct vips *vips, struct host_path **ret_host_path,
                    struct error *error)
 {
-    struct host_path *host_path = calloc(1, sizeof(*host_path));
+    struct host_path *host_path = xcalloc(1, sizeof(*host_path));
 
-    if (host_path == NULL) {
-        return error_no_memory(error);
-    }
     if (route_lookup_open(&host_path->route_lookup, error) != ERROR_NONE) {
         free(host_path);
         return (int)error->code;
@@ -707,16 +700,14 @@ void host_path_close(struct host_path *host_path)
 
 static struct host_path_vip *add_vip(struct host_path *host_path, struct vip *vip)
 {
-    struct host_path_vip *entry = calloc(1, sizeof(*entry));
+    struct host_path_vip *entry = xcalloc(1, sizeof(*entry));
 
-    if (entry != NULL) {
-        entry->vip = vip;
-        queue_init(&entry->in_stale);
-        queue_init(&entry->in_waiting);
-        queue_init(&entry->in_wide);
-        queue_push(&host_path->all, &entry->in_all);
-        vip->host_path = entry;
-    }
+    entry->vip = vip;
+    queue_init(&entry->in_stale);
+    queue_init(&entry->in_waiting);
+    queue_init(&entry->in_wide);
+    queue_push(&host_path->all, &entry->in_all);
+    vip->host_path = entry;
     return entry;
 }
 
@@ -739,10 +730,6 @@ void host_path_follow(struct host_path *host_path, struct vip *vip, const char *
     bool is_held =
         vip->traced != NULL || vip->advertisement.is_routed ? vip_attracts(vip) : vip->is_held;
 
-    if (entry == NULL) {
-        host_path->vips->findings.lacks_memory = true;
-        return;
-    }
     if (entry->version != version) {
         entry->is_unfit = false;
         entry->backoff = (struct backoff){0};

@@ -18,7 +18,7 @@ struct host_path;
 struct vip;
 struct vips;
 
-/* ERROR_IO, ERROR_NO_MEMORY. A later lack of memory is noted in the findings of VIPS. */
+/* ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int host_path_open(uv_loop_t *loop, struct vips *vips, struct host_path **ret_host_path,
                               struct error *error);
 

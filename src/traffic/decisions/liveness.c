@@ -1,5 +1,6 @@
 #include "traffic/decisions/liveness.h"
 
+#include "base/xalloc.h"
 #include "rules/failover.h"
 #include "rules/traffic_body.h"
 
@@ -54,7 +55,6 @@ static bool has_key(const struct liveness_group *group, const struct liveness_ke
            group->key.interface == key->interface && group->key.is_stranded == key->is_stranded;
 }
 
-/* NULL: out of memory. */
 static struct liveness_group *find_or_add(struct liveness *liveness, const struct liveness_key *key)
 {
     struct liveness_group *group = liveness->groups;
@@ -65,20 +65,18 @@ static struct liveness_group *find_or_add(struct liveness *liveness, const struc
     if (group != NULL) {
         return group;
     }
-    group = calloc(1, sizeof *group);
-    if (group != NULL) {
-        group->key = *key;
-        queue_init(&group->addresses);
-        group->next = liveness->groups;
-        liveness->groups = group;
-    }
+    group = xcalloc(1, sizeof *group);
+    group->key = *key;
+    queue_init(&group->addresses);
+    group->next = liveness->groups;
+    liveness->groups = group;
     return group;
 }
 
 /* Usually the holder has had a group's first address for the longest time, so the holder surely
  * knows of that address. */
-int liveness_set(struct liveness *liveness, struct liveness_address *entry,
-                 const struct liveness_facts *facts, bool has_spoken, struct error *error)
+void liveness_set(struct liveness *liveness, struct liveness_address *entry,
+                  const struct liveness_facts *facts, bool has_spoken)
 {
     struct liveness_group *group = entry->group;
 
@@ -87,9 +85,6 @@ int liveness_set(struct liveness *liveness, struct liveness_address *entry,
     } else {
         liveness_remove(liveness, entry);
         group = find_or_add(liveness, &facts->key);
-        if (group == NULL) {
-            return error_no_memory(error);
-        }
         /* queue_push() puts the entry before the given link. */
         queue_push(has_spoken ? group->addresses.next : &group->addresses, &entry->in_group);
         group->restarts |= has_spoken;
@@ -101,10 +96,9 @@ int liveness_set(struct liveness *liveness, struct liveness_address *entry,
     group->n_taken += facts->is_taken;
     group->n_served += facts->is_served;
     liveness->has_changed = true;
-    return ERROR_NONE;
 }
 
-static int observe(struct liveness_group *group, struct link *link, struct error *error)
+static void observe(struct liveness_group *group, struct link *link)
 {
     const struct liveness_facts *facts =
         &queue_object(group->addresses.next, struct liveness_address, in_group)->facts;
@@ -120,22 +114,21 @@ static int observe(struct liveness_group *group, struct link *link, struct error
     if (memcmp(first, &group->observed, sizeof *first) == 0 && order.is_quick == group->is_quick &&
         order.is_taken == group->is_taken && order.is_floating == group->is_floating &&
         !order.restarts) {
-        return ERROR_NONE;
+        return;
     }
     group->observed = *first;
     group->is_quick = order.is_quick;
     group->is_taken = order.is_taken;
     group->is_floating = order.is_floating;
     group->restarts = false;
-    return link_observe(link, &group->pinged, &order, error);
+    link_observe(link, &group->pinged, &order);
 }
 
-int liveness_settle(struct liveness *liveness, struct link *link, struct error *error)
+void liveness_settle(struct liveness *liveness, struct link *link)
 {
     struct liveness_group **at = &liveness->groups;
-    int rv = ERROR_NONE;
 
-    while (liveness->has_changed && *at != NULL && rv == ERROR_NONE) {
+    while (liveness->has_changed && *at != NULL) {
         struct liveness_group *group = *at;
 
         if (group->n_addresses == 0) {
@@ -143,12 +136,11 @@ int liveness_settle(struct liveness *liveness, struct link *link, struct error *
             *at = group->next;
             free(group);
         } else {
-            rv = observe(group, link, error);
+            observe(group, link);
             at = &group->next;
         }
     }
     liveness->has_changed = false;
-    return rv;
 }
 
 /* True: GROUP has a successor that answers. */

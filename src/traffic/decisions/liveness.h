@@ -66,10 +66,9 @@ struct liveness_address {
 void liveness_close(struct liveness *liveness);
 
 /* HAS_SPOKEN: the member has just claimed the address. So the member isn't silent, and is asked for
- * this address. ERROR_NO_MEMORY. */
-MUST_CHECK int liveness_set(struct liveness *liveness, struct liveness_address *entry,
-                            const struct liveness_facts *facts, bool has_spoken,
-                            struct error *error);
+ * this address. */
+void liveness_set(struct liveness *liveness, struct liveness_address *entry,
+                  const struct liveness_facts *facts, bool has_spoken);
 
 /* Does nothing unless ENTRY is set. */
 void liveness_remove(struct liveness *liveness, struct liveness_address *entry);
@@ -83,8 +82,8 @@ static inline bool liveness_is_member(uint64_t id)
     return id != 0 && id <= INT64_MAX;
 }
 
-/* Tells LINK what to ask for. ERROR_NO_MEMORY. */
-MUST_CHECK int liveness_settle(struct liveness *liveness, struct link *link, struct error *error);
+/* Tells LINK what to ask for. */
+void liveness_settle(struct liveness *liveness, struct link *link);
 
 /* Returns for how many addresses this node answers as a stand-in. */
 size_t liveness_count_served(const struct liveness *liveness);

@@ -93,21 +93,19 @@ uint8_t own_service_protocol(const struct catalog_record *record)
     return resolve(&settings);
 }
 
-int own_service_follow(struct own_service *service, struct prober *prober,
-                       const struct catalog_record *record, const struct ip *own,
-                       struct error *error)
+void own_service_follow(struct own_service *service, struct prober *prober,
+                        const struct catalog_record *record, const struct ip *own)
 {
     struct probe_subscriber *next = &service->subscribers[!service->current];
     struct service_check check = {.address = *own, .status = service->check.status};
     struct check_settings settings;
-    int rv;
 
     if (record->own_check == NULL) {
         own_service_stop(service);
-        return ERROR_NONE;
+        return;
     }
     if (service->version == record->version && ip_compare(&service->check.address, own) == 0) {
-        return ERROR_NONE;
+        return;
     }
     settings = *record->own_check;
     check.protocol = resolve(&settings);
@@ -115,10 +113,7 @@ int own_service_follow(struct own_service *service, struct prober *prober,
     settings.port = 0; /* Reasons would begin with the port. */
     *next = (struct probe_subscriber){
         .data = service, .on_status = on_status, .on_outcome = on_outcome};
-    rv = prober_add(prober, next, &check, &settings, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
+    prober_add(prober, next, &check, &settings);
     if (is_probed(service)) {
         prober_remove(prober, &service->subscribers[service->current]);
     }
@@ -131,7 +126,6 @@ int own_service_follow(struct own_service *service, struct prober *prober,
     /* At most a day, so that the time can't overflow. */
     service->patience_us =
         1000 * MIN((uint64_t)(settings.n_failures - 1) * settings.interval_ms, UINT64_C(86400000));
-    return ERROR_NONE;
 }
 
 void own_service_stop(struct own_service *service)

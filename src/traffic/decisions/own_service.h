@@ -35,11 +35,9 @@ struct own_service {
 /* Returns the protocol of the probes for RECORD, which must have a check of its own. */
 uint8_t own_service_protocol(const struct catalog_record *record);
 
-/* Probes OWN as RECORD says, whose address floats. The status survives a change of OWN or RECORD.
- * ERROR_NO_MEMORY. */
-MUST_CHECK int own_service_follow(struct own_service *service, struct prober *prober,
-                                  const struct catalog_record *record, const struct ip *own,
-                                  struct error *error);
+/* Probes OWN as RECORD says, whose address floats. The status survives a change of OWN or RECORD. */
+void own_service_follow(struct own_service *service, struct prober *prober,
+                        const struct catalog_record *record, const struct ip *own);
 
 /* Ends the probes, and forgets their results. */
 void own_service_stop(struct own_service *service);

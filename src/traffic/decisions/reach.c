@@ -346,32 +346,29 @@ static void stop_standby_probe(struct reach *reach)
 
 /* The earlier standby probe ends last, so that the prober keeps the targets that the new probe has,
  * too. */
-static int update_standby_probe(struct reach *reach, const struct reach_facts *facts,
-                                bool is_outdated, struct summary *summary, struct error *error)
+static void update_standby_probe(struct reach *reach, const struct reach_facts *facts,
+                                 bool is_outdated, struct summary *summary)
 {
     const struct service *service = facts->health->service;
     struct standby_probe *before = reach->standby_probe;
-    int rv = ERROR_NONE;
 
     reach->standby_probe = is_outdated ? NULL : before;
     reach->has_failed &= service->n_checks > 0;
     *summary = summarize(reach, facts->health);
     if (reach->standby_probe == NULL && !facts->is_held &&
         (summary->down.n_active > 0 || reach->has_failed)) {
-        rv = standby_probe_new(facts->prober, facts->health,
-                               reach->were_ports_up && facts->is_confirmed,
-                               reach->service_routes.on_changed, reach->service_routes.data,
-                               &reach->standby_probe, error);
+        reach->standby_probe = standby_probe_new(
+            facts->prober, facts->health, reach->were_ports_up && facts->is_confirmed,
+            reach->service_routes.on_changed, reach->service_routes.data);
     }
     reach->were_ports_up = summary->down.n_active == 0;
     if (is_outdated) {
         standby_probe_free(before);
     }
-    return rv;
 }
 
-int reach_update(struct reach *reach, const struct reach_facts *facts, struct findings *findings,
-                 struct address_findings *of, struct error *error)
+void reach_update(struct reach *reach, const struct reach_facts *facts, struct findings *findings,
+                  struct address_findings *of)
 {
     struct reach_finding finding = {0};
     struct summary summary;
@@ -381,24 +378,21 @@ int reach_update(struct reach *reach, const struct reach_facts *facts, struct fi
     if (facts == NULL) {
         reach_stop(reach);
         findings_clear(findings, of, FINDING_BACKENDS);
-        return ERROR_NONE;
+        return;
     }
     is_taken = facts->is_held && !reach->was_held && reach->version != 0;
     is_outdated = reach->version != facts->health->version;
     reach->version = facts->health->version;
-    if ((is_outdated || strcmp(reach->service_routes.parent, facts->parent) != 0) &&
+    if (is_outdated || strcmp(reach->service_routes.parent, facts->parent) != 0) {
         target_routes_set(facts->target_routes, &reach->service_routes, facts->health->service,
-                          facts->parent, error) != ERROR_NONE) {
-        return (int)error->code;
+                          facts->parent);
     }
     if (reach->was_held && !facts->is_held) {
         note_loss(reach, facts->now_us);
     }
     reach->was_held = facts->is_held;
     health_note_stored(facts->health, facts->record);
-    if (update_standby_probe(reach, facts, is_outdated, &summary, error) != ERROR_NONE) {
-        return (int)error->code;
-    }
+    update_standby_probe(reach, facts, is_outdated, &summary);
     reach->is_cut = summary.cut.n_active > 0;
     if (is_taken && summary.down.n_active > 0) {
         health_doubt_offline(facts->health); /* The fault may have been the earlier holder's. */
@@ -413,7 +407,6 @@ int reach_update(struct reach *reach, const struct reach_facts *facts, struct fi
         findings_set(findings, of, FINDING_BACKENDS, finding.severity, finding.cause,
                      finding.remedy);
     }
-    return ERROR_NONE;
 }
 
 void reach_stop(struct reach *reach)

@@ -47,10 +47,9 @@ struct reach_facts {
 };
 
 /* Starts or stops the probes of a node that isn't the holder, and sets or clears the finding of OF.
- * FACTS is NULL while this node can't serve the address for another reason. ERROR_NO_MEMORY. */
-MUST_CHECK int reach_update(struct reach *reach, const struct reach_facts *facts,
-                            struct findings *findings, struct address_findings *of,
-                            struct error *error);
+ * FACTS is NULL while this node can't serve the address for another reason. */
+void reach_update(struct reach *reach, const struct reach_facts *facts, struct findings *findings,
+                  struct address_findings *of);
 
 /* Stops all work. REACH may be updated again. */
 void reach_stop(struct reach *reach);

@@ -1,6 +1,7 @@
 #include "traffic/decisions/routes.h"
 
 #include "base/log.h"
+#include "base/xalloc.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,7 +20,6 @@ struct check {
     struct link *link;
     const struct uplinks *uplinks;
     bool has_changed;
-    bool lacks_memory;
 };
 
 static const struct checked_route *find(const struct routes *routes, const struct route *route)
@@ -96,17 +96,15 @@ static void check_route(void *data, const struct route *route)
     }
     rv = route->is_bgp ? check_bgp_route(check, &resolved, &error)
                        : link_check_route(check->link, &route->subnet, route_parent(route), &error);
-    check->lacks_memory |= rv == ERROR_NO_MEMORY;
+    if (rv == ERROR_NO_MEMORY) {
+        xalloc_die();
+    }
     if (rv == ERROR_NONE && check->after.n_working == ROUTES_MAX) {
         rv = error_set(&error, ERROR_TOO_LARGE, "A node serves at most %d routes", ROUTES_MAX);
     }
     fault = rv == ERROR_NONE ? "" : error.message;
     size = strlen(fault) + 1;
-    checked = malloc(sizeof *checked + size);
-    if (checked == NULL) {
-        check->lacks_memory = true;
-        return;
-    }
+    checked = xmalloc(sizeof *checked + size);
     checked->route = *route;
     checked->resolved = resolved;
     check->has_changed |= before != NULL && strcmp(before->resolved.parent, resolved.parent) != 0;
@@ -119,8 +117,8 @@ static void check_route(void *data, const struct route *route)
     }
 } /* NOLINT(clang-analyzer-unix.Malloc): the table owns CHECKED. */
 
-int routes_check(struct routes *routes, const struct catalog *catalog, struct link *link,
-                 const struct uplinks *uplinks, bool *ret_changed, struct error *error)
+bool routes_check(struct routes *routes, const struct catalog *catalog, struct link *link,
+                  const struct uplinks *uplinks)
 {
     struct check check = {.before = routes, .link = link, .uplinks = uplinks};
 
@@ -128,8 +126,7 @@ int routes_check(struct routes *routes, const struct catalog *catalog, struct li
     catalog_visit_routes(catalog, check_route, &check);
     routes_close(routes);
     *routes = check.after;
-    *ret_changed = check.has_changed;
-    return check.lacks_memory ? error_no_memory(error) : ERROR_NONE;
+    return check.has_changed;
 }
 
 const char *routes_fault(const struct routes *routes, const struct route *route)

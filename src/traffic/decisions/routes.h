@@ -20,11 +20,10 @@ struct routes {
 
 void routes_close(struct routes *routes);
 
-/* Checks the routes of CATALOG, and logs what differs from the last time. RET_CHANGED: a route has
- * another fault or interface than before. UPLINKS may be NULL if no route has BGP. After
- * ERROR_NO_MEMORY some routes are missing. */
-MUST_CHECK int routes_check(struct routes *routes, const struct catalog *catalog, struct link *link,
-                            const struct uplinks *uplinks, bool *ret_changed, struct error *error);
+/* Checks the routes of CATALOG, and logs what differs from the last time. True: a route has another
+ * fault or interface than before. UPLINKS may be NULL if no route has BGP. */
+bool routes_check(struct routes *routes, const struct catalog *catalog, struct link *link,
+                  const struct uplinks *uplinks);
 
 /* Returns why ROUTE doesn't work; NULL if it does. */
 const char *routes_fault(const struct routes *routes, const struct route *route);

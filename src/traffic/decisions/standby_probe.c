@@ -1,5 +1,7 @@
 #include "traffic/decisions/standby_probe.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -46,17 +48,13 @@ static struct check_settings settings_of(const struct service *service,
     return settings;
 }
 
-int standby_probe_new(struct prober *prober, const struct health *health, bool is_prompt,
-                      void (*on_changed)(void *data), void *data,
-                      struct standby_probe **ret_standby_probe, struct error *error)
+struct standby_probe *standby_probe_new(struct prober *prober, const struct health *health,
+                                        bool is_prompt, void (*on_changed)(void *data), void *data)
 {
     const struct service *service = health->service;
     struct standby_probe *standby_probe =
-        calloc(1, sizeof *standby_probe + service->n_checks * sizeof *standby_probe->targets);
+        xcalloc(1, sizeof *standby_probe + service->n_checks * sizeof *standby_probe->targets);
 
-    if (standby_probe == NULL) {
-        return error_no_memory(error);
-    }
     standby_probe->prober = prober;
     standby_probe->on_changed = on_changed;
     standby_probe->data = data;
@@ -75,13 +73,9 @@ int standby_probe_new(struct prober *prober, const struct health *health, bool i
         check.status = is_prompt || !health_is_stored_offline(health, standby_probe->n_targets)
                            ? CHECK_UNKNOWN
                            : CHECK_OFFLINE;
-        if (prober_add(prober, subscriber, &check, &settings, error) != ERROR_NONE) {
-            standby_probe_free(standby_probe);
-            return (int)error->code;
-        }
+        prober_add(prober, subscriber, &check, &settings);
     }
-    *ret_standby_probe = standby_probe;
-    return ERROR_NONE;
+    return standby_probe;
 }
 
 void standby_probe_free(struct standby_probe *standby_probe)

@@ -9,10 +9,9 @@ struct standby_probe;
 
 /* HEALTH has noted the stored statuses, and isn't kept. ON_CHANGED is called when a result of
  * standby_probe_reaches() changes. IS_PROMPT: the holder has just reported the failures, and probes
- * again now. Only then does the first result decide for an offline target. ERROR_NO_MEMORY. */
-MUST_CHECK int standby_probe_new(struct prober *prober, const struct health *health, bool is_prompt,
-                                 void (*on_changed)(void *data), void *data,
-                                 struct standby_probe **ret_standby_probe, struct error *error);
+ * again now. Only then does the first result decide for an offline target. */
+struct standby_probe *standby_probe_new(struct prober *prober, const struct health *health,
+                                        bool is_prompt, void (*on_changed)(void *data), void *data);
 
 /* STANDBY_PROBE may be NULL. */
 void standby_probe_free(struct standby_probe *standby_probe);

@@ -1,8 +1,10 @@
 #include "traffic/decisions/target_places.h"
 
+#include "base/xalloc.h"
+
 /* The rules know the other nodes by their answers to this node's hellos. So the link of a target on
- * this node needs hellos. False: out of memory. */
-static bool place(struct target *target, bool is_own, struct link *link,
+ * this node needs hellos. */
+static void place(struct target *target, bool is_own, struct link *link,
                   struct target_routes *target_routes, bool has_odd_links, bool *is_stale)
 {
     const struct ip_subnet host = {target->address, target->address.family == 4 ? 32 : 128};
@@ -18,12 +20,13 @@ static bool place(struct target *target, bool is_own, struct link *link,
     *is_stale |= target->is_own != is_own || target->interface != index;
     target->is_own = is_own;
     target->interface = index;
-    return !is_own || interface == NULL || link_check_backends(link, interface->index, &is_cut_off);
+    if (is_own && interface != NULL && !link_check_backends(link, interface->index, &is_cut_off)) {
+        xalloc_die();
+    }
 }
 
-int target_places_note(struct service *service, struct link *link,
-                       struct target_routes *target_routes, bool has_odd_links, bool *is_stale,
-                       struct error *error)
+void target_places_note(struct service *service, struct link *link,
+                        struct target_routes *target_routes, bool has_odd_links, bool *is_stale)
 {
     bool has_own_target = false;
 
@@ -33,13 +36,11 @@ int target_places_note(struct service *service, struct link *link,
             bool is_own = link_is_own_address(link, &target->address);
 
             has_own_target |= is_own;
-            if (service->is_direct &&
-                !place(target, is_own, link, target_routes, has_odd_links, is_stale)) {
-                return error_no_memory(error);
+            if (service->is_direct) {
+                place(target, is_own, link, target_routes, has_odd_links, is_stale);
             }
         }
     }
     *is_stale |= service->has_own_target != has_own_target;
     service->has_own_target = has_own_target;
-    return ERROR_NONE;
 }

@@ -7,9 +7,8 @@
 
 /* Sets HAS_OWN_TARGET. Under direct return also sets IS_OWN and INTERFACE of each target. The
  * interfaces' subnets are asked first, which is faster than the routes, unless HAS_ODD_LINKS (see
- * struct service_routes). Sets *IS_STALE if SERVICE changes. ERROR_NO_MEMORY. */
-MUST_CHECK int target_places_note(struct service *service, struct link *link,
-                                  struct target_routes *target_routes, bool has_odd_links,
-                                  bool *is_stale, struct error *error);
+ * struct service_routes). Sets *IS_STALE if SERVICE changes. */
+void target_places_note(struct service *service, struct link *link,
+                        struct target_routes *target_routes, bool has_odd_links, bool *is_stale);
 
 #endif

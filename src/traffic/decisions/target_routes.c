@@ -1,6 +1,7 @@
 #include "traffic/decisions/target_routes.h"
 
 #include "base/fnv.h"
+#include "base/xalloc.h"
 #include "traffic/checks/prober.h"
 #include "traffic/link/link.h"
 #include "traffic/net/route_lookup.h"
@@ -259,8 +260,8 @@ static void on_notified(uv_poll_t *poll, int status, int events)
     }
 }
 
-int target_routes_set(struct target_routes *target_routes, struct service_routes *service_routes,
-                      const struct service *service, const char *parent, struct error *error)
+void target_routes_set(struct target_routes *target_routes, struct service_routes *service_routes,
+                       const struct service *service, const char *parent)
 {
     bool was_usual = service_routes->ways == NULL;
     uint64_t odd_links = service_routes->odd_links;
@@ -272,17 +273,16 @@ int target_routes_set(struct target_routes *target_routes, struct service_routes
     if (was_usual) {
         queue_push(&target_routes->due, &service_routes->link);
         want_slice(target_routes);
-        return ERROR_NONE;
+        return;
     }
     /* Otherwise a finding would end for a moment, in which the leader might act. */
     queue_push(&target_routes->done, &service_routes->link);
     if (!find_ways(target_routes, service_routes, &has_changed)) {
-        return error_no_memory(error);
+        xalloc_die();
     }
     if (service_routes->odd_links != odd_links) {
         service_routes->on_changed(service_routes->data);
     }
-    return ERROR_NONE;
 }
 
 bool target_routes_has_mac(struct target_routes *target_routes, const struct ip *target,
@@ -323,12 +323,9 @@ static void destroy(struct target_routes *target_routes)
 int target_routes_open(uv_loop_t *loop, struct link *link, struct prober *prober,
                        struct target_routes **ret_target_routes, struct error *error)
 {
-    struct target_routes *target_routes = calloc(1, sizeof *target_routes);
+    struct target_routes *target_routes = xcalloc(1, sizeof *target_routes);
     int status;
 
-    if (target_routes == NULL) {
-        return error_no_memory(error);
-    }
     if (route_lookup_open(&target_routes->route_lookup, error) != ERROR_NONE) {
         destroy(target_routes);
         return (int)error->code;

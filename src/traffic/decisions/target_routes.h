@@ -55,11 +55,9 @@ void target_routes_close(struct target_routes *target_routes);
 
 /* Follows the routes of SERVICE, which is borrowed, instead of those of an earlier service. PARENT
  * is that of the service's route. If a way was unusual, the ways are those of SERVICE when this
- * returns. Otherwise they follow soon. ERROR_NO_MEMORY. */
-MUST_CHECK int target_routes_set(struct target_routes *target_routes,
-                                 struct service_routes *service_routes,
-                                 const struct service *service, const char *parent,
-                                 struct error *error);
+ * returns. Otherwise they follow soon. */
+void target_routes_set(struct target_routes *target_routes, struct service_routes *service_routes,
+                       const struct service *service, const char *parent);
 
 /* Tells the link that the default gateway of FAMILY should answer, if the gateway is behind the
  * interface with INDEX. target_routes_set() does so by itself. */

@@ -109,8 +109,8 @@ void vip_failover_follow(struct vip *vip, const struct catalog_record *record, b
     }
 }
 
-int vip_failover_watch(struct vip *vip, const struct catalog_record *record,
-                       const struct route *route, struct error *error)
+void vip_failover_watch(struct vip *vip, const struct catalog_record *record,
+                        const struct route *route)
 {
     struct vips *vips = vip->vips;
     struct vip_failover *s = &vip->failover;
@@ -122,7 +122,7 @@ int vip_failover_watch(struct vip *vip, const struct catalog_record *record,
     if (route == NULL || (vip->is_assigned ? vip->state != VIP_YIELDED
                                            : vip->state == VIP_IDLE || vips->member_id == 0)) {
         liveness_remove(&vips->liveness, &vip->monitored);
-        return ERROR_NONE;
+        return;
     }
     interface = link_find_place(vips->link, &vip->address, route->parent);
     facts = (struct liveness_facts){
@@ -137,7 +137,7 @@ int vip_failover_watch(struct vip *vip, const struct catalog_record *record,
         .is_served = vip_stands_in(vip) && vip_is_answered(vip),
     };
     facts.route.subnet.address = vip->address;
-    return liveness_set(&vips->liveness, &vip->monitored, &facts, has_spoken, error);
+    liveness_set(&vips->liveness, &vip->monitored, &facts, has_spoken);
 }
 
 static const char *explain_defeat(const struct frame *frame)

@@ -51,9 +51,9 @@ void vip_failover_follow(struct vip *vip, const struct catalog_record *record, b
                          bool can_serve);
 
 /* Has liveness.h listen for the machine that should answer for VIP, on the link of ROUTE. If ROUTE
- * is NULL, the node listens for no machine. ERROR_NO_MEMORY. */
-MUST_CHECK int vip_failover_watch(struct vip *vip, const struct catalog_record *record,
-                                  const struct route *route, struct error *error);
+ * is NULL, the node listens for no machine. */
+void vip_failover_watch(struct vip *vip, const struct catalog_record *record,
+                        const struct route *route);
 
 /* For the link's callbacks with these names. The caller marks VIP if the second returns true. */
 void vip_failover_on_yielded(struct vip *vip, const struct frame *frame);

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/xalloc.h"
 #include "rules/mode.h"
 #include "traffic/decisions/dsr_backends.h"
 #include "traffic/decisions/oddities.h"
@@ -53,11 +54,8 @@ static void on_health_changed(void *data)
 
 struct vip *vip_add(struct vips *vips, const struct ip *address)
 {
-    struct vip *vip = calloc(1, sizeof *vip);
+    struct vip *vip = xcalloc(1, sizeof *vip);
 
-    if (vip == NULL) {
-        return NULL;
-    }
     vip->address = *address;
     vip->findings.address = *address;
     vip->vips = vips;
@@ -97,14 +95,13 @@ void vip_remove(struct vip *vip)
 }
 
 /* Replaces *TEXT by a copy of VALUE; either may be NULL. Returns true if they differed. */
-static bool set_text(struct vips *vips, char **text, const char *value)
+static bool set_text(char **text, const char *value)
 {
     if (*text == NULL || value == NULL ? *text == value : strcmp(*text, value) == 0) {
         return false;
     }
     free(*text);
-    *text = value == NULL ? NULL : strdup(value);
-    vips->lacks_memory |= *text == NULL && value != NULL;
+    *text = value == NULL ? NULL : xstrdup(value);
     return true;
 }
 
@@ -122,7 +119,7 @@ static void log_vip(enum log_level level, const char *message, const struct vip 
 
 void vip_set_kernel_refusal(struct vip *vip, const char *reason)
 {
-    if (set_text(vip->vips, &vip->kernel_refusal, reason)) {
+    if (set_text(&vip->kernel_refusal, reason)) {
         vips_mark(vip);
     }
 }
@@ -203,19 +200,14 @@ static struct facts gather(const struct vips *vips, const struct vip *vip)
 }
 
 /* Follows the version of the record, and probes if IS_PROBED. */
-static int update_health(struct vip *vip, const struct catalog_record *record, bool is_probed,
-                         struct error *error)
+static void update_health(struct vip *vip, const struct catalog_record *record, bool is_probed)
 {
     struct health *before = vip->health;
     bool was_probed = before != NULL && before->prober != NULL;
-    int rv = ERROR_NONE;
 
     if (before == NULL || before->version != record->version) {
         struct health *health = health_new(record, before);
 
-        if (health == NULL) {
-            return error_no_memory(error);
-        }
         health->data = vip;
         health->on_changed = on_health_changed;
         health->on_outcome = on_vip_changed;
@@ -230,31 +222,29 @@ static int update_health(struct vip *vip, const struct catalog_record *record, b
         vip->are_rules_stale |= health_follow_store(vip->health, record);
     }
     if (is_probed && vip->health->prober == NULL) {
-        rv = health_start_probes(vip->health, vip->vips->prober, error);
+        health_start_probes(vip->health, vip->vips->prober);
     }
-    rv = vip->health->lacks_memory ? error_no_memory(error) : rv;
     /* Last, so that the prober keeps the targets that both versions have. */
     if (vip->health != before) {
         health_free(before);
     }
-    return rv;
 }
 
-static int remove_rules(struct vip *vip, struct error *error)
+static void remove_rules(struct vip *vip)
 {
     vip->is_held = false;
     queue_remove(&vip->in_commit);
     if (vip->health == NULL) {
-        return ERROR_NONE;
+        return;
     }
     health_free(vip->health);
     vip->health = NULL;
-    set_text(vip->vips, &vip->kernel_refusal, NULL);
+    set_text(&vip->kernel_refusal, NULL);
     vip->vips->needs_commit = true;
-    return forwarding_remove(vip->vips->forwarding, &vip->address, error);
+    forwarding_remove(vip->vips->forwarding, &vip->address);
 }
 
-static int update_conflict_check(struct vip *vip, const struct facts *facts, struct error *error)
+static void update_conflict_check(struct vip *vip, const struct facts *facts)
 {
     bool is_wanted = facts->is_mine && facts->is_valid && facts->has_interface && !facts->is_routed;
 
@@ -263,15 +253,14 @@ static int update_conflict_check(struct vip *vip, const struct facts *facts, str
     } else if (!facts->is_assigned) {
         conflict_check_follow(&vip->conflict_check, facts->record);
     }
-    return conflict_check_update(&vip->conflict_check, vip->vips->link,
-                                 is_wanted ? facts->route : NULL, &vip->vips->findings,
-                                 &vip->findings, error);
+    conflict_check_update(&vip->conflict_check, vip->vips->link, is_wanted ? facts->route : NULL,
+                          &vip->vips->findings, &vip->findings);
 }
 
 /* An interface that is down doesn't end the translation, so that the flows survive its restart.
  * Such an interface ends the probes, which would blame the targets. The probes also wait until
  * neighbours get answers. */
-static int update_rules(struct vip *vip, const struct facts *facts, struct error *error)
+static void update_rules(struct vip *vip, const struct facts *facts)
 {
     struct vips *vips = vip->vips;
     bool is_held = facts->is_routed ? facts->route != NULL
@@ -279,25 +268,20 @@ static int update_rules(struct vip *vip, const struct facts *facts, struct error
     bool is_probed =
         is_held && facts->has_interface &&
         (vip_is_answered(vip) || facts->is_routed || facts->record->service->n_checks == 0);
-    int rv = update_health(vip, facts->record, is_probed, error);
 
-    if (rv == ERROR_NONE && facts->route != NULL) {
+    update_health(vip, facts->record, is_probed);
+    if (facts->route != NULL) {
         vip->are_rules_stale |= service_set_parent(vip->health->service, facts->route->parent);
     }
-    if (rv == ERROR_NONE) {
-        rv = target_places_note(vip->health->service, vips->link, vips->target_routes,
-                                vip->reach.service_routes.odd_links != 0, &vip->are_rules_stale,
-                                error);
-    }
-    if (rv == ERROR_NONE) {
-        dsr_backends_update(vip);
-    }
-    if (rv == ERROR_NONE && vip->are_rules_stale) {
+    target_places_note(vip->health->service, vips->link, vips->target_routes,
+                       vip->reach.service_routes.odd_links != 0, &vip->are_rules_stale);
+    dsr_backends_update(vip);
+    if (vip->are_rules_stale) {
         vip->are_rules_stale = false;
         vips->needs_commit = true;
-        rv = forwarding_set(vips->forwarding, vip->health->service, vip->health->version, error);
+        forwarding_set(vips->forwarding, vip->health->service, vip->health->version);
     }
-    if (rv == ERROR_NONE && is_held != vip->is_held) {
+    if (is_held != vip->is_held) {
         /* A VIP that attracts clients already was adopted: the kernel still has the earlier
          * rules. */
         bool must_wait = is_held && !vip_attracts(vip);
@@ -306,50 +290,47 @@ static int update_rules(struct vip *vip, const struct facts *facts, struct error
         vip->commit = must_wait ? UINT64_MAX : 0;
         enqueue(&vips->uncommitted, &vip->in_commit, must_wait);
         vips->needs_commit = true;
-        rv = forwarding_hold(vips->forwarding, &vip->address, is_held, error);
+        forwarding_hold(vips->forwarding, &vip->address, is_held);
     }
-    return rv;
 }
 
 /* Has the kernel trace the checked port of a floating address. Must follow the update of the rules,
  * because the address may have had rules until now, or have them from now on. */
-static int update_traced(struct vip *vip, const struct facts *facts, struct error *error)
+static void update_traced(struct vip *vip, const struct facts *facts)
 {
     const struct catalog_record *record = facts->record;
     struct vips *vips = vip->vips;
     int64_t version = facts->is_floating && record->own_check != NULL ? record->version : 0;
 
     if (version == vip->traced_version) {
-        return ERROR_NONE;
+        return;
     }
     vip->traced_version = version;
     free(vip->traced);
     vip->traced = NULL;
     vips->needs_commit = true;
     if (version == 0) {
-        set_text(vips, &vip->kernel_refusal, NULL);
-        return facts->has_rules ? ERROR_NONE
-                                : forwarding_remove(vips->forwarding, &vip->address, error);
+        set_text(&vip->kernel_refusal, NULL);
+        if (!facts->has_rules) {
+            forwarding_remove(vips->forwarding, &vip->address);
+        }
+        return;
     }
     vip->traced =
         service_from_floating(&vip->address, own_service_protocol(record), record->own_check->port);
-    return vip->traced == NULL ? error_no_memory(error)
-                               : forwarding_set(vips->forwarding, vip->traced, version, error);
+    forwarding_set(vips->forwarding, vip->traced, version);
 }
 
-static int answer(struct vip *vip, const struct route *route, struct error *error)
+static void answer(struct vip *vip, const struct route *route)
 {
     struct vips *vips = vip->vips;
     const struct claim_terms terms = {.is_stand_in = !vip->is_assigned,
                                       .is_announced = !vips->catalog.is_loaded,
                                       .is_urgent = vip->failover.is_urgent,
                                       .is_pulled = vip->failover.is_pulled};
-    int rv = link_hold(vips->link, &vip->address, route_parent(route), terms, error);
 
-    if (rv == ERROR_NONE) {
-        enter_answering(vip, link_is_in_doubt(vips->link, &vip->address));
-    }
-    return rv;
+    link_hold(vips->link, &vip->address, route_parent(route), terms);
+    enter_answering(vip, link_is_in_doubt(vips->link, &vip->address));
 }
 
 static bool is_ready(const struct vip *vip, const struct facts *facts)
@@ -361,19 +342,21 @@ static bool is_ready(const struct vip *vip, const struct facts *facts)
 }
 
 /* Chooses among the states in which the node should have the address. */
-static int update_wanted(struct vip *vip, const struct facts *facts, struct error *error)
+static void update_wanted(struct vip *vip, const struct facts *facts)
 {
     const char *failure = vip->vips->failure;
 
     if (facts->refusal != NULL || failure[0] != '\0') {
         vip_enter(vip, VIP_FAULT,
                   (struct vip_cause){.reason = facts->refusal != NULL ? facts->refusal : failure});
-        return ERROR_NONE;
+        return;
     }
     if (vip->state == VIP_FAULT || !is_ready(vip, facts)) {
         vip_enter(vip, VIP_PROBING, (struct vip_cause){.reason = "This node can serve it"});
     }
-    return is_ready(vip, facts) ? answer(vip, facts->route, error) : ERROR_NONE;
+    if (is_ready(vip, facts)) {
+        answer(vip, facts->route);
+    }
 }
 
 static void update_refusal(struct vip *vip, const struct facts *facts)
@@ -383,7 +366,7 @@ static void update_refusal(struct vip *vip, const struct facts *facts)
     vips->n_refused -= vip->refusal != NULL && !vip->is_refused_by_check;
     vip->is_refused_by_check = facts->refusal != NULL && facts->is_floating &&
                                facts->has_interface && !vip->floating->is_refused;
-    if (set_text(vips, &vip->refusal, facts->refusal)) {
+    if (set_text(&vip->refusal, facts->refusal)) {
         vips->has_news = true;
         /* The fault of a route is logged once for all its addresses. A failed check is logged as a
          * finding. */
@@ -412,7 +395,7 @@ static void update_failover(struct vip *vip, struct facts *facts)
     vip->findings.stands_in = vip_stands_in(vip);
 }
 
-static int update_reach(struct vip *vip, const struct facts *facts, struct error *error)
+static void update_reach(struct vip *vip, const struct facts *facts)
 {
     struct vips *vips = vip->vips;
     const struct reach_facts known = {
@@ -426,31 +409,24 @@ static int update_reach(struct vip *vip, const struct facts *facts, struct error
         .target_routes = vips->target_routes,
         .prober = vips->prober,
     };
-    int rv = reach_update(&vip->reach, facts->has_rules && facts->has_interface ? &known : NULL,
-                          &vips->findings, &vip->findings, error);
 
+    reach_update(&vip->reach, facts->has_rules && facts->has_interface ? &known : NULL,
+                 &vips->findings, &vip->findings);
     enqueue(&vips->waiting, &vip->in_waiting, vip->reach.is_waiting);
-    if (rv == ERROR_NONE) {
-        oddities_check(&vips->findings, &vip->findings, known.is_held ? vip->health->service : NULL,
-                       facts->route != NULL && facts->route->is_stray,
-                       vip->reach.service_routes.ways);
-    }
-    return rv;
+    oddities_check(&vips->findings, &vip->findings, known.is_held ? vip->health->service : NULL,
+                   facts->route != NULL && facts->route->is_stray, vip->reach.service_routes.ways);
 }
 
-static int update_floating(struct vip *vip, struct facts *facts, struct error *error)
+static void update_floating(struct vip *vip, struct facts *facts)
 {
-    int rv;
-
     if (!facts->is_floating) {
         floats_forget(vip);
-        return ERROR_NONE;
+        return;
     }
-    rv = floats_follow(vip, facts->record, facts->has_interface ? facts->route : NULL, error);
-    if (rv == ERROR_NONE && facts->has_interface) {
+    floats_follow(vip, facts->record, facts->has_interface ? facts->route : NULL);
+    if (facts->has_interface) {
         facts->refusal = floats_get_refusal(vip, facts->record->holder != 0 && !facts->is_assigned);
     }
-    return rv;
 }
 
 static void update_awaited_flows(struct vip *vip, const struct facts *facts)
@@ -464,41 +440,34 @@ static void update_awaited_flows(struct vip *vip, const struct facts *facts)
     vip->awaits_flows = is_direct && vip->vips->lacks_flows;
 }
 
-int vip_update(struct vip *vip, struct error *error)
+void vip_update(struct vip *vip)
 {
     struct vips *vips = vip->vips;
     struct facts facts = gather(vips, vip);
     bool was_answered = vip_is_answered(vip);
     bool had_rules = vip->health != NULL;
     const struct service *held;
-    int rv = update_floating(vip, &facts, error);
 
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
+    update_floating(vip, &facts);
     count_direct(vip, facts.record);
     update_failover(vip, &facts);
-    rv = update_conflict_check(vip, &facts, error);
-    if (rv == ERROR_NONE) {
-        rv = facts.has_rules ? update_rules(vip, &facts, error) : remove_rules(vip, error);
+    update_conflict_check(vip, &facts);
+    if (facts.has_rules) {
+        update_rules(vip, &facts);
+    } else {
+        remove_rules(vip);
     }
-    rv = rv != ERROR_NONE ? rv : update_traced(vip, &facts, error);
+    update_traced(vip, &facts);
     update_awaited_flows(vip, &facts);
-    if (rv == ERROR_NONE && vip_is_wanted(vip)) {
-        rv = update_wanted(vip, &facts, error);
+    if (vip_is_wanted(vip)) {
+        update_wanted(vip, &facts);
     }
-    rv = rv != ERROR_NONE
-             ? rv
-             : vip_failover_watch(
-                   vip, facts.record,
-                   facts.is_valid && facts.has_interface && !facts.is_routed ? facts.route : NULL,
-                   error);
+    vip_failover_watch(vip, facts.record,
+                       facts.is_valid && facts.has_interface && !facts.is_routed ? facts.route
+                                                                                 : NULL);
     /* A floating address has its own finding of the topic `backends`. */
-    if (rv == ERROR_NONE && (!facts.is_floating || had_rules)) {
-        rv = update_reach(vip, &facts, error);
-    }
-    if (rv != ERROR_NONE) {
-        return rv;
+    if (!facts.is_floating || had_rules) {
+        update_reach(vip, &facts);
     }
     update_refusal(vip, &facts);
     if (facts.is_floating) {
@@ -508,9 +477,9 @@ int vip_update(struct vip *vip, struct error *error)
     held = vip->is_held ? vip->health->service : NULL;
     open_ports_check(&vips->findings, &vip->findings, held);
     findings_assign(&vips->findings, &vip->findings, facts.is_mine);
-    rv = advertisement_update(vip, facts.is_routed ? facts.record : NULL, facts.route,
-                              vip->is_held && facts.refusal == NULL && vips->failure[0] == '\0',
-                              facts.has_interface, error);
+    advertisement_update(vip, facts.is_routed ? facts.record : NULL, facts.route,
+                         vip->is_held && facts.refusal == NULL && vips->failure[0] == '\0',
+                         facts.has_interface);
     if ((facts.has_rules || vip->traced != NULL) && facts.has_interface) {
         host_path_follow(vips->host_path, vip, facts.route->parent);
     } else {
@@ -526,20 +495,18 @@ int vip_update(struct vip *vip, struct error *error)
     } else if (vip_is_answered(vip) != was_answered && held != NULL && held->n_checks > 0) {
         vips_mark(vip); /* To start or stop its probes. */
     }
-    return rv;
 }
 
-int vip_resume(struct vip *vip, struct error *error)
+void vip_resume(struct vip *vip)
 {
     struct vips *vips = vip->vips;
     struct route route = {0};
-    int rv;
 
     memcpy(route.parent, vip->parent, sizeof route.parent);
     vip->is_assigned = true;
     vips->n_assigned++;
     vip_enter(vip, VIP_PROBING, (struct vip_cause){.reason = "An earlier run has held it"});
-    rv = conflict_check_update(&vip->conflict_check, vips->link, &route, &vips->findings,
-                               &vip->findings, error);
-    return rv != ERROR_NONE ? rv : answer(vip, &route, error);
+    conflict_check_update(&vip->conflict_check, vips->link, &route, &vips->findings,
+                          &vip->findings);
+    answer(vip, &route);
 }

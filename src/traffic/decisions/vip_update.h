@@ -5,17 +5,17 @@
 
 #include "traffic/decisions/vips.h"
 
-/* VIPS must lack ADDRESS, and owns the result. NULL: out of memory. */
+/* VIPS must lack ADDRESS, and owns the result. */
 struct vip *vip_add(struct vips *vips, const struct ip *address);
 
 /* Frees VIP, and leaves its rules in the kernel. */
 void vip_remove(struct vip *vip);
 
-/* Answers for an address that an earlier run held, before its record is known. ERROR_NO_MEMORY. */
-MUST_CHECK int vip_resume(struct vip *vip, struct error *error);
+/* Answers for an address that an earlier run held, before its record is known. */
+void vip_resume(struct vip *vip);
 
-/* Removes VIP if it has no record. May mark it again. ERROR_NO_MEMORY. */
-MUST_CHECK int vip_update(struct vip *vip, struct error *error);
+/* Removes VIP if it has no record. May mark it again. */
+void vip_update(struct vip *vip);
 
 /* For on_doubt() of the link. */
 void vip_follow_link(struct vip *vip, bool is_in_doubt);

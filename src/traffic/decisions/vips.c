@@ -25,17 +25,13 @@ static void mark_routed(struct vips *vips)
     }
 }
 
-/* Finds or adds a VIP, and marks it. NULL: out of memory, which vips_settle() reports. */
+/* Finds or adds a VIP, and marks it. */
 static struct vip *touch(struct vips *vips, const struct ip *address)
 {
     struct vip *vip = vips_find(vips, address);
 
     if (vip == NULL) {
         vip = vip_add(vips, address);
-    }
-    if (vip == NULL) {
-        vips->lacks_memory = true;
-        return NULL;
     }
     vips_mark(vip);
     return vip;
@@ -50,11 +46,9 @@ static struct vip *adopt(struct vips *vips, const struct ip *address, const char
 {
     struct vip *vip = touch(vips, address);
 
-    if (vip != NULL) {
-        vip->is_adopted = true;
-        snprintf(vip->parent, sizeof vip->parent, "%s", parent);
-        vip->conflict_check.usage = USAGE_SERVED;
-    }
+    vip->is_adopted = true;
+    snprintf(vip->parent, sizeof vip->parent, "%s", parent);
+    vip->conflict_check.usage = USAGE_SERVED;
     return vip;
 }
 
@@ -62,9 +56,7 @@ static void on_adopted(void *data, const struct ip *address, const char *parent)
 {
     struct vip *vip = adopt(data, address, parent);
 
-    if (vip != NULL) {
-        vip->advertisement.is_routed = strcmp(parent, SERVICE_PARENT_BGP) == 0;
-    }
+    vip->advertisement.is_routed = strcmp(parent, SERVICE_PARENT_BGP) == 0;
 }
 
 /* Somebody may have flushed the rules since the earlier run made the offer. */
@@ -269,8 +261,8 @@ static int check_routes(struct vips *vips, struct error *error)
     vips->liveness.patience_ms = catalog_get_patience_ms(&vips->catalog);
     link_set_patience(vips->link, vips->liveness.patience_ms);
     link_excuse_forwarding(vips->link, vips->n_direct > 0);
-    rv = routes_check(&vips->routes, &vips->catalog, vips->link, vips->advertisements.uplinks,
-                      &has_changed, error);
+    has_changed =
+        routes_check(&vips->routes, &vips->catalog, vips->link, vips->advertisements.uplinks);
     routes_find_bridges(&vips->routes, vips->link, &bridges);
     routes_find_entrances(&vips->routes, vips->link, &entrances);
     forwarding_set_entrances(vips->forwarding, &entrances);
@@ -280,18 +272,16 @@ static int check_routes(struct vips *vips, struct error *error)
     if (has_changed) {
         mark_all(vips);
     }
-    return rv;
+    return ERROR_NONE;
 }
 
-static int update_marked(struct vips *vips, struct error *error)
+static void update_marked(struct vips *vips)
 {
     struct queue *link;
-    int rv = ERROR_NONE;
 
-    while (rv == ERROR_NONE && (link = queue_pop(&vips->marked)) != NULL) {
-        rv = vip_update(queue_object(link, struct vip, in_marked), error);
+    while ((link = queue_pop(&vips->marked)) != NULL) {
+        vip_update(queue_object(link, struct vip, in_marked));
     }
-    return rv;
 }
 
 static void update_speaker(const struct vips *vips)
@@ -314,35 +304,23 @@ static void update_speaker(const struct vips *vips)
 
 int vips_settle(struct vips *vips, struct error *error)
 {
-    int rv = ERROR_NONE;
-
-    if (vips->lacks_memory || vips->findings.lacks_memory) {
-        return error_no_memory(error);
-    }
     if (!vips->catalog.is_loaded) {
         floats_settle(vips);
         update_speaker(vips);
         return ERROR_NONE;
     }
-    if (vips->catalog.routes_changed) {
-        rv = check_routes(vips, error);
+    if (vips->catalog.routes_changed && check_routes(vips, error) != ERROR_NONE) {
+        return (int)error->code;
     }
-    rv = rv != ERROR_NONE ? rv : update_marked(vips, error);
-    if (rv == ERROR_NONE && advertisement_review(vips)) {
+    update_marked(vips);
+    if (advertisement_review(vips)) {
         mark_routed(vips);
-        rv = update_marked(vips, error);
+        update_marked(vips);
     }
-    if (rv == ERROR_NONE) {
-        vip_failover_take(vips);
-        rv = update_marked(vips, error);
-    }
-    if (rv == ERROR_NONE) {
-        floats_settle(vips);
-        rv = update_marked(vips, error);
-    }
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
+    vip_failover_take(vips);
+    update_marked(vips);
+    floats_settle(vips);
+    update_marked(vips);
     offers_apply(vips->advertisements.offers);
     if (vips->needs_commit) {
         commit(vips);
@@ -355,7 +333,8 @@ int vips_settle(struct vips *vips, struct error *error)
         vips->n_logged = vips_count_answered(vips);
     }
     update_speaker(vips);
-    return liveness_settle(&vips->liveness, vips->link, error);
+    liveness_settle(&vips->liveness, vips->link);
+    return ERROR_NONE;
 }
 
 void vips_set_member(struct vips *vips, uint64_t member_id)
@@ -443,17 +422,18 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
     rv = forwarding_open(&forwarding, &vips->forwarding, error);
     rv = rv != ERROR_NONE ? rv : link_open(&link, &vips->link, error);
     rv = rv != ERROR_NONE ? rv : floats_adopt(vips, adopt, error);
-    rv = rv != ERROR_NONE
-             ? rv
-             : offers_open(loop, adopts_offer, vips, &vips->advertisements.offers, error);
-    rv = rv != ERROR_NONE ? rv : prober_open(loop, &vips->prober, error);
-    rv = rv != ERROR_NONE
-             ? rv
-             : target_routes_open(loop, vips->link, vips->prober, &vips->target_routes, error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    offers_open(loop, adopts_offer, vips, &vips->advertisements.offers);
+    vips->prober = prober_open(loop);
+    rv = target_routes_open(loop, vips->link, vips->prober, &vips->target_routes, error);
     rv = rv != ERROR_NONE ? rv : host_path_open(loop, vips, &vips->host_path, error);
     for (struct vip *vip = vips_next(vips, NULL); vip != NULL && rv == ERROR_NONE;
          vip = vips_next(vips, vip)) {
-        rv = vip->advertisement.is_routed ? ERROR_NONE : vip_resume(vip, error);
+        if (!vip->advertisement.is_routed) {
+            vip_resume(vip);
+        }
     }
     vips->n_logged = vips_count_answered(vips);
     return rv;
@@ -465,12 +445,18 @@ static void on_closed(void *data)
     (void)data;
 }
 
+void vips_part(struct vips *vips)
+{
+    floats_part(vips);
+    offers_close(vips->advertisements.offers, vips->is_leaving);
+    vips->advertisements.offers = NULL;
+}
+
 void vips_close(struct vips *vips)
 {
     struct vip *following;
 
-    floats_part(vips);
-    offers_close(vips->advertisements.offers, vips->is_leaving);
+    vips_part(vips);
     uplinks_close(vips->advertisements.uplinks);
     vips->findings.on_unfit = NULL;
     for (struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = following) {

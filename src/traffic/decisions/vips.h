@@ -120,19 +120,23 @@ struct vips {
     struct queue committed;   /* Held VIPs that wait for the kernel; oldest first. */
     struct queue waiting;     /* VIPs that wait for time to pass. Each confirmation marks them. */
     bool needs_commit;
-    bool lacks_memory;
 };
 
 /* Answers at once for the addresses that an earlier run held. VIPS must be closed after an error,
- * too. The errors are those of forwarding_open(), link_open(), floats_adopt(), offers_open(),
- * prober_open() and target_routes_open(). */
+ * too. The errors are those of forwarding_open(), link_open(), floats_adopt(),
+ * target_routes_open() and host_path_open(). */
 MUST_CHECK int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error);
+
+/* Leaves the floating addresses and the offers in the kernel as the end of the daemon needs them.
+ * xalloc_die() may call it in the middle of any function of VIPS. vips_close() includes it, and
+ * nothing else may follow. */
+void vips_part(struct vips *vips);
 
 /* Leaves the rules in the kernel. The loop must run afterwards, to free all memory. */
 void vips_close(struct vips *vips);
 
 /* Acts on all that has happened; cheap if nothing has. The kernel isn't changed before the catalog
- * is loaded. After ERROR_NO_MEMORY, VIPS can only be closed. */
+ * is loaded. The errors are those of uplinks_open(); VIPS can then only be closed. */
 MUST_CHECK int vips_settle(struct vips *vips, struct error *error);
 
 /* NULL: this node knows no record with ADDRESS. Until vips_settle() has run, the result may lag

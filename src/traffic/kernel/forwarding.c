@@ -5,6 +5,7 @@
 #include "base/hash_table.h"
 #include "base/log.h"
 #include "base/queue.h"
+#include "base/xalloc.h"
 #include "traffic/kernel/loader.h"
 #include "traffic/kernel/mute.h"
 #include "traffic/kernel/nat.h"
@@ -114,7 +115,6 @@ static struct frontend *next_frontend(const struct forwarding *forwarding,
         struct frontend, entry);
 }
 
-/* NULL: out of memory. */
 static struct frontend *get_frontend(struct forwarding *forwarding, const struct ip *address)
 {
     struct frontend *frontend = find_frontend(forwarding, address);
@@ -122,14 +122,12 @@ static struct frontend *get_frontend(struct forwarding *forwarding, const struct
     if (frontend != NULL) {
         return frontend;
     }
-    frontend = calloc(1, sizeof(*frontend));
-    if (frontend != NULL) {
-        frontend->address = *address;
-        queue_init(&frontend->noted_link);
-        queue_init(&frontend->committed_link);
-        hash_table_add(&forwarding->frontends, &frontend->entry, &frontend->address,
-                       sizeof(frontend->address));
-    }
+    frontend = xcalloc(1, sizeof(*frontend));
+    frontend->address = *address;
+    queue_init(&frontend->noted_link);
+    queue_init(&frontend->committed_link);
+    hash_table_add(&forwarding->frontends, &frontend->entry, &frontend->address,
+                   sizeof(frontend->address));
     return frontend;
 }
 
@@ -234,9 +232,6 @@ static int adopt(struct forwarding *forwarding, struct elements *held, struct er
             continue;
         }
         frontend = get_frontend(forwarding, &elements_at(held, i)->address);
-        if (frontend == NULL) {
-            return error_no_memory(error);
-        }
         frontend->loaded.is_held = true;
         forwarding->trusts_adopted = true;
     }
@@ -287,12 +282,9 @@ static int open_handles(struct forwarding *forwarding, struct error *error)
 int forwarding_open(const struct forwarding_options *options, struct forwarding **ret_forwarding,
                     struct error *error)
 {
-    struct forwarding *forwarding = calloc(1, sizeof(*forwarding));
+    struct forwarding *forwarding = xcalloc(1, sizeof(*forwarding));
     struct elements held = {0};
 
-    if (forwarding == NULL) {
-        return error_no_memory(error);
-    }
     forwarding->options = *options;
     forwarding->needs_rebuild = true;
     forwarding->may_rebuild = true;
@@ -364,15 +356,12 @@ static void note(struct forwarding *forwarding, struct frontend *frontend, struc
     enqueue(&forwarding->noted, &frontend->noted_link);
 }
 
-int forwarding_set(struct forwarding *forwarding, const struct service *service, int64_t tag,
-                   struct error *error)
+void forwarding_set(struct forwarding *forwarding, const struct service *service, int64_t tag)
 {
     struct shared_service *shared = shared_service_new(service, tag);
-    struct frontend *frontend = shared == NULL ? NULL : get_frontend(forwarding, &service->address);
+    struct frontend *frontend = get_frontend(forwarding, &service->address);
 
-    if (frontend != NULL) {
-        note(forwarding, frontend, (struct state){shared, frontend->noted.is_held});
-    }
+    note(forwarding, frontend, (struct state){shared, frontend->noted.is_held});
     if ((service->has_own_target && !forwarding->has_own_targets) ||
         (service->is_bgp && !forwarding->has_bgp)) {
         forwarding->has_own_targets |= service->has_own_target;
@@ -381,7 +370,6 @@ int forwarding_set(struct forwarding *forwarding, const struct service *service,
         forwarding->may_rebuild = true;
     }
     shared_service_unref(shared);
-    return frontend == NULL ? error_no_memory(error) : ERROR_NONE;
 }
 
 void forwarding_note_loss(struct forwarding *forwarding, const struct ip *address)
@@ -394,28 +382,23 @@ void forwarding_note_loss(struct forwarding *forwarding, const struct ip *addres
     }
 }
 
-int forwarding_hold(struct forwarding *forwarding, const struct ip *address, bool is_held,
-                    struct error *error)
+void forwarding_hold(struct forwarding *forwarding, const struct ip *address, bool is_held)
 {
     struct frontend *frontend = find_frontend(forwarding, address);
 
-    (void)error;
     if (frontend != NULL && frontend->noted.shared != NULL && frontend->noted.is_held != is_held) {
         frontend->noted.is_held = is_held;
         enqueue(&forwarding->noted, &frontend->noted_link);
     }
-    return ERROR_NONE;
 }
 
-int forwarding_remove(struct forwarding *forwarding, const struct ip *address, struct error *error)
+void forwarding_remove(struct forwarding *forwarding, const struct ip *address)
 {
     struct frontend *frontend = find_frontend(forwarding, address);
 
-    (void)error;
     if (frontend != NULL) {
         note(forwarding, frontend, (struct state){0});
     }
-    return ERROR_NONE;
 }
 
 void forwarding_set_bridges(struct forwarding *forwarding, const struct bridges *bridges)

@@ -55,13 +55,10 @@ void forwarding_doubt_adopted(struct forwarding *forwarding);
 void forwarding_close(struct forwarding *forwarding, void (*closed)(void *data), void *data);
 
 /* These note a change for the next commit. SERVICE is copied. A new service isn't held. Only held
- * addresses are translated. An address without a service can't be held. ERROR_NO_MEMORY. */
-MUST_CHECK int forwarding_set(struct forwarding *forwarding, const struct service *service,
-                              int64_t tag, struct error *error);
-MUST_CHECK int forwarding_hold(struct forwarding *forwarding, const struct ip *address,
-                               bool is_held, struct error *error);
-MUST_CHECK int forwarding_remove(struct forwarding *forwarding, const struct ip *address,
-                                 struct error *error);
+ * addresses are translated. An address without a service can't be held. */
+void forwarding_set(struct forwarding *forwarding, const struct service *service, int64_t tag);
+void forwarding_hold(struct forwarding *forwarding, const struct ip *address, bool is_held);
+void forwarding_remove(struct forwarding *forwarding, const struct ip *address);
 
 /* The clients of the held ADDRESS go to another node now. Soon after the next commit, their flows are
  * deleted, and both ends are reset. */

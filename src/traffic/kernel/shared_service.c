@@ -1,23 +1,18 @@
 #include "traffic/kernel/shared_service.h"
 
+#include "base/xalloc.h"
+
 #include <assert.h>
 #include <stdlib.h>
 
 struct shared_service *shared_service_new(const struct service *service, int64_t tag)
 {
-    struct shared_service *shared = malloc(sizeof(*shared));
+    struct shared_service *shared = xmalloc(sizeof(*shared));
     struct service for_rules = *service;
 
-    if (shared == NULL) {
-        return NULL;
-    }
     for_rules.n_settings = 0;
     *shared =
         (struct shared_service){.service = service_copy(&for_rules), .tag = tag, .n_references = 1};
-    if (shared->service == NULL) {
-        free(shared);
-        return NULL;
-    }
     return shared;
 }
 

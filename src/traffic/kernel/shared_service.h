@@ -10,7 +10,7 @@ struct shared_service {
     unsigned n_references; /* Only the loop counts them. */
 };
 
-/* Copies SERVICE without the settings of its checks, which no rule needs. NULL: out of memory. */
+/* Copies SERVICE without the settings of its checks, which no rule needs. */
 struct shared_service *shared_service_new(const struct service *service, int64_t tag);
 
 /* These take NULL. The first one returns SHARED. */

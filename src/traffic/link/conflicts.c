@@ -1,6 +1,7 @@
 #include "traffic/link/conflicts.h"
 
 #include "base/clock.h"
+#include "base/xalloc.h"
 #include "rules/failover.h"
 
 #include <stdlib.h>
@@ -95,16 +96,13 @@ static void locate(struct conflicts *conflicts, struct acd *acd,
     }
 }
 
-bool conflicts_add(struct conflicts *conflicts, const struct interfaces *interfaces,
+void conflicts_add(struct conflicts *conflicts, const struct interfaces *interfaces,
                    const struct ip *address, const char *parent, bool is_new, uint64_t now_us)
 {
     struct acd *acd = find(conflicts, address);
 
     if (acd == NULL) {
-        acd = calloc(1, sizeof *acd);
-        if (acd == NULL) {
-            return false;
-        }
+        acd = xcalloc(1, sizeof *acd);
         acd->place.address = *address;
         acd->is_free = !is_new;
         acd->moved_until_us = is_new ? 0 : now_us + MOVE_US;
@@ -113,7 +111,6 @@ bool conflicts_add(struct conflicts *conflicts, const struct interfaces *interfa
     }
     place_set_parent(&acd->place, parent);
     locate(conflicts, acd, interfaces, now_us);
-    return true;
 }
 
 void conflicts_remove(struct conflicts *conflicts, const struct ip *address)

@@ -75,10 +75,9 @@ struct conflicts {
 void conflicts_init(struct conflicts *conflicts);
 void conflicts_close(struct conflicts *conflicts);
 
-/* See link_start_acd(). False: out of memory. */
-MUST_CHECK bool conflicts_add(struct conflicts *conflicts, const struct interfaces *interfaces,
-                              const struct ip *address, const char *parent, bool is_new,
-                              uint64_t now_us);
+/* See link_start_acd(). */
+void conflicts_add(struct conflicts *conflicts, const struct interfaces *interfaces,
+                   const struct ip *address, const char *parent, bool is_new, uint64_t now_us);
 void conflicts_remove(struct conflicts *conflicts, const struct ip *address);
 
 /* NULL: ADDRESS isn't under ACD. */

@@ -1,5 +1,7 @@
 #include "traffic/link/holdings.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -135,17 +137,14 @@ static void locate(struct holdings *holdings, struct held *held,
     }
 }
 
-bool holdings_add(struct holdings *holdings, const struct interfaces *interfaces,
+void holdings_add(struct holdings *holdings, const struct interfaces *interfaces,
                   const struct ip *address, const char *parent, struct claim_terms terms,
                   uint64_t now_us)
 {
     struct held *held = find(holdings, address);
 
     if (held == NULL) {
-        held = calloc(1, sizeof *held);
-        if (held == NULL) {
-            return false;
-        }
+        held = xcalloc(1, sizeof *held);
         held->place.address = *address;
         held->terms = terms;
         hash_table_add(&holdings->held, &held->entry, &held->place.address, sizeof *address);
@@ -154,7 +153,6 @@ bool holdings_add(struct holdings *holdings, const struct interfaces *interfaces
     claims_set_stand_in(&held->claim, terms.is_stand_in);
     place_set_parent(&held->place, parent);
     locate(holdings, held, interfaces, now_us);
-    return true;
 }
 
 void holdings_remove(struct holdings *holdings, const struct ip *address)

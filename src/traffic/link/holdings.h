@@ -39,10 +39,10 @@ enum sender {
 void holdings_init(struct holdings *holdings);
 void holdings_close(struct holdings *holdings);
 
-/* See link_hold(). False: out of memory. */
-MUST_CHECK bool holdings_add(struct holdings *holdings, const struct interfaces *interfaces,
-                             const struct ip *address, const char *parent, struct claim_terms terms,
-                             uint64_t now_us);
+/* See link_hold(). */
+void holdings_add(struct holdings *holdings, const struct interfaces *interfaces,
+                  const struct ip *address, const char *parent, struct claim_terms terms,
+                  uint64_t now_us);
 void holdings_remove(struct holdings *holdings, const struct ip *address);
 
 /* True: ADDRESS is held, and has a working interface. */

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/xalloc.h"
 #include "traffic/link/conflicts.h"
 #include "traffic/link/holdings.h"
 
@@ -444,13 +445,10 @@ static int open_sockets(struct link *link, struct error *error)
 
 int link_open(const struct link_options *options, struct link **ret_link, struct error *error)
 {
-    struct link *link = calloc(1, sizeof *link);
+    struct link *link = xcalloc(1, sizeof *link);
     const struct outlet outlet = {link, send_frame};
     int code;
 
-    if (link == NULL) {
-        return error_no_memory(error);
-    }
     link->options = *options;
     link->last_awake_us = clock_monotonic_us();
     link->holdings = (struct holdings){.outlet = outlet,
@@ -655,15 +653,11 @@ const char *link_name_only_interface(const struct link *link, int family)
     return interfaces_name_only(link->interfaces, family);
 }
 
-int link_start_acd(struct link *link, const struct ip *address, const char *parent, bool is_new,
-                   struct error *error)
+void link_start_acd(struct link *link, const struct ip *address, const char *parent, bool is_new)
 {
-    if (!conflicts_add(&link->conflicts, link->interfaces, address, parent, is_new,
-                       clock_monotonic_us())) {
-        return error_no_memory(error);
-    }
+    conflicts_add(&link->conflicts, link->interfaces, address, parent, is_new,
+                  clock_monotonic_us());
     schedule_burst(link);
-    return ERROR_NONE;
 }
 
 void link_stop_acd(struct link *link, const struct ip *address)
@@ -703,15 +697,11 @@ void link_probe_soon(struct link *link, const struct ip *address)
     conflicts_hurry(&link->conflicts, address);
 }
 
-int link_hold(struct link *link, const struct ip *address, const char *parent,
-              struct claim_terms terms, struct error *error)
+void link_hold(struct link *link, const struct ip *address, const char *parent,
+               struct claim_terms terms)
 {
-    if (!holdings_add(&link->holdings, link->interfaces, address, parent, terms,
-                      clock_monotonic_us())) {
-        return error_no_memory(error);
-    }
+    holdings_add(&link->holdings, link->interfaces, address, parent, terms, clock_monotonic_us());
     schedule_burst(link);
-    return ERROR_NONE;
 }
 
 void link_release(struct link *link, const struct ip *address)
@@ -756,11 +746,9 @@ void link_set_speaker(struct link *link, const struct speaker *speaker)
     }
 }
 
-int link_observe(struct link *link, struct pinged **pinged, const struct ping_order *order,
-                 struct error *error)
+void link_observe(struct link *link, struct pinged **pinged, const struct ping_order *order)
 {
-    return pings_set(&link->pings, link->interfaces, pinged, order) ? ERROR_NONE
-                                                                    : error_no_memory(error);
+    pings_set(&link->pings, link->interfaces, pinged, order);
 }
 
 void link_unobserve(struct pinged *pinged)

@@ -139,9 +139,8 @@ bool link_is_on_loopback(const struct link *link, const struct ip *address);
 
 /* Starts address conflict detection (ACD): watches for foreign machines that have ADDRESS. With
  * IS_NEW the address isn't free before a probe of 0.2 s has found no such machine. A further call
- * changes only the parent. ERROR_NO_MEMORY. */
-MUST_CHECK int link_start_acd(struct link *link, const struct ip *address, const char *parent,
-                              bool is_new, struct error *error);
+ * changes only the parent. */
+void link_start_acd(struct link *link, const struct ip *address, const char *parent, bool is_new);
 void link_stop_acd(struct link *link, const struct ip *address);
 
 /* ADDRESS must be under ACD. */
@@ -157,9 +156,9 @@ size_t link_get_arp_backends(const struct link *link, const struct ip *address,
 void link_probe_soon(struct link *link, const struct ip *address);
 
 /* Answers for ADDRESS from now on, whenever the address has an interface, and announces it several
- * times. A further call changes only the parent and IS_STAND_IN. ERROR_NO_MEMORY. */
-MUST_CHECK int link_hold(struct link *link, const struct ip *address, const char *parent,
-                         struct claim_terms terms, struct error *error);
+ * times. A further call changes only the parent and IS_STAND_IN. */
+void link_hold(struct link *link, const struct ip *address, const char *parent,
+               struct claim_terms terms);
 
 /* Does nothing unless ADDRESS is held. */
 void link_release(struct link *link, const struct ip *address);
@@ -180,9 +179,8 @@ void link_confirm(struct link *link, uint64_t until_us);
 void link_set_speaker(struct link *link, const struct speaker *speaker);
 
 /* Keeps asking for an address, to learn whether a member is alive. *PINGED is NULL at first; later
- * calls change the address. The link owns *PINGED. ERROR_NO_MEMORY. */
-MUST_CHECK int link_observe(struct link *link, struct pinged **pinged,
-                            const struct ping_order *order, struct error *error);
+ * calls change the address. The link owns *PINGED. */
+void link_observe(struct link *link, struct pinged **pinged, const struct ping_order *order);
 
 /* Frees PINGED, which may be NULL. */
 void link_unobserve(struct pinged *pinged);

@@ -1,5 +1,7 @@
 #include "traffic/link/pings.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -102,16 +104,13 @@ static void restart(struct pinged *pinged)
     pinged->next_public_ms = 0;
 }
 
-bool pings_set(struct pings *pings, const struct interfaces *interfaces, struct pinged **pinged,
+void pings_set(struct pings *pings, const struct interfaces *interfaces, struct pinged **pinged,
                const struct ping_order *order)
 {
     struct pinged *set = *pinged;
 
     if (set == NULL) {
-        set = calloc(1, sizeof *set);
-        if (set == NULL) {
-            return false;
-        }
+        set = xcalloc(1, sizeof *set);
         queue_push(&pings->all, &set->link);
         *pinged = set;
     }
@@ -127,7 +126,6 @@ bool pings_set(struct pings *pings, const struct interfaces *interfaces, struct 
     if (place_locate(&set->place, interfaces) || order->restarts) {
         restart(set);
     }
-    return true;
 }
 
 void pings_remove(struct pinged *pinged)

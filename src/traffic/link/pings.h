@@ -46,10 +46,10 @@ struct silence {
 void pings_init(struct pings *pings);
 void pings_close(struct pings *pings);
 
-/* See link_observe(), link_unobserve(), link_get_silence() and link_get_heard_us(). pings_set()
- * returns false without memory, and pings_get_silence() if the node can't ask. */
-MUST_CHECK bool pings_set(struct pings *pings, const struct interfaces *interfaces,
-                          struct pinged **pinged, const struct ping_order *order);
+/* See link_observe(), link_unobserve(), link_get_silence() and link_get_heard_us().
+ * pings_get_silence() returns false if the node can't ask. */
+void pings_set(struct pings *pings, const struct interfaces *interfaces, struct pinged **pinged,
+               const struct ping_order *order);
 void pings_remove(struct pinged *pinged);
 bool pings_get_silence(const struct pings *pings, const struct pinged *pinged,
                        struct silence *ret_silence);

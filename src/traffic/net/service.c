@@ -1,6 +1,7 @@
 #include "traffic/net/service.h"
 
 #include "base/buffer.h"
+#include "base/xalloc.h"
 #include "rules/config_key.h"
 #include "rules/mode.h"
 #include "rules/port.h"
@@ -209,10 +210,7 @@ struct service *service_copy(const struct service *service)
     for (size_t i = 0; i < service->n_ports; i++) {
         size += service->ports[i].n_targets * sizeof(struct target);
     }
-    next = malloc(size);
-    if (next == NULL) {
-        return NULL;
-    }
+    next = xmalloc(size);
     /* The parts are in the order of their alignment. */
     copy = append(&next, service, sizeof *service);
     copy->n_shares = 0;
@@ -271,9 +269,9 @@ static int parse_ports(struct arena *arena, const char *text, struct port_list *
         return ERROR_NONE;
     }
     /* Each range but the last takes a digit and a comma. */
-    list.ranges = arena_calloc(arena, strlen(text) / 2 + 1, sizeof *list.ranges);
-    if (list.ranges == NULL || !text_list_init(&elements, text)) {
-        return error_no_memory(error);
+    list.ranges = xalloc_check(arena_calloc(arena, strlen(text) / 2 + 1, sizeof *list.ranges));
+    if (!text_list_init(&elements, text)) {
+        xalloc_die();
     }
     while (rv == ERROR_NONE && (element = text_list_next(&elements)) != NULL) {
         struct port_range range;
@@ -403,16 +401,13 @@ static int add_ports(struct builder *b, const char *protocol, const char *listen
 }
 
 /* Gives the service each check once, and each target the index of its check. */
-static int index_checks(struct builder *b, struct target *targets, struct error *error)
+static void index_checks(struct builder *b, struct target *targets)
 {
     const struct service_check *of_target = (void *)b->checks.data;
     size_t n = b->checks.size / sizeof *of_target;
     struct service *service = &b->service;
 
-    service->checks = (void *)arena_memdup(&b->arena, of_target, b->checks.size);
-    if (service->checks == NULL) {
-        return error_no_memory(error);
-    }
+    service->checks = xalloc_check(arena_memdup(&b->arena, of_target, b->checks.size));
     qsort(service->checks, n, sizeof *service->checks, compare_checks);
     service->n_checks = 1;
     for (size_t i = 1; i < n; i++) {
@@ -427,7 +422,6 @@ static int index_checks(struct builder *b, struct target *targets, struct error 
                            service->checks);
         }
     }
-    return ERROR_NONE;
 }
 
 /* The connections of two backends with the same address and port can't be told apart. So they are
@@ -471,13 +465,12 @@ static int finish(struct builder *b, struct service **ret_service, struct error 
 {
     struct target *targets = (void *)b->targets.data;
     struct service *service = &b->service;
-    struct service *copy;
 
-    if (buffer_failed(&b->ports) || buffer_failed(&b->targets) || buffer_failed(&b->checks)) {
-        return error_no_memory(error);
-    }
-    if (b->checks.size > 0 && index_checks(b, targets, error) != ERROR_NONE) {
-        return (int)error->code;
+    xalloc_check_buffer(&b->ports);
+    xalloc_check_buffer(&b->targets);
+    xalloc_check_buffer(&b->checks);
+    if (b->checks.size > 0) {
+        index_checks(b, targets);
     }
     service->ports = (void *)b->ports.data;
     for (size_t i = 0; i < service->n_ports; i++) {
@@ -502,11 +495,7 @@ static int finish(struct builder *b, struct service **ret_service, struct error 
             return error_set(error, ERROR_INVALID, "It has the listen port %u twice", port->first);
         }
     }
-    copy = service_copy(service);
-    if (copy == NULL) {
-        return error_no_memory(error);
-    }
-    *ret_service = copy;
+    *ret_service = service_copy(service);
     return ERROR_NONE;
 }
 
@@ -520,8 +509,14 @@ static int builder_init(struct builder *b, const char *address, const struct lbs
     if (!ip_parse(address, &b->service.address)) {
         return error_set(error, ERROR_INVALID, "Invalid listen address %s", TEXT_QUOTED(address));
     }
-    return allow_parse(service_config_get(config, n_config, ALLOW_KEY), b->service.address.family,
-                       &b->arena, &b->service.allowed, error);
+    if (allow_parse(service_config_get(config, n_config, ALLOW_KEY), b->service.address.family,
+                    &b->arena, &b->service.allowed, error) == ERROR_NONE) {
+        return ERROR_NONE;
+    }
+    if (error->code == ERROR_NO_MEMORY) {
+        xalloc_die();
+    }
+    return (int)error->code;
 }
 
 static void builder_close(struct builder *b)
@@ -660,7 +655,7 @@ static int add_load_balancer(struct builder *b, const struct lbstate_load_balanc
     }
     b->service.settings = arena_calloc(&b->arena, checks.n_ports + 1, sizeof *b->service.settings);
     if (backends == NULL || chosen == NULL || b->service.settings == NULL) {
-        return error_no_memory(error);
+        xalloc_die();
     }
     read_config(b, record);
     rv = check_config_check_limits(&checks, error);

@@ -95,17 +95,17 @@ struct service {
 };
 
 /* These return one block of memory, for free(). ERROR_INVALID: the record can't be served;
- * ERROR_TOO_LARGE; ERROR_NO_MEMORY. */
+ * ERROR_TOO_LARGE. */
 MUST_CHECK int service_from_load_balancer(const struct lbstate_load_balancer *record,
                                           struct service **ret_service, struct error *error);
 MUST_CHECK int service_from_forward(const struct lbstate_forward *record,
                                     struct service **ret_service, struct error *error);
 
 /* Describes the checked port of a floating address, whose one target is that address. Nothing translates
- * it: it is only traced, and must never be held. For free(). NULL: out of memory. */
+ * it: it is only traced, and must never be held. For free(). */
 struct service *service_from_floating(const struct ip *address, uint8_t protocol, uint16_t port);
 
-/* Returns a copy in one block of memory. NULL: out of memory. */
+/* Returns a copy in one block of memory. */
 struct service *service_copy(const struct service *service);
 
 /* Gives SERVICE another owner, and returns it. Then each owner calls service_release() instead of

@@ -17,8 +17,7 @@ int multicast_join(struct multicast *multicast, int interface, const struct ip *
 void multicast_leave(struct multicast *multicast, struct membership *membership) {}
 void multicast_close(struct multicast *multicast) {}
 
-int forwarding_set(struct forwarding *forwarding, const struct service *service, int64_t tag,
-                   struct error *error) { return ERROR_NONE; }
+void forwarding_set(struct forwarding *forwarding, const struct service *service, int64_t tag) {}
 void forwarding_set_bridges(struct forwarding *forwarding, const struct bridges *bridges) {}
 void forwarding_set_entrances(struct forwarding *forwarding, const struct entrances *entrances) {}
 void forwarding_expect_floating(struct forwarding *forwarding) {}

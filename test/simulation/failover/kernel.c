@@ -180,18 +180,15 @@ void forwarding_close(struct forwarding *forwarding, void (*closed)(void *data),
     closed(data);
 }
 
-int forwarding_hold(struct forwarding *forwarding, const struct ip *address, bool is_held,
-                    struct error *error)
+void forwarding_hold(struct forwarding *forwarding, const struct ip *address, bool is_held)
 {
     (void)forwarding;
-    (void)error;
     own()->is_noted[index_of(address)] = is_held;
-    return ERROR_NONE;
 }
 
-int forwarding_remove(struct forwarding *forwarding, const struct ip *address, struct error *error)
+void forwarding_remove(struct forwarding *forwarding, const struct ip *address)
 {
-    return forwarding_hold(forwarding, address, false, error);
+    forwarding_hold(forwarding, address, false);
 }
 
 static void on_commit(struct wakeup *wakeup)
@@ -271,11 +268,10 @@ static void renew_offers(struct wakeup *wakeup)
     wakeup_set(wakeup, OFFER_RENEWAL_MS, renew_offers);
 }
 
-int offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct exported_address *shown),
-                void *data, struct offers **ret_offers, struct error *error)
+void offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct exported_address *shown),
+                 void *data, struct offers **ret_offers)
 {
     (void)loop;
-    (void)error;
     FOR_ADDRESSES(address) {
         const struct exported_address shown = {{address->ip, address->ip.family == 4 ? 32 : 128},
                                                kernel_offer(running->node, address)};
@@ -285,7 +281,6 @@ int offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct exporte
     }
     renew_offers(&own()->offer_renewal);
     *ret_offers = (void *)own();
-    return ERROR_NONE;
 }
 
 void offers_close(struct offers *offers, bool withdraws)
@@ -297,18 +292,16 @@ void offers_close(struct offers *offers, bool withdraws)
     }
 }
 
-int offers_set(struct offers *offers, const struct exported_address *wanted, struct error *error)
+void offers_set(struct offers *offers, const struct exported_address *wanted)
 {
     enum offer_rank *rank = &own()->offers[index_of(&wanted->subnet.address)];
 
     (void)offers;
-    (void)error;
     if (*rank != wanted->rank) {
         TRACE("    %s offers %s: %s", running->node->name,
               world_find_address(&wanted->subnet.address)->text, offer_rank_name(wanted->rank));
     }
     *rank = wanted->rank;
-    return ERROR_NONE;
 }
 
 int uplinks_open(uv_loop_t *loop, void (*on_changed)(void *data), void *data,
@@ -361,12 +354,11 @@ void target_routes_expect_gateway(struct target_routes *target_routes, int famil
 }
 
 /* The backends are on the link of their address. */
-int target_routes_set(struct target_routes *target_routes, struct service_routes *service_routes,
-                      const struct service *service, const char *parent, struct error *error)
+void target_routes_set(struct target_routes *target_routes, struct service_routes *service_routes,
+                       const struct service *service, const char *parent)
 {
     const struct address *address = world_find_address(&service->address);
 
-    (void)error;
     snprintf(service_routes->parent, sizeof service_routes->parent, "%s", parent);
     for (size_t i = 0; i < service->n_ports; i++) {
         link_expect_neighbour(own()->link, wire_interface(address->link),
@@ -374,5 +366,4 @@ int target_routes_set(struct target_routes *target_routes, struct service_routes
     }
     target_routes_expect_gateway(target_routes, address->ip.family,
                                  (uint32_t)wire_interface(address->link));
-    return ERROR_NONE;
 }

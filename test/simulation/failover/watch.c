@@ -180,7 +180,7 @@ static void deliver(struct lbstate_watch *watch, int64_t revision)
         event.revision = collector->revision;
         event.history = collector->history;
         if (event.type != 0) {
-            must(options->on_event(options->data, &event, &error), &error);
+            options->on_event(options->data, &event);
         }
     } while (event.type != 0);
     revisions[running->node->index] = is_emptied() ? 0 : revision;

@@ -1,0 +1,65 @@
+#include "base/xalloc.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static void (*end_process)(void *data);
+static void *end_data;
+
+void xalloc_set_end(void (*end)(void *data), void *data)
+{
+    end_process = end;
+    end_data = data;
+}
+
+void xalloc_die(void)
+{
+    if (end_process != NULL) {
+        end_process(end_data);
+        abort();
+    }
+    fputs("Out of memory\n", stderr);
+    exit(1);
+}
+
+void *xalloc_check(void *result)
+{
+    if (result == NULL) {
+        xalloc_die();
+    }
+    return result;
+}
+
+/* For the size 0, the C library may return NULL. */
+void *xmalloc(size_t size)
+{
+    return xalloc_check(malloc(size > 0 ? size : 1));
+}
+
+void *xcalloc(size_t count, size_t size)
+{
+    return xalloc_check(count > 0 && size > 0 ? calloc(count, size) : malloc(1));
+}
+
+char *xstrdup(const char *text)
+{
+    return xalloc_check(strdup(text));
+}
+
+void xalloc_check_buffer(const struct buffer *buffer)
+{
+    if (buffer_failed(buffer)) {
+        xalloc_die();
+    }
+}
+
+const char *xalloc_string(struct buffer *buffer)
+{
+    const char *text = buffer_string(buffer);
+
+    if (text == NULL) {
+        xalloc_die();
+    }
+    return text;
+}

@@ -1,0 +1,32 @@
+/* xalloc.h - allocators that end the process if memory runs out, for lbctl and lbtrafficd.
+ *
+ * lbstated and liblbstate survive a lack of memory, so code that they link must not use this file.
+ * Only the main thread may call these functions. None returns NULL. */
+#ifndef LBSTATE_BASE_XALLOC_H
+#define LBSTATE_BASE_XALLOC_H
+
+#include "base/buffer.h"
+
+#include <stddef.h>
+
+/* Sets how xalloc_die() ends the process. END must not return, and must not use this file. With
+ * NULL, as at the start, xalloc_die() prints "Out of memory" and exits with status 1. */
+void xalloc_set_end(void (*end)(void *data), void *data);
+
+_Noreturn void xalloc_die(void);
+
+/* Returns the RESULT of another allocator, unless it is NULL. */
+void *xalloc_check(void *result) __attribute__((returns_nonnull));
+
+/* The results are for free(). */
+void *xmalloc(size_t size) __attribute__((returns_nonnull));
+void *xcalloc(size_t count, size_t size) __attribute__((returns_nonnull));
+char *xstrdup(const char *text) __attribute__((returns_nonnull));
+
+/* Returns only if BUFFER hasn't failed. */
+void xalloc_check_buffer(const struct buffer *buffer);
+
+/* As buffer_string(). */
+const char *xalloc_string(struct buffer *buffer) __attribute__((returns_nonnull));
+
+#endif
