@@ -2,8 +2,10 @@
 
 #include "base/guess.h"
 #include "base/utf8.h"
+#include "base/xalloc.h"
 #include "entity/kinds.mapper.h"
 #include "lbstate/watch.h"
+#include "ctl/io/xjson.h"
 
 #include <getopt.h>
 #include <stdlib.h>
@@ -441,22 +443,16 @@ const char *arguments_word(const struct arguments *arguments, size_t i)
     return i < arguments->n_words ? arguments->words[i] : NULL;
 }
 
-static int apply_pair(const char *key, size_t key_size, const char *value, json_t *config,
-                      struct lbstate_error *error)
+static void apply_pair(const char *key, size_t key_size, const char *value, json_t *config)
 {
-    char *name = strndup(key, key_size);
-    int failed = 0;
+    char *name = xalloc_check(strndup(key, key_size));
 
-    if (name == NULL) {
-        return client_no_memory(error);
-    }
     if (value[0] == '\0') {
         json_object_del(config, name); /* Fails if the key is absent, which is fine. */
     } else {
-        failed = json_object_set_new(config, name, json_string(value));
+        xjson_set(config, name, json_string(value));
     }
     free(name);
-    return failed == 0 ? LBSTATE_OK : client_no_memory(error);
 }
 
 static int apply_word(const char *word, json_t *config, struct lbstate_error *error)
@@ -466,7 +462,8 @@ static int apply_word(const char *word, json_t *config, struct lbstate_error *er
     if (equals == NULL || equals == word) {
         return client_fail(error, LBSTATE_INVALID, "\"%s\" isn't of the form key=value", word);
     }
-    return apply_pair(word, (size_t)(equals - word), equals + 1, config, error);
+    apply_pair(word, (size_t)(equals - word), equals + 1, config);
+    return LBSTATE_OK;
 }
 
 int arguments_apply_pairs(const struct arguments *arguments, size_t first, bool two_words,
@@ -483,8 +480,10 @@ int arguments_apply_pairs(const struct arguments *arguments, size_t first, bool 
         rv = apply_word(arguments->configs.values[i], config, error);
     }
     if (two_words && n_words == 2 && words[0][0] != '\0' && strchr(words[0], '=') == NULL) {
-        return rv == LBSTATE_OK ? apply_pair(words[0], strlen(words[0]), words[1], config, error)
-                                : rv;
+        if (rv == LBSTATE_OK) {
+            apply_pair(words[0], strlen(words[0]), words[1], config);
+        }
+        return rv;
     }
     for (size_t i = 0; rv == LBSTATE_OK && i < n_words; i++) {
         rv = apply_word(words[i], config, error);

@@ -1,6 +1,7 @@
 #include "ctl/ctl.h"
 
 #include "base/buffer.h"
+#include "base/xalloc.h"
 #include "ctl/args.h"
 #include "ctl/hint.h"
 #include "ctl/io/text.h"
@@ -41,13 +42,8 @@ int ctl_read_input(struct ctl *ctl, size_t size_max, char **ret_text, size_t *re
 
     ctl_warn_if_waiting(ctl);
     do {
-        char *to = buffer_reserve(&text, INPUT_CHUNK_SIZE);
-
-        if (to == NULL) {
-            buffer_close(&text);
-            return client_no_memory(error);
-        }
-        n = fread(to, 1, INPUT_CHUNK_SIZE, ctl->in);
+        n = fread(xalloc_check(buffer_reserve(&text, INPUT_CHUNK_SIZE)), 1, INPUT_CHUNK_SIZE,
+                  ctl->in);
         text.size += n;
     } while (n == INPUT_CHUNK_SIZE && text.size <= size_max);
     if (ferror(ctl->in)) {
@@ -60,10 +56,7 @@ int ctl_read_input(struct ctl *ctl, size_t size_max, char **ret_text, size_t *re
         return client_fail(error, LBSTATE_INVALID, "Standard input has more than %zu bytes",
                            size_max);
     }
-    if (buffer_string(&text) == NULL) {
-        buffer_close(&text);
-        return client_no_memory(error);
-    }
+    xalloc_string(&text);
     *ret_text = buffer_detach(&text, ret_size);
     return LBSTATE_OK;
 }

@@ -40,7 +40,8 @@ struct ctl {
     bool differs;         /* If the verb succeeds, the exit code is CTL_EXIT_DIFFERS. */
 };
 
-/* Runs lbctl; the caller has set the locale. The order of ARGV changes. */
+/* Runs lbctl; the caller has set the locale. The order of ARGV changes. If memory runs out, it may
+ * end the process instead of returning the exit code. */
 enum ctl_exit ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err);
 
 /* Returns false for a FILE without a file descriptor, too. */

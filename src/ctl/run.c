@@ -1,6 +1,7 @@
 /* ctl_main(): from the command line to the exit code. */
 #include "config.h"
 
+#include "base/xalloc.h"
 #include "client/saved.h"
 #include "ctl/args.h"
 #include "ctl/commands/project_current.h"
@@ -95,6 +96,16 @@ static int run(struct ctl *ctl, struct arguments *arguments, struct lbstate_erro
     return run_verb(ctl, arguments, error);
 }
 
+/* Prints the same as ctl_main() does for LBSTATE_NO_MEMORY, but needs no memory for that. */
+static void on_no_memory(void *data)
+{
+    const struct ctl *ctl = data;
+
+    fflush(ctl->out);
+    fputs("Error: Out of memory\n", ctl->err);
+    exit((int)ctl_exit_of(LBSTATE_NO_MEMORY));
+}
+
 enum ctl_exit ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err)
 {
     struct ctl ctl = {.in = in, .out = out, .err = err};
@@ -102,6 +113,7 @@ enum ctl_exit ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err)
     struct lbstate_error error = {0};
     int rv;
 
+    xalloc_set_end(on_no_memory, &ctl);
     rv = arguments_parse(&verb_root, argc, argv, &arguments, &error);
     if (rv == LBSTATE_OK) {
         ctl.arguments = &arguments;
@@ -116,6 +128,7 @@ enum ctl_exit ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err)
     if (ctl.remote != NULL && ctl.client != NULL) {
         remotes_note_member(&ctl);
     }
+    xalloc_set_end(NULL, NULL);
     lbstate_close(ctl.client);
     json_decref(ctl.saved);
     free(ctl.remote);

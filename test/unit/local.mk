@@ -115,7 +115,8 @@ test_unit_test_ctl_verbs_SOURCES = test/unit/test_ctl_verbs.c $(ctl_fixture)
 test_unit_test_ctl_releases_CPPFLAGS = $(AM_CPPFLAGS) -DTEST_DATA_DIR=\"$(abs_top_srcdir)/test/data\"
 EXTRA_DIST += test/data/lbctl
 test_unit_test_ctl_input_LINK = $(LINK) -Wl,--wrap=poll
-test_unit_test_ctl_memory_LINK = $(LINK) $(wrap_allocations_and_json)
+test_unit_test_ctl_memory_LINK = $(LINK) $(wrap_allocations_and_json) \
+	-Wl,--wrap=ctl_main,--wrap=lbstate_open,--wrap=exit
 daemon_settings_sources = test/unit/settings_fixture.c test/unit/settings_fixture.h \
 	src/daemon/check.c src/daemon/settings.c src/daemon/settings_doubts.c src/daemon/settings_file.c
 test_unit_test_daemon_check_SOURCES = test/unit/test_daemon_check.c $(daemon_settings_sources)

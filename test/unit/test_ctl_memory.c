@@ -1,12 +1,14 @@
 /* lbctl without memory: the n-th allocation fails, for every n until all goes
  * through. Each run either does all that it should, or says that memory lacked;
- * and leaves nothing behind. */
+ * and leaves nothing behind, unless it exits. */
+#include "ctl/ctl.h"
 #include "test/lib/allocation.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/ctl_run.h"
 #include "test/lib/fake_incus.h"
 
 #include <locale.h>
+#include <setjmp.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,9 +18,64 @@
 
 static struct fake_incus incus;
 
+/* An exit of lbctl ends only its run. */
+static struct {
+    jmp_buf end;
+    struct lbstate_client *client;
+    bool has_exited;
+    int status;
+} process;
+
+static unsigned n_exits;
+
+enum ctl_exit __real_ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err);
+enum ctl_exit __wrap_ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err);
+int __real_lbstate_open(const char *socket, const struct lbstate_options *options,
+                        struct lbstate_client **ret_client, struct lbstate_error *error);
+int __wrap_lbstate_open(const char *socket, const struct lbstate_options *options,
+                        struct lbstate_client **ret_client, struct lbstate_error *error);
+_Noreturn void __wrap_exit(int status);
+void __lsan_disable(void) __attribute__((weak));
+void __lsan_enable(void) __attribute__((weak));
+
+int __wrap_lbstate_open(const char *socket, const struct lbstate_options *options,
+                        struct lbstate_client **ret_client, struct lbstate_error *error)
+{
+    int rv = __real_lbstate_open(socket, options, ret_client, error);
+
+    process.client = rv == LBSTATE_OK ? *ret_client : NULL;
+    return rv;
+}
+
+void __wrap_exit(int status)
+{
+    process.has_exited = true;
+    process.status = status;
+    lbstate_close(process.client); /* A real exit closes its connections, too. */
+    longjmp(process.end, 1);
+}
+
+/* An exit frees nothing. assert_survives() finds the leaks of the other runs by itself. */
+enum ctl_exit __wrap_ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err)
+{
+    process.client = NULL;
+    process.has_exited = false;
+    if (__lsan_disable != NULL) {
+        __lsan_disable();
+    }
+    if (setjmp(process.end) == 0) {
+        process.status = (int)__real_ctl_main(argc, argv, in, out, err);
+    }
+    if (__lsan_enable != NULL) {
+        __lsan_enable();
+    }
+    return (enum ctl_exit)process.status;
+}
+
 static int start(void **state)
 {
     (void)state;
+    n_exits = 0;
     fake_incus_start(&incus);
     fake_incus_add(&incus, "-", "/1.0/projects/default", "{\"name\":\"default\"}");
     fake_incus_add(&incus, "default", "/1.0/networks/ovn0",
@@ -90,6 +147,11 @@ static int run(const char *input, const char *const *words, char **ret_printed)
 /* Whether a failure is told as one. A write that was sent may have been made. */
 static bool is_told(int rv, enum allocation_failure failure, const char *printed)
 {
+    if (process.has_exited) {
+        const char *line = strstr(printed, "Error: Out of memory\n");
+
+        return rv == 1 && line != NULL && strchr(line, '\n')[1] == '\0';
+    }
     if (failure == ALLOCATION_LIBRARY) {
         return strstr(printed, "Error: ") != NULL;
     }
@@ -125,7 +187,8 @@ static void assert_survives(const char *input, const char *const *words)
                      failure == ALLOCATION_OURS ? "ours" : "a library's", rv, printed);
         }
         free(printed);
-        if (allocation_n_live() - n_live != n_left) {
+        n_exits += process.has_exited;
+        if (!process.has_exited && allocation_n_live() - n_live != n_left) {
             fail_msg("%s %s, allocation %u: %ld are left", words[0], words[1], n,
                      allocation_n_live() - n_live - n_left);
         }
@@ -148,6 +211,7 @@ static void lists(void **state)
     ASSERT_SURVIVES(NULL, "lb", "list", "ovn0", "-f", "json");
     ASSERT_SURVIVES(NULL, "project", "list", "-f", "yaml");
     ASSERT_SURVIVES(NULL, "project", "get-current");
+    assert_true(n_exits > 0);
 }
 
 static void records(void **state)
@@ -186,6 +250,7 @@ static void imports(void **state)
 
     (void)state;
     ASSERT_SURVIVES(json, "import", "-", "--connections", "1", "-f", "json");
+    assert_int_equal(n_exits, 0); /* An exit would lose the report of what was sent. */
 }
 
 static void dumps(void **state)
@@ -215,6 +280,7 @@ static void dumps(void **state)
 
     (void)state;
     ASSERT_SURVIVES(dump, "import", "--incus-dump", "-", "--connections", "1", "-f", "json");
+    assert_int_equal(n_exits, 0);
 }
 
 int main(void)

@@ -48,15 +48,14 @@ static void tables_look_as_those_of_incus(void **state)
 
     (void)state;
     table_init(&table, headers, 3);
-    assert_true(table_draw(&table, &out));
+    table_draw(&table, &out);
     assert_string_equal(buffer_string(&out), "+------+------+---------+\n"
                                              "| NAME | IPV4 | USED BY |\n"
                                              "+------+------+---------+\n");
     buffer_reset(&out);
-    assert_true(table_add(&table, (const char *const[]){"ovn0", "10.10.10.1/24", "0"}));
-    assert_true(table_add(
-        &table, (const char *const[]){"\xe5\x90\x8d\xe5\x89\x8d\xe5\x89\x8d", "", "x\ny"}));
-    assert_true(table_draw(&table, &out));
+    table_add(&table, (const char *const[]){"ovn0", "10.10.10.1/24", "0"});
+    table_add(&table, (const char *const[]){"\xe5\x90\x8d\xe5\x89\x8d\xe5\x89\x8d", "", "x\ny"});
+    table_draw(&table, &out);
     assert_string_equal(buffer_string(&out), "+--------+---------------+---------+\n"
                                              "|  NAME  |     IPV4      | USED BY |\n"
                                              "+--------+---------------+---------+\n"
@@ -121,9 +120,9 @@ static void wide_tables_are_folded(void **state)
 
         table_init(&table, headers, 3);
         table.width_max = cases[i].width_max;
-        assert_true(table_add(&table, row));
+        table_add(&table, row);
         assert_int_equal(table_fits(&table), cases[i].fits);
-        assert_true(table_draw(&table, &out));
+        table_draw(&table, &out);
         assert_string_equal(buffer_string(&out), cases[i].drawn);
         buffer_close(&out);
         table_close(&table);
@@ -141,11 +140,10 @@ static void csv_holds_no_formulas(void **state)
     table.style = TABLE_CSV;
     table.with_headers = false;
     table.raw = true;
-    assert_true(table_add(&table, (const char *const[]){"=1+1", "@a", "-", "+1+cmd|' /C x'!A0"}));
-    assert_true(
-        table_add(&table, (const char *const[]){"=HYPERLINK(\"a\",\"b\")", "\t=1", "-a", ""}));
-    assert_true(table_add(&table, (const char *const[]){"-1.5", "+3ms", "a=b", "1-2"}));
-    assert_true(table_draw(&table, &out));
+    table_add(&table, (const char *const[]){"=1+1", "@a", "-", "+1+cmd|' /C x'!A0"});
+    table_add(&table, (const char *const[]){"=HYPERLINK(\"a\",\"b\")", "\t=1", "-a", ""});
+    table_add(&table, (const char *const[]){"-1.5", "+3ms", "a=b", "1-2"});
+    table_draw(&table, &out);
     assert_string_equal(buffer_string(&out), "'=1+1,'@a,-,'+1+cmd|' /C x'!A0\n"
                                              "\"'=HYPERLINK(\"\"a\"\",\"\"b\"\")\",'\t=1,'-a,\n"
                                              "-1.5,+3ms,a=b,1-2\n");
@@ -168,8 +166,8 @@ static void folding_loses_nothing(void **state)
         table_init(&table, headers, 2);
         table.width_max = width;
         table.with_headers = false;
-        assert_true(table_add(&table, (const char *const[]){text, "1"}));
-        assert_true(table_draw(&table, &out));
+        table_add(&table, (const char *const[]){text, "1"});
+        table_draw(&table, &out);
         for (const char *p = buffer_string(&out); *p != '\0'; p += strcspn(p, "\n") + 1) {
             const char *cell = p + 2;
 

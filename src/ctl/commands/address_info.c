@@ -3,6 +3,7 @@
 #include "ctl/commands/traffic_read.h"
 #include "ctl/commands/traffic_text.h"
 #include "ctl/io/text.h"
+#include "ctl/io/xjson.h"
 
 #include <string.h>
 
@@ -53,7 +54,7 @@ static const char *find_warning(const json_t *lease, const char *address)
     return "";
 }
 
-/* MEMBER is one of the status. NULL: no memory. */
+/* MEMBER is one of the status. The result is for xjson_append(). */
 static json_t *judge_member(const json_t *member, const char *address)
 {
     const json_t *lease = json_object_get(member, "lease");
@@ -82,7 +83,6 @@ static int add_members(struct ctl *ctl, const char *address, json_t *info,
     json_t *status = NULL;
     const json_t *members;
     json_t *reports;
-    bool failed;
     int rv = traffic_read_status(ctl, &status, error);
 
     if (rv != LBSTATE_OK) {
@@ -90,13 +90,12 @@ static int add_members(struct ctl *ctl, const char *address, json_t *info,
     }
     members = json_object_get(status, "members");
     reports = json_array();
-    failed = json_object_set_new(info, "members", reports) != 0;
-    for (size_t i = 0; !failed && i < json_array_size(members); i++) {
-        failed =
-            json_array_append_new(reports, judge_member(json_array_get(members, i), address)) != 0;
+    xjson_set(info, "members", reports);
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        xjson_append(reports, judge_member(json_array_get(members, i), address));
     }
     json_decref(status);
-    return failed ? client_no_memory(error) : LBSTATE_OK;
+    return LBSTATE_OK;
 }
 
 static void append_report(struct buffer *out, const json_t *report)
@@ -155,11 +154,7 @@ int verb_address_info(struct ctl *ctl, struct lbstate_error *error)
                           : add_members(ctl, member_text(record, "listen_address"), info, error);
     if (rv == LBSTATE_OK) {
         json_object_del(info, "health"); /* Only load balancers have it. */
-        if (json_object_set_new(info, "own_view", json_boolean(reader.is_own_view)) != 0) {
-            rv = client_no_memory(error);
-        }
-    }
-    if (rv == LBSTATE_OK) {
+        xjson_set(info, "own_view", json_boolean(reader.is_own_view));
         rv = ctl->arguments->format == FORMAT_DEFAULT ? print_text(ctl, info, record, error)
                                                       : format_record(ctl, info, error);
     }

@@ -4,6 +4,7 @@
 #include "ctl/commands/offerers.h"
 #include "ctl/commands/traffic_text.h"
 #include "ctl/io/format.h"
+#include "ctl/io/xjson.h"
 
 #include <string.h>
 
@@ -112,8 +113,8 @@ static int ask_offerers(const struct traffic_reader *reader, json_t *info,
     const char *member;
     json_t *answer;
 
-    if (rv == LBSTATE_OK && json_object_set_new(info, "offers", offerers_describe(answers)) != 0) {
-        rv = client_no_memory(error);
+    if (rv == LBSTATE_OK) {
+        xjson_set(info, "offers", offerers_describe(answers));
     }
     json_object_foreach(answers, member, answer)
     {
@@ -146,15 +147,14 @@ int backend_figures_add(const struct traffic_reader *reader, json_t *info, const
     const json_t *health = json_object_get(info, "backend_health");
     int rv = ask(reader, info, &question, error);
     json_t *rows = json_array();
-    bool ok = json_object_set_new(info, "backends", rows) == 0 &&
-              json_object_set_new(info, "connections_unknown", new_reason(&question)) == 0;
 
-    for (size_t i = 0; ok && i < json_array_size(backends); i++) {
-        ok = json_array_append_new(
-                 rows, new_row(json_array_get(backends, i), health, question.answer)) == 0;
+    xjson_set(info, "backends", rows);
+    xjson_set(info, "connections_unknown", new_reason(&question));
+    for (size_t i = 0; i < json_array_size(backends); i++) {
+        xjson_append(rows, new_row(json_array_get(backends, i), health, question.answer));
     }
     json_decref(question.answer);
-    return rv == LBSTATE_OK && !ok ? client_no_memory(error) : rv;
+    return rv;
 }
 
 static const char *format_number(const json_t *row, const char *key, char out[NUMBER_SIZE])
@@ -165,7 +165,7 @@ static const char *format_number(const json_t *row, const char *key, char out[NU
     return json_is_integer(number) ? out : "unknown";
 }
 
-static bool add_row(struct table *table, const json_t *row)
+static void add_row(struct table *table, const json_t *row)
 {
     char numbers[3][NUMBER_SIZE];
     char state[32];
@@ -179,7 +179,7 @@ static bool add_row(struct table *table, const json_t *row)
 
     snprintf(state, sizeof state, "%s%s", member_text(row, "state"),
              member_flag(row, "backup") ? " backup" : "");
-    return table_add(table, texts);
+    table_add(table, texts);
 }
 
 int backend_figures_print(struct ctl *ctl, const json_t *info, struct lbstate_error *error)
@@ -193,10 +193,7 @@ int backend_figures_print(struct ctl *ctl, const json_t *info, struct lbstate_er
 
     format_table_init(ctl, &table, headers, sizeof headers / sizeof headers[0]);
     for (size_t i = 0; i < json_array_size(rows); i++) {
-        if (!add_row(&table, json_array_get(rows, i))) {
-            table_close(&table);
-            return client_no_memory(error);
-        }
+        add_row(&table, json_array_get(rows, i));
     }
     rv = format_table(ctl, &table, error);
     if (rv != LBSTATE_OK || !json_is_string(json_object_get(info, "connections_unknown"))) {

@@ -1,9 +1,11 @@
 #include "ctl/commands/backend_state.h"
 
 #include "base/json_read.h"
+#include "base/xalloc.h"
 #include "ctl/commands/load_balancer.h"
 #include "ctl/io/fields.h"
 #include "ctl/io/json_text.h"
+#include "ctl/io/xjson.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -76,15 +78,13 @@ static int get(struct ctl *ctl, const char *project, const char *path, json_t **
 json_t *backend_state_new_marked(const json_t *lb)
 {
     const json_t *backends = json_object_get(lb, "backends");
-    json_t *marked = json_object();
+    json_t *marked = xalloc_check(json_object());
 
-    for (size_t i = 0; marked != NULL && i < json_array_size(backends); i++) {
+    for (size_t i = 0; i < json_array_size(backends); i++) {
         json_t *backend = json_array_get(backends, i);
 
-        if (backend_state_is_marked(backend) &&
-            json_object_set(marked, member_text(backend, "name"), backend) != 0) {
-            json_decref(marked);
-            marked = NULL;
+        if (backend_state_is_marked(backend)) {
+            xjson_set(marked, member_text(backend, "name"), json_incref(backend));
         }
     }
     return marked;
@@ -107,7 +107,7 @@ int backend_state_of_load_balancer(struct ctl *ctl, json_t **ret_backends,
     }
     *ret_backends = backend_state_new_marked(lb);
     json_decref(lb);
-    return *ret_backends != NULL ? LBSTATE_OK : client_no_memory(error);
+    return LBSTATE_OK;
 }
 
 /* Returns the marks of MARKED, from backend_state_new_marked(), as a string with JSON, which needs a
@@ -129,22 +129,19 @@ static json_t *new_packed(json_t *marked)
     return packed;
 }
 
-/* Returns false if there is no memory. */
-static bool add_page(json_t *states, const json_t *page)
+static void add_page(json_t *states, const json_t *page)
 {
     const json_t *items = json_object_get(page, "items");
-    bool ok = true;
 
-    for (size_t i = 0; ok && i < json_array_size(items); i++) {
+    for (size_t i = 0; i < json_array_size(items); i++) {
         const json_t *lb = json_array_get(items, i);
         json_t *marked = backend_state_new_marked(lb);
 
-        ok = marked != NULL && (json_object_size(marked) == 0 ||
-                                json_object_set_new(states, member_text(lb, "listen_address"),
-                                                    new_packed(marked)) == 0);
+        if (json_object_size(marked) > 0) {
+            xjson_set(states, member_text(lb, "listen_address"), new_packed(marked));
+        }
         json_decref(marked);
     }
-    return ok;
 }
 
 static int add_pages(struct ctl *ctl, const char *project, const char *base, json_t *states,
@@ -158,11 +155,8 @@ static int add_pages(struct ctl *ctl, const char *project, const char *base, jso
     while (rv == LBSTATE_OK && has_more) {
         json_t *page = NULL;
 
-        rv = buffer_string(&path) != NULL ? get(ctl, project, path.data, &page, error)
-                                          : client_no_memory(error);
-        if (rv == LBSTATE_OK && !add_page(states, page)) {
-            rv = client_no_memory(error);
-        }
+        rv = get(ctl, project, xalloc_string(&path), &page, error);
+        add_page(states, page);
         has_more = member_text(page, "next")[0] != '\0';
         buffer_reset(&path);
         buffer_printf(&path, "%s?cursor=%s", base, member_text(page, "next"));
@@ -182,8 +176,8 @@ int backend_state_of_network(struct ctl *ctl, const char *project, const char *n
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    states = json_object();
-    rv = states != NULL ? add_pages(ctl, project, base, states, error) : client_no_memory(error);
+    states = xalloc_check(json_object());
+    rv = add_pages(ctl, project, base, states, error);
     free(base);
     if (rv != LBSTATE_OK) {
         json_decref(states);
@@ -234,20 +228,21 @@ void backend_survey_close(struct backend_survey *survey)
     *survey = (struct backend_survey){0};
 }
 
-bool backend_state_add(json_t *lb, const json_t *states)
+void backend_state_add(json_t *lb, const json_t *states)
 {
     const char *packed = member_text(states, member_text(lb, "listen_address"));
-    json_t *marked =
-        packed[0] != '\0' ? json_read(packed, strlen(packed), JSON_ALLOW_NUL, NULL) : NULL;
+    json_t *marked = packed[0] != '\0'
+                         ? xalloc_check(json_read(packed, strlen(packed), JSON_ALLOW_NUL, NULL))
+                         : NULL;
     const json_t *backends = json_object_get(lb, "backends");
-    bool ok = packed[0] == '\0' || marked != NULL;
 
-    for (size_t i = 0; ok && marked != NULL && i < json_array_size(backends); i++) {
+    for (size_t i = 0; marked != NULL && i < json_array_size(backends); i++) {
         json_t *backend = json_array_get(backends, i);
         json_t *same = json_object_get(marked, member_text(backend, "name"));
 
-        ok = same == NULL || json_object_update_missing(backend, same) == 0;
+        if (same != NULL && json_object_update_missing(backend, same) != 0) {
+            xalloc_die();
+        }
     }
     json_decref(marked);
-    return ok;
 }

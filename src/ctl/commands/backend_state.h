@@ -17,7 +17,7 @@ bool backend_state_is_marked(const json_t *backend);
 void backend_state_append(struct buffer *out, const char *before, const json_t *backend,
                           const char *after);
 
-/* Returns the marked backends of LB, a record of /2.0 or NULL, by name. NULL: no memory. */
+/* Returns the marked backends of LB, a record of /2.0 or NULL, by name. */
 json_t *backend_state_new_marked(const json_t *lb);
 
 /* Gets the marked backends of the load balancer that the first two words name. RET_BACKENDS is an
@@ -48,7 +48,7 @@ bool backend_survey_may_have_marks(const struct backend_survey *survey, const ch
 void backend_survey_close(struct backend_survey *survey);
 
 /* Gives the backends of LB, a record of /1.0, their marks from STATES, which may be
- * NULL. Returns false if there is no memory. */
-bool backend_state_add(json_t *lb, const json_t *states);
+ * NULL. */
+void backend_state_add(json_t *lb, const json_t *states);
 
 #endif

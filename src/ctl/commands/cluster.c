@@ -1,9 +1,11 @@
 /* lbctl cluster: the verbs for members. */
 #include "base/machine.h"
+#include "base/xalloc.h"
 #include "ctl/commands/edit.h"
 #include "ctl/reach.h"
 #include "ctl/commands/record.h"
 #include "ctl/io/text.h"
+#include "ctl/io/xjson.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -94,14 +96,10 @@ int verb_cluster_edit(struct ctl *ctl, struct lbstate_error *error)
 static int send_pair(struct ctl *ctl, const char *method, record_path make_path, const char *key,
                      const char *value, struct lbstate_error *error)
 {
-    json_t *body = json_pack("{s:s}", key, value);
+    json_t *body = xalloc_check(json_pack("{s:s}", key, value));
     char *path;
-    int rv;
+    int rv = make_path(ctl, &path, error);
 
-    if (body == NULL) {
-        return client_no_memory(error);
-    }
-    rv = make_path(ctl, &path, error);
     if (rv == LBSTATE_OK) {
         rv = record_send(ctl, method, path, body, NULL, error);
         free(path);
@@ -130,9 +128,7 @@ int verb_cluster_remove(struct ctl *ctl, struct lbstate_error *error)
     buffer_printf(&target, "%s%s", path,
                   ctl->arguments->values[OPTION_FORCE] == NULL ? "" : "?force=1");
     free(path);
-    rv = buffer_string(&target) == NULL
-             ? client_no_memory(error)
-             : record_send(ctl, "DELETE", target.data, NULL, NULL, error);
+    rv = record_send(ctl, "DELETE", xalloc_string(&target), NULL, NULL, error);
     buffer_close(&target);
     return rv == LBSTATE_OK
                ? format_done(ctl, "Member ", ctl->arguments->words[0], " removed", error)
@@ -257,9 +253,10 @@ static int change_roles(struct ctl *ctl, json_t *member, bool add, struct lbstat
                                ctl->arguments->words[0],
                                add ? "already has the" : "doesn't have the", (int)size, list);
         }
-        if (add ? json_array_append_new(roles, json_stringn(list, size)) != 0
-                : json_array_remove(roles, index) != 0) {
-            return client_no_memory(error);
+        if (add) {
+            xjson_append(roles, json_stringn(list, size));
+        } else {
+            json_array_remove(roles, index);
         }
         list += size + (list[size] == ',');
     }
@@ -337,11 +334,8 @@ int verb_cluster_enable(struct ctl *ctl, struct lbstate_error *error)
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    body =
-        json_pack("{s:s, s:b, s:s}", "server_name", name, "enabled", 1, "server_address", address);
-    if (body == NULL) {
-        return client_no_memory(error);
-    }
+    body = xalloc_check(
+        json_pack("{s:s, s:b, s:s}", "server_name", name, "enabled", 1, "server_address", address));
     rv = record_send(ctl, "PUT", "/1.0/cluster", body, NULL, error);
     json_decref(body);
     if (rv != LBSTATE_OK) {

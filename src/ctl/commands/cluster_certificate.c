@@ -1,4 +1,5 @@
 /* lbctl cluster update-certificate: replaces the certificate that the members show to clients. */
+#include "base/xalloc.h"
 #include "ctl/commands/record.h"
 #include "ctl/io/text.h"
 #include "ctl/remotes.h"
@@ -76,10 +77,7 @@ int verb_cluster_update_certificate(struct ctl *ctl, struct lbstate_error *error
     if (arguments->n_words == 1) {
         return client_fail(error, LBSTATE_INVALID, "Name the file of the key, too");
     }
-    body = json_object();
-    if (body == NULL) {
-        return client_no_memory(error);
-    }
+    body = xalloc_check(json_object());
     for (size_t i = 0; rv == LBSTATE_OK && arguments->n_words > 0 && i < 2; i++) {
         rv = add_file(ctl, body, names[i], arguments->words[i], error);
     }

@@ -1,5 +1,6 @@
 /* lbctl cluster verify and replace-copy. */
 #include "base/buffer.h"
+#include "base/xalloc.h"
 #include "ctl/commands/record.h"
 #include "ctl/io/format.h"
 #include "ctl/verbs.h"
@@ -42,12 +43,11 @@ static bool is_damaged(const json_t *member)
     return member_text(member, "damage")[0] != '\0';
 }
 
-static bool add_row(struct table *table, const json_t *member)
+static void add_row(struct table *table, const json_t *member)
 {
     const struct status_text *verdict = find_verdict(member);
     const char *set_aside = member_text(member, "set_aside");
     struct buffer note = {0};
-    bool is_added;
 
     buffer_append_string(&note, verdict->note);
     if (is_damaged(member)) {
@@ -57,14 +57,10 @@ static bool add_row(struct table *table, const json_t *member)
         buffer_printf(&note, "%sAn earlier copy is kept in %s.", note.size > 0 ? " " : "",
                       set_aside);
     }
-    is_added =
-        buffer_string(&note) != NULL &&
-        table_add(table,
-                  (const char *const[]){member_text(member, "server_name"),
-                                        is_damaged(member) ? "DAMAGED" : verdict->shown,
-                                        member_text(member, "digest"), buffer_string(&note)});
+    table_add(table, (const char *const[]){member_text(member, "server_name"),
+                                           is_damaged(member) ? "DAMAGED" : verdict->shown,
+                                           member_text(member, "digest"), xalloc_string(&note)});
     buffer_close(&note);
-    return is_added;
 }
 
 static int print_table(struct ctl *ctl, const json_t *members, struct lbstate_error *error)
@@ -74,10 +70,7 @@ static int print_table(struct ctl *ctl, const json_t *members, struct lbstate_er
 
     format_table_init(ctl, &table, headers, sizeof headers / sizeof headers[0]);
     for (size_t i = 0; i < json_array_size(members); i++) {
-        if (!add_row(&table, json_array_get(members, i))) {
-            table_close(&table);
-            return client_no_memory(error);
-        }
+        add_row(&table, json_array_get(members, i));
     }
     return format_table(ctl, &table, error);
 }
@@ -97,12 +90,11 @@ static int judge(const json_t *members, struct lbstate_error *error)
                           member_text(member, "server_name"), problem);
         }
     }
-    if (buffer_string(&problems) == NULL) {
-        rv = client_no_memory(error);
-    } else if (problems.size > 0) {
+    xalloc_check_buffer(&problems);
+    if (problems.size > 0) {
         rv = client_fail(error, LBSTATE_REFUSED,
                          "Not all copies are known to be right (see doc/damage.md): %s",
-                         buffer_string(&problems));
+                         xalloc_string(&problems));
     }
     buffer_close(&problems);
     return rv;

@@ -1,6 +1,7 @@
 /* lbctl cluster join, meet. */
 #include "ctl/commands/cluster_join.h"
 
+#include "base/xalloc.h"
 #include "ctl/reach.h"
 #include "ctl/commands/record.h"
 #include "ctl/commands/token.h"
@@ -94,12 +95,9 @@ int verb_cluster_join(struct ctl *ctl, struct lbstate_error *error)
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    body = json_pack("{s:b, s:s, s:s}", "enabled", 1, "cluster_token", token, "server_address",
-                     address == NULL ? "" : address);
+    body = xalloc_check(json_pack("{s:b, s:s, s:s}", "enabled", 1, "cluster_token", token,
+                                  "server_address", address == NULL ? "" : address));
     free(token);
-    if (body == NULL) {
-        return client_no_memory(error);
-    }
     rv = record_send(ctl, "PUT", "/1.0/cluster", body, NULL, error);
     json_decref(body);
     if (rv == LBSTATE_OK && address != NULL) {
@@ -120,13 +118,9 @@ int verb_cluster_join(struct ctl *ctl, struct lbstate_error *error)
 int verb_cluster_meet(struct ctl *ctl, struct lbstate_error *error)
 {
     const char *address = ctl->arguments->words[0];
-    json_t *body = json_pack("{s:s}", "cluster_address", address);
-    int rv;
+    json_t *body = xalloc_check(json_pack("{s:s}", "cluster_address", address));
+    int rv = record_send(ctl, "POST", "/internal/cluster/move", body, NULL, error);
 
-    if (body == NULL) {
-        return client_no_memory(error);
-    }
-    rv = record_send(ctl, "POST", "/internal/cluster/move", body, NULL, error);
     json_decref(body);
     return rv == LBSTATE_OK ? format_done(ctl, "Reached a member at ", address, "", error) : rv;
 }

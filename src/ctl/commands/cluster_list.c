@@ -3,6 +3,7 @@
 #include "client/call.h"
 #include "ctl/commands/list.h"
 #include "ctl/commands/record.h"
+#include "ctl/io/xjson.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -161,7 +162,7 @@ static const struct list_column columns[] = {
 };
 
 /* Adds the details from STATUS to each of MEMBERS. */
-static int add_details(json_t *members, const json_t *status, struct lbstate_error *error)
+static void add_details(json_t *members, const json_t *status)
 {
     const json_t *list = json_object_get(status, "members");
 
@@ -171,13 +172,11 @@ static int add_details(json_t *members, const json_t *status, struct lbstate_err
         for (size_t j = 0; j < json_array_size(list); j++) {
             json_t *details = json_array_get(list, j);
 
-            if (member_is(member, "server_name", member_text(details, "server_name")) &&
-                json_object_set(member, DETAILS, details) != 0) {
-                return client_no_memory(error);
+            if (member_is(member, "server_name", member_text(details, "server_name"))) {
+                xjson_set(member, DETAILS, json_incref(details));
             }
         }
     }
-    return LBSTATE_OK;
 }
 
 /* Prints the cluster's health below tables for people. */
@@ -270,9 +269,7 @@ int verb_cluster_list(struct ctl *ctl, struct lbstate_error *error)
         rv = record_get(ctl, STATUS, &status, NULL, error);
     }
     if (rv == LBSTATE_OK) {
-        rv = add_details(members, status, error);
-    }
-    if (rv == LBSTATE_OK) {
+        add_details(members, status);
         rv = list_print(ctl, members, columns, default_columns(ctl, members), error);
     }
     if (rv == LBSTATE_OK) {

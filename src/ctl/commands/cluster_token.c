@@ -1,6 +1,7 @@
 /* lbctl cluster add, list-tokens, revoke-token. */
 #include "base/machine.h"
 #include "base/random.h"
+#include "base/xalloc.h"
 #include "ctl/args.h"
 #include "ctl/commands/token.h"
 
@@ -23,7 +24,7 @@ int verb_cluster_add(struct ctl *ctl, struct lbstate_error *error)
         snprintf(any_name, sizeof any_name, MACHINE_ANY_NAME "%08" PRIx32, number);
         name = any_name;
     }
-    body = json_pack("{s:s}", "server_name", name);
+    body = xalloc_check(json_pack("{s:s}", "server_name", name));
     rv = token_create(ctl, TOKEN_OF_MEMBER, name, body, error);
     json_decref(body);
     return rv;

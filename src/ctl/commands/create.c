@@ -2,6 +2,7 @@
 
 #include "ctl/commands/record_input.h"
 #include "ctl/io/text.h"
+#include "ctl/io/xjson.h"
 
 #include <string.h>
 
@@ -29,16 +30,13 @@ static int add_arguments(struct ctl *ctl, const struct file_kind *kind, json_t *
     size_t name_word = record_input_name_word(kind);
     int rv;
 
-    if (description != NULL &&
-        json_object_set_new(record, "description", json_string(description)) != 0) {
-        return client_no_memory(error);
+    if (description != NULL) {
+        xjson_set(record, "description", json_string(description));
     }
     rv = arguments_apply_pairs(ctl->arguments, name_word + 1, false,
                                json_object_get(record, "config"), error);
-    if (rv == LBSTATE_OK &&
-        json_object_set_new(record, kind->name_field,
-                            json_string(ctl->arguments->words[name_word])) != 0) {
-        return client_no_memory(error);
+    if (rv == LBSTATE_OK) {
+        xjson_set(record, kind->name_field, json_string(ctl->arguments->words[name_word]));
     }
     return rv;
 }

@@ -1,5 +1,6 @@
 #include "ctl/commands/edit.h"
 
+#include "base/xalloc.h"
 #include "ctl/commands/record_input.h"
 #include "ctl/io/editor.h"
 #include "ctl/io/text.h"
@@ -141,8 +142,7 @@ static int edit_on_terminal(struct ctl *ctl, const char *path, const struct file
     buffer_append_string(&text, notes);
     buffer_append_char(&text, '\n');
     yaml_write(&text, record);
-    rv = buffer_string(&text) != NULL ? editor_file(text.data, text.size, file, error)
-                                      : client_no_memory(error);
+    rv = editor_file(xalloc_string(&text), text.size, file, error);
     if (rv == LBSTATE_OK) {
         rv = edit_file(ctl, path, kind, file, text.data, etag, error);
         rv = end_file(file, rv, error);

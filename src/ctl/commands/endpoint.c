@@ -1,5 +1,6 @@
 #include "ctl/commands/endpoint.h"
 
+#include "base/xalloc.h"
 #include "ctl/io/format.h"
 #include "ctl/commands/port_list.h"
 
@@ -75,7 +76,6 @@ int endpoint_new_backend(const char *text, json_t **ret_backend, struct lbstate_
 {
     struct endpoint endpoint;
     struct buffer name = {0};
-    json_t *backend = NULL;
 
     if (!parse(text, &endpoint)) {
         return client_fail(error, LBSTATE_INVALID,
@@ -84,15 +84,10 @@ int endpoint_new_backend(const char *text, json_t **ret_backend, struct lbstate_
                            text);
     }
     append_name(&name, &endpoint);
-    if (buffer_string(&name) != NULL) {
-        backend = json_pack("{s:s, s:s, s:s}", "name", name.data, "target_port", endpoint.ports,
-                            "target_address", endpoint.address);
-    }
+    *ret_backend =
+        xalloc_check(json_pack("{s:s, s:s, s:s}", "name", xalloc_string(&name), "target_port",
+                               endpoint.ports, "target_address", endpoint.address));
     buffer_close(&name);
-    if (backend == NULL) {
-        return client_no_memory(error);
-    }
-    *ret_backend = backend;
     return LBSTATE_OK;
 }
 
@@ -110,7 +105,6 @@ static const char *ports_of(const char *text)
 int endpoint_new_port(const char *text, json_t **ret_port, struct lbstate_error *error)
 {
     const char *ports = ports_of(text);
-    json_t *port;
 
     if (ports == NULL) {
         return client_fail(error, LBSTATE_INVALID,
@@ -118,12 +112,8 @@ int endpoint_new_port(const char *text, json_t **ret_port, struct lbstate_error 
                            "udp:53,8000-8010, not \"%s\"",
                            text);
     }
-    port = json_pack("{s:s%, s:s, s:[]}", "protocol", text, PROTOCOL_SIZE, "listen_port", ports,
-                     "target_backend");
-    if (port == NULL) {
-        return client_no_memory(error);
-    }
-    *ret_port = port;
+    *ret_port = xalloc_check(json_pack("{s:s%, s:s, s:[]}", "protocol", text, PROTOCOL_SIZE,
+                                       "listen_port", ports, "target_backend"));
     return LBSTATE_OK;
 }
 

@@ -3,6 +3,7 @@
 #include "ctl/commands/edit.h"
 #include "ctl/commands/list.h"
 #include "ctl/commands/record_parts.h"
+#include "ctl/io/xjson.h"
 
 #include <stdlib.h>
 
@@ -136,14 +137,11 @@ static int add_port(struct ctl *ctl, json_t *forward, struct lbstate_error *erro
     const char *target_port = arguments_word(ctl->arguments, 5);
     json_t *ports = record_part_list(forward, "ports");
 
-    if (ports == NULL ||
-        json_array_append_new(ports, json_pack("{s:s, s:s, s:s, s:s, s:s}", "description",
-                                               record_part_description(ctl), "protocol", words[2],
-                                               "listen_port", words[3], "target_port",
-                                               target_port != NULL ? target_port : "",
-                                               "target_address", words[4])) != 0) {
-        return client_no_memory(error);
-    }
+    (void)error;
+    xjson_append(ports,
+                 json_pack("{s:s, s:s, s:s, s:s, s:s}", "description", record_part_description(ctl),
+                           "protocol", words[2], "listen_port", words[3], "target_port",
+                           target_port != NULL ? target_port : "", "target_address", words[4]));
     return LBSTATE_OK;
 }
 

@@ -1,4 +1,5 @@
 /* lbctl history: prints who changed which record, and when. */
+#include "base/xalloc.h"
 #include "client/path.h"
 #include "ctl/commands/history_read.h"
 #include "ctl/io/field_changes.h"
@@ -141,18 +142,16 @@ static void append_subject(const json_t *item, struct buffer *line)
     }
 }
 
-static bool append_line(struct buffer *out, const json_t *item,
+static void append_line(struct buffer *out, const json_t *item,
                         void (*append)(const json_t *item, struct buffer *line))
 {
     struct buffer line = {0};
-    bool ok;
 
     append(item, &line);
-    ok = !buffer_failed(&line);
+    xalloc_check_buffer(&line);
     text_escape(out, line.data, line.size);
     buffer_append_char(out, '\n');
     buffer_close(&line);
-    return ok;
 }
 
 /* PREVIOUS is the revision of the item before; 0: there was none. */
@@ -160,20 +159,17 @@ static int print_item(struct ctl *ctl, const json_t *item, json_int_t previous,
                       struct lbstate_error *error)
 {
     struct buffer text = {0};
-    bool ok = true;
 
     if (member_integer(item, "revision") != previous) {
         buffer_append_string(&text, previous != 0 ? "\n" : "");
-        ok = append_line(&text, item, append_heading);
+        append_line(&text, item, append_heading);
     }
-    ok = ok && append_line(&text, item, append_subject) &&
-         field_changes_append(&text, json_object_get(item, "fields")) &&
-         buffer_string(&text) != NULL;
-    fputs(ok ? text.data : "", ctl->out);
+    append_line(&text, item, append_subject);
+    if (!field_changes_append(&text, json_object_get(item, "fields"))) {
+        xalloc_die();
+    }
+    fputs(xalloc_string(&text), ctl->out);
     buffer_close(&text);
-    if (!ok) {
-        return client_no_memory(error);
-    }
     return ferror(ctl->out) ? ctl_check_output(ctl, error) : LBSTATE_OK;
 }
 
@@ -198,33 +194,31 @@ static int print_text(struct listing *listing, struct lbstate_error *error)
 
 enum { REVISION, TIME, USER, MEMBER, ACTION, KIND, RECORD, FIELD, BEFORE, AFTER, N_COLUMNS };
 
-/* Returns a string as it is, and another value as JSON, for free(). NULL: no memory. */
+/* Returns a string as it is, and another value as JSON, for free(). */
 static char *new_cell(const json_t *value)
 {
     if (value == NULL || json_is_string(value)) {
-        return strdup(value != NULL ? json_string_value(value) : "");
+        return xstrdup(value != NULL ? json_string_value(value) : "");
     }
-    return json_text(value, JSON_ENCODE_ANY);
+    return xalloc_check(json_text(value, JSON_ENCODE_ANY));
 }
 
 /* CELLS has the columns before FIELD. CHANGE may be NULL. */
-static bool add_row(struct table *table, const char **cells, const json_t *change)
+static void add_row(struct table *table, const char **cells, const json_t *change)
 {
     char *before = new_cell(json_object_get(change, "before"));
     char *after = new_cell(json_object_get(change, "after"));
-    bool ok;
 
     cells[FIELD] = member_text(change, "field");
     cells[BEFORE] = before;
     cells[AFTER] = after;
-    ok = before != NULL && after != NULL && table_add(table, cells);
+    table_add(table, cells);
     free(before);
     free(after);
-    return ok;
 }
 
 /* Adds a row for each changed field, and at least one. */
-static bool add_rows(struct table *table, const json_t *item)
+static void add_rows(struct table *table, const json_t *item)
 {
     const json_t *fields = json_object_get(item, "fields");
     const bool is_record = json_object_get(item, "kind") != NULL;
@@ -238,7 +232,6 @@ static bool add_rows(struct table *table, const json_t *item)
         [ACTION] = member_text(item, is_record ? "type" : "action"),
         [KIND] = member_text(item, "kind"),
     };
-    bool ok;
 
     snprintf(revision, sizeof revision, "%lld", member_integer(item, "revision"));
     append_user(item, &user);
@@ -246,15 +239,13 @@ static bool add_rows(struct table *table, const json_t *item)
         history_append_names(item, &record);
     }
     buffer_append_string(&record, member_text(item, "source"));
-    cells[USER] = buffer_string(&user);
-    cells[RECORD] = buffer_string(&record);
-    ok = cells[USER] != NULL && cells[RECORD] != NULL;
-    for (size_t i = 0; ok && (i == 0 || i < json_array_size(fields)); i++) {
-        ok = add_row(table, cells, json_array_get(fields, i));
+    cells[USER] = xalloc_string(&user);
+    cells[RECORD] = xalloc_string(&record);
+    for (size_t i = 0; i == 0 || i < json_array_size(fields); i++) {
+        add_row(table, cells, json_array_get(fields, i));
     }
     buffer_close(&user);
     buffer_close(&record);
-    return ok;
 }
 
 static int print_table(struct listing *listing, struct lbstate_error *error)
@@ -269,11 +260,8 @@ static int print_table(struct listing *listing, struct lbstate_error *error)
 
     format_table_init(ctl, &table, headers, N_COLUMNS);
     while ((rv = take(listing, &item, error)) == LBSTATE_OK && item != NULL) {
-        rv = add_rows(&table, item) ? LBSTATE_OK : client_no_memory(error);
+        add_rows(&table, item);
         json_decref(item);
-        if (rv != LBSTATE_OK) {
-            break;
-        }
     }
     if (rv != LBSTATE_OK) {
         table_close(&table);

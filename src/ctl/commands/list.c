@@ -1,5 +1,6 @@
 #include "ctl/commands/list.h"
 
+#include "base/xalloc.h"
 #include "ctl/commands/record.h"
 
 #include <string.h>
@@ -63,22 +64,19 @@ static int select_columns(const struct list_column *columns, const char *letters
     return LBSTATE_OK;
 }
 
-static bool add_row(struct table *table, const struct selection *selection, const json_t *record)
+static void add_row(struct table *table, const struct selection *selection, const json_t *record)
 {
     struct buffer cells[COLUMNS_MAX] = {{0}};
     const char *texts[COLUMNS_MAX];
-    bool ok = true;
 
-    for (size_t i = 0; ok && i < selection->n_columns; i++) {
+    for (size_t i = 0; i < selection->n_columns; i++) {
         selection->columns[i]->write(&cells[i], record);
-        texts[i] = buffer_string(&cells[i]);
-        ok = texts[i] != NULL;
+        texts[i] = xalloc_string(&cells[i]);
     }
-    ok = ok && table_add(table, texts);
+    table_add(table, texts);
     for (size_t i = 0; i < selection->n_columns; i++) {
         buffer_close(&cells[i]);
     }
-    return ok;
 }
 
 /* Fills TABLE with the records of SOURCE, for table_close() or format_table(). */
@@ -91,13 +89,8 @@ static int fill(const struct ctl *ctl, const struct list_source *source,
     format_table_init(ctl, table, selection->headers, selection->n_columns);
     source->rewind(source->data);
     while ((rv = source->next(source->data, &record, error)) == LBSTATE_OK && record != NULL) {
-        const bool ok = add_row(table, selection, record);
-
+        add_row(table, selection, record);
         json_decref(record);
-        if (!ok) {
-            rv = client_no_memory(error);
-            break;
-        }
     }
     if (rv != LBSTATE_OK) {
         table_close(table);

@@ -1,4 +1,5 @@
 /* Converts the words after `list` to a filter for the daemon. */
+#include "base/xalloc.h"
 #include "ctl/commands/list.h"
 
 #include <stdlib.h>
@@ -69,16 +70,13 @@ int list_filter(struct ctl *ctl, const char *path, const struct field *fields,
     buffer_append_string(ret_path, path);
     if (rv == LBSTATE_OK && arguments->n_words > 0) {
         /* The encoding for a path segment is valid in a query, too. */
-        rv = buffer_string(&filter) != NULL ? lbstate_path(&encoded, error, filter.data, NULL)
-                                            : client_no_memory(error);
+        rv = lbstate_path(&encoded, error, xalloc_string(&filter), NULL);
         if (rv == LBSTATE_OK) {
             buffer_printf(ret_path, "&filter=%s", encoded + 1);
             free(encoded);
         }
     }
     buffer_close(&filter);
-    if (rv == LBSTATE_OK && buffer_string(ret_path) == NULL) {
-        rv = client_no_memory(error);
-    }
+    xalloc_string(ret_path); /* Adds the NUL. */
     return rv;
 }

@@ -1,4 +1,5 @@
 /* Lists the records of one network, or of all networks. */
+#include "base/xalloc.h"
 #include "ctl/commands/list.h"
 
 #include "base/json_read.h"
@@ -82,7 +83,7 @@ static int decode(struct parts *parts, json_t **ret_record, struct lbstate_error
     const char *after = record != NULL ? parts->at + reason.position : "";
 
     if (record == NULL && json_error_code(&reason) == json_error_out_of_memory) {
-        return client_no_memory(error);
+        xalloc_die();
     }
     if (!json_is_object(record) || (*after != ',' && *after != ']')) {
         json_decref(record);
@@ -119,11 +120,10 @@ static int next_record(void *data, json_t **ret_record, struct lbstate_error *er
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    if ((part->place != NULL && json_object_update(record, part->place) != 0) ||
-        !backend_state_add(record, part->states)) {
-        json_decref(record);
-        return client_no_memory(error);
+    if (part->place != NULL && json_object_update(record, part->place) != 0) {
+        xalloc_die();
     }
+    backend_state_add(record, part->states);
     *ret_record = record;
     return LBSTATE_OK;
 }
@@ -144,17 +144,12 @@ static int get(struct ctl *ctl, const char *kind, const char *project, const cha
     }
     buffer_printf(&path, "%s?recursion=1", base);
     free(base);
-    rv = buffer_string(&path) != NULL ? record_read(ctl, project, path.data, &response, error)
-                                      : client_no_memory(error);
+    rv = record_read(ctl, project, xalloc_string(&path), &response, error);
     buffer_close(&path);
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    part = malloc(sizeof *part);
-    if (part == NULL) {
-        lbstate_response_close(&response);
-        return client_no_memory(error);
-    }
+    part = xmalloc(sizeof *part);
     *part = (struct part){.response = response, .place = json_incref(place)};
     *parts->end = part;
     parts->end = &part->next;
@@ -173,11 +168,10 @@ static int append(struct ctl *ctl, const char *kind, const json_t *network, stru
                   struct lbstate_error *error)
 {
     json_t *project = json_object_get(network, "project");
-    json_t *place =
-        json_pack("{s:O*, s:O*}", "project", project, "network", json_object_get(network, "name"));
-    int rv = place != NULL ? get(ctl, kind, json_string_value(project),
-                                 member_text(network, "name"), place, parts, error)
-                           : client_no_memory(error);
+    json_t *place = xalloc_check(
+        json_pack("{s:O*, s:O*}", "project", project, "network", json_object_get(network, "name")));
+    int rv = get(ctl, kind, json_string_value(project), member_text(network, "name"), place, parts,
+                 error);
 
     json_decref(place);
     return rv == LBSTATE_REFUSED && error->http_status == 404 ? LBSTATE_OK : rv;
@@ -251,9 +245,7 @@ int list_of_networks(struct ctl *ctl, const char *kind, const struct list_column
     }
     buffer_append_string(&letters, network != NULL ? "" : all_projects ? "en" : "n");
     buffer_append_string(&letters, defaults);
-    rv = buffer_string(&letters) != NULL
-             ? list_print_source(ctl, &source, columns, letters.data, error)
-             : client_no_memory(error);
+    rv = list_print_source(ctl, &source, columns, xalloc_string(&letters), error);
     buffer_close(&letters);
     close_parts(&parts);
     return rv;

@@ -1,9 +1,11 @@
 /* The verbs for backends. Each gets the load balancer, changes it, and puts it back. Those that the
  * incus client has, too, use /1.0, so that they work during an upgrade. */
+#include "base/xalloc.h"
 #include "ctl/commands/load_balancer.h"
 
 #include "ctl/commands/endpoint.h"
 #include "ctl/commands/record_parts.h"
+#include "ctl/io/xjson.h"
 
 #include <string.h>
 
@@ -21,20 +23,16 @@ int load_balancer_path_v2(struct ctl *ctl, char **ret_path, struct lbstate_error
                         "load-balancers", ctl->arguments->words[1], NULL);
 }
 
-static int add_to_port(json_t *port, const json_t *backend, struct lbstate_error *error)
+static void add_to_port(json_t *port, const json_t *backend)
 {
-    json_t *names = record_part_list(port, "target_backend");
-
-    return json_array_append(names, json_object_get(backend, "name")) == 0
-               ? LBSTATE_OK
-               : client_no_memory(error);
+    xjson_append(record_part_list(port, "target_backend"),
+                 json_incref(json_object_get(backend, "name")));
 }
 
 /* Appends PART, whose ownership it takes, to the list MEMBER of LB. */
-static int add_part(json_t *lb, const char *member, json_t *part, struct lbstate_error *error)
+static void add_part(json_t *lb, const char *member, json_t *part)
 {
-    return json_array_append_new(record_part_list(lb, member), part) == 0 ? LBSTATE_OK
-                                                                          : client_no_memory(error);
+    xjson_append(record_part_list(lb, member), part);
 }
 
 int load_balancer_add_options(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
@@ -48,7 +46,7 @@ int load_balancer_add_options(struct ctl *ctl, json_t *lb, struct lbstate_error 
 
         rv = endpoint_new_port(arguments->ports.values[i], &port, error);
         if (rv == LBSTATE_OK) {
-            rv = add_part(lb, "ports", port, error);
+            add_part(lb, "ports", port);
         }
     }
     for (size_t i = 0; rv == LBSTATE_OK && i < arguments->backends.n_values; i++) {
@@ -57,10 +55,10 @@ int load_balancer_add_options(struct ctl *ctl, json_t *lb, struct lbstate_error 
 
         rv = endpoint_new_backend(arguments->backends.values[i], &backend, error);
         if (rv == LBSTATE_OK) {
-            rv = add_part(lb, "backends", backend, error);
+            add_part(lb, "backends", backend);
         }
         for (size_t j = first_port; rv == LBSTATE_OK && j < json_array_size(ports); j++) {
-            rv = add_to_port(json_array_get(ports, j), backend, error);
+            add_to_port(json_array_get(ports, j), backend);
         }
     }
     return rv;
@@ -96,13 +94,12 @@ static int new_backend(struct ctl *ctl, json_t **ret_backend, struct lbstate_err
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    if (json_object_set_new(backend, "description", json_string(record_part_description(ctl))) !=
-            0 ||
-        (weight != 0 && json_object_set_new(backend, "weight", json_integer(weight)) != 0) ||
-        (arguments->values[OPTION_BACKUP] != NULL &&
-         json_object_set_new(backend, "backup", json_true()) != 0)) {
-        json_decref(backend);
-        return client_no_memory(error);
+    xjson_set(backend, "description", json_string(record_part_description(ctl)));
+    if (weight != 0) {
+        xjson_set(backend, "weight", json_integer(weight));
+    }
+    if (arguments->values[OPTION_BACKUP] != NULL) {
+        xjson_set(backend, "backup", json_true());
     }
     *ret_backend = backend;
     return LBSTATE_OK;
@@ -133,12 +130,9 @@ static int check_port_exists(const json_t *ports, const char *text, struct lbsta
         buffer_printf(&known, " %s:%s", member_text(port, "protocol"),
                       member_text(port, "listen_port"));
     }
-    if (buffer_string(&known) == NULL) {
-        client_no_memory(error);
-    } else {
-        client_fail(error, LBSTATE_REFUSED, "The load balancer has no port %s. Its ports:%s", text,
-                    known.size > 0 ? known.data : " none");
-    }
+    xalloc_check_buffer(&known);
+    client_fail(error, LBSTATE_REFUSED, "The load balancer has no port %s. Its ports:%s", text,
+                known.size > 0 ? xalloc_string(&known) : " none");
     buffer_close(&known);
     return (int)error->code;
 }
@@ -151,14 +145,14 @@ static int add_backend(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
     int rv = new_backend(ctl, &backend, error);
 
     if (rv == LBSTATE_OK) {
-        rv = add_part(lb, "backends", backend, error);
+        add_part(lb, "backends", backend);
     }
     for (size_t i = 0; rv == LBSTATE_OK && i < arguments->ports.n_values; i++) {
         rv = check_port_exists(ports, arguments->ports.values[i], error);
     }
     for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(ports); i++) {
         if (joins_port(arguments, json_array_get(ports, i))) {
-            rv = add_to_port(json_array_get(ports, i), backend, error);
+            add_to_port(json_array_get(ports, i), backend);
         }
     }
     return rv;
@@ -199,11 +193,10 @@ int load_balancer_find_backends(struct ctl *ctl, const json_t *lb, json_t **ret_
 {
     const char *word = ctl->arguments->words[2];
     const json_t *backends = json_object_get(lb, "backends");
-    json_t *found = json_array();
+    json_t *found = xalloc_check(json_array());
     bool is_name = false;
-    bool ok = found != NULL;
 
-    for (size_t i = 0; ok && !is_name && i < json_array_size(backends); i++) {
+    for (size_t i = 0; !is_name && i < json_array_size(backends); i++) {
         json_t *backend = json_array_get(backends, i);
 
         is_name = member_is(backend, "name", word);
@@ -211,13 +204,12 @@ int load_balancer_find_backends(struct ctl *ctl, const json_t *lb, json_t **ret_
             json_array_clear(found);
         }
         if (is_name || endpoint_is_backend(word, backend)) {
-            ok = json_array_append(found, backend) == 0;
+            xjson_append(found, json_incref(backend));
         }
     }
-    if (!ok || json_array_size(found) == 0) {
+    if (json_array_size(found) == 0) {
         json_decref(found);
-        return ok ? client_fail(error, LBSTATE_REFUSED, "No matching backend found")
-                  : client_no_memory(error);
+        return client_fail(error, LBSTATE_REFUSED, "No matching backend found");
     }
     *ret_backends = found;
     return LBSTATE_OK;
@@ -269,9 +261,7 @@ static int set_member(struct ctl *ctl, json_t *lb, const char *key, json_t *valu
     int rv = load_balancer_find_backends(ctl, lb, &found, error);
 
     for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(found); i++) {
-        if (json_object_set(json_array_get(found, i), key, value) != 0) {
-            rv = client_no_memory(error);
-        }
+        xjson_set(json_array_get(found, i), key, json_incref(value));
     }
     json_decref(found);
     json_decref(value);

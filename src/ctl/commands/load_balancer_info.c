@@ -1,11 +1,13 @@
 /* lbctl load-balancer info: the holder of the address, and the health and connections of the
  * backends. */
+#include "base/xalloc.h"
 #include "ctl/commands/backend_figures.h"
 #include "ctl/commands/backend_state.h"
 #include "ctl/commands/record.h"
 #include "ctl/io/text.h"
 #include "ctl/commands/offerers.h"
 #include "ctl/commands/traffic_text.h"
+#include "ctl/io/xjson.h"
 
 #include <arpa/inet.h>
 #include <string.h>
@@ -105,9 +107,6 @@ static int print_health(struct ctl *ctl, const json_t *info, const json_t *lb,
     const char *name;
     json_t *backend;
 
-    if (marked == NULL) {
-        return client_no_memory(error);
-    }
     buffer_append_string(&text, json_is_object(health)
                                     ? "Backend health:\n"
                                     : "Backend health: not checked without healthcheck=true\n");
@@ -159,14 +158,14 @@ static int add_traffic(struct traffic_reader *reader, json_t *info, json_t **ret
     }
     rv = rv == LBSTATE_REFUSED ? LBSTATE_OK : rv;
     if (rv == LBSTATE_OK && member_flag(traffic, "served")) {
-        rv = json_object_update(info, traffic) == 0
-                 ? backend_figures_add(reader, info, *ret_lb, error)
-                 : client_no_memory(error);
+        if (json_object_update(info, traffic) != 0) {
+            xalloc_die();
+        }
+        rv = backend_figures_add(reader, info, *ret_lb, error);
     }
     json_decref(traffic);
-    if (rv == LBSTATE_OK && reader->is_own_view &&
-        json_object_set_new(info, "own_view", json_true()) != 0) {
-        rv = client_no_memory(error);
+    if (rv == LBSTATE_OK && reader->is_own_view) {
+        xjson_set(info, "own_view", json_true());
     }
     return rv;
 }

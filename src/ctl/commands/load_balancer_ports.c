@@ -1,17 +1,19 @@
 /* The verbs for ports. The daemon only has requests for whole load balancers, so each
  * verb gets one, changes its list, and puts it back. */
+#include "base/xalloc.h"
 #include "ctl/commands/load_balancer.h"
 
 #include "ctl/commands/record_parts.h"
+#include "ctl/io/xjson.h"
 
 #include <string.h>
 
-/* Splits "a, b" into a list of names, which is empty for "". NULL: no memory. */
+/* Splits "a, b" into a list of names, which is empty for "". */
 static json_t *split_names(const char *text)
 {
-    json_t *names = json_array();
+    json_t *names = xalloc_check(json_array());
 
-    while (names != NULL && *text != '\0') {
+    while (*text != '\0') {
         const char *start = text + strspn(text, " ");
         size_t size = strcspn(start, ",");
 
@@ -19,10 +21,7 @@ static json_t *split_names(const char *text)
         while (size > 0 && start[size - 1] == ' ') {
             size--;
         }
-        if (json_array_append_new(names, json_stringn(start, size)) != 0) {
-            json_decref(names);
-            return NULL;
-        }
+        xjson_append(names, json_stringn(start, size));
         text += *text == ',';
     }
     return names;
@@ -33,14 +32,10 @@ static int add_port(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
     char **words = ctl->arguments->words;
     json_t *ports = record_part_list(lb, "ports");
 
-    /* json_pack() takes ownership of the list of names, also on failure. */
-    if (ports == NULL ||
-        json_array_append_new(ports, json_pack("{s:s, s:s, s:s, s:o}", "description",
-                                               record_part_description(ctl), "protocol", words[2],
-                                               "listen_port", words[3], "target_backend",
-                                               split_names(words[4]))) != 0) {
-        return client_no_memory(error);
-    }
+    (void)error;
+    xjson_append(ports, json_pack("{s:s, s:s, s:s, s:o}", "description",
+                                  record_part_description(ctl), "protocol", words[2], "listen_port",
+                                  words[3], "target_backend", split_names(words[4])));
     return LBSTATE_OK;
 }
 

@@ -2,6 +2,7 @@
 #include "ctl/commands/edit.h"
 #include "ctl/commands/list.h"
 #include "ctl/commands/record.h"
+#include "ctl/io/xjson.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -115,9 +116,9 @@ static int add_type(struct ctl *ctl, json_t *network, struct lbstate_error *erro
 {
     const char *type = ctl->arguments->values[OPTION_TYPE];
 
-    return json_object_set_new(network, "type", json_string(type != NULL ? type : "")) == 0
-               ? LBSTATE_OK
-               : client_no_memory(error);
+    (void)error;
+    xjson_set(network, "type", json_string(type != NULL ? type : ""));
+    return LBSTATE_OK;
 }
 
 int verb_network_create(struct ctl *ctl, struct lbstate_error *error)

@@ -1,4 +1,5 @@
 /* lbctl network info and list-leases: the state of a network. */
+#include "base/xalloc.h"
 #include "ctl/commands/list.h"
 #include "ctl/commands/record.h"
 #include "ctl/io/text.h"
@@ -62,8 +63,8 @@ static int print_state(struct ctl *ctl, const json_t *state, struct lbstate_erro
 {
     const json_t *ovn = json_object_get(state, "ovn");
     struct buffer text = {0};
-    int rv = LBSTATE_OK;
 
+    (void)error;
     append_line(&text, "Name: ", ctl->arguments->words[0]);
     append_member(&text, "MAC address: ", state, "hwaddr");
     buffer_printf(&text, "MTU: %" JSON_INTEGER_FORMAT "\n", member_integer(state, "mtu"));
@@ -78,13 +79,9 @@ static int print_state(struct ctl *ctl, const json_t *state, struct lbstate_erro
         append_member(&text, "  IPv4 uplink address: ", ovn, "uplink_ipv4");
         append_member(&text, "  IPv6 uplink address: ", ovn, "uplink_ipv6");
     }
-    if (buffer_string(&text) != NULL) {
-        (void)fputs(text.data, ctl->out);
-    } else {
-        rv = client_no_memory(error);
-    }
+    (void)fputs(xalloc_string(&text), ctl->out);
     buffer_close(&text);
-    return rv;
+    return LBSTATE_OK;
 }
 
 int verb_network_info(struct ctl *ctl, struct lbstate_error *error)

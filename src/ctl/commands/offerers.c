@@ -1,9 +1,11 @@
 #include "ctl/commands/offerers.h"
 
 #include "base/traffic_rpc.h"
+#include "base/xalloc.h"
 #include "ctl/commands/record.h"
 #include "ctl/commands/traffic_text.h"
 #include "ctl/io/text.h"
+#include "ctl/io/xjson.h"
 
 #include <stdlib.h>
 
@@ -32,16 +34,13 @@ int offerers_ask(const struct traffic_reader *reader, const json_t *traffic, uns
 {
     const json_t *members = json_object_get(traffic, "bgp_members");
     size_t n = json_array_size(members);
-    struct traffic_question *questions = calloc(n + 1, sizeof *questions);
-    json_t *answers = json_object();
-    int rv = questions == NULL || answers == NULL
-                 ? client_no_memory(error)
-                 : ask_all(reader, members, questions, timeout_ms, error);
+    struct traffic_question *questions = xcalloc(n, sizeof *questions);
+    json_t *answers = xalloc_check(json_object());
+    int rv = ask_all(reader, members, questions, timeout_ms, error);
 
-    for (size_t i = 0; questions != NULL && i < n; i++) {
-        if (rv == LBSTATE_OK &&
-            json_object_set(answers, questions[i].member, questions[i].answer) != 0) {
-            rv = client_no_memory(error);
+    for (size_t i = 0; i < n; i++) {
+        if (rv == LBSTATE_OK) {
+            xjson_set(answers, questions[i].member, json_incref(questions[i].answer));
         }
         json_decref(questions[i].answer);
     }
@@ -59,20 +58,18 @@ bool offerers_has_offer(const json_t *answer)
     return member_is(answer, "offer", "preferred") || member_is(answer, "offer", "standby");
 }
 
-/* Returns the names of the backends that fail a check of the member with ANSWER, or NULL. */
+/* Returns the names of the backends that fail a check of the member with ANSWER. */
 static json_t *list_failing(const json_t *answer)
 {
     json_t *backends = json_object_get(answer, "backends");
-    json_t *names = json_array();
+    json_t *names = xalloc_check(json_array());
     const char *name;
     json_t *backend;
 
     json_object_foreach(backends, name, backend)
     {
-        if ((member_is(backend, "health", "offline") || member_is(backend, "health", "degraded")) &&
-            json_array_append_new(names, json_string(name)) != 0) {
-            json_decref(names);
-            return NULL;
+        if (member_is(backend, "health", "offline") || member_is(backend, "health", "degraded")) {
+            xjson_append(names, json_string(name));
         }
     }
     return names;
@@ -80,7 +77,7 @@ static json_t *list_failing(const json_t *answer)
 
 json_t *offerers_describe(json_t *answers)
 {
-    json_t *offers = json_array();
+    json_t *offers = xalloc_check(json_array());
     const char *member;
     json_t *answer;
 
@@ -92,10 +89,7 @@ json_t *offerers_describe(json_t *answers)
                                  member_text(answer, is_known ? "offer_reason" : "unanswered"),
                                  "failing_backends", list_failing(answer));
 
-        if (json_array_append_new(offers, item) != 0) {
-            json_decref(offers);
-            return NULL;
-        }
+        xjson_append(offers, item);
     }
     return offers;
 }

@@ -14,7 +14,7 @@ int offerers_ask(const struct traffic_reader *reader, const json_t *traffic, uns
 /* True: the member with ANSWER says that it offers the address. */
 bool offerers_has_offer(const json_t *answer);
 
-/* Returns the array "offers" of `lb info`, with an item for each of ANSWERS. NULL: out of memory. */
+/* Returns the array "offers" of `lb info`, with an item for each of ANSWERS. */
 json_t *offerers_describe(json_t *answers);
 
 /* Appends a line for each item of that array. */

@@ -3,6 +3,7 @@
 #include "ctl/commands/list.h"
 #include "ctl/commands/project_current.h"
 #include "ctl/commands/record.h"
+#include "ctl/io/xjson.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -66,7 +67,6 @@ static int mark_current(const struct ctl *ctl, json_t *projects, struct lbstate_
     char *current;
     size_t i;
     json_t *project;
-    bool ok = true;
     int rv = project_current(ctl, &current, error);
 
     if (rv != LBSTATE_OK) {
@@ -77,12 +77,12 @@ static int mark_current(const struct ctl *ctl, json_t *projects, struct lbstate_
         const char *name = member_text(project, "name");
 
         if (strcmp(name, current != NULL ? current : "default") == 0) {
-            ok = json_object_set_new(project, "name", json_sprintf("%s (current)", name)) == 0;
+            xjson_set(project, "name", json_sprintf("%s (current)", name));
             break;
         }
     }
     free(current);
-    return ok ? LBSTATE_OK : client_no_memory(error);
+    return LBSTATE_OK;
 }
 
 /* lbstate serves networks only; columns for the other features are only shown on request. */

@@ -6,6 +6,7 @@
 #include "client/saved.h"
 #include "ctl/commands/record.h"
 #include "ctl/folder.h"
+#include "ctl/io/xjson.h"
 #include "ctl/remotes.h"
 
 #include <errno.h>
@@ -92,9 +93,8 @@ static int save_choice(struct ctl *ctl, const char *name, struct lbstate_error *
     int rv;
 
     if (ctl->remote != NULL) {
-        return json_object_set_new(ctl->saved, "project", json_string(name)) == 0
-                   ? remotes_write(ctl->remote, ctl->saved, error)
-                   : client_no_memory(error);
+        xjson_set(ctl->saved, "project", json_string(name));
+        return remotes_write(ctl->remote, ctl->saved, error);
     }
     rv = folder_write("project", name, error);
     if (rv == LBSTATE_INVALID) {

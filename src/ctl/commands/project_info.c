@@ -1,4 +1,5 @@
 /* lbctl project info: the limits of a project, and what it uses of them. */
+#include "base/xalloc.h"
 #include "ctl/commands/record.h"
 
 #include <ctype.h>
@@ -57,12 +58,11 @@ static void append_amount(struct buffer *out, const char *resource, const json_t
     }
 }
 
-static bool add_resource(struct table *table, const char *resource, const json_t *usage)
+static void add_resource(struct table *table, const char *resource, const json_t *usage)
 {
     const json_t *limit = json_object_get(usage, "Limit");
     struct buffer cells[3] = {{0}};
     const char *texts[3];
-    bool ok = true;
 
     append_resource(&cells[0], resource);
     if (json_integer_value(limit) < 0) {
@@ -72,14 +72,12 @@ static bool add_resource(struct table *table, const char *resource, const json_t
     }
     append_amount(&cells[2], resource, json_object_get(usage, "Usage"));
     for (size_t i = 0; i < 3; i++) {
-        texts[i] = buffer_string(&cells[i]);
-        ok = ok && texts[i] != NULL;
+        texts[i] = xalloc_string(&cells[i]);
     }
-    ok = ok && table_add(table, texts);
+    table_add(table, texts);
     for (size_t i = 0; i < 3; i++) {
         buffer_close(&cells[i]);
     }
-    return ok;
 }
 
 static int print_resources(struct ctl *ctl, const json_t *state, struct lbstate_error *error)
@@ -93,10 +91,7 @@ static int print_resources(struct ctl *ctl, const json_t *state, struct lbstate_
     format_table_init(ctl, &table, headers, sizeof headers / sizeof headers[0]);
     json_object_foreach(resources, resource, usage)
     {
-        if (!add_resource(&table, resource, usage)) {
-            table_close(&table);
-            return client_no_memory(error);
-        }
+        add_resource(&table, resource, usage);
     }
     return format_table(ctl, &table, error);
 }

@@ -1,4 +1,5 @@
 /* lbctl query: sends a request of the user's choice. */
+#include "base/xalloc.h"
 #include "ctl/commands/record.h"
 #include "ctl/io/text.h"
 
@@ -43,8 +44,8 @@ static int read_data(struct ctl *ctl, char **ret_data, struct lbstate_error *err
     const char *path = ctl->arguments->values[OPTION_DATA_FILE];
 
     if (path == NULL) {
-        *ret_data = data != NULL ? strdup(data) : NULL;
-        return data != NULL && *ret_data == NULL ? client_no_memory(error) : LBSTATE_OK;
+        *ret_data = data != NULL ? xstrdup(data) : NULL;
+        return LBSTATE_OK;
     }
     return ctl_read_file(ctl, path, LBSTATE_BODY_SIZE_MAX, ret_data, error);
 }

@@ -1,5 +1,6 @@
 #include "ctl/commands/record.h"
 
+#include "base/xalloc.h"
 #include "ctl/io/json_text.h"
 
 #include <stdlib.h>
@@ -253,17 +254,15 @@ int record_rename(struct ctl *ctl, record_path make_path, const char *kind,
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    body = json_pack("{s:s}", "name", ctl->arguments->words[1]);
-    rv = body != NULL ? record_send(ctl, "POST", path, body, NULL, error) : client_no_memory(error);
+    body = xalloc_check(json_pack("{s:s}", "name", ctl->arguments->words[1]));
+    rv = record_send(ctl, "POST", path, body, NULL, error);
     json_decref(body);
     free(path);
     if (rv != LBSTATE_OK) {
         return rv;
     }
     buffer_printf(&message, "%s%s renamed to ", kind, ctl->arguments->words[0]);
-    rv = buffer_string(&message) != NULL
-             ? format_done(ctl, message.data, ctl->arguments->words[1], "", error)
-             : client_no_memory(error);
+    rv = format_done(ctl, xalloc_string(&message), ctl->arguments->words[1], "", error);
     buffer_close(&message);
     return rv;
 }

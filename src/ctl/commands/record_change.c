@@ -1,9 +1,11 @@
 /* Changes a part of a record: gets the record, changes it, and puts it back. */
+#include "base/xalloc.h"
 #include "ctl/commands/record.h"
 
 #include "base/clock.h"
 #include "ctl/advice.h"
 #include "ctl/commands/record_input.h"
+#include "ctl/io/xjson.h"
 
 #include <poll.h>
 #include <stdlib.h>
@@ -17,17 +19,16 @@ static const char *const writable_members[] = {"roles",  "failure_domain", "desc
                                                "groups", "members",        "backends",    "ports"};
 #define N_WRITABLE_MEMBERS (sizeof writable_members / sizeof writable_members[0])
 
-/* Returns the members of RECORD that a PUT may change; NULL: no memory. */
+/* Returns the members of RECORD that a PUT may change. */
 static json_t *record_writable(const json_t *record)
 {
-    json_t *writable = json_object();
+    json_t *writable = xalloc_check(json_object());
 
-    for (size_t i = 0; writable != NULL && i < N_WRITABLE_MEMBERS; i++) {
+    for (size_t i = 0; i < N_WRITABLE_MEMBERS; i++) {
         json_t *value = json_object_get(record, writable_members[i]);
 
-        if (value != NULL && json_object_set(writable, writable_members[i], value) != 0) {
-            json_decref(writable);
-            writable = NULL;
+        if (value != NULL) {
+            xjson_set(writable, writable_members[i], json_incref(value));
         }
     }
     return writable;
@@ -56,11 +57,9 @@ static int put(struct ctl *ctl, const char *path, const json_t *before, const js
                const char *etag, struct lbstate_error *error)
 {
     const struct file_kind *kind = frontend_kind_of(record);
-    json_t *advice = advice_new(before, record, ADVICE_OF_COMMAND);
+    json_t *advice = xalloc_check(advice_new(before, record, ADVICE_OF_COMMAND));
     json_t *writable = record_writable(record);
-    int rv = advice != NULL && writable != NULL
-                 ? record_send(ctl, "PUT", path, writable, etag, error)
-                 : client_no_memory(error);
+    int rv = record_send(ctl, "PUT", path, writable, etag, error);
 
     if (rv == LBSTATE_OK) {
         advice_print(ctl, advice);
@@ -83,8 +82,8 @@ static int modify_once(struct ctl *ctl, const char *path, record_change change,
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    record = json_deep_copy(before);
-    rv = record != NULL ? change(ctl, record, error) : client_no_memory(error);
+    record = xalloc_check(json_deep_copy(before));
+    rv = change(ctl, record, error);
     if (rv == LBSTATE_OK) {
         rv = put(ctl, path, before, record, etag, error);
     }
@@ -148,9 +147,8 @@ static int set_property(json_t *record, const char *name, size_t size, const cha
             continue;
         }
         if (strlen(member) == size && memcmp(member, name, size) == 0) {
-            return json_object_set_new(record, member, json_string(value)) == 0
-                       ? LBSTATE_OK
-                       : client_no_memory(error);
+            xjson_set(record, member, json_string(value));
+            return LBSTATE_OK;
         }
         snprintf(names + used, sizeof names - used, "%s%s", used == 0 ? "" : ", ", member);
     }
@@ -190,9 +188,7 @@ int record_set(struct ctl *ctl, json_t *record, size_t first, struct lbstate_err
     }
     if (!json_is_object(config)) {
         config = json_object();
-        if (json_object_set_new(record, "config", config) != 0) {
-            return client_no_memory(error);
-        }
+        xjson_set(record, "config", config);
     }
     return arguments_apply_pairs(ctl->arguments, first, true, config, error);
 }

@@ -1,6 +1,7 @@
 #include "ctl/commands/record_parts.h"
 
 #include "ctl/commands/port_list.h"
+#include "ctl/io/xjson.h"
 
 #include <string.h>
 
@@ -10,9 +11,7 @@ json_t *record_part_list(json_t *record, const char *member)
 
     if (!json_is_array(list)) {
         list = json_array();
-        if (json_object_set_new(record, member, list) != 0) {
-            return NULL;
-        }
+        xjson_set(record, member, list);
     }
     return list;
 }

@@ -4,7 +4,7 @@
 
 #include "ctl/commands/record.h"
 
-/* Returns the list in RECORD, borrowed. Creates it if it is absent or null. NULL: no memory. */
+/* Returns the list in RECORD, borrowed. Creates it if it is absent or null. */
 json_t *record_part_list(json_t *record, const char *member);
 
 /* Returns --description, or "". */

@@ -1,5 +1,6 @@
 #include "ctl/commands/remote.h"
 
+#include "base/xalloc.h"
 #include "client/remote.h"
 #include "client/saved.h"
 #include "ctl/commands/list.h"
@@ -7,6 +8,7 @@
 #include "ctl/commands/x509.h"
 #include "ctl/folder.h"
 #include "ctl/io/text.h"
+#include "ctl/io/xjson.h"
 #include "ctl/remotes.h"
 
 #include <ctype.h>
@@ -28,16 +30,16 @@ int remote_check_new_name(const char *name, struct lbstate_error *error)
 int remote_set_addresses(json_t *remote, const char *list, struct lbstate_error *error)
 {
     json_t *addresses = json_array();
-    int rv = json_object_set_new(remote, "addresses", addresses) == 0 ? LBSTATE_OK
-                                                                      : client_no_memory(error);
+    int rv = LBSTATE_OK;
 
+    xjson_set(remote, "addresses", addresses);
     for (bool more = true; more && rv == LBSTATE_OK; more = *list++ == ',') {
-        char *word = strndup(list, strcspn(list, ","));
+        char *word = xalloc_check(strndup(list, strcspn(list, ",")));
         char address[REMOTE_ADDRESS_SIZE];
 
-        rv = word != NULL ? remote_parse_address(word, address, error) : client_no_memory(error);
-        if (rv == LBSTATE_OK && json_array_append_new(addresses, json_string(address)) != 0) {
-            rv = client_no_memory(error);
+        rv = remote_parse_address(word, address, error);
+        if (rv == LBSTATE_OK) {
+            xjson_append(addresses, json_string(address));
         }
         free(word);
         list += strcspn(list, ",");
@@ -56,8 +58,8 @@ int remote_set_fingerprint(json_t *remote, const char *text, struct lbstate_erro
         }
     }
     rv = remote_check_fingerprint(digits, error);
-    if (rv == LBSTATE_OK && json_object_set_new(remote, "fingerprint", json_string(digits)) != 0) {
-        rv = client_no_memory(error);
+    if (rv == LBSTATE_OK) {
+        xjson_set(remote, "fingerprint", json_string(digits));
     }
     return rv;
 }
@@ -151,8 +153,7 @@ static const struct list_column columns[] = {{'n', "NAME", write_name},
                                              {'\0', NULL, NULL}};
 
 /* REMOTE is NULL for the socket. */
-static int append(json_t *list, const char *name, const json_t *remote, const char *current,
-                  struct lbstate_error *error)
+static void append(json_t *list, const char *name, const json_t *remote, const char *current)
 {
     json_t *addresses = remote != NULL ? json_incref(json_object_get(remote, "addresses"))
                                        : json_pack("[s]", "unix://");
@@ -161,7 +162,7 @@ static int append(json_t *list, const char *name, const json_t *remote, const ch
                   member_text(remote, "project"), "fingerprint", member_text(remote, "fingerprint"),
                   "current", strcmp(name, current) == 0);
 
-    return json_array_append_new(list, item) == 0 ? LBSTATE_OK : client_no_memory(error);
+    xjson_append(list, item);
 }
 
 /* Appends the remote of FILE, whose name loses its suffix. A damaged file gets a warning. */
@@ -182,7 +183,7 @@ static int append_file(struct ctl *ctl, json_t *list, char *file, const char *cu
         return LBSTATE_OK;
     }
     if (rv == LBSTATE_OK) {
-        rv = append(list, file, remote, current, error);
+        append(list, file, remote, current);
     }
     json_decref(remote);
     return rv;
@@ -215,7 +216,7 @@ int verb_remote_list(struct ctl *ctl, struct lbstate_error *error)
     int rv = remotes_choose(ctl, &current, error);
 
     if (rv == LBSTATE_OK) {
-        rv = append(list, REMOTES_LOCAL, NULL, current, error);
+        append(list, REMOTES_LOCAL, NULL, current);
     }
     if (rv == LBSTATE_OK && folder_has("remotes")) {
         rv = append_saved(ctl, list, current, error);

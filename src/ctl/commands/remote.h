@@ -9,7 +9,7 @@
 /* LBSTATE_INVALID: NAME isn't valid, or is taken. */
 int remote_check_new_name(const char *name, struct lbstate_error *error);
 
-/* Gives REMOTE the addresses that LIST has between commas. LBSTATE_INVALID, LBSTATE_NO_MEMORY. */
+/* Gives REMOTE the addresses that LIST has between commas. LBSTATE_INVALID. */
 int remote_set_addresses(json_t *remote, const char *list, struct lbstate_error *error);
 
 /* The same for the fingerprint in TEXT, which may have colons, as openssl prints it. */

@@ -1,4 +1,5 @@
 /* lbctl remote add. */
+#include "base/xalloc.h"
 #include "ctl/commands/remote.h"
 
 #include "client/saved.h"
@@ -6,6 +7,7 @@
 #include "ctl/commands/token.h"
 #include "ctl/commands/x509.h"
 #include "ctl/io/text.h"
+#include "ctl/io/xjson.h"
 #include "ctl/remotes.h"
 
 #include <stdlib.h>
@@ -31,8 +33,7 @@ static int read_wish(struct ctl *ctl, struct wish *wish, struct lbstate_error *e
         rv = token_read(ctl, TOKEN_OF_CLIENT, token != NULL ? token : word, &wish->token, error);
         rv = rv == LBSTATE_OK ? token_to_remote(wish->token, &wish->remote, error) : rv;
     } else {
-        wish->remote = json_object();
-        /* This also fails if there was no memory for the remote. */
+        wish->remote = xalloc_check(json_object());
         rv = remote_set_fingerprint(wish->remote, fingerprint, error);
     }
     if (rv == LBSTATE_OK && (token != NULL || fingerprint != NULL)) {
@@ -53,11 +54,10 @@ static int ask_is_trusted(struct ctl *ctl, bool *ret_is_trusted, struct lbstate_
 
 static int redeem(struct ctl *ctl, const char *token, struct lbstate_error *error)
 {
-    json_t *body = json_pack("{s:s}", "trust_token", token);
+    json_t *body = xalloc_check(json_pack("{s:s}", "trust_token", token));
     struct lbstate_error ignored;
     bool is_trusted;
-    int rv = body != NULL ? record_send(ctl, "POST", "/1.0/certificates", body, NULL, error)
-                          : client_no_memory(error);
+    int rv = record_send(ctl, "POST", "/1.0/certificates", body, NULL, error);
 
     json_decref(body);
     if (rv == LBSTATE_UNKNOWN_OUTCOME && ask_is_trusted(ctl, &is_trusted, &ignored) == LBSTATE_OK &&
@@ -91,25 +91,23 @@ static int gain_trust(struct ctl *ctl, const char *token, struct lbstate_error *
 
 /* Sets the project of --project, or else the only one that the client may use, as Incus does. A
  * client that can't list projects gets none: the token is used, so the remote must be saved. */
-static int choose_project(struct ctl *ctl, json_t *remote, struct lbstate_error *error)
+static void choose_project(struct ctl *ctl, json_t *remote)
 {
     const char *name = ctl->arguments->values[OPTION_PROJECT];
     json_t *projects = NULL;
-    int rv = LBSTATE_OK;
+    struct lbstate_error error;
 
     if (name == NULL &&
-        record_list(ctl, "/1.0/projects?recursion=1", &projects, error) != LBSTATE_OK) {
-        text_print_line(ctl->err, "Warning: The projects can't be listed", error->message);
+        record_list(ctl, "/1.0/projects?recursion=1", &projects, &error) != LBSTATE_OK) {
+        text_print_line(ctl->err, "Warning: The projects can't be listed", error.message);
     }
     if (json_array_size(projects) == 1) {
         name = member_text(json_array_get(projects, 0), "name");
     }
-    if (name != NULL && name[0] != '\0' &&
-        json_object_set_new(remote, "project", json_string(name)) != 0) {
-        rv = client_no_memory(error);
+    if (name != NULL && name[0] != '\0') {
+        xjson_set(remote, "project", json_string(name));
     }
     json_decref(projects);
-    return rv;
 }
 
 int verb_remote_add(struct ctl *ctl, struct lbstate_error *error)
@@ -135,9 +133,7 @@ int verb_remote_add(struct ctl *ctl, struct lbstate_error *error)
         rv = gain_trust(ctl, wish.token, error);
     }
     if (rv == LBSTATE_OK) {
-        rv = choose_project(ctl, wish.remote, error);
-    }
-    if (rv == LBSTATE_OK) {
+        choose_project(ctl, wish.remote);
         rv = remotes_write(name, wish.remote, error);
     }
     json_decref(wish.remote);

@@ -1,4 +1,5 @@
 /* lbctl sql: SQL of an administrator, which bypasses the rules of records. */
+#include "base/xalloc.h"
 #include "client/stream.h"
 #include "ctl/commands/record.h"
 #include "ctl/io/text.h"
@@ -32,8 +33,8 @@ static int make_body(struct ctl *ctl, json_t **ret_body, struct lbstate_error *e
     if (query == NULL) {
         return client_fail(error, LBSTATE_INVALID, "The SQL isn't valid UTF-8");
     }
-    *ret_body = json_pack("{s:s, s:o}", "database", "global", "query", query);
-    return *ret_body != NULL ? LBSTATE_OK : client_no_memory(error);
+    *ret_body = xalloc_check(json_pack("{s:s, s:o}", "database", "global", "query", query));
+    return LBSTATE_OK;
 }
 
 /* CSV has an empty text for NULL; the formats for people have the word NULL. */
@@ -59,18 +60,15 @@ static void append_value(const struct ctl *ctl, struct buffer *out, const json_t
 }
 
 /* Adds ROW. TEXTS has a pointer, and CELLS a buffer, for each column. */
-static bool add_row(const struct ctl *ctl, struct table *table, const json_t *row,
+static void add_row(const struct ctl *ctl, struct table *table, const json_t *row,
                     const char **texts, struct buffer *cells)
 {
     for (size_t i = 0; i < table->n_columns; i++) {
         buffer_reset(&cells[i]);
         append_value(ctl, &cells[i], json_array_get(row, i));
-        texts[i] = buffer_string(&cells[i]);
-        if (texts[i] == NULL) {
-            return false;
-        }
+        texts[i] = xalloc_string(&cells[i]);
     }
-    return table_add(table, texts);
+    table_add(table, texts);
 }
 
 static bool is_select(const json_t *result)
@@ -99,31 +97,21 @@ static int print_rows(struct ctl *ctl, const json_t *result, struct lbstate_erro
     const json_t *columns = json_object_get(result, "columns");
     const json_t *rows = json_object_get(result, "rows");
     size_t n_columns = json_array_size(columns);
-    const char **headers = calloc(n_columns + 1, sizeof *headers);
-    const char **texts = calloc(n_columns + 1, sizeof *texts);
-    struct buffer *cells = calloc(n_columns + 1, sizeof *cells);
+    const char **headers = xcalloc(n_columns, sizeof *headers);
+    const char **texts = xcalloc(n_columns, sizeof *texts);
+    struct buffer *cells = xcalloc(n_columns, sizeof *cells);
     struct table table;
-    bool ok = headers != NULL && texts != NULL && cells != NULL;
     int rv;
 
-    for (size_t i = 0; ok && i < n_columns; i++) {
+    for (size_t i = 0; i < n_columns; i++) {
         headers[i] = json_string_value(json_array_get(columns, i));
     }
-    if (ok) {
-        format_table_init(ctl, &table, headers, n_columns);
-        for (size_t i = 0; ok && i < json_array_size(rows); i++) {
-            ok = add_row(ctl, &table, json_array_get(rows, i), texts, cells);
-        }
-        if (ok) {
-            rv = format_table(ctl, &table, error);
-        } else {
-            table_close(&table);
-            rv = client_no_memory(error);
-        }
-    } else {
-        rv = client_no_memory(error);
+    format_table_init(ctl, &table, headers, n_columns);
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        add_row(ctl, &table, json_array_get(rows, i), texts, cells);
     }
-    for (size_t i = 0; cells != NULL && i < n_columns; i++) {
+    rv = format_table(ctl, &table, error);
+    for (size_t i = 0; i < n_columns; i++) {
         buffer_close(&cells[i]);
     }
     free(cells);
@@ -179,11 +167,8 @@ static int run_query(struct ctl *ctl, struct lbstate_error *error)
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    text = record_text(body);
+    text = xalloc_check(record_text(body));
     json_decref(body);
-    if (text == NULL) {
-        return client_no_memory(error);
-    }
     request.body = text;
     rv = record_call(ctl, &request, &answer, error);
     free(text);
@@ -233,15 +218,13 @@ static int print_text(struct dump *dump, size_t size)
 {
     FILE *out = dump->ctl->out;
     struct buffer buffer = {0};
-    json_t *text = NULL;
-    bool ok = true;
+    json_t *text;
 
     buffer_append_char(&buffer, '"');
     buffer_append(&buffer, dump->text.data, size);
     buffer_append_char(&buffer, '"');
-    if (!buffer_failed(&buffer)) {
-        text = json_loadb(buffer.data, buffer.size, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
-    }
+    xalloc_check_buffer(&buffer);
+    text = json_loadb(buffer.data, buffer.size, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
     if (text == NULL) {
         buffer_close(&buffer);
         return client_fail(&dump->error, LBSTATE_PROTOCOL, "The answer isn't a dump");
@@ -249,8 +232,8 @@ static int print_text(struct dump *dump, size_t size)
     buffer_reset(&buffer);
     if (ctl_is_terminal(out)) {
         append_for_people(&buffer, json_string_value(text), json_string_length(text));
-        ok = !buffer_failed(&buffer);
-        (void)fwrite(buffer.data, 1, ok ? buffer.size : 0, out);
+        xalloc_check_buffer(&buffer);
+        (void)fwrite(buffer.data, 1, buffer.size, out);
     } else {
         (void)fwrite(json_string_value(text), 1, json_string_length(text), out);
     }
@@ -264,7 +247,7 @@ static int print_text(struct dump *dump, size_t size)
         return client_fail(&dump->error, LBSTATE_PROTOCOL, "Can't write the output: %s",
                            strerror(errno));
     }
-    return ok ? LBSTATE_OK : client_no_memory(&dump->error);
+    return LBSTATE_OK;
 }
 
 /* Finds the ends of lines, and the end of the string. */
@@ -298,10 +281,7 @@ static bool take_dump(void *data, const char *bytes, size_t size)
     struct buffer *text = &dump->text;
 
     buffer_append(text, bytes, size);
-    if (buffer_failed(text)) {
-        client_no_memory(&dump->error);
-        return false;
-    }
+    xalloc_check_buffer(text);
     if (dump->place == BEFORE_TEXT) {
         const char *found = memmem(text->data, text->size, begin, sizeof begin - 1);
 

@@ -60,10 +60,7 @@ static int print_members(struct ctl *ctl, const json_t *status, struct lbstate_e
                        sizeof lease);
         snprintf(held, sizeof held, "%" JSON_INTEGER_FORMAT,
                  member_integer(member, "held_addresses"));
-        if (!table_add(&table, (const char *const[]){name_of(member), state, lease, held})) {
-            table_close(&table);
-            return client_no_memory(error);
-        }
+        table_add(&table, (const char *const[]){name_of(member), state, lease, held});
     }
     return format_table(ctl, &table, error);
 }

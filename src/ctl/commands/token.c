@@ -1,10 +1,12 @@
 #include "ctl/commands/token.h"
 
 #include "base/json_read.h"
+#include "base/xalloc.h"
 #include "client/remote.h"
 #include "ctl/commands/list.h"
 #include "ctl/commands/record.h"
 #include "ctl/io/json_text.h"
+#include "ctl/io/xjson.h"
 
 #include <openssl/evp.h>
 #include <stdlib.h>
@@ -51,7 +53,7 @@ static const char *name_of(const json_t *operation)
                : member_text(metadata, "serverName");
 }
 
-/* Makes the text of the token from its operation, for free(); NULL: no memory. */
+/* Makes the text of the token from its operation, for free(). */
 static char *encode(enum token_kind kind, const json_t *operation)
 {
     const json_t *metadata = json_object_get(operation, "metadata");
@@ -61,12 +63,10 @@ static char *encode(enum token_kind kind, const json_t *operation)
         json_object_get(metadata, "fingerprint"), "addresses",
         json_object_get(metadata, "addresses"), "secret", json_object_get(metadata, "secret"),
         "expires_at", expiry[0] != '\0' ? expiry : NEVER);
-    char *json = token != NULL ? json_text(token, JSON_COMPACT) : NULL;
-    char *text = json != NULL ? malloc((strlen(json) + 2) / 3 * 4 + 1) : NULL;
+    char *json = xalloc_check(json_text(xalloc_check(token), JSON_COMPACT));
+    char *text = xmalloc((strlen(json) + 2) / 3 * 4 + 1);
 
-    if (text != NULL) {
-        EVP_EncodeBlock((unsigned char *)text, (const unsigned char *)json, (int)strlen(json));
-    }
+    EVP_EncodeBlock((unsigned char *)text, (const unsigned char *)json, (int)strlen(json));
     free(json);
     json_decref(token);
     return text;
@@ -75,26 +75,19 @@ static char *encode(enum token_kind kind, const json_t *operation)
 int token_create(struct ctl *ctl, enum token_kind kind, const char *name, const json_t *body,
                  struct lbstate_error *error)
 {
-    char *text = body != NULL ? record_text(body) : NULL;
+    char *text = xalloc_check(record_text(body));
     const struct lbstate_request request = {
         .method = "POST", .path = kinds[kind].path, .body = text};
     json_t *operation;
     char *token;
-    int rv;
+    int rv = record_call(ctl, &request, &operation, error);
 
-    if (text == NULL) {
-        return client_no_memory(error);
-    }
-    rv = record_call(ctl, &request, &operation, error);
     free(text);
     if (rv != LBSTATE_OK) {
         return rv;
     }
     token = encode(kind, operation);
     json_decref(operation);
-    if (token == NULL) {
-        return client_no_memory(error);
-    }
     rv = format_done(ctl, kinds[kind].owner, name, kinds[kind].created, error);
     if (rv == LBSTATE_OK) {
         rv = format_text(ctl, token, error);
@@ -115,21 +108,16 @@ static int load(struct ctl *ctl, enum token_kind kind, json_t **ret_tokens,
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    tokens = json_array();
+    tokens = xalloc_check(json_array());
     running = json_object_get(operations, "running");
-    for (size_t i = 0; tokens != NULL && i < json_array_size(running); i++) {
+    for (size_t i = 0; i < json_array_size(running); i++) {
         json_t *operation = json_array_get(running, i);
 
-        if (member_is(operation, "class", "token") && kind_of(operation) == kind &&
-            json_array_append(tokens, operation) != 0) {
-            json_decref(tokens);
-            tokens = NULL;
+        if (member_is(operation, "class", "token") && kind_of(operation) == kind) {
+            xjson_append(tokens, json_incref(operation));
         }
     }
     json_decref(operations);
-    if (tokens == NULL) {
-        return client_no_memory(error);
-    }
     *ret_tokens = tokens;
     return LBSTATE_OK;
 }
@@ -257,10 +245,10 @@ int token_read(struct ctl *ctl, enum token_kind kind, const char *word, char **r
     } else if (word[0] == '@') {
         rv = ctl_read_file(ctl, word + 1, TOKEN_SIZE_MAX, &text, error);
     } else {
-        text = strdup(word);
+        text = xstrdup(word);
     }
     if (text == NULL) {
-        return rv != LBSTATE_OK ? rv : client_no_memory(error);
+        return rv;
     }
     unwrap(kind, text);
     size = strlen(text);
@@ -293,7 +281,6 @@ int token_to_remote(const char *text, json_t **ret_remote, struct lbstate_error 
     unsigned char json[TOKEN_SIZE_MAX / 4 * 3];
     json_error_t reason;
     json_t *token = NULL;
-    json_t *remote;
     json_t *addresses;
     const char *fingerprint;
     int size = -1;
@@ -318,11 +305,8 @@ int token_to_remote(const char *text, json_t **ret_remote, struct lbstate_error 
     while (json_array_size(addresses) > LBSTATE_REMOTE_ADDRESSES_MAX) {
         json_array_remove(addresses, json_array_size(addresses) - 1);
     }
-    remote = json_pack("{s:O, s:s}", "addresses", addresses, "fingerprint", fingerprint);
+    *ret_remote =
+        xalloc_check(json_pack("{s:O, s:s}", "addresses", addresses, "fingerprint", fingerprint));
     json_decref(token);
-    if (remote == NULL) {
-        return client_no_memory(error);
-    }
-    *ret_remote = remote;
     return LBSTATE_OK;
 }

@@ -11,7 +11,7 @@
 
 enum token_kind { TOKEN_OF_MEMBER, TOKEN_OF_CLIENT };
 
-/* POSTs BODY, which is NULL after a lack of memory, and prints the token for NAME. */
+/* POSTs BODY, and prints the token for NAME. */
 int token_create(struct ctl *ctl, enum token_kind kind, const char *name, const json_t *body,
                  struct lbstate_error *error);
 
@@ -27,7 +27,7 @@ int token_read(struct ctl *ctl, enum token_kind kind, const char *word, char **r
                struct lbstate_error *error);
 
 /* Makes a remote of a client's token, as client/saved.h has it, for json_decref(). Its addresses
- * aren't checked. LBSTATE_INVALID, LBSTATE_NO_MEMORY. */
+ * aren't checked. LBSTATE_INVALID. */
 int token_to_remote(const char *text, json_t **ret_remote, struct lbstate_error *error);
 
 #endif

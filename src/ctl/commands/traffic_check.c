@@ -2,10 +2,12 @@
  * targets, while the other members connect as clients. This file puts their steps together. */
 #include "base/clock.h"
 #include "base/traffic_rpc.h"
+#include "base/xalloc.h"
 #include "ctl/commands/record.h"
 #include "ctl/commands/traffic_read.h"
 #include "ctl/commands/traffic_text.h"
 #include "ctl/io/text.h"
+#include "ctl/io/xjson.h"
 
 #include <poll.h>
 #include <string.h>
@@ -30,7 +32,6 @@ struct check {
     size_t n_questions;
 
     json_t *steps;
-    bool lacks_memory;
 };
 
 static bool has_result(const json_t *step, const char *result)
@@ -165,7 +166,7 @@ static void add(struct check *check, struct step step)
                              "subject", step.subject, "result", step.result, "detail", step.detail,
                              "remedy", step.remedy);
 
-    check->lacks_memory |= json_array_append_new(check->steps, item) != 0;
+    xjson_append(check->steps, item);
 }
 
 static void add_holder(struct check *check)
@@ -262,7 +263,9 @@ static void sort_steps(struct check *check)
             while (own < n && strcmp(order[own], member_text(step, "step")) != 0) {
                 own++;
             }
-            check->lacks_memory |= own == rank && json_array_append(sorted, step) != 0;
+            if (own == rank) {
+                xjson_append(sorted, json_incref(step));
+            }
         }
     }
     json_decref(check->steps);
@@ -363,8 +366,7 @@ static int print_record(const struct check *check, const char *result, struct lb
     json_t *report =
         json_pack("{ss ss sb sO}", "listen_address", member_text(check->record, "listen_address"),
                   "result", result, "own_view", check->reader.is_own_view, "steps", check->steps);
-    int rv =
-        report != NULL ? format_record(check->reader.ctl, report, error) : client_no_memory(error);
+    int rv = format_record(check->reader.ctl, xalloc_check(report), error);
 
     json_decref(report);
     return rv;
@@ -374,13 +376,9 @@ static int report(struct check *check, struct lbstate_error *error)
 {
     struct ctl *ctl = check->reader.ctl;
     const char *result = judge(check);
-    int rv;
+    int rv = (ctl->arguments->format == FORMAT_DEFAULT ? print_text : print_record)(check, result,
+                                                                                    error);
 
-    if (check->lacks_memory) {
-        return client_no_memory(error);
-    }
-    rv = (ctl->arguments->format == FORMAT_DEFAULT ? print_text : print_record)(check, result,
-                                                                                error);
     if (rv == LBSTATE_OK && strcmp(result, "failed") == 0) {
         return client_fail(error, LBSTATE_REFUSED, "Clients fail, or some of them");
     }

@@ -1,6 +1,7 @@
 #include "ctl/commands/traffic_read.h"
 
 #include "base/traffic_rpc.h"
+#include "base/xalloc.h"
 #include "client/call.h"
 #include "ctl/commands/record.h"
 
@@ -54,8 +55,7 @@ static int read_own_copy(struct traffic_reader *reader, const char *path, json_t
                            "has no copy of the records. Run the command on a voter or stand-by");
     }
     buffer_printf(&local, "%s?consistency=local", path);
-    rv = buffer_string(&local) != NULL ? get(reader->ctl, local.data, 0, ret_object, error)
-                                       : client_no_memory(error);
+    rv = get(reader->ctl, xalloc_string(&local), 0, ret_object, error);
     reader->is_own_view |= rv == LBSTATE_OK;
     buffer_close(&local);
     return rv;
@@ -146,10 +146,7 @@ static void on_answer(void *data, const struct lbstate_response *response,
         question->failure = *error;
         return;
     }
-    question->answer = json_pack("{ssss}", "unanswered", cause, "remedy", remedy);
-    if (question->answer == NULL) {
-        client_no_memory(&question->failure);
-    }
+    question->answer = xalloc_check(json_pack("{ssss}", "unanswered", cause, "remedy", remedy));
 }
 
 int traffic_ask(const struct traffic_reader *reader, struct traffic_question *question,

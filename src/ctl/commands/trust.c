@@ -1,11 +1,13 @@
 #include "ctl/commands/trust.h"
 
 #include "base/utf8.h"
+#include "base/xalloc.h"
 #include "client/saved.h"
 #include "ctl/commands/edit.h"
 #include "ctl/commands/list.h"
 #include "ctl/commands/token.h"
 #include "ctl/commands/x509.h"
+#include "ctl/io/xjson.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -37,18 +39,15 @@ static const char edit_notes[] =
     "### The type is client, read-only or metrics. A client that isn't restricted to projects\n"
     "### is an administrator. The certificate and its fingerprint can't be changed.\n";
 
-/* Returns the names that LIST has between commas; NULL: no memory. */
+/* Returns the names that LIST has between commas. */
 static json_t *split(const char *list)
 {
-    json_t *names = json_array();
+    json_t *names = xalloc_check(json_array());
 
     while (*list != '\0') {
         const size_t size = strcspn(list, ",");
 
-        if (json_array_append_new(names, json_stringn(list, size)) != 0) {
-            json_decref(names);
-            return NULL;
-        }
+        xjson_append(names, json_stringn(list, size));
         list += size + (list[size] == ',');
     }
     return names;
@@ -81,7 +80,8 @@ static int set_field(json_t *body, const char *key, size_t size, const char *val
     } else {
         return client_fail(error, LBSTATE_INVALID, "%s must be true or false", field->name);
     }
-    return json_object_set_new(body, field->name, json) == 0 ? LBSTATE_OK : client_no_memory(error);
+    xjson_set(body, field->name, json);
+    return LBSTATE_OK;
 }
 
 /* Sets the fields of a new certificate or token from the options. BODY may be NULL after a lack of
@@ -116,7 +116,7 @@ static int set_new_fields(const struct ctl *ctl, json_t *body, const char *name,
 int verb_trust_add(struct ctl *ctl, struct lbstate_error *error)
 {
     const char *name = ctl->arguments->words[0];
-    json_t *body = json_pack("{s:b}", "token", 1);
+    json_t *body = xalloc_check(json_pack("{s:b}", "token", 1));
     int rv = set_new_fields(ctl, body, name, error);
 
     if (rv == LBSTATE_OK) {
@@ -126,7 +126,7 @@ int verb_trust_add(struct ctl *ctl, struct lbstate_error *error)
     return rv;
 }
 
-/* Appends the certificate in FILE, with a NUL. */
+/* Appends the certificate in FILE. */
 static int read_certificate(struct ctl *ctl, const char *file, struct buffer *pem,
                             struct lbstate_error *error)
 {
@@ -135,8 +135,6 @@ static int read_certificate(struct ctl *ctl, const char *file, struct buffer *pe
 
     if (rv == LBSTATE_OK && !x509_append_certificate(pem, text)) {
         rv = client_fail(error, LBSTATE_INVALID, "%s has no certificate in PEM", file);
-    } else if (rv == LBSTATE_OK && buffer_string(pem) == NULL) {
-        rv = client_no_memory(error);
     }
     free(text);
     return rv;
@@ -158,7 +156,7 @@ int verb_trust_add_certificate(struct ctl *ctl, struct lbstate_error *error)
     }
     rv = read_certificate(ctl, file, &pem, error);
     if (rv == LBSTATE_OK) {
-        body = json_pack("{s:s}", "certificate", pem.data);
+        body = xalloc_check(json_pack("{s:s}", "certificate", xalloc_string(&pem)));
         rv = set_new_fields(ctl, body, name, error);
     }
     if (rv == LBSTATE_OK) {
@@ -280,24 +278,19 @@ static int compare(const void *a, const void *b)
                       : strcmp(member_text(x, "fingerprint"), member_text(y, "fingerprint"));
 }
 
-/* Returns the items of LIST in the order of their names; NULL: no memory. */
+/* Returns the items of LIST in the order of their names. */
 static json_t *sort(const json_t *list)
 {
     const size_t n = json_array_size(list);
-    json_t **items = (json_t **)calloc(n + 1, sizeof(json_t *));
-    json_t *sorted = items != NULL ? json_array() : NULL;
+    json_t **items = (json_t **)xcalloc(n, sizeof(json_t *));
+    json_t *sorted = xalloc_check(json_array());
 
-    for (size_t i = 0; sorted != NULL && i < n; i++) {
+    for (size_t i = 0; i < n; i++) {
         items[i] = json_array_get(list, i);
     }
-    if (sorted != NULL) {
-        qsort((void *)items, n, sizeof(json_t *), compare);
-    }
-    for (size_t i = 0; sorted != NULL && i < n; i++) {
-        if (json_array_append(sorted, items[i]) != 0) {
-            json_decref(sorted);
-            sorted = NULL;
-        }
+    qsort((void *)items, n, sizeof(json_t *), compare);
+    for (size_t i = 0; i < n; i++) {
+        xjson_append(sorted, json_incref(items[i]));
     }
     free((void *)items);
     return sorted;
@@ -314,9 +307,7 @@ int verb_trust_list(struct ctl *ctl, struct lbstate_error *error)
     }
     if (rv == LBSTATE_OK) {
         sorted = sort(list);
-        rv = sorted != NULL ? list_print(ctl, sorted, columns,
-                                         list_is_grid(ctl) ? "ntrp(d)f((e))" : "ntdfe", error)
-                            : client_no_memory(error);
+        rv = list_print(ctl, sorted, columns, list_is_grid(ctl) ? "ntrp(d)f((e))" : "ntdfe", error);
     }
     json_decref(sorted);
     json_decref(list);

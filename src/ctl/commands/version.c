@@ -1,3 +1,4 @@
+#include "base/xalloc.h"
 #include "ctl/commands/record.h"
 
 #include <stdlib.h>
@@ -21,10 +22,7 @@ int verb_version_show(struct ctl *ctl, struct lbstate_error *error)
                              ? member_text(json_object_get(server, "environment"), "server_version")
                              : "unreachable");
     json_decref(server);
-    if (versions == NULL) {
-        return client_no_memory(error);
-    }
-    rv = format_record(ctl, versions, error);
+    rv = format_record(ctl, xalloc_check(versions), error);
     json_decref(versions);
     return rv;
 }

@@ -225,13 +225,8 @@ int format_table(struct ctl *ctl, struct table *table, struct lbstate_error *err
 {
     struct buffer text = {0};
 
-    bool ok = table_draw(table, &text);
-
+    table_draw(table, &text);
     table_close(table);
-    if (!ok) {
-        buffer_close(&text);
-        return client_no_memory(error);
-    }
     return print(ctl->out, &text, error);
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/buffer.h"
 #include "base/utf8.h"
+#include "base/xalloc.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -51,15 +52,11 @@ static int find(const struct arguments *arguments, size_t *ret_word, size_t *ret
 static char *join(const char *word, size_t before, const char *value, size_t size)
 {
     struct buffer joined = {0};
-    char *text = NULL;
 
     buffer_append(&joined, word, before);
     buffer_append(&joined, value, size);
-    if (buffer_string(&joined) != NULL) {
-        text = buffer_detach(&joined, &size);
-    }
-    buffer_close(&joined);
-    return text;
+    xalloc_string(&joined);
+    return buffer_detach(&joined, &size);
 }
 
 int input_value_take(struct ctl *ctl, struct arguments *arguments, char **ret_word,
@@ -88,7 +85,6 @@ int input_value_take(struct ctl *ctl, struct arguments *arguments, char **ret_wo
         rv = client_fail(error, LBSTATE_INVALID, "Standard input isn't UTF-8 text");
     } else {
         *ret_word = join(arguments->words[word], before, value, size);
-        rv = *ret_word != NULL ? LBSTATE_OK : client_no_memory(error);
     }
     free(value);
     if (rv == LBSTATE_OK) {

@@ -1,5 +1,6 @@
 #include "ctl/io/table.h"
 
+#include "base/xalloc.h"
 #include "ctl/io/table_fold.h"
 #include "ctl/io/text.h"
 
@@ -22,7 +23,7 @@ void table_close(struct table *table)
 }
 
 /* Makes the drawn form of TEXT. SCRATCH is emptied first. */
-static bool make_cell(struct table *table, const char *text, struct buffer *scratch,
+static void make_cell(struct table *table, const char *text, struct buffer *scratch,
                       struct table_cell *cell)
 {
     buffer_reset(scratch);
@@ -33,40 +34,28 @@ static bool make_cell(struct table *table, const char *text, struct buffer *scra
         cell->width = text_escape(scratch, text, strlen(text));
     }
     cell->size = scratch->size;
-    cell->text =
-        buffer_failed(scratch)
-            ? NULL
-            : arena_memdup(&table->arena, scratch->size > 0 ? scratch->data : "", scratch->size);
-    return cell->text != NULL;
+    cell->text = xalloc_check(arena_memdup(&table->arena, xalloc_string(scratch), scratch->size));
 }
 
-static bool make_row(struct table *table, const char *const *texts, struct table_row **ret_row)
+static struct table_row *make_row(struct table *table, const char *const *texts)
 {
-    struct table_row *row =
-        arena_calloc(&table->arena, 1, sizeof *row + table->n_columns * sizeof(struct table_cell));
+    struct table_row *row = xalloc_check(
+        arena_calloc(&table->arena, 1, sizeof *row + table->n_columns * sizeof(struct table_cell)));
     struct buffer scratch = {0};
-    bool ok = row != NULL;
 
-    for (size_t i = 0; ok && i < table->n_columns; i++) {
-        ok = make_cell(table, texts[i], &scratch, &row->cells[i]);
+    for (size_t i = 0; i < table->n_columns; i++) {
+        make_cell(table, texts[i], &scratch, &row->cells[i]);
     }
     buffer_close(&scratch);
-    if (ok) {
-        *ret_row = row;
-    }
-    return ok;
+    return row;
 }
 
-bool table_add(struct table *table, const char *const *texts)
+void table_add(struct table *table, const char *const *texts)
 {
-    struct table_row *row;
+    struct table_row *row = make_row(table, texts);
 
-    if (!make_row(table, texts, &row)) {
-        return false;
-    }
     *table->last = row;
     table->last = &row->next;
-    return true;
 }
 
 static void draw_repeated(struct buffer *out, char c, size_t n)
@@ -166,18 +155,14 @@ static bool is_turned(const struct table *table)
     return fold_fits(widths, 2, table->width_max);
 }
 
-/* Draws each row as a block, with a line for each column: its header, and the cell. Returns false if
- * there is no memory. */
-static bool draw_turned(struct table *table, struct buffer *out)
+/* Draws each row as a block, with a line for each column: its header, and the cell. */
+static void draw_turned(struct table *table, struct buffer *out)
 {
     struct table_widths widths[2];
     const struct table turned = {.n_columns = 2, .widths = widths};
     struct table_row *line =
-        arena_calloc(&table->arena, 1, sizeof *line + 2 * sizeof(struct table_cell));
+        xalloc_check(arena_calloc(&table->arena, 1, sizeof *line + 2 * sizeof(struct table_cell)));
 
-    if (line == NULL) {
-        return false;
-    }
     turn_widths(table, widths);
     fold_columns(widths, 2, table->width_max);
     draw_line(out, widths, 2);
@@ -189,7 +174,6 @@ static bool draw_turned(struct table *table, struct buffer *out)
         }
         draw_line(out, widths, 2);
     }
-    return true;
 }
 
 static void draw_compact(const struct table *table, struct buffer *out)
@@ -307,41 +291,45 @@ static void measure_row(struct table *table, const struct table_row *row)
 }
 
 /* Headers may be names of columns from a query, so they are escaped like cells. */
-static bool measure(struct table *table)
+static void measure(struct table *table)
 {
-    table->widths = arena_calloc(&table->arena, table->n_columns + 1, sizeof *table->widths);
-    if (table->widths == NULL || !make_row(table, table->headers, &table->header_row)) {
-        return false;
-    }
+    table->widths =
+        xalloc_check(arena_calloc(&table->arena, table->n_columns + 1, sizeof *table->widths));
+    table->header_row = make_row(table, table->headers);
     if (table->with_headers) {
         measure_row(table, table->header_row);
     }
     for (const struct table_row *row = table->first; row != NULL; row = row->next) {
         measure_row(table, row);
     }
-    return true;
 }
 
 bool table_fits(struct table *table)
 {
-    return table->width_max == 0 || !measure(table) ||
-           fold_fits(table->widths, table->n_columns, table->width_max);
+    if (table->width_max == 0) {
+        return true;
+    }
+    measure(table);
+    return fold_fits(table->widths, table->n_columns, table->width_max);
 }
 
 bool table_is_turned(struct table *table)
 {
-    return table->width_max > 0 && measure(table) && is_turned(table);
-}
-
-bool table_draw(struct table *table, struct buffer *out)
-{
-    if (!measure(table)) {
+    if (table->width_max == 0) {
         return false;
     }
+    measure(table);
+    return is_turned(table);
+}
+
+void table_draw(struct table *table, struct buffer *out)
+{
+    measure(table);
     switch (table->style) {
     case TABLE_GRID:
         if (is_turned(table)) {
-            return draw_turned(table, out) && !buffer_failed(out);
+            draw_turned(table, out);
+            break;
         }
         if (table->width_max > 0) {
             fold_columns(table->widths, table->n_columns, table->width_max);
@@ -358,5 +346,4 @@ bool table_draw(struct table *table, struct buffer *out)
         draw_csv(table, out);
         break;
     }
-    return !buffer_failed(out);
 }

@@ -57,8 +57,8 @@ struct table {
 void table_init(struct table *table, const char *const *headers, size_t n_columns);
 void table_close(struct table *table);
 
-/* Adds a row with copies of TEXTS, one for each column. Returns false if there is no memory. */
-bool table_add(struct table *table, const char *const *texts);
+/* Adds a row with copies of TEXTS, one for each column. */
+void table_add(struct table *table, const char *const *texts);
 
 /* Whether a grid of the current rows can be folded to width_max between words. */
 bool table_fits(struct table *table);
@@ -67,7 +67,7 @@ bool table_fits(struct table *table);
  * each row. That happens if the columns don't fit side by side. */
 bool table_is_turned(struct table *table);
 
-/* Appends the drawn table. May be called once. Returns false if there is no memory. */
-bool table_draw(struct table *table, struct buffer *out);
+/* Appends the drawn table. May be called once. */
+void table_draw(struct table *table, struct buffer *out);
 
 #endif

@@ -1,5 +1,6 @@
 /* lbctl ui: serves lbstated's web page on the loopback interface until a signal comes. */
 #include "base/random.h"
+#include "base/xalloc.h"
 #include "ctl/args.h"
 #include "ctl/ui/session.h"
 
@@ -84,21 +85,15 @@ static int open_listener(struct proxy *proxy, struct lbstate_error *error)
 static int print_link(const struct ctl *ctl, const struct gate *gate, struct lbstate_error *error)
 {
     struct buffer link = {0};
-    int rv;
 
     if (ctl->arguments->values[OPTION_QUIET] == NULL) {
         fputs("Open this link in a browser on this machine. It works until lbctl ends (Ctrl-C).\n",
               ctl->err);
     }
     gate_write_link(gate, &link);
-    if (buffer_string(&link) != NULL) {
-        fprintf(ctl->out, "%s\n", link.data);
-        rv = ctl_check_output(ctl, error);
-    } else {
-        rv = client_no_memory(error);
-    }
+    fprintf(ctl->out, "%s\n", xalloc_string(&link));
     buffer_close(&link);
-    return rv;
+    return ctl_check_output(ctl, error);
 }
 
 static void remove_session(struct proxy *proxy, size_t index)
@@ -138,10 +133,7 @@ static int accept_session(struct proxy *proxy, struct lbstate_error *error)
                    : client_fail(error, LBSTATE_REFUSED, "Can't accept a connection: %s",
                                  strerror(errno));
     }
-    session = session_new(fd, &proxy->gate, proxy->client);
-    if (session == NULL) {
-        return client_no_memory(error);
-    }
+    session = xalloc_check(session_new(fd, &proxy->gate, proxy->client));
     if (room < proxy->n_sessions) {
         remove_session(proxy, room);
     }
