@@ -1,4 +1,6 @@
+#include "base/clock.h"
 #include "test/lib/cmocka_all.h"
+#include "traffic/decisions/shared_ports.h"
 #include "traffic/diagnosis/losses.h"
 
 #include <netinet/in.h>
@@ -157,6 +159,63 @@ static void tries_become_rare(void **state)
     assert_true(backoff_has_ended(&backoff, false, now_us + 10 * MINUTE_US));
 }
 
+static unsigned n_firsts;
+
+static void count_first(struct address_ports *ports)
+{
+    (void)ports;
+    n_firsts++;
+}
+
+static void tell(struct shared_ports *from, const struct shared_ports *to)
+{
+    struct buffer text = {0};
+    struct json_writer w;
+    json_t *told;
+
+    json_writer_init(&w, &text, false);
+    shared_ports_write(from, &w);
+    told = json_loadb(text.data, text.size, 0, NULL);
+    assert_non_null(told);
+    shared_ports_read(to, told);
+    json_decref(told);
+    buffer_close(&text);
+}
+
+static void another_node_learns_an_open_port(void **state)
+{
+    const struct trace open = {.protocol = IPPROTO_TCP, .port = 80};
+    const struct trace closed = {.protocol = IPPROTO_TCP, .port = 81};
+    const uint64_t now_us = clock_monotonic_us();
+    struct service service = {.has_default = true};
+    struct address_ports ports[2] = {0};
+    struct shared_ports nodes[2];
+
+    (void)state;
+    assert_true(ip_parse("192.0.2.80", &service.address));
+    for (size_t i = 0; i < 2; i++) {
+        shared_ports_init(&nodes[i], count_first);
+        shared_ports_follow(&nodes[i], &ports[i], &service);
+        assert_true(shared_ports_are_needed(&nodes[i]));
+    }
+    assert_true(shared_ports_add_sample(&nodes[0], &ports[0], &open, DELIVERED, now_us));
+    assert_int_equal(n_firsts, 1);
+    assert_true(shared_ports_add_sample(&nodes[1], &ports[1], &closed, REFUSED, now_us));
+
+    tell(&nodes[0], &nodes[1]);
+    tell(&nodes[0], &nodes[1]);
+    assert_int_equal(n_firsts, 2);
+    assert_true(shared_ports_add_sample(&nodes[1], &ports[1], &open, REFUSED, now_us));
+    assert_false(shared_ports_add_sample(&nodes[1], &ports[1], &closed, REFUSED, now_us));
+
+    service.has_default = false;
+    for (size_t i = 0; i < 2; i++) {
+        shared_ports_follow(&nodes[i], &ports[i], &service);
+        assert_false(shared_ports_are_needed(&nodes[i]));
+        shared_ports_close(&nodes[i]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -168,6 +227,7 @@ int main(void)
         cmocka_unit_test(ports_of_other_nodes_are_known_for_a_day),
         cmocka_unit_test(a_table_is_full_while_it_drops),
         cmocka_unit_test(tries_become_rare),
+        cmocka_unit_test(another_node_learns_an_open_port),
     };
 
     return cmocka_run_group_tests_name("losses", tests, NULL, NULL);

@@ -12,7 +12,6 @@
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 
 /* Readings take at most a fiftieth of a core, as long as the traces last. */
 #define PAUSE_MS     1000
@@ -33,12 +32,6 @@
 /* A firewall that is being loaded may block for a moment. */
 #define SETTLING_US 1500000
 
-/* Another node is told the ports of so many VIPs at a time. */
-#define TOLD_VIPS_MAX 128
-
-/* A greater age of a port is cut, so that the age fits the time of struct known_port. */
-#define AGE_MAX_S (365 * 24 * 3600)
-
 struct host_path_vip {
     struct vip *vip;
     char parent[ROUTE_PARENT_SIZE];
@@ -46,7 +39,6 @@ struct host_path_vip {
     struct queue in_all;
     struct queue in_stale;
     struct queue in_waiting; /* Time may change the VIP's finding. */
-    struct queue in_wide;    /* The VIP needs KNOWN_PORTS. */
 
     uint64_t blocked_since_us; /* By a foreseen obstacle. 0: the VIP isn't blocked. */
     bool was_held;
@@ -55,8 +47,8 @@ struct host_path_vip {
 
     struct loss *losses; /* One for each port index. NULL: no client has come. */
     uint64_t losses_epoch;
-    struct known_ports known_ports; /* Of ranges and the default target. */
-    struct suspect *suspects;       /* SUSPECTS_MAX of them. NULL: no target has failed a client. */
+    struct address_ports ports;
+    struct suspect *suspects; /* SUSPECTS_MAX of them. NULL: no target has failed a client. */
 
     /* The loss for which this node is unfit. It is kept after the node has lost the address, when
      * no sample can end the loss. */
@@ -105,8 +97,9 @@ struct host_path {
     struct queue all;
     struct queue stale;
     struct queue waiting;
-    struct queue wide; /* The VIPs whose ports were told longest ago come first. */
     unsigned n_at_once;
+
+    struct shared_ports ports;
 
     bool is_closing;
     unsigned n_open; /* The timers and the reading. */
@@ -137,15 +130,16 @@ static const struct service *get_service(const struct host_path_vip *entry)
     return vip->traced != NULL ? vip->traced : vip->health->service;
 }
 
-static int32_t get_seconds(uint64_t time_us)
-{
-    return (int32_t)(time_us / 1000000);
-}
-
 static void forget_suspects(struct host_path_vip *entry)
 {
     free(entry->suspects);
     entry->suspects = NULL;
+}
+
+/* The ports that have failed so far may just be closed. */
+static void on_first_port(struct address_ports *ports)
+{
+    forget_suspects(queue_object(ports, struct host_path_vip, ports));
 }
 
 static void forget_losses(struct host_path_vip *entry)
@@ -411,7 +405,6 @@ static void add_target_samples(struct host_path *host_path, struct host_path_vip
     }
     for (size_t first = 0, end = 0; first < n; first = end) {
         const struct trace *key = &traces[first];
-        bool knew_none = known_ports_are_empty(&entry->known_ports);
         unsigned stages = 0;
 
         for (; end < n && ip_compare(&key->target, &traces[end].target) == 0; end++) {
@@ -422,13 +415,9 @@ static void add_target_samples(struct host_path *host_path, struct host_path_vip
             tell_of_refusal(host_path, service, port_index, key);
         }
         if (key->target.family == 0 || service_trusts_checks(service) ||
-            (!is_single && !known_ports_update(&entry->known_ports, key, stages,
-                                               get_seconds(host_path->reading.started_us)))) {
+            (!is_single && !shared_ports_add_sample(&host_path->ports, &entry->ports, key, stages,
+                                                    host_path->reading.started_us))) {
             continue;
-        }
-        /* The ports that have failed so far may just be closed. */
-        if (knew_none && !known_ports_are_empty(&entry->known_ports)) {
-            forget_suspects(entry);
         }
         if (entry->suspects == NULL && (stages & 1U << TRACE_DELIVERED) == 0) {
             entry->suspects = xcalloc(SUSPECTS_MAX, sizeof(*entry->suspects));
@@ -674,7 +663,7 @@ int host_path_open(uv_loop_t *loop, struct vips *vips, struct host_path **ret_ho
     queue_init(&host_path->all);
     queue_init(&host_path->stale);
     queue_init(&host_path->waiting);
-    queue_init(&host_path->wide);
+    shared_ports_init(&host_path->ports, on_first_port);
     uv_timer_init(loop, &host_path->reading_timer);
     uv_timer_init(loop, &host_path->slice_timer);
     host_path->reading_timer.data = host_path;
@@ -693,6 +682,7 @@ static void on_timer_closed(uv_handle_t *handle)
 void host_path_close(struct host_path *host_path)
 {
     assert(queue_empty(&host_path->all));
+    shared_ports_close(&host_path->ports);
     host_path->is_closing = true;
     uv_close((uv_handle_t *)&host_path->reading_timer, on_timer_closed);
     uv_close((uv_handle_t *)&host_path->slice_timer, on_timer_closed);
@@ -705,22 +695,9 @@ static struct host_path_vip *add_vip(struct host_path *host_path, struct vip *vi
     entry->vip = vip;
     queue_init(&entry->in_stale);
     queue_init(&entry->in_waiting);
-    queue_init(&entry->in_wide);
     queue_push(&host_path->all, &entry->in_all);
     vip->host_path = entry;
     return entry;
-}
-
-/* True: SERVICE passes ports to a target that may have closed them on purpose. */
-static bool is_wide(const struct service *service)
-{
-    bool has_range = false;
-
-    for (size_t i = 0; i < service->n_ports && !has_range; i++) {
-        has_range = service->ports[i].first != service->ports[i].last;
-    }
-    return (has_range || service->has_default) && !service->is_direct &&
-           !service_trusts_checks(service);
 }
 
 void host_path_follow(struct host_path *host_path, struct vip *vip, const char *parent)
@@ -737,11 +714,7 @@ void host_path_follow(struct host_path *host_path, struct vip *vip, const char *
     if (entry->version != version || entry->was_held != is_held) {
         forget_losses(entry);
     }
-    if (is_wide(get_service(entry))) {
-        enqueue(&host_path->wide, &entry->in_wide);
-    } else {
-        queue_remove(&entry->in_wide);
-    }
+    shared_ports_follow(&host_path->ports, &entry->ports, get_service(entry));
     entry->version = version;
     entry->was_held = is_held;
     memcpy(entry->parent, parent, sizeof(entry->parent));
@@ -763,7 +736,7 @@ void host_path_forget(struct vip *vip)
         queue_remove(&entry->in_all);
         queue_remove(&entry->in_stale);
         queue_remove(&entry->in_waiting);
-        queue_remove(&entry->in_wide);
+        shared_ports_forget(&vip->vips->host_path->ports, &entry->ports);
         forget_losses(entry);
         free(entry);
         vip->host_path = NULL;
@@ -805,89 +778,9 @@ bool host_path_catch_up(const struct vip *vip, uint64_t since_us)
     return false;
 }
 
-bool host_path_shares_ports(const struct host_path *host_path)
+struct shared_ports *host_path_get_ports(struct host_path *host_path)
 {
-    return !queue_empty(&host_path->wide);
-}
-
-static void write_ports(const struct host_path_vip *entry, int32_t now_s, struct json_writer *w)
-{
-    const struct known_port *ports = entry->known_ports.ports;
-    char address[IP_TEXT_SIZE];
-
-    ip_format(&entry->vip->address, address);
-    json_write_key(w, address);
-    json_write_array_begin(w);
-    for (size_t i = 0; i < KNOWN_PORTS_MAX && ports[i].protocol != 0; i++) {
-        json_write_array_begin(w);
-        json_write_integer(w, ports[i].protocol);
-        json_write_integer(w, ports[i].number);
-        json_write_integer(w, now_s - ports[i].served_s);
-        json_write_array_end(w);
-    }
-    json_write_array_end(w);
-}
-
-void host_path_write_ports(struct host_path *host_path, struct json_writer *w)
-{
-    int32_t now_s = get_seconds(clock_monotonic_us());
-    struct queue visited;
-
-    queue_init(&visited);
-    json_write_object_begin(w);
-    for (size_t n = 0; n < TOLD_VIPS_MAX && !queue_empty(&host_path->wide);) {
-        struct host_path_vip *entry =
-            queue_object(queue_pop(&host_path->wide), struct host_path_vip, in_wide);
-
-        queue_push(&visited, &entry->in_wide);
-        if (!known_ports_are_empty(&entry->known_ports)) {
-            write_ports(entry, now_s, w);
-            n++;
-        }
-    }
-    json_write_object_end(w);
-    queue_move(&host_path->wide, &visited);
-}
-
-static void read_ports(struct host_path_vip *entry, const json_t *list, int32_t now_s)
-{
-    bool knew_none = known_ports_are_empty(&entry->known_ports);
-
-    for (size_t i = 0; i < MIN(json_array_size(list), KNOWN_PORTS_MAX); i++) {
-        const json_t *item = json_array_get(list, i);
-        json_int_t protocol = json_integer_value(json_array_get(item, 0));
-        json_int_t number = json_integer_value(json_array_get(item, 1));
-        json_int_t age_s = json_integer_value(json_array_get(item, 2));
-
-        if ((protocol == IPPROTO_TCP || protocol == IPPROTO_UDP) && number > 0 &&
-            number <= UINT16_MAX && age_s >= 0) {
-            known_ports_merge(&entry->known_ports,
-                              (struct known_port){(uint8_t)protocol, (uint16_t)number,
-                                                  now_s - (int32_t)MIN(age_s, AGE_MAX_S)});
-        }
-    }
-    /* The ports that have failed so far may just be closed. */
-    if (knew_none && !known_ports_are_empty(&entry->known_ports)) {
-        forget_suspects(entry);
-    }
-}
-
-void host_path_read_ports(struct host_path *host_path, const json_t *ports)
-{
-    int32_t now_s = get_seconds(clock_monotonic_us());
-    json_t *object = (json_t *)ports; /* jansson's iterators take no const. */
-
-    for (void *i = json_object_iter(object); i != NULL; i = json_object_iter_next(object, i)) {
-        const struct vip *vip = NULL;
-        struct ip address;
-
-        if (ip_parse(json_object_iter_key(i), &address)) {
-            vip = vips_find(host_path->vips, &address);
-        }
-        if (vip != NULL && vip->host_path != NULL && !queue_empty(&vip->host_path->in_wide)) {
-            read_ports(vip->host_path, json_object_iter_value(i), now_s);
-        }
-    }
+    return &host_path->ports;
 }
 
 bool host_path_lacks_route(const struct host_path *host_path, const struct ip *address)

@@ -9,8 +9,8 @@
 
 #include "base/error.h"
 #include "traffic/decisions/findings.h"
+#include "traffic/decisions/shared_ports.h"
 
-#include <jansson.h>
 #include <uv.h>
 
 struct ip;
@@ -44,17 +44,8 @@ const struct finding *host_path_get_finding(const struct vip *vip);
  * reading forward. A firewall that has just begun to block takes up to 3 s. */
 bool host_path_catch_up(const struct vip *vip, uint64_t since_us);
 
-/* Only a served client shows that a port of a range or a default target is meant to be open. So the
- * nodes tell each other these ports, and a new holder knows them. True: this node has such a record. */
-bool host_path_shares_ports(const struct host_path *host_path);
-
-/* Writes an object with the open ports of ranges and default targets. If they are too many, the
- * next call goes on with the others. */
-void host_path_write_ports(struct host_path *host_path, struct json_writer *w);
-
-/* Takes what host_path_write_ports() has written on another node, or NULL. What is malformed is
- * left out. */
-void host_path_read_ports(struct host_path *host_path, const json_t *ports);
+/* Returns the open ports that the diagnosis learns and uses. HOST_PATH owns them. */
+struct shared_ports *host_path_get_ports(struct host_path *host_path);
 
 /* True: this host's own packets have no route to ADDRESS. */
 bool host_path_lacks_route(const struct host_path *host_path, const struct ip *address);

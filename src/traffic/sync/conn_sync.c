@@ -210,9 +210,10 @@ static void finish_questions(const struct conn_sync *conn_sync, struct queue *qu
             json_write_key(question->writer, "removed");
             formers_write(&conn_sync->formers, question->writer);
         }
-        if (conn_sync->vips != NULL && host_path_shares_ports(conn_sync->vips->host_path)) {
+        if (conn_sync->vips != NULL &&
+            shared_ports_are_needed(host_path_get_ports(conn_sync->vips->host_path))) {
             json_write_key(question->writer, "ports");
-            host_path_write_ports(conn_sync->vips->host_path, question->writer);
+            shared_ports_write(host_path_get_ports(conn_sync->vips->host_path), question->writer);
         }
         question->done(question->data);
     }

@@ -98,7 +98,8 @@ static void on_page(void *data, const json_t *metadata)
     uint64_t sent_us = peer->caller.sent_us;
 
     peers->n_asked--;
-    host_path_read_ports(peers->vips->host_path, json_object_get(metadata, "ports"));
+    shared_ports_read(host_path_get_ports(peers->vips->host_path),
+                      json_object_get(metadata, "ports"));
     if (!conn_sync_is_active(peers->conn_sync)) {
         peer->due_us = clock_monotonic_us() + ASK_PORTS_US;
         return;
@@ -294,7 +295,7 @@ void sync_peers_advance(struct sync_peers *peers)
             vips_note_flows(vips);
         }
     }
-    if (!has_direct && !host_path_shares_ports(vips->host_path)) {
+    if (!has_direct && !shared_ports_are_needed(host_path_get_ports(vips->host_path))) {
         uv_timer_stop(&peers->timer);
         peers->list_due_us = 0;
         peers->has_list = false;
