@@ -447,8 +447,14 @@ void link_release(struct link *link, const struct ip *address)
 void link_confirm(struct link *link, uint64_t until_us)
 {
     (void)link;
-    (void)until_us;
+    world.confirmed_until_us = until_us;
     buffer_append_string(&world.transcript, "confirm\n");
+}
+
+uint64_t link_get_confirmed_until_us(const struct link *link)
+{
+    (void)link;
+    return world.confirmed_until_us;
 }
 
 void link_set_speaker(struct link *link, const struct speaker *speaker)

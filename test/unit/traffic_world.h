@@ -43,6 +43,7 @@ struct traffic_world {
         bool is_stand_in;
     } held[8]; /* By the link. */
     struct speaker speaker;
+    uint64_t confirmed_until_us;
     struct pinged *pinged; /* A list of all that were observed. */
     enum offer_rank rank;  /* Of the latest offer. */
     uint64_t n_commits;

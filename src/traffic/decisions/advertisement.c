@@ -71,7 +71,7 @@ static enum fitness judge(const struct vip *vip, const struct catalog_record *re
     }
     if (port == NULL || port->severity == FINDING_WARNING ||
         health_find_dissent(vip->health, record, CHECK_OFFLINE) == NULL ||
-        (vip->is_assigned && clock_monotonic_us() < vips->failovers.confirmed_until_us)) {
+        (vip->is_assigned && link_is_confirmed(vips->link))) {
         return FITNESS_FULL;
     }
     return has_online_target(vip->health->service) ? FITNESS_PARTIAL : FITNESS_DOWN;
@@ -268,7 +268,7 @@ static bool judge_records(struct vips *vips)
 
     all->loaded_us = all->loaded_us != 0 ? all->loaded_us : now_us;
     all->is_stale =
-        now_us >= MAX(all->loaded_us, vips->failovers.confirmed_until_us) + STALE_AFTER_US;
+        now_us >= MAX(all->loaded_us, link_get_confirmed_until_us(vips->link)) + STALE_AFTER_US;
     return all->is_stale != was_stale;
 }
 

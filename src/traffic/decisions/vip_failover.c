@@ -280,8 +280,7 @@ static void consider(struct vips *vips, const struct liveness_group *group,
                      const struct silence *silence)
 {
     const struct line *line = &silence->line;
-    bool is_outdated =
-        line->is_behind && clock_monotonic_us() >= vips->failovers.confirmed_until_us;
+    bool is_outdated = line->is_behind && !link_is_confirmed(vips->link);
     bool may_take = !line->is_split && !is_outdated;
 
     for (struct queue *i = group->addresses.next; i != &group->addresses; i = i->next) {
@@ -402,7 +401,7 @@ bool vip_failover_hands_over(const struct vip *vip)
     const struct liveness_group *group = vip->monitored.group;
     struct silence silence;
 
-    return clock_monotonic_us() < vips->failovers.confirmed_until_us && group != NULL &&
+    return link_is_confirmed(vips->link) && group != NULL &&
            link_get_silence(vips->link, group->pinged, &silence) && silence.is_private &&
            silence.speaker.is_confirmed && silence.speaker.is_willing &&
            silence.daemon_ms < FAILOVER_SILENT_MS;
@@ -421,17 +420,15 @@ static bool has_unwilling_successor(const struct vip *vip)
 
 /* A lease has room for only a few hundred refusals, so the wait for the leader lasts while
  * addresses move. */
-void vip_failover_confirm(struct vips *vips, uint64_t until_us)
+void vip_failover_confirm(struct vips *vips, uint64_t until_us, bool was_confirmed)
 {
     struct vip_failovers *all = &vips->failovers;
-    uint64_t now_us = clock_monotonic_us();
     size_t n_yielded = vips->states.counts[VIP_YIELDED];
     struct queue *following;
 
-    if (now_us >= all->confirmed_until_us || n_yielded != all->n_yielded) {
+    if (!was_confirmed || n_yielded != all->n_yielded) {
         all->takes_back_us = until_us + HAND_OVER_US;
     }
-    all->confirmed_until_us = until_us;
     all->n_yielded = n_yielded;
     for (struct queue *i = vips->yielded.next; i != &vips->yielded; i = following) {
         struct vip *vip = queue_object(i, struct vip, in_yielded);

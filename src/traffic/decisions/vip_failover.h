@@ -27,8 +27,6 @@ struct vip_failover {
 struct vip_failovers {
     bool has_silence; /* Set by the owner: see on_silence() of the link. */
 
-    uint64_t confirmed_until_us; /* Read-only. */
-
     /* Private. */
     size_t n_yielded;       /* At the last confirmation. */
     uint64_t takes_back_us; /* The end of the wait for the leader. */
@@ -72,7 +70,8 @@ void vip_failover_take(struct vips *vips);
 /* True: the leader should give VIP, which is yielded, to its successor. */
 bool vip_failover_hands_over(const struct vip *vip);
 
-/* See vips_confirm(). */
-void vip_failover_confirm(struct vips *vips, uint64_t until_us);
+/* See vips_confirm(). The link has UNTIL_US already. WAS_CONFIRMED: the last confirmation had not
+ * ended yet. */
+void vip_failover_confirm(struct vips *vips, uint64_t until_us, bool was_confirmed);
 
 #endif

@@ -403,7 +403,7 @@ static void update_reach(struct vip *vip, const struct facts *facts)
         .health = vip->health,
         .parent = facts->has_interface ? facts->route->parent : "",
         .is_held = vip->is_held && facts->is_mine,
-        .is_confirmed = clock_monotonic_us() < vips->failovers.confirmed_until_us,
+        .is_confirmed = link_is_confirmed(vips->link),
         .stands_in = vip_stands_in(vip),
         .now_us = clock_monotonic_us(),
         .target_routes = vips->target_routes,

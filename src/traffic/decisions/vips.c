@@ -372,11 +372,12 @@ void vips_leave(struct vips *vips)
 
 void vips_confirm(struct vips *vips, uint64_t until_us)
 {
+    bool was_confirmed = link_is_confirmed(vips->link);
     struct queue *link;
 
     assert(vips->catalog.is_loaded && vips->member_id != 0 && queue_empty(&vips->marked));
     link_confirm(vips->link, until_us);
-    vip_failover_confirm(vips, until_us);
+    vip_failover_confirm(vips, until_us, was_confirmed);
     while ((link = queue_pop(&vips->waiting)) != NULL) {
         vips_mark(queue_object(link, struct vip, in_waiting));
     }

@@ -81,7 +81,7 @@ static bool send_frame(void *data, const struct interface *interface, const stru
 
     if (frame->is_private) {
         marked.speaker = link->speaker;
-        marked.speaker.is_confirmed = clock_monotonic_us() < link->conflicts.confirmed_until_us;
+        marked.speaker.is_confirmed = link_is_confirmed(link);
     }
     if (is_paced && frame->address.family == 4) {
         uint64_t now_us = clock_monotonic_us();
@@ -721,7 +721,7 @@ bool link_request_handover(struct link *link, const struct ip *address, int inde
                                 .interface = interfaces_get(link->interfaces, index)};
     struct frame frame;
 
-    if (place.interface == NULL || clock_monotonic_us() < link->conflicts.confirmed_until_us) {
+    if (place.interface == NULL || link_is_confirmed(link)) {
         return false;
     }
     frame = place_make_private(&place, FRAME_HANDOVER);
@@ -733,6 +733,11 @@ void link_confirm(struct link *link, uint64_t until_us)
     link->conflicts.confirmed_until_us = until_us;
     holdings_confirm(&link->holdings, until_us, clock_monotonic_us());
     schedule_burst(link);
+}
+
+uint64_t link_get_confirmed_until_us(const struct link *link)
+{
+    return link->conflicts.confirmed_until_us;
 }
 
 void link_set_speaker(struct link *link, const struct speaker *speaker)

@@ -4,6 +4,7 @@
 #ifndef LBSTATE_TRAFFIC_LINK_H
 #define LBSTATE_TRAFFIC_LINK_H
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "rules/ip.h"
 #include "traffic/link/arp_backends.h"
@@ -174,6 +175,14 @@ bool link_request_handover(struct link *link, const struct ip *address, int inde
 /* The store confirms this node's addresses until UNTIL_US (monotonic). If they weren't confirmed
  * just before, they are announced again, because a neighbour may remember another holder. */
 void link_confirm(struct link *link, uint64_t until_us);
+
+/* Returns the last UNTIL_US, or 0. */
+uint64_t link_get_confirmed_until_us(const struct link *link);
+
+static inline bool link_is_confirmed(const struct link *link)
+{
+    return clock_monotonic_us() < link_get_confirmed_until_us(link);
+}
 
 /* Sets what private frames say of this node, except for IS_CONFIRMED. */
 void link_set_speaker(struct link *link, const struct speaker *speaker);
