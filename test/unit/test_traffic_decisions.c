@@ -403,7 +403,7 @@ static void a_node_without_ipv6_asks_its_neighbours_by_arp(void **state)
     struct frame heard = {.kind = FRAME_CLAIM, .sender = low};
     struct ip asked = {0};
     const struct outlet outlet = {&asked, note_request};
-    struct segments segments;
+    struct segments segments = {0};
     struct ip_subnet route;
 
     (void)state;

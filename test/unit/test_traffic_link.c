@@ -142,9 +142,14 @@ static void on_announcing(void *data, const struct ip *address)
 
 static void start_node(struct node *node, char letter)
 {
-    const struct link_options options = {
-        &node->machine.loop, node,          on_interfaces, on_yielded, on_acd_changed, on_usage,
-        on_silence,          on_announcing, NULL,          NULL};
+    const struct link_options options = {.loop = &node->machine.loop,
+                                         .data = node,
+                                         .on_interfaces = on_interfaces,
+                                         .on_yielded = on_yielded,
+                                         .on_acd_changed = on_acd_changed,
+                                         .on_usage = on_usage,
+                                         .on_silence = on_silence,
+                                         .on_announcing = on_announcing};
 
     *node = (struct node){.letter = letter};
     wire_start(&node->machine);

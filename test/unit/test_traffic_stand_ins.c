@@ -208,7 +208,7 @@ static void each_willing_daemon_has_its_own_place_in_line(void **state)
                                                                                : newest;
         }
         for (uint8_t own = 1; own < 9; own++) {
-            struct segments segments;
+            struct segments segments = {0};
             struct line line;
 
             segments_init(&segments);
@@ -232,7 +232,7 @@ static void a_node_stays_isolated_for_a_moment_after_a_repair(void **state)
 {
     const bool has_heard_all[N_FRAME_SOCKETS] = {true, true, true};
     const struct speaker other = {.member_id = 2};
-    struct segments segments;
+    struct segments segments = {0};
 
     (void)state;
     segments_init(&segments);
@@ -254,7 +254,7 @@ static void a_daemon_is_deaf_while_it_speaks_and_ignores_hellos(void **state)
     const struct ip_subnet route = {{4, {192, 0, 2}}, 24};
     const struct frame call = {
         .kind = FRAME_HELLO, .sender = {{2, 0, 0, 0, 0, 2}}, .is_private = true};
-    struct segments segments;
+    struct segments segments = {0};
 
     (void)state;
     segments_init(&segments);
