@@ -18,7 +18,11 @@
 #define ANSWER_TIMEOUT_US (2 * UINT64_C(1000000))
 #define UPDATE_TIMEOUT_US (3 * UINT64_C(1000000))
 
-static const char too_old[] = "version 0.1.0";
+#define SCHEMA_OF_0_2 4
+
+/* The releases beside which this program can't serve. */
+static const char version_0_1[] = "version 0.1.0";
+static const char version_0_2[] = "version 0.2.0";
 
 /* -- When the schema is updated --------------------------------------------- */
 
@@ -35,12 +39,14 @@ static const char *judge_answer(const struct peer_request *question, int64_t *ne
         return reason;
     }
     if (question->status == 404) {
-        return too_old;
+        return version_0_1;
     }
     root = json_read(question->response_body, question->response_size, 0, NULL);
     if (question->status == 200 &&
         json_unpack(root, "{s:I, s:I}", "schema", &program, "database_schema", &database) == 0) {
-        reason = program < schema_of_program.version ? "older version" : NULL;
+        reason = program == SCHEMA_OF_0_2              ? version_0_2
+                 : program < schema_of_program.version ? "older version"
+                                                       : NULL;
         *newest = database > *newest ? database : *newest;
     }
     json_decref(root);
@@ -74,15 +80,15 @@ static void judge_round(struct cluster *c)
 
         if (member != NULL && reason != NULL) {
             add_awaited(awaited, member->name, reason);
-            has_too_old = has_too_old || reason == too_old;
+            has_too_old = has_too_old || reason == version_0_1 || reason == version_0_2;
         }
         last_id = id > last_id ? id : last_id;
     }
     directory_free(directory);
     if (has_too_old && !round->has_too_old) {
         log_event(LOG_LEVEL_WARNING, "cluster",
-                  "This version can't serve beside version 0.1.0: stop the members that run it, "
-                  "upgrade them, and start them again",
+                  "This version can't serve beside versions before 0.3.0: stop the members that "
+                  "run them, upgrade them, and start them again",
                   LOG_TEXT("members", awaited));
     }
     round->has_too_old = has_too_old;

@@ -18,7 +18,7 @@ struct versions {
     uint64_t begun_us; /* Monotonic. */
     size_t n_questions;
     size_t n_pending; /* 0: no round is under way. */
-    bool has_too_old; /* The last round found a member with version 0.1.0. */
+    bool has_too_old; /* The last round found a member with a version before 0.3.0. */
     struct peer_request questions[MEMBERS_MAX];
 };
 

@@ -461,7 +461,7 @@ int store_traffic_assign(struct store_request *request, struct store_tx *tx, str
     struct work work = {.request = r, .tx = tx, .moves_end = &r->moves};
     struct changes created = r->created;
     struct change change;
-    int rv = store_tx_require_schema(tx, SCHEMA_WITH_TRAFFIC, error);
+    int rv = store_tx_require_schema(tx, SCHEMA_WITH_LEASES, error);
 
     r->moves = NULL;
     r->ties = *r->known_ties;
@@ -501,6 +501,6 @@ bool store_traffic_has_records(struct store *store)
     bool has_any = false;
     struct error error;
 
-    return store_copy_version(store) >= SCHEMA_WITH_TRAFFIC &&
+    return store_copy_version(store) >= SCHEMA_WITH_LEASES &&
            store_read_now(store, read_any, &has_any, &error) == ERROR_NONE && has_any;
 }

@@ -17,6 +17,7 @@
 
 #define SCHEMA_WITH_OWNED_CREATE     5 /* No table: every leader knows "adopt" and owned creates. */
 #define SCHEMA_WITH_ADDITIONS        5 /* No table: every leader knows rules/additions.h. */
+#define SCHEMA_WITH_LEASES           5 /* No table: every leader reads a whole lease, and judges it. */
 #define SCHEMA_WITH_SERVED_ADDRESSES 5 /* networks_served_addresses */
 #define SCHEMA_WITH_FLOATING         5 /* networks_addresses */
 #define SCHEMA_WITH_HTTPS            5 /* https_addresses, store_https_key */

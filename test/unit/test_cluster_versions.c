@@ -1,12 +1,12 @@
 /* Members with different versions, on simulated time. Their heartbeats report schema 1. */
-#include "store/schema.h"
 #include "test/lib/cmocka_all.h"
 #include "test/unit/cluster_world.h"
 
 #include <string.h>
 
-#define NEW "{\"schema\":1000,\"database_schema\":1}"
-#define OLD "{\"schema\":1,\"database_schema\":1}"
+#define NEW     "{\"schema\":1000,\"database_schema\":1}"
+#define OLD     "{\"schema\":5,\"database_schema\":1}"
+#define TOO_OLD "{\"schema\":4,\"database_schema\":1}"
 #define HEARTBEAT(VERSION, SCHEMA)                                                                 \
     "{\"time_ms\":1,\"directory_revision\":1000,\"engine_runs\":true,\"engine\":\"e\","            \
     "\"architecture\":\"a\",\"leader\":1,\"version\":\"" VERSION "\",\"schema\":" #SCHEMA "}"
@@ -35,6 +35,8 @@ static void update_needs_all_answers_of_one_round(void **state)
     answer_with(&w, 2, 200, NEW);
     answer_with(&w, 3, 404, "{}");
     assert_held_back(&w, "n3 (version 0.1.0)");
+    answer_with(&w, 3, 200, TOO_OLD);
+    assert_held_back(&w, "n3 (version 0.2.0)");
     answer_with(&w, 2, 200, OLD);
     answer_with(&w, 3, 200, NEW);
     assert_held_back(&w, "n2 (older version)");
@@ -64,7 +66,7 @@ static void last_old_member_gets_a_vote_and_leads(void **state)
     answer_with(&w, 2, 200, HEARTBEAT("9.0.0", 1000));
     answer_with(&w, 3, 200, HEARTBEAT("9.0.0", 1000));
     answer_with(&w, 4, 200, HEARTBEAT("0.2.0", 4));
-    w.n_updates_due = (int)schema_of_program.version - 4;
+    w.n_updates_due = 1;
     world_pass(&w, CLUSTER_HEARTBEAT_MS);
     w.orders[0] = '\0';
     w.n_updates_due++;

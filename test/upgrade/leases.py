@@ -53,9 +53,6 @@ def await_verdict(member, verdict, *causes):
         if not result.stdout:
             raise Failure(result.stderr)
         status = json.loads(result.stdout)
-        if "verdict" not in status:
-            # A member whose copy is missing or lags passes on the status of a leader with 0.2.0.
-            raise Failure(f"{member.name} has no verdict yet")
         assert result.returncode == (0 if status["verdict"] == "served" else 1), result
         found = "\n".join(problem["cause"] for problem in status["problems"])
         if status["verdict"] != verdict or not all(cause in found for cause in causes):

@@ -1,13 +1,13 @@
-"""A rolling upgrade from the previous release, with kills and steps back.
-
-It has the schema of this tree. older_release.py and next_schema.py have updates of the schema.
-"""
-from checks import Workload, apply_weighted, await_listed
+"""A rolling upgrade from the previous release, with kills and steps back."""
+from checks import WEIGHTED, Workload, apply_weighted, await_listed
 from cluster import CURRENT, running_cluster, step, wait_for
 from damage import await_verdicts, set_aside
 from programs import PREVIOUS_SCHEMA, build_release
 from remote_common import Remote, enable_https, make_certificate, trust
-from rolling import check_version_2, exchange_snapshots, step_back_and_forth, upgrade_last_member
+from rolling import (check_join_is_refused, check_version_2, exchange_snapshots,
+                     step_back_and_forth, upgrade_last_member)
+
+HAND_OVER = "can't serve the schema"
 
 
 def check_rights(tenants):
@@ -38,19 +38,41 @@ def test_rolling_upgrade(keep_for_test):
         workload.check()
         check_version_2(cluster)
         check_rights(tenants)
-    listed = await_listed(n1, "VERSION")
-    assert "are removed" not in listed, listed
+    await_listed(n1, "VERSION")
+    await_listed(n1, "are removed: n2 (older version), n3 (older version).")
+    assert "(schema" not in n1.lbctl("cluster", "list", "--format", "csv")
 
     step_back_and_forth(workload, old)
+
+    step("The last old member holds the update back")
     n1.restart(CURRENT)
     n1.take_lead()
-    upgrade_last_member(workload, PREVIOUS_SCHEMA, history)
-
-    step("Without an update of the schema, a member can still step back and lead")
-    n3.restart(old)
-    n3.take_lead()
     workload.check()
-    check_version_2(cluster)
+    await_listed(n1, "are removed: n3 (older version).")
+    assert n1.schema() == PREVIOUS_SCHEMA
+
+    upgrade_last_member(workload, PREVIOUS_SCHEMA + 1, history)
     check_rights(tenants)
     await_verdicts(n1, "equal", "equal", "equal", "none")
     assert not any(set_aside(member) for member in cluster.members)
+
+    step("An old program can't join any more")
+    check_join_is_refused(cluster, old, PREVIOUS_SCHEMA + 1)
+
+    step("A member that steps back after the update isn't ready, relays, and doesn't stay leader")
+    n1.take_lead()
+    n3.stop()
+    workload.await_writes()
+    n3.start(old, ready=False)
+    wait_for("n3 not to be ready",
+             lambda: "install a newer one" in n3.request("GET", "/internal/ready")[1]["error"])
+    assert "BLOCKED" in await_listed(n1, "Needs updating")
+    apply_weighted(n3, 1)
+    assert n3.get(WEIGHTED)["backends"][0]["weight"] == 1
+    n_hand_overs = n3.log.read_text().count(HAND_OVER)
+    wait_for("n3 to hand over",
+             lambda: n3.log.read_text().count(HAND_OVER) > n_hand_overs or n3.ask_to_lead())
+    workload.await_writes()
+    n3.restart(CURRENT)
+    n3.take_lead()
+    workload.check()

@@ -1,17 +1,25 @@
-"""A member that starts beside members with 0.1.0 names them, and serves when they are gone."""
+"""A member that starts beside members before 0.3.0 names them, and serves when they are gone."""
 import itertools
 import signal
 
+import pytest
+
 from checks import await_listed, await_program_schema, await_refusal, write
 from cluster import CURRENT, running_cluster, step, wait_for
-from programs import LAST_0_1_0, build_release
+from leases import LEASE, ROUTES, Node
+from programs import LAST_0_1_0, LAST_0_2_0, build_release
 
 PROJECT = "/1.0/projects/default"
-ADVICE = "can't serve beside version 0.1.0: stop the members that run it, upgrade them"
+STATUS = "/internal/traffic/status"
+ADVICE = "can't serve beside versions before 0.3.0: stop the members that run them, upgrade them"
+HAND_OVER = "can't serve the schema"
 
 
-def test_a_new_member_names_the_old_ones(keep_for_test):
-    old = build_release(LAST_0_1_0)
+@pytest.mark.parametrize("commit, version, targets", [
+    (LAST_0_1_0, "0.1.0", ["/2.0/projects", "/1.0/events?project=p", STATUS]),
+    (LAST_0_2_0, "0.2.0", ["/2.0/history", STATUS])])
+def test_a_new_member_names_the_old_ones(keep_for_test, commit, version, targets):
+    old = build_release(commit)
     cluster = keep_for_test(running_cluster(old, old, old))
     n1, n2, n3 = cluster.members
     write(itertools.repeat(n1), "PATCH", PROJECT, {"description": "old"})
@@ -19,8 +27,8 @@ def test_a_new_member_names_the_old_ones(keep_for_test):
     step("One new member")
     n1.stop()
     n1.start(CURRENT, ready=False)
-    for target in "/2.0/projects", "/1.0/events?project=p":
-        await_refusal(n1, "n2 (version 0.1.0), n3 (version 0.1.0)", "GET", target)
+    for target in targets:
+        await_refusal(n1, f"n2 (version {version}), n3 (version {version})", "GET", target)
     assert ADVICE in n1.log.read_text()
 
     step("The last old member dies. Records can be read, but not changed")
@@ -40,3 +48,27 @@ def test_a_new_member_names_the_old_ones(keep_for_test):
     assert n2.get(PROJECT)["description"] == "old"
     write(itertools.repeat(n2), "PATCH", PROJECT, {"description": "new"})
     assert n1.get(PROJECT)["description"] == "new"
+
+
+def test_a_new_member_leaves_the_traffic_to_0_2_0(keep_for_test):
+    """The old leader would refuse the new member's leases, and ignore the owner of a create."""
+    released = build_release(LAST_0_2_0)
+    old, new = keep_for_test(running_cluster(released, released)).members
+    old.lbctl("network", "create", "lan", "--type", "lan", f"ipv4.routes={ROUTES[0]}")
+    old.lbctl("lb", "create", "lan", "198.18.0.1")
+    node = Node(old)
+    target = "/internal/traffic/networks/lan/load-balancers/198.18.0.1"
+    holder = wait_for("a holder", lambda: old.get(target)["holder"])
+    new.stop()
+    new.start(CURRENT, ready=False)
+    for request in ((LEASE, node.lease),
+                    ("/2.0/networks/lan/forwards?owner=web", {"listen_address": "0.0.0.0"})):
+        await_refusal(new, "n1 (version 0.2.0)", "POST", *request)
+    wait_for("the old member's response", lambda: "release 0.2.0" in new.call(
+        "POST", "/internal/traffic/members/n1/addresses/198.18.0.1/check")["unanswered"])
+
+    step("As the leader it hands over, and takes no address from the old lbtrafficd")
+    wait_for("n2 to hand over", lambda: HAND_OVER in new.log.read_text() or new.ask_to_lead())
+    wait_for("n1 to lead", old.leads)
+    assert old.get(target)["holder"] == holder
+    node.stop()

@@ -25,7 +25,7 @@ void handle_traffic_rebalance_post(struct api_call *call)
         cluster_call_check_clustered(call) ? api_alloc(call, sizeof *task) : NULL;
 
     if (task != NULL) {
-        call->min_schema = SCHEMA_WITH_TRAFFIC;
+        call->min_schema = SCHEMA_WITH_LEASES;
         cluster_call_run_on_leader(call, task, "traffic_rebalance", start, finish);
     }
 }

@@ -128,7 +128,7 @@ void handle_traffic_lease_post(struct api_call *call)
     l = check_ready(call) ? api_alloc(call, sizeof *l) : NULL;
     if (l != NULL) {
         l->own_id = (int64_t)cluster_own_id(call->api->cluster);
-        call->min_schema = SCHEMA_WITH_TRAFFIC;
+        call->min_schema = SCHEMA_WITH_LEASES;
         api_submit(call, &l->request, "traffic_lease", &type);
     }
 }

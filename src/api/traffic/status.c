@@ -257,7 +257,7 @@ void handle_traffic_status_get(struct api_call *call)
     if (r != NULL) {
         r->found.summary.own_id = (int64_t)cluster_own_id(call->api->cluster);
         call->data = r;
-        call->min_schema = SCHEMA_WITH_TRAFFIC;
+        call->min_schema = SCHEMA_WITH_LEASES;
         api_submit(call, &r->locating, "traffic_locate", &type);
     }
 }
