@@ -37,9 +37,9 @@ struct lease_refusal {
 struct lease_silence {
     int64_t member_id;
     int64_t silent_ms;
-    /* From level 1 on. Negative: the silence of its kernel would mean nothing. */
+    /* Negative: the silence of its kernel would mean nothing. */
     int64_t kernel_silent_ms; //db: default=-1
-    /* The same. 1: its last answer has said that its clients fail; 0: that they don't. */
+    /* 1: its last answer has said that its clients fail; 0: that they don't. */
     int64_t failing; //db: default=-1
 };
 
@@ -135,8 +135,6 @@ struct lease_body {
     size_t n_refused;
     struct lease_silence *heard; //db: max=64
     size_t n_heard;
-
-    /* From level 1 on. */
     int64_t level;
     struct lease_stand_in *stand_ins; //db: max=64
     size_t n_stand_ins;

@@ -13,7 +13,6 @@ static void write_refusal(struct json_writer *w, const struct vip *vip, const ch
     json_write_object_begin(w);
     write_address(w, "address", vip);
     json_write_member(w, "reason", reason);
-    /* Only a cluster without lbstated of 0.2.0 has floating addresses. */
     if (reason == vip->refusal && vip->is_refused_by_check) {
         json_write_bool_member(w, "by_check", true);
     }
@@ -78,17 +77,13 @@ uint64_t reports_write_lease(struct vips *vips, const char *phase, struct buffer
     json_write_member(&w, "failure", failure == NULL ? "" : failure);
     json_write_key(&w, "refused");
     write_refused(vips, &w);
-    left_ms = liveness_write(&vips->liveness, vips->link, vips->member_id, vips->leader_level, &w);
-    if (vips->leader_level >= 1) {
-        json_write_key(&w, "level");
-        json_write_integer(&w, LEASE_LEVEL);
-        json_write_key(&w, "answered");
-        json_write_integer(&w, (int64_t)count_answered(vips));
-        json_write_key(&w, "links");
-        link_write_segments(vips->link, &w);
-        findings_write(&vips->findings, &w);
-        advertisement_write(vips, &w);
-    }
+    left_ms = liveness_write(&vips->liveness, vips->link, vips->member_id, &w);
+    json_write_integer_member(&w, "level", LEASE_LEVEL);
+    json_write_integer_member(&w, "answered", (int64_t)count_answered(vips));
+    json_write_key(&w, "links");
+    link_write_segments(vips->link, &w);
+    findings_write(&vips->findings, &w);
+    advertisement_write(vips, &w);
     json_write_object_end(&w);
     vips->has_news = false;
     return left_ms;

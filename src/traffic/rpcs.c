@@ -250,7 +250,7 @@ static void on_polled(void *data, const json_t *metadata)
 int rpcs_open(struct rpcs *rpcs, uv_loop_t *loop, const char *socket, const struct vips *vips,
               struct counters *counters, struct conn_sync *conn_sync, struct error *error)
 {
-    /* The lease already logs that lbstated is away, and one of release 0.2.0 refuses every poll. */
+    /* The lease already logs that lbstated is away. */
     const struct caller_options poll = {.loop = loop,
                                         .socket = socket,
                                         .method = "POST",

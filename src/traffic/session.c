@@ -65,27 +65,6 @@ static void on_loss(void *data, const char *reason)
     }
 }
 
-/* A leader of release 0.2.0 refuses members that it doesn't know. Other failures keep the level, so
- * that the first lease at a new leader is complete. */
-static void note_leader_level(struct session *session, const json_t *metadata)
-{
-    struct vips *vips = session->vips;
-    int64_t level = vips->leader_level;
-
-    if (metadata != NULL) {
-        level = json_integer_value(json_object_get(metadata, "level"));
-    } else if (session->lease.status == 400) {
-        level = 0;
-    }
-    if (level != vips->leader_level) {
-        vips->leader_level = level;
-        vips->has_news = true;
-        if (metadata == NULL && session->stop == SESSION_STOP_SENT) {
-            session->stop = SESSION_STOP_WANTED;
-        }
-    }
-}
-
 static void take_verdicts(struct link *link, const json_t *verdicts)
 {
     for (size_t i = 0; i < json_array_size(verdicts); i++) {
@@ -107,7 +86,6 @@ static void on_lease_done(void *data, const json_t *metadata)
     struct session *session = data;
     uint64_t member_id = (uint64_t)json_integer_value(json_object_get(metadata, "member_id"));
 
-    note_leader_level(session, metadata);
     own_copy_note_lease(&session->own_copy, metadata == NULL && session->lease.status != 0);
     if (member_id == 0) {
         return;
@@ -175,8 +153,7 @@ static const char *phase_of(const struct session *session)
 static int renew_lease(struct session *session, uint64_t now_us, struct error *error)
 {
     bool is_stopping = session->stop == SESSION_STOP_WANTED;
-    bool has_news = session->vips->has_news ||
-                    (session->vips->findings.has_news && session->vips->leader_level >= 1);
+    bool has_news = session->vips->has_news || session->vips->findings.has_news;
     uint64_t left_ms;
 
     if (session->lease.is_busy || session->stop == SESSION_STOP_SENT ||

@@ -441,8 +441,7 @@ static void check_lbtrafficd(struct problem_search *search, struct search_node *
                        "%s answers on the link, but sends no report: what it finds now is unknown",
                        node->name),
             search_say(search, "Run `lbctl status` on %s", node->name));
-    } else if (node->body->level < LEASE_LEVEL && search->request->roster.is_confirmed &&
-               !search->request->roster.is_outdated) {
+    } else if (node->body->level < LEASE_LEVEL && search->request->roster.is_confirmed) {
         search_add(search, PROBLEM_WARNING, TOPIC_MEMBER, node,
                    search_say(search,
                               "lbtrafficd on %s is older than lbstated, and notices fewer faults",
@@ -527,11 +526,6 @@ static void check_cluster(struct problem_search *search)
                 ? "Start the missing members, or ask them for the status if they are only cut off. "
                   "See doc/recovery.md if they are lost for good"
                 : "Ask again in a moment. If it lasts, look at the members' logs, load and disks");
-    }
-    if (search->request->roster.is_outdated) {
-        search_add(search, PROBLEM_WARNING, "cluster", NULL,
-                   "The leader has an older release, with which fewer faults are noticed",
-                   "Upgrade all members");
     }
     for (size_t i = 0; i < search->n_nodes; i++) {
         const struct search_node *node = &search->nodes[i];

@@ -212,27 +212,6 @@ void roster_take_own(struct roster *roster, struct api_call *call)
     }
 }
 
-void roster_take_outdated(struct roster *roster, struct api_call *call, json_t *status)
-{
-    json_t *members = json_object_get(status, "members");
-
-    list_members(roster, call->api);
-    roster->is_confirmed = true;
-    roster->is_outdated = true;
-    for (size_t i = 0; i < json_array_size(members); i++) {
-        json_t *item = json_array_get(members, i);
-        size_t index = index_of(roster, json_integer_value(json_object_get(item, "id")));
-
-        if (index < roster->n_members) {
-            struct roster_member *member = &roster->members[index];
-
-            member->is_online = json_is_true(json_object_get(item, "online"));
-            member->leads = json_is_true(json_object_get(item, "leads"));
-            take_json(member, item, &call->http->arena);
-        }
-    }
-}
-
 /* -- Asking the others ----------------------------------------------------- */
 
 /* The own lease is taken last, so that it has the newest reports from the link. */
@@ -244,7 +223,7 @@ static void end_asking(struct roster *roster)
     }
 }
 
-/* A member of release 0.2.0 answers with an error, which shows that it is online. */
+/* An answer with an error shows that the member is online, too. */
 static void on_answer(struct peer_request *request)
 {
     struct roster *roster = request->data;
@@ -259,7 +238,7 @@ static void on_answer(struct peer_request *request)
         json_t *response = json_read(request->response_body, request->response_size, 0, NULL);
         json_t *metadata = json_object_get(response, "metadata");
 
-        if (!roster->is_confirmed || roster->is_outdated) {
+        if (!roster->is_confirmed) {
             member->copy_trouble =
                 copy_trouble_parse(json_string_value(json_object_get(metadata, "copy")));
         }

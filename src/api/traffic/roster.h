@@ -34,7 +34,6 @@ struct roster {
     size_t n_members;
     bool has_leader;   /* This member knows of one. */
     bool is_confirmed; /* The leader has filled in is_online and leads. */
-    bool is_outdated;  /* That leader has release 0.2.0, so no lease has findings. */
 
     /* For roster_complete(): don't wait for members that didn't answer the last time. */
     bool skips_silent;
@@ -50,9 +49,6 @@ void roster_remember(struct api_call *call);
 
 /* Fills ROSTER with what this member knows as the confirmed leader. */
 void roster_take_own(struct roster *roster, struct api_call *call);
-
-/* Fills ROSTER from STATUS, the metadata of a leader of release 0.2.0, which it changes. */
-void roster_take_outdated(struct roster *roster, struct api_call *call, struct json_t *status);
 
 /* Asks the members of which ROSTER has no fresh lease, unless the leader knows that they are
  * offline, or WAIT_MS is 0. Calls DONE within WAIT_MS, maybe before it returns. It doesn't fail: a lease that can't be

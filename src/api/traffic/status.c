@@ -4,7 +4,6 @@
 #include "api/relay/relay.h"
 #include "api/response.h"
 #include "api/traffic/problems.h"
-#include "base/json_read.h"
 #include "entity/traffic.mapper.h"
 #include "records/frontends.h"
 #include "records/marked_backends.h"
@@ -216,23 +215,6 @@ static void on_located(struct api_call *call, struct store_request *done)
                     on_roster);
 }
 
-/* A leader of release 0.2.0 names no problems. This member then finds them with that one's leases. */
-static void on_relayed(struct api_call *call, const struct peer_request *answer)
-{
-    struct status_request *r = call->data;
-    json_t *response = json_read(answer->response_body, answer->response_size, 0, NULL);
-    json_t *status = json_object_get(response, "metadata");
-
-    if (status == NULL || json_object_get(status, "verdict") != NULL ||
-        call->api->cluster == NULL) {
-        relay_pass_on(call, answer);
-    } else {
-        roster_take_outdated(&r->found.roster, call, status);
-        roster_complete(&r->found.roster, call, LEADER_WAIT_MS, on_roster);
-    }
-    json_decref(response);
-}
-
 static int read_nothing(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     (void)request;
@@ -245,8 +227,7 @@ static int read_nothing(struct store_request *request, struct store_tx *tx, stru
  * takes the request to the member that has the leases. */
 void handle_traffic_status_get(struct api_call *call)
 {
-    static const struct request_type type = {
-        .run = read_nothing, .finish = on_located, .finish_relayed = on_relayed};
+    static const struct request_type type = {.run = read_nothing, .finish = on_located};
     struct status_request *r;
 
     if (call->api->cluster == NULL) {

@@ -226,7 +226,7 @@ static void write_silence(struct json_writer *w, const char *key, uint64_t silen
     }
 }
 
-static uint64_t write_heard(const struct liveness *liveness, const struct link *link, int64_t level,
+static uint64_t write_heard(const struct liveness *liveness, const struct link *link,
                             struct json_writer *w)
 {
     struct heard all[ITEMS_MAX];
@@ -240,11 +240,11 @@ static uint64_t write_heard(const struct liveness *liveness, const struct link *
         json_write_object_begin(w);
         json_write_integer_member(w, "member_id", (int64_t)all[i].member_id);
         write_silence(w, "silent_ms", silence->daemon_ms, liveness->patience_ms, &left_ms);
-        if (level >= 1 && silence->asks_kernel) {
+        if (silence->asks_kernel) {
             write_silence(w, "kernel_silent_ms", silence->kernel_ms, liveness->patience_ms,
                           &left_ms);
         }
-        if (level >= 1 && silence->is_private) {
+        if (silence->is_private) {
             json_write_integer_member(w, "failing", silence->speaker.is_failing);
         }
         json_write_object_end(w);
@@ -303,15 +303,13 @@ static void write_stand_ins(const struct liveness *liveness, const struct link *
 }
 
 uint64_t liveness_write(const struct liveness *liveness, const struct link *link, uint64_t own_id,
-                        int64_t level, struct json_writer *w)
+                        struct json_writer *w)
 {
     uint64_t left_ms;
 
     json_write_key(w, "heard");
-    left_ms = write_heard(liveness, link, level, w);
-    if (level >= 1) {
-        json_write_key(w, "stand_ins");
-        write_stand_ins(liveness, link, own_id, w);
-    }
+    left_ms = write_heard(liveness, link, w);
+    json_write_key(w, "stand_ins");
+    write_stand_ins(liveness, link, own_id, w);
     return left_ms;
 }

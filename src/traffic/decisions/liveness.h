@@ -92,9 +92,9 @@ size_t liveness_count_served(const struct liveness *liveness);
  * "stand_ins" covers. */
 size_t liveness_count_yielded(const struct liveness *liveness, const struct link *link);
 
-/* Writes the members "heard" and "stand_ins" of a lease of LEVEL, for the member OWN_ID. Returns the
+/* Writes the members "heard" and "stand_ins" of a lease, for the member OWN_ID. Returns the
  * time until a holder that stays silent is lost, in milliseconds. */
 uint64_t liveness_write(const struct liveness *liveness, const struct link *link, uint64_t own_id,
-                        int64_t level, struct json_writer *w);
+                        struct json_writer *w);
 
 #endif

@@ -16,7 +16,7 @@ enum takeover vip_failover_judge(const struct silence *silence, unsigned failove
     const struct line *line = &silence->line;
     uint64_t wait_ms =
         FAILOVER_TURN_MS * (uint64_t)(line->n_before + (is_unfit ? line->n_others : 0));
-    /* A daemon of release 0.2.0 doesn't say that it stops. A daemon that this node hasn't heard may
+    /* A public answer doesn't say that a daemon stops. A daemon that this node hasn't heard may
      * have said so. */
     bool may_restart = !silence->is_private || silence->speaker.is_stopping;
     unsigned daemon_ms = may_restart ? FAILOVER_STOPPING_MS : FAILOVER_SILENT_MS;

@@ -406,7 +406,6 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
 
     /* The first commit removes what an earlier run has left, even if there are no records. */
     *vips = (struct vips){.catalog = {.data = vips, .on_changed = on_record_changed},
-                          .leader_level = LEASE_LEVEL,
                           .loop = loop,
                           .needs_commit = true};
     findings_init(&vips->findings);

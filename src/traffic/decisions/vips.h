@@ -106,7 +106,6 @@ struct vips {
 
     /* For reports.h. */
     struct findings findings;
-    int64_t leader_level; /* A lease has no members of a higher level. */
     bool has_news;        /* The next lease differs from the last. */
     struct queue refused; /* The VIPs that have a refusal. */
     struct queue reports; /* The VIPs whose health differs from the stored health. */
