@@ -31,7 +31,7 @@ MUST_CHECK int traffic_records_get_network(struct store_tx *tx, int64_t id,
 MUST_CHECK int traffic_records_find_network(struct store_tx *tx, const char *project,
                                             const char *name, int64_t *ret_id, struct error *error);
 
-/* Finds what an lbtrafficd of the level 0 would misread in the record with the canonical ADDRESS.
+/* Finds what an older lbtrafficd would misread in the record with the canonical ADDRESS.
  * *RET_NAME is as additions_find_misread() has it, and NULL if the record is missing or damaged. */
 MUST_CHECK int traffic_records_find_misread(const struct store_tx *tx,
                                             const struct network *network, const char *address,

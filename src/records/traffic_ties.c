@@ -51,7 +51,7 @@ int traffic_ties_read(struct store_tx *tx, struct ties *ret_ties, struct error *
     struct db_rows rows = {.n_rows = 0};
     struct tie *all;
     size_t n = 0;
-    int rv = tx->schema < SCHEMA_WITH_ADDITIONS
+    int rv = tx->schema < SCHEMA_WITH_TIES
                  ? ERROR_NONE
                  : frontend_query(tx->db, tx->schema, &read_all, NULL, tx->arena, &rows, error);
 
@@ -74,9 +74,7 @@ int traffic_ties_read_one(struct store_tx *tx, int64_t network_id, const char *a
 {
     const struct db_value params[] = {db_integer(network_id), db_text(address)};
     struct db_rows rows = {.n_rows = 0};
-    int rv = tx->schema < SCHEMA_WITH_ADDITIONS
-                 ? ERROR_NONE
-                 : frontend_query(tx->db, tx->schema, &read_one, params, tx->arena, &rows, error);
+    int rv = frontend_query(tx->db, tx->schema, &read_one, params, tx->arena, &rows, error);
 
     if (rv == ERROR_NONE && (rows.n_rows == 0 || !read_tie(rows.values, ret_tie))) {
         *ret_tie = (struct tie){.prefer = ""};

@@ -1,9 +1,8 @@
-/* additions.h - the keys and fields that release 0.2.0 doesn't know. Each is one row in
- * additions.c, with these effects:
+/* additions.h - the keys, values and fields that the previous release, 0.3.0, doesn't know. Each is
+ * one row in additions.c, with these effects:
  *
  * - A request that has it gets 503 until the cluster has SCHEMA_WITH_ADDITIONS.
- * - The message about an invalid value of a frontend's key names the key.
- * - An lbtrafficd of the level 0 doesn't hold an address whose record it would misread.
+ * - An lbtrafficd below LEASE_LEVEL doesn't hold an address whose record it would misread.
  *
  * Pure functions. */
 #ifndef LBSTATE_RULES_ADDITIONS_H
@@ -12,16 +11,15 @@
 #include "entity/network_frontend.h"
 #include "rules/record_kind.h"
 
-bool additions_have_key(const char *key);
-
-/* True: CONFIG, of a network or a frontend, has such a key, even if its value is "". */
+/* True: CONFIG, of the server, a network or a frontend, has a new value, or a new key with any
+ * value, even "". */
 bool additions_in_config(const struct string_map *config);
 
-/* True: such a field of RECORD, a frontend of KIND, hasn't its default. */
+/* True: a new field of RECORD, a frontend of KIND, hasn't its default. */
 bool additions_in_fields(enum record_kind kind, const struct network_frontend *record);
 
-/* Returns what an lbtrafficd of the level 0 would misread in RECORD, a frontend of KIND, or in the
- * config of its network. It is a string literal, such as "traffic.allow". NULL: nothing. */
+/* Returns what the previous release's lbtrafficd would misread in RECORD, a frontend of KIND, or in
+ * the config of its network. It is a string literal, such as "traffic.failover_ms". NULL: nothing. */
 const char *additions_find_misread(enum record_kind kind, const struct network_frontend *record,
                                    const struct string_map *network_config);
 

@@ -112,7 +112,7 @@ static bool takes_address(const struct lease *lease, const struct ip *address, b
 static bool misreads(const struct assignment_member *member,
                      const struct assignment_subject *subject)
 {
-    return member->is_outdated && subject->has_additions;
+    return member->is_too_old || (member->is_outdated && subject->has_additions);
 }
 
 static bool takes_subject(const struct assignment_member *member,

@@ -36,7 +36,8 @@ struct assignment_member {
     int64_t id;
     enum standing standing;
     bool is_evacuated;
-    bool is_outdated; /* Its last lease has the level 0. */
+    bool is_outdated; /* Its last lease is below LEASE_LEVEL. */
+    bool is_too_old;  /* It is below LEASE_LEVEL_MIN, too. Such a member holds nothing. */
     bool is_steady;   /* It has offered the same for LEASE_STEADY_MS. */
     bool is_behind;   /* Its findings may be about older records than the other members'. */
     const struct lease *lease; /* Needed for STANDING_SERVING. Its texts aren't used. */

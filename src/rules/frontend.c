@@ -1,6 +1,5 @@
 #include "rules/frontend.h"
 
-#include "rules/additions.h"
 #include "rules/allow.h"
 #include "rules/cause.h"
 #include "rules/check.h"
@@ -12,6 +11,8 @@
 #include "rules/source.h"
 #include "rules/text.h"
 #include "rules/ties.h"
+
+#include <string.h>
 
 #include <assert.h>
 #include <limits.h>
@@ -66,6 +67,23 @@ int frontend_check_lan_project(const struct ip *listen, const struct network *la
     return frontend_check_project(listen, lan->name, &project->config, error);
 }
 
+/* True: the released message about an invalid value of KEY doesn't name the key. */
+static bool has_bare_message(const char *key)
+{
+    static const char *const keys[] = {
+        "healthcheck",          "healthcheck.failure_count", "healthcheck.http_path",
+        "healthcheck.interval", "healthcheck.success_count", "healthcheck.timeout",
+        "traffic.affinity",     SOURCE_PRESERVE_KEY,
+    };
+
+    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+        if (strcmp(key, keys[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int frontend_check_config(const struct string_map *config, const struct config_rule *rules,
                           const struct ip *listen, struct error *error)
 {
@@ -90,8 +108,7 @@ int frontend_check_config(const struct string_map *config, const struct config_r
         }
         rv = config_rule_check(rule, pair->value, error);
         if (rv != ERROR_NONE) {
-            /* The messages about older keys stay as they are. */
-            return rv == ERROR_INVALID && additions_have_key(pair->key)
+            return rv == ERROR_INVALID && !has_bare_message(pair->key)
                        ? check_key_blame(pair->key, error)
                        : cause_config(rv, pair->key, error);
         }

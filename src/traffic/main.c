@@ -2,6 +2,7 @@
 #include "base/log_queue.h"
 #include "base/stop_limit.h"
 #include "lbstate/lbstate.h"
+#include "rules/traffic_body.h"
 #include "traffic/lock.h"
 #include "traffic/options.h"
 #include "traffic/process.h"
@@ -43,14 +44,14 @@ static int check_host(void)
 /* Without this message the leader moves the addresses, too, but some seconds later. */
 static void leave(const char *socket)
 {
-    const struct lbstate_request request = {.method = "POST",
-                                            .path = SESSION_LEASE_PATH,
-                                            .body = "{\"phase\":\"leaving\"}",
-                                            .timeout_ms = LEAVE_TIMEOUT_MS};
+    char body[64];
+    const struct lbstate_request request = {
+        .method = "POST", .path = SESSION_LEASE_PATH, .body = body, .timeout_ms = LEAVE_TIMEOUT_MS};
     struct lbstate_response response = {0};
     struct lbstate_client *client = NULL;
     struct lbstate_error error;
 
+    snprintf(body, sizeof body, "{\"phase\":\"leaving\",\"level\":%d}", LEASE_LEVEL);
     if (lbstate_open(socket, NULL, &client, &error) != LBSTATE_OK ||
         lbstate_call(client, &request, &response, &error) != LBSTATE_OK) {
         fprintf(stderr, "lbtrafficd: Cleaning up without telling the cluster: %s\n", error.message);

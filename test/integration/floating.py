@@ -9,7 +9,7 @@ import pytest
 from api_v2_common import equal, expect, get, make_networks, op, refused, transact
 from backup_common import contains
 from cluster import CURRENT, running_cluster, step, wait_for
-from leases import Node, await_verdict
+from leases import LEVEL, Node, await_verdict
 from subscriber import Subscriber
 
 LAN = "/2.0/networks/lan"
@@ -209,14 +209,14 @@ def test_it_follows_the_service(cluster):
         wait_for(f"the states {wanted}", attempt)
 
     step("an lbtrafficd of 0.2.0 doesn't get it")
-    nodes = [Node(first)]
-    await_verdict(first, "unserved", "too old for floating addresses")
+    nodes = [Node(first, level=0)]
+    await_verdict(first, "unserved", "too old for this lbstated")
     await_states("failing", "unknown")
     equal(holder(), None)
 
     step("no service passes")
-    nodes[0].set(level=1, refused=REFUSAL)
-    nodes.append(Node(second, level=1, refused=REFUSAL))
+    nodes[0].set(level=LEVEL, refused=REFUSAL)
+    nodes.append(Node(second, refused=REFUSAL))
     status = await_verdict(first, "unserved", "No member can take the address", "Its service fails")
     contains(str(status["problems"]), "Start or repair the service")
     equal(holder(), None)

@@ -2,11 +2,11 @@
 import pytest
 
 import direct_lab
-from fixture import CHECKED, FAMILIES, running_site
+from fixture import CHECKED, FAMILIES, await_text, running_site
 from holders import await_recorded, gather
 from lab import wait_for
-from peers import Connections, Server, await_answer
-from releases import build_release, restart, takes_over_table_and_flows
+from peers import TCP, UDP, Connections, Server, ask, await_answer, connect, exchange
+from releases import build_release, restart, table_handle
 
 
 @pytest.fixture(scope="module")
@@ -22,7 +22,27 @@ def shared_site(released, keep):
 
 
 def test_takes_over_table_and_flows(site, released):
-    takes_over_table_and_flows(site, released)
+    """The table is never replaced, so its elements translate all the time."""
+    node = site.node
+    node.on(site.front).put_on_bridge()
+    addresses = [site.serve(site.backends, family) for family in FAMILIES]
+    restart(node, released)
+    node.run("nft", "delete", "table", "inet", "lbstate")
+    site.serve(site.backends)
+    for address in addresses:
+        site.await_backends(address, *site.backends)
+    handle = table_handle(node)
+    with Connections(site.client, addresses, 80, 20) as connections, \
+            connect(site.client, addresses[0], 80, UDP) as flow:
+        answer = exchange(flow)
+        for folder in (site.lab.build, released, site.lab.build):
+            restart(node, folder)
+            assert table_handle(node) == handle
+            connections.check()
+            assert exchange(flow) == answer
+            for address in addresses:
+                for kind in (TCP, UDP):
+                    assert ask(site.client, address, 80, kind).source == address
 
 
 def test_takes_over_direct_connections(site, released):
@@ -58,6 +78,32 @@ def test_takes_over_floating_addresses(site, released):
             restart(node, released)
             connections.check()
             assert not any(are_known())
+
+
+def test_old_daemon_holds_nothing_that_it_misreads(site, released):
+    def set_failover(value):
+        site.write("PATCH", "networks/lan", {"config": {"traffic.failover_ms": value}})
+
+    def await_release():
+        wait_for("no holder", lambda: address not in node.records("holder"))
+        wait_for("the kernel to release the address", lambda: address not in node.run(
+            "nft", "list", "set", "inet", "lbstate", "held_ip"))
+        await_text("the status", lambda: " ".join(node.lbctl("status").split()),
+                   "is too old for traffic.failover_ms")
+
+    node = site.node
+    restart(node, site.lab.build)
+    address = site.serve(site.backends)
+    set_failover("3000")
+    restart(node, released)
+    await_release()
+    set_failover("800")
+    site.await_backends(address, *site.backends)
+    set_failover("801")
+    await_release()
+    restart(node, site.lab.build)
+    site.await_backends(address, *site.backends)
+    set_failover("")
 
 
 def test_each_stands_in_for_the_other(site, released):

@@ -40,11 +40,12 @@ static void renew(int64_t member_id)
 {
     static struct ip_subnet routes[1];
     static struct ip addresses[1];
-    const struct lease lease = {.body = {.phase = LEASE_SERVING, .failure = "", .level = 1},
-                                .routes = routes,
-                                .refused = addresses,
-                                .unfit = addresses,
-                                .unannounced = routes};
+    const struct lease lease = {
+        .body = {.phase = LEASE_SERVING, .failure = "", .level = LEASE_LEVEL},
+        .routes = routes,
+        .refused = addresses,
+        .unfit = addresses,
+        .unannounced = routes};
     struct arena arena = {0};
 
     assigner_renew(api, member_id, &lease, &arena);

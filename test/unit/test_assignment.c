@@ -427,6 +427,23 @@ static void an_outdated_member_holds_nothing_that_it_misreads(void **state)
     }
 }
 
+static void a_member_that_is_too_old_holds_nothing(void **state)
+{
+    const struct lease lease = {.body.n_routes = 1, .routes = &all};
+    const struct assignment_subject subject = {.addresses = &refused, .n_addresses = 1};
+
+    (void)state;
+    for (int64_t holder = 0; holder <= 1; holder++) {
+        struct assignment_member members[] = {
+            {.id = 1, .standing = STANDING_SERVING, .lease = &lease, .is_too_old = true},
+            {.id = 2, .standing = STANDING_SERVING, .lease = &lease, .n_held = 5}};
+        const struct assignment current = {.member_id = holder};
+
+        assert_int_equal(assignment_decide(members, 2, &subject, current, false).member_id, 2);
+        assert_int_equal(assignment_decide(members, 1, &subject, current, false).member_id, 0);
+    }
+}
+
 static void a_lost_holder_is_followed_by_its_stand_in(void **state)
 {
     static const struct {
@@ -478,6 +495,7 @@ int main(void)
         cmocka_unit_test(only_necessary_moves_happen_once),
         cmocka_unit_test(an_unfit_holder_gives_way_only_to_a_fit_member),
         cmocka_unit_test(an_outdated_member_holds_nothing_that_it_misreads),
+        cmocka_unit_test(a_member_that_is_too_old_holds_nothing),
         cmocka_unit_test(a_lost_holder_is_followed_by_its_stand_in),
         cmocka_unit_test(equal_members_get_equal_shares),
     };

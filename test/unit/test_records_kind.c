@@ -412,7 +412,7 @@ static const char *assign(void)
     static const struct traffic_cursor start;
     static const struct ties ties;
     struct ip_subnet route;
-    const struct lease lease = {.body = {.level = 1, .n_routes = 1}, .routes = &route};
+    const struct lease lease = {.body = {.level = LEASE_LEVEL, .n_routes = 1}, .routes = &route};
     const struct assignment_member member = {
         .id = 1, .standing = STANDING_SERVING, .lease = &lease};
     struct store_assign_request r = {.own_id = 1,

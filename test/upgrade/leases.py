@@ -7,16 +7,18 @@ from cluster import Failure, wait_for
 
 LEASE = "/internal/traffic/lease"
 HEALTH = "/internal/traffic/health"
+LEVEL = 2  # LEASE_LEVEL of src/entity/traffic_body.h.
 ROUTES = ["198.18.0.0/16", "2001:db8::/64"]
 
 
 class Node:
-    """Renews the lease of a member until it is stopped."""
+    """Renews the lease of a member until it is stopped. A field that is None is left out."""
 
     def __init__(self, member, **fields):
         self.member = member
         self.path = LEASE
-        self.lease = {"phase": "serving", "routes": ROUTES, **fields}
+        self.lease = {"phase": "serving", "routes": ROUTES, "level": LEVEL}
+        self.set(**fields)
         self.id = wait_for("a lease", lambda: member.call("POST", LEASE, self.lease))["member_id"]
         self.stopped = threading.Event()
         self.thread = threading.Thread(target=self.renew, daemon=True)
@@ -30,7 +32,8 @@ class Node:
                 pass
 
     def set(self, **fields):
-        self.lease = {**self.lease, **fields}
+        self.lease = {key: value for key, value in (self.lease | fields).items()
+                      if value is not None}
 
     def follow(self, revision):
         """The next leases are about the records of REVISION."""

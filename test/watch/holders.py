@@ -279,7 +279,7 @@ def test_a_finding_about_an_older_record_moves_nothing():
 
         revision = n1.get("/2.0")["revision"]
         node.follow(revision)
-        node.set(level=1, findings=findings, answered=revision)  # The count marks this lease.
+        node.set(findings=findings, answered=revision)  # The count marks this lease.
         wait_for("the lease", has_arrived)
 
     unfit = [{"address": FIRST, "topic": "backends", "severity": "unfit", "cause": "Down",
@@ -289,7 +289,7 @@ def test_a_finding_about_an_older_record_moves_nothing():
         add_lan(n1, 1)
         first = Node(n1)
         wait_for("a holder", lambda: holders(n1) == {FIRST: "n1"})
-        second = Node(n2, level=1, findings=unfit)
+        second = Node(n2, findings=unfit)
         follow(first, unfit)
         write(n1, "PATCH", f"{LBS}/{FIRST}", {"description": "repaired"})
         follow(second, [])

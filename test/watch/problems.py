@@ -6,7 +6,7 @@ import time
 import pytest
 
 from cluster import CURRENT, Failure, running_cluster, step, wait_for
-from leases import HEALTH, ROUTES, Node, await_verdict, check
+from leases import HEALTH, LEVEL, ROUTES, Node, await_verdict, check
 from watching import address, write
 
 LBS = "/2.0/networks/lan/load-balancers"
@@ -55,8 +55,26 @@ def holder(member):
     return member.get(f"/internal/traffic/networks/lan/load-balancers/{FIRST}")["holder"]["member"]
 
 
-def test_only_so_many_records_are_decoded_for_an_old_holder(keep_for_test):
-    member, = keep_for_test(running_cluster(CURRENT)).members
+def find_port_problems_of_lost_holder(cluster, n_held, reports=()):
+    """n1 holds the addresses, and dies. Without a majority they stay, and n2 has no lease of n1."""
+    n1, n2 = cluster.members
+    node = Node(n1)
+    wait_for("the holder", lambda: n1.count(
+        "SELECT COUNT(*) FROM traffic_holders WHERE NOT stranded") == n_held)
+    if reports:
+        wait_for("the reports", lambda: [n1.call("POST", HEALTH, {"reports": reports})])
+    revision = n1.get("/2.0")["revision"]
+    wait_for("the copy", lambda: n2.get("/2.0?consistency=local")["revision"] >= revision)
+    n1.stop(signal.SIGKILL)
+    node.stop()
+    status = n2.get("/internal/traffic/status?consistency=local")
+    n1.start(CURRENT)
+    return [problem for problem in status["problems"] if problem["topic"] == "port"]
+
+
+def test_only_so_many_records_are_decoded_for_a_holder_without_a_lease(keep_for_test):
+    cluster = keep_for_test(running_cluster(CURRENT, CURRENT))
+    member = cluster.members[0]
     record = {"backends": [{"name": "a", "target_address": "10.0.0.1", "state": "drain"}]}
     write(member, "POST", "/1.0/networks", LAN)
     for start in range(0, 5000, 500):
@@ -64,18 +82,49 @@ def test_only_so_many_records_are_decoded_for_an_old_holder(keep_for_test):
             {"op": "create", "kind": "load-balancer", "network": "lan",
              "record": {"listen_address": address(i), **record}}
             for i in range(start, start + 500)]})
-    node = Node(member)
-    await_verdict(member, "served")
+    assert find_port_problems_of_lost_holder(cluster, 5000) == []
     write(member, "POST", LBS, {"listen_address": address(5000), **record})
-    await_verdict(member, "unknown", "Over 5000 load balancers")
-    node.set(level=1)
-    await_verdict(member, "served")
-    node.stop()
+    problem, = find_port_problems_of_lost_holder(cluster, 5001)
+    assert problem["severity"] == "unknown" and "Over 5000 load" in problem["cause"], problem
+
+
+def test_the_ports_of_a_holder_without_a_lease_are_judged_by_the_records(keep_for_test):
+    def add(cause, backends, offline=(), names=("a", "b"), is_checked=True):
+        name = address(len(reports))
+        write(cluster.members[0], "POST", LBS, {
+            "listen_address": name, "config": {"healthcheck": str(is_checked).lower()},
+            "backends": [{"name": name, "target_address": f"10.0.0.{i + 1}", **fields}
+                         for i, (name, fields) in enumerate(zip("ab", backends))],
+            "ports": [{"protocol": "udp", "listen_port": "80-81,90", "target_backend": names}]})
+        reports.append({"project": "default", "network": "lan", "name": name, "record": {
+            "targets": [{"address": f"10.0.0.{host}", "protocol": "udp", "port": first,
+                         "last_port": last, "status": "offline"}
+                        for host, first, last in offline]}})
+        if cause:
+            expected[name] = cause
+
+    cluster = keep_for_test(running_cluster(CURRENT, CURRENT))
+    write(cluster.members[0], "POST", "/1.0/networks", LAN)
+    reports, expected = [], {}
+    mapped = [{"target_port": "7,8-9"}, {}]
+    add(None, mapped, [(1, 7, 7), (2, 90, 90)])
+    add("udp/90 has no usable backend: all are offline", mapped, [(1, 8, 9), (2, 90, 90)])
+    add(None, mapped, [(1, 8, 9), (2, 90, 90)], is_checked=False)
+    add("udp/80 has no usable backend: all are offline, drained",
+        [{"target_port": "7"}, {"state": "off"}], [(1, 7, 7)])
+    add("udp/80 has no usable backend: all are drained", [{"state": "drain"}, {}], names=["a"])
+    add("udp/80 has no usable backend: it has none", [], names=[])
+    add(None, [{}, {}])
+    found = {place["listen_address"]: problem["cause"]
+             for problem in find_port_problems_of_lost_holder(cluster, len(reports), reports)
+             for place in problem["places"]}
+    assert found.keys() == expected.keys(), found
+    assert all(cause in found[name] for name, cause in expected.items()), found
 
 
 def test_an_empty_server_names_the_failure_of_its_lbtrafficd(keep_for_test):
     member, = keep_for_test(running_cluster(CURRENT)).members
-    node = Node(member, level=1, failure="Its member has become an empty server")
+    node = Node(member, failure="Its member has become an empty server")
     await_verdict(member, "unserved", "Its member has become an empty server")
     wait_for("the text", lambda: "has become an empty server.\n" in check(member).stdout)
     wait_for("the metric", lambda: '{severity="error"} 1' in metrics(
@@ -106,13 +155,13 @@ def test_a_member_may_only_vote(keep_for_test):
     write(n1, "POST", LBS, {"listen_address": FIRST})
 
     step("one lbtrafficd can't fail over")
-    nodes = [Node(n1, level=1)]
+    nodes = [Node(n1)]
     await_remedies(cluster, "Install lbstate-traffic on n2", "Install lbstate-traffic on n3")
-    nodes.append(Node(n2, level=1))
+    nodes.append(Node(n2))
     await_remedies(cluster)
 
     step("an lbtrafficd that has run is missed, also when no member remembers its lease")
-    Node(n3, level=1, phase="leaving").stop()
+    Node(n3, phase="leaving").stop()
     wait_for("the mark", mark.exists)
     n3.restart(CURRENT)
     n3.take_lead()
@@ -120,7 +169,7 @@ def test_a_member_may_only_vote(keep_for_test):
 
     step("without the mark it isn't, although the leader remembers its lease")
     n1.take_lead()
-    Node(n3, level=1, phase="leaving").stop()
+    Node(n3, phase="leaving").stop()
     mark.unlink()
     n3.restart(CURRENT)
     await_remedies(cluster)
@@ -149,42 +198,32 @@ def test_addresses_without_a_holder_share_one_problem(member):
 def test_the_failure_of_the_only_node_is_named(member, node):
     await_verdict(member, "unserved", "No member can take the address. On this server: No nftables")
     node.set(failure="")
+    await_verdict(member, "served")
+
+
+def test_an_older_lbtrafficd_holds_only_what_it_knows(keep_for_test):
+    def set_failover(value):
+        write(member, "PATCH", "/2.0/networks/lan", {"config": {"traffic.failover_ms": value}})
+
+    member, = keep_for_test(running_cluster(CURRENT)).members
+    write(member, "POST", "/1.0/networks", LAN)
+    write(member, "POST", LBS, {"listen_address": FIRST})
+    node = Node(member, level=LEVEL - 1)
     await_verdict(member, "served", "is older than lbstated")
-
-
-def test_the_ports_of_an_old_holder_are_judged_by_the_records(member, node):
-    def put(backends, offline=(), names=("a", "b"), is_checked=True):
-        write(member, "PUT", f"{LBS}/{FIRST}", {
-            "config": {"healthcheck": str(is_checked).lower()},
-            "backends": [{"name": name, "target_address": f"10.0.0.{i + 1}", **fields}
-                         for i, (name, fields) in enumerate(zip("ab", backends))],
-            "ports": [{"protocol": "udp", "listen_port": "80-81,90", "target_backend": names}]})
-        targets = [{"address": f"10.0.0.{host}", "protocol": "udp", "port": first,
-                    "last_port": last, "status": "offline"} for host, first, last in offline]
-        wait_for("a report", lambda: [member.call("POST", HEALTH, {"reports": [
-            {"project": "default", "network": "lan", "name": FIRST,
-             "record": {"targets": targets}}]})])
-
-    mapped = [{"target_port": "7,8-9"}, {}]
-    put(mapped, [(1, 7, 7), (2, 90, 90)])
+    set_failover("801")
+    await_verdict(member, "unserved", "is too old for traffic.failover_ms")
+    set_failover("")
     await_verdict(member, "served")
-    put(mapped, [(1, 8, 9), (2, 90, 90)])
-    await_verdict(member, "unserved", "udp/90 has no usable backend: all are offline")
-    put(mapped, [(1, 8, 9), (2, 90, 90)], is_checked=False)
-    await_verdict(member, "served")
-    put([{"target_port": "7"}, {"state": "off"}], [(1, 7, 7)])
-    await_verdict(member, "unserved", "udp/80 has no usable backend: all are offline, drained")
-    put([{"state": "drain"}, {}], names=["a"])
-    await_verdict(member, "unserved", "udp/80 has no usable backend: all are drained")
-    put([], names=[])
-    await_verdict(member, "unserved", "udp/80 has no usable backend: it has none")
-    put([{}, {}])
-    await_verdict(member, "served")
+    node.set(level=0)
+    await_verdict(member, "unserved", "is too old for this lbstated")
+    node.set(level=LEVEL)
+    wait_for("no problem", lambda: await_verdict(member, "served")["problems"] == [])
+    node.stop()
 
 
 def test_the_findings_of_the_holder(member, node):
     step("the holder's findings decide, and are in the metrics")
-    node.set(level=1, findings=[finding("warning")])
+    node.set(findings=[finding("warning")])
     await_verdict(member, "served", "It is broken")
     for each in finding("unserved"), finding("unfit"), finding("unfit", "", "All are broken"):
         node.set(findings=[each])
@@ -245,8 +284,8 @@ def test_a_cluster(cluster, node):
     n3 = cluster.add(CURRENT)
     cluster.await_voters(3)
     n1.take_lead()
-    Node(n3, level=1, phase="leaving").stop()
-    other = Node(n2, level=1, findings=[finding("unfit", cause="n2 is unfit")])
+    Node(n3, phase="leaving").stop()
+    other = Node(n2, findings=[finding("unfit", cause="n2 is unfit")])
     await_verdict(n3, "served", "n2 is unfit", "lbtrafficd doesn't run on n3")
 
     step("the log names a move, and a limited number of them")

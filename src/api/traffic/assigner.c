@@ -121,7 +121,7 @@ static bool has_older_daemon(const struct assigner *a)
     for (size_t i = 0; i < a->leases.n_entries; i++) {
         const struct leases_entry *entry = &a->leases.entries[i];
 
-        if (entry->has_lease && entry->lease.body.level == 0) {
+        if (entry->has_lease && entry->lease.body.level < LEASE_LEVEL) {
             return true;
         }
     }

@@ -270,7 +270,8 @@ struct assignment_member *leases_copy(const struct leases *leases, struct arena 
         members[i].is_steady = entry->is_steady;
         members[i].is_behind = is_behind(leases, entry);
         members[i].stand_in_id = find_stand_in(leases, entry->member_id);
-        members[i].is_outdated = entry->has_lease && entry->lease.body.level == 0;
+        members[i].is_outdated = entry->has_lease && entry->lease.body.level < LEASE_LEVEL;
+        members[i].is_too_old = entry->has_lease && entry->lease.body.level < LEASE_LEVEL_MIN;
         if (entry->standing == STANDING_SERVING) {
             members[i].lease = copy_lease(&entry->lease, arena);
             if (members[i].lease == NULL) {

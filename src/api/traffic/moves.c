@@ -58,7 +58,7 @@ static const char *find_reason(const struct traffic_move *move,
     if (fault != NULL) {
         return fault;
     }
-    if (move->misread != NULL) {
+    if (move->misread != NULL || (lease != NULL && lease->body.level < LEASE_LEVEL_MIN)) {
         return "Its lbtrafficd is too old for the record";
     }
     if (from->is_evacuated) {

@@ -1,6 +1,5 @@
 #include "api/traffic/problem_offers.h"
 
-#include "rules/mode.h"
 #include "rules/offer.h"
 
 #include <sys/param.h>
@@ -186,12 +185,6 @@ static struct traffic_problem *explain_no_offer(struct problem_search *search,
         if (route != NULL && route->fault[0] != '\0') {
             reason = route->fault;
             remedy = route->remedy;
-            break;
-        }
-        if (search->nodes[i].is_running && search->nodes[i].body->level == 0) {
-            reason = search_say(search, "the lbtrafficd of %s is too old for " ANNOUNCE_KEY,
-                                search->nodes[i].name);
-            remedy = "Upgrade the package lbstate-traffic";
             break;
         }
         if (search->nodes[i].is_running) {

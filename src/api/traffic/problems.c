@@ -53,7 +53,7 @@ static struct lease_refusal find_obstacle(const struct search_node *node, const 
     return (struct lease_refusal){.reason = node->stored->is_evacuated ? "It is evacuated" : NULL};
 }
 
-/* Returns what an lbtrafficd of the level 0 would misread at PLACE. NULL: nothing. */
+/* Returns what the previous release's lbtrafficd would misread at PLACE. NULL: nothing. */
 static const char *find_misread(struct problem_search *search, const struct traffic_place *place)
 {
     const char *name = NULL;
@@ -93,7 +93,7 @@ static struct traffic_problem *explain_no_holder(struct problem_search *search,
         const struct search_node *node = &search->nodes[i];
         const struct lease_refusal obstacle =
             node->is_running ? find_obstacle(node, address) : (struct lease_refusal){0};
-        const char *misread = place != NULL && node->is_running && node->body->level == 0
+        const char *misread = place != NULL && node->is_running && node->body->level < LEASE_LEVEL
                                   ? find_misread(search, place)
                                   : NULL;
 
@@ -106,6 +106,12 @@ static struct traffic_problem *explain_no_holder(struct problem_search *search,
             remedy = node->stored->is_evacuated ? "Run `lbctl cluster restore` for a member"
                      : obstacle.by_check        ? REPAIR_SERVICE
                                          : "Correct that; `lbtrafficd --check` tests the host";
+        } else if (node->is_running && node->body->level < LEASE_LEVEL_MIN) {
+            cause = search_say(
+                search,
+                "No member can take the address. The lbtrafficd of %s is too old for this lbstated",
+                node->name);
+            remedy = "Upgrade the package lbstate-traffic";
         } else if (misread != NULL) {
             cause = search_say(
                 search, "No member can take the address. The lbtrafficd of %s is too old for %s",
@@ -444,7 +450,7 @@ static void check_lbtrafficd(struct problem_search *search, struct search_node *
     } else if (node->body->level < LEASE_LEVEL && search->request->roster.is_confirmed) {
         search_add(search, PROBLEM_WARNING, TOPIC_MEMBER, node,
                    search_say(search,
-                              "lbtrafficd on %s is older than lbstated, and notices fewer faults",
+                              "lbtrafficd on %s is older than lbstated, and knows fewer settings",
                               node->name),
                    search_say(search, "Upgrade the package lbstate-traffic on %s", node->name));
     }
@@ -469,7 +475,7 @@ static void on_closed_port(void *data, const struct traffic_holding *holding,
 }
 
 /* A holder names its ports without a backend in its findings. The records are searched only for
- * holders that are too old for that, or whose lease is missing. */
+ * holders whose lease is missing. */
 static void check_stored_ports(struct problem_search *search)
 {
     struct traffic_closed_search closed = {.data = search, .found = on_closed_port};
@@ -478,8 +484,7 @@ static void check_stored_ports(struct problem_search *search)
     for (size_t i = 0; i < search->n_nodes; i++) {
         const struct search_node *node = &search->nodes[i];
 
-        if (node->stored->n_held > 0 && !node->is_idle &&
-            (node->body == NULL || node->body->level < 1)) {
+        if (node->stored->n_held > 0 && !node->is_idle && node->body == NULL) {
             ids = search_say(search, "%s%s%" PRId64, ids == NULL ? "" : ids, ids == NULL ? "" : ",",
                              node->stored->id);
         }
@@ -501,7 +506,7 @@ static void check_stored_ports(struct problem_search *search)
                 "Over %d load balancers have unusable backends, so it is unknown whether each "
                 "port has a usable one",
                 TRAFFIC_SUSPECTS_MAX),
-            "Upgrade and start all members: then the holders report their ports");
+            "Start all members: then the holders report their ports");
     }
 }
 
