@@ -85,6 +85,7 @@ static void on_probed(struct peer_request *request)
 {
     struct other *other = request->data;
     struct notice_checker *checker = other->checker;
+    bool was_met = other->notice.met;
 
     other->probing = false;
     arena_close(&request->arena);
@@ -92,6 +93,10 @@ static void on_probed(struct peer_request *request)
         return;
     }
     notice_probed(&other->notice, result_of(other), clock_monotonic_us());
+    if (other->notice.met && !was_met) {
+        log_event(LOG_LEVEL_INFO, "daemon", "A member has answered at its address",
+                  LOG_INTEGER("id", other->id));
+    }
     if (other->notice.state == NOTICE_CONFIRMED) {
         checker->options.on_confirmed(checker->options.data, other->id);
     } else {

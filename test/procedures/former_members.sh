@@ -65,6 +65,8 @@ a_copy_is_ignored_while_the_member_restarts() {
     await_socket n3
     start n1 n2
     is_healthy n1
+    await_log n1 'has answered at its address","id":3'
+    await_log n2 'has answered at its address","id":3'
     stop n3
     load_elsewhere recovered
     start n4

@@ -59,6 +59,7 @@ test_unit_test_api_cluster_recorded_SOURCES = test/unit/test_api_cluster_recorde
 test_unit_test_api_endpoint_LINK = $(LINK) -Wl,--wrap=clock_monotonic_us
 test_unit_test_api_event_members_SOURCES = test/unit/test_api_event_members.c $(event_fixture_sources)
 test_unit_test_api_failover_SOURCES = test/unit/test_api_failover.c $(api_cluster_sources)
+test_unit_test_api_failover_LINK = $(LINK) $(wrap_simulated_clock)
 test_unit_test_api_keys_SOURCES = test/unit/test_api_keys.c $(api_cluster_sources)
 test_unit_test_api_late_tries_SOURCES = test/unit/test_api_late_tries.c $(api_cluster_sources)
 test_unit_test_api_watch_SOURCES = test/unit/test_api_watch.c $(api_cluster_sources)

@@ -4,6 +4,7 @@
 #include "test/lib/api_cluster.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/fake_cluster.h"
+#include "test/lib/simulated_clock.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -32,13 +33,22 @@ static void first_try_of_an_own_client_is_not_looked_up(void **state)
 
 /* The leader's commit is done; its answer gets lost, on the way to it or from it. */
 
-static void begin_in_doubt(struct api_cluster *cluster, struct client_call *call, const char *ms)
+static void begin_in_doubt(struct api_cluster *cluster, struct client_call *call)
 {
     proxy_set_fault(cluster->members[1].proxy, PROXY_HOLD, STORE_COMMIT, 0);
     client_call_init(call, cluster, 2, "POST", "/1.0/projects", create_p1);
-    client_call_header(call, "Lbstate-Timeout-Ms", ms);
+    client_call_header(call, "Lbstate-Timeout-Ms", "30000");
     client_call_submit(call);
     await_fault(cluster, 1);
+}
+
+/* With a short timeout instead, a slow machine wouldn't get as far as the commit. */
+static void begin_in_doubt_near_the_end(struct api_cluster *cluster, struct client_call *call)
+{
+    const uint64_t start_us = clock_monotonic_us();
+
+    begin_in_doubt(cluster, call);
+    simulated_clock_skip_to(start_us + 29500 * UINT64_C(1000));
 }
 
 /* Member 3 leads, and is asked once: it was applied already. */
@@ -71,7 +81,7 @@ static void write_in_doubt_is_found_by_the_next_leader(void **state)
     struct api_cluster *cluster = *state;
     struct client_call call;
 
-    begin_in_doubt(cluster, &call, "30000");
+    begin_in_doubt(cluster, &call);
     api_cluster_lead(cluster, 3);
     member_cut(&cluster->members[1]);
     end_at_the_next_leader(cluster, &call);
@@ -83,7 +93,7 @@ static void write_in_doubt_is_found_by_the_member_that_was_asked(void **state)
     struct api_cluster *cluster = *state;
     struct client_call call;
 
-    begin_in_doubt(cluster, &call, "30000");
+    begin_in_doubt(cluster, &call);
     api_cluster_lead(cluster, 2);
     member_cut(&cluster->members[1]);
     client_call_await(&call);
@@ -128,7 +138,7 @@ static void leader_that_is_silent_is_not_awaited(void **state)
     struct api_cluster *cluster = *state;
     struct client_call call;
 
-    begin_in_doubt(cluster, &call, "30000");
+    begin_in_doubt(cluster, &call);
     api_cluster_lead(cluster, 0);
     api_cluster_lead(cluster, 3);
     end_at_the_next_leader(cluster, &call);
@@ -142,7 +152,7 @@ static void second_try_at_the_same_leader_is_not_the_first(void **state)
     struct client_call call;
 
     api_cluster_call(cluster, 2, "DELETE", P1, NULL, 404);
-    begin_in_doubt(cluster, &call, "30000");
+    begin_in_doubt(cluster, &call);
     assert_int_equal(cluster->members[1].n_accepted, 1);
     member_cut(&cluster->members[1]);
     while (cluster->members[1].n_accepted == 1) {
@@ -158,7 +168,7 @@ static void leader_that_is_deposed_tells_what_it_does_not_know(void **state)
     struct api_cluster *cluster = *state;
     struct client_call call;
 
-    begin_in_doubt(cluster, &call, "30000");
+    begin_in_doubt(cluster, &call);
     api_cluster_lead(cluster, 3);
     end_with_the_late_answer(cluster, &call);
 }
@@ -183,7 +193,7 @@ static void outcome_that_nobody_finds_out_is_unknown(void **state)
     struct api_cluster *cluster = *state;
     struct client_call call;
 
-    begin_in_doubt(cluster, &call, "500");
+    begin_in_doubt_near_the_end(cluster, &call);
     api_cluster_lead(cluster, 0);
     member_cut(&cluster->members[1]);
     client_call_await(&call);
@@ -268,7 +278,7 @@ static void a_late_refusal_leaves_the_outcome_unknown(void **state)
     struct client_call call;
 
     proxy_set_fault(cluster->members[3].proxy, PROXY_HOLD, "BEGIN IMMEDIATE", 0);
-    begin_in_doubt(cluster, &call, "500");
+    begin_in_doubt_near_the_end(cluster, &call);
     api_cluster_lead(cluster, 3);
     member_cut(&cluster->members[1]);
     client_call_await(&call);
