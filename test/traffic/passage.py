@@ -140,6 +140,18 @@ def test_new_holder_knows_the_open_ports_of_a_default_target(cluster):
         found = wait_for("a finding", lambda: findings(asked), pause_s=0.2)
     for text in found.values():
         assert f"{b1.ipv4} has accepted none of its recent clients of TCP port 80." in text
+        assert "If the port is closed on purpose, edit the record" in text
+
+    # After the edit, only a port that has served since then counts.
+    old.store.stop()  # So the write goes to a member with a majority.
+    site.write("PATCH", f"networks/lan/forwards/{address}", {"description": "without port 80"})
+    await_findings(asked, {})
+    with Server(b1, 81):
+        await_answer(site.client, address, 81)
+    with repeating(knock_all):
+        found = wait_for("a finding", lambda: findings(asked), pause_s=0.2)
+    for text in found.values():
+        assert "clients of TCP port 81." in text
 
 
 def test_address_leaves_a_firewall_and_stays_if_all_have_one(cluster):

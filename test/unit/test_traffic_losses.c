@@ -120,6 +120,27 @@ static void ports_of_other_nodes_are_known_for_a_day(void **state)
     assert_true(known_ports_update(&known, &told, REFUSED, end_s));
 }
 
+static void an_edit_retires_the_ports_that_dont_serve_again(void **state)
+{
+    const struct trace ended = {.protocol = IPPROTO_TCP, .port = 80};
+    const struct trace served = {.protocol = IPPROTO_TCP, .port = 443};
+    struct known_ports known = {0};
+
+    (void)state;
+    assert_true(known_ports_update(&known, &ended, DELIVERED, 100));
+    assert_true(known_ports_update(&known, &served, DELIVERED, 110));
+    known_ports_note_edit(&known, 120);
+    assert_true(known_ports_update(&known, &ended, REFUSED, 120));
+    assert_true(known_ports_update(&known, &served, DELIVERED, 120));
+    assert_false(known_ports_update(&known, &ended, REFUSED, 121));
+
+    /* A node without the edit tells the former time, and then a later one. */
+    known_ports_merge(&known, (struct known_port){IPPROTO_TCP, 80, 100});
+    assert_false(known_ports_update(&known, &ended, REFUSED, 122));
+    known_ports_merge(&known, (struct known_port){IPPROTO_TCP, 80, 121});
+    assert_true(known_ports_update(&known, &ended, REFUSED, 122));
+}
+
 static bool is_full(struct crowding *crowding, long n_flows, uint32_t n_dropped, uint32_t n_evicted)
 {
     crowding_add_sample(crowding, &(struct tracking_sample){n_flows, 1000, n_dropped, n_evicted});
@@ -225,6 +246,7 @@ int main(void)
         cmocka_unit_test(few_targets_are_suspected_at_a_time),
         cmocka_unit_test(only_lately_served_ports_are_known),
         cmocka_unit_test(ports_of_other_nodes_are_known_for_a_day),
+        cmocka_unit_test(an_edit_retires_the_ports_that_dont_serve_again),
         cmocka_unit_test(a_table_is_full_while_it_drops),
         cmocka_unit_test(tries_become_rare),
         cmocka_unit_test(another_node_learns_an_open_port),

@@ -711,6 +711,9 @@ void host_path_follow(struct host_path *host_path, struct vip *vip, const char *
         entry->is_unfit = false;
         entry->backoff = (struct backoff){0};
     }
+    if (entry->version != version && entry->version != 0) {
+        shared_ports_note_edit(&entry->ports);
+    }
     if (entry->version != version || entry->was_held != is_held) {
         forget_losses(entry);
     }

@@ -456,6 +456,23 @@ bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
     return is_found;
 }
 
+/* A PORT_INDEX beyond the ports of SERVICE stands for its default target. */
+static const char *get_further_remedy(const struct service *service, size_t port_index)
+{
+    const struct service_port *port =
+        port_index < service->n_ports ? &service->ports[port_index] : NULL;
+
+    if (port != NULL && service_port_is_checked(service, port)) {
+        return "";
+    }
+    if (port != NULL && port->n_targets > 1) {
+        return ". With healthcheck=true a dead backend gets no clients";
+    }
+    return port == NULL || port->first != port->last
+               ? ". If the port is closed on purpose, edit the record"
+               : "";
+}
+
 bool obstacles_name_suspect(const struct service *service, const struct suspect *suspect,
                             struct obstacle *ret_obstacle)
 {
@@ -480,10 +497,6 @@ bool obstacles_name_suspect(const struct service *service, const struct suspect 
         suspect->protocol == IPPROTO_TCP ? "TCP" : "UDP", suspect->port);
     SAY(ret_obstacle->remedy,
         "Check that it is up, listens on its target port, and has a way back%s",
-        port_index < service->n_ports &&
-                !service_port_is_checked(service, &service->ports[port_index]) &&
-                service->ports[port_index].n_targets > 1
-            ? ". With healthcheck=true a dead backend gets no clients"
-            : "");
+        get_further_remedy(service, port_index));
     return true;
 }

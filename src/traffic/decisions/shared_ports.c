@@ -75,6 +75,11 @@ bool shared_ports_add_sample(const struct shared_ports *shared, struct address_p
     return counts;
 }
 
+void shared_ports_note_edit(struct address_ports *ports)
+{
+    known_ports_note_edit(&ports->known, get_seconds(clock_monotonic_us()));
+}
+
 bool shared_ports_are_needed(const struct shared_ports *shared)
 {
     return !queue_empty(&shared->turns);

@@ -45,6 +45,9 @@ void shared_ports_forget(struct shared_ports *shared, struct address_ports *port
 bool shared_ports_add_sample(const struct shared_ports *shared, struct address_ports *ports,
                              const struct trace *key, unsigned stages, uint64_t now_us);
 
+/* See known_ports_note_edit(). */
+void shared_ports_note_edit(struct address_ports *ports);
+
 /* True: this node has a record whose ports are shared. */
 bool shared_ports_are_needed(const struct shared_ports *shared);
 

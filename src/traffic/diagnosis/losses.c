@@ -1,6 +1,7 @@
 #include "traffic/diagnosis/losses.h"
 
 #include <netinet/in.h>
+#include <sys/param.h>
 
 #define NEAR_PERCENT 95
 
@@ -114,12 +115,29 @@ bool known_ports_update(struct known_ports *known, const struct trace *key, unsi
            (is_same_port(entry, &port) && !is_retired(known, entry));
 }
 
+static void age_if_before_edit(const struct known_ports *known, struct known_port *port)
+{
+    if (known->was_edited && port->served_s <= known->edited_s) {
+        port->served_s = MIN(port->served_s, known->edited_s - KNOWN_PORT_MEMORY_S);
+    }
+}
+
 void known_ports_merge(struct known_ports *known, struct known_port port)
 {
     struct known_port *entry = find_entry(known, &port);
 
+    age_if_before_edit(known, &port); /* The other node may not have the edit yet. */
     if (entry->protocol == 0 || port.served_s - KNOWN_PORT_NEWS_S >= entry->served_s) {
         *entry = port;
+    }
+}
+
+void known_ports_note_edit(struct known_ports *known, int32_t now_s)
+{
+    known->was_edited = true;
+    known->edited_s = now_s;
+    for (size_t i = 0; i < KNOWN_PORTS_MAX; i++) {
+        age_if_before_edit(known, &known->ports[i]);
     }
 }
 

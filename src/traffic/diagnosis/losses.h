@@ -68,6 +68,8 @@ struct known_port {
  * may rightly be closed. A zeroed one is empty. */
 struct known_ports {
     struct known_port ports[KNOWN_PORTS_MAX]; /* The free ones come last. */
+    bool was_edited;
+    int32_t edited_s; /* Only if WAS_EDITED. */
 };
 
 static inline bool known_ports_are_empty(const struct known_ports *known)
@@ -82,6 +84,10 @@ bool known_ports_update(struct known_ports *known, const struct trace *key, unsi
 
 /* Takes what another node knows of PORT. */
 void known_ports_merge(struct known_ports *known, struct known_port port);
+
+/* The record was edited, which may go with the end of a service. Each port that has served until now
+ * counts as closed once another port serves, until it serves again itself. */
+void known_ports_note_edit(struct known_ports *known, int32_t now_s);
 
 /* The kernel's table of flows. The counters wrap. */
 struct tracking_sample {
