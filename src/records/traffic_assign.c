@@ -8,6 +8,7 @@
 #include "store/schema.h"
 #include "store/upgrade.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -234,6 +235,12 @@ static int write_item(struct work *work, const struct item *item,
 
     work->network = item->network;
     work->is_damaged = false;
+    /* The address stays with a removed holder until a member can take it. */
+    if (wanted.member_id != 0 &&
+        traffic_members_find(&work->request->members, wanted.member_id) == NULL) {
+        assert(wanted.member_id == holder_id);
+        return ERROR_NONE;
+    }
     if (holder_id != 0 && wanted.member_id != holder_id) {
         rv = note_move(work, item, &tied->address, wanted.member_id, error);
     } else if (holder_id != 0 && wanted.is_stranded && !row[COLUMN_STRANDED].integer) {

@@ -233,6 +233,17 @@ static struct assignment strand_elsewhere(struct assignment_member *members, siz
     return (struct assignment){0};
 }
 
+/* True: a member may take addresses in a moment, and may stand in for some already. */
+static bool awaits_member(const struct assignment_member *members, size_t n_members)
+{
+    for (size_t i = 0; i < n_members; i++) {
+        if (members[i].standing == STANDING_KEEPING) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns an evacuated member that can serve SUBJECT, if no other member may do so soon. Without a
  * holder, no node could stand in. */
 static struct assignment_member *find_last_resort(struct assignment_member *members,
@@ -267,6 +278,12 @@ struct assignment assignment_decide(struct assignment_member *members, size_t n_
      * that isn't ready has usually lost its watch with the leader. */
     if (stand_in != NULL && stand_in->standing == STANDING_KEEPING &&
         holder->standing == STANDING_LOST) {
+        return current;
+    }
+    /* After a recovery the holder is gone, and its stand-in has no watch yet. Without a holder in the
+     * store, that one would stop serving. */
+    if (holder == NULL && current.member_id != 0 && awaits_member(members, n_members) &&
+        find_taker(members, n_members, subject) == NULL) {
         return current;
     }
     /* Only a lease shows that a stranded holder is back. */
@@ -396,6 +413,10 @@ void assignment_decide_tied(struct assignment_member *members, size_t n_members,
     for (size_t i = 0; i < n_tied; i++) {
         struct assignment *own = &tied[i].assignment;
 
+        if (holder == NULL && shared.member_id != 0) { /* It waits for a member. */
+            count_held(members, n_members, own->member_id, 1);
+            continue;
+        }
         if (holder == NULL || (holder->is_outdated && tied[i].has_additions)) {
             *own = (struct assignment){0};
         } else if (own->member_id != holder->id || holder->standing != STANDING_KEEPING) {

@@ -1,5 +1,6 @@
 """The procedures of doc/cluster.md on two nodes, with and without a third that only votes."""
 import os
+import re
 import shlex
 import shutil
 import signal
@@ -178,9 +179,13 @@ def test_replacement(machines):
     machines.await_health()
     destroy(n2)
     machines.await_clients(n1)
+    n_logged = len(n1.traffic.log.read_text())
     machines.follow(n1, heading, 0 if machines.third else 1)
     machines.add_address()
     machines.await_clients(n1)
+    for now, before in re.findall(r'"Holding addresses","addresses":(\d+),"before":(\d+)',
+                                  n1.traffic.log.read_text()[n_logged:]):
+        assert int(now) > int(before), "the survivor has dropped an address"
 
     n2.plug_in()
     systemctl(n2, ["start", "lbstated", "lbtrafficd"])  # As the packages do.
