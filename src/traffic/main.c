@@ -6,6 +6,7 @@
 #include "traffic/lock.h"
 #include "traffic/options.h"
 #include "traffic/process.h"
+#include "traffic/program.h"
 #include "traffic/run.h"
 #include "traffic/session.h"
 #include "tunnel/listen.h"
@@ -29,10 +30,23 @@ enum end {
     END_TEMPORARY = 75 /* EX_TEMPFAIL of sysexits.h. */
 };
 
-static int check_host(void)
+/* Returns the number of lacks. PATH may be NULL. */
+static unsigned check_notify(struct buffer *report, const char *path)
+{
+    struct error error;
+
+    if (path == NULL || program_check(path, &error) == ERROR_NONE) {
+        return 0;
+    }
+    buffer_printf(report, "The program of --notify can't run: %s.\n", error.message);
+    return 1;
+}
+
+static int check_host(const struct traffic_options *options)
 {
     struct buffer report = {0};
-    unsigned n_lacks = forwarding_check_host(&report);
+    unsigned n_of_host = forwarding_check_host(&report);
+    unsigned n_lacks = n_of_host + check_notify(&report, options->notify);
     const char *text =
         n_lacks == 0 && report.size == 0 ? "This host lacks nothing.\n" : buffer_string(&report);
 
@@ -175,7 +189,7 @@ int main(int argc, char **argv)
         printf("lbtrafficd %s\n", PACKAGE_VERSION);
         return END_DONE;
     case TRAFFIC_CHECK:
-        return check_host();
+        return check_host(&options);
     case TRAFFIC_CLEAN_UP:
         return clean_up(options.socket);
     case TRAFFIC_RUN:

@@ -79,11 +79,14 @@ void notifier_note(struct notifier *notifier, const struct ip *address, bool has
     }
 }
 
-static void log_result(struct notifier *notifier, const struct error *result)
+static void report_result(struct notifier *notifier, const struct error *result)
 {
     uint64_t now_us = clock_monotonic_us();
     bool warns = now_us >= notifier->next_warning_us;
 
+    if (notifier->options.on_result != NULL) {
+        notifier->options.on_result(notifier->options.data, result->code != ERROR_NONE);
+    }
     if (result->code == ERROR_NONE) {
         return;
     }
@@ -104,7 +107,7 @@ static void call(struct notifier *notifier, const char *event, struct buffer *ad
               LOG_INTEGER("addresses", addresses->size / sizeof(struct ip)));
     if (program_start(notifier->options.path, event, addresses, notifier->options.limit_ms,
                       &notifier->running, &error) != ERROR_NONE) {
-        log_result(notifier, &error);
+        report_result(notifier, &error);
     }
 }
 
@@ -167,7 +170,7 @@ void notifier_advance(struct notifier *notifier, bool is_in_doubt, uint64_t now_
 
     if (notifier->running != NULL && program_reap(notifier->running, &result)) {
         notifier->running = NULL;
-        log_result(notifier, &result);
+        report_result(notifier, &result);
         if (notifier->event == held_event) {
             plan_held(notifier, now_us);
         }
@@ -202,7 +205,7 @@ static bool finish_call(struct notifier *notifier, uint64_t deadline_us)
         (void)error_set(&result, ERROR_IO, "It took too long, and doesn't end");
     }
     notifier->next_warning_us = 0;
-    log_result(notifier, &result);
+    report_result(notifier, &result);
     return has_ended;
 }
 
@@ -226,6 +229,7 @@ void notifier_close(struct notifier *notifier)
 {
     struct notice *following;
 
+    notifier->options.on_result = NULL;
     if (notifier->options.path != NULL) {
         tell_stop(notifier);
     }

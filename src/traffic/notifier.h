@@ -20,6 +20,9 @@ struct notifier_options {
     const char *path;  /* It must last as long as the daemon. NULL: nobody is told. */
     unsigned repeat_s; /* Between two calls `held`. 0: there is only the first. */
     unsigned limit_ms;
+    /* A call has ended. Not called by notifier_close(). May be NULL. */
+    void (*on_result)(void *data, bool has_failed);
+    void *data;
 };
 
 /* All members are private. */
@@ -45,7 +48,7 @@ void notifier_note(struct notifier *notifier, const struct ip *address, bool has
 
 /* Makes the next call if one is due. Call it ten times a second, when the kernel has what was noted.
  * IS_IN_DOUBT: another node may have an address that this one had before its start or a pause. A failed
- * call is only logged. */
+ * call is logged, and isn't repeated. */
 void notifier_advance(struct notifier *notifier, bool is_in_doubt, uint64_t now_us);
 
 /* Tells the remaining losses, and then that the daemon stops. Blocks for about two seconds at most.

@@ -12,6 +12,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -137,6 +138,19 @@ static void program_free(struct program *program)
 {
     buffer_close(&program->addresses);
     free(program);
+}
+
+int program_check(const char *path, struct error *error)
+{
+    struct stat status;
+
+    if (stat(path, &status) != 0) {
+        return error_errno(error, ERROR_IO, errno, "%s", path);
+    }
+    if (!S_ISREG(status.st_mode) || (status.st_mode & (S_IXUSR | S_IXGRP | S_IXOTH)) == 0) {
+        return error_set(error, ERROR_IO, "%s isn't an executable file", path);
+    }
+    return ERROR_NONE;
 }
 
 int program_start(const char *path, const char *event, struct buffer *addresses, unsigned limit_ms,

@@ -14,6 +14,9 @@
 
 struct program;
 
+/* Checks that PATH is a file that somebody may execute. ERROR_IO says why it isn't. */
+MUST_CHECK int program_check(const char *path, struct error *error);
+
 /* Runs `PATH EVENT ADDRESS...`, and kills its process group after LIMIT_MS. PATH and EVENT must last as long
  * as the daemon. ADDRESSES has a struct ip for each, and is closed in any case. ERROR_IO: no thread.
  * ERROR_NO_MEMORY. */

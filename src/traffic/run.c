@@ -133,13 +133,29 @@ static void on_has(void *data, const struct ip *address, bool has)
     notifier_note(data, address, has);
 }
 
+/* A leader of 0.3.0 refuses a new topic. That of the backends also has the node's own services. */
+static void on_notify_result(void *data, bool has_failed)
+{
+    struct findings *findings = data;
+
+    if (has_failed) {
+        findings_set(findings, &findings->all, FINDING_BACKENDS, FINDING_WARNING,
+                     "The last call of the program of --notify has failed",
+                     "The log of lbtrafficd has the reason");
+    } else {
+        findings_clear(findings, &findings->all, FINDING_BACKENDS);
+    }
+}
+
 static void start_notifier(struct run *run, const struct traffic_options *options)
 {
     struct vips *vips = &run->vips;
 
     notifier_init(&run->notifier, (struct notifier_options){.path = options->notify,
                                                             .repeat_s = options->notify_repeat_s,
-                                                            .limit_ms = NOTIFIER_LIMIT_MS});
+                                                            .limit_ms = NOTIFIER_LIMIT_MS,
+                                                            .on_result = on_notify_result,
+                                                            .data = &vips->findings});
     vips->states.on_has = on_has;
     vips->states.data = &run->notifier;
     for (struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = vips_next(vips, vip)) {

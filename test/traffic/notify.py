@@ -3,6 +3,7 @@ import os
 import re
 import shlex
 import signal
+import time
 
 import pytest
 
@@ -133,6 +134,27 @@ def test_is_told_of_each_move(site):
     await_told(programs.values(), [], site.nodes)
 
 
+def test_broken_program_is_reported(site):
+    node, folder = site.node, site.lab.folder
+    (folder / "text").touch()
+    for path, text in ((folder / "missing", "No such file"), (folder, "isn't an executable file"),
+                       (folder / "text", "isn't an executable file")):
+        result = node.attempt(*node.traffic.command, "--check", f"--notify={path}")
+        assert result.returncode == 1 and text in result.stdout, result
+
+    warning = "The last call of the program of --notify has failed"
+    path = folder / "late"
+    site.create(site.backends)
+    restart(node, f"--notify={path}", "--notify-repeat=1")
+    await_text("the status", lambda: node.lbctl("status"), warning)
+    install(path, "#!/bin/sh\n")
+    wait_for("the warning's end", lambda: warning not in node.lbctl("status"))
+    assert "--notify" not in node.attempt(*node.traffic.command, "--check",
+                                          f"--notify={path}").stdout
+    restart(node)
+    site.delete_all()
+
+
 def test_is_told_of_an_end_without_memory(site):
     node, build = site.node, site.lab.build
     usual = node.traffic.command
@@ -194,7 +216,7 @@ class Follower:
     """lbtrafficd-holder@ADDRESS.service, with a systemctl that only records its arguments."""
 
     def __init__(self, node, address, units):
-        folder = node.lab.folder / f"{node}-run"
+        folder = node.lab.folder / f"{node}-run-{address}"
         self.systemctl = install(folder / "systemctl", f"#!/bin/sh\n{RECORD}")
         self.units = units
         (folder / address).mkdir()
@@ -202,13 +224,30 @@ class Follower:
             TOP / "contrib/systemd/tell-holder").read_text().replace(
                 "/run/lbtrafficd-holder", str(folder)))
         unit = (TOP / "contrib/systemd/lbtrafficd-holder@.service.in").read_text()
-        node.spawn("follower", "env", f"PATH={folder}:{os.environ['PATH']}",
-                   f"RUNTIME_DIRECTORY={folder / address}", TOP / "contrib/systemd/follow-holder",
-                   re.search("SILENCE_S=(.*)", unit)[1], units)
+        self.fifo = folder / address / "fifo"
+        self.process = node.spawn(
+            f"follower-{address}", "env", f"PATH={folder}:{os.environ['PATH']}",
+            f"RUNTIME_DIRECTORY={folder / address}", TOP / "contrib/systemd/follow-holder",
+            re.search("SILENCE_S=(.*)", unit)[1], units)
 
     def runs(self):
         return lines(self.systemctl.with_suffix(".calls"))[-1:] == [
             f"--no-block start -- {self.units}"]
+
+
+def test_stalled_machine_keeps_its_service(site):
+    follower = Follower(site.nodes[0], "192.0.2.95", "a.service")
+    calls = follower.systemctl.with_suffix(".calls")
+    wait_for("the FIFO", follower.fifo.is_fifo)
+    told = time.monotonic()
+    follower.fifo.write_text("held\n")
+    wait_for("a start", lambda: "--no-block start -- a.service" in lines(calls))
+    follower.process.send_signal(signal.SIGSTOP)
+    time.sleep(3)  # The stall.
+    follower.process.send_signal(signal.SIGCONT)
+    wait_for("a stop", lambda: not follower.runs())
+    assert time.monotonic() - told >= 5.5, "the stall has counted as silence"
+    follower.process.kill()
 
 
 def test_service_on_the_holder_alone(site):
@@ -232,7 +271,7 @@ def test_service_on_the_holder_alone(site):
     first = await_running(site.nodes)
 
     first.traffic.send(signal.SIGSTOP)
-    await_text("the log", first.log("follower").read_text, "has been silent for 3 s: stop")
+    await_text("the log", first.log(f"follower-{address}").read_text, "has been silent for 3 s: stop")
     await_running([other(site, first)])
     first.traffic.send(signal.SIGCONT)
     site.lab.await_serving()

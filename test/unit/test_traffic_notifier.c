@@ -30,7 +30,8 @@ static void start(const char *script, unsigned repeat_s, unsigned limit_ms)
 
     assert_true(dprintf(fd, "#!/bin/sh\n%s", script) > 0);
     close(fd);
-    notifier_init(&notifier, (struct notifier_options){path, repeat_s, limit_ms});
+    notifier_init(&notifier, (struct notifier_options){
+                                 .path = path, .repeat_s = repeat_s, .limit_ms = limit_ms});
 }
 
 static void note(const char *text, bool has)
