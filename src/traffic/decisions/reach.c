@@ -47,6 +47,7 @@ struct summary {
     struct port_state stored_down; /* All its targets are down in the store. */
     /* The port has a usable target, and the standby probe reaches none. */
     struct port_state missed;
+    size_t n_down_ports;
     bool is_better; /* The standby probe reaches a port that is down. */
     bool has_closed_port;
     bool has_hope; /* A port is down, but the holder's last probes of it haven't all failed. */
@@ -120,6 +121,7 @@ static void add_port(struct summary *summary, const struct port_state *state, bo
         summary->without_way_back.n_usable > 0) {
         summary->without_way_back = *state;
     }
+    summary->n_down_ports += is_down;
     summary->has_hope |= is_down && state->n_failing < state->n_active;
     summary->is_better |= is_down && state->n_reached > 0;
     summary->has_closed_port |= is_checked && state->n_usable == 0;
@@ -267,6 +269,15 @@ static void say_setup(struct reach_finding *finding, const struct port_state *st
                       "gets clients once its next checks have passed";
 }
 
+/* True: the store has just learnt of this holder that a first or a further port is down. */
+static bool has_stored_news(const struct reach *reach, const struct reach_facts *facts,
+                            const struct summary *summary)
+{
+    return summary->n_down_ports > (reach->unfit_us == 0 ? 0 : reach->n_down_ports) &&
+           facts->health->service->n_checks <= HEALTH_REPORTED_MAX &&
+           !health_differs(facts->health, facts->record);
+}
+
 static void judge_holder(struct reach *reach, const struct reach_facts *facts,
                          const struct summary *summary, struct reach_finding *finding)
 {
@@ -278,14 +289,13 @@ static void judge_holder(struct reach *reach, const struct reach_facts *facts,
     if (!is_cut && !is_failing) {
         reach->unfit_us = 0;
         reach->n_losses = summary->has_closed_port ? reach->n_losses : 0;
-    } else if (reach->unfit_us == 0 &&
-               (is_cut || (summary->down.n_active > 0 &&
-                           facts->health->service->n_checks <= HEALTH_REPORTED_MAX &&
-                           !health_differs(facts->health, facts->record)))) {
+    } else if (is_cut ? reach->unfit_us == 0 : has_stored_news(reach, facts, summary)) {
         reach->unfit_us = facts->now_us + NOTICE_US;
+        reach->n_down_ports = summary->n_down_ports;
         /* The other nodes probe now. They must not be the first to see a recovery. */
         health_repeat_failed(facts->health);
     }
+    reach->n_down_ports = MIN(reach->n_down_ports, summary->n_down_ports);
     is_unfit = reach->unfit_us != 0 && facts->now_us >= reach->unfit_us;
     reach->is_waiting = reach->unfit_us != 0 && !is_unfit;
     reach->has_failed = is_unfit && !is_cut;

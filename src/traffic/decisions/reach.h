@@ -25,7 +25,8 @@ struct reach {
     bool were_ports_up; /* At the last update. */
     int64_t version;    /* Of the record that SERVICE_ROUTES and STANDBY_PROBE have. */
     struct standby_probe *standby_probe;
-    uint64_t unfit_us; /* From then on a closed port makes this holder unfit. 0: no port does. */
+    uint64_t unfit_us;   /* From then on a closed port makes this holder unfit. 0: no port does. */
+    size_t n_down_ports; /* That UNFIT_US has waited for, and that are still down. */
     /* The node's probes have made it unfit as the holder, and haven't passed since. */
     bool has_failed;
     /* Losses of the address by HAS_FAILED, since the node last served all ports. */

@@ -418,6 +418,16 @@ static bool has_unwilling_successor(const struct vip *vip)
            !silence.speaker.is_stopping;
 }
 
+/* True: the successor of the floating VIP answers, and this node's own service fails. */
+static bool is_better_off(const struct vip *vip)
+{
+    struct silence silence;
+
+    return vip->floating != NULL && !floats_passes(vip) && vip->monitored.group != NULL &&
+           get_silence(vip->vips, vip->monitored.group, &silence) &&
+           silence.daemon_ms < FAILOVER_SILENT_MS;
+}
+
 /* A lease has room for only a few hundred refusals, so the wait for the leader lasts while
  * addresses move. */
 void vip_failover_confirm(struct vips *vips, uint64_t until_us, bool was_confirmed)
@@ -435,8 +445,9 @@ void vip_failover_confirm(struct vips *vips, uint64_t until_us, bool was_confirm
         uint64_t successor = vip->failover.successor;
 
         following = i->next;
-        if (!liveness_is_member(successor) || has_unwilling_successor(vip) ||
-            until_us >= all->takes_back_us) {
+        if (!liveness_is_member(successor) ||
+            ((has_unwilling_successor(vip) || until_us >= all->takes_back_us) &&
+             !is_better_off(vip))) {
             take_from(vip, successor, "The store confirms this node");
         }
     }

@@ -97,7 +97,8 @@ bool segments_turn(struct segments *segments, const bool has_heard_all[N_FRAME_S
                    const struct outlet *outlet);
 
 /* True: since the last call, some machine has been the first to answer after a daemon fell silent. That
- * daemon may have stood in for this node meanwhile, and may never say so. */
+ * daemon may have stood in for this node meanwhile, and may never say so. The return of a daemon without
+ * records counts, too. */
 bool segments_take_reunion(struct segments *segments);
 
 enum segment_fault segments_fault(const struct segments *segments, int interface);
