@@ -32,6 +32,11 @@ static const struct {
      "\"clock_skew_ms\":-7},{\"server_name\":\"n2\",\"known\":true,\"silent_ms\":0,\"lag\":0,"
      "\"clock_skew_ms\":0},{\"server_name\":\"n3\",\"known\":false,\"lag\":-1}],\"health\":{"
      "\"message\":\"Survives 1 more failure.\"}}"},
+    {"GET /internal/traffic/status",
+     "{\"members\":[{\"name\":\"n1\",\"held_addresses\":0},{\"name\":\"n2\",\"held_addresses\":3},"
+     "{\"name\":\"n3\",\"held_addresses\":2}],\"problems\":[{\"topic\":\"evacuation\","
+     "\"member\":\"n2\",\"addresses\":3,\"places\":[{\"project\":\"default\",\"network\":\"lan\","
+     "\"listen_address\":\"192.0.2.80\"}],\"cause\":\"It stays\",\"remedy\":\"Wait\"}]}"},
     {"GET /1.0/operations?project=default&recursion=1",
      "{\"running\":[{\"id\":\"u0\",\"class\":\"task\",\"metadata\":{\"serverName\":\"n4\"}}," TOKEN
      "]}"},
@@ -216,6 +221,18 @@ static void an_evacuation_says_that_the_node_still_stands_in(void **state)
     assert_string_equal(ctl_printed.err, "");
 }
 
+static void an_evacuation_names_the_addresses_that_stay(void **state)
+{
+    (void)state;
+    assert_int_equal(lbctl(SOCKET, "cluster", "evacuate", "n2", "--quiet"), 0);
+    assert_string_equal(ctl_printed.err,
+                        "Warning: lan 192.0.2.80 and 2 more on n2: It stays.\n    Wait.\n");
+    assert_int_equal(lbctl(SOCKET, "cluster", "evacuate", "n3", "--quiet"), 0);
+    assert_string_equal(
+        ctl_printed.err,
+        "Warning: n3 keeps 2 of its addresses. See `lbctl status` before you stop it.\n");
+}
+
 /* The words of a command line lie one behind the other. */
 static void roles_end_with_their_word(void **state)
 {
@@ -243,6 +260,7 @@ int main(void)
         TEST(members_are_shown_and_changed),
         TEST(orders_are_sent),
         TEST(an_evacuation_says_that_the_node_still_stands_in),
+        TEST(an_evacuation_names_the_addresses_that_stay),
         TEST(groups_are_listed),
         TEST(roles_end_with_their_word),
     };

@@ -1,6 +1,7 @@
 """The problems in the status and the metrics, and moves in the log. It plays the lbtrafficds."""
 import json
 import signal
+import subprocess
 import time
 
 import pytest
@@ -173,7 +174,81 @@ def test_a_member_may_only_vote(keep_for_test):
     mark.unlink()
     n3.restart(CURRENT)
     await_remedies(cluster)
+
+    step("members that don't answer may have one")
+    wait_for("the copy", lambda: FIRST in str(n3.get("/internal/traffic/status?consistency=local")))
     for node in nodes:
+        node.stop()
+        node.member.stop(signal.SIGKILL)
+
+    def attempt():
+        status = n3.get("/internal/traffic/status?consistency=local")
+        return "lease" in status["members"][2] and status
+    status = wait_for("the end of the start", attempt)
+    assert [each for each in status["problems"] if each["member"] == "n3"] == [], status
+
+
+def evacuate(member, name):
+    """Returns what the command says on standard error."""
+    def attempt():
+        result = subprocess.run([member.release.lbctl, "--socket", member.socket, "cluster",
+                                 "evacuate", name], capture_output=True, text=True)
+        if result.returncode != 0:
+            raise Failure(result.stderr)
+        assert result.stdout == f"Member {name} evacuated\n"
+        return result.stderr
+    return wait_for("the evacuation", attempt)
+
+
+def await_warning(member, cause):
+    """Waits for a status that passes the check, and returns its problem with CAUSE."""
+    problem, = (each for each in await_verdict(member, "served", cause)["problems"]
+                if cause in each["cause"])
+    return problem
+
+
+def places(problem):
+    return [place["listen_address"] for place in problem["places"]]
+
+
+def test_an_evacuated_member_that_serves(keep_for_test):
+    cluster = keep_for_test(running_cluster(CURRENT, CURRENT))
+    n1, n2 = cluster.members
+    refusal = [{"address": FIRST, "reason": "Its service fails", "by_check": True}]
+    write(n1, "POST", "/1.0/networks", LAN)
+    for each in FIRST, address(1):
+        write(n1, "POST", LBS, {"listen_address": each})
+    first = Node(n1)
+
+    step("a single node needs no member that only votes")
+    remedy = await_warning(n1, "lbtrafficd doesn't run on n2")["remedy"]
+    assert "Install lbstate-traffic on n2" in remedy and "lbctl cluster remove n2" in remedy
+
+    step("the command and the status name the address that stays")
+    second = Node(n2, refused=refusal, findings=[finding("unfit")])
+    said = f"lan {FIRST} on n1: n1 is evacuated, but keeps the address. On n2: Its service fails.\n"
+    # A slow machine can make n2 seem silent, which is another reason.
+    wait_for("the warning", lambda: f"Warning: {said}" in evacuate(n1, "n1"))
+    wait_for("one address", lambda: places(await_warning(n2, "keeps the address")) == [FIRST])
+
+    step("the finding of a holder isn't an error while a stand-in has that address")
+    first.set(phase="leaving")
+    wait_for("the move", lambda: holder(n2) == "n2")
+    second.set(answered=1)
+    await_verdict(n2, "unserved", "It is broken")
+    first.set(phase="serving",
+              stand_ins=[{"holder_id": second.id, "member_id": first.id, "addresses": 1}])
+    problem = await_warning(n2, "n1 stands in for the holder, n2")
+    assert "`lbctl cluster restore n1`" in problem["remedy"], problem
+    wait_for("its address", lambda: places(await_warning(n2, "n1 stands in")) == [FIRST])
+    wait_for("the stand-in", lambda: n2.lbctl("lb", "info", "lan", FIRST).startswith(
+        "Holder: n2, which doesn't serve it; n1 stands in\n"))
+
+    step("its finding about an address that it serves is one")
+    second.set(findings=[finding("unfit"), finding("unserved", address(1), "The other fails")])
+    wait_for("the error", lambda: [each["cause"] for each in problems(
+        await_verdict(n2, "unserved"), "error")] == ["The other fails"])
+    for node in first, second:
         node.stop()
 
 

@@ -14,8 +14,7 @@ static struct assignment_member find_standing(const struct store_assign_request 
     return (struct assignment_member){.standing = STANDING_KEEPING};
 }
 
-/* NULL: LEASE has no refusal of ADDRESS, and no finding that makes its node unfit. */
-static const char *find_fault(const struct lease *lease, const struct ip *address)
+const char *moves_find_fault(const struct lease *lease, const struct ip *address)
 {
     for (size_t i = 0; i < lease->body.n_refused; i++) {
         if (ip_compare(&lease->refused[i], address) == 0) {
@@ -54,7 +53,7 @@ static const char *find_reason(const struct traffic_move *move,
         return lease != NULL && lease->body.failure[0] != '\0' ? lease->body.failure
                                                                : "Its lbtrafficd is silent";
     }
-    fault = lease != NULL ? find_fault(lease, &move->ip) : NULL;
+    fault = lease != NULL ? moves_find_fault(lease, &move->ip) : NULL;
     if (fault != NULL) {
         return fault;
     }

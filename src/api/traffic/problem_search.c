@@ -118,6 +118,7 @@ static void find_stand_ins(struct problem_search *search, struct search_node *ho
     }
     holder->is_covered = n_most > 0 && holder->n_covered + n_own >= holder->n_assigned;
     holder->is_idle = holder->is_covered && n_own == 0;
+    holder->has_one_stand_in = n_most > 0 && n_most >= holder->n_covered;
 }
 
 /* No holder answers for such an address on a link. */

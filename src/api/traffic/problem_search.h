@@ -27,6 +27,7 @@ struct search_node {
     int64_t n_covered;                  /* Those that stand-ins have. */
     bool is_covered;                    /* It answers for the others, */
     bool is_idle;                       /* of which there are none. */
+    bool has_one_stand_in;              /* STAND_IN has all that are covered. */
     bool has_failing_stand_in;          /* That sends no report, but says so on the link. */
 
     bool replaces; /* It stands in for such a member. */

@@ -1,5 +1,6 @@
 #include "api/traffic/problems.h"
 
+#include "api/traffic/problem_evacuation.h"
 #include "api/traffic/problem_offers.h"
 #include "api/traffic/problem_ties.h"
 #include "records/traffic_records.h"
@@ -178,28 +179,44 @@ static const char *start_remedy(struct problem_search *search, const struct sear
     return search_say(search, "Start %s, or repair its network", node->name);
 }
 
-/* Failover takes two members with lbtrafficd. Further ones may be there only to vote. */
-static bool has_two_with_traffic(const struct problem_search *search)
+/* Only a member that answers can say that it has never had an lbtrafficd. */
+static size_t count_with_traffic(const struct problem_search *search)
 {
     size_t n = 0;
 
     for (size_t i = 0; i < search->n_nodes; i++) {
-        n += !search->nodes[i].seen->never_had_traffic;
+        n += !search->nodes[i].seen->never_had_traffic || !search->nodes[i].seen->is_online;
     }
-    return n >= 2;
+    return n;
+}
+
+/* NODE has never had an lbtrafficd. Beside a single node, its vote is of no use. */
+static const char *install_remedy(struct problem_search *search, const struct search_node *node)
+{
+    const char *install =
+        search_say(search, "Install lbstate-traffic on %s, and start lbtrafficd", node->name);
+
+    if (search->n_nodes != 2 || count_with_traffic(search) != 1) {
+        return install;
+    }
+    return search_say(search,
+                      "%s. If %s only votes, run `lbctl cluster remove %s` instead: its failure "
+                      "would stop writes",
+                      install, node->name, node->name);
 }
 
 /* NODE is online and has no address, and its lbtrafficd doesn't run. */
 static void check_missing_daemon(struct problem_search *search, const struct search_node *node)
 {
-    if (node->seen->never_had_traffic && has_two_with_traffic(search)) {
+    /* Failover takes two members with lbtrafficd. Further ones may be there only to vote. */
+    if (node->seen->never_had_traffic && count_with_traffic(search) >= 2) {
         return;
     }
     search_add(
         search, PROBLEM_WARNING, TOPIC_MEMBER, node,
         search_say(search, "lbtrafficd doesn't run on %s, which can't take addresses", node->name),
         node->seen->never_had_traffic
-            ? search_say(search, "Install lbstate-traffic on %s, and start lbtrafficd", node->name)
+            ? install_remedy(search, node)
             : search_say(search, "%s. For a member that only votes, see doc/cluster.md",
                          start_remedy(search, node)));
 }
@@ -312,12 +329,25 @@ static void check_refusals(struct problem_search *search, struct search_node *no
     }
 }
 
+/* True: NODE, which is the holder, doesn't answer for HOLDING. A stranded address tells that only
+ * while a leader would end the stranding. */
+static bool has_let_go(const struct problem_search *search, const struct search_node *node,
+                       const struct traffic_holding *holding)
+{
+    for (size_t i = 0; node->body != NULL && i < node->body->n_refused; i++) {
+        if (search_find_named(search, node->body->refused[i].address) == holding) {
+            return true;
+        }
+    }
+    return holding->is_stranded && search->request->roster.has_leader;
+}
+
 /* True: clients of HOLDING go to NODE, which has FINDING about it. */
 static bool gets_clients(const struct problem_search *search, const struct search_node *node,
                          const struct lease_finding *finding, const struct traffic_holding *holding)
 {
     if (holding->member_id == node->stored->id) {
-        return !node->is_idle;
+        return !node->is_idle && !(node->is_covered && has_let_go(search, node, holding));
     }
     for (size_t i = 0; i < search->n_nodes && finding->stands_in; i++) {
         if (search->nodes[i].stored->id == holding->member_id) {
@@ -389,6 +419,46 @@ static void check_answers(struct problem_search *search, struct search_node *nod
     }
 }
 
+/* A leader records no move to an evacuated member, and only a leader can restore one. */
+static const char *stand_in_remedy(struct problem_search *search, const struct search_node *node)
+{
+    const char *name = node->stand_in->name;
+
+    if (!node->stand_in->stored->is_evacuated) {
+        return search_say(search, "Repair %s. A leader will record the move", node->name);
+    }
+    return search_say(search,
+                      "Keep %s running, and repair %s. %s is evacuated, so it becomes the holder "
+                      "only after `lbctl cluster restore %s`%s",
+                      name, node->name, name, name,
+                      search->request->roster.has_leader ? "" : ", which needs a majority");
+}
+
+/* Leases only count the addresses of a stand-in. So PROBLEM, which may be NULL, gets those that NODE
+ * doesn't serve, if stand-ins have all of them. */
+static void add_covered(struct problem_search *search, struct traffic_problem *problem,
+                        const struct search_node *node)
+{
+    if (node->n_covered == node->n_assigned) {
+        add_holdings(search, problem, node, false);
+    } else if (node->is_covered && node->n_covered == node->n_assigned - node->n_held) {
+        add_holdings(search, problem, node, true);
+    } else if (node->is_covered && node->body != NULL) {
+        for (size_t i = 0; i < node->body->n_refused; i++) {
+            const char *address = node->body->refused[i].address;
+            const struct traffic_holding *holding = search_find_named(search, address);
+
+            if (holding != NULL && holding->member_id == node->stored->id &&
+                search_find_routed(search, address) == NULL) {
+                problem_add_place(problem, &holding->place);
+            }
+        }
+    }
+    if (problem != NULL) {
+        problem->n_addresses = node->n_covered;
+    }
+}
+
 static void check_stand_ins(struct problem_search *search, const struct search_node *node)
 {
     const char *name = node->stand_in->name;
@@ -402,16 +472,11 @@ static void check_stand_ins(struct problem_search *search, const struct search_n
                       "one of its addresses fail",
                       name, node->name),
                   search_say(search, "Run `lbctl status` on %s, or see its log", name))
-            : search_add(
-                  search, PROBLEM_WARNING, TOPIC_HOLDER, node,
-                  search_say(search, "%s stands in for the holder, %s", name, node->name),
-                  search_say(search, "Repair %s. A leader will record the move", node->name));
+            : search_add(search, PROBLEM_WARNING, TOPIC_HOLDER, node,
+                         search_say(search, "%s stands in for the holder, %s", name, node->name),
+                         stand_in_remedy(search, node));
 
-    if (node->n_covered == node->n_assigned) {
-        add_holdings(search, problem, node, false);
-    } else if (problem != NULL) {
-        problem->n_addresses = node->n_covered;
-    }
+    add_covered(search, problem, node);
 }
 
 static void check_lbtrafficd(struct problem_search *search, struct search_node *node)
@@ -620,6 +685,12 @@ int problems_find(struct store_request *request, struct store_tx *tx, struct err
     }
     memset(&r->problems, 0, sizeof r->problems);
     search_prepare_nodes(&search);
+    for (size_t i = 0; i < search.n_nodes; i++) {
+        const struct search_node *node = &search.nodes[i];
+
+        r->stand_ins[i] =
+            node->is_covered && node->has_one_stand_in ? node->stand_in->stored->name : NULL;
+    }
     if (!r->omits_cluster) {
         check_cluster(&search);
         check_votes(&search);
@@ -629,6 +700,7 @@ int problems_find(struct store_request *request, struct store_tx *tx, struct err
     if (r->summary.summary.n_addresses > 0) {
         search_prepare_named(&search);
         check_unassigned(&search);
+        problem_evacuation_check(&search);
         for (size_t i = 0; i < search.n_nodes; i++) {
             check_lbtrafficd(&search, &search.nodes[i]);
         }

@@ -18,6 +18,9 @@ struct problems_request {
     struct traffic_problems problems; /* Output; in the request's arena, and in the roster. */
     /* Output: an enum offer_rank for each listed address and each member of the summary. */
     uint8_t listed_ranks[TRAFFIC_LISTED_MAX][MEMBERS_MAX];
+    /* Output, for each member of the summary: the name of the one member that answers for all
+     * addresses that this one doesn't serve, or NULL. */
+    const char *stand_ins[MEMBERS_MAX];
 };
 
 /* For store_request.run of a read. It also fills the summary. Errors are those of the store. */

@@ -36,9 +36,11 @@ static int read_status(struct store_request *request, struct store_tx *tx, struc
     return rv != ERROR_NONE ? rv : store_marked_backends(tx, r->marked, error);
 }
 
-static void write_members(struct json_writer *w, const struct traffic_members *members,
-                          const struct roster *roster)
+static void write_members(struct json_writer *w, const struct problems_request *found)
 {
+    const struct traffic_members *members = &found->summary.summary.members;
+    const struct roster *roster = &found->roster;
+
     json_write_array_begin(w);
     for (size_t i = 0; i < members->n; i++) {
         const struct traffic_member *member = &members->all[i];
@@ -49,6 +51,9 @@ static void write_members(struct json_writer *w, const struct traffic_members *m
         json_write_member(w, "name", member->name);
         json_write_bool_member(w, "evacuated", member->is_evacuated);
         json_write_integer_member(w, "held_addresses", member->n_held);
+        if (found->stand_ins[i] != NULL) {
+            json_write_member(w, "stand_in", found->stand_ins[i]);
+        }
         json_write_bool_member(w, "online", seen->is_online);
         if (roster->is_confirmed) {
             json_write_bool_member(w, "leads", seen->leads);
@@ -173,7 +178,7 @@ static void finish_status(struct api_call *call, struct store_request *done)
     json_write_integer_member(w, "unknown_addresses", r->found.problems.n_unknown);
     json_write_integer_member(w, "offline_targets", summary->n_offline);
     json_write_key(w, "members");
-    write_members(w, &summary->members, &r->found.roster);
+    write_members(w, &r->found);
     write_lists(w, &r->found);
     write_backends(w, "inactive_backends", "inactive", &r->marked[MARK_INACTIVE]);
     write_backends(w, "weighted_backends", "weighted", &r->marked[MARK_WEIGHTED]);

@@ -76,18 +76,19 @@ static json_t *judge_member(const json_t *member, const char *address)
     return new_report(member, "ok", find_warning(lease, address));
 }
 
-/* Adds "members" to INFO, unless the socket is the one for readers, which has no status. */
-static int add_members(struct ctl *ctl, const char *address, json_t *info,
+/* Adds "members" and "stand_in" to INFO, unless the socket is the one for readers, which has no status. */
+static int add_members(struct traffic_reader *reader, const char *address, json_t *info,
                        struct lbstate_error *error)
 {
     json_t *status = NULL;
     const json_t *members;
     json_t *reports;
-    int rv = traffic_read_status(ctl, &status, error);
+    int rv = traffic_read_optional_status(reader, &status, error);
 
-    if (rv != LBSTATE_OK) {
-        return rv == LBSTATE_REFUSED && error->http_status == 403 ? LBSTATE_OK : rv;
+    if (rv != LBSTATE_OK || status == NULL) {
+        return rv;
     }
+    traffic_add_stand_in(info, status);
     members = json_object_get(status, "members");
     reports = json_array();
     xjson_set(info, "members", reports);
@@ -121,7 +122,7 @@ static int print_text(struct ctl *ctl, const json_t *info, const json_t *record,
     const json_t *members = json_object_get(info, "members");
     struct buffer text = {0};
 
-    traffic_text_holder_line(&text, json_object_get(info, "holder"));
+    traffic_text_holder_line(&text, info);
     if (member_is_true(config, "healthcheck")) {
         buffer_append_string(&text, "Service: each member checks its own port ");
         traffic_text_member(&text, config, "healthcheck.port");
@@ -150,8 +151,9 @@ int verb_address_info(struct ctl *ctl, struct lbstate_error *error)
     rv = rv != LBSTATE_OK ? rv : traffic_read_record(&reader, &record, error);
     rv = rv != LBSTATE_OK ? rv : traffic_read_holder(&reader, &info, error);
     /* The record has the spelling that leases have. */
-    rv = rv != LBSTATE_OK ? rv
-                          : add_members(ctl, member_text(record, "listen_address"), info, error);
+    rv = rv != LBSTATE_OK
+             ? rv
+             : add_members(&reader, member_text(record, "listen_address"), info, error);
     if (rv == LBSTATE_OK) {
         json_object_del(info, "health"); /* Only load balancers have it. */
         xjson_set(info, "own_view", json_boolean(reader.is_own_view));

@@ -141,8 +141,9 @@ static int ask(const struct traffic_reader *reader, json_t *info, struct traffic
 int backend_figures_add(const struct traffic_reader *reader, json_t *info, const json_t *lb,
                         struct lbstate_error *error)
 {
-    struct traffic_question question = {.member =
-                                            member_text(json_object_get(info, "holder"), "member")};
+    const char *holder = member_text(json_object_get(info, "holder"), "member");
+    const char *stand_in = member_text(info, "stand_in");
+    struct traffic_question question = {.member = stand_in[0] != '\0' ? stand_in : holder};
     const json_t *backends = json_object_get(lb, "backends");
     const json_t *health = json_object_get(info, "backend_health");
     int rv = ask(reader, info, &question, error);

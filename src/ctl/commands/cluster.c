@@ -4,6 +4,8 @@
 #include "ctl/commands/edit.h"
 #include "ctl/reach.h"
 #include "ctl/commands/record.h"
+#include "ctl/commands/status_problems.h"
+#include "ctl/commands/traffic_read.h"
 #include "ctl/io/text.h"
 #include "ctl/io/xjson.h"
 
@@ -186,6 +188,40 @@ static void warn_of_single_voter(struct ctl *ctl, const char *name)
     json_decref(status);
 }
 
+/* Asks the leader, because this member's copy may lack the moves. A leader of 0.3.0 only counts the
+ * addresses that stay, and an older one has no status. */
+static void warn_of_kept_addresses(struct ctl *ctl, const char *name)
+{
+    struct lbstate_error error;
+    struct buffer text = {0};
+    json_int_t n_held;
+    json_t *status;
+
+    if (record_get(ctl, "/internal/traffic/status", &status, NULL, &error) != LBSTATE_OK) {
+        if (error.code != LBSTATE_REFUSED || error.http_status != 404) {
+            buffer_printf(&text,
+                          "It is unknown whether addresses stay on %s: %s. See `lbctl status` "
+                          "before you stop it.",
+                          name, error.message);
+            print_remark(ctl, "Warning", &text);
+        }
+        return;
+    }
+    n_held = member_integer(traffic_find_member(status, name), "held_addresses");
+    if (status_problems_append_kept(&text, status, name)) {
+        fflush(ctl->out);
+        fputs(xalloc_string(&text), ctl->err);
+        buffer_close(&text);
+    } else if (n_held > 0) {
+        buffer_printf(&text,
+                      "%s keeps %" JSON_INTEGER_FORMAT " of its addresses. See `lbctl status` "
+                      "before you stop it.",
+                      name, n_held);
+        print_remark(ctl, "Warning", &text);
+    }
+    json_decref(status);
+}
+
 int verb_cluster_evacuate(struct ctl *ctl, struct lbstate_error *error)
 {
     const char *name = ctl->arguments->words[0];
@@ -206,6 +242,7 @@ int verb_cluster_evacuate(struct ctl *ctl, struct lbstate_error *error)
         print_remark(ctl, "Note", &text);
     }
     warn_of_single_voter(ctl, name);
+    warn_of_kept_addresses(ctl, name);
     return LBSTATE_OK;
 }
 

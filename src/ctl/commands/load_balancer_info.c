@@ -90,7 +90,7 @@ static int print_holder(struct ctl *ctl, const json_t *info, struct lbstate_erro
     struct buffer text = {0};
     int rv;
 
-    traffic_text_holder_line(&text, json_object_get(info, "holder"));
+    traffic_text_holder_line(&text, info);
     offerers_append(&text, json_object_get(info, "offers"));
     rv = traffic_text_print(ctl, &text, error);
     return rv != LBSTATE_OK ? rv : backend_figures_print(ctl, info, error);
@@ -145,6 +145,18 @@ static int print_info(struct ctl *ctl, const json_t *info, const json_t *lb,
     return rv != LBSTATE_OK ? rv : print_health(ctl, info, lb, error);
 }
 
+/* Only a stranded address is worth the time that the status takes. */
+static int add_stand_in(struct traffic_reader *reader, json_t *info, struct lbstate_error *error)
+{
+    json_t *status = NULL;
+    int rv = traffic_is_stranded(info) ? traffic_read_optional_status(reader, &status, error)
+                                       : LBSTATE_OK;
+
+    traffic_add_stand_in(info, status);
+    json_decref(status);
+    return rv;
+}
+
 /* Adds what only lbstate has to INFO, which is Incus' state. A daemon of an earlier release refuses
  * these requests, and *RET_LB then stays NULL. */
 static int add_traffic(struct traffic_reader *reader, json_t *info, json_t **ret_lb,
@@ -161,7 +173,8 @@ static int add_traffic(struct traffic_reader *reader, json_t *info, json_t **ret
         if (json_object_update(info, traffic) != 0) {
             xalloc_die();
         }
-        rv = backend_figures_add(reader, info, *ret_lb, error);
+        rv = add_stand_in(reader, info, error);
+        rv = rv != LBSTATE_OK ? rv : backend_figures_add(reader, info, *ret_lb, error);
     }
     json_decref(traffic);
     if (rv == LBSTATE_OK && reader->is_own_view) {

@@ -3,6 +3,7 @@
 #include "ctl/commands/record.h"
 #include "ctl/commands/traffic_text.h"
 
+#include <stdint.h>
 #include <string.h>
 
 #define PROBLEMS_SHOWN_MAX 8 /* Of each severity. */
@@ -11,7 +12,7 @@
 #define NO_VERDICT                                                                                 \
     "lbstated has an older release on this member or the leader, and names no problems"
 
-static void append_places(struct buffer *out, const json_t *problem)
+static void append_places(struct buffer *out, const json_t *problem, size_t n_max)
 {
     const json_t *places = json_object_get(problem, "places");
     const char *member = member_text(problem, "member");
@@ -19,7 +20,7 @@ static void append_places(struct buffer *out, const json_t *problem)
     bool has_member = member[0] != '\0' && strcmp(member, "none") != 0;
     size_t n = 0;
 
-    for (; n < json_array_size(places) && n < PLACES_SHOWN_MAX; n++) {
+    for (; n < json_array_size(places) && n < n_max; n++) {
         buffer_append_string(out, n > 0 ? ", " : "");
         traffic_text_place(out, json_array_get(places, n));
     }
@@ -33,6 +34,15 @@ static void append_places(struct buffer *out, const json_t *problem)
     buffer_append_string(out, n > 0 || has_member ? ": " : "");
 }
 
+static void append_problem(struct buffer *out, const json_t *problem, size_t n_places_max)
+{
+    append_places(out, problem, n_places_max);
+    traffic_text_member(out, problem, "cause");
+    buffer_append_string(out, ".\n    ");
+    traffic_text_member(out, problem, "remedy");
+    buffer_append_string(out, ".\n");
+}
+
 static void append_severity(struct buffer *out, const json_t *problems, const char *severity,
                             const char *label)
 {
@@ -43,11 +53,7 @@ static void append_severity(struct buffer *out, const json_t *problems, const ch
 
         if (member_is(problem, "severity", severity) && n++ < PROBLEMS_SHOWN_MAX) {
             buffer_printf(out, "  %s: ", label);
-            append_places(out, problem);
-            traffic_text_member(out, problem, "cause");
-            buffer_append_string(out, ".\n    ");
-            traffic_text_member(out, problem, "remedy");
-            buffer_append_string(out, ".\n");
+            append_problem(out, problem, PLACES_SHOWN_MAX);
         }
     }
     if (n > PROBLEMS_SHOWN_MAX) {
@@ -69,6 +75,23 @@ void status_problems_append(struct buffer *out, const json_t *status)
         append_severity(out, problems, "warning", "Warning");
         buffer_append_char(out, '\n');
     }
+}
+
+bool status_problems_append_kept(struct buffer *out, const json_t *status, const char *name)
+{
+    const json_t *problems = json_object_get(status, "problems");
+    bool has_any = false;
+
+    for (size_t i = 0; i < json_array_size(problems); i++) {
+        const json_t *problem = json_array_get(problems, i);
+
+        if (member_is(problem, "topic", "evacuation") && member_is(problem, "member", name)) {
+            buffer_append_string(out, "Warning: ");
+            append_problem(out, problem, SIZE_MAX);
+            has_any = true;
+        }
+    }
+    return has_any;
 }
 
 int status_problems_check(const json_t *status, struct lbstate_error *error)

@@ -10,6 +10,10 @@
 /* Appends the first problems of each severity, and an empty line; nothing if there are none. */
 void status_problems_append(struct buffer *out, const json_t *status);
 
+/* Appends the warnings about the addresses that the evacuated member NAME keeps. False: STATUS has
+ * none. */
+bool status_problems_append_kept(struct buffer *out, const json_t *status, const char *name);
+
 /* LBSTATE_REFUSED: an address or a port isn't served, or that is unknown. */
 int status_problems_check(const json_t *status, struct lbstate_error *error);
 

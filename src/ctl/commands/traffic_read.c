@@ -4,6 +4,7 @@
 #include "base/xalloc.h"
 #include "client/call.h"
 #include "ctl/commands/record.h"
+#include "ctl/io/xjson.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -84,13 +85,28 @@ static int read_path(struct traffic_reader *reader, char *path, json_t **ret_obj
     return rv;
 }
 
-int traffic_read_status(struct ctl *ctl, json_t **ret_status, struct lbstate_error *error)
+static int read_status(struct traffic_reader *reader, json_t **ret_status,
+                       struct lbstate_error *error)
 {
-    struct traffic_reader reader = {.ctl = ctl};
     char *path;
     int rv = lbstate_path(&path, error, "internal", "traffic", "status", NULL);
 
-    return rv != LBSTATE_OK ? rv : read_path(&reader, path, ret_status, error);
+    return rv != LBSTATE_OK ? rv : read_path(reader, path, ret_status, error);
+}
+
+int traffic_read_status(struct ctl *ctl, json_t **ret_status, struct lbstate_error *error)
+{
+    struct traffic_reader reader = {.ctl = ctl};
+
+    return read_status(&reader, ret_status, error);
+}
+
+int traffic_read_optional_status(struct traffic_reader *reader, json_t **ret_status,
+                                 struct lbstate_error *error)
+{
+    int rv = read_status(reader, ret_status, error);
+
+    return rv == LBSTATE_REFUSED && error->http_status == 403 ? LBSTATE_OK : rv;
 }
 
 int traffic_read_record(struct traffic_reader *reader, json_t **ret_object,
@@ -124,6 +140,34 @@ int traffic_read_holder(struct traffic_reader *reader, json_t **ret_object,
                           reader->collection, words[1], NULL);
 
     return rv != LBSTATE_OK ? rv : read_path(reader, path, ret_object, error);
+}
+
+const json_t *traffic_find_member(const json_t *status, const char *name)
+{
+    const json_t *members = json_object_get(status, "members");
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        if (member_is(json_array_get(members, i), "name", name)) {
+            return json_array_get(members, i);
+        }
+    }
+    return NULL;
+}
+
+bool traffic_is_stranded(const json_t *info)
+{
+    return member_flag(json_object_get(info, "holder"), "stranded") &&
+           json_object_get(info, "bgp_members") == NULL;
+}
+
+void traffic_add_stand_in(json_t *info, const json_t *status)
+{
+    const char *holder = member_text(json_object_get(info, "holder"), "member");
+    const char *stand_in = member_text(traffic_find_member(status, holder), "stand_in");
+
+    if (traffic_is_stranded(info) && stand_in[0] != '\0') {
+        xjson_set(info, "stand_in", json_string(stand_in));
+    }
 }
 
 static void on_answer(void *data, const struct lbstate_response *response,

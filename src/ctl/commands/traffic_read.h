@@ -15,6 +15,11 @@ struct traffic_reader {
     bool is_own_view;       /* No leader has answered in time. Later reads don't wait for one. */
 };
 
+/* Like traffic_read_status(), but doesn't wait again for a leader that hasn't answered READER. The
+ * socket for readers has no status: there it succeeds, and leaves *RET_STATUS alone. */
+int traffic_read_optional_status(struct traffic_reader *reader, json_t **ret_status,
+                                 struct lbstate_error *error);
+
 /* These get an object about the address that the first two words name, for json_decref(). Their
  * errors are those of lbstate_call(). */
 
@@ -29,6 +34,15 @@ int traffic_read_state(struct traffic_reader *reader, json_t **ret_object,
 /* "served", "holder" and "health". With BGP also "bgp_members", which are all. */
 int traffic_read_holder(struct traffic_reader *reader, json_t **ret_object,
                         struct lbstate_error *error);
+
+/* NULL: STATUS has no member with that NAME. */
+const json_t *traffic_find_member(const json_t *status, const char *name);
+
+/* True: INFO, which traffic_read_holder() has got, has a holder on a link that doesn't serve. */
+bool traffic_is_stranded(const json_t *info);
+
+/* Adds "stand_in" to INFO if its holder is stranded, and STATUS names the member that answers. */
+void traffic_add_stand_in(json_t *info, const json_t *status);
 
 /* A question to the lbtrafficd of MEMBER. */
 struct traffic_question {

@@ -73,13 +73,20 @@ void traffic_text_holder(struct buffer *out, const json_t *holder)
     }
 }
 
-void traffic_text_holder_line(struct buffer *out, const json_t *holder)
+void traffic_text_holder_line(struct buffer *out, const json_t *info)
 {
+    const json_t *holder = json_object_get(info, "holder");
+
     buffer_append_string(out, "Holder: ");
     if (json_is_object(holder)) {
         traffic_text_holder(out, holder);
     } else {
         buffer_append_string(out, "none; see `lbctl status`");
+    }
+    if (json_object_get(info, "stand_in") != NULL) {
+        buffer_append_string(out, "; ");
+        traffic_text_member(out, info, "stand_in");
+        buffer_append_string(out, " stands in");
     }
     buffer_append_char(out, '\n');
 }

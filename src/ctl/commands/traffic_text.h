@@ -25,8 +25,8 @@ void traffic_text_transition(struct buffer *out, const json_t *target);
 /* Appends the member of HOLDER and its time, or that it is stranded. */
 void traffic_text_holder(struct buffer *out, const json_t *holder);
 
-/* Appends the line "Holder: ...". HOLDER is no object if there is none. */
-void traffic_text_holder_line(struct buffer *out, const json_t *holder);
+/* Appends the line "Holder: ..." for the members "holder" and "stand_in" of INFO. */
+void traffic_text_holder_line(struct buffer *out, const json_t *info);
 
 /* Prints and closes TEXT, which is escaped already. */
 int traffic_text_print(struct ctl *ctl, struct buffer *text, struct lbstate_error *error);

@@ -134,11 +134,12 @@ const struct verb verbs_cluster[] = {
      .n_words_min = 1,
      .n_words_max = 1,
      .notes =
-         "Returns when the member can be stopped. Its vote goes to another member. In a cluster\n"
-         "of three it keeps the vote, and no other member may fail while it is stopped. In a\n"
-         "cluster of two the other member confirms changes alone, and this one copies them while\n"
-         "it runs. It still stands in while no other node answers, unless you stop its\n"
-         "lbtrafficd. lbctl cluster restore ends the maintenance.",
+         "Returns when the member can be stopped, unless it warns of addresses that stay because\n"
+         "no other member can serve them. The vote goes to another member. In a cluster of three\n"
+         "the member keeps it, and no other member may fail while it is stopped. In a cluster of\n"
+         "two the other member confirms changes alone, and this one copies them while it runs.\n"
+         "It still stands in while no other node answers, unless you stop its lbtrafficd.\n"
+         "lbctl cluster restore ends the maintenance.",
      .example = "lbctl cluster evacuate n2"},
     {.name = "get",
      .summary = "Print the value of a config key of a member",

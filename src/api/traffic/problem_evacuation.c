@@ -1,0 +1,120 @@
+#include "api/traffic/problem_evacuation.h"
+
+#include "api/traffic/moves.h"
+
+#define TOPIC "evacuation"
+
+/* Each address may have its own cause, and the list of warnings needs room for others. */
+#define EXPLAINED_MAX 20
+
+static bool has_route(const struct lease *lease, const struct ip *address)
+{
+    for (size_t i = 0; i < lease->body.n_routes; i++) {
+        if (ip_subnet_contains(&lease->routes[i], address)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns why NODE doesn't take ADDRESS from an evacuated holder. */
+static const char *find_reason(const struct search_node *node, const struct ip *address)
+{
+    const char *fault;
+
+    if (node->stored->is_evacuated) {
+        return "It is evacuated, too";
+    }
+    if (!node->is_running) {
+        return "Its lbtrafficd sends no report";
+    }
+    if (node->body->failure[0] != '\0') {
+        return node->body->failure;
+    }
+    if (node->body->phase != LEASE_SERVING) {
+        return "Its lbtrafficd is starting or stopping";
+    }
+    fault = moves_find_fault(node->seen->lease, address);
+    if (fault != NULL) {
+        return fault;
+    }
+    if (!has_route(node->seen->lease, address)) {
+        return "It has no working interface for the address";
+    }
+    if (node->body->omits_unfit) {
+        return "It has more faults than fit into its report";
+    }
+    return node->body->level < LEASE_LEVEL
+               ? "Its lbtrafficd may be too old for the record"
+               : "It reports no fault, so the address is about to move, or " TIES_WITH_KEY
+                 " ties it to one that stays";
+}
+
+/* ADDRESS is NULL for those that aren't explained. */
+static struct traffic_problem *warn(struct problem_search *search, const struct search_node *holder,
+                                    const char *address)
+{
+    const char *cause = search_say(search, "%s is evacuated, but keeps the address", holder->name);
+    struct ip ip;
+
+    for (size_t i = 0; i < search->n_nodes && address != NULL && ip_parse(address, &ip); i++) {
+        const struct search_node *node = &search->nodes[i];
+
+        if (node != holder) {
+            cause = search_say(search, "%s. On %s: %s", cause, node->name, find_reason(node, &ip));
+        }
+    }
+    return search_add(search, PROBLEM_WARNING, TOPIC, holder, cause,
+                      search_say(search,
+                                 "Clients may fail if %s stops. Keep it running until another "
+                                 "member has taken the address",
+                                 holder->name));
+}
+
+/* HOLDER doesn't serve its stranded addresses, and other problems name those. */
+static bool keeps(const struct search_node *holder, const struct traffic_holding *holding)
+{
+    return holding->member_id == holder->stored->id && !holding->is_stranded;
+}
+
+/* Addresses beyond EXPLAINED_MAX count for the cause of the last one. */
+static void check_holder(struct problem_search *search, const struct search_node *holder)
+{
+    struct traffic_holdings holdings = {0};
+    struct traffic_problem *last = NULL;
+    int64_t n_explained = 0;
+
+    if (search->rv == ERROR_NONE) {
+        search->rv = traffic_places_of_member(search->tx, holder->stored->id, false, EXPLAINED_MAX,
+                                              &holdings, search->error);
+    }
+    for (size_t i = 0; i < holdings.n + search->routed.n && n_explained < EXPLAINED_MAX; i++) {
+        const struct traffic_holding *holding =
+            i < holdings.n ? &holdings.all[i] : &search->routed.all[i - holdings.n].holding;
+
+        if (keeps(holder, holding)) {
+            last = warn(search, holder, holding->place.address);
+            problem_add_place(last, &holding->place);
+            n_explained++;
+        }
+    }
+    if (n_explained == 0) {
+        last = warn(search, holder, NULL);
+    }
+    if (last != NULL) {
+        last->n_addresses += holder->stored->n_held - n_explained;
+    }
+}
+
+void problem_evacuation_check(struct problem_search *search)
+{
+    for (size_t i = 0; i < search->n_nodes; i++) {
+        const struct search_node *node = &search->nodes[i];
+
+        /* A holder that has stopped already has other problems. */
+        if (node->stored->is_evacuated && node->stored->n_held > 0 && !node->is_idle &&
+            (node->is_running || node->is_heard)) {
+            check_holder(search, node);
+        }
+    }
+}
