@@ -13,19 +13,24 @@ struct census {
     unsigned n_voters;
     unsigned n_answering; /* Able to agree to a change. */
     unsigned n_staying;   /* Online and eligible. */
-    unsigned n_offline;   /* Offline and eligible. */
-    unsigned n_evacuated; /* Evacuated, and may vote again after their return. */
+    unsigned n_evacuated; /* Online and evacuated, as in can_return(). */
+    unsigned n_offline;   /* Offline, and eligible or evacuated. */
 
-    unsigned n_free;     /* Online and eligible members without a vote. */
-    unsigned n_eligible; /* Members with a vote or without. */
+    /* Online members without a vote. */
+    unsigned n_free; /* Eligible. */
+    unsigned n_free_evacuated;
+
+    /* Members with a vote or without. */
+    unsigned n_eligible;
+    bool has_evacuated;
 
     unsigned n_standbys;      /* Without the extra ones. */
     unsigned n_good_standbys; /* Online and eligible. */
 
     /* Wanted voters. */
     unsigned want_online;    /* Online and eligible. */
+    unsigned want_evacuated; /* Online and evacuated. */
     unsigned want_offline;   /* Offline ones that keep their votes for lack of a replacement. */
-    unsigned want_evacuated; /* Evacuated ones. */
 };
 
 static bool is_eligible(const struct roles_member *member)
@@ -47,7 +52,8 @@ static bool is_online(const struct census *census, const struct roles_member *me
 /* True: the member needs the log to recover, whatever the number of stand-bys. */
 static bool is_recovering(const struct roles_member *member)
 {
-    return member->stalled && member->online && !member->disk_full && is_eligible(member);
+    return member->stalled && member->online && !member->disk_full &&
+           (is_eligible(member) || can_return(member));
 }
 
 /* True: the member is evacuated, and without its copy the records would be on one disk only. */
@@ -103,15 +109,18 @@ static void count(struct census *census)
         const struct roles_member *member = &census->members[i];
         bool online = is_online(census, member);
         bool eligible = is_eligible(member);
+        bool evacuated = can_return(member);
         bool votes = member->role == RAFT_VOTER;
 
         census->n_voters += votes;
         census->n_answering += votes && is_answering(census, member);
         census->n_staying += votes && online && eligible;
-        census->n_offline += votes && !online && eligible;
-        census->n_evacuated += votes && can_return(member);
+        census->n_evacuated += votes && online && evacuated;
+        census->n_offline += votes && !online && (eligible || evacuated);
         census->n_free += !votes && online && eligible;
+        census->n_free_evacuated += !votes && online && evacuated;
         census->n_eligible += eligible;
+        census->has_evacuated |= evacuated;
         census->n_good_standbys += member->role == RAFT_STANDBY && online && eligible;
     }
     /* Which stand-bys are extra depends on the counts above. */
@@ -127,29 +136,37 @@ static unsigned odd_or_two(unsigned n)
     return n == 2 || n % 2 == 1 || n == 0 ? n : n - 1;
 }
 
+/* Returns the number of voters for the case that all members are online. */
+static unsigned count_places(const struct census *census, const struct roles_config *config)
+{
+    unsigned max = config->max_voters == 0 ? 1 : (config->max_voters - 1) / 2 * 2 + 1;
+    unsigned n = census->n_eligible;
+
+    /* A vote that makes an even number odd doesn't enlarge the majority, so it costs nothing while
+     * its member is stopped. */
+    return odd_or_two(smaller(max, n % 2 == 0 && census->has_evacuated ? n + 1 : n));
+}
+
 /* Sets the wanted numbers of voters. */
 static void set_wanted(struct census *census, const struct roles_config *config)
 {
-    unsigned max = config->max_voters == 0 ? 1 : (config->max_voters - 1) / 2 * 2 + 1;
-    unsigned wanted = odd_or_two(smaller(max, census->n_eligible));
-    unsigned online = smaller(wanted, census->n_staying + census->n_free);
-    unsigned kept = smaller(census->n_offline, wanted - online);
+    unsigned online = census->n_staying + census->n_free;
+    unsigned evacuated = census->n_evacuated + census->n_free_evacuated;
+    unsigned n =
+        odd_or_two(smaller(count_places(census, config), online + evacuated + census->n_offline));
 
-    /* An offline voter without a replacement keeps its vote, unless that makes the number even,
-     * or the majority too large once evacuated members have lost their votes. */
-    if (kept > 0 && odd_or_two(online + kept) != online + kept) {
-        kept--;
+    /* Evacuated members may be stopped, so the others should have a majority without them. */
+    while (n > 3 && online < majority_of(n)) {
+        n -= 2;
     }
-    while (kept > 0 && online < majority_of(online + kept)) {
-        kept--;
+    /* Three voters stay for as long as two are online: one would confirm changes on one disk. */
+    if (online < 2 && (n < 3 || census->n_voters < 3 || online + evacuated < 2)) {
+        n = online;
     }
-    if (kept == 0) {
-        online = odd_or_two(online);
-    }
-    census->want_online = online;
-    census->want_offline = kept;
-    /* Two voters depend on each other. An evacuated third one can replace either. */
-    census->want_evacuated = online == 2 && kept == 0 && census->n_evacuated > 0;
+    census->want_online = smaller(n, online);
+    census->want_evacuated = smaller(n - census->want_online, evacuated);
+    census->want_offline = n - census->want_online - census->want_evacuated;
+    assert(census->want_offline <= census->n_offline);
 }
 
 static unsigned count_wanted(const struct census *census)
@@ -174,15 +191,17 @@ static bool is_better_candidate(const struct census *census, enum raft_role role
     return a->id < b->id;
 }
 
-/* Returns the best member for ROLE among those with a lesser one; NULL: none is suitable. */
-static const struct roles_member *find_candidate(const struct census *census, enum raft_role role)
+/* Returns the best member for ROLE among those that have a lesser one and that MATCHES finds; NULL:
+ * none is suitable. */
+static const struct roles_member *find_candidate(const struct census *census, enum raft_role role,
+                                                 bool (*matches)(const struct roles_member *member))
 {
     const struct roles_member *best = NULL;
 
     for (size_t i = 0; i < census->n_members; i++) {
         const struct roles_member *member = &census->members[i];
 
-        if (member->role > role && is_eligible(member) && is_answering(census, member) &&
+        if (member->role > role && matches(member) && is_answering(census, member) &&
             (best == NULL || is_better_candidate(census, role, member, best))) {
             best = member;
         }
@@ -213,10 +232,20 @@ static bool is_better_to_demote(const struct census *census, enum raft_role role
     return a->id > b->id;
 }
 
-/* Returns the member that should lose ROLE if one must; never the leader. Eligible members that are
- * offline are only considered if DROP_OFFLINE is true. NULL: there is no such member. */
-static const struct roles_member *find_demotable(const struct census *census, enum raft_role role,
-                                                 bool drop_offline)
+/* True: the voter is offline or evacuated, and there is no better member for its vote. */
+static bool keeps_vote(const struct census *census, const struct roles_member *member)
+{
+    if (member->leaving || member->client_only) {
+        return false;
+    }
+    return is_online(census, member)
+               ? member->evacuated && census->n_evacuated <= census->want_evacuated
+               : census->n_offline <= census->want_offline;
+}
+
+/* Returns the member that should lose ROLE if one must; never the leader. NULL: there is no such
+ * member. */
+static const struct roles_member *find_demotable(const struct census *census, enum raft_role role)
 {
     const struct roles_member *best = NULL;
 
@@ -224,8 +253,7 @@ static const struct roles_member *find_demotable(const struct census *census, en
         const struct roles_member *member = &census->members[i];
 
         if (member->role == role && member->id != census->leader_id &&
-            (role == RAFT_VOTER || !is_extra_standby(census, member)) &&
-            (is_online(census, member) || !is_eligible(member) || drop_offline) &&
+            !(role == RAFT_VOTER ? keeps_vote(census, member) : is_extra_standby(census, member)) &&
             (best == NULL || is_better_to_demote(census, role, member, best))) {
             best = member;
         }
@@ -286,8 +314,8 @@ static const char *reason_to_promote(const struct census *census)
     if (census->n_offline > 0) {
         return "a voter is offline, or can't store changes";
     }
-    return census->n_voters > census->n_staying ? "a voter has to give up its vote"
-                                                : "there are fewer voters than wanted";
+    return census->n_voters < count_wanted(census) ? "there are fewer voters than wanted"
+                                                   : "a voter has to give up its vote";
 }
 
 /* Chooses to take away a surplus vote, if a majority of the other voters answers. False: no
@@ -295,8 +323,7 @@ static const char *reason_to_promote(const struct census *census)
 static bool choose_demotion(const struct census *census, unsigned max_standbys,
                             struct roles_change *ret_change)
 {
-    bool drop_offline = census->n_offline > census->want_offline;
-    const struct roles_member *demotable = find_demotable(census, RAFT_VOTER, drop_offline);
+    const struct roles_member *demotable = find_demotable(census, RAFT_VOTER);
     bool stands_by;
 
     if (census->n_voters <= count_wanted(census) || demotable == NULL ||
@@ -313,9 +340,14 @@ static bool choose_demotion(const struct census *census, unsigned max_standbys,
 
 static bool choose_promotion(const struct census *census, struct roles_change *ret_change)
 {
-    const struct roles_member *candidate = find_candidate(census, RAFT_VOTER);
+    const struct roles_member *candidate = NULL;
 
-    if (census->n_staying >= census->want_online || candidate == NULL) {
+    if (census->n_staying < census->want_online) {
+        candidate = find_candidate(census, RAFT_VOTER, is_eligible);
+    } else if (census->n_evacuated < census->want_evacuated) {
+        candidate = find_candidate(census, RAFT_VOTER, can_return);
+    }
+    if (candidate == NULL) {
         return false;
     }
     *ret_change = assign(candidate, RAFT_VOTER, reason_to_promote(census));
@@ -326,8 +358,8 @@ static bool choose_promotion(const struct census *census, struct roles_change *r
  * for an additional vote. The next change then takes a vote from the second. False: no change. */
 static bool choose_rebalancing(const struct census *census, struct roles_change *ret_change)
 {
-    const struct roles_member *candidate = find_candidate(census, RAFT_VOTER);
-    const struct roles_member *demotable = find_demotable(census, RAFT_VOTER, false);
+    const struct roles_member *candidate = find_candidate(census, RAFT_VOTER, is_eligible);
+    const struct roles_member *demotable = find_demotable(census, RAFT_VOTER);
 
     if (census->n_voters != census->n_staying || candidate == NULL || demotable == NULL ||
         count_in_domain(census, candidate->failure_domain, RAFT_VOTER) > 0 ||
@@ -353,16 +385,27 @@ static bool choose_second_copy(const struct census *census, struct roles_change 
     return false;
 }
 
+/* Returns the stand-by that should become a spare; NULL: none. */
+static const struct roles_member *find_surplus_standby(const struct census *census,
+                                                       unsigned max_standbys)
+{
+    for (size_t i = 0; i < census->n_members; i++) {
+        const struct roles_member *member = &census->members[i];
+
+        if (member->role == RAFT_STANDBY && member->id != census->leader_id &&
+            !is_eligible(member) && !is_extra_standby(census, member)) {
+            return member;
+        }
+    }
+    return census->n_standbys > max_standbys ? find_demotable(census, RAFT_STANDBY) : NULL;
+}
+
 static void choose_standby(const struct census *census, unsigned max_standbys,
                            struct roles_change *ret_change)
 {
-    const struct roles_member *candidate = find_candidate(census, RAFT_STANDBY);
-    const struct roles_member *demotable = find_demotable(census, RAFT_STANDBY, false);
+    const struct roles_member *candidate = find_candidate(census, RAFT_STANDBY, is_eligible);
+    const struct roles_member *demotable = find_surplus_standby(census, max_standbys);
 
-    if (demotable == NULL || is_eligible(demotable)) {
-        demotable =
-            census->n_standbys > max_standbys ? find_demotable(census, RAFT_STANDBY, true) : NULL;
-    }
     if (demotable != NULL) {
         *ret_change = assign(demotable, RAFT_SPARE, "a stand-by isn't needed");
     } else if (census->n_good_standbys < max_standbys && candidate != NULL) {

@@ -11,6 +11,12 @@
  * nothing would show when it has recovered. An evacuated member without a vote is such a stand-by,
  * too, while only one other member stores changes, as in a pair.
  *
+ * Votes go to online members first, then to evacuated ones that are online; offline voters keep the
+ * rest. Evacuated members may be stopped, so only one of them counts for the number of voters, and
+ * only if it makes an even number odd. If the majority would need an evacuated member, there are
+ * fewer voters, but three don't become one while another member is only offline: that voter would
+ * confirm changes on one disk, and its failure would leave the other two without a leader.
+ *
  * A change of votes must not cost the cluster its majority. Raft commits a change of the
  * configuration with a majority of the *new* voters. So before each change of votes the caller asks
  * all members anew (cluster/quorum_check.c), and marks those that don't store a new entry as
@@ -22,7 +28,7 @@
  *               of them. If one was dead already, the others can't lose another one, before the
  *               change or after it. One case is worse: while a dead voter is replaced (below), the
  *               new voter is needed, too, until the dead one has lost its vote a few round trips
- *               later.
+ *               later. That holds for an evacuated new voter, too.
  *   2           Both are needed: without one of them there are no writes, at any time and not only
  *               during the change. So a cluster gets two voters only if no third member may vote.
  *               An evacuated member, which is expected back, keeps its vote in this case: of three
@@ -57,7 +63,7 @@ struct roles_member {
     bool disk_full;   /* The member can't store what it agrees to. */
     bool stalled;     /* The member doesn't keep up with the leader's log. */
     bool silent;      /* The member failed the last quorum check: no change may depend on it. */
-    bool evacuated;   /* Loses its role, but for the two exceptions above. */
+    bool evacuated;   /* Loses its role, but for the exceptions above. */
     bool leaving;     /* Loses its role for good. */
     bool client_only; /* Has the role "database-client" and becomes a spare. */
     const char *failure_domain; /* Members with equal text share a domain. */

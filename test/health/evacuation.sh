@@ -1,5 +1,6 @@
 #!/bin/bash
-# An evacuated leader may be stopped at once, also if the majority needed its vote.
+# An evacuated leader may be stopped at once, also if the majority needed its vote. An evacuated member
+# of three goes on voting when another one fails.
 set -u
 # shellcheck source=test/health/common.bash
 . "$(dirname "$0")/common.bash"
@@ -23,3 +24,18 @@ lead() {
 cluster start -n 2 --loopback
 evacuate_and_suspend 1 2 1
 evacuate_and_suspend 2 1 1
+cluster stop
+
+dir=$work/three
+cluster start -n 3 --loopback
+find_voters
+lb "$l" cluster evacuate "node$a" || die "node$a can't be evacuated"
+lb "$l" config set cluster.offline_threshold=2 || die "the threshold can't be set"
+fault kill9 "$b"
+await "^node$b,OFFLINE," states "$l"
+must_write "$l"
+await "Survives no failure: start node$b\. node$a is evacuated and keeps its vote" lb "$l" cluster list
+fault kill9 "$l"
+fault start "$b"
+await_ready "$b"
+must_write "$b"

@@ -293,7 +293,7 @@ static void an_evacuation_lasts_while_the_majority_needs_the_member(void **state
     w.hold_orders = false;
     world_end_order(&w, ERROR_NONE);
     world_pass(&w, 4000);
-    assert_string_equal(world_roles(&w), "VVSV");
+    assert_string_equal(world_roles(&w), "VBVV");
     assert_int_equal(task.n_done, 1);
     assert_int_equal(task.task.error.code, ERROR_NONE);
     world_close(&w);

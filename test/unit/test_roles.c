@@ -232,14 +232,87 @@ static void evacuated_members_have_no_role(void **state)
         {"V V V Be", "n4=S", "VVVS"},
         {"V V V Se", "", "VVVS"},
         {"V V V B- Be B", "n5=S", "VVVBSB"},
-        /* The dead one first: else the majority would be lost. */
-        {"V V- Ve", "n2=S n3=B", "VSB"},
-        /* It isn't needed for that. */
-        {"V V V-  Ve", "n4=S", "VVVS"},
+        /* As a spare it would seem to have recovered, and be tried again and again. */
+        {"V V V- Bes", "", "VVVB"},
     };
 
     (void)state;
     CHECK(examples, &three);
+}
+
+static void evacuated_members_vote_if_no_other_can(void **state)
+{
+    static const struct example of_three[] = {
+        /* One voter would confirm changes on one disk. */
+        {"V V- Ve", "", "VVV"},
+        {"V Vf Ve", "", "VVV"},
+        {"V Vs Ve", "", "VVV"},
+        {"Ve V- V", "n3 leads", "VVV"},
+        /* It gets its vote back. */
+        {"V V Se", "n3=V", "VVV"},
+        {"V S Be", "n2=V n3=V", "VVV"},
+        {"V V Se-", "", "VVS"},
+        {"V V Se?", "", "VVS"},
+        /* It is better than a dead voter, until that one returns. */
+        {"V V V- Ve", "n3=S", "VVSV"},
+        {"V V V- Se", "n4=V n3=S", "VVSV"},
+        {"V V- Ve B", "n4=V n2=S", "VSVV"},
+        {"V V- Ve Se", "n4=V n2=S", "VSVV"},
+        {"V V S Ve", "n3=V n4=S", "VVVS"},
+        /* The dead one is removed: a pair is left. */
+        {"V Vl- Ve", "n2=S n3=B", "VSB"},
+        /* Writes don't begin to depend on members that may be stopped. */
+        {"V S- Be", "", "VSB"},
+        {"V S- Be Be", "", "VSBB"},
+    };
+    static const struct example of_five[] = {
+        {"V V V V Ve", "", "VVVVV"},
+        {"V V V V Ve-", "", "VVVVV"},
+        {"V V V V- Ve", "", "VVVVV"},
+        {"V V V B Se", "n4=V n5=V", "VVVVV"},
+        /* Four voters survive no more than three. */
+        {"V V V Se", "", "VVVS"},
+        /* With both stopped, five voters would survive no failure. */
+        {"V V V Ve Ve", "n5=S n4=S", "VVVSS"},
+        /* The majority of five would need the evacuated one. */
+        {"V V V- V- Ve", "n4=S n3=S", "VVSSV"},
+    };
+    const struct roles_config five = {.max_voters = 5, .max_standbys = 2};
+
+    (void)state;
+    CHECK(of_three, &three);
+    CHECK(of_five, &five);
+}
+
+/* In each cluster of 3 to 5 with one evacuated member, any members die one after the other. */
+static void no_deaths_leave_one_voter_beside_an_evacuated_member(void **state)
+{
+    (void)state;
+    for (unsigned n = 3; n <= 5; n++) {
+        for (unsigned i = 0; i < 2 * n * n * n * n; i++) {
+            const struct roles_config config = {.max_voters = i % 2 == 0 ? 3 : 5,
+                                                .max_standbys = 2};
+            struct roles_cluster cluster;
+            struct roles_health health;
+            unsigned digits = i / 2;
+            char changes[256];
+
+            roles_cluster_parse(&cluster, "V");
+            while (cluster.n_members < n) {
+                roles_cluster_add(&cluster, "S");
+            }
+            settle(&cluster, &config, changes, sizeof changes);
+            for (unsigned step = 0; step < 4; step++, digits /= n) {
+                struct roles_member *member = &cluster.members[digits % n];
+
+                member->evacuated |= step == 0;
+                member->online &= step == 0 || member->id == cluster.leader_id;
+                settle(&cluster, &config, changes, sizeof changes);
+                roles_judge(cluster.members, cluster.n_members, &health);
+                assert_true(health.n_voters >= 3);
+            }
+        }
+    }
 }
 
 static void evacuated_members_keep_the_only_other_copy(void **state)
@@ -255,7 +328,7 @@ static void evacuated_members_keep_the_only_other_copy(void **state)
         {"V Bef", "n2=S", "VS"},
         {"V Bel", "n2=S", "VS"},
         /* Another member stores changes again. */
-        {"V S Be", "n2=V n3=S", "VVS"},
+        {"V S Be-", "n2=V n3=S", "VVS"},
     };
     const struct roles_config without_standbys = {.max_voters = 3, .max_standbys = 0};
 
@@ -341,7 +414,8 @@ static void a_member_is_spared_if_the_others_can_go_on(void **state)
     } examples[] = {
         {"V V Ve", 3, 3, true},
         {"V V? Ve", 3, 3, false},
-        {"V V- Ve", 3, 3, true}, /* The first one leads and votes alone then. */
+        {"V V- Ve", 3, 3, false},
+        {"V V- Ve B", 3, 3, true},
         {"V V? Vl", 3, 3, false},
         {"V V Vl S?", 3, 3, false}, /* The fourth one is to get the vote, and doesn't answer. */
         {"V V Vl", 3, 3, true},
@@ -366,7 +440,8 @@ static void a_member_is_spared_if_the_others_can_go_on(void **state)
         {"V V? V? V Ve", 5, 5, false},
         {"V V- V- V Ve", 5, 5, true},
         {"V V V Vf Ve", 5, 5, true},
-        {"V V? V Vf Ve", 5, 5, true},
+        {"V V? V Vf Ve", 5, 5, false}, /* Until the silent one is offline. */
+        {"V V- V Vf Ve", 5, 5, true},
         {"V V V Se-", 3, 4, true},
         /* What is left isn't to serve. */
         {"Ve Vl", 3, 2, false},
@@ -427,7 +502,7 @@ static void leader_that_is_evacuated_hands_over_first(void **state)
 {
     static const struct example examples[] = {
         {"Ve V V B", "n2 leads n4=V n1=S", "SVVV"},
-        {"Ve V- V B", "n3 leads n4=V n1=S", "SVVV"},
+        {"Ve V- V B", "n3 leads n4=V n2=S", "VSVV"},
         {"Ve V V", "n2 leads", "VVV"},
         {"Ve V", "n2 leads n1=B", "BV"},
         {"Vc V V", "n2 leads n1=S", "SVV"},
@@ -489,6 +564,8 @@ int main(void)
         cmocka_unit_test(limits_that_are_even_or_zero_count_as_odd),
         cmocka_unit_test(votes_are_spread_over_failure_domains),
         cmocka_unit_test(evacuated_members_have_no_role),
+        cmocka_unit_test(evacuated_members_vote_if_no_other_can),
+        cmocka_unit_test(no_deaths_leave_one_voter_beside_an_evacuated_member),
         cmocka_unit_test(evacuated_members_keep_the_only_other_copy),
         cmocka_unit_test(members_that_leave_have_no_role),
         cmocka_unit_test(clients_have_no_role),

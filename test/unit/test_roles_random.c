@@ -57,6 +57,11 @@ static bool stays(const struct roles_member *member)
            !member->client_only;
 }
 
+static bool can_return(const struct roles_member *member)
+{
+    return member->evacuated && !member->leaving && !member->client_only;
+}
+
 /* Whether a majority of the voters can agree to a change, as far as was shown just now. */
 static bool can_commit(const struct roles_cluster *cluster)
 {
@@ -91,8 +96,17 @@ static bool keeps_copy(const struct roles_cluster *cluster, const struct roles_m
     for (size_t i = 0; i < cluster->n_members; i++) {
         n += stays(&cluster->members[i]);
     }
-    return n < 2 && member->evacuated && !member->leaving && !member->client_only &&
-           !member->disk_full;
+    return n < 2 && can_return(member) && !member->disk_full;
+}
+
+static unsigned count_free(const struct roles_cluster *cluster)
+{
+    unsigned n = 0;
+
+    for (size_t i = 0; i < cluster->n_members; i++) {
+        n += cluster->members[i].role != RAFT_VOTER && stays(&cluster->members[i]);
+    }
+    return n;
 }
 
 /* What must hold of each change. */
@@ -114,7 +128,10 @@ static bool is_sound(const struct roles_cluster *before, const struct roles_chan
         return false;
     }
     if (change->role < member->role) {
-        return (stays(member) || (change->role == RAFT_STANDBY && keeps_copy(before, member))) &&
+        bool is_needed =
+            change->role == RAFT_STANDBY ? keeps_copy(before, member) : count_free(before) == 0;
+
+        return (stays(member) || (can_return(member) && is_needed)) &&
                new_health.n_voters <= old_health.n_voters + 1;
     }
     if (member->id == before->leader_id) {
@@ -133,7 +150,7 @@ static bool is_settled_well(const struct roles_cluster *cluster, unsigned max_vo
 {
     unsigned n_staying = count_staying_voters(cluster);
     struct roles_health health;
-    unsigned n_free = 0;
+    unsigned n_free = count_free(cluster);
 
     roles_judge(cluster->members, cluster->n_members, &health);
     if (!roles_can_store(&cluster->members[cluster->leader_id - 1])) {
@@ -142,16 +159,19 @@ static bool is_settled_well(const struct roles_cluster *cluster, unsigned max_vo
     for (size_t i = 0; i < cluster->n_members; i++) {
         const struct roles_member *member = &cluster->members[i];
 
-        n_free += stays(member) && member->role != RAFT_VOTER;
         if (member->role != RAFT_VOTER && keeps_copy(cluster, member)) {
             if (member->role == RAFT_SPARE && member->online && !member->stalled) {
                 return false;
             }
+        } else if (member->role == RAFT_STANDBY && can_return(member) && member->stalled) {
+            continue; /* It needs the log to recover. */
         } else if (member->role != RAFT_SPARE && member->id != cluster->leader_id &&
                    (member->evacuated || member->leaving || member->client_only)) {
-            /* Only as the third of three voters. */
-            if (member->role != RAFT_VOTER || member->leaving || member->client_only ||
-                n_staying != 2 || health.n_voters != 3) {
+            /* Only for lack of another voter. Of more than three, the others have a majority,
+             * unless the leader had nobody to hand over to. */
+            if (member->role != RAFT_VOTER || !can_return(member) || n_free > 0 ||
+                health.n_voters < 3 ||
+                (health.n_voters > 3 && n_staying > 0 && n_staying < health.majority)) {
                 return false;
             }
         }
