@@ -27,11 +27,13 @@ static void write_voters(struct cluster *c, struct buffer *out)
     struct quorum *quorum = &c->quorum;
     size_t n_voters = 0;
     size_t n_connected = 0;
+    const char *itself = "";
 
     for (size_t i = 0; i < quorum->n_servers; i++) {
         if (quorum->servers[i].role == RAFT_VOTER) {
             n_voters++;
             n_connected += is_connected(c, quorum->servers[i].id);
+            itself = quorum->servers[i].id == c->options.own_id ? ", itself included" : itself;
         }
     }
     if (n_voters == 0) {
@@ -40,10 +42,18 @@ static void write_voters(struct cluster *c, struct buffer *out)
                            "5)");
         return;
     }
+    if (n_connected <= n_voters / 2) {
+        buffer_printf(out, "of its %zu %s, %zu must be up and reach each other; %s can reach %zu%s",
+                      n_voters, n_voters == 1 ? "voter" : "voters", n_voters / 2 + 1, c->name,
+                      n_connected, itself);
+        return;
+    }
+    /* The log of a member that was away lacks the changes of votes since then. */
     buffer_printf(
         out,
-        "of its %zu %s, %zu must be up and reach each other; %s can reach %zu, itself included",
-        n_voters, n_voters == 1 ? "voter" : "voters", n_voters / 2 + 1, c->name, n_connected);
+        "its log names %zu %s, and %s can reach %zu%s. If no election succeeds, start all "
+        "members, because votes may have moved; then check disks and firewalls",
+        n_voters, n_voters == 1 ? "voter" : "voters", c->name, n_connected, itself);
 }
 
 static void write_others(struct cluster *c, struct buffer *out)

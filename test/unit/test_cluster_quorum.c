@@ -28,17 +28,19 @@ static void the_reason_has_the_arithmetic(void **state)
         const char *reason;
     } examples[] = {
         {1, 0,
-         "No member of the cluster leads, as far as n1 knows: of its 1 voter, 1 must be up and "
-         "reach each other; n1 "
-         "can reach 1, itself included. Connections of n1: none"},
+         "No member of the cluster leads, as far as n1 knows: its log names 1 voter, and n1 can "
+         "reach 1, itself included. "
+         "If no election succeeds, start all members, because votes may have moved; then check "
+         "disks and firewalls. Connections of n1: none"},
         {2, 2,
          "No member of the cluster leads, as far as n1 knows: of its 2 voters, 2 must be up and "
          "reach each other; n1 "
          "can reach 1, itself included. Connections of n1: n2 (127.0.0.2:8443): not connected"},
         {3, 3,
-         "No member of the cluster leads, as far as n1 knows: of its 3 voters, 2 must be up and "
-         "reach each other; n1 "
-         "can reach 2, itself included. Connections of n1: n2 (127.0.0.2:8443): connected; n3 "
+         "No member of the cluster leads, as far as n1 knows: its log names 3 voters, and n1 can "
+         "reach 2, itself included. "
+         "If no election succeeds, start all members, because votes may have moved; then check "
+         "disks and firewalls. Connections of n1: n2 (127.0.0.2:8443): connected; n3 "
          "(127.0.0.3:8443): no route to host"},
         {4, 2,
          "No member of the cluster leads, as far as n1 knows: of its 3 voters, 2 must be up and "
