@@ -21,7 +21,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 /* For the answers of all other members. */
@@ -48,14 +47,9 @@ static void print_log(const char *who, uint64_t index, uint64_t term)
 static void describe_own_log(const struct recovery *r)
 {
     const struct directory_member *own = directory_by_id(r->directory, node_id(r->node));
-    char written[32] = "";
-    time_t written_at = (time_t)r->log.written_at;
-    struct tm parts;
 
-    gmtime_r(&written_at, &parts);
-    strftime(written, sizeof written, "%Y-%m-%d %H:%M:%S UTC", &parts);
     print_log(own == NULL ? "this node" : own->name, r->log.last_index, r->log.last_term);
-    printf(", written on %s (this node)\n", written);
+    printf(" (this node)\n");
     for (size_t i = 0; i < r->log.n_findings; i++) {
         const struct engine_log_finding *finding = &r->log.findings[i];
 
@@ -337,6 +331,9 @@ static void explain(const struct recovery *r)
            r->recovered.records_revision,
            r->recovered.counts[0] != '\0' ? r->recovered.counts
                                           : "0 networks, 0 load balancers, 0 forwards");
+    if (r->recovered.changed_at[0] != '\0') {
+        printf("That revision was written at %s.\n", r->recovered.changed_at);
+    }
     for (size_t i = 0; i < directory->n_members; i++) {
         if (directory->members[i].id != node_id(r->node)) {
             printf("%s%s", several ? ", " : "This node becomes the whole cluster. Given up: ",
@@ -369,12 +366,16 @@ int recover_confirm(const struct daemon_settings *settings, const char *action, 
     if (settings->recover_yes) {
         return ERROR_NONE;
     }
-    if (isatty(STDIN_FILENO)) {
-        printf("Continue (yes/no)? ");
-        fflush(stdout);
-        if (fgets(answer, sizeof answer, stdin) != NULL && strcmp(answer, "yes\n") == 0) {
-            return ERROR_NONE;
-        }
+    if (!isatty(STDIN_FILENO)) {
+        return error_set(error, ERROR_CANCELED,
+                         "Nothing was changed. To %s, run this command with a terminal as its "
+                         "standard input, or add --yes",
+                         action);
+    }
+    printf("Continue (yes/no)? ");
+    fflush(stdout);
+    if (fgets(answer, sizeof answer, stdin) != NULL && strcmp(answer, "yes\n") == 0) {
+        return ERROR_NONE;
     }
     return error_set(error, ERROR_CANCELED,
                      "Nothing was changed. To %s, answer \"yes\", or add --yes", action);

@@ -16,8 +16,8 @@
  * Also ERROR_UNAVAILABLE and the errors of node_start(). */
 MUST_CHECK int recover(const struct daemon_settings *settings, struct error *error);
 
-/* Asks at the terminal, unless the settings say yes. ERROR_CANCELED: not confirmed; the message says
- * how to do ACTION, such as "recover this node". */
+/* Asks at the terminal, unless the settings say yes. ERROR_CANCELED: not confirmed, or there is no
+ * terminal; the message says how to do ACTION, such as "recover this node". */
 MUST_CHECK int recover_confirm(const struct daemon_settings *settings, const char *action,
                                struct error *error);
 
@@ -59,6 +59,7 @@ struct recovered {
     /* The revision of the recovered records. REVISION includes the changes made here. */
     int64_t records_revision;
     int64_t revision;
+    char changed_at[48]; /* When RECORDS_REVISION was written, as in RFC 3339; "": unknown. */
     char counts[256]; /* "1 networks, 2 load balancers, 0 forwards"; "": the database is empty. */
     /* The member directory of the new cluster; NULL: a standalone node. */
     struct directory *directory;

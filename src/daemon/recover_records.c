@@ -1,4 +1,5 @@
 /* Changes the records so that they describe a cluster with this node only. */
+#include "api/watch/history_item.h"
 #include "base/clock.h"
 #include "daemon/recover.h"
 #include "db/tx.h"
@@ -157,6 +158,27 @@ static int make_directory(struct db_tx *tx, struct work *work, struct error *err
     return ERROR_NONE;
 }
 
+/* The time comes from the change log, because a stop of the engine changes the times of its files.
+ * It stays unknown if the entry is missing or damaged: that must not prevent a recovery. */
+static int read_time(struct db_tx *tx, struct work *work, struct error *error)
+{
+    struct recovered *result = &work->result;
+    struct change_entry entry = {.revision = 0};
+    struct history_author author = {.revision = 0};
+    int rv = work->schema < SCHEMA_WITH_FORMERS
+                 ? ERROR_NONE
+                 : change_log_get_older(tx, result->records_revision, &work->arena, &entry, error);
+
+    if (rv == ERROR_NONE && entry.revision != 0 && entry.revision == result->records_revision) {
+        rv = history_author_read(&author, &entry, error);
+    }
+    if (rv == ERROR_NONE) {
+        history_author_format_time(&author, result->changed_at, sizeof result->changed_at);
+    }
+    history_author_close(&author);
+    return rv == ERROR_CORRUPT ? ERROR_NONE : rv;
+}
+
 static int change(struct db_tx *tx, struct work *work, struct error *error)
 {
     struct db_rows rows;
@@ -177,7 +199,10 @@ static int change(struct db_tx *tx, struct work *work, struct error *error)
     }
     work->result.records_revision = work->result.revision;
     snprintf(work->result.counts, sizeof work->result.counts, "%s", rows.values[0].bytes.data);
-    rv = change_members(tx, work, error);
+    rv = read_time(tx, work, error);
+    if (rv == ERROR_NONE) {
+        rv = change_members(tx, work, error);
+    }
     if (rv == ERROR_NONE) {
         rv = journal_renew_history(tx, error);
     }

@@ -15,7 +15,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 /* Each election increases the term by one. A larger distance to the last entry's term means
@@ -106,17 +105,12 @@ static int add_file(struct engine_log *log, int folder_fd, struct engine_log_fil
                     struct error *error)
 {
     struct engine_log_file *files;
-    struct stat status;
     char meta[sizeof file->name + sizeof ENGINE_SNAPSHOT_SUFFIX];
 
     snprintf(meta, sizeof meta, "%s" ENGINE_SNAPSHOT_SUFFIX, file->name);
-    if (fstatat(folder_fd, file->name, &status, AT_SYMLINK_NOFOLLOW) != 0) {
-        return error_errno(error, ERROR_IO, errno, "Failed reading %s", file->name);
-    }
     if (file->kind == ENGINE_SNAPSHOT && faccessat(folder_fd, meta, F_OK, 0) != 0) {
         return ERROR_NONE; /* A crash interrupted the write. The engine removes the file. */
     }
-    file->written_at = status.st_mtime;
     files = realloc(log->files, (log->n_files + 1) * sizeof *files);
     if (files == NULL) {
         return error_no_memory(error);
@@ -215,7 +209,6 @@ static int choose_snapshot(struct engine_log *log, int folder_fd, enum engine_lo
             file->n_kept = 1;
             log->last_term = file->numbers[0];
             log->snapshot_index = file->numbers[1];
-            log->written_at = file->written_at;
             return ERROR_NONE;
         }
         add_finding(log, LOG_LEVEL_ERROR, file->name, file->numbers[1],
@@ -249,7 +242,6 @@ static void add_segment(struct chain *chain, struct engine_log_file *file,
     file->configuration_offset = segment->configuration_offset;
     chain->next += segment->n_entries;
     chain->log->last_term = segment->last_term;
-    chain->log->written_at = file->written_at;
 }
 
 /* Drops the files before END, because the snapshot includes their entries. */
@@ -482,7 +474,6 @@ static int read_segments(struct engine_log *log, int folder_fd, enum engine_log_
     struct chain chain = {
         .log = log, .folder_fd = folder_fd, .depth = depth, .next = log->snapshot_index + 1};
     uint64_t snapshot_term = log->last_term;
-    int64_t snapshot_written_at = log->written_at;
     int rv = read_flushed(&chain, error);
 
     if (rv == ERROR_NONE) {
@@ -499,7 +490,6 @@ static int read_segments(struct engine_log *log, int folder_fd, enum engine_log_
          * snapshot and the removal of the old entries, or the entries between them are damaged. */
         skip_files(&chain, log->n_files, log->snapshot_index + 1);
         log->last_term = snapshot_term;
-        log->written_at = snapshot_written_at;
     }
     log->last_index = chain.next - 1;
     if (!engine_is_below(log->floor, log->last_term, log->last_index)) {

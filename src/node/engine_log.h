@@ -45,7 +45,6 @@ struct engine_log {
     uint64_t last_index; /* The last usable entry; 0: there is none. */
     uint64_t last_term;
     uint64_t snapshot_index;   /* The newest usable snapshot; 0: there is none. */
-    int64_t written_at;        /* Modification time of the last usable file: wall clock, seconds. */
     bool damaged;              /* The engine must not start on it. */
     bool lost;                 /* Entries after the usable ones are lost. */
     struct engine_floor floor; /* Zeros unless the node still waits for a new copy. */

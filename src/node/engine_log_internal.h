@@ -16,7 +16,6 @@ struct engine_log_file {
     /* The numbers in the name. Snapshot: term, index, time. Closed segment: first and last
      * entry. Open segment: a counter. */
     uint64_t numbers[3];
-    int64_t written_at; /* Wall clock, seconds. */
 
     /* The usable part. */
     uint64_t n_kept;    /* Entries; 1 for a snapshot; 0: nothing is usable. */

@@ -59,10 +59,11 @@ history_of() {
 written=()
 cluster start -n 4 --loopback
 make_networks 1
-write 1 10 29
 lb 1 cluster add late >/dev/null || die "there is no join token"
+write 1 10 29
 history=$(history_of 3)
 [[ ${#history} -eq 32 ]] || fail "the history has no id, but \"$history\""
+changed_at=$(request 3 '/2.0/history?limit=1' | grep -o '"time":"[^"]*' | head -n 1 | cut -d '"' -f 4)
 fault kill9 1,2
 recover 3 --yes && fail "a node that runs is recovered"
 said 'Stop the service first'
@@ -70,7 +71,8 @@ cluster stop-node 3
 before=$(cd "$dir/node3/state" && find . -type f ! -name lock -exec md5sum {} + | sort)
 # node4 answers and has no vote, so that node3 can't be elected.
 eventually is_refused_without_leader 3 4 || die "node4 still reports a leader"
-said 'Nothing was changed'
+said 'Nothing was changed.* with a terminal .* or add --yes'
+said "That revision was written at $changed_at\."
 said 'node4: the log goes to entry'
 said 'node1: doesn'
 grep -E 'answer at ([^ ]+): \1' "$work/out" && fail "an address is named twice"

@@ -165,15 +165,12 @@ static void add_batch(struct buffer *out, const char *terms)
     buffer_close(&header);
 }
 
-/* Writes CONTENT to the file NAME, last changed at WRITTEN_AT, and closes CONTENT. */
-static void write_file(const struct fixture *f, const char *name, struct buffer *content,
-                       time_t written_at)
+/* Writes CONTENT to the file NAME, and closes CONTENT. */
+static void write_file(const struct fixture *f, const char *name, struct buffer *content)
 {
-    const struct timespec times[2] = {{.tv_sec = written_at}, {.tv_sec = written_at}};
     int fd = openat(f->fd, name, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 
     assert_int_equal(write(fd, content->data, content->size), content->size);
-    assert_int_equal(futimens(fd, times), 0);
     close(fd);
     buffer_close(content);
 }
@@ -187,7 +184,7 @@ static void make_segment(const struct fixture *f, const char *name, const char *
     add_word(&content, ENGINE_FORMAT);
     add_batch(&content, terms);
     buffer_append_string(&content, garbage);
-    write_file(f, name, &content, 2000);
+    write_file(f, name, &content);
 }
 
 /* A snapshot without a database. FORMAT is the first word of its file. */
@@ -204,10 +201,10 @@ static void make_snapshot(const struct fixture *f, const char *name, uint64_t fo
     add_word(&content, crc32_add(0, checked.data, checked.size));
     buffer_append(&content, checked.data, checked.size);
     snprintf(meta, sizeof meta, "%s.meta", name);
-    write_file(f, meta, &content, 1000);
+    write_file(f, meta, &content);
     add_word(&content, format);
     add_word(&content, 0);
-    write_file(f, name, &content, 1000);
+    write_file(f, name, &content);
     buffer_close(&checked);
 }
 
@@ -226,7 +223,6 @@ static void assert_log(const struct fixture *f, uint64_t last_index, uint64_t la
         fail_msg("entry %" PRIu64 " of term %" PRIu64 ", damaged %d, lost %d: %s", log.last_index,
                  log.last_term, log.damaged, log.lost, log.findings[0].text);
     }
-    assert_int_equal(log.written_at, last_index == log.snapshot_index ? 1000 : 2000);
     engine_log_close(&log);
 }
 
@@ -311,7 +307,7 @@ static void entries_after_damage_are_found(void **state)
             add_word(&content, 0);
         }
         add_batch(&content, "2");
-        write_file(f, "engine/open-1", &content, 2000);
+        write_file(f, "engine/open-1", &content);
         assert_log(f, 1, 1, LOSES_ENTRIES);
     }
 }
@@ -370,7 +366,7 @@ static void a_vote_that_is_forgotten_is_damage(void **state)
     assert_log(f, 2, 3, USABLE);
     /* A crash interrupted the next write. */
     buffer_append_string(&half, "half");
-    write_file(f, "engine/metadata1", &half, 2000);
+    write_file(f, "engine/metadata1", &half);
     assert_log(f, 2, 3, USABLE);
 }
 

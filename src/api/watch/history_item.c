@@ -6,6 +6,7 @@
 #include "records/kind.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
@@ -50,14 +51,25 @@ void history_author_close(struct history_author *author)
     json_decref(author->event);
 }
 
-static void write_time(struct json_writer *w, int64_t time_s)
+void history_author_format_time(const struct history_author *author, char *out, size_t size)
 {
-    const time_t seconds = (time_t)time_s;
-    char text[sizeof "2027-01-01T00:00:00Z"];
+    const time_t seconds = (time_t)author->logged_at_s;
     struct tm tm;
 
-    if (time_s > 0 && gmtime_r(&seconds, &tm) != NULL &&
-        strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &tm) > 0) {
+    if (author->event != NULL) {
+        snprintf(out, size, "%s", text_of(author->event, "timestamp"));
+    } else if (seconds <= 0 || gmtime_r(&seconds, &tm) == NULL ||
+               strftime(out, size, "%Y-%m-%dT%H:%M:%SZ", &tm) == 0) {
+        out[0] = '\0';
+    }
+}
+
+static void write_time(struct json_writer *w, const struct history_author *author)
+{
+    char text[HISTORY_TIME_SIZE];
+
+    history_author_format_time(author, text, sizeof text);
+    if (text[0] != '\0') {
         json_write_member(w, "time", text);
     }
 }
@@ -68,11 +80,10 @@ static void begin_item(struct json_writer *w, const struct history_author *autho
 
     json_write_object_begin(w);
     json_write_integer_member(w, "revision", author->revision);
+    write_time(w, author);
     if (author->event == NULL) {
-        write_time(w, author->logged_at_s);
         json_write_member(w, "by", "daemon");
     } else {
-        json_write_member(w, "time", text_of(author->event, "timestamp"));
         json_write_member(w, "by", "user");
         if (requestor != NULL) {
             json_write_key(w, "requestor");

@@ -20,6 +20,11 @@ MUST_CHECK int history_author_read(struct history_author *author, const struct c
                                    struct error *error);
 void history_author_close(struct history_author *author);
 
+#define HISTORY_TIME_SIZE 48
+
+/* Writes the time of the change as in RFC 3339; "": it is unknown. */
+void history_author_format_time(const struct history_author *author, char *out, size_t size);
+
 /* FORMER is the record before CHANGE; "" if there was none, or if it isn't known. Writes nothing if
  * only times or revisions in a holder or a health have changed. */
 MUST_CHECK int history_item_write_change(struct json_writer *w, const struct history_author *author,
