@@ -170,10 +170,6 @@ static void orders_are_sent(void **state)
         {{"rename", "n1", "n9"},
          "POST /1.0/cluster/members/n1 {\"server_name\":\"n9\"}",
          "Member renamed to n9\n"},
-        {{"remove", "n1"}, "DELETE /1.0/cluster/members/n1 ", "Member n1 removed\n"},
-        {{"remove", "n1", "--force"},
-         "DELETE /1.0/cluster/members/n1?force=1 ",
-         "Member n1 removed\n"},
         {{"restore", "n1"},
          "POST /1.0/cluster/members/n1/state {\"action\":\"restore\"}",
          "Member n1 restored\n"},
@@ -243,6 +239,64 @@ static void roles_end_with_their_word(void **state)
                            "{\"roles\":[\"database-leader\",\"database\",\"ovn-chassis\"],"));
 }
 
+static void answer_with_status(void *data, const struct fake_request *request,
+                               struct fake_answer *ret_answer)
+{
+    if (strcmp(request->method, "GET") != 0) {
+        ret_answer->body = fake_sync("{}");
+    } else if (data != NULL) {
+        ret_answer->body = fake_sync(data);
+    } else {
+        fake_error(ret_answer, 404, "not found");
+    }
+}
+
+#define STATUS(N_ADDRESSES, N1, N2)                                                                \
+    "{\"served_addresses\":" #N_ADDRESSES ",\"members\":[{\"name\":\"n1\"," N1                     \
+    "},{\"name\":\"n2\"," N2 "}]}"
+#define RUNS   "\"lease\":{\"fresh\":true}"
+#define SILENT "\"lease\":{\"fresh\":false}"
+#define NONE   "\"lease\":null"
+
+static void the_removal_of_the_last_node_warns(void **state)
+{
+    static const struct {
+        const char *status;
+        bool warns;
+    } examples[] = {
+        {STATUS(2, RUNS, NONE), true},
+        {STATUS(2, RUNS, SILENT), true},
+        {STATUS(2, "\"held_addresses\":2", NONE), true},
+        {STATUS(2, RUNS, RUNS), false},
+        {STATUS(2, NONE, NONE), false},
+        {STATUS(0, RUNS, NONE), false},
+        {NULL, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof examples / sizeof examples[0]; i++) {
+        struct fake_daemon *daemon =
+            fake_daemon_start(answer_with_status, (void *)examples[i].status);
+        bool force = i % 2 == 1;
+
+        assert_int_equal(
+            lbctl(fake_daemon_socket(daemon), "cluster", "remove", "n1", force ? "--force" : NULL),
+            0);
+        assert_string_equal(fake_daemon_request(daemon, 1),
+                            force ? "DELETE /1.0/cluster/members/n1?force=1 "
+                                  : "DELETE /1.0/cluster/members/n1 ");
+        assert_string_equal(ctl_printed.out, "Member n1 removed\n");
+        assert_string_equal(ctl_printed.err,
+                            examples[i].warns
+                                ? "Warning: No lbtrafficd is known to run on the remaining "
+                                  "members, so none takes the listen addresses of n1. Start "
+                                  "lbtrafficd on one, or add a member that has it.\n"
+                                : "");
+        ctl_run_end();
+        fake_daemon_stop(daemon);
+    }
+}
+
 static void groups_are_listed(void **state)
 {
     assert_int_equal(lbctl(SOCKET, "cluster", "group", "list", "--format", "csv"), 0);
@@ -262,6 +316,7 @@ int main(void)
         TEST(an_evacuation_says_that_the_node_still_stands_in),
         TEST(an_evacuation_names_the_addresses_that_stay),
         TEST(groups_are_listed),
+        cmocka_unit_test(the_removal_of_the_last_node_warns),
         TEST(roles_end_with_their_word),
     };
 

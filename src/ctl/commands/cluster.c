@@ -118,9 +118,51 @@ int verb_cluster_rename(struct ctl *ctl, struct lbstate_error *error)
     return rv == LBSTATE_OK ? format_done(ctl, "Member renamed to ", new_name, "", error) : rv;
 }
 
+/* Frees TEXT. */
+static void print_remark(const struct ctl *ctl, const char *lead, struct buffer *text)
+{
+    fflush(ctl->out); /* The result comes first, also where both streams go to one file. */
+    if (buffer_string(text) != NULL) {
+        text_print_line(ctl->err, lead, text->data);
+    }
+    buffer_close(text);
+}
+
+/* True: there are addresses to serve, and of all members only NAME has an lbtrafficd for them. A
+ * status that can't be read must not prevent a removal, so it gives false. */
+static bool is_last_node(struct ctl *ctl, const char *name)
+{
+    struct lbstate_error ignored;
+    const json_t *members;
+    bool is_node = false;
+    bool has_other = false;
+    json_t *status;
+
+    if (traffic_read_status(ctl, &status, &ignored) != LBSTATE_OK) {
+        return false;
+    }
+    members = json_object_get(status, "members");
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+        bool runs = json_is_true(json_object_get(json_object_get(member, "lease"), "fresh"));
+
+        if (member_is(member, "name", name)) {
+            is_node = runs || member_integer(member, "held_addresses") > 0;
+        } else {
+            has_other |= runs;
+        }
+    }
+    is_node &= member_integer(status, "served_addresses") > 0;
+    json_decref(status);
+    return is_node && !has_other;
+}
+
 int verb_cluster_remove(struct ctl *ctl, struct lbstate_error *error)
 {
+    const char *name = ctl->arguments->words[0];
     struct buffer target = {0};
+    struct buffer text = {0};
+    bool is_last;
     char *path;
     int rv = member_path(ctl, &path, error);
 
@@ -130,11 +172,21 @@ int verb_cluster_remove(struct ctl *ctl, struct lbstate_error *error)
     buffer_printf(&target, "%s%s", path,
                   ctl->arguments->values[OPTION_FORCE] == NULL ? "" : "?force=1");
     free(path);
+    is_last = is_last_node(ctl, name); /* Afterwards this member's lbstated may have stopped. */
     rv = record_send(ctl, "DELETE", xalloc_string(&target), NULL, NULL, error);
     buffer_close(&target);
-    return rv == LBSTATE_OK
-               ? format_done(ctl, "Member ", ctl->arguments->words[0], " removed", error)
-               : rv;
+    if (rv == LBSTATE_OK) {
+        rv = format_done(ctl, "Member ", name, " removed", error);
+    }
+    if (rv == LBSTATE_OK && is_last) {
+        buffer_printf(&text,
+                      "No lbtrafficd is known to run on the remaining members, so none takes the "
+                      "listen addresses of %s. Start lbtrafficd on one, or add a member that has "
+                      "it.",
+                      name);
+        print_remark(ctl, "Warning", &text);
+    }
+    return rv;
 }
 
 /* Returns the first member of STATUS that has ROLE in Raft, and NAME unless that is NULL. */
@@ -151,16 +203,6 @@ static const json_t *find_with_role(const json_t *status, const char *role, cons
         }
     }
     return NULL;
-}
-
-/* Frees TEXT. */
-static void print_remark(const struct ctl *ctl, const char *lead, struct buffer *text)
-{
-    fflush(ctl->out); /* The result comes first, also where both streams go to one file. */
-    if (buffer_string(text) != NULL) {
-        text_print_line(ctl->err, lead, text->data);
-    }
-    buffer_close(text);
 }
 
 /* The evacuation of NAME has succeeded, so a status that can't be read doesn't fail the command. */
