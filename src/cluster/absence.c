@@ -104,6 +104,7 @@ enum absence_result absence_check_advance(struct cluster *c, struct absence_chec
     for (size_t i = 0; i < n_members; i++) {
         if (members[i].id == s->id) {
             members[i].evacuated = members[i].evacuated || !s->leaving;
+            members[i].is_awaited = true;
             members[i].leaving = members[i].leaving || s->leaving;
         }
     }
@@ -223,6 +224,18 @@ static void advance_settling(struct task_state *state)
          !c->raft_config.ordering && !reconcile_is_due(c))) {
         task_end(state, NULL);
     }
+}
+
+bool absence_is_awaited(const struct cluster *c, const char *name)
+{
+    for (struct queue *i = c->tasks.active.next; i != &c->tasks.active; i = i->next) {
+        const struct task_state *state = queue_object(i, struct task_state, queue);
+
+        if (state->advance == advance_settling && strcmp(state->task->name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void cluster_settle(struct cluster *c, struct cluster_task *task)

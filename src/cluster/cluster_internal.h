@@ -403,6 +403,9 @@ enum absence_result { ABSENCE_PENDING, ABSENCE_POSSIBLE, ABSENCE_REFUSED };
 enum absence_result absence_check_advance(struct cluster *c, struct absence_check *s,
                                           struct error *error);
 
+/* True: an evacuation waits until the member NAME may be stopped. */
+bool absence_is_awaited(const struct cluster *c, const char *name);
+
 /* probe.c */
 #define PROBE_KEY_UNKNOWN                                                                          \
     "No other member knows the key of this member: it was removed from the cluster while it was "  \

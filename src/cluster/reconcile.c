@@ -52,6 +52,7 @@ size_t reconcile_roles(struct cluster *c, struct roles_member *members)
             .disk_full = member != NULL && member->disk_full,
             .stalled = member != NULL && replication_costs_vote(c, member),
             .evacuated = record != NULL && record->evacuated,
+            .is_awaited = record != NULL && absence_is_awaited(c, record->name),
             .leaving = server->id == config->leaving_id || is_removed(c, directory, server->id),
             .client_only =
                 (record != NULL && record->client_only) || versions_forbid_vote(c, member),

@@ -23,6 +23,7 @@ struct census {
     /* Members with a vote or without. */
     unsigned n_eligible;
     bool has_evacuated;
+    bool has_awaited_voter;
 
     unsigned n_standbys;      /* Without the extra ones. */
     unsigned n_good_standbys; /* Online and eligible. */
@@ -121,6 +122,7 @@ static void count(struct census *census)
         census->n_free_evacuated += !votes && online && evacuated;
         census->n_eligible += eligible;
         census->has_evacuated |= evacuated;
+        census->has_awaited_voter |= votes && evacuated && member->is_awaited;
         census->n_good_standbys += member->role == RAFT_STANDBY && online && eligible;
     }
     /* Which stand-bys are extra depends on the counts above. */
@@ -160,7 +162,8 @@ static void set_wanted(struct census *census, const struct roles_config *config)
         n -= 2;
     }
     /* Three voters stay for as long as two are online: one would confirm changes on one disk. */
-    if (online < 2 && (n < 3 || census->n_voters < 3 || online + evacuated < 2)) {
+    if (online < 2 &&
+        (n < 3 || census->n_voters < 3 || online + evacuated < 2 || census->has_awaited_voter)) {
         n = online;
     }
     census->want_online = smaller(n, online);

@@ -15,7 +15,8 @@
  * rest. Evacuated members may be stopped, so only one of them counts for the number of voters, and
  * only if it makes an even number odd. If the majority would need an evacuated member, there are
  * fewer voters, but three don't become one while another member is only offline: that voter would
- * confirm changes on one disk, and its failure would leave the other two without a leader.
+ * confirm changes on one disk, and its failure would leave the other two without a leader. Only an
+ * evacuation that finds the member offline makes them one, because its member must be able to stop.
  *
  * A change of votes must not cost the cluster its majority. Raft commits a change of the
  * configuration with a majority of the *new* voters. So before each change of votes the caller asks
@@ -64,6 +65,7 @@ struct roles_member {
     bool stalled;     /* The member doesn't keep up with the leader's log. */
     bool silent;      /* The member failed the last quorum check: no change may depend on it. */
     bool evacuated;   /* Loses its role, but for the exceptions above. */
+    bool is_awaited;  /* An evacuation waits until the member may be stopped. */
     bool leaving;     /* Loses its role for good. */
     bool client_only; /* Has the role "database-client" and becomes a spare. */
     const char *failure_domain; /* Members with equal text share a domain. */

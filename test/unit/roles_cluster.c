@@ -23,6 +23,7 @@ void roles_cluster_add(struct roles_cluster *cluster, const char *word)
                                                 .failure_domain = cluster->domains[i]};
     for (const char *mark = word + 1; *mark != '\0' && *mark != '/'; mark++) {
         cluster->members[i].evacuated |= *mark == 'e';
+        cluster->members[i].is_awaited |= *mark == 'a';
         cluster->members[i].client_only |= *mark == 'c';
         cluster->members[i].leaving |= *mark == 'l';
         cluster->members[i].silent |= *mark == '?';

@@ -7,7 +7,7 @@
 #define ROLES_CLUSTER_MAX 12
 
 /* Written as one word a member: its role (V, B for stand-by, S), then marks: '-' offline, '?' silent
- * just now, 'f' its disk is full, 's' stalled, 'e' evacuated, 'l' leaving, 'c' client only, and its failure domain
+ * just now, 'f' its disk is full, 's' stalled, 'e' evacuated, 'a' awaited, 'l' leaving, 'c' client only, and its failure domain
  * after a slash. The members have the ids 1, 2, ... and the names n1, n2, ...; n1 leads. */
 struct roles_cluster {
     struct roles_member members[ROLES_CLUSTER_MAX];

@@ -300,20 +300,25 @@ static void an_order_waits_until_a_dead_voter_has_lost_its_vote(void **state)
     world_close(&w);
 }
 
-static void no_member_of_three_is_evacuated_while_another_is_dead(void **state)
+static void an_evacuation_beside_a_dead_member_leaves_one_voter(void **state)
 {
-    struct world_task task = {0};
+    struct world_task check = {0};
+    struct world_task settling = {0};
     struct world w;
 
     (void)state;
     world_open(&w, 3);
     w.peers[3].answer = ANSWER_REFUSED;
-    world_begin(&w, &task, cluster_check_absence, "n2");
-    world_pass(&w, 14000);
-    assert_int_equal(task.n_done, 1);
-    assert_int_equal(task.task.error.code, ERROR_FORBIDDEN);
-    SAYS(task.task.error, "store changes: n3. Nothing was changed");
-    assert_string_equal(w.orders, "");
+    world_begin(&w, &check, cluster_check_absence, "n2");
+    world_pass(&w, 7000);
+    assert_int_equal(check.n_done, 1);
+    assert_int_equal(check.task.error.code, ERROR_NONE);
+    evacuate(&w, 2);
+    world_begin(&w, &settling, cluster_settle, "n2");
+    world_pass(&w, 3000);
+    assert_int_equal(settling.n_done, 1);
+    assert_int_equal(settling.task.error.code, ERROR_NONE);
+    assert_string_equal(w.orders, "n3=S n2=B");
     world_close(&w);
 }
 
@@ -510,7 +515,7 @@ int main(void)
         cmocka_unit_test(an_order_that_cannot_be_carried_out_is_refused),
         cmocka_unit_test(only_voters_are_named_as_the_reason),
         cmocka_unit_test(an_order_waits_until_a_dead_voter_has_lost_its_vote),
-        cmocka_unit_test(no_member_of_three_is_evacuated_while_another_is_dead),
+        cmocka_unit_test(an_evacuation_beside_a_dead_member_leaves_one_voter),
         cmocka_unit_test(the_last_member_that_serves_is_not_spared),
         cmocka_unit_test(a_member_is_removed_after_its_vote),
         cmocka_unit_test(a_voter_without_a_record_loses_its_vote_first),

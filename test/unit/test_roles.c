@@ -248,6 +248,9 @@ static void evacuated_members_vote_if_no_other_can(void **state)
         {"V Vf Ve", "", "VVV"},
         {"V Vs Ve", "", "VVV"},
         {"Ve V- V", "n3 leads", "VVV"},
+        /* Unless an evacuation finds the dead one. That one first: else the majority would be lost. */
+        {"V V- Vea", "n2=S n3=B", "VSB"},
+        {"V V Vea", "", "VVV"},
         /* It gets its vote back. */
         {"V V Se", "n3=V", "VVV"},
         {"V S Be", "n2=V n3=V", "VVV"},
@@ -414,7 +417,7 @@ static void a_member_is_spared_if_the_others_can_go_on(void **state)
     } examples[] = {
         {"V V Ve", 3, 3, true},
         {"V V? Ve", 3, 3, false},
-        {"V V- Ve", 3, 3, false},
+        {"V V- Vea", 3, 3, true}, /* The first one leads and votes alone then. */
         {"V V- Ve B", 3, 3, true},
         {"V V? Vl", 3, 3, false},
         {"V V Vl S?", 3, 3, false}, /* The fourth one is to get the vote, and doesn't answer. */
