@@ -9,12 +9,14 @@
 #include "test/simulation/failover/watch.h"
 #include "test/simulation/failover/wire.h"
 
+#include <string.h>
 #include <sys/param.h>
 
 #define ACTIVE_MAX     12
 #define BURST_MS_MAX   4000
 #define BOOT_MS_MAX    600 /* Between the starts of the two daemons. */
 #define RESTART_MS_MAX 1500
+#define NOTICE_MS      (2 * PINGS_INTERVAL_MS) /* For a daemon's first frame after a repair. */
 
 enum kind {
     /* Of a node. */
@@ -105,6 +107,7 @@ static struct fault active[ACTIVE_MAX];
 static size_t n_active;
 static uint64_t traffic_start_ms[NODES_MAX]; /* The earliest time after a boot. */
 static bool is_shutting_down[NODES_MAX];
+static uint64_t noticed_ms[LINKS_MAX]; /* For the last change between the switches. */
 
 /* NODE is NULL and LINK is 0 where they don't apply to KIND. */
 static const struct fault *find(enum kind kind, const struct node *node, unsigned link)
@@ -266,10 +269,10 @@ static void note(const struct fault *fault, int n_faults)
           : fault->link == 0 ? "; eth0"
                              : "; eth1");
     rules_note_change();
-    if ((fault->kind >= FRAMES_LOST && fault->kind <= FRAMES_REPEATED) ||
-        (fault->kind >= SPLIT && fault->kind < FRAMES_LOST &&
-         !has_daemons_at_both_switches(fault->link))) {
+    if (fault->kind >= FRAMES_LOST && fault->kind <= FRAMES_REPEATED) {
         rules_note_bad_frames(fault->link);
+    } else if (fault->kind >= SPLIT && fault->kind < FRAMES_LOST) {
+        noticed_ms[fault->link] = world.now_ms + NOTICE_MS;
     }
     FOR_NODES(node) {
         if (!fault->is_harmless && fault->kind < FIRST_BACKEND_DOWN &&
@@ -406,6 +409,11 @@ void faults_tick(void)
             end(i);
         }
     }
+    for (unsigned link = 0; link < world.n_links; link++) {
+        if (world.now_ms < noticed_ms[link] && !has_daemons_at_both_switches(link)) {
+            rules_note_bad_frames(link);
+        }
+    }
     if (faults_are_changing()) {
         rules_note_change();
         apply();
@@ -415,6 +423,7 @@ void faults_tick(void)
 void faults_reset(void)
 {
     n_active = 0;
+    memset(noticed_ms, 0, sizeof noticed_ms);
     apply();
 }
 
