@@ -316,9 +316,7 @@ static bool hear_daemon(struct segment *segment, struct daemon *daemon, const st
         daemon->is_private = true;
         remove_neighbour(segment, &daemon->mac);
     }
-    /* Any other daemon pings all holders after its return, which makes them announce. */
-    segment->has_answer_after_loss |=
-        has_returned && frame->speaker.history == 0 && daemon->silent_ms != UINT64_MAX;
+    segment->has_answer_after_loss |= has_returned && daemon->silent_ms != UINT64_MAX;
     if (frame->kind == FRAME_HELLO_REPLY) {
         /* The verdict was about a link that has changed since. */
         if (has_returned && segment->verdict != SPLIT_ASK) {

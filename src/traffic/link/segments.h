@@ -96,9 +96,8 @@ void segments_judge(struct segments *segments, const char *name, enum split_stat
 bool segments_turn(struct segments *segments, const bool has_heard_all[N_FRAME_SOCKETS],
                    const struct outlet *outlet);
 
-/* True: since the last call, some machine has been the first to answer after a daemon fell silent. That
- * daemon may have stood in for this node meanwhile, and may never say so. The return of a daemon without
- * records counts, too. */
+/* True: a daemon has fallen silent, and since the last call it has returned, or some machine has been
+ * the first to answer. That daemon may have stood in for this node meanwhile, and may never say so. */
 bool segments_take_reunion(struct segments *segments);
 
 enum segment_fault segments_fault(const struct segments *segments, int interface);
