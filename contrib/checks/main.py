@@ -24,15 +24,17 @@ def parse() -> tuple[list[levels.Part], str]:
     parser = argparse.ArgumentParser(
         "contrib/check", allow_abbrev=False,
         description="Installs what is needed, builds lbstate, and tests it. Without an option: one "
-                    "build with its quick tests, in about five minutes on two cores.",
+                    "build with the basic tests, in about five minutes on two cores.",
         epilog="Logs are in build-check/. The last line is `N passed, N failed`. The exit code is "
                "0 if nothing has failed.")
     group = parser.add_mutually_exclusive_group()
     group.add_argument("--ci", action="store_true", help="also the linters and the other tests, "
-                       "with sanitizers and dqlite; half an hour; needs root")
+                       "with sanitizers and dqlite; 25 minutes; needs root and git's history")
     group.add_argument("--all", nargs="*", metavar="PART", help="all tests in each configuration, "
-                       f"and more; hours; needs root. Parts: {', '.join(levels.PARTS)}")
-    group.add_argument("--quick", action="store_true", help="the linters, and all tests with gcc")
+                       "and more; hours; needs root and git's history. "
+                       f"Parts: {', '.join(levels.PARTS)}")
+    group.add_argument("--quick", action="store_true", help="the linters, and all tests with gcc; "
+                       "no sanitizers, but not quicker than --ci")
     group.add_argument("--torture", action="store_true",
                        help="--ci, and 40 s of faults in a cluster of three nodes")
     arguments = parser.parse_args()
@@ -50,7 +52,7 @@ def parse() -> tuple[list[levels.Part], str]:
         return ([levels.CI if arguments.ci else levels.TORTURE],
                 "The next level takes hours: contrib/check --all")
     return ([levels.QUICK if arguments.quick else levels.FIRST],
-            "The next level takes half an hour, as root: contrib/check --ci")
+            "The next level takes 25 minutes, as root: contrib/check --ci")
 
 
 def make_work_folder() -> pathlib.Path:
