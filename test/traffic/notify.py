@@ -271,7 +271,8 @@ def test_service_on_the_holder_alone(site):
     first = await_running(site.nodes)
 
     first.traffic.send(signal.SIGSTOP)
-    await_text("the log", first.log(f"follower-{address}").read_text, "has been silent for 3 s: stop")
+    await_text("the log", first.log(f"follower-{address}").read_text,
+               "has been silent for 3 s: stop")
     await_running([other(site, first)])
     first.traffic.send(signal.SIGCONT)
     site.lab.await_serving()
