@@ -23,7 +23,7 @@ struct census {
     /* Members with a vote or without. */
     unsigned n_eligible;
     bool has_evacuated;
-    bool has_awaited_voter;
+    bool has_awaited;
 
     unsigned n_standbys;      /* Without the extra ones. */
     unsigned n_good_standbys; /* Online and eligible. */
@@ -122,7 +122,7 @@ static void count(struct census *census)
         census->n_free_evacuated += !votes && online && evacuated;
         census->n_eligible += eligible;
         census->has_evacuated |= evacuated;
-        census->has_awaited_voter |= votes && evacuated && member->is_awaited;
+        census->has_awaited |= evacuated && member->is_awaited;
         census->n_good_standbys += member->role == RAFT_STANDBY && online && eligible;
     }
     /* Which stand-bys are extra depends on the counts above. */
@@ -163,7 +163,7 @@ static void set_wanted(struct census *census, const struct roles_config *config)
     }
     /* Three voters stay for as long as two are online: one would confirm changes on one disk. */
     if (online < 2 &&
-        (n < 3 || census->n_voters < 3 || online + evacuated < 2 || census->has_awaited_voter)) {
+        (n < 3 || census->n_voters < 3 || online + evacuated < 2 || census->has_awaited)) {
         n = online;
     }
     census->want_online = smaller(n, online);

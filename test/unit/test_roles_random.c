@@ -29,6 +29,7 @@ static void draw_cluster(struct roles_cluster *cluster)
                  faults[draw(8) == 0 ? 1 + draw(2) : 0], draw(6) == 0 ? "?" : "",
                  (char)('a' + draw(4)));
         roles_cluster_add(cluster, word);
+        cluster->members[i].is_awaited = cluster->members[i].evacuated && draw(2) == 0;
     }
     cluster->leader_id = 1 + draw((unsigned)n);
     cluster->members[cluster->leader_id - 1].role = RAFT_VOTER;
@@ -43,10 +44,12 @@ static void print_cluster(const struct roles_cluster *cluster)
 
         print_message("%s%c%s%s%s%s%s%s%s/%s ", member->id == cluster->leader_id ? "*" : "",
                       "VBS"[member->role], member -> online ? "" : "-",
-                      member->evacuated ? "e" : "", member->client_only ? "c" : "",
-                      member->leaving ? "l" : "", member->disk_full ? "f" : "",
-                      member->stalled ? "s" : "", member->silent ? "?" : "",
-                      member->failure_domain);
+                      member->is_awaited  ? "ea"
+                      : member->evacuated ? "e"
+                                          : "",
+                      member->client_only ? "c" : "", member->leaving ? "l" : "",
+                      member->disk_full ? "f" : "", member->stalled ? "s" : "",
+                      member->silent ? "?" : "", member->failure_domain);
     }
     print_message("\n");
 }
