@@ -41,7 +41,7 @@ struct daemon {
     unsigned n_unanswered; /* In a row. */
     /* The time of the unanswered hellos. UINT64_MAX: the daemon has never answered. */
     uint64_t silent_ms;
-    unsigned n_quiet; /* Hellos since the daemon's last private frame, up to QUIET_AFTER. */
+    unsigned n_quiet; /* Hellos since the daemon's last private frame, up to QUIET_AFTER + 1. */
     /* Hellos that the daemon hasn't answered, although it has spoken after each. */
     unsigned n_ignored;
 };
@@ -371,6 +371,11 @@ bool segments_hear(struct segments *segments, const struct interface *interface,
     if (daemon != NULL && frame->is_private) {
         return hear_daemon(segment, daemon, frame);
     }
+    /* A daemon without records sends no hellos, but it probes and challenges. */
+    if (is_marked && daemon != NULL && daemon->is_private && daemon->n_quiet > QUIET_AFTER &&
+        !is_reached(daemon)) {
+        daemon->n_ignored = MIN(daemon->n_ignored + 1, DEAF_AFTER);
+    }
     if (daemon == NULL || !daemon->is_private) {
         hear_neighbour(segments, segment, frame, outlet);
     } else if (is_from_expected(segment, frame)) {
@@ -501,7 +506,7 @@ static void send_hellos(struct segment *segment, bool has_heard_all, const struc
         } else if (daemon->n_quiet == 0 && daemon->awaits_answer) {
             daemon->n_ignored = MIN(daemon->n_ignored + 1, DEAF_AFTER);
         }
-        daemon->n_quiet = MIN(daemon->n_quiet + 1, QUIET_AFTER);
+        daemon->n_quiet = MIN(daemon->n_quiet + 1, QUIET_AFTER + 1);
         hello.receiver = daemon->mac;
         daemon->awaits_answer =
             broadcasts ? has_sent

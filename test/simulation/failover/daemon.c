@@ -98,6 +98,11 @@ bool lbtrafficd_is_ending(const struct node *node)
     return node->lbtrafficd.runs && daemons[node->index].is_ending;
 }
 
+bool lbtrafficd_is_evacuated(const struct node *node)
+{
+    return node->lbtrafficd.runs && daemons[node->index].vips.is_evacuated;
+}
+
 bool lbtrafficd_answers_for(const struct node *node, const struct address *address)
 {
     const struct vip *vip = process_is_awake(&node->lbtrafficd)

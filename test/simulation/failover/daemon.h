@@ -14,6 +14,9 @@ void lbtrafficd_kill(struct node *node);
 /* True: it has been told to stop or to leave. */
 bool lbtrafficd_is_ending(const struct node *node);
 
+/* True: the last response to a lease has said so. */
+bool lbtrafficd_is_evacuated(const struct node *node);
+
 /* True: it is awake, and would answer a neighbour that asks for ADDRESS. */
 bool lbtrafficd_answers_for(const struct node *node, const struct address *address);
 

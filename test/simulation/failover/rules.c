@@ -249,6 +249,13 @@ static bool is_confirmed(const struct node *node)
            (!replicas.members[node->index].loses_answers || node == replicas.leader);
 }
 
+/* Only the leader tells a node that it was restored. */
+static bool is_evacuated(const struct node *node)
+{
+    return store_head()->is_evacuated[node->index] ||
+           (!is_confirmed(node) && lbtrafficd_is_evacuated(node));
+}
+
 static bool hears_newer_records(const struct node *node, const struct address *address)
 {
     FOR_NODES(other) {
@@ -331,7 +338,7 @@ static const char *find_refusal(const struct node *node, const struct address *a
         return "refusal: the node has no records";
     }
     known = store_at(watch_revision(node));
-    if (store_head()->is_evacuated[node->index] &&
+    if (is_evacuated(node) &&
         (holder != NULL || address->network == NETWORK_BGP || hears_willing_node(node, address) ||
          (store_record(address)->holder.member_id == 0 && has_serving_member(address)))) {
         return "refusal: the node is evacuated, and another one answers";
