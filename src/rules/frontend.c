@@ -12,8 +12,6 @@
 #include "rules/text.h"
 #include "rules/ties.h"
 
-#include <string.h>
-
 #include <assert.h>
 #include <limits.h>
 #include <string.h>

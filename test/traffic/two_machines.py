@@ -183,9 +183,9 @@ def test_replacement(machines):
     machines.follow(n1, heading, 0 if machines.third else 1)
     machines.add_address()
     machines.await_clients(n1)
-    for now, before in re.findall(r'"Holding addresses","addresses":(\d+),"before":(\d+)',
-                                  n1.traffic.log.read_text()[n_logged:]):
-        assert int(now) > int(before), "the survivor has dropped an address"
+    counts = re.findall(r'"Holding addresses","addresses":(\d+),"before":(\d+)',
+                        n1.traffic.log.read_text()[n_logged:])
+    assert counts and all(int(now) > int(before) for now, before in counts)
 
     n2.plug_in()
     systemctl(n2, ["start", "lbstated", "lbtrafficd"])  # As the packages do.

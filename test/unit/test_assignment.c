@@ -301,6 +301,32 @@ static void only_necessary_moves_happen_once(void **state)
     }
 }
 
+/* After a recovery, the survivor may stand in for the removed holder. */
+static void a_removed_holder_stays_until_the_others_are_known(void **state)
+{
+    enum { REMOVED = 9 };
+    static const struct {
+        enum standing standing;
+        int64_t holder_id;
+    } cases[] = {{STANDING_KEEPING, REMOVED}, {STANDING_SERVING, 1}, {STANDING_LOST, 0}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        for (size_t n = 1; n <= 2; n++) {
+            struct assignment_member member = {
+                .id = 1, .standing = cases[i].standing, .lease = &leases[0]};
+            struct assignment_tied tied[] = {
+                {.address = address_of(1), .assignment.member_id = REMOVED},
+                {.address = address_of(2), .assignment.member_id = REMOVED}};
+
+            assignment_decide_tied(&member, 1, tied, n, (struct assignment_preferred){0}, false);
+            assert_int_equal(tied[0].assignment.member_id, cases[i].holder_id);
+            assert_int_equal(tied[n - 1].assignment.member_id, cases[i].holder_id);
+            assert_int_equal(member.n_held, cases[i].holder_id == 1 ? n : 0);
+        }
+    }
+}
+
 static void expect_even(const struct world *world, size_t n_serving)
 {
     for (size_t i = 0; i < n_serving; i++) {
@@ -493,6 +519,7 @@ int main(void)
         cmocka_unit_test(a_holder_without_a_lease_is_lost_early_if_its_clients_fail),
         cmocka_unit_test(the_worse_side_of_a_split_link_is_cut_off),
         cmocka_unit_test(only_necessary_moves_happen_once),
+        cmocka_unit_test(a_removed_holder_stays_until_the_others_are_known),
         cmocka_unit_test(an_unfit_holder_gives_way_only_to_a_fit_member),
         cmocka_unit_test(an_outdated_member_holds_nothing_that_it_misreads),
         cmocka_unit_test(a_member_that_is_too_old_holds_nothing),

@@ -1,6 +1,7 @@
 #include "api/traffic/problem_evacuation.h"
 
 #include "api/traffic/moves.h"
+#include "store/schema.h"
 
 #define TOPIC "evacuation"
 
@@ -18,7 +19,8 @@ static bool has_route(const struct lease *lease, const struct ip *address)
 }
 
 /* Returns why NODE doesn't take ADDRESS from an evacuated holder. */
-static const char *find_reason(const struct search_node *node, const struct ip *address)
+static const char *find_reason(const struct problem_search *search, const struct search_node *node,
+                               const struct ip *address)
 {
     const char *fault;
 
@@ -44,7 +46,8 @@ static const char *find_reason(const struct search_node *node, const struct ip *
     if (node->body->omits_unfit) {
         return "It has more faults than fit into its report";
     }
-    return node->body->level < LEASE_LEVEL
+    return node->body->level <
+                   (search->tx->schema >= SCHEMA_WITH_ADDITIONS ? LEASE_LEVEL : LEASE_LEVEL_MIN)
                ? "Its lbtrafficd may be too old for the record"
                : "It reports no fault, so the address is about to move, or " TIES_WITH_KEY
                  " ties it to one that stays";
@@ -61,7 +64,8 @@ static struct traffic_problem *warn(struct problem_search *search, const struct 
         const struct search_node *node = &search->nodes[i];
 
         if (node != holder) {
-            cause = search_say(search, "%s. On %s: %s", cause, node->name, find_reason(node, &ip));
+            cause = search_say(search, "%s. On %s: %s", cause, node->name,
+                               find_reason(search, node, &ip));
         }
     }
     return search_add(search, PROBLEM_WARNING, TOPIC, holder, cause,

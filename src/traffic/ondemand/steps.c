@@ -232,7 +232,7 @@ void steps_write_holder(struct json_writer *w, const struct vips *vips, const st
     write_link(w, vip, lookup, fault);
     write_rules(w, vip, fault == NULL);
     write_forwarding(w, vip, lookup, fault);
-    say_topic(&(struct step){w, "backend", NULL}, vip, FINDING_BACKENDS);
+    say_finding(&(struct step){w, "backend", NULL}, vip->findings.topics[FINDING_BACKENDS]);
     /* The probes name closed ports. */
     if (of_ports != NULL && of_ports->severity == FINDING_WARNING) {
         say_finding(&(struct step){w, "port", NULL}, of_ports);
