@@ -29,6 +29,7 @@ struct port_state {
     size_t n_cut;         /* The kernel has no working route. */
     size_t n_down;        /* Offline for another reason than the source. */
     size_t n_stored_down; /* Offline in the store, and not online here. */
+    size_t n_stored_up;   /* Not offline in the store. */
     size_t n_failing;     /* Cut, or down with a last probe of this holder that has failed. */
     size_t n_usable;      /* Not offline. */
     size_t n_reached;     /* By the standby probe. */
@@ -48,7 +49,7 @@ struct summary {
     /* The port has a usable target, and the standby probe reaches none. */
     struct port_state missed;
     size_t n_down_ports;
-    bool is_better; /* The standby probe reaches a port that is down. */
+    bool is_better; /* The standby probe reaches a port that is down at the holder. */
     bool has_closed_port;
     bool has_hope; /* A port is down, but the holder's last probes of it haven't all failed. */
     struct port_state without_way_back;
@@ -87,6 +88,7 @@ static void add_checked(struct port_state *state, const struct reach *reach,
     state->n_down += is_offline && !lacks_way_back;
     state->n_stored_down += health_is_stored_offline(health, target->check) && !lacks_way_back &&
                             health->service->checks[target->check].status != CHECK_ONLINE;
+    state->n_stored_up += !health_is_stored_offline(health, target->check);
     state->n_failing += is_cut || (is_offline && outcome == PROBE_DOWN);
     state->n_reached += !is_cut && reach->standby_probe != NULL &&
                         standby_probe_reaches(reach->standby_probe, target->check);
@@ -123,7 +125,7 @@ static void add_port(struct summary *summary, const struct port_state *state, bo
     }
     summary->n_down_ports += is_down;
     summary->has_hope |= is_down && state->n_failing < state->n_active;
-    summary->is_better |= is_down && state->n_reached > 0;
+    summary->is_better |= is_down && state->n_stored_up == 0 && state->n_reached > 0;
     summary->has_closed_port |= is_checked && state->n_usable == 0;
 }
 

@@ -312,6 +312,12 @@ static bool compare_priorities(struct claims *claims, struct claim *claim,
         defend(claims, claim, now_us); /* The store is about to drop one of the two holders. */
         return true;
     }
+    /* The sender hears nobody, so its clients fail. This node goes on, and outranks it after the doubt. */
+    if (claims_is_in_doubt(claim) && contest->is_deaf &&
+        (frame->priority == PRIORITY_ISOLATED_STAND_IN ||
+         frame->priority == PRIORITY_ISOLATED_HOLDER)) {
+        return true;
+    }
     if (own != frame->priority ? own > frame->priority
                                : memcmp(&contest->own, &frame->sender, MAC_SIZE) < 0) {
         win(claims, claim, frame->priority, now_us);
