@@ -43,7 +43,9 @@ static struct judge {
         const struct node *keeper; /* It must keep the address. NULL: any move is right. */
         const struct node *answerer[HOSTS_MAX];
         uint64_t answered_ms[HOSTS_MAX]; /* Since then that host has had that one. */
-        const char *refusal;             /* The last one that was counted. */
+        bool is_by_repair[HOSTS_MAX];  /* That one has answered before, out of the host's reach. */
+        bool has_attracted[NODES_MAX]; /* In the last check. */
+        const char *refusal;           /* The last one that was counted. */
     } addresses[ADDRESSES_MAX];
 } judge;
 
@@ -184,6 +186,32 @@ static void check_one_holder(const struct address *address)
     *single_ms = world.now_ms;
 }
 
+/* The nodes know of the gateway on the first link, and of backends. */
+static bool lacks_known_neighbours(const struct address *address)
+{
+    bool lacks = address->link != 0;
+
+    FOR_ADDRESSES(i) {
+        lacks &= i->link != address->link || i->is_floating || !store_record(i)->exists;
+    }
+    return lacks;
+}
+
+/* True: NODE has answered for ADDRESS before it could reach the host, and nobody that it knows
+ * answers it. So it can't tell that its port works again. */
+static bool misses_repair(const struct node *node, const struct address *address,
+                          unsigned host_index)
+{
+    bool hears_one = watch_revision(node) > 0 && !lacks_known_neighbours(address) &&
+                     is_reached(node, &wires[address->link].hosts[0]);
+
+    FOR_NODES(other) {
+        hears_one |= other != node && process_is_awake(&other->lbtrafficd) &&
+                     wire_connects(wire_port(node, address->link), wire_port(other, address->link));
+    }
+    return !hears_one && judge.addresses[address->index].is_by_repair[host_index];
+}
+
 static void check_known(const struct address *address, unsigned host_index)
 {
     const struct host *host = &wires[address->link].hosts[host_index];
@@ -195,17 +223,29 @@ static void check_known(const struct address *address, unsigned host_index)
 
     if (answerer != judge.addresses[address->index].answerer[host_index]) {
         judge.addresses[address->index].answerer[host_index] = answerer;
+        judge.addresses[address->index].is_by_repair[host_index] =
+            answerer != NULL && judge.addresses[address->index].has_attracted[answerer->index];
         *since_ms = world.now_ms;
     }
     may_be_lost = world.now_ms < judge.bad_frames_ms[address->link] + KNOWN_AFTER_LOSS_MS;
     if (answerer == NULL || !lbtrafficd_answers_for(answerer, address) ||
         (entry != NULL && attracts(entry, address) && is_reached(entry, host))) {
         *known_ms = world.now_ms;
-    } else if (is_overdue(MAX(*since_ms, judge.changed_ms), KNOWN_MS) && !may_be_lost &&
-               world.now_ms > *known_ms + HAND_OVER_MS) {
-        world_fail("unknown holder: %s answers for %s, but %s sends it to %s", answerer->name,
-                   address->text, host->name, entry == NULL ? "nobody" : entry->name);
+        return;
     }
+    if (!is_overdue(MAX(*since_ms, judge.changed_ms), KNOWN_MS) || may_be_lost ||
+        world.now_ms <= *known_ms + HAND_OVER_MS) {
+        return;
+    }
+    if (entry != NULL && misses_repair(answerer, address, host_index)) {
+        /* The host's entry expires, and it asks again. */
+        world_count("refusal: nobody has answered the node since its port was repaired");
+        wires[address->link].hosts[host_index].entries[address->index] = NULL;
+        *since_ms = world.now_ms;
+        return;
+    }
+    world_fail("unknown holder: %s answers for %s, but %s sends it to %s", answerer->name,
+               address->text, host->name, entry == NULL ? "nobody" : entry->name);
 }
 
 /* -- Whether it is served -------------------------------------------------- */
@@ -286,17 +326,6 @@ static bool is_served_beyond_split(const struct address *address)
 
     return wire->n_hosts == HOSTS_MAX &&
            find_answerer(&wire->hosts[HOSTS_MAX - 1], address) != NULL;
-}
-
-/* The nodes know of the gateway on the first link, and of backends. */
-static bool lacks_known_neighbours(const struct address *address)
-{
-    bool lacks = address->link != 0;
-
-    FOR_ADDRESSES(i) {
-        lacks &= i->link != address->link || i->is_floating || !store_record(i)->exists;
-    }
-    return lacks;
 }
 
 static bool has_other_holder(const struct node *node, const struct address *address)
@@ -491,6 +520,9 @@ bool rules_check(void)
             for (unsigned i = 0; i < wires[address->link].n_hosts; i++) {
                 check_known(address, i);
             }
+        }
+        FOR_NODES(node) {
+            judge.addresses[address->index].has_attracted[node->index] = attracts(node, address);
         }
         check_served(address);
         check_kept(address);
