@@ -362,8 +362,13 @@ static void update_standby_probe(struct reach *reach, const struct reach_facts *
                                  bool is_outdated, struct summary *summary)
 {
     const struct service *service = facts->health->service;
-    struct standby_probe *before = reach->standby_probe;
+    struct standby_probe *before;
 
+    if (reach->standby_probe != NULL && !is_outdated &&
+        !standby_probe_follow_store(reach->standby_probe, facts->health)) {
+        stop_standby_probe(reach);
+    }
+    before = reach->standby_probe;
     reach->standby_probe = is_outdated ? NULL : before;
     reach->has_failed &= service->n_checks > 0;
     *summary = summarize(reach, facts->health);

@@ -14,6 +14,7 @@
 struct standby_target {
     struct probe_subscriber subscriber; /* First, for on_status(). */
     bool is_reached;
+    bool was_stored_offline; /* At the last standby_probe_follow_store(). */
 };
 
 struct standby_probe {
@@ -73,6 +74,8 @@ struct standby_probe *standby_probe_new(struct prober *prober, const struct heal
         check.status = is_prompt || !health_is_stored_offline(health, standby_probe->n_targets)
                            ? CHECK_UNKNOWN
                            : CHECK_OFFLINE;
+        standby_probe->targets[standby_probe->n_targets].was_stored_offline =
+            health_is_stored_offline(health, standby_probe->n_targets);
         prober_add(prober, subscriber, &check, &settings);
     }
     return standby_probe;
@@ -84,6 +87,20 @@ void standby_probe_free(struct standby_probe *standby_probe)
         prober_remove(standby_probe->prober, &standby_probe->targets[i].subscriber);
     }
     free(standby_probe);
+}
+
+bool standby_probe_follow_store(struct standby_probe *standby_probe, const struct health *health)
+{
+    bool is_current = true;
+
+    for (size_t i = 0; i < standby_probe->n_targets; i++) {
+        struct standby_target *target = &standby_probe->targets[i];
+        bool is_offline = health_is_stored_offline(health, i);
+
+        is_current &= !(target->is_reached && is_offline && !target->was_stored_offline);
+        target->was_stored_offline = is_offline;
+    }
+    return is_current;
 }
 
 bool standby_probe_reaches(const struct standby_probe *standby_probe, size_t check)

@@ -16,6 +16,10 @@ struct standby_probe *standby_probe_new(struct prober *prober, const struct heal
 /* STANDBY_PROBE may be NULL. */
 void standby_probe_free(struct standby_probe *standby_probe);
 
+/* Call it after each change of the stored health. False: a target that has passed is newly offline in the
+ * store. Those passes may be from before the failure, so the caller needs a new standby probe. */
+bool standby_probe_follow_store(struct standby_probe *standby_probe, const struct health *health);
+
 /* True: the target of the service's check with the index CHECK passes its probes. The holder sees
  * the recovery of a target first, so a recovery doesn't move the address. */
 bool standby_probe_reaches(const struct standby_probe *standby_probe, size_t check);
