@@ -233,8 +233,12 @@ static void check_known(const struct address *address, unsigned host_index)
         *known_ms = world.now_ms;
         return;
     }
-    if (!is_overdue(MAX(*since_ms, judge.changed_ms), KNOWN_MS) || may_be_lost ||
+    /* A node that can't hear the holder announces now and then. The holder must meet that at once. */
+    if (world.now_ms >= MAX(*since_ms, judge.changed_ms) + KNOWN_MS + extra_ms() &&
         world.now_ms <= *known_ms + HAND_OVER_MS) {
+        return;
+    }
+    if (!is_overdue(MAX(*since_ms, judge.changed_ms), KNOWN_MS) || may_be_lost) {
         return;
     }
     if (entry != NULL && misses_repair(answerer, address, host_index)) {
