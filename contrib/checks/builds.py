@@ -12,6 +12,7 @@ from steps import Argument, Run
 N_CPUS = len(os.sched_getaffinity(0))
 N_WAITING = 3 * N_CPUS  # Such tests use about a fifth of a processor.
 N_COMPUTING = 2 * N_CPUS  # These wait for disks and short timers, too.
+TEST_LIMIT_S = 1800  # A test of a lower queue may get a processor only now and then.
 
 # Each folder is built only once, so dependencies on headers aren't needed. Tracking them would
 # start several processes for each object file.
@@ -116,7 +117,8 @@ class Build:
             return
         name = f"{self.name}-{label}-tests"
         command = self.make_command(n_jobs, "-k", "check-TESTS", f"TESTS={' '.join(tests)}",
-                                    "test_programs=", f"TEST_SUITE_LOG={label}.log")
+                                    "test_programs=", f"TEST_SUITE_LOG={label}.log",
+                                    f"TEST_LIMIT={TEST_LIMIT_S}")
         status, output = self.run.execute(name, command, self.folder, env, len(tests))
         found = [self.read_result(test) for test in tests]
         n_failed = sum(result.n_failed for result in found)

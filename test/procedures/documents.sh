@@ -171,7 +171,9 @@ damaged_log() {
     stop n1
     place=$(grep -Habo damaged-record "$(state_of n1)"/engine/0* | head -n 1)
     printf X | dd of="${place%%:*}" bs=1 seek="$(cut -d: -f2 <<<"$place")" conv=notrunc status=none
-    ! on n1 systemctl start lbstated || die "a damaged log is served"
+    # The engine leaks a node that doesn't start, as in stand_ins.bash.
+    ! ASAN_OPTIONS=${ASAN_OPTIONS-}:fast_unwind_on_malloc=0 on n1 systemctl start lbstated ||
+        die "a damaged log is served"
     await_log n1 'The log is damaged'
     must block n1 'Damaged log' 1
     write n1 b

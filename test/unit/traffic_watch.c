@@ -61,7 +61,7 @@ void expect(const char *transcript)
 
 struct lbstate_watch_event next_event(void)
 {
-    struct lbstate_watch_event event = {0};
+    struct lbstate_watch_event event = {.revision = 0};
     struct lbstate_error failure;
 
     if (collector_next(&collector, &event, &failure) != LBSTATE_OK) {
