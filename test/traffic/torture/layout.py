@@ -7,6 +7,7 @@ KINDS = {"load-balancer": 3, "forward": 1, "address": 1}  # With their shares.
 CHECKS = ("plain", "expect", "https")
 SETUPS = ("arp", "arp-direct", "bgp", "bgp-direct")
 DIRECT_SHARE = 0.8  # Of the load balancers, in a set-up that has direct ones.
+RESPONSE_S = 3  # The timeout of a check that waits for a response.
 CHECKED = {"healthcheck": "true", "healthcheck.interval": "1", "healthcheck.timeout": "1",
            "healthcheck.failure_count": "2", "healthcheck.success_count": "1"}
 

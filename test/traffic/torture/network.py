@@ -10,7 +10,7 @@ import struct
 
 from fixture import ROUTES
 from lab import Failure, has_bridge_netfilter, wait_for
-from layout import CHECKED
+from layout import CHECKED, RESPONSE_S
 from model import Model
 from peers import Server
 from routing import PATIENT_BFD_MS, Bird, Frr, Router, read_example
@@ -175,12 +175,13 @@ class Network:
         if not record.is_checked:
             return {}
         if record.check == "https":
-            return CHECKED | {"healthcheck.type": "https", "healthcheck.timeout": "3",
+            return CHECKED | {"healthcheck.type": "https", "healthcheck.timeout": str(RESPONSE_S),
                               "healthcheck.http_host": "backend.example",
                               "healthcheck.tls_ca": self.certificate.read_text()}
         if record.check == "expect":
             keys = CHECKED | {"healthcheck.send": r"?\n", "healthcheck.expect": r"\n",
-                              "healthcheck.initial": "offline", "healthcheck.timeout": "3"}
+                              "healthcheck.initial": "offline",
+                              "healthcheck.timeout": str(RESPONSE_S)}
             if record.is_floating:
                 return keys
             return {f"{protocol}.{record.listen_port}.{key}": value

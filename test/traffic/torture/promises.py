@@ -1,5 +1,5 @@
 """The seconds in which the manual promises a recovery, for the facts of model.py."""
-from layout import CHECKED
+from layout import CHECKED, RESPONSE_S
 from routing import PATIENT_BFD_MS
 
 # doc/failover.md
@@ -10,6 +10,9 @@ PREFERRED_S = 10
 NO_STORE_S = 15
 # doc/checks.md, for a silent backend
 CHECK_S = (int(CHECKED["healthcheck.failure_count"]) + 1) * int(CHECKED["healthcheck.interval"])
+# A longer timeout also applies to connecting.
+LONGER_CHECK_S = int(CHECKED["healthcheck.failure_count"]) * (
+    RESPONSE_S - int(CHECKED["healthcheck.timeout"]))
 # doc/floating.md: the address leaves the interface of a dead or frozen lbtrafficd.
 EXPIRY_S = 8
 # doc/firewalls.md
@@ -54,6 +57,9 @@ def find_promise(network, before):
     now, records = network.model.broken, network.records.values()
     seconds = max(longest(after_loss, now - before), longest(after_repair, before - now))
     seconds = seconds or CHANGE_S
+    if any(fact[0] == "port" for fact in now - before) and any(
+            record.is_checked and record.check != "plain" for record in records):
+        seconds = max(seconds, CHANGE_S + LONGER_CHECK_S)
     # An address may first go to a node whose own fault shows only then.
     seconds += longest(after_loss, now & before)
     if not all(map(network.able_nodes, records)):  # The status must find out.
