@@ -281,9 +281,10 @@ def test_leaves_a_dead_daemon(site):
             holder.traffic.send(signal.SIGCONT)
             holder.traffic.stop()
             time.sleep(ANSWER_S + 0.5)
-            assert all(entries(holder, address) for address in addresses)
-            holder.traffic.start()
+            has_kept = all(entries(holder, address) for address in addresses)
+            holder.traffic.start()  # Also for the next run, if this one was too slow.
             site.lab.await_serving()
+            assert has_kept
             connections.check()
         return holder
 
