@@ -211,6 +211,7 @@ static void advance_settling(struct task_state *state)
         return;
     }
     if (s->refresh_number == 0) {
+        state->awaits_absence = true;
         s->refresh_number = refresh_start(c);
         s->deadline_us = clock_monotonic_us() + ROLES_TIMEOUT_US;
         snprintf(state->waits_for, sizeof state->waits_for,
@@ -224,18 +225,6 @@ static void advance_settling(struct task_state *state)
          !c->raft_config.ordering && !reconcile_is_due(c))) {
         task_end(state, NULL);
     }
-}
-
-bool absence_is_awaited(const struct cluster *c, const char *name)
-{
-    for (struct queue *i = c->tasks.active.next; i != &c->tasks.active; i = i->next) {
-        const struct task_state *state = queue_object(i, struct task_state, queue);
-
-        if (state->advance == advance_settling && strcmp(state->task->name, name) == 0) {
-            return true;
-        }
-    }
-    return false;
 }
 
 void cluster_settle(struct cluster *c, struct cluster_task *task)

@@ -280,6 +280,7 @@ struct task_state {
     struct cluster_task *task;
     struct queue queue;
     bool busy; /* A request of the task is under way. The task can't end before the request does. */
+    bool awaits_absence; /* An evacuation waits until the member of the task may be stopped. */
     char waits_for[512]; /* The error message at the deadline; "": a general one. */
     /* Takes the next step, ends the task with task_end(), or does nothing. Not called while
      * busy. */
@@ -402,9 +403,6 @@ enum absence_result { ABSENCE_PENDING, ABSENCE_POSSIBLE, ABSENCE_REFUSED };
  * ABSENCE_REFUSED: sets ERROR_FORBIDDEN with the reason. */
 enum absence_result absence_check_advance(struct cluster *c, struct absence_check *s,
                                           struct error *error);
-
-/* True: an evacuation waits until the member NAME may be stopped. */
-bool absence_is_awaited(const struct cluster *c, const char *name);
 
 /* probe.c */
 #define PROBE_KEY_UNKNOWN                                                                          \

@@ -32,6 +32,18 @@ static bool is_removed(const struct cluster *c, const struct directory *director
     return id != c->options.own_id && directory_by_id(directory, id) == NULL;
 }
 
+static bool is_awaited(const struct cluster *c, const char *name)
+{
+    for (struct queue *i = c->tasks.active.next; i != &c->tasks.active; i = i->next) {
+        const struct task_state *state = queue_object(i, struct task_state, queue);
+
+        if (state->awaits_absence && strcmp(state->task->name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 size_t reconcile_roles(struct cluster *c, struct roles_member *members)
 {
     struct raft_config *config = &c->raft_config;
@@ -52,7 +64,7 @@ size_t reconcile_roles(struct cluster *c, struct roles_member *members)
             .disk_full = member != NULL && member->disk_full,
             .stalled = member != NULL && replication_costs_vote(c, member),
             .evacuated = record != NULL && record->evacuated,
-            .is_awaited = record != NULL && absence_is_awaited(c, record->name),
+            .is_awaited = record != NULL && is_awaited(c, record->name),
             .leaving = server->id == config->leaving_id || is_removed(c, directory, server->id),
             .client_only =
                 (record != NULL && record->client_only) || versions_forbid_vote(c, member),
