@@ -1,6 +1,8 @@
 /* Requests reach the leader, whoever took them: real API servers and stores on a real engine,
  * with who leads as the test says. */
 #include "base/clock.h"
+#include "store/schema.h"
+#include "store/upgrade.h"
 #include "test/lib/api_cluster.h"
 #include "test/lib/cmocka_all.h"
 
@@ -550,6 +552,33 @@ static void node_without_a_cluster_needs_nobody(void **state)
     cluster->members[1].api.leadership = leadership;
 }
 
+static int set_up_spare(void **state)
+{
+    return api_cluster_set_up_spare(state, 2);
+}
+
+/* The leader may be too old to understand the request. */
+static void addition_is_not_forwarded_before_the_schema_is_known(void **state)
+{
+    struct api_cluster *cluster = *state;
+    struct member *spare = &cluster->members[2];
+    struct client_call call;
+
+    client_call_init(
+        &call, cluster, 2, "POST", "/1.0/networks",
+        "{\"name\":\"lan\",\"type\":\"lan\",\"config\":{\"traffic.failover_ms\":\"801\"}}");
+    client_call_submit(&call);
+    while (!call.done && spare->leadership.n_waiters == 0) {
+        api_cluster_turn(cluster);
+    }
+    store_set_reports(spare->api.store, SCHEMA_WITH_ADDITIONS - 1, "n1 (older version)");
+    api_cluster_lead(cluster, 1);
+    client_call_await(&call);
+    assert_int_equal(call.request.status, 503);
+    assert_int_equal(cluster->members[1].n_accepted, 0);
+    client_call_close(&call);
+}
+
 #define forward_test(TEST)                                                                         \
     cmocka_unit_test_setup_teardown(TEST, api_cluster_set_up, api_cluster_tear_down)
 
@@ -577,6 +606,8 @@ int main(void)
         forward_test(key_of_a_client_is_applied_once),
         forward_test(key_of_a_client_is_checked),
         forward_test(node_without_a_cluster_needs_nobody),
+        cmocka_unit_test_setup_teardown(addition_is_not_forwarded_before_the_schema_is_known,
+                                        set_up_spare, api_cluster_tear_down),
     };
 
     return cmocka_run_group_tests_name("api_forward", tests, NULL, NULL);

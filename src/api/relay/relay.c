@@ -60,17 +60,16 @@ static bool check_schema(struct relay *r)
     return false;
 }
 
-/* Calls the type's PREPARE, unless another member will carry R out. During an upgrade it is always
- * called, because it may set call->min_schema. False: R has been answered. */
+/* Calls the type's PREPARE, unless another member will carry R out. It may set call->min_schema,
+ * so it is always called until the schema is known to be current. False: R has been answered. */
 static bool prepare(struct relay *r)
 {
     struct api_call *call = r->call;
-    const int64_t schema = store_schema_version(call->api->store);
-    const bool is_upgrade = schema > 0 && schema < schema_of_program.version;
+    const bool is_current = store_schema_version(call->api->store) >= schema_of_program.version;
     struct error error;
 
     if (call->type->prepare == NULL || r->is_prepared ||
-        (relay_other_leader(call->api) != 0 && !is_upgrade)) {
+        (relay_other_leader(call->api) != 0 && is_current)) {
         return true;
     }
     if (call->type->prepare(call, r->request, &error) != ERROR_NONE) {
