@@ -411,10 +411,7 @@ static bool take_step(struct claims *claims, struct claim *claim, uint64_t now_u
         is_done = challenge(claims, claim, now_us);
     } else if (claim->step == CLAIM_REST && !is_backed(claims, claim, now_us)) {
         is_done = challenge(claims, claim, now_us);
-        /* A node that can only send would take the clients from a holder that it can't hear. */
-        if (claims->is_isolated == NULL || !claims->is_isolated(claims->data, claim)) {
-            next = CLAIM_REPEAT_LAST;
-        }
+        next = CLAIM_REPEAT_LAST;
     } else {
         is_done = send_public(claims, claim, FRAME_CLAIM, now_us);
         claim->is_announced |= is_done;

@@ -54,8 +54,6 @@ struct claims {
     void *data;
     /* Sends an announcement (FRAME_CLAIM) or a challenge to all. False: the frame wasn't sent. */
     bool (*send)(void *data, struct claim *claim, enum frame_kind kind, bool is_private);
-    /* True: nobody answers this node on the link of CLAIM. NULL: the node is never isolated. */
-    bool (*is_isolated)(void *data, const struct claim *claim);
     /* CLAIM is new, or claims_is_in_doubt() has another result for it. May be NULL. */
     void (*on_doubt)(void *data, struct claim *claim);
     bool is_paced; /* The frames are ARP. */

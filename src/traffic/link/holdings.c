@@ -30,15 +30,11 @@ static struct claims *claims_of(struct holdings *holdings, const struct held *he
     return &holdings->claims[held->place.address.family == 6];
 }
 
-static bool is_isolated(const struct holdings *holdings, const struct held *held)
-{
-    return segments_is_isolated(holdings->segments, held->place.interface->index);
-}
-
 /* True: the claim of HELD has the lower priority of an isolated node. */
 static bool is_weak(const struct holdings *holdings, const struct held *held)
 {
-    return holdings->is_anonymous || is_isolated(holdings, held);
+    return holdings->is_anonymous ||
+           segments_is_isolated(holdings->segments, held->place.interface->index);
 }
 
 static bool send_frame(struct holdings *holdings, const struct held *held, struct frame frame)
@@ -73,11 +69,6 @@ static bool send_for_claim(void *data, struct claim *claim, enum frame_kind kind
                                  : place_make_frame(&held->place, kind));
 }
 
-static bool is_claim_isolated(void *data, const struct claim *claim)
-{
-    return is_isolated(data, queue_object(claim, struct held, claim));
-}
-
 static void on_doubt(void *data, struct claim *claim)
 {
     const struct holdings *holdings = data;
@@ -92,11 +83,8 @@ static void on_doubt(void *data, struct claim *claim)
 void holdings_init(struct holdings *holdings)
 {
     for (size_t i = 0; i < 2; i++) {
-        holdings->claims[i] = (struct claims){.data = holdings,
-                                              .send = send_for_claim,
-                                              .is_isolated = is_claim_isolated,
-                                              .on_doubt = on_doubt,
-                                              .is_paced = i == 0};
+        holdings->claims[i] = (struct claims){
+            .data = holdings, .send = send_for_claim, .on_doubt = on_doubt, .is_paced = i == 0};
         claims_init(&holdings->claims[i]);
     }
 }

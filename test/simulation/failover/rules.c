@@ -241,11 +241,8 @@ static void check_known(const struct address *address, unsigned host_index)
     if (!is_overdue(MAX(*since_ms, judge.changed_ms), KNOWN_MS) || may_be_lost) {
         return;
     }
-    if (entry != NULL && misses_repair(answerer, address, host_index)) {
-        /* The host's entry expires, and it asks again. */
-        world_count("refusal: nobody has answered the node since its port was repaired");
-        wires[address->link].hosts[host_index].entries[address->index] = NULL;
-        *since_ms = world.now_ms;
+    if (misses_repair(answerer, address, host_index) &&
+        world.now_ms < MAX(*since_ms, judge.changed_ms) + KNOWN_AFTER_LOSS_MS) {
         return;
     }
     world_fail("unknown holder: %s answers for %s, but %s sends it to %s", answerer->name,
