@@ -72,7 +72,7 @@ static bool ask(enum frame_kind kind, bool is_unicast)
 {
     const struct frame frame = {.kind = kind, .is_unicast = is_unicast};
 
-    if (!claims_may_answer(&claims, held, &frame, now_us)) {
+    if (!claims_may_answer(held, &frame)) {
         return false;
     }
     claims_answered(&claims, held, &frame, now_us);
@@ -113,7 +113,7 @@ static void an_unconfirmed_holder_asks_first(void **state)
     expect_until(2000, "A250 A1250");
     assert_true(ask(FRAME_REQUEST, false));
     assert_true(ask(FRAME_REQUEST, false));
-    expect_until(33000, "C2000 C31250 A32250");
+    expect_until(33000, "C2000 A31250");
     claims_refresh(&claims);
     expect_until(35000, "c33000 A34000");
     claims_doubt(&claims, now_us);
@@ -152,7 +152,7 @@ static void a_stand_in_announces_without_the_store(void **state)
                    now_us); /* That concerns only the node's own addresses. */
     assert_int_equal(claims_get_priority(&claims, held, false, now_us), PRIORITY_STAND_IN);
     assert_true(ask(FRAME_PROBE, false));
-    expect_until(33000, "C100 A200 A1200 A2200 C32200");
+    expect_until(33000, "C100 A200 A1200 A2200 A32200");
     claims_set_stand_in(held, false);
     assert_int_equal(claims_get_priority(&claims, held, false, now_us), PRIORITY_CONFIRMED);
 
@@ -254,14 +254,15 @@ static void neighbours_are_won_back_without_a_confirmation(void **state)
     expect_until(20000, "A8000");
 }
 
-static void only_a_confirmed_holder_answers_probes(void **state)
+/* The challenge tells the asker that the answer is no foreign machine's. */
+static void an_unconfirmed_holder_answers_probes_with_a_challenge(void **state)
 {
     (void)state;
     begin(false);
-    expect_until(1000, "C0 C100 A250");
     assert_false(ask(FRAME_PROBE, false));
-    claims_confirm(&claims, CLOCK_NEVER_US, now_us);
+    expect_until(3000, "C0 C100 A250 A1250");
     assert_true(ask(FRAME_PROBE, false));
+    expect_until(4000, "C3000");
 }
 
 /* Runs for N_SECONDS. Returns the most public frames that one of them had. */
@@ -538,7 +539,7 @@ int main(void)
         cmocka_unit_test(frequent_requests_hold_up_no_announcement),
         cmocka_unit_test(a_foreign_claim_is_met_every_ten_seconds),
         cmocka_unit_test(neighbours_are_won_back_without_a_confirmation),
-        cmocka_unit_test(only_a_confirmed_holder_answers_probes),
+        cmocka_unit_test(an_unconfirmed_holder_answers_probes_with_a_challenge),
         cmocka_unit_test(arp_is_slow_unless_clients_wait),
         cmocka_unit_test(a_router_says_so_in_its_advertisements),
         cmocka_unit_test(private_frames_are_checked),

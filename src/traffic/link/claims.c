@@ -204,14 +204,9 @@ void claims_doubt(struct claims *claims, uint64_t now_us)
     }
 }
 
-/* The answer to a ping directs no traffic here. The answer to a probe would keep the rightful
- * holder from the address, which only a stand-in should do. */
-bool claims_may_answer(const struct claims *claims, const struct claim *claim,
-                       const struct frame *frame, uint64_t now_us)
+/* The answer to a ping directs no traffic here. */
+bool claims_may_answer(const struct claim *claim, const struct frame *frame)
 {
-    if (frame->kind == FRAME_PROBE && !claim->is_stand_in) {
-        return is_confirmed(claims, now_us);
-    }
     return frame->kind == FRAME_PING || !claims_is_in_doubt(claim);
 }
 
@@ -409,9 +404,6 @@ static bool take_step(struct claims *claims, struct claim *claim, uint64_t now_u
         next = first_announcement(claim);
     } else if (claims_is_in_doubt(claim)) {
         is_done = challenge(claims, claim, now_us);
-    } else if (claim->step == CLAIM_REST && !is_backed(claims, claim, now_us)) {
-        is_done = challenge(claims, claim, now_us);
-        next = CLAIM_REPEAT_LAST;
     } else {
         is_done = send_public(claims, claim, FRAME_CLAIM, now_us);
         claim->is_announced |= is_done;

@@ -111,8 +111,7 @@ void claims_doubt(struct claims *claims, uint64_t now_us);
 
 /* True: the node answers FRAME, which is a request, a probe or a ping for the address of CLAIM. The
  * caller sends the answer, and then calls claims_answered(). */
-bool claims_may_answer(const struct claims *claims, const struct claim *claim,
-                       const struct frame *frame, uint64_t now_us);
+bool claims_may_answer(const struct claim *claim, const struct frame *frame);
 void claims_answered(struct claims *claims, struct claim *claim, const struct frame *frame,
                      uint64_t now_us);
 

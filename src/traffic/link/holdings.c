@@ -190,8 +190,7 @@ static void answer(struct holdings *holdings, struct held *held, const struct fr
     if (frame->kind == FRAME_PING && !frame->is_private && sender == SENDER_REACHED) {
         return;
     }
-    if (!claims_may_answer(claims, &held->claim, frame, now_us) ||
-        !send_frame(holdings, held, reply)) {
+    if (!claims_may_answer(&held->claim, frame) || !send_frame(holdings, held, reply)) {
         return;
     }
     if (frame->kind == FRAME_PROBE) {
