@@ -149,7 +149,9 @@ def test_other_writes_go_on(server):
 def test_a_member_joins_and_relays_the_refusal(cluster):
     server, member = cluster.members[0], cluster.add(CURRENT)
     server.take_lead()
-    assert refused(507, None, member, "POST", LBS, large(200))["detail"].startswith(REFUSAL)
+    # The revision may change: the leader strands the address of the previous test's lease.
+    assert expect(507, member, "POST", LBS, large(200)).body["detail"].startswith(REFUSAL)
+    expect(404, member, "GET", f"{LBS}/198.18.0.200")
     group = {"name": "g", "description": noise()}
     assert REFUSAL in expect(507, member, "POST", "/1.0/cluster/groups", group).body["error"]
     member.lbctl("cluster", "rename", member.name, "other")
