@@ -271,12 +271,34 @@ static void a_daemon_is_deaf_while_it_speaks_and_ignores_hellos(void **state)
     segments_close(&segments);
 }
 
+/* Two daemons that took each other for deaf would announce an address against each other for ever. */
+static void a_daemon_is_not_deaf_when_the_link_begins_to_drop_private_frames(void **state)
+{
+    const bool has_heard_all[N_FRAME_SOCKETS] = {true, true, true};
+    const struct ip_subnet route = {{4, {192, 0, 2}}, 24};
+    const struct frame ping = {
+        .kind = FRAME_PING, .address = {4, {192, 0, 2, 80}}, .sender = {{2, 0, 0, 0, 0, 2}}};
+    struct segments segments = {0};
+
+    (void)state;
+    segments_init(&segments);
+    assert_true(segments_add_route(&segments, &interface, &route, ""));
+    hear_answer(&segments, &ping.speaker, 2);
+    for (unsigned turn = 0; turn < 30; turn++) {
+        segments_hear(&segments, &interface, &ping, &outlet);
+        segments_turn(&segments, has_heard_all, &outlet);
+        assert_false(segments_is_deaf(&segments, interface.index, &ping.sender));
+    }
+    segments_close(&segments);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_highest_priority_is_left_after_a_partition),
         cmocka_unit_test(each_willing_daemon_has_its_own_place_in_line),
         cmocka_unit_test(a_daemon_is_deaf_while_it_speaks_and_ignores_hellos),
+        cmocka_unit_test(a_daemon_is_not_deaf_when_the_link_begins_to_drop_private_frames),
         cmocka_unit_test(a_node_stays_isolated_for_a_moment_after_a_repair),
     };
 

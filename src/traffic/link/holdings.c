@@ -120,6 +120,7 @@ static void locate(struct holdings *holdings, struct held *held,
         end_claim(holdings, held);
     }
     if (held->place.interface != NULL) {
+        segments_add_address(holdings->segments, held->place.interface);
         claims_add(claims_of(holdings, held), &held->claim, held->terms, now_us);
         held->terms = (struct claim_terms){.is_stand_in = held->terms.is_stand_in};
     }

@@ -9,8 +9,8 @@
 
 struct holdings {
     struct outlet outlet;
-    const struct segments *segments; /* Borrowed. */
-    bool is_anonymous; /* The node doesn't know its member's id, so it may be no holder. */
+    struct segments *segments; /* Borrowed. */
+    bool is_anonymous;         /* The node doesn't know its member's id, so it may be no holder. */
     /* The callbacks get the data of OUTLET. ERROR says why an address isn't in its multicast
      * group. */
     void (*on_unjoined)(void *data, const struct error *error);

@@ -41,7 +41,7 @@ struct daemon {
     unsigned n_unanswered; /* In a row. */
     /* The time of the unanswered hellos. UINT64_MAX: the daemon has never answered. */
     uint64_t silent_ms;
-    unsigned n_quiet; /* Hellos since the daemon's last private frame, up to QUIET_AFTER + 1. */
+    unsigned n_quiet; /* Hellos since the daemon's last private frame, up to QUIET_AFTER. */
     /* Hellos that the daemon hasn't answered, although it has spoken after each. */
     unsigned n_ignored;
 };
@@ -64,6 +64,7 @@ struct segment {
     char name[LEASE_LINK_NAME_SIZE];
     /* The name without a route. "": the segment has led to no backend. */
     char back_name[LEASE_LINK_NAME_SIZE];
+    bool has_address; /* See segments_add_address(). */
 
     struct daemon daemons[LEASE_HEARD_MAX];
     size_t n_daemons;
@@ -144,7 +145,17 @@ static struct segment *find_or_add(struct segments *segments, const struct inter
 void segments_clear_routes(struct segments *segments)
 {
     for (struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
-        i->has_route = false;
+        i->has_route = i->has_address = false;
+    }
+}
+
+/* Without memory the node is only quiet until it has its routes. */
+void segments_add_address(struct segments *segments, const struct interface *interface)
+{
+    struct segment *segment = find_or_add(segments, interface);
+
+    if (segment != NULL) {
+        segment->has_address = true;
     }
 }
 
@@ -371,11 +382,6 @@ bool segments_hear(struct segments *segments, const struct interface *interface,
     if (daemon != NULL && frame->is_private) {
         return hear_daemon(segment, daemon, frame);
     }
-    /* A daemon without records sends no hellos, but it probes and challenges. */
-    if (is_marked && daemon != NULL && daemon->is_private && daemon->n_quiet > QUIET_AFTER &&
-        !is_reached(daemon)) {
-        daemon->n_ignored = MIN(daemon->n_ignored + 1, DEAF_AFTER);
-    }
     if (daemon == NULL || !daemon->is_private) {
         hear_neighbour(segments, segment, frame, outlet);
     } else if (is_from_expected(segment, frame)) {
@@ -506,7 +512,7 @@ static void send_hellos(struct segment *segment, bool has_heard_all, const struc
         } else if (daemon->n_quiet == 0 && daemon->awaits_answer) {
             daemon->n_ignored = MIN(daemon->n_ignored + 1, DEAF_AFTER);
         }
-        daemon->n_quiet = MIN(daemon->n_quiet + 1, QUIET_AFTER + 1);
+        daemon->n_quiet = MIN(daemon->n_quiet + 1, QUIET_AFTER);
         hello.receiver = daemon->mac;
         daemon->awaits_answer =
             broadcasts ? has_sent
@@ -638,6 +644,7 @@ bool segments_turn(struct segments *segments, const bool has_heard_all[N_FRAME_S
 
     for (struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
         enum segment_fault former = i->fault;
+        bool sends_hellos = is_watched(i) || i->has_address;
 
         if (i->verdict_life == 0 || !is_watched(i)) {
             i->verdict = SPLIT_NONE;
@@ -652,11 +659,11 @@ bool segments_turn(struct segments *segments, const bool has_heard_all[N_FRAME_S
                    ask_neighbours(i, outlet) && asker == NULL) {
             asker = i;
         }
-        if (is_watched(i) && i->n_turns % HELLO_GAP == 0) {
+        if (sends_hellos && i->n_turns % HELLO_GAP == 0) {
             send_hellos(i, has_heard_all[SOCKET_PRIVATE], outlet);
         }
         i->unanswered_turns = i->unanswered_turns << 1 | 1;
-        i->n_turns = is_watched(i) ? i->n_turns + 1 : 0;
+        i->n_turns = sends_hellos ? i->n_turns + 1 : 0;
     }
     /* The links share the pace. */
     if (asker != NULL) {

@@ -38,8 +38,12 @@ struct segments {
 void segments_init(struct segments *segments);
 void segments_close(struct segments *segments);
 
-/* Forgets the routes. The node sends hellos only on an interface with a route or with backends. */
+/* Forgets the routes and addresses. The node sends hellos only on an interface with a route, an
+ * address or backends. */
 void segments_clear_routes(struct segments *segments);
+
+/* Notes that the node answers for an address on INTERFACE. A daemon without records knows no route. */
+void segments_add_address(struct segments *segments, const struct interface *interface);
 
 /* Notes that ROUTE with PARENT, which may be "", is on INTERFACE. False: out of memory. */
 MUST_CHECK bool segments_add_route(struct segments *segments, const struct interface *interface,
