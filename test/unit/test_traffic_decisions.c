@@ -72,7 +72,7 @@ static bool ask(enum frame_kind kind, bool is_unicast)
 {
     const struct frame frame = {.kind = kind, .is_unicast = is_unicast};
 
-    if (!claims_may_answer(held, &frame)) {
+    if (!claims_may_answer(&claims, held, &frame, now_us)) {
         return false;
     }
     claims_answered(&claims, held, &frame, now_us);
@@ -254,15 +254,29 @@ static void neighbours_are_won_back_without_a_confirmation(void **state)
     expect_until(20000, "A8000");
 }
 
-/* The challenge tells the asker that the answer is no foreign machine's. */
-static void an_unconfirmed_holder_answers_probes_with_a_challenge(void **state)
+static bool is_always(void *data, const struct claim *claim)
+{
+    (void)data;
+    (void)claim;
+    return true;
+}
+
+static void a_node_that_nobody_answers_only_challenges(void **state)
 {
     (void)state;
     begin(false);
+    claims.is_unanswered = is_always;
+    expect_until(62000, "C0 C100 A250 A1250 C31250 C61250");
+}
+
+static void only_a_confirmed_holder_answers_probes(void **state)
+{
+    (void)state;
+    begin(false);
+    expect_until(1000, "C0 C100 A250");
     assert_false(ask(FRAME_PROBE, false));
-    expect_until(3000, "C0 C100 A250 A1250");
+    claims_confirm(&claims, CLOCK_NEVER_US, now_us);
     assert_true(ask(FRAME_PROBE, false));
-    expect_until(4000, "C3000");
 }
 
 /* Runs for N_SECONDS. Returns the most public frames that one of them had. */
@@ -539,7 +553,8 @@ int main(void)
         cmocka_unit_test(frequent_requests_hold_up_no_announcement),
         cmocka_unit_test(a_foreign_claim_is_met_every_ten_seconds),
         cmocka_unit_test(neighbours_are_won_back_without_a_confirmation),
-        cmocka_unit_test(an_unconfirmed_holder_answers_probes_with_a_challenge),
+        cmocka_unit_test(a_node_that_nobody_answers_only_challenges),
+        cmocka_unit_test(only_a_confirmed_holder_answers_probes),
         cmocka_unit_test(arp_is_slow_unless_clients_wait),
         cmocka_unit_test(a_router_says_so_in_its_advertisements),
         cmocka_unit_test(private_frames_are_checked),

@@ -204,9 +204,14 @@ void claims_doubt(struct claims *claims, uint64_t now_us)
     }
 }
 
-/* The answer to a ping directs no traffic here. */
-bool claims_may_answer(const struct claim *claim, const struct frame *frame)
+/* The answer to a ping directs no traffic here. The answer to a probe would keep the rightful
+ * holder from the address, which only a stand-in should do. */
+bool claims_may_answer(const struct claims *claims, const struct claim *claim,
+                       const struct frame *frame, uint64_t now_us)
 {
+    if (frame->kind == FRAME_PROBE && !claim->is_stand_in) {
+        return is_confirmed(claims, now_us);
+    }
     return frame->kind == FRAME_PING || !claims_is_in_doubt(claim);
 }
 
@@ -391,6 +396,13 @@ static void count_rush(struct claims *claims, uint64_t now_us)
     }
 }
 
+/* A node that can only send would take the clients from a machine that it can't hear. */
+static bool must_stay_quiet(const struct claims *claims, const struct claim *claim, uint64_t now_us)
+{
+    return claim->step == CLAIM_REST && !is_backed(claims, claim, now_us) &&
+           claims->is_unanswered != NULL && claims->is_unanswered(claims->data, claim);
+}
+
 /* False: the frame wasn't sent, and the step will be taken again. */
 static bool take_step(struct claims *claims, struct claim *claim, uint64_t now_us)
 {
@@ -402,7 +414,7 @@ static bool take_step(struct claims *claims, struct claim *claim, uint64_t now_u
     }
     if (claim->step == CLAIM_TRUST) {
         next = first_announcement(claim);
-    } else if (claims_is_in_doubt(claim)) {
+    } else if (claims_is_in_doubt(claim) || must_stay_quiet(claims, claim, now_us)) {
         is_done = challenge(claims, claim, now_us);
     } else {
         is_done = send_public(claims, claim, FRAME_CLAIM, now_us);

@@ -54,6 +54,8 @@ struct claims {
     void *data;
     /* Sends an announcement (FRAME_CLAIM) or a challenge to all. False: the frame wasn't sent. */
     bool (*send)(void *data, struct claim *claim, enum frame_kind kind, bool is_private);
+    /* True: this node asks on the link of CLAIM, and nobody answers. NULL: that never happens. */
+    bool (*is_unanswered)(void *data, const struct claim *claim);
     /* CLAIM is new, or claims_is_in_doubt() has another result for it. May be NULL. */
     void (*on_doubt)(void *data, struct claim *claim);
     bool is_paced; /* The frames are ARP. */
@@ -111,7 +113,8 @@ void claims_doubt(struct claims *claims, uint64_t now_us);
 
 /* True: the node answers FRAME, which is a request, a probe or a ping for the address of CLAIM. The
  * caller sends the answer, and then calls claims_answered(). */
-bool claims_may_answer(const struct claim *claim, const struct frame *frame);
+bool claims_may_answer(const struct claims *claims, const struct claim *claim,
+                       const struct frame *frame, uint64_t now_us);
 void claims_answered(struct claims *claims, struct claim *claim, const struct frame *frame,
                      uint64_t now_us);
 

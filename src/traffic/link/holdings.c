@@ -69,6 +69,15 @@ static bool send_for_claim(void *data, struct claim *claim, enum frame_kind kind
                                  : place_make_frame(&held->place, kind));
 }
 
+/* A node that knows nobody to ask wouldn't notice the repair of its port. */
+static bool is_unanswered(void *data, const struct claim *claim)
+{
+    const struct segments *segments = ((const struct holdings *)data)->segments;
+    int index = queue_object(claim, struct held, claim)->place.interface->index;
+
+    return segments_is_isolated(segments, index) && segments_are_silent(segments, index);
+}
+
 static void on_doubt(void *data, struct claim *claim)
 {
     const struct holdings *holdings = data;
@@ -83,8 +92,11 @@ static void on_doubt(void *data, struct claim *claim)
 void holdings_init(struct holdings *holdings)
 {
     for (size_t i = 0; i < 2; i++) {
-        holdings->claims[i] = (struct claims){
-            .data = holdings, .send = send_for_claim, .on_doubt = on_doubt, .is_paced = i == 0};
+        holdings->claims[i] = (struct claims){.data = holdings,
+                                              .send = send_for_claim,
+                                              .is_unanswered = is_unanswered,
+                                              .on_doubt = on_doubt,
+                                              .is_paced = i == 0};
         claims_init(&holdings->claims[i]);
     }
 }
@@ -191,7 +203,8 @@ static void answer(struct holdings *holdings, struct held *held, const struct fr
     if (frame->kind == FRAME_PING && !frame->is_private && sender == SENDER_REACHED) {
         return;
     }
-    if (!claims_may_answer(&held->claim, frame) || !send_frame(holdings, held, reply)) {
+    if (!claims_may_answer(claims, &held->claim, frame, now_us) ||
+        !send_frame(holdings, held, reply)) {
         return;
     }
     if (frame->kind == FRAME_PROBE) {

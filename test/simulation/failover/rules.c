@@ -212,6 +212,13 @@ static bool misses_repair(const struct node *node, const struct address *address
     return !hears_one && judge.addresses[address->index].is_by_repair[host_index];
 }
 
+static bool is_cut_from_a_host(const struct node *node, const struct address *address)
+{
+    const struct wire *wire = &wires[address->link];
+
+    return !is_reached(node, &wire->hosts[0]) || !is_reached(node, &wire->hosts[wire->n_hosts - 1]);
+}
+
 static void check_known(const struct address *address, unsigned host_index)
 {
     const struct host *host = &wires[address->link].hosts[host_index];
@@ -231,6 +238,10 @@ static void check_known(const struct address *address, unsigned host_index)
     if (answerer == NULL || !lbtrafficd_answers_for(answerer, address) ||
         (entry != NULL && attracts(entry, address) && is_reached(entry, host))) {
         *known_ms = world.now_ms;
+        return;
+    }
+    /* On a side of a split link where nobody answers, the node must assume that its port only sends. */
+    if (is_cut_from_a_host(answerer, address) && misses_repair(answerer, address, host_index)) {
         return;
     }
     /* A node that can't hear the holder announces now and then. The holder must meet that at once. */
