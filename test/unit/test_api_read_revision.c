@@ -154,20 +154,29 @@ static void the_leader_reads_for_a_spare(void **state)
 static void a_member_tells_whom_it_follows(void **state)
 {
     struct api_cluster *cluster = *state;
+    const struct leadership *leader = &cluster->members[1].leadership;
+    const uint64_t others[] = {0, 2, 3};
     struct client_call call;
 
     create(cluster, "p1");
-    for (uint64_t followed = 0; followed <= 3; followed++) {
-        cluster->members[2].leadership.followed = followed;
-        cluster->members[1].leadership.follower_id = 0;
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+        cluster->members[2].leadership.followed = others[i];
         api_cluster_call(cluster, 2, "GET", PROJECTS "/p1", NULL, 200);
-        assert_int_equal(cluster->members[1].leadership.follower_id, followed == 1 ? 2 : 0);
+        assert_int_equal(leader->follower_id, 0);
     }
     client_call_init(&call, cluster, 1, "GET", PROJECTS "/p1", NULL);
     client_call_header(&call, "Lbstate-Follows", "1");
     client_call_perform(&call, 200);
-    assert_int_equal(cluster->members[1].leadership.follower_id, 0);
+    assert_int_equal(leader->follower_id, 0);
     client_call_close(&call);
+
+    /* After a slow answer the member relays its reads for a while, and asks no question. */
+    cluster->members[2].leadership.followed = 1;
+    for (uint64_t end_us = clock_monotonic_us() + 120000000;
+         leader->follower_id == 0 && clock_monotonic_us() < end_us;) {
+        api_cluster_call(cluster, 2, "GET", PROJECTS "/p1", NULL, 200);
+    }
+    assert_int_equal(leader->follower_id, 2);
 }
 
 /* It keeps its answers, but its database lags behind the leader's. */
