@@ -68,6 +68,20 @@ def test_published_port_is_offline_on_its_holder(site):
                 await_outcomes(site.client, address, 80, {"b2"}, kind)
 
 
+def test_udp_probe_forgets_that_it_was_translated(site):
+    """The early table translates probes, as the runtime's does before lbtrafficd has its rules."""
+    n1, b1 = site.node, site.backends[0]
+    early = f"""table inet early {{ chain output {{ type nat hook output priority -120
+        ip daddr {n1.ipv4} meta l4proto {{ tcp, udp }} th dport 30080 dnat ip to {b1.ipv4}:8080; }}
+    }}"""
+    with published(n1, b1), only_on(site, n1):
+        with table(n1, "early", early):
+            address = site.create([n1], target_port="30080",
+                                  config={**CHECKED, "traffic.source": "node"})
+            site.await_health(n1, address, health([n1]))
+        site.await_health(n1, address, health([], [n1]))
+
+
 def test_published_port_is_no_problem_while_another_port_keeps_it_offline(site):
     n1, n2, _ = site.nodes
     b1, b2, _ = site.backends

@@ -457,7 +457,7 @@ static struct probe_sender *take_sender(struct probe_tools *tools, const struct 
         }
         sender->source = (struct probe_source){*address, &tools->translator};
         sender->since_ms = uv_now(tools->loop);
-        sender->udp = udp_prober_new(tools->loop, &sender->source);
+        sender->udp = udp_prober_new(tools->loop, sender->source);
         if (sender->udp == NULL) {
             free(sender);
             return NULL;
@@ -569,7 +569,10 @@ bool probe_tools_init(struct probe_tools *tools, uv_loop_t *loop)
 {
     *tools =
         (struct probe_tools){.loop = loop, .hosts = probe_hosts_new(loop), .streams.loop = loop};
-    tools->udp = tools->hosts == NULL ? NULL : udp_prober_new(loop, NULL);
+    tools->udp =
+        tools->hosts == NULL
+            ? NULL
+            : udp_prober_new(loop, (struct probe_source){.translator = &tools->translator});
     if (tools->udp == NULL) {
         probe_hosts_free(tools->hosts);
     }

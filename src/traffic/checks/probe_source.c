@@ -130,10 +130,32 @@ static int find_local_end(int fd, struct probe_flow *flow)
     return errno_value != 0 ? errno_value : find_local_address(&flow->target, &flow->local.address);
 }
 
+static int open_translator(struct probe_translator *translator, struct error *error)
+{
+    return translator->socket != NULL ? ERROR_NONE : nfnetlink_open(&translator->socket, error);
+}
+
+/* Without a local end, the probe itself fails. */
+void probe_source_forget_own(struct probe_translator *translator, int fd,
+                             const struct probe_target *target)
+{
+    struct probe_flow flow = {.protocol = IPPROTO_UDP, .target = *target};
+    struct error error;
+
+    if (find_local_end(fd, &flow) != 0 || ip_compare(&flow.local.address, &target->address) != 0) {
+        return;
+    }
+    if (open_translator(translator, &error) != ERROR_NONE) {
+        log_event(LOG_LEVEL_DEBUG, "prober", "Can't delete the flow of an earlier probe",
+                  LOG_TEXT("error", error.message));
+        return;
+    }
+    probe_source_end(&(struct probe_source){.translator = translator}, &flow);
+}
+
 struct probe_result probe_source_begin(const struct probe_source *source, int fd,
                                        struct probe_flow *flow)
 {
-    struct probe_translator *translator = source->translator;
     int errno_value = find_local_end(fd, flow);
     struct error error;
     int rv;
@@ -141,7 +163,7 @@ struct probe_result probe_source_begin(const struct probe_source *source, int fd
     if (errno_value != 0) {
         return probe_result_of_errno(errno_value);
     }
-    rv = translator->socket != NULL ? ERROR_NONE : nfnetlink_open(&translator->socket, &error);
+    rv = open_translator(source->translator, &error);
     rv = rv != ERROR_NONE ? rv : create_flow(source, flow, &error);
     if (rv == ERROR_CONFLICT) {
         probe_source_end(source, flow);

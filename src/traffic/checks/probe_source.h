@@ -38,4 +38,10 @@ struct probe_result probe_source_begin(const struct probe_source *source, int fd
 /* Deletes FLOW, so that the next socket with its port keeps its source. */
 void probe_source_end(const struct probe_source *source, const struct probe_flow *flow);
 
+/* Deletes the flow from the UDP socket FD to TARGET if that is an address of this node. It may have
+ * begun before lbstate's rules, and taken a detour (detours.h) that clients can't take. Each probe
+ * would renew it. A failure is logged; the next probe tries again. */
+void probe_source_forget_own(struct probe_translator *translator, int fd,
+                             const struct probe_target *target);
+
 #endif

@@ -23,7 +23,7 @@ struct udp_socket {
 
 struct udp_prober {
     uv_loop_t *loop;
-    const struct probe_source *source;
+    struct probe_source source;
     struct udp_socket *sockets[2]; /* For IPv4 and IPv6; NULL until it is needed. */
     struct hash_table hosts;       /* By address. */
     struct hash_table probes;      /* By target: one of those that have it. */
@@ -315,10 +315,12 @@ static struct probe_result send_datagram(struct udp_prober *prober,
     if (errno_value != 0) {
         return probe_result_of_errno(errno_value);
     }
-    if (prober->source != NULL) {
+    if (prober->source.address.family == 0) {
+        probe_source_forget_own(prober->source.translator, prober->sockets[is_ipv6]->fd, target);
+    } else {
         struct probe_flow flow = {.protocol = IPPROTO_UDP, .target = *target};
         struct probe_result result =
-            probe_source_begin(prober->source, prober->sockets[is_ipv6]->fd, &flow);
+            probe_source_begin(&prober->source, prober->sockets[is_ipv6]->fd, &flow);
 
         if (result.decision != PROBE_PENDING) {
             return result;
@@ -452,7 +454,7 @@ void udp_probe_free(struct udp_probe *probe)
     }
 }
 
-struct udp_prober *udp_prober_new(uv_loop_t *loop, const struct probe_source *source)
+struct udp_prober *udp_prober_new(uv_loop_t *loop, struct probe_source source)
 {
     struct udp_prober *prober = calloc(1, sizeof *prober);
 

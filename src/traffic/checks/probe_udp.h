@@ -14,8 +14,9 @@
 struct udp_prober;
 struct udp_probe;
 
-/* SOURCE is borrowed; NULL: the node's own address. Returns NULL without memory. */
-struct udp_prober *udp_prober_new(uv_loop_t *loop, const struct probe_source *source);
+/* The address of SOURCE may have the family 0 for the node's own. Its translator is borrowed. Returns
+ * NULL without memory. */
+struct udp_prober *udp_prober_new(uv_loop_t *loop, struct probe_source source);
 
 /* There must be no probe. The loop frees the memory. */
 void udp_prober_free(struct udp_prober *prober);
