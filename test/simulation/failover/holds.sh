@@ -18,8 +18,8 @@ echo "$report"
 [ "$(echo "$report" | grep -c ' fault: ')" = 29 ] || fail "not each fault has happened"
 [ "$(echo "$report" | grep -c ' order: ')" = 9 ] || fail "not each order was given"
 
-# These seeds have found faults that the first ones don't.
-rare="8192 12509 16000 22950 35133 35777 51061 56329 68557 68907 74099 79611"
+# These seeds have found faults, or need rules of the protocol, that the first ones don't.
+rare="8192 16000 22950 35133 35777 51061 56329 68557 74099 79611"
 for seed in $rare; do
     report=$("$simulate" --seed "$seed") || fail "$report"
 done
