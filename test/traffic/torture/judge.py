@@ -124,6 +124,10 @@ class Judge:
         moves = [(address, old, new[address]) for address, old in network.holders.items()
                  if new.get(address, old) != old]
         network.holders |= new
+        if moves and not network.layout.is_bgp:
+            network.missed_move |= network.model.broken & {
+                ("port", name, "front") for name in network.layout.backends
+                if name not in network.layout.nodes}
         return moves
 
     def check_in_time(self, start, began, promise_s, complaints):

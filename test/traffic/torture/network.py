@@ -32,6 +32,7 @@ class Network:
         self.accepted = set()  # Pairs of a listen address and a backend that has it.
         self.speakers = {}  # By the node's name.
         self.holders = {}  # The last known name for each address.
+        self.missed_move = set()  # The dead ports of backends during which an address has moved.
         self.last_majority = layout.nodes
         self.numbers = itertools.count(1)
         self.keys = itertools.count()

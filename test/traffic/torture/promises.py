@@ -8,6 +8,7 @@ DEAD_BACK_LINK_S = 3
 STOPPED_S = 5  # lbtrafficd is stopped, or has started without a majority.
 PREFERRED_S = 10
 NO_STORE_S = 15
+REMINDER_S = 30  # For a neighbour that has missed a move.
 # doc/checks.md, for a silent backend
 CHECK_S = (int(CHECKED["healthcheck.failure_count"]) + 1) * int(CHECKED["healthcheck.interval"])
 # A longer timeout also applies to connecting.
@@ -60,6 +61,8 @@ def find_promise(network, before):
     if any(fact[0] == "port" for fact in now - before) and any(
             record.is_checked and record.check != "plain" for record in records):
         seconds = max(seconds, CHANGE_S + LONGER_CHECK_S)
+    if network.missed_move & (before - now):
+        seconds += REMINDER_S
     # An address may first go to a node whose own fault shows only then.
     seconds += longest(after_loss, now & before)
     if not all(map(network.able_nodes, records)):  # The status must find out.

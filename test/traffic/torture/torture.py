@@ -125,6 +125,7 @@ class Trial:
     def settle(self, kind, hold_s):
         promise_s = find_promise(self.network, self.broken)
         self.broken = set(self.network.model.broken)
+        self.network.missed_move &= self.broken
         delay_s = self.judge.await_agreement(promise_s, hold_s)
         check = self.judge.check
         print(f"         agreed after {delay_s:.1f} s of {promise_s:.0f} s; status --check "
