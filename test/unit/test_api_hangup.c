@@ -99,9 +99,13 @@ static void *client_main(void *data)
     struct fixture *f = data;
     struct error error;
     struct db_tx tx;
+    int code;
     int fd;
 
-    if (db_tx_begin(&tx, f->holder, DB_WRITE, &context, &error) == ERROR_NONE) {
+    do { /* The store may still be cleaning up after its start. */
+        code = db_tx_begin(&tx, f->holder, DB_WRITE, &context, &error);
+    } while (code == ERROR_BUSY);
+    if (code == ERROR_NONE) {
         fd = send_request(f, "POST /1.0/projects HTTP/1.1\r\nHost: lbstate\r\n"
                              "Content-Length: 13\r\n\r\n{\"name\":\"p1\"}");
         f->waited = fd >= 0 && await_waiting_writes(f, 1);
