@@ -38,6 +38,8 @@ static bool is_long_failover(const char *value)
 
 static const struct addition additions[] = {
     {FAILOVER_KEY, .is_new_value = is_long_failover, .misleads = always},
+    {.name = "healthcheck.role"},
+    {.name = "healthcheck.second_try"},
     {0},
 };
 

@@ -20,11 +20,23 @@
 #define STEM_SIZE (sizeof STEM - 1)
 
 /* Indexes of a struct check_keys' values, after those of the texts. */
-enum { IS_ON = N_CHECK_TEXTS, INTERVAL, TIMEOUT, SUCCESSES, FAILURES, TYPE, PORT, INITIAL, N_KEYS };
+enum {
+    IS_ON = N_CHECK_TEXTS,
+    INTERVAL,
+    TIMEOUT,
+    SUCCESSES,
+    FAILURES,
+    TYPE,
+    PORT,
+    INITIAL,
+    ROLE,
+    SECOND_TRY,
+    N_KEYS
+};
 
 _Static_assert(sizeof((struct check_keys){0}).values == N_KEYS * sizeof(char *),
                "One for each key");
-_Static_assert(sizeof(struct check_settings) == 24 + N_CHECK_TEXTS * sizeof(char *), "No padding");
+_Static_assert(sizeof(struct check_settings) == 32 + N_CHECK_TEXTS * sizeof(char *), "No padding");
 
 #define OF_HTTP  (1U << CHECK_HTTP | 1U << CHECK_HTTPS)
 #define OF_BYTES (1U << CHECK_TCP | 1U << CHECK_UDP)
@@ -48,6 +60,8 @@ static const struct {
     [TYPE] = {".type", 0},
     [PORT] = {".port", 0},
     [INITIAL] = {".initial", 0},
+    [ROLE] = {".role", 0},
+    [SECOND_TRY] = {".second_try", 0},
 };
 
 /* A port has one spelling, so that no two keys mean the same. */
@@ -203,6 +217,8 @@ struct check_settings check_config_read(const struct check_config *config,
         .port = (uint16_t)read_number(get(config, own, PORT), UINT16_MAX, 0),
         .type = read_type(get(config, own, TYPE)),
         .starts_offline = text_equal(get(config, own, INITIAL), "offline"),
+        .asks_role = config_is_true(get(config, own, ROLE)),
+        .has_second_try = !config_is_false(get(config, own, SECOND_TRY)),
     };
 
     if (settings.timeout_ms == 0) {

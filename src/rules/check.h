@@ -29,6 +29,8 @@
         {.key = "healthcheck.initial", .words = "online offline"},                                 \
         {.key = "healthcheck.interval", .check = config_check_uint32, .required = true},           \
         {.key = "healthcheck.port", .check = check_value_port},                                    \
+        {.key = "healthcheck.role", .check = config_check_bool},                                   \
+        {.key = "healthcheck.second_try", .check = config_check_bool},                             \
         {.key = "healthcheck.send", .check = check_value_bytes},                                   \
         {.key = "healthcheck.success_count", .check = config_check_uint32, .required = true},      \
         {.key = "healthcheck.timeout", .check = config_check_uint32, .required = true},            \
@@ -68,6 +70,9 @@ struct check_settings {
     uint16_t port;        /* 0: the target's. */
     uint8_t type;         /* enum check_type. */
     bool starts_offline;  /* A target without a result gets no connections. */
+    bool asks_role;       /* A target that answers, but not as expected, has another role. */
+    bool has_second_try;  /* Clients that a target fails get another one. */
+    uint8_t unused[6];
     /* Borrowed, and as the keys have them (check_value.h). NULL: the key isn't set. */
     const char *texts[N_CHECK_TEXTS];
 };
@@ -78,7 +83,7 @@ struct check_keys {
     uint16_t listen_port;
     const char *first_key;
 
-    const char *values[N_CHECK_TEXTS + 8]; /* Private. */
+    const char *values[N_CHECK_TEXTS + 10]; /* Private. */
 };
 
 /* It borrows keys and values, and needn't be closed. */
