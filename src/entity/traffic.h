@@ -73,6 +73,10 @@ struct traffic_target {
     int64_t since;
     /* The port in the keys of its check, as in tcp.443.healthcheck.type. 0: the general keys. */
     int64_t listen_port; //db: omitempty=yes range=0..65535
+    /* It is offline only because it hasn't the role that its check asks for. That is no fault. */
+    bool other_role; //db: omitempty=yes
+    /* The code of REASON, such as "refused". "": it is online, or its holder is of release 0.3.0. */
+    const char *cause; //db: omitempty=yes max=32
 };
 
 struct traffic_health {

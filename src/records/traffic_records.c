@@ -5,6 +5,7 @@
 #include "records/frontend_record.h"
 #include "records/kind.h"
 #include "rules/additions.h"
+#include "rules/health.h"
 
 static const struct db_stmt find_network = {
     "network.id_by_names",
@@ -53,7 +54,7 @@ int traffic_records_put_health(struct store_tx *tx, const struct network *networ
 
     health->n_offline = 0;
     for (size_t i = 0; i < health->n_targets; i++) {
-        health->n_offline += health->targets[i].status == HEALTH_OFFLINE;
+        health->n_offline += health_target_has_failed(&health->targets[i]);
     }
     if (rv == ERROR_NONE) {
         rv = traffic_health_create_or_replace(tx->db, health, error);

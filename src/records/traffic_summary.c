@@ -3,6 +3,7 @@
 #include "records/frontend_stmt.h"
 #include "records/traffic_health.h"
 #include "records/traffic_records.h"
+#include "rules/health.h"
 #include "rules/mode.h"
 #include "rules/network.h"
 #include "store/schema.h"
@@ -80,7 +81,7 @@ static int add_offline(struct store_tx *tx, const struct network *network,
         rv = store_health_get(tx, network->id, place.address, &health, error);
         for (size_t j = 0; rv == ERROR_NONE && j < health.n_targets && *n < TRAFFIC_LISTED_MAX;
              j++) {
-            if (health.targets[j].status == HEALTH_OFFLINE) {
+            if (health_target_has_failed(&health.targets[j])) {
                 summary->offline[(*n)++] = (struct traffic_listed_target){place, health.targets[j]};
             }
         }

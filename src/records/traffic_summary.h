@@ -34,7 +34,7 @@ struct traffic_summary {
     struct traffic_members members; /* Their counts leave stranded addresses out. */
     int64_t n_addresses;            /* Of served records. */
     int64_t n_unheld;               /* Without a holder, or stranded. */
-    int64_t n_offline;              /* Targets. */
+    int64_t n_offline;              /* Targets, without those that have another role. */
 
     /* The served networks with traffic.announce=bgp, and how many addresses they have. */
     const struct network **routed_networks;

@@ -82,6 +82,16 @@ bool additions_in_fields(enum record_kind kind, const struct network_frontend *r
     return find_field(kind, record) != NULL;
 }
 
+bool additions_in_health(const struct traffic_health *health)
+{
+    for (size_t i = 0; i < health->n_targets; i++) {
+        if (health->targets[i].other_role || health->targets[i].cause[0] != '\0') {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* KEYS is one of the two configs of SETTING. */
 static const char *find_misread_key(const struct string_map *keys, struct setting setting)
 {

@@ -9,6 +9,7 @@
 #define LBSTATE_RULES_ADDITIONS_H
 
 #include "entity/network_frontend.h"
+#include "entity/traffic.h"
 #include "rules/record_kind.h"
 
 /* True: CONFIG, of the server, a network or a frontend, has a new value, or a new key with any
@@ -17,6 +18,9 @@ bool additions_in_config(const struct string_map *config);
 
 /* True: a new field of RECORD, a frontend of KIND, hasn't its default. */
 bool additions_in_fields(enum record_kind kind, const struct network_frontend *record);
+
+/* True: a target of HEALTH has a new field. */
+bool additions_in_health(const struct traffic_health *health);
 
 /* Returns what the previous release's lbtrafficd would misread in RECORD, a frontend of KIND, or in
  * the config of its network. It is a string literal, such as "traffic.failover_ms". NULL: nothing. */

@@ -8,7 +8,13 @@ const char *closed_port_describe(const struct closed_port *port,
     const char *why = "it has none";
     const char *remedy = "Add one with `lbctl lb backend add`, or remove the port";
 
-    if (port->has_offline) {
+    if (port->has_other_role) {
+        why = port->has_offline    ? "those that answer have another role, and the rest are offline"
+              : port->has_inactive ? "the active ones have another role"
+                                   : "all have another role";
+        remedy = "Give a backend the role that the port's check asks for; `lbctl lb info` shows "
+                 "what each one answers";
+    } else if (port->has_offline) {
         why = port->has_inactive ? "all are offline, drained or disabled" : "all are offline";
         remedy = "Repair the backends; `lbctl lb info` shows why each one fails its check";
     } else if (port->has_inactive) {

@@ -6,14 +6,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define CLOSED_PORT_TEXT_SIZE 128
+#define CLOSED_PORT_TEXT_SIZE 160
 
-/* If both flags are false, the port has no backend at all. */
+/* If all three flags are false, the port has no backend at all. */
 struct closed_port {
     bool is_udp;
     uint16_t number;
-    bool has_offline;  /* An active backend fails its check. */
-    bool has_inactive; /* A backend is drained or disabled. */
+    bool has_offline;    /* An active backend fails its check. */
+    bool has_other_role; /* An active backend answers, but hasn't the role of the port. */
+    bool has_inactive;   /* A backend is drained or disabled. */
 };
 
 /* Writes the cause of a finding, and returns its remedy, a string literal. */

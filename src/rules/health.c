@@ -15,6 +15,7 @@ struct port_sets {
     uint64_t written[PORT_WORDS];
     uint64_t online[PORT_WORDS];
     uint64_t offline[PORT_WORDS];
+    uint64_t other_role[PORT_WORDS]; /* These are offline, too. */
 };
 
 static bool has_port(const uint64_t set[PORT_WORDS], unsigned port)
@@ -51,6 +52,9 @@ static void add_health(struct port_sets *sets, const struct traffic_health *heal
             ip_compare(&ip, &wanted) == 0) {
             add_ports(target->status == HEALTH_ONLINE ? sets->online : sets->offline,
                       (uint16_t)target->port, (uint16_t)target->last_port);
+            if (target->other_role) {
+                add_ports(sets->other_role, (uint16_t)target->port, (uint16_t)target->last_port);
+            }
         }
     }
 }
@@ -83,6 +87,9 @@ static bool write_ports(struct json_writer *w, const char *protocol, const char 
             json_write_member(w, "protocol", protocol);
             json_write_integer_member(w, "port", port);
             json_write_member(w, "status", status_of(sets, port));
+            if (has_port(sets->other_role, port)) {
+                json_write_bool_member(w, "other_role", true);
+            }
             if (own != NULL) {
                 json_write_integer_member(w, "listen_port", own->listen_port);
             }
@@ -235,10 +242,11 @@ static bool next_port(struct port_cursor *cursor)
 }
 
 /* Adds the listen ports of PORT whose target on BACKEND isn't offline to OPEN. Returns true if
- * that is all of them. */
+ * that is all of them. Notes in CLOSED why the others aren't open. */
 static bool add_open_ports(uint64_t open[PORT_WORDS], const struct network_load_balancer_port *port,
                            const struct network_load_balancer_backend *backend,
-                           const struct traffic_health *health, const struct check_keys *own)
+                           const struct traffic_health *health, const struct check_keys *own,
+                           struct closed_port *closed)
 {
     struct port_cursor listen = {.rest = port->listen_port};
     struct port_cursor target = {.rest = backend->target_port[0] == '\0' ? port->listen_port
@@ -251,6 +259,10 @@ static bool add_open_ports(uint64_t open[PORT_WORDS], const struct network_load_
         next_port(&target); /* A single target port stays for all listen ports. */
         if (!has_port(sets.offline, target.port)) {
             add_ports(open, (uint16_t)listen.port, (uint16_t)listen.port);
+        } else if (has_port(sets.other_role, target.port)) {
+            closed->has_other_role = true;
+        } else {
+            closed->has_offline = true;
         }
         are_all &= has_port(open, listen.port);
     }
@@ -274,10 +286,8 @@ static bool is_closed(const struct network_load_balancer *lb,
         }
         if (backend->state != BACKEND_ACTIVE) {
             closed.has_inactive = true;
-        } else if (add_open_ports(open, port, backend, health, own)) {
+        } else if (add_open_ports(open, port, backend, health, own, &closed)) {
             return false;
-        } else {
-            closed.has_offline = true;
         }
     }
     while (next_port(&listen)) {

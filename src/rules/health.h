@@ -12,18 +12,25 @@
  * both protocols has as many. */
 #define HEALTH_PORTS_MAX 131072
 
+/* True: TARGET is offline, and not merely in another role. */
+static inline bool health_target_has_failed(const struct traffic_target *target)
+{
+    return target->status == HEALTH_OFFLINE && !target->other_role;
+}
+
 /* Writes {"backend_health": ...}, as in Incus' state of a load balancer. Without checks the value is
  * null. Otherwise it has the address of each backend, and once each target port that a checked listen
  * port leads to. A port entry with keys of its own has further items, with its "listen_port". A port
- * that HEALTH doesn't list is "unknown". Incus' format has no ranges of ports. ERROR_TOO_LARGE: more
- * than HEALTH_PORTS_MAX ports; W then has a part of the answer. ERROR_NO_MEMORY. */
+ * that HEALTH doesn't list is "unknown". One with another role is "offline", and has
+ * "other_role". Incus' format has no ranges of ports. ERROR_TOO_LARGE: more than HEALTH_PORTS_MAX
+ * ports; W then has a part of the answer. ERROR_NO_MEMORY. */
 MUST_CHECK int load_balancer_health_to_json(struct json_writer *w,
                                             const struct network_load_balancer *lb,
                                             const struct traffic_health *health,
                                             struct error *error);
 
-/* Finds the first listen port whose backends are all offline, drained or disabled, or that has none.
- * False: there is no such port. */
+/* Finds the first listen port whose backends are all offline, in another role, drained or disabled, or
+ * that has none. False: there is no such port. */
 bool load_balancer_find_closed_port(const struct network_load_balancer *lb,
                                     const struct traffic_health *health,
                                     struct closed_port *ret_port);

@@ -173,6 +173,9 @@ static int check_targets(const struct traffic_health *health, struct error *erro
             target->last_port > UINT16_MAX) {
             return refuse("targets", i, "a range of ports from 1 to 65535", error);
         }
+        if (target->other_role && target->status != HEALTH_OFFLINE) {
+            return refuse("targets", i, "the status offline with other_role", error);
+        }
     }
     return ERROR_NONE;
 }

@@ -108,7 +108,7 @@ void reports_write_health(struct vips *vips, struct queue *sent, struct buffer *
         json_write_member(&w, "network", record->network);
         write_address(&w, "name", vip);
         json_write_key(&w, "record");
-        health_write(vip->health, record, &w);
+        health_write(vip->health, record, vips->reports_causes, &w);
         json_write_object_end(&w);
         queue_push(sent, &vip->in_reports);
     }

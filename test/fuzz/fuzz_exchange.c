@@ -24,7 +24,8 @@ static enum probe_decision judge(const struct exchange *exchange, const char *da
 
     CHECK(result.decision != PROBE_VOID);
     CHECK((result.decision == PROBE_FAILED) == (result.text[0] != '\0'));
-    CHECK(strstr(result.text, PROBE_SOURCE_ADVICE) == NULL);
+    CHECK((result.decision == PROBE_FAILED) == (result.cause != CAUSE_NONE));
+    CHECK(!probe_cause_has_advice(result.cause));
     for (const char *at = result.text; *at != '\0'; at++) {
         CHECK(*at >= ' ' && *at <= '~');
     }

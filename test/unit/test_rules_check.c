@@ -254,8 +254,8 @@ static void a_key_names_one_port_entry(void **state)
 static void each_check_of_a_port_has_its_health(void **state)
 {
     struct traffic_target targets[] = {
-        {"10.0.0.1", "tcp", 5432, 5432, HEALTH_ONLINE, "", 0, 0},
-        {"10.0.0.1", "tcp", 5432, 5432, HEALTH_OFFLINE, "", 0, 5001},
+        {"10.0.0.1", "tcp", 5432, 5432, HEALTH_ONLINE, "", 0, 0, false, ""},
+        {"10.0.0.1", "tcp", 5432, 5432, HEALTH_OFFLINE, "", 0, 5001, true, "answer"},
     };
     const struct traffic_health health = {.targets = targets, .n_targets = 2};
     struct error error = ERROR_INIT;
@@ -275,11 +275,13 @@ static void each_check_of_a_port_has_its_health(void **state)
         buffer_string(&text),
         "{\"backend_health\":{\"b\":{\"address\":\"10.0.0.1\",\"ports\":["
         "{\"protocol\":\"tcp\",\"port\":5432,\"status\":\"online\"},"
-        "{\"protocol\":\"tcp\",\"port\":5432,\"status\":\"offline\",\"listen_port\":5001}]}}}");
+        "{\"protocol\":\"tcp\",\"port\":5432,\"status\":\"offline\",\"other_role\":true,"
+        "\"listen_port\":5001}]}}}");
     buffer_close(&text);
 
     assert_true(load_balancer_find_closed_port(&lb, &health, &closed));
     assert_int_equal(closed.number, 5001);
+    assert_true(closed.has_other_role && !closed.has_offline);
     set("tcp.5001.healthcheck", "false");
     assert_false(load_balancer_find_closed_port(&lb, &health, &closed));
 }

@@ -541,6 +541,52 @@ static void a_table_finds_and_visits_its_entries(void **state)
     hash_table_close(&table);
 }
 
+/* Each character of FAILURES is a reason: a digit is an answer, and a letter another cause. Returns
+ * the reason that the target has after each. */
+static const char *follow_reasons(bool asks_role, const char *failures)
+{
+    static const enum probe_cause causes[128] = {
+        ['r'] = CAUSE_REFUSED, ['t'] = CAUSE_TIMEOUT, ['s'] = CAUSE_SOURCE};
+    static char kept[32];
+    const struct check_settings settings = {.n_failures = 3, .asks_role = asks_role};
+    struct probe_streak streak = {0};
+
+    memset(kept, 0, sizeof kept);
+    kept[0] = failures[0];
+    for (size_t i = 1; failures[i] != '\0'; i++) {
+        const char texts[2][2] = {{kept[i - 1]}, {failures[i]}};
+        struct probe_reason reasons[2];
+
+        for (size_t k = 0; k < 2; k++) {
+            reasons[k].text = texts[k];
+            reasons[k].cause = texts[k][0] <= '9' ? CAUSE_ANSWER : causes[(size_t)texts[k][0]];
+        }
+        kept[i] = texts[probe_reason_yields(&streak, reasons[0], reasons[1], &settings)][0];
+    }
+    return kept;
+}
+
+static void a_reason_must_last(void **state)
+{
+    (void)state;
+    assert_string_equal(follow_reasons(false, "1rrrr1"), "111rrr");
+    assert_string_equal(follow_reasons(false, "12345666"), "11111116");
+    assert_string_equal(follow_reasons(false, "r1234"), "rrr33");
+    assert_string_equal(follow_reasons(false, "rtrttrt"), "rrrrrrr");
+    assert_string_equal(follow_reasons(false, "tst"), "tst");
+    assert_string_equal(follow_reasons(true, "1tt1s12222"), "1111111111");
+    assert_string_equal(follow_reasons(true, "1trt111"), "111ttt1");
+}
+
+static void each_cause_has_a_code(void **state)
+{
+    (void)state;
+    for (enum probe_cause cause = CAUSE_NONE; cause < N_CAUSES; cause++) {
+        assert_int_equal(probe_cause_parse(probe_cause_name(cause)), cause);
+    }
+    assert_int_equal(probe_cause_parse("of a later release"), CAUSE_NONE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -564,6 +610,8 @@ int main(void)
         cmocka_unit_test(turns_are_spread_over_the_interval),
         cmocka_unit_test(the_final_http_status_decides),
         cmocka_unit_test(a_table_finds_and_visits_its_entries),
+        cmocka_unit_test(a_reason_must_last),
+        cmocka_unit_test(each_cause_has_a_code),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

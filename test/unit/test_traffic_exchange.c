@@ -157,12 +157,45 @@ static void dns_responses(void **state)
         "Wrong response: expected \"\\xc0\\x00\\x02\\x07\", got \"AB\\x81\\x8012345678\"");
 }
 
+static void only_an_answer_can_tell_a_role(void **state)
+{
+    static const struct {
+        enum check_type type;
+        enum probe_cause cause;
+        const char *response;
+    } cases[] = {
+        {CHECK_TCP, CAUSE_ANSWER, "role:slave"},
+        {CHECK_TCP, CAUSE_CLOSED, ""},
+        {CHECK_HTTP, CAUSE_ANSWER, "HTTP/1.1 503 No\r\n"},
+        {CHECK_HTTP, CAUSE_ANSWER, "HTTP/1.1 200 OK\r\n\r\nslave"},
+        {CHECK_HTTP, CAUSE_ANSWER, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"},
+        {CHECK_HTTP, CAUSE_CLOSED, "HTTP/1.1 200 OK\r\nContent-Length: 6\r\n\r\n"},
+        {CHECK_HTTP, CAUSE_CLOSED, "HTTP/1."},
+        {CHECK_HTTP, CAUSE_PROTOCOL, "SSH-2.0"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct check_settings s = {.type = (uint8_t)cases[i].type,
+                                         .texts[CHECK_EXPECT] = "master"};
+        const struct probe_result result =
+            exchange_judge(&(struct exchange){.settings = &s}, cases[i].response,
+                           strlen(cases[i].response), "Closed");
+
+        assert_int_equal(probe_result_cause(&result), cases[i].cause);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(requests),       cmocka_unit_test(invalid_texts_make_no_request),
-        cmocka_unit_test(expected_bytes), cmocka_unit_test(http_statuses),
-        cmocka_unit_test(http_bodies),    cmocka_unit_test(dns_responses),
+        cmocka_unit_test(requests),
+        cmocka_unit_test(invalid_texts_make_no_request),
+        cmocka_unit_test(expected_bytes),
+        cmocka_unit_test(http_statuses),
+        cmocka_unit_test(http_bodies),
+        cmocka_unit_test(dns_responses),
+        cmocka_unit_test(only_an_answer_can_tell_a_role),
     };
 
     return cmocka_run_group_tests_name("traffic exchange", tests, NULL, NULL);

@@ -45,7 +45,7 @@ static void pass(const char *transcript)
 
 static void fail_check(const char *transcript)
 {
-    world_probe(OWN, CHECK_OFFLINE, "Connection refused");
+    world_fail(OWN, CAUSE_REFUSED, "Connection refused");
     expect(transcript);
 }
 
@@ -395,6 +395,24 @@ static void test_a_service_that_misses_the_floating_address_causes_a_warning(voi
 
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
 
+static void test_another_role_is_a_finding_only_of_the_holder(void **state)
+{
+#define ROLE_CAUSE "Its service at " OWN " port 80 has another role: 503"
+    (void)state;
+    start_as(MINE, "'config':{" KEYS ",'healthcheck.role':'true'}");
+    pass(ANSWER ADD);
+    world_fail(OWN, CAUSE_ANSWER, "503");
+    expect("");
+    after_ms(10000, HANDOVER);
+    assert_lease_has("'severity':'unfit','cause':'" ROLE_CAUSE "','remedy':'Give the service");
+    put("holder", THEIRS);
+    deliver(RELEASE TAKE_OFF "observe 2 " VIP "\n");
+    assert_lease_has(REFUSAL ROLE_CAUSE "','by_check':true}");
+    assert_lease_has(NO_FINDING);
+    fail_check("");
+    assert_lease_has(UNFIT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -415,6 +433,7 @@ int main(void)
         TEST(test_an_edit_keeps_the_result),
         TEST(test_a_socket_at_the_floating_address_passes_a_check_that_only_connects),
         TEST(test_a_service_that_misses_the_floating_address_causes_a_warning),
+        TEST(test_another_role_is_a_finding_only_of_the_holder),
     };
 
     log_configure(LOG_LEVEL_ERROR, LOG_TARGET_STDERR, LOG_FORMAT_TEXT);

@@ -78,6 +78,7 @@ static void on_status(struct probe_subscriber *subscriber, enum check_status sta
 
     assert_int_not_equal(status, check->status);
     assert_int_equal(reason[0] == '\0', status == CHECK_ONLINE);
+    assert_int_equal(subscriber->cause == CAUSE_NONE, status == CHECK_ONLINE);
     check->status = status;
     check->n_changes++;
     n_by_status[status]++;
@@ -482,7 +483,8 @@ static void a_dead_host_fails_for_udp_with_its_tcp_port(void **state)
     expect(check, ""); /* It may be one that ignores pings. */
     add("198.20.0.1", IPPROTO_TCP, PORT_MUTE, &settings);
     WIRE_WAIT(check->status == CHECK_OFFLINE);
-    assert_string_equal(check->reason, PROBE_DEAD_HOST);
+    assert_string_equal(check->reason, "The host doesn't answer");
+    assert_int_equal(check->subscriber.cause, CAUSE_DEAD_HOST);
 }
 
 static void a_silent_tcp_port_beside_an_open_one_shows_no_dead_host(void **state)
@@ -511,7 +513,7 @@ static void allow_sources(void)
                    "ip route add 2001:db8:1::/64 via 2001:db8::1");
 }
 
-static void on_once(void *data, enum probe_outcome outcome, const char *reason)
+static void on_once(void *data, enum probe_outcome outcome, struct probe_reason reason)
 {
     (void)reason;
     *(int *)data = (int)outcome;
@@ -601,7 +603,8 @@ static void gives_neighbours_time_to_learn_a_source(void **state)
     allow_sources();
     start_ms = uv_now(&node.loop);
     check = add_from(&source, PORT_MUTE, &brief);
-    expect(check, "Timed out" PROBE_SOURCE_ADVICE);
+    expect(check, "Timed out, but only from the listen address: set traffic.source=node");
+    assert_int_equal(check->subscriber.cause, CAUSE_SOURCE);
     assert_true(uv_now(&node.loop) - start_ms >= 3000);
 }
 

@@ -9,15 +9,16 @@
 
 #define A           "10.0.0.1"
 #define B           "10.0.0.2"
-#define DOWN        "Timed out"
-#define NO_WAY_BACK "Timed out" PROBE_SOURCE_ADVICE
+#define DOWN        "timeout"
+#define NO_WAY_BACK "source"
+#define OTHER_ROLE  "answer"
 #define NONE        (-1)
 
 static struct target targets[2];
 static struct service_port ports[2];
 static struct service_check checks[2];
 static struct check_settings settings = {
-    .interval_ms = 1000, .timeout_ms = 1000, .n_successes = 3, .n_failures = 3};
+    .interval_ms = 1000, .timeout_ms = 1000, .n_successes = 3, .n_failures = 3, .asks_role = true};
 static struct service service;
 static struct stored_target stored_targets[2];
 static struct stored_health stored;
@@ -49,13 +50,15 @@ static int after(unsigned seconds)
     return of.topics[FINDING_BACKENDS] == NULL ? NONE : (int)of.topics[FINDING_BACKENDS]->severity;
 }
 
-/* A reason of "" stands for online. */
+/* A reason is the code of its cause. "" stands for online. */
 static void store(const char *reason_a, const char *reason_b)
 {
     const char *reasons[] = {reason_a, reason_b};
 
     for (size_t i = 0; i < 2; i++) {
-        stored_targets[i] = (struct stored_target){.check = checks[i], .reason = reasons[i]};
+        stored_targets[i] = (struct stored_target){.check = checks[i],
+                                                   .cause = (uint8_t)probe_cause_parse(reasons[i]),
+                                                   .reason = reasons[i]};
         stored_targets[i].check.status = *reasons[i] == '\0' ? CHECK_ONLINE : CHECK_OFFLINE;
     }
     stored = (struct stored_health){.targets = stored_targets, .n_targets = 2};
@@ -67,8 +70,16 @@ static void store(const char *reason_a, const char *reason_b)
 
 static void probe(const char *reason_a, const char *reason_b)
 {
-    world_probe(A, *reason_a == '\0' ? CHECK_ONLINE : CHECK_OFFLINE, reason_a);
-    world_probe(B, *reason_b == '\0' ? CHECK_ONLINE : CHECK_OFFLINE, reason_b);
+    const char *const addresses[] = {A, B};
+    const char *const reasons[] = {reason_a, reason_b};
+
+    for (size_t i = 0; i < 2; i++) {
+        if (*reasons[i] == '\0') {
+            world_probe(addresses[i], CHECK_ONLINE, "");
+        } else {
+            world_fail(addresses[i], probe_cause_parse(reasons[i]), reasons[i]);
+        }
+    }
 }
 
 static void hold(void)
@@ -267,6 +278,23 @@ static void without_checks_the_routes_decide(void **state)
 
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
 
+static void another_role_makes_no_node_unfit(void **state)
+{
+    (void)state;
+    store(OTHER_ROLE, "");
+    assert_int_equal(after(0), NONE);
+    assert_null(reach.standby_probe);
+    hold();
+    probe(OTHER_ROLE, "");
+    assert_int_equal(after(0), NONE);
+    assert_int_equal(after(60), NONE);
+
+    probe(DOWN, "");
+    store(DOWN, "");
+    assert_int_equal(after(0), NONE);
+    assert_int_equal(after(1), FINDING_UNFIT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -279,6 +307,7 @@ int main(void)
         TEST(without_checks_the_routes_decide),
         TEST(a_first_port_without_any_way_back_decides),
         TEST(a_later_port_without_any_way_back_decides),
+        TEST(another_role_makes_no_node_unfit),
     };
 
     log_configure(LOG_LEVEL_ERROR, LOG_TARGET_STDERR, LOG_FORMAT_TEXT);

@@ -709,6 +709,65 @@ static void test_routes_have_a_limit(void **state)
 #define RESTART_TEST(NAME)                                                                         \
     cmocka_unit_test_prestate_setup_teardown(NAME, set_up, tear_down, adopted)
 
+#define WITH_ROLE "'config':{'healthcheck':'true','tcp.80.healthcheck.role':'true'}," PLAIN
+#define A_HAS(more)                                                                                \
+    "'targets':[{'address':'10.0.0.1','protocol':'tcp','port':8080,'last_port':8080,"              \
+    "'status':'offline','reason':'503','since':0,'listen_port':80" more "}]"
+
+static void test_causes_are_reported_once_the_cluster_takes_them(void **state)
+{
+    (void)state;
+    start_as(MINE, WITH_ROLE);
+    vips_set_level(&vips, LEASE_LEVEL_MIN);
+    world_fail("10.0.0.1", CAUSE_ANSWER, "503");
+    expect(NULL);
+    assert_report_has("'listen_port':80}]");
+    put("health", A_HAS(""));
+    deliver("");
+    assert_true(queue_empty(&vips.reports));
+
+    vips_set_level(&vips, LEASE_LEVEL);
+    expect("");
+    assert_report_has("'listen_port':80,'other_role':true,'cause':'answer'}]");
+    put("health", A_HAS(",'other_role':true,'cause':'answer'"));
+    deliver("");
+    assert_true(queue_empty(&vips.reports));
+
+    put("load-balancer",
+        "'config':{'healthcheck':'true','tcp.80.healthcheck.role':'false'}," PLAIN);
+    deliver(NULL);
+    assert_report_has("'listen_port':80,'cause':'answer'}]");
+}
+
+static void test_a_port_says_that_it_lacks_its_role(void **state)
+{
+    (void)state;
+    start_as(MINE, WITH_ROLE);
+    world_fail("10.0.0.1", CAUSE_ANSWER, "503");
+    expect(NULL);
+    assert_lease_has("'findings':[]");
+    world_fail("10.0.0.2", CAUSE_ANSWER, "503");
+    expect(NULL);
+    assert_lease_has(
+        "'unserved','cause':'Port tcp/80 has no usable backend: all have another role'");
+    world_fail("10.0.0.2", CAUSE_REFUSED, "Refused");
+    expect(NULL);
+    assert_lease_has("those that answer have another role, and the rest are offline'");
+}
+
+static void test_a_backup_may_have_the_role(void **state)
+{
+    (void)state;
+    start_as(MINE, "'config':{'healthcheck':'true','healthcheck.role':'true'},'backends':[" A
+                   ",{'name':'b','target_address':'10.0.0.2','backup':true}]," PORT_80);
+    world_fail("10.0.0.1", CAUSE_ANSWER, "503");
+    expect(NULL);
+    assert_lease_has("'findings':[]");
+    world_fail("10.0.0.1", CAUSE_REFUSED, "Refused");
+    expect(NULL);
+    assert_lease_has("is served by its backups");
+}
+
 int main(void)
 {
     static char adopted[] = VIP;
@@ -741,6 +800,9 @@ int main(void)
         TEST(test_reports_have_limits),
         TEST(test_an_address_outside_the_routes_is_served_with_a_warning),
         TEST(test_routes_have_a_limit),
+        TEST(test_causes_are_reported_once_the_cluster_takes_them),
+        TEST(test_a_port_says_that_it_lacks_its_role),
+        TEST(test_a_backup_may_have_the_role),
     };
 
     log_configure(LOG_LEVEL_ERROR, LOG_TARGET_STDERR, LOG_FORMAT_TEXT);

@@ -551,7 +551,7 @@ void prober_remove(struct prober *prober, struct probe_subscriber *subscriber)
     free(subscriber->probe);
 }
 
-void world_probe(const char *target, enum check_status status, const char *reason)
+static void tell(const char *target, enum check_status status, struct probe_reason reason)
 {
     struct ip address = world_ip(target);
 
@@ -559,13 +559,24 @@ void world_probe(const char *target, enum check_status status, const char *reaso
         struct probe_subscriber *subscriber = queue_object(i, struct probe_subscriber, link);
 
         if (ip_compare(&subscriber->probe->target, &address) == 0) {
-            bool names_source = strstr(reason, PROBE_SOURCE_ADVICE) != NULL;
-
-            subscriber->outcome = names_source ? PROBE_NO_WAY_BACK : PROBE_DOWN;
-            subscriber->outcome = reason[0] == '\0' ? PROBE_ANSWERED : subscriber->outcome;
-            subscriber->on_status(subscriber, status, reason);
+            subscriber->cause = reason.cause;
+            subscriber->outcome = probe_result_outcome(&(struct probe_result){
+                .decision = reason.cause == CAUSE_NONE ? PROBE_PASSED : PROBE_FAILED,
+                .cause = reason.cause});
+            subscriber->on_status(subscriber, status, reason.text);
         }
     }
+}
+
+void world_probe(const char *target, enum check_status status, const char *reason)
+{
+    tell(target, status,
+         (struct probe_reason){reason[0] == '\0' ? CAUSE_NONE : CAUSE_OTHER, reason});
+}
+
+void world_fail(const char *target, enum probe_cause cause, const char *reason)
+{
+    tell(target, CHECK_OFFLINE, (struct probe_reason){cause, reason});
 }
 
 void target_routes_expect_gateway(struct target_routes *target_routes, int family, uint32_t index)

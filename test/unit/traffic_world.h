@@ -61,6 +61,7 @@ void world_set_ways(const uint8_t *ways, size_t n_ways);
 
 /* Gives each subscriber of TARGET the status, and the outcome that follows from REASON. */
 void world_probe(const char *target, enum check_status status, const char *reason);
+void world_fail(const char *target, enum probe_cause cause, const char *reason);
 
 /* The link forgets ADDRESS. False: it hasn't held it. */
 bool world_release(const struct ip *address);

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "records/traffic_health.h"
 #include "records/traffic_members.h"
+#include "rules/additions.h"
 #include "rules/config_key.h"
 #include "rules/split.h"
 #include "store/schema.h"
@@ -16,6 +17,7 @@ struct lease_call {
     struct store_request request;
     int64_t own_id;
     struct traffic_members members;
+    int64_t level; /* What every member understands. */
 };
 
 /* Returns the member whose socket got the request. */
@@ -38,6 +40,7 @@ static int read_members(struct store_request *request, struct store_tx *tx, stru
 {
     struct lease_call *l = (struct lease_call *)request;
 
+    l->level = tx->schema >= SCHEMA_WITH_ADDITIONS ? LEASE_LEVEL : LEASE_LEVEL_MIN;
     return traffic_members_read(tx, l->own_id, &l->members, error);
 }
 
@@ -109,7 +112,7 @@ static void finish_lease(struct api_call *call, struct store_request *done)
     json_write_integer_member(&response.json, "member_id", member->id);
     json_write_member(&response.json, "member", member->name);
     json_write_integer_member(&response.json, "revision", done->revision);
-    json_write_integer_member(&response.json, "level", LEASE_LEVEL);
+    json_write_integer_member(&response.json, "level", l->level);
     json_write_bool_member(&response.json, "evacuated", member->is_evacuated);
     write_verdicts(assigner_leases(call->api), member->id, &response.json);
     json_write_object_end(&response.json);
@@ -153,6 +156,12 @@ void handle_traffic_health_post(struct api_call *call)
                              &r->n_reports, &error) != ERROR_NONE) {
         response_error(call, &error);
         return;
+    }
+    /* A member of the previous release couldn't read the stored record. */
+    for (size_t i = 0; i < r->n_reports; i++) {
+        if (additions_in_health(&reports[i].health)) {
+            call->min_schema = SCHEMA_WITH_ADDITIONS;
+        }
     }
     r->reports = reports;
     r->member_id = sender_id(call);

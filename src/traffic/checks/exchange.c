@@ -11,8 +11,6 @@
 #define EXPECTED_SIZE 34
 #define RECEIVED_SIZE 60
 
-_Static_assert(RECEIVED_SIZE - 2 < sizeof PROBE_SOURCE_ADVICE, "A target can't forge the advice");
-
 #define DNS_HEADER_SIZE 12
 #define DNS_IS_RESPONSE 0x80 /* In the third byte. */
 #define DNS_RECURSES    0x01
@@ -130,9 +128,10 @@ static const char *quote(const char *data, size_t size, char *out, size_t out_si
     return out;
 }
 
-__attribute__((format(printf, 1, 2))) static struct probe_result failure(const char *format, ...)
+__attribute__((format(printf, 2, 3))) static struct probe_result failure(enum probe_cause cause,
+                                                                         const char *format, ...)
 {
-    struct probe_result result = {.decision = PROBE_FAILED};
+    struct probe_result result = {.decision = PROBE_FAILED, .cause = cause};
     va_list arguments;
 
     va_start(arguments, format);
@@ -145,19 +144,19 @@ struct probe_result exchange_refuse(const char *what, const char *data, size_t s
 {
     char received[RECEIVED_SIZE];
 
-    return failure("%s: %s", what, quote(data, size, received, sizeof received));
+    return failure(CAUSE_PROTOCOL, "%s: %s", what, quote(data, size, received, sizeof received));
 }
 
 /* The result of a response that lacks EXPECTED so far. */
-static struct probe_result miss(const char *expected, const char *data, size_t size,
-                                const char *end)
+static struct probe_result miss(enum probe_cause cause, const char *expected, const char *data,
+                                size_t size, const char *end)
 {
     char received[RECEIVED_SIZE];
 
     if (end == NULL) {
         return pending;
     }
-    return failure("%s: expected %s, got %s", end, expected,
+    return failure(cause, "%s: expected %s, got %s", end, expected,
                    size == 0 ? "nothing" : quote(data, size, received, sizeof received));
 }
 
@@ -174,7 +173,8 @@ static struct probe_result search(const struct exchange *exchange, const char *d
         memmem(data, size, bytes, n) != NULL) {
         return passed;
     }
-    return miss(quote(bytes, n, expected, sizeof expected), data, size, end);
+    return miss(size > 0 ? CAUSE_ANSWER : CAUSE_CLOSED, quote(bytes, n, expected, sizeof expected),
+                data, size, end);
 }
 
 static int on_body(llhttp_t *parser, const char *data, size_t size)
@@ -210,7 +210,11 @@ static struct probe_result search_body(const struct exchange *exchange, const ch
     status = llhttp_execute(&parser, data, size);
     result = search(exchange, body.data, body.size, body.is_complete ? "Wrong body" : end);
     if (result.decision != PROBE_PASSED && status != HPE_OK && !body.is_complete) {
-        return failure("Invalid HTTP response: %s", llhttp_get_error_reason(&parser));
+        return failure(CAUSE_PROTOCOL, "Invalid HTTP response: %s",
+                       llhttp_get_error_reason(&parser));
+    }
+    if (result.decision == PROBE_FAILED && body.is_complete) {
+        result.cause = CAUSE_ANSWER; /* Even an empty body is one. */
     }
     return result;
 }
@@ -243,14 +247,14 @@ static struct probe_result judge_http(const struct exchange *exchange, const cha
             }
         }
         if (size < pattern_size) {
-            return miss("an HTTP status", data, size, end);
+            return miss(CAUSE_CLOSED, "an HTTP status", data, size, end);
         }
         if (data[pattern_size - 4] != '1') {
             break;
         }
         head_end = memmem(data, size, "\r\n\r\n", 4); /* Of the interim response. */
         if (head_end == NULL) {
-            return miss("a final HTTP status", data, size, end);
+            return miss(CAUSE_CLOSED, "a final HTTP status", data, size, end);
         }
         size -= (size_t)(head_end + 4 - data);
         data = head_end + 4;
@@ -259,7 +263,7 @@ static struct probe_result judge_http(const struct exchange *exchange, const cha
         status = status * 10 + (unsigned)(data[i] - '0');
     }
     if (!check_statuses_have(statuses, status)) {
-        return failure("HTTP status %03u instead of %s", status, statuses);
+        return failure(CAUSE_ANSWER, "HTTP status %03u instead of %s", status, statuses);
     }
     return exchange->settings->texts[CHECK_EXPECT] == NULL ? passed
                                                            : search_body(exchange, data, size, end);
@@ -283,7 +287,7 @@ static struct probe_result judge_dns(const struct exchange *exchange, const char
     size_t message_size;
 
     if (size < prefix_size + DNS_HEADER_SIZE) {
-        return miss("a DNS response", data, size, end);
+        return miss(CAUSE_CLOSED, "a DNS response", data, size, end);
     }
     message = data + prefix_size;
     message_size = exchange->is_datagram ? size : read_u16(data);
@@ -292,8 +296,8 @@ static struct probe_result judge_dns(const struct exchange *exchange, const char
         return exchange_refuse("Not the response to the DNS query", data, size);
     }
     if ((message[3] & 15) != 0) {
-        return failure("DNS status %s instead of NOERROR for %s", codes[message[3] & 15],
-                       quote(name, strlen(name), quoted, sizeof quoted));
+        return failure(CAUSE_ANSWER, "DNS status %s instead of NOERROR for %s",
+                       codes[message[3] & 15], quote(name, strlen(name), quoted, sizeof quoted));
     }
     size -= prefix_size;
     return search(exchange, message, MIN(size, message_size),

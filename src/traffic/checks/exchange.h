@@ -23,7 +23,7 @@ bool exchange_write_request(const struct exchange *exchange, const struct probe_
 
 /* Judges all that has come so far, or one datagram. END is NULL while more may follow, and otherwise
  * says why nothing does, as "Timed out". With an END, a datagram or EXCHANGE_RESPONSE_MAX bytes the
- * result isn't PROBE_PENDING. */
+ * result isn't PROBE_PENDING. A failure without an answer has CAUSE_CLOSED, whatever END says. */
 struct probe_result exchange_judge(const struct exchange *exchange, const char *data, size_t size,
                                    const char *end);
 

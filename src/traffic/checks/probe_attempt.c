@@ -95,27 +95,35 @@ static bool has_detour(const struct probe_subject *subject)
 }
 
 /* A refusal shows that a host has the address. */
-static enum probe_advice explain_direct(const struct probe_attempt *attempt)
+static enum probe_cause explain_direct(const struct probe_attempt *attempt)
 {
     const struct probe_result *control = &attempt->control;
 
     if (attempt->result.errno_value == ECONNREFUSED) {
-        return control->decision == PROBE_PASSED ? ADVICE_SERVER : ADVICE_NONE;
+        return control->decision == PROBE_PASSED ? CAUSE_SERVER : CAUSE_NONE;
     }
-    return control->decision == PROBE_PASSED || control->errno_value == ECONNREFUSED
-               ? ADVICE_ADDRESS
-               : ADVICE_NONE;
+    return control->decision == PROBE_PASSED || control->errno_value == ECONNREFUSED ? CAUSE_ADDRESS
+                                                                                     : CAUSE_NONE;
 }
 
-static enum probe_advice explain(const struct probe_attempt *attempt)
+static enum probe_cause explain(const struct probe_attempt *attempt)
 {
     if (attempt->subject->key.is_direct) {
         return explain_direct(attempt);
     }
     if (attempt->control.decision == PROBE_PASSED) {
-        return ADVICE_SOURCE;
+        return CAUSE_SOURCE;
     }
-    return attempt->explains && has_detour(attempt->subject) ? ADVICE_DETOUR : ADVICE_NONE;
+    return attempt->explains && has_detour(attempt->subject) ? CAUSE_DETOUR : CAUSE_NONE;
+}
+
+/* An answer that tells another role is no fault. */
+static bool lacks_explanation(const struct probe_attempt *attempt)
+{
+    const struct probe_result *result = &attempt->result;
+
+    return result->decision == PROBE_FAILED && !probe_cause_has_advice(result->cause) &&
+           !probe_cause_is_role(result->cause, attempt->subject->key.settings);
 }
 
 static void on_end(uv_timer_t *timer)
@@ -124,8 +132,10 @@ static void on_end(uv_timer_t *timer)
     struct probe_subject *subject = attempt->subject;
     struct probe_result result = attempt->result;
 
-    if (result.decision == PROBE_FAILED && result.advice == ADVICE_NONE) {
-        result.advice = explain(attempt);
+    if (lacks_explanation(attempt)) {
+        enum probe_cause cause = explain(attempt);
+
+        result.cause = cause != CAUSE_NONE ? cause : result.cause;
     }
     result.port = subject->key.settings->port;
     probe_attempt_stop(subject);
@@ -142,10 +152,9 @@ static bool needs_control(const struct probe_attempt *attempt)
 {
     const struct probe_result *result = &attempt->result;
     bool may_lack_listen = attempt->subject->key.is_direct && !attempt->was_established &&
-                           !attempt->takes_own_address && result->advice == ADVICE_NONE &&
-                           result->errno_value != EHOSTUNREACH;
+                           !attempt->takes_own_address && result->errno_value != EHOSTUNREACH;
 
-    return result->decision == PROBE_FAILED && attempt->explains &&
+    return lacks_explanation(attempt) && attempt->explains &&
            (attempt->subject->sender != NULL || may_lack_listen) &&
            attempt->control.decision == PROBE_PENDING;
 }
@@ -360,7 +369,8 @@ static void on_silence(uv_timer_t *timer)
                          : 0;
 
     if (attempt->control.decision == PROBE_PASSED) {
-        attempt->result = (struct probe_result){.decision = PROBE_FAILED, .text = "No answer"};
+        attempt->result = (struct probe_result){
+            .decision = PROBE_FAILED, .cause = CAUSE_TIMEOUT, .text = "No answer"};
     } else if (attempt->control.decision == PROBE_FAILED) {
         attempt->result = attempt->control;
     } else if (late_errno != 0) {
@@ -368,7 +378,8 @@ static void on_silence(uv_timer_t *timer)
     } else if (attempt->has_pinged &&
                probe_host_is_dead(subject->datagrams->host, attempt->started_ms,
                                   subject->expects_answer)) {
-        attempt->result = (struct probe_result){.decision = PROBE_FAILED, .text = PROBE_DEAD_HOST};
+        attempt->result = (struct probe_result){
+            .decision = PROBE_FAILED, .cause = CAUSE_DEAD_HOST, .text = "The host doesn't answer"};
     }
     on_end(timer);
 }

@@ -147,7 +147,7 @@ static struct probe_result open_direct(struct probe_connection *c,
     if (hop.kind == HOP_LOCAL) {
         if (streams_find_hop(options->streams, &options->listen).kind != HOP_LOCAL) {
             return (struct probe_result){
-                .decision = PROBE_FAILED, .text = "Not on lo", .advice = ADVICE_ADDRESS};
+                .decision = PROBE_FAILED, .text = "Not on lo", .cause = CAUSE_ADDRESS};
         }
         c->flow.target.address = options->listen;
         return open_socket(c, options->loop, NULL, true);
@@ -158,7 +158,7 @@ static struct probe_result open_direct(struct probe_connection *c,
     }
     if (hop.kind == HOP_NONE || hop.gateway.family != 0) {
         return (struct probe_result){
-            .decision = PROBE_FAILED, .text = PROBE_NO_LINK, .advice = ADVICE_LINK};
+            .decision = PROBE_FAILED, .text = PROBE_NO_LINK, .cause = CAUSE_LINK};
     }
     errno_value = stream_open(
         options->streams,
@@ -255,7 +255,7 @@ static struct probe_result judge(const struct probe_connection *c, const struct 
                                  const char *end)
 {
     const struct buffer *response = output != NULL ? &output->response : &c->response;
-    struct probe_result result = {.decision = PROBE_FAILED};
+    struct probe_result result = {.decision = PROBE_FAILED, .cause = CAUSE_CLOSED};
 
     if (output != NULL && !output->has_shaken_hands && end != NULL) {
         snprintf(result.text, sizeof result.text, "%s during the TLS handshake", end);
@@ -360,12 +360,16 @@ bool probe_connection_conclude(struct probe_connection *c, const struct probe_re
 struct probe_result probe_connection_time_out(struct probe_connection *c)
 {
     const struct tls_output *output = c->tls == NULL ? NULL : tls_session_output(c->tls);
+    struct probe_result result;
 
     if ((!c->is_established && !c->exchange.is_datagram) || probe_connection_is_busy(c) ||
         !exchange_needs_response(c->exchange.settings)) {
-        return (struct probe_result){.decision = PROBE_FAILED, .text = "Timed out"};
+        return (struct probe_result){
+            .decision = PROBE_FAILED, .cause = CAUSE_TIMEOUT, .text = "Timed out"};
     }
-    return judge(c, output, "Timed out");
+    result = judge(c, output, "Timed out");
+    result.cause = result.cause == CAUSE_CLOSED ? CAUSE_TIMEOUT : result.cause;
+    return result;
 }
 
 bool probe_connection_is_established(const struct probe_connection *c)

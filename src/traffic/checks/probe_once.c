@@ -7,19 +7,20 @@
 struct probe_once {
     struct probe_subject subject; /* First, for on_done(). */
     void *data;
-    void (*done)(void *data, enum probe_outcome outcome, const char *reason);
+    void (*done)(void *data, enum probe_outcome outcome, struct probe_reason reason);
 };
 
 static void on_done(struct probe_subject *subject, const struct probe_result *result)
 {
     struct probe_once *probe = (struct probe_once *)subject;
-    void (*done)(void *, enum probe_outcome, const char *) = probe->done;
+    void (*done)(void *, enum probe_outcome, struct probe_reason) = probe->done;
     void *data = probe->data;
     char reason[PROBE_REASON_SIZE];
 
     probe_result_format(result, reason, sizeof reason);
     probe_once_cancel(probe);
-    done(data, probe_result_outcome(result), reason);
+    done(data, probe_result_outcome(result),
+         (struct probe_reason){probe_result_cause(result), reason});
 }
 
 int probe_once_start(struct prober *prober, const struct probe_once_options *options,

@@ -20,9 +20,9 @@ struct probe_once_options {
     uint32_t timeout_ms; /* At least 1. With one of those two, a failure takes up to 0.5 s more. */
 
     void *data;
-    /* Called once, but not before probe_once_start() returns. The probe is freed by then. REASON is
+    /* Called once, but not before probe_once_start() returns. The probe is freed by then. REASON's text is
      * "" for PROBE_ANSWERED and PROBE_SILENT, and is valid during the call. */
-    void (*done)(void *data, enum probe_outcome outcome, const char *reason);
+    void (*done)(void *data, enum probe_outcome outcome, struct probe_reason reason);
 };
 
 /* OPTIONS are copied, with what they point to. The caller limits the number of probes: each takes a

@@ -1,9 +1,12 @@
 #include "traffic/checks/probe_rules.h"
 
+#include "base/fnv.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define DETOUR_ADVICE                                                                              \
     "; the holder would have to translate it a second time: name the host behind this address as " \
@@ -13,17 +16,32 @@ _Static_assert(sizeof "Port 65535: " + PROBE_TEXT_SIZE + sizeof DETOUR_ADVICE - 
                    PROBE_REASON_SIZE,
                "No advice is truncated");
 
-static const char *const advices[N_ADVICES] = {
-    [ADVICE_NONE] = "",
-    [ADVICE_DETOUR] = DETOUR_ADVICE,
-    [ADVICE_LINK] = "; direct return passes no router: move the backend, or set traffic.mode=nat",
-    [ADVICE_SOURCE] = PROBE_SOURCE_ADVICE,
-    [ADVICE_ADDRESS] = "; the backend lacks the listen address, or its firewall drops it: see "
-                       "`lbctl lb setup`",
-    [ADVICE_SERVER] = ", but only at the listen address: let the server listen there, or on all "
-                      "addresses",
-    [ADVICE_ARP] = "; it needs arp_ignore, arp_announce and the address only on lo: see "
-                   "`lbctl lb setup`",
+static const struct {
+    const char *name;
+    const char *advice;
+} causes[N_CAUSES] = {
+    [CAUSE_NONE] = {"", ""},
+    [CAUSE_OTHER] = {"other", ""},
+    [CAUSE_REFUSED] = {"refused", ""},
+    [CAUSE_TIMEOUT] = {"timeout", ""},
+    [CAUSE_UNREACHABLE] = {"unreachable", ""},
+    [CAUSE_NO_ROUTE] = {"no_route", ""},
+    [CAUSE_DEAD_HOST] = {"dead_host", ""},
+    [CAUSE_CLOSED] = {"closed", ""},
+    [CAUSE_TLS] = {"tls", ""},
+    [CAUSE_PROTOCOL] = {"protocol", ""},
+    [CAUSE_ANSWER] = {"answer", ""},
+    [CAUSE_SLOW] = {"slow", ""},
+    [CAUSE_DETOUR] = {"detour", DETOUR_ADVICE},
+    [CAUSE_LINK] = {"no_link", "; direct return passes no router: move the backend, or set "
+                               "traffic.mode=nat"},
+    [CAUSE_SOURCE] = {"source", ", but only from the listen address: set traffic.source=node"},
+    [CAUSE_ADDRESS] = {"no_address", "; the backend lacks the listen address, or its firewall "
+                                     "drops it: see `lbctl lb setup`"},
+    [CAUSE_SERVER] = {"not_listening", ", but only at the listen address: let the server listen "
+                                       "there, or on all addresses"},
+    [CAUSE_ARP] = {"arp", "; it needs arp_ignore, arp_announce and the address only on lo: see "
+                          "`lbctl lb setup`"},
 };
 
 #define GOLDEN_RATIO_32 UINT32_C(2654435769) /* 2^32 divided by it. */
@@ -53,7 +71,7 @@ struct probe_result probe_result_of_errno(int errno_value)
 
 void probe_result_format(const struct probe_result *result, char *out, size_t size)
 {
-    const char *advice = advices[result->advice];
+    const char *advice = causes[result->cause].advice;
     char buffer[64];
     const char *cause = result->errno_value != 0
                             ? strerror_r(result->errno_value, buffer, sizeof buffer)
@@ -72,24 +90,81 @@ enum probe_outcome probe_result_outcome(const struct probe_result *result)
         return result->is_silent ? PROBE_SILENT : PROBE_ANSWERED;
     }
     if (result->decision == PROBE_FAILED) {
-        return probe_advice_blames_listen(result->advice) ? PROBE_NO_WAY_BACK : PROBE_DOWN;
+        return probe_cause_blames_listen(result->cause) ? PROBE_NO_WAY_BACK : PROBE_DOWN;
     }
     return PROBE_UNKNOWN;
 }
 
-/* What a target has sent is in quotes, so it is never the end. */
-enum probe_advice probe_advice_of(const char *reason)
+enum probe_cause probe_result_cause(const struct probe_result *result)
 {
-    size_t size = strlen(reason);
+    if (result->decision != PROBE_FAILED) {
+        return CAUSE_NONE;
+    }
+    if (result->cause != CAUSE_NONE) {
+        return result->cause;
+    }
+    switch (result->errno_value) {
+    case ECONNREFUSED:
+        return CAUSE_REFUSED;
+    case ETIMEDOUT:
+        return CAUSE_TIMEOUT;
+    case EHOSTUNREACH:
+        return CAUSE_UNREACHABLE;
+    case ENETUNREACH:
+        return CAUSE_NO_ROUTE;
+    case ECONNRESET:
+    case EPIPE:
+        return CAUSE_CLOSED;
+    default:
+        return CAUSE_OTHER;
+    }
+}
 
-    for (enum probe_advice advice = ADVICE_NONE + 1; advice < N_ADVICES; advice++) {
-        size_t advice_size = strlen(advices[advice]);
+const char *probe_cause_name(enum probe_cause cause)
+{
+    assert(cause < N_CAUSES);
+    return causes[cause].name;
+}
 
-        if (size >= advice_size && strcmp(reason + size - advice_size, advices[advice]) == 0) {
-            return advice;
+enum probe_cause probe_cause_parse(const char *name)
+{
+    for (enum probe_cause cause = CAUSE_NONE; cause < N_CAUSES; cause++) {
+        if (strcmp(name, causes[cause].name) == 0) {
+            return cause;
         }
     }
-    return ADVICE_NONE;
+    return CAUSE_NONE;
+}
+
+/* Returns what CAUSE says of the listen address and the node's link. */
+static enum probe_cause get_blame(enum probe_cause cause)
+{
+    return cause >= CAUSE_LINK ? cause : CAUSE_NONE;
+}
+
+static uint16_t add_one(uint16_t n)
+{
+    return n == UINT16_MAX ? n : (uint16_t)(n + 1);
+}
+
+bool probe_reason_yields(struct probe_streak *streak, struct probe_reason held,
+                         struct probe_reason latest, const struct check_settings *settings)
+{
+    uint32_t n_needed = MIN(MAX(settings->n_failures, 2), UINT16_MAX);
+    uint32_t hash = fnv_fold(fnv_add_text(FNV_START, latest.text));
+    bool is_role = probe_cause_is_role(held.cause, settings);
+    bool yields;
+
+    streak->n_same_text = hash == streak->text_hash ? add_one(streak->n_same_text) : 1;
+    streak->n_other_cause = latest.cause != held.cause ? add_one(streak->n_other_cause) : 0;
+    streak->text_hash = hash;
+    yields = streak->n_other_cause >= n_needed ||
+             (!is_role && get_blame(latest.cause) != get_blame(held.cause)) ||
+             (!is_role && streak->n_same_text >= n_needed && strcmp(latest.text, held.text) != 0);
+    if (yields) {
+        *streak = (struct probe_streak){0};
+    }
+    return yields;
 }
 
 uint32_t probe_connect_ms(const struct check_settings *settings)

@@ -4,10 +4,6 @@
 
 #include "traffic/net/service.h"
 
-/* Parts of reasons. A new holder recognises them in the stored health. */
-#define PROBE_DEAD_HOST     "The host doesn't answer"
-#define PROBE_SOURCE_ADVICE ", but only from the listen address: set traffic.source=node"
-
 #define PROBE_NO_LINK     "In no subnet of the node"
 #define PROBE_INVALID_KEY "A key of the check has an invalid value"
 
@@ -27,29 +23,42 @@ enum probe_outcome {
     PROBE_ANSWERED,
     PROBE_SILENT,      /* UDP got neither an answer nor an error, which passes. */
     PROBE_DOWN,        /* It has failed. */
-    PROBE_NO_WAY_BACK, /* It has failed only because of the listen address: see the advice. */
+    PROBE_NO_WAY_BACK, /* It has failed only because of the listen address: see the cause. */
 };
 
-/* What else is known of a failure. Each ends the reason with its own words. */
-enum probe_advice {
-    ADVICE_NONE,
-    ADVICE_DETOUR, /* The target has one (detours.h). */
-    ADVICE_LINK,   /* Direct return can't reach it from this node. */
+/* Why a target is offline. doc/watch.md has the codes. */
+enum probe_cause {
+    CAUSE_NONE,  /* It isn't, or the stored health has no code that this release knows. */
+    CAUSE_OTHER, /* Only the text tells it. */
+    CAUSE_REFUSED,
+    CAUSE_TIMEOUT,
+    CAUSE_UNREACHABLE,
+    CAUSE_NO_ROUTE,
+    CAUSE_DEAD_HOST, /* Neither a UDP target nor its host answers. */
+    CAUSE_CLOSED,    /* The connection has ended before an answer. */
+    CAUSE_TLS,
+    CAUSE_PROTOCOL, /* What it sends isn't of the check's type. */
+    CAUSE_ANSWER,   /* It answers, but not as expected. */
+    CAUSE_SLOW,     /* It is taken out for missing the default timeout. */
+
+    /* From here on, each ends the reason with advice. */
+    CAUSE_DETOUR, /* The target has one (detours.h). */
+    CAUSE_LINK,   /* Direct return can't reach it from this node. */
 
     /* From here on the target works, but not with the listen address. Another holder wouldn't help. */
-    ADVICE_SOURCE,  /* It passes from the node's address. */
-    ADVICE_ADDRESS, /* Direct return: the host answers only at its own address, */
-    ADVICE_SERVER,  /* or its server listens only there, */
-    ADVICE_ARP,     /* or it takes the listen address on the link. No probe finds that. */
-    N_ADVICES
+    CAUSE_SOURCE,  /* It passes from the node's address. */
+    CAUSE_ADDRESS, /* Direct return: the host answers only at its own address, */
+    CAUSE_SERVER,  /* or its server listens only there, */
+    CAUSE_ARP,     /* or it takes the listen address on the link. No probe finds that. */
+    N_CAUSES
 };
 
 struct probe_result {
     enum probe_decision decision;
-    enum probe_advice advice;
-    bool is_silent; /* It has passed without an answer. */
-    uint16_t port;  /* That of healthcheck.port, or 0. */
-    /* The cause, unless it has passed or is pending. The first that is set counts. */
+    enum probe_cause cause; /* Of a failure. Read it with probe_result_cause(). */
+    bool is_silent;         /* It has passed without an answer. */
+    uint16_t port;          /* That of healthcheck.port, or 0. */
+    /* The reason, unless it has passed or is pending. The first that is set counts. */
     int errno_value;
     char text[PROBE_TEXT_SIZE]; /* Printable ASCII. */
 };
@@ -59,19 +68,54 @@ struct probe_count {
     uint32_t n_against; /* Results in a row that contradict the status. */
 };
 
+/* The last failures of an offline target. Valid when zeroed. */
+struct probe_streak {
+    uint32_t text_hash;     /* Of the last reason. */
+    uint16_t n_same_text;   /* Failures in a row with that reason. */
+    uint16_t n_other_cause; /* Those in a row whose cause isn't the one that the target has. */
+};
+
+struct probe_reason {
+    enum probe_cause cause;
+    const char *text;
+};
+
 /* Returns the result of a probe whose socket has reported ERRNO_VALUE. */
 struct probe_result probe_result_of_errno(int errno_value);
 
 void probe_result_format(const struct probe_result *result, char *out, size_t size);
 enum probe_outcome probe_result_outcome(const struct probe_result *result);
 
-/* Returns the advice at the end of a REASON that probe_result_format() has written. */
-enum probe_advice probe_advice_of(const char *reason);
+/* CAUSE_NONE unless the probe has failed. */
+enum probe_cause probe_result_cause(const struct probe_result *result);
 
-static inline bool probe_advice_blames_listen(enum probe_advice advice)
+/* The code in the record `health`, a string literal. That of CAUSE_NONE is "". */
+const char *probe_cause_name(enum probe_cause cause);
+enum probe_cause probe_cause_parse(const char *name);
+
+static inline bool probe_cause_has_advice(enum probe_cause cause)
 {
-    return advice >= ADVICE_SOURCE;
+    return cause >= CAUSE_DETOUR;
 }
+
+static inline bool probe_cause_blames_listen(enum probe_cause cause)
+{
+    return cause >= CAUSE_SOURCE;
+}
+
+/* True: a target that fails for CAUSE has another role. */
+static inline bool probe_cause_is_role(enum probe_cause cause,
+                                       const struct check_settings *settings)
+{
+    return cause == CAUSE_ANSWER && settings->asks_role;
+}
+
+/* Counts a further failure of a target that is offline for the reason HELD. True: LATEST takes its
+ * place. Each such change is a write to the store, so a reason must last: for as many failures in a
+ * row as take a target offline, and at least two. Only another part of the listen address in the
+ * fault counts at once. Another role keeps its first text. */
+bool probe_reason_yields(struct probe_streak *streak, struct probe_reason held,
+                         struct probe_reason latest, const struct check_settings *settings);
 
 /* Returns the time that a probe has to connect. */
 uint32_t probe_connect_ms(const struct check_settings *settings);

@@ -258,6 +258,7 @@ static void on_silence(uv_timer_t *timer)
         finish(probe, probe_result_of_errno(udp_probe_take_late_error(probe)));
     } else if (uv_now(timer->loop) < probe->refuses_until_ms) {
         finish(probe, (struct probe_result){.decision = PROBE_FAILED,
+                                            .cause = CAUSE_REFUSED,
                                             .text = "No answer, and its clients get ICMP errors"});
     } else {
         finish(probe, (struct probe_result){.decision = PROBE_PASSED, .is_silent = true});

@@ -64,9 +64,11 @@ struct probe {
     struct queue news_link; /* In the prober's news. */
     struct probe_count count;
     enum probe_outcome outcome; /* While unknown, the status is what the first subscriber knew. */
-    enum probe_advice advice;   /* Of its last result. */
-    char *reason;               /* Of its last failure. NULL: it has none. */
-    bool is_repeated;           /* Its last result blamed the source, and wasn't counted. */
+    enum probe_cause cause;     /* Of REASON. */
+    char *reason;               /* Why it fails; see probe_reason_yields(). NULL: it never has. */
+    struct probe_streak streak;
+    bool has_new_reason; /* The subscribers don't know it yet. */
+    bool is_repeated;    /* Its last result blamed the source, and wasn't counted. */
 
     uint8_t queue; /* An enum queue_kind. */
     uint32_t serial;
@@ -135,18 +137,19 @@ static void wait_for_turn(struct probe *probe, uint64_t turn_ms)
 static void tell_subscribers(struct probe *probe)
 {
     enum check_status status = probe->count.status;
+    enum probe_cause cause = CAUSE_NONE;
     const char *reason = "";
 
     queue_remove(&probe->news_link);
     if (status == CHECK_OFFLINE) {
         reason = probe->reason != NULL ? probe->reason : "Has not passed enough probes yet";
+        cause = probe->reason != NULL ? probe->cause : CAUSE_OTHER;
     }
     for (struct queue *at = probe->subscribers.next; at != &probe->subscribers; at = at->next) {
         struct probe_subscriber *subscriber = queue_object(at, struct probe_subscriber, link);
-        bool has_new_outcome =
-            subscriber->outcome != probe->outcome || subscriber->advice != probe->advice;
+        bool has_new_outcome = subscriber->outcome != probe->outcome || probe->has_new_reason;
 
-        subscriber->advice = probe->advice;
+        subscriber->cause = cause;
         subscriber->outcome = probe->outcome;
         if (subscriber->known != status) {
             subscriber->known = status;
@@ -156,19 +159,29 @@ static void tell_subscribers(struct probe *probe)
             subscriber->on_outcome(subscriber, reason);
         }
     }
+    probe->has_new_reason = false;
 }
 
 /* False: out of memory. */
 static bool keep_reason(struct probe *probe, const struct probe_result *result)
 {
     char reason[PROBE_REASON_SIZE];
+    const struct probe_reason latest = {probe_result_cause(result), reason};
+    bool is_offline = probe->count.status == CHECK_OFFLINE;
     char *copy;
 
     probe_result_format(result, reason, sizeof reason);
+    if (is_offline && probe->reason != NULL &&
+        !probe_reason_yields(&probe->streak, (struct probe_reason){probe->cause, probe->reason},
+                             latest, probe->subject.key.settings)) {
+        return true;
+    }
     copy = strdup(reason);
     if (copy != NULL) {
         free(probe->reason);
         probe->reason = copy;
+        probe->cause = latest.cause;
+        probe->has_new_reason = is_offline;
     }
     return copy != NULL;
 }
@@ -227,7 +240,6 @@ static void tell_crowd(const struct probe *probe, const struct probe_result *res
             members->crowd.n_members[CHECK_OFFLINE]++;
             other->count = probe->count;
             other->outcome = probe->outcome;
-            other->advice = probe->advice;
             tell_subscribers(other);
         }
         if (other->count.n_against == 0 && is_idle(other)) {
@@ -262,6 +274,9 @@ static void count_result(struct probe *probe, const struct probe_result *result)
         count_void(probe, &(struct probe_result){.decision = PROBE_VOID, .errno_value = ENOMEM});
         return;
     }
+    if (has_passed) {
+        probe->streak = (struct probe_streak){0};
+    }
     has_changed = probe_count(&probe->count, has_passed, settings);
     if (probe->subject.key.is_direct) {
         struct crowd *crowd = &probe->in_crowd->members->crowd;
@@ -272,8 +287,7 @@ static void count_result(struct probe *probe, const struct probe_result *result)
     }
     wait_for_turn(probe,
                   probe_next_ms(probe->serial, interval_ms, probe->started_ms, &probe->count));
-    if (has_changed || outcome != probe->outcome || result->advice != probe->advice) {
-        probe->advice = result->advice;
+    if (has_changed || outcome != probe->outcome || probe->has_new_reason) {
         probe->outcome = outcome;
         tell_subscribers(probe);
     }

@@ -30,17 +30,17 @@ struct probe_subscriber {
      * function must not add or remove a subscriber. */
     void (*on_status)(struct probe_subscriber *subscriber, enum check_status status,
                       const char *reason);
-    /* OUTCOME or the advice has changed. It is called after ON_STATUS, in the same way, and may be NULL. */
+    /* OUTCOME or the reason has changed. It is called after ON_STATUS, in the same way, and may be NULL. */
     void (*on_outcome)(struct probe_subscriber *subscriber, const char *reason);
 
     bool doubts_status;  /* It is probed at once, and the first result decides. */
     bool expects_answer; /* A UDP target fails unless it or its host answers. */
 
     enum probe_outcome outcome; /* Read-only: that of the last probe. */
+    enum probe_cause cause;     /* Read-only: that of the callbacks' REASON. */
 
     /* Private. */
     enum check_status known;
-    enum probe_advice advice;
     struct probe *probe;
     struct queue link;
 };

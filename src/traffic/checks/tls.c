@@ -136,7 +136,7 @@ static bool begin(struct tls_session *s)
 /* The texts are OpenSSL's own, so they have no bytes of the target. */
 static struct probe_result describe_failure(const struct tls_session *s)
 {
-    struct probe_result result = {.decision = PROBE_FAILED};
+    struct probe_result result = {.decision = PROBE_FAILED, .cause = CAUSE_TLS};
     long decision = s->trust == NULL ? X509_V_OK : SSL_get_verify_result(s->ssl);
     unsigned long code = ERR_peek_error();
     const char *reason = ERR_reason_error_string(code);

@@ -117,7 +117,7 @@ static bool report_dissent(struct vip *vip, const struct catalog_record *record)
     char cause[FINDING_TEXT_MAX];
     char target[IP_TEXT_SIZE];
 
-    if (check == NULL) {
+    if (check == NULL || check->has_other_role) {
         return false;
     }
     ip_format(&check->address, target);

@@ -3,6 +3,7 @@
 #include "base/buffer.h"
 #include "base/fnv.h"
 #include "base/xalloc.h"
+#include "traffic/checks/probe_rules.h"
 #include "rules/config_key.h"
 #include "rules/failover.h"
 #include "rules/mode.h"
@@ -548,6 +549,7 @@ static struct service_check read_check(const struct lbstate_health_target *targe
         .status = target->status == LBSTATE_HEALTH_STATUS_ONLINE    ? CHECK_ONLINE
                   : target->status == LBSTATE_HEALTH_STATUS_OFFLINE ? CHECK_OFFLINE
                                                                     : CHECK_UNKNOWN,
+        .has_other_role = target->other_role,
     };
 
     if (!ip_parse(target->address, &check.address)) {
@@ -578,8 +580,9 @@ static void read_health(struct catalog_record *record, const struct lbstate_heal
     for (size_t i = 0; i < health->n_targets; i++) {
         const struct lbstate_health_target *target = &health->targets[i];
 
-        stored->targets[i] = (struct stored_target){read_check(target), target->since,
-                                                    append_text(&next, target->reason)};
+        stored->targets[i] =
+            (struct stored_target){read_check(target), (uint8_t)probe_cause_parse(target->cause),
+                                   target->since, append_text(&next, target->reason)};
     }
     for (size_t i = 0; i < health->n_drained; i++) {
         stored->drained[i] = append_text(&next, health->drained[i]);

@@ -30,6 +30,7 @@ struct catalog_backend {
 
 struct stored_target {
     struct service_check check; /* With the status. An invalid address has the family 0. */
+    uint8_t cause;              /* An enum probe_cause. */
     int64_t since;
     const char *reason;
 };

@@ -35,16 +35,16 @@ static void bar_targets(const struct vip *vip, const struct mac *macs, size_t n)
     for (size_t i = 0; i < service->n_ports; i++) {
         for (size_t k = 0; k < service->ports[i].n_targets; k++) {
             const struct target *target = &service->ports[i].targets[k];
-            enum probe_advice bar = ADVICE_NONE;
+            enum probe_cause bar = CAUSE_NONE;
 
             if (service_check_of(service, target) == NULL) {
                 continue;
             }
             if (service_target_is_away(service, target)) {
-                bar = ADVICE_LINK;
+                bar = CAUSE_LINK;
             } else if (n > 0 && target->check < TARGETS_MAX &&
                        target_routes_has_mac(vip->vips->target_routes, &target->address, macs, n)) {
-                bar = ADVICE_ARP;
+                bar = CAUSE_ARP;
             }
             health_bar(vip->health, target->check, bar);
         }

@@ -152,9 +152,11 @@ static void describe(struct floating *floating)
     floating->cause[0] = '\0';
     if (fails(floating)) {
         ip_format(&service->check.address, own);
-        snprintf(floating->cause, sizeof floating->cause,
-                 "Its service at %.50s port %u fails the health check: %s", own,
-                 service->check.first, service->reason);
+        snprintf(floating->cause, sizeof floating->cause, "Its service at %.50s port %u %s: %s",
+                 own, service->check.first,
+                 own_service_has_other_role(service) ? "has another role"
+                                                     : "fails the health check",
+                 service->reason);
     } else if (service->is_deaf) {
         ip_format(&service->check.address, own);
         snprintf(floating->cause, sizeof floating->cause,
@@ -251,11 +253,13 @@ static void report(struct vip *vip)
     const struct floating *floating = vip->floating;
     struct findings *findings = &vip->vips->findings;
 
-    if (floating->cause[0] == '\0') {
+    /* Another role is no fault of a standby. Its refusal keeps the address away. */
+    if (floating->cause[0] == '\0' || (own_service_has_other_role(&floating->service) &&
+                                       !floats_is_ready(vip) && !vip->is_assigned)) {
         findings_clear(findings, &vip->findings, FINDING_BACKENDS);
     } else if (fails(floating)) {
         findings_set(findings, &vip->findings, FINDING_BACKENDS, FINDING_UNFIT, floating->cause,
-                     own_service_remedy(floating->service.reason));
+                     own_service_remedy(&floating->service, floating->service.cause));
     } else {
         findings_set(findings, &vip->findings, FINDING_BACKENDS, FINDING_WARNING, floating->cause,
                      "If clients use that port, let the service listen on all addresses");

@@ -14,8 +14,8 @@ struct health_target {
     int64_t since;
     char *reason;             /* NULL: "", which most targets have. */
     enum check_status stored; /* See health_note_stored(). */
-    bool has_former_reason;   /* REASON is from before an edit, which may have changed the check. */
-    uint8_t bar;              /* An enum probe_advice; see health_bar(). */
+    uint8_t cause;            /* The enum probe_cause of REASON. */
+    uint8_t bar;              /* An enum probe_cause; see health_bar(). */
 };
 
 static const char *protocol_name(const struct service_check *check)
@@ -28,12 +28,20 @@ static const char *get_reason(const struct health_target *target)
     return target->reason == NULL ? "" : target->reason;
 }
 
-static void set_reason(struct health_target *target, const char *reason)
+/* The status must have been set. */
+static void set_reason(struct health *health, size_t index, struct probe_reason reason)
 {
-    if (strcmp(get_reason(target), reason) != 0) {
+    struct service_check *check = &health->service->checks[index];
+    struct health_target *target = &health->targets[index];
+
+    target->cause = (uint8_t)reason.cause;
+    check->has_other_role =
+        check->status == CHECK_OFFLINE &&
+        probe_cause_is_role(reason.cause, &health->service->settings[check->settings]);
+    if (strcmp(get_reason(target), reason.text) != 0) {
         free(target->reason);
         target->reason =
-            *reason == '\0' ? NULL : xalloc_check(strndup(reason, PROBE_REASON_SIZE - 1));
+            *reason.text == '\0' ? NULL : xalloc_check(strndup(reason.text, PROBE_REASON_SIZE - 1));
     }
 }
 
@@ -46,8 +54,7 @@ static void inherit_check(struct health *health, size_t index, const struct heal
 
         health->service->checks[index].status = same->status;
         health->targets[index].since = target->since;
-        health->targets[index].has_former_reason = true;
-        set_reason(&health->targets[index], get_reason(target));
+        set_reason(health, index, (struct probe_reason){target->cause, get_reason(target)});
     }
 }
 
@@ -134,6 +141,7 @@ void health_free(struct health *health)
         for (size_t i = 0; i < health->service->n_checks; i++) {
             free(health->targets[i].reason);
             health->service->checks[i].status = CHECK_UNKNOWN;
+            health->service->checks[i].has_other_role = false;
         }
         service_release(health->service);
         free(health);
@@ -169,68 +177,79 @@ bool health_follow_store(struct health *health, const struct catalog_record *rec
 
     assert(health->prober == NULL && health->version == record->version);
     health_note_stored(health, record);
+    for (size_t i = 0; i < service->n_checks; i++) {
+        has_changed |= service->checks[i].status != health->targets[i].stored;
+        service->checks[i].status = health->targets[i].stored;
+        service->checks[i].has_other_role = false;
+    }
     for (size_t i = 0; record->health != NULL && i < record->health->n_targets; i++) {
         const struct stored_target *stored = &record->health->targets[i];
         const struct service_check *check = service_find_check(service, &stored->check);
 
         if (check != NULL) {
-            struct health_target *target = &health->targets[check - service->checks];
+            size_t index = (size_t)(check - service->checks);
 
-            target->since = stored->since;
-            set_reason(target, stored->reason);
+            health->targets[index].since = stored->since;
+            set_reason(health, index, (struct probe_reason){stored->cause, stored->reason});
         }
-    }
-    for (size_t i = 0; i < service->n_checks; i++) {
-        has_changed |= service->checks[i].status != health->targets[i].stored;
-        service->checks[i].status = health->targets[i].stored;
     }
     return has_changed;
 }
 
+/* CHECK has its new status. */
 static void log_status(const struct service *service, const struct service_check *check,
-                       enum check_status status, const char *reason)
+                       bool was_unknown, const char *reason)
 {
-    bool is_offline = status == CHECK_OFFLINE;
-    enum log_level level = check->status == CHECK_UNKNOWN ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO;
+    bool is_offline = check->status == CHECK_OFFLINE;
+    bool has_failed = is_offline && !check->has_other_role;
+    enum log_level level = was_unknown ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO;
     char address[IP_TEXT_SIZE];
     char target[IP_TEXT_SIZE];
 
     ip_format(&service->address, address);
     ip_format(&check->address, target);
-    log_event(is_offline ? LOG_LEVEL_WARNING : level, "health",
-              is_offline ? "A target is offline" : "A target is online",
+    log_event(has_failed ? LOG_LEVEL_WARNING : level, "health",
+              has_failed   ? "A target is offline"
+              : is_offline ? "A target has another role"
+                           : "A target is online",
               LOG_TEXT("address", address), LOG_TEXT("target", target),
               LOG_TEXT("protocol", protocol_name(check)), LOG_INTEGER("port", check->first),
               LOG_TEXT(is_offline ? "reason" : NULL, reason));
 }
 
+/* The caller tells the owner. */
 static void set_status(struct health *health, struct health_target *target,
-                       enum check_status status, const char *reason)
+                       enum check_status status, struct probe_reason reason)
 {
-    struct service_check *check = &health->service->checks[target - health->targets];
+    size_t index = (size_t)(target - health->targets);
+    struct service_check *check = &health->service->checks[index];
+    const struct service_check before = *check;
 
-    log_status(health->service, check, status, reason);
-    target->since = check->status == status ? target->since : clock_wall_s();
     check->status = status;
-    set_reason(target, reason);
-    health->on_changed(health->data);
+    set_reason(health, index, reason);
+    if (before.status != status || before.has_other_role != check->has_other_role) {
+        target->since = clock_wall_s();
+    }
+    log_status(health->service, check, before.status == CHECK_UNKNOWN, reason.text);
 }
 
 static void on_status(struct probe_subscriber *subscriber, enum check_status status,
                       const char *reason)
 {
+    struct health *health = subscriber->data;
     struct health_target *target = (struct health_target *)subscriber;
 
-    if (target->bar == ADVICE_NONE) {
-        set_status(subscriber->data, target, status, reason);
+    if (target->bar == CAUSE_NONE) {
+        set_status(health, target, status, (struct probe_reason){subscriber->cause, reason});
+        health->on_changed(health->data);
     }
 }
 
-void health_bar(struct health *health, size_t check, enum probe_advice bar)
+void health_bar(struct health *health, size_t check, enum probe_cause bar)
 {
-    static const struct probe_result taken = {.advice = ADVICE_ARP,
+    static const struct probe_result taken = {.cause = CAUSE_ARP,
                                               .text = "It takes the listen address on the link"};
-    static const struct probe_result away = {.advice = ADVICE_LINK, .text = PROBE_NO_LINK};
+    static const struct probe_result away = {.cause = CAUSE_LINK, .text = PROBE_NO_LINK};
     struct health_target *target = &health->targets[check];
     char reason[PROBE_REASON_SIZE];
 
@@ -238,11 +257,12 @@ void health_bar(struct health *health, size_t check, enum probe_advice bar)
         return;
     }
     target->bar = (uint8_t)bar;
-    if (bar == ADVICE_NONE) {
+    if (bar == CAUSE_NONE) {
         prober_remind(&target->subscriber);
     } else {
-        probe_result_format(bar == ADVICE_ARP ? &taken : &away, reason, sizeof reason);
-        set_status(health, target, CHECK_OFFLINE, reason);
+        probe_result_format(bar == CAUSE_ARP ? &taken : &away, reason, sizeof reason);
+        set_status(health, target, CHECK_OFFLINE, (struct probe_reason){bar, reason});
+        health->on_changed(health->data);
     }
 }
 
@@ -251,30 +271,18 @@ const char *health_get_reason(const struct health *health, size_t check)
     return get_reason(&health->targets[check]);
 }
 
-/* Returns what REASON says of the listen address. */
-static enum probe_advice get_blame(const char *reason)
-{
-    enum probe_advice advice = probe_advice_of(reason);
-
-    return advice == ADVICE_DETOUR ? ADVICE_NONE : advice;
-}
-
-/* An offline target keeps its reason until an edit, or until the listen address has another part in
- * the fault. */
 static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
 {
     struct health *health = subscriber->data;
     struct health_target *target = (struct health_target *)subscriber;
     const struct service_check *check = &health->service->checks[target - health->targets];
 
-    if (check->status == CHECK_OFFLINE && target->bar == ADVICE_NONE &&
+    if (check->status == CHECK_OFFLINE && target->bar == CAUSE_NONE &&
         (subscriber->outcome == PROBE_DOWN || subscriber->outcome == PROBE_NO_WAY_BACK) &&
-        (target->has_former_reason ? strcmp(reason, get_reason(target)) != 0
-                                   : get_blame(reason) != get_blame(get_reason(target)))) {
-        log_status(health->service, check, CHECK_OFFLINE, reason);
-        set_reason(target, reason);
+        subscriber->cause != CAUSE_NONE &&
+        (subscriber->cause != target->cause || strcmp(reason, get_reason(target)) != 0)) {
+        set_status(health, target, CHECK_OFFLINE, (struct probe_reason){subscriber->cause, reason});
     }
-    target->has_former_reason = false;
     health->on_outcome(health->data);
 }
 
@@ -286,7 +294,7 @@ enum probe_outcome health_get_outcome(const struct health *health, size_t check)
 bool health_lacks_way_back(const struct health *health, size_t check)
 {
     return health->service->checks[check].status == CHECK_OFFLINE &&
-           probe_advice_blames_listen(probe_advice_of(get_reason(&health->targets[check])));
+           probe_cause_blames_listen(health->targets[check].cause);
 }
 
 void health_doubt_offline(struct health *health)
@@ -337,16 +345,17 @@ void health_start_probes(struct health *health, struct prober *prober)
     for (size_t i = 0; i < service->n_checks; i++) {
         struct probe_subscriber *subscriber = &health->targets[i].subscriber;
         bool is_offline = service->checks[i].status == CHECK_OFFLINE;
+        enum probe_cause cause = health->targets[i].cause;
 
-        health->targets[i].bar = ADVICE_NONE;
+        health->targets[i].bar = CAUSE_NONE;
         *subscriber = (struct probe_subscriber){
             .data = health,
             .source = has_source ? &service->address : NULL,
             .destination = service->is_direct ? &service->address : NULL,
             .doubts_status = health->trust == HEALTH_DOUBTED ||
                              (health->trust == HEALTH_OFFLINE_DOUBTED && is_offline),
-            .expects_answer =
-                is_offline && strstr(get_reason(&health->targets[i]), PROBE_DEAD_HOST) != NULL,
+            /* Without a stored cause, the host may be dead, too. */
+            .expects_answer = is_offline && (cause == CAUSE_DEAD_HOST || cause == CAUSE_NONE),
             .on_status = on_status,
             .on_outcome = on_outcome,
         };
@@ -421,7 +430,20 @@ static bool is_reported(const struct service *service, const struct service_chec
            (check->status == CHECK_ONLINE && service->n_checks <= HEALTH_REPORTED_MAX);
 }
 
-bool health_differs(const struct health *health, const struct catalog_record *record)
+static bool target_differs(const struct service_check *check, const struct health_target *target,
+                           const struct stored_target *stored, bool with_causes)
+{
+    if (check->status != stored->check.status) {
+        return true;
+    }
+    return check->status == CHECK_OFFLINE &&
+           (strcmp(get_reason(target), stored->reason) != 0 ||
+            (with_causes && (target->cause != stored->cause ||
+                             check->has_other_role != stored->check.has_other_role)));
+}
+
+bool health_differs(const struct health *health, const struct catalog_record *record,
+                    bool with_causes)
 {
     const struct service *service = health->service;
     size_t n_stored = record->health == NULL ? 0 : record->health->n_targets;
@@ -438,9 +460,8 @@ bool health_differs(const struct health *health, const struct catalog_record *re
         const struct stored_target *stored = &record->health->targets[i];
         const struct service_check *check = service_find_check(service, &stored->check);
 
-        if (check == NULL || check->status != stored->check.status ||
-            (check->status == CHECK_OFFLINE &&
-             strcmp(get_reason(&health->targets[check - service->checks]), stored->reason) != 0)) {
+        if (check == NULL ||
+            target_differs(check, &health->targets[check - service->checks], stored, with_causes)) {
             return true;
         }
     }
@@ -448,7 +469,7 @@ bool health_differs(const struct health *health, const struct catalog_record *re
 }
 
 static void write_target(const struct service_check *check, const struct health_target *target,
-                         struct json_writer *w)
+                         bool with_causes, struct json_writer *w)
 {
     char address[IP_TEXT_SIZE];
 
@@ -464,11 +485,17 @@ static void write_target(const struct service_check *check, const struct health_
     if (check->listen_port != 0) {
         json_write_integer_member(w, "listen_port", check->listen_port);
     }
+    if (with_causes && check->has_other_role) {
+        json_write_bool_member(w, "other_role", true);
+    }
+    if (with_causes && target->cause != CAUSE_NONE) {
+        json_write_member(w, "cause", probe_cause_name(target->cause));
+    }
     json_write_object_end(w);
 }
 
 void health_write(const struct health *health, const struct catalog_record *record,
-                  struct json_writer *w)
+                  bool with_causes, struct json_writer *w)
 {
     const struct service *service = health->service;
     size_t n = 0;
@@ -479,7 +506,7 @@ void health_write(const struct health *health, const struct catalog_record *reco
     json_write_array_begin(w);
     for (size_t i = 0; i < service->n_checks && n < HEALTH_REPORTED_MAX; i++) {
         if (is_reported(service, &service->checks[i])) {
-            write_target(&service->checks[i], &health->targets[i], w);
+            write_target(&service->checks[i], &health->targets[i], with_causes, w);
             n++;
         }
     }

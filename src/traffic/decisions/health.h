@@ -78,17 +78,20 @@ bool health_lacks_way_back(const struct health *health, size_t check);
 /* Returns why the target is offline, until HEALTH changes. */
 const char *health_get_reason(const struct health *health, size_t check);
 
-/* With ADVICE_ARP or ADVICE_LINK, the target is offline for that reason, whatever its probes say.
- * ADVICE_NONE lifts the bar. HEALTH must probe, and forgets the bar when the probes stop. */
-void health_bar(struct health *health, size_t check, enum probe_advice bar);
+/* With CAUSE_ARP or CAUSE_LINK, the target is offline for that reason, whatever its probes say.
+ * CAUSE_NONE lifts the bar. HEALTH must probe, and forgets the bar when the probes stop. */
+void health_bar(struct health *health, size_t check, enum probe_cause bar);
 
 void health_set_drained(struct health *health, size_t backend);
 
+/* Only WITH_CAUSES has a report "cause" and "other_role", which release 0.3.0 refuses. */
+
 /* True: a report would change the statuses, the reasons or the drained backends in the store. */
-bool health_differs(const struct health *health, const struct catalog_record *record);
+bool health_differs(const struct health *health, const struct catalog_record *record,
+                    bool with_causes);
 
 /* Writes the "record" of a report. */
 void health_write(const struct health *health, const struct catalog_record *record,
-                  struct json_writer *w);
+                  bool with_causes, struct json_writer *w);
 
 #endif

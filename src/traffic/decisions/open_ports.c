@@ -13,6 +13,8 @@ static bool is_closed(const struct service *service, const struct service_port *
     for (size_t i = 0; i < port->n_targets; i++) {
         if (port->targets[i].state != TARGET_ACTIVE) {
             closed.has_inactive = true;
+        } else if (service_target_has_other_role(service, &port->targets[i])) {
+            closed.has_other_role = true;
         } else if (service_target_has_failed(service, &port->targets[i])) {
             closed.has_offline = true;
         } else {
@@ -23,10 +25,18 @@ static bool is_closed(const struct service *service, const struct service_port *
     return true;
 }
 
-/* PORT has a usable target. True: only backups are usable, and PORT has other targets. */
+/* PORT has a usable target. True: only backups are usable, and PORT has another target
+ * that isn't merely in another role. */
 static bool has_fallen_back(const struct service *service, const struct service_port *port)
 {
-    return service_port_in_use(service, port).targets != port->targets;
+    const struct target *in_use = service_port_in_use(service, port).targets;
+
+    for (const struct target *target = port->targets; target < in_use; target++) {
+        if (!service_target_has_other_role(service, target)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void open_ports_check(struct findings *findings, struct address_findings *of,

@@ -4,7 +4,6 @@
 #include "traffic/kernel/sockets.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <sys/param.h>
 
 /* Some services open a socket for each address, soon after the address appears. */
@@ -64,7 +63,8 @@ static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
 {
     struct own_service *service = subscriber->data;
 
-    if (reason[0] != '\0') {
+    if (subscriber->outcome == PROBE_DOWN && reason[0] != '\0') {
+        service->cause = subscriber->cause;
         snprintf(service->reason, sizeof service->reason, "%s", reason);
         service->on_changed(service->data);
     }
@@ -76,6 +76,7 @@ static void on_status(struct probe_subscriber *subscriber, enum check_status sta
     struct own_service *service = subscriber->data;
 
     service->check.status = status;
+    service->cause = subscriber->cause;
     snprintf(service->reason, sizeof service->reason, "%s", reason);
     service->on_changed(service->data);
 }
@@ -121,6 +122,7 @@ void own_service_follow(struct own_service *service, struct prober *prober,
     service->check = check;
     service->prober = prober;
     service->version = record->version;
+    service->asks_role = settings.asks_role;
     service->only_connects = settings.type == CHECK_TCP && settings.texts[CHECK_SEND] == NULL &&
                              settings.texts[CHECK_EXPECT] == NULL;
     /* At most a day, so that the time can't overflow. */
@@ -142,9 +144,18 @@ enum check_status own_service_status(const struct own_service *service)
     return !is_probed(service) || service->has_socket ? CHECK_ONLINE : service->check.status;
 }
 
-const char *own_service_remedy(const char *reason)
+bool own_service_has_other_role(const struct own_service *service)
 {
-    return strcmp(reason, "Connection refused") == 0
+    return own_service_status(service) == CHECK_OFFLINE && service->asks_role &&
+           service->cause == CAUSE_ANSWER;
+}
+
+const char *own_service_remedy(const struct own_service *service, enum probe_cause cause)
+{
+    if (service->asks_role && cause == CAUSE_ANSWER) {
+        return "Give the service of one node the role that the check asks for";
+    }
+    return cause == CAUSE_REFUSED
                ? "Start or repair the service, and let it listen on all addresses"
                : "Repair the service, or correct the healthcheck keys";
 }

@@ -17,6 +17,8 @@ struct own_service {
     /* Read-only. */
     struct service_check check;     /* Its family is 0 while nothing is probed. */
     char reason[PROBE_REASON_SIZE]; /* Of CHECK_OFFLINE. */
+    enum probe_cause cause;         /* Of REASON. */
+    bool asks_role;
     /* The service passes, because a socket listens at the floating address alone. */
     bool has_socket;
     bool is_deaf; /* For some seconds, the port has been open only at the node's own address. */
@@ -49,7 +51,10 @@ MUST_CHECK int own_service_look(struct own_service *service, bool has_address, s
 /* CHECK_ONLINE if nothing is probed. */
 enum check_status own_service_status(const struct own_service *service);
 
-/* Returns the next step for a check that fails with REASON. */
-const char *own_service_remedy(const char *reason);
+/* True: the status is CHECK_OFFLINE, but only because the service has another role. */
+bool own_service_has_other_role(const struct own_service *service);
+
+/* Returns the next step for a check of SERVICE that fails for CAUSE. */
+const char *own_service_remedy(const struct own_service *service, enum probe_cause cause);
 
 #endif

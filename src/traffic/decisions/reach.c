@@ -31,6 +31,7 @@ struct port_state {
     size_t n_stored_down; /* Offline in the store, and not online here. */
     size_t n_stored_up;   /* Not offline in the store. */
     size_t n_failing;     /* Cut, or down with a last probe of this holder that has failed. */
+    size_t n_other_role;  /* These count as down and failing, too. */
     size_t n_usable;      /* Not offline. */
     size_t n_reached;     /* By the standby probe. */
     const struct ip *cut;
@@ -85,6 +86,7 @@ static void add_checked(struct port_state *state, const struct reach *reach,
             is_offline || (!health->lacks_listen_source && outcome != PROBE_SILENT));
     is_cut = state->n_cut > n_cut;
     state->n_usable += !is_offline;
+    state->n_other_role += !is_cut && service_target_has_other_role(health->service, target);
     state->n_down += is_offline && !lacks_way_back;
     state->n_stored_down += health_is_stored_offline(health, target->check) && !lacks_way_back &&
                             health->service->checks[target->check].status != CHECK_ONLINE;
@@ -107,15 +109,17 @@ static void note(struct port_state *first, const struct port_state *state, bool 
 
 static void add_port(struct summary *summary, const struct port_state *state, bool is_checked)
 {
-    bool is_down = state->n_down == state->n_active;
+    /* If all targets answer with another role, no node could reach a better one. */
+    bool has_fault = state->n_other_role < state->n_active;
+    bool is_down = has_fault && state->n_down == state->n_active;
 
     if (state->n_active == 0) {
         return;
     }
     note(&summary->cut, state, state->n_cut >= (is_checked ? state->n_active : 1));
     note(&summary->down, state, is_down);
-    note(&summary->stored_down, state, state->n_stored_down == state->n_active);
-    note(&summary->failing, state, state->n_failing == state->n_active);
+    note(&summary->stored_down, state, has_fault && state->n_stored_down == state->n_active);
+    note(&summary->failing, state, has_fault && state->n_failing == state->n_active);
     note(&summary->missed, state, state->n_usable > 0 && state->n_reached == 0);
     note(&summary->unproven, state, state->unproven != NULL);
     note(&summary->without_way_back, state, state->without_way_back != NULL);
@@ -277,7 +281,7 @@ static bool has_stored_news(const struct reach *reach, const struct reach_facts 
 {
     return summary->n_down_ports > (reach->unfit_us == 0 ? 0 : reach->n_down_ports) &&
            facts->health->service->n_checks <= HEALTH_REPORTED_MAX &&
-           !health_differs(facts->health, facts->record);
+           !health_differs(facts->health, facts->record, false);
 }
 
 static void judge_holder(struct reach *reach, const struct reach_facts *facts,

@@ -363,6 +363,16 @@ void vips_set_evacuated(struct vips *vips, bool is_evacuated)
     }
 }
 
+void vips_set_level(struct vips *vips, int64_t level)
+{
+    bool reports_causes = level >= LEASE_LEVEL;
+
+    if (reports_causes != vips->reports_causes) {
+        vips->reports_causes = reports_causes;
+        mark_all(vips);
+    }
+}
+
 void vips_leave(struct vips *vips)
 {
     vips->is_leaving = true;

@@ -46,8 +46,11 @@ struct tally *tally_backends(const struct service *service, size_t n_backends,
 
             assert(target->backend < n_backends);
             if (service_check_of(service, target) != NULL) {
+                const struct service_check *check = &service->checks[target->check];
+
                 tallies[target->backend].is_checked = true;
-                tallies[target->backend].has_status[service->checks[target->check].status] = true;
+                tallies[target->backend]
+                    .has_status[check->has_other_role ? CHECK_ONLINE : check->status] = true;
             }
             if (count != NULL) {
                 const struct share share = {target->backend, (size_t)(count - counts->all)};

@@ -19,7 +19,7 @@ struct tally *tally_backends(const struct service *service, size_t n_backends,
                              const struct counts *counts);
 
 /* Returns "unchecked", "unknown", "online", "offline", or "degraded" if only some of its targets are
- * offline. */
+ * offline. A target with another role counts as online. */
 const char *tally_health(const struct tally *tally);
 
 #endif

@@ -68,6 +68,7 @@ struct service_check {
     uint8_t settings;    /* Its index in the service's settings. */
     bool starts_offline; /* As there. */
     bool is_elsewhere;   /* Its probes have another port or protocol. */
+    bool has_other_role; /* With CHECK_OFFLINE: that is no fault. The owner sets it, too. */
 };
 
 struct service {
@@ -152,6 +153,14 @@ static inline bool service_target_is_offline(const struct service *service,
     const struct service_check *check = service_check_of(service, target);
 
     return check != NULL && check->status == CHECK_OFFLINE;
+}
+
+static inline bool service_target_has_other_role(const struct service *service,
+                                                 const struct target *target)
+{
+    const struct service_check *check = service_check_of(service, target);
+
+    return check != NULL && check->has_other_role;
 }
 
 /* True: its check keeps new connections from TARGET. It is offline, or must pass a probe first. */

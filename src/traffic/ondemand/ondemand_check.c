@@ -108,7 +108,7 @@ static void on_tick(uv_timer_t *timer)
     }
 }
 
-static void on_probed(void *data, enum probe_outcome outcome, const char *reason)
+static void on_probed(void *data, enum probe_outcome outcome, struct probe_reason reason)
 {
     struct attempt *attempt = data;
 

@@ -27,6 +27,17 @@ static size_t count_usable(const struct service *service, const struct service_p
     return n;
 }
 
+static bool has_other_role(const struct service *service, const struct service_port *port)
+{
+    for (size_t i = 0; i < port->n_targets; i++) {
+        if (port->targets[i].state == TARGET_ACTIVE &&
+            service_target_has_other_role(service, &port->targets[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int begin(struct ondemand_probes *probes, const struct service *service, size_t n_max,
                  struct error *error)
 {
@@ -85,6 +96,7 @@ static void add_target(struct ondemand_probes *probes, const struct service *ser
         probe.check = check;
         probe.keys_port = check->listen_port;
         probe.is_elsewhere = check->is_elsewhere;
+        probe.asks_role = service->settings[check->settings].asks_role;
         probe.has_payload = service->settings[check->settings].texts[CHECK_SEND] != NULL;
     }
     add_probe(probes, &probe);
@@ -109,6 +121,7 @@ int ondemand_probes_prepare_targets(struct ondemand_probes *probes, const struct
         if (count_usable(service, port) == 0 && probes->n_closed_ports++ == 0) {
             probes->closed_port = (struct service_port){
                 .protocol = port->protocol, .first = port->first, .last = port->last};
+            probes->lacks_role = has_other_role(service, port);
         }
         for (size_t j = 0; j < port->n_targets && !probes->has_more; j++) {
             add_target(probes, service, &in_use, &port->targets[j], backends);
@@ -167,12 +180,13 @@ int ondemand_probes_prepare_floating(struct ondemand_probes *probes,
 }
 
 void ondemand_probe_note(struct ondemand_probe *probe, enum probe_outcome outcome,
-                         const char *reason, uint64_t duration_ms)
+                         struct probe_reason reason, uint64_t duration_ms)
 {
     probe->duration_ms = duration_ms;
     probe->n_outcomes[outcome]++;
-    if (reason[0] != '\0') {
-        snprintf(probe->reason, sizeof probe->reason, "%s", reason);
+    if (reason.text[0] != '\0') {
+        snprintf(probe->reason, sizeof probe->reason, "%s", reason.text);
+        probe->cause = reason.cause;
     }
 }
 

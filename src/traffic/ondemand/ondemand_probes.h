@@ -31,10 +31,12 @@ struct ondemand_probe {
     const struct service_check *check;
     uint16_t keys_port; /* These two are copies of its LISTEN_PORT and IS_ELSEWHERE. */
     bool is_elsewhere;
+    bool asks_role;
     bool has_payload; /* It has healthcheck.send. */
 
     unsigned n_outcomes[PROBE_NO_WAY_BACK + 1];
     char reason[PROBE_REASON_SIZE]; /* Of the last attempt that had one. */
+    enum probe_cause cause;         /* Of REASON. */
     uint64_t duration_ms;           /* Of the last attempt. */
 };
 
@@ -50,6 +52,7 @@ struct ondemand_probes {
     bool is_direct;
     size_t n_closed_ports;           /* Those without a usable target, */
     struct service_port closed_port; /* and the first of them, without its targets. */
+    bool lacks_role;                 /* An active target of that port has another role. */
 };
 
 void ondemand_probes_close(struct ondemand_probes *probes);
@@ -75,7 +78,7 @@ MUST_CHECK int ondemand_probes_prepare_floating(struct ondemand_probes *probes,
                                                 struct error *error);
 
 void ondemand_probe_note(struct ondemand_probe *probe, enum probe_outcome outcome,
-                         const char *reason, uint64_t duration_ms);
+                         struct probe_reason reason, uint64_t duration_ms);
 
 /* True: an attempt of a visit was answered at the listen address. */
 bool ondemand_probes_have_answer(const struct ondemand_probes *probes);

@@ -3,7 +3,6 @@
 #include "traffic/bgp/peerings.h"
 #include "traffic/decisions/host_path.h"
 
-#include <errno.h>
 #include <netinet/in.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -245,13 +244,13 @@ static void write_failure(const struct step *step, const struct ondemand_probe *
 {
     static const char way_back[] = "Set traffic.source=node, or give the backend a way back to the "
                                    "listen address. With NAT it must not have that address on lo";
-    static const char *const remedies[N_ADVICES] = {
-        [ADVICE_LINK] = "Put the backend into a subnet of the nodes, or set traffic.mode=nat",
-        [ADVICE_SOURCE] = way_back,
-        [ADVICE_ADDRESS] = "Run on the backend what `lbctl lb setup` prints, and see its firewall",
-        [ADVICE_SERVER] = "Let its server listen on the listen address, or on all addresses",
+    static const char *const remedies[N_CAUSES] = {
+        [CAUSE_LINK] = "Put the backend into a subnet of the nodes, or set traffic.mode=nat",
+        [CAUSE_SOURCE] = way_back,
+        [CAUSE_ADDRESS] = "Run on the backend what `lbctl lb setup` prints, and see its firewall",
+        [CAUSE_SERVER] = "Let its server listen on the listen address, or on all addresses",
     };
-    const char *remedy = remedies[probe_advice_of(probe->reason)];
+    const char *remedy = remedies[probe->cause];
 
     if (remedy == NULL) {
         remedy =
@@ -269,22 +268,13 @@ static void write_failure(const struct step *step, const struct ondemand_probe *
     }
 }
 
-static bool has_failed_with(const struct ondemand_probe *probe, int errno_value)
-{
-    const struct probe_result result = probe_result_of_errno(errno_value);
-    char reason[PROBE_REASON_SIZE];
-
-    probe_result_format(&result, reason, sizeof reason);
-    return strcmp(probe->reason, reason) == 0;
-}
-
 /* Nothing needs to listen on the port, so a refusal shows the way there and back. */
 static void write_default(const struct step *step, const struct ondemand_probe *probe)
 {
-    if (probe->n_outcomes[PROBE_ANSWERED] > 0 || has_failed_with(probe, ECONNREFUSED)) {
+    if (probe->n_outcomes[PROBE_ANSWERED] > 0 || probe->cause == CAUSE_REFUSED) {
         say(step, OK, NULL, "The host answers; which of its ports are open isn't tested");
-    } else if (has_failed_with(probe, ENETUNREACH) ||
-               (has_failed_with(probe, EHOSTUNREACH) && probe->duration_ms > REJECTION_MS)) {
+    } else if (probe->cause == CAUSE_NO_ROUTE ||
+               (probe->cause == CAUSE_UNREACHABLE && probe->duration_ms > REJECTION_MS)) {
         say(step, FAILED, "Repair the host or the way to it", "It gets connections, but fails: %s",
             probe->reason);
     } else {
@@ -302,6 +292,8 @@ static void write_target(const struct step *step, const struct ondemand_probes *
         write_default(step, probe);
     } else if (probe->state != TARGET_ACTIVE) {
         say(step, OK, NULL, "It is drained or disabled, and gets no new connections");
+    } else if (probe->asks_role && probe->cause == CAUSE_ANSWER && probe->is_offline) {
+        say(step, OK, NULL, "It has another role, and gets no connections: %s", probe->reason);
     } else if (n[PROBE_DOWN] + n[PROBE_NO_WAY_BACK] > 0) {
         write_failure(step, probe);
     } else if (probe->is_offline) {
@@ -328,7 +320,11 @@ static void write_ports(struct json_writer *w, const struct ondemand_probes *pro
     const struct step step = {w, "port", subject};
 
     snprintf(subject, sizeof subject, "%s/%u", protocol_name(port->protocol), port->first);
-    if (probes->n_closed_ports > 0) {
+    if (probes->lacks_role) {
+        say(&step, FAILED, "Give a backend the role that the port's check asks for",
+            "No backend has the role of this port, so clients are refused%s",
+            probes->n_closed_ports > 1 ? ". Further ports have no backend either" : "");
+    } else if (probes->n_closed_ports > 0) {
         say(&step, FAILED, "Add, enable or repair a backend",
             "No backend is active and online, so clients are refused%s",
             probes->n_closed_ports > 1 ? ". Further ports have none either" : "");
@@ -494,8 +490,13 @@ static void write_service(struct json_writer *w, const struct vip *vip,
         say(&step, UNKNOWN, "Set healthcheck=true and healthcheck.port", "No service is checked");
     } else if (probe == NULL) {
         return;
+    } else if (service->asks_role && probe->cause == CAUSE_ANSWER) {
+        say(&step, is_holder ? FAILED : OK,
+            is_holder ? own_service_remedy(service, probe->cause) : NULL,
+            "It has another role%s: %s",
+            is_holder ? "" : ", so this member doesn't take the address", probe->reason);
     } else if (probe->n_outcomes[PROBE_DOWN] > 0) {
-        say(&step, is_holder ? FAILED : WARNING, own_service_remedy(probe->reason),
+        say(&step, is_holder ? FAILED : WARNING, own_service_remedy(service, probe->cause),
             "It fails the health check%s: %s",
             is_holder ? "" : ", so this member can't take the address", probe->reason);
     } else if (probe->n_outcomes[PROBE_UNKNOWN] > 0) {
@@ -545,7 +546,7 @@ static void write_floating_connection(struct json_writer *w, const struct ondema
 
     if (probe == NULL) {
         say(&step, UNKNOWN, NULL, "It tries no port: that takes a health check, and a route");
-    } else if (has_failed_with(probe, ECONNREFUSED)) {
+    } else if (probe->cause == CAUSE_REFUSED) {
         say(&step, WARNING, "If clients use that port, see the holder's service and firewall",
             "The holder refuses the port of the health check");
     } else if (probe->n_outcomes[PROBE_DOWN] > 0) {

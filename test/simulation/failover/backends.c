@@ -65,7 +65,7 @@ static unsigned judge(const struct probe_key *key, struct probe_result *result)
     }
     /* The answer goes to the node that the backend knows as the holder. */
     if (source != NULL && host_of(link)->entries[source->index] != node) {
-        result->advice = ADVICE_SOURCE;
+        result->cause = CAUSE_SOURCE;
         return probe_connect_ms(key->settings) + random_below(CONTROL_MS);
     }
     *result = (struct probe_result){.decision = PROBE_PASSED};
@@ -87,7 +87,7 @@ bool probe_attempt_start(struct probe_subject *subject, bool explains)
     attempt->subject = subject;
     subject->attempt = attempt;
     wakeup_set(&attempt->wakeup, judge(&subject->key, &attempt->result), on_result);
-    attempt->result.advice = explains ? attempt->result.advice : ADVICE_NONE;
+    attempt->result.cause = explains ? attempt->result.cause : CAUSE_NONE;
     return true;
 }
 
