@@ -11,10 +11,13 @@
 #include <sys/param.h>
 
 /* Incus' defaults. */
-#define INTERVAL_S  10
-#define TIMEOUT_S   30
+#define TIMEOUT_MS  30000
 #define N_SUCCESSES 3
 #define N_FAILURES  3
+
+/* Those of a lan network. */
+#define LAN_INTERVAL_MS 2000
+#define LAN_PROMPT_MS   3000
 
 #define STEM      "healthcheck"
 #define STEM_SIZE (sizeof STEM - 1)
@@ -184,9 +187,10 @@ static uint32_t read_number(const char *value, uint32_t max, uint32_t fallback)
     return value != NULL && config_parse_uint(value, max, &n) && n > 0 ? (uint32_t)n : fallback;
 }
 
-static uint32_t read_ms(const char *seconds, uint32_t fallback_s)
+/* 0: SECONDS is missing, invalid or 0. */
+static uint32_t read_ms(const char *seconds)
 {
-    uint64_t ms = read_number(seconds, UINT32_MAX, fallback_s) * UINT64_C(1000);
+    uint64_t ms = read_number(seconds, UINT32_MAX, 0) * UINT64_C(1000);
 
     return (uint32_t)MIN(ms, UINT32_MAX);
 }
@@ -206,14 +210,33 @@ static uint8_t read_type(const char *value)
     return type;
 }
 
+bool check_settings_set_defaults(struct check_settings *settings, bool is_lan)
+{
+    const struct check_settings before = *settings;
+
+    if (settings->has_default_interval) {
+        settings->interval_ms = is_lan ? LAN_INTERVAL_MS : CHECK_OVN_INTERVAL_MS;
+    }
+    if (settings->has_default_timeout) {
+        settings->timeout_ms = TIMEOUT_MS;
+        settings->prompt_ms = is_lan && settings->interval_ms <= LAN_PROMPT_MS ? LAN_PROMPT_MS : 0;
+        /* The probe of a silent target ends before its next turn. But with the short default interval
+         * that would take out a target whose queue of connections is full. */
+        settings->connect_ms = is_lan && settings->has_default_interval
+                                   ? TIMEOUT_MS / N_FAILURES
+                                   : settings->interval_ms - settings->interval_ms / 10;
+    }
+    return memcmp(&before, settings, sizeof before) != 0;
+}
+
 struct check_settings check_config_read(const struct check_config *config,
                                         const struct check_keys *own)
 {
     struct check_settings settings = {
-        .interval_ms = read_ms(get(config, own, INTERVAL), INTERVAL_S),
-        .timeout_ms = read_ms(get(config, own, TIMEOUT), 0),
-        .n_successes = read_number(get(config, own, SUCCESSES), UINT32_MAX, N_SUCCESSES),
-        .n_failures = read_number(get(config, own, FAILURES), UINT32_MAX, N_FAILURES),
+        .interval_ms = read_ms(get(config, own, INTERVAL)),
+        .timeout_ms = read_ms(get(config, own, TIMEOUT)),
+        .n_successes = read_number(get(config, own, SUCCESSES), UINT32_MAX, 0),
+        .n_failures = read_number(get(config, own, FAILURES), UINT32_MAX, 0),
         .port = (uint16_t)read_number(get(config, own, PORT), UINT16_MAX, 0),
         .type = read_type(get(config, own, TYPE)),
         .starts_offline = text_equal(get(config, own, INITIAL), "offline"),
@@ -221,11 +244,13 @@ struct check_settings check_config_read(const struct check_config *config,
         .has_second_try = !config_is_false(get(config, own, SECOND_TRY)),
     };
 
-    if (settings.timeout_ms == 0) {
-        settings.timeout_ms = TIMEOUT_S * 1000;
-        /* The probe of a silent target ends before its next turn. */
-        settings.connect_ms = settings.interval_ms - settings.interval_ms / 10;
-    }
+    settings.has_default_interval =
+        settings.interval_ms == 0 && settings.n_successes == 0 && settings.n_failures == 0;
+    settings.has_default_timeout = settings.timeout_ms == 0;
+    settings.interval_ms = settings.interval_ms > 0 ? settings.interval_ms : CHECK_OVN_INTERVAL_MS;
+    settings.n_successes = settings.n_successes > 0 ? settings.n_successes : N_SUCCESSES;
+    settings.n_failures = settings.n_failures > 0 ? settings.n_failures : N_FAILURES;
+    check_settings_set_defaults(&settings, false);
     for (size_t i = 0; i < N_CHECK_TEXTS; i++) {
         settings.texts[i] = get(config, own, i);
     }

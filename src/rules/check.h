@@ -17,6 +17,8 @@
 #define CHECK_PORTS_MAX 64    /* Port entries with keys of their own. */
 #define CHECK_CAS_MAX   65536 /* Bytes of all tls_ca keys of a record. Parsing them is slow. */
 
+#define CHECK_OVN_INTERVAL_MS 10000 /* Incus' default. */
+
 /* Rows for a table of struct config_rule. */
 #define CHECK_RULES                                                                                \
     {.key = "healthcheck", .check = config_check_bool},                                            \
@@ -72,7 +74,11 @@ struct check_settings {
     bool starts_offline;  /* A target without a result gets no connections. */
     bool asks_role;       /* A target that answers, but not as expected, has another role. */
     bool has_second_try;  /* Clients that a target fails get another one. */
-    uint8_t unused[6];
+    /* Neither the interval nor a count is set. A count alone means a time by Incus' interval. */
+    bool has_default_interval;
+    bool has_default_timeout;
+    uint16_t prompt_ms; /* A provisional timeout before TIMEOUT_MS; 0: there is none. */
+    uint8_t unused[2];
     /* Borrowed, and as the keys have them (check_value.h). NULL: the key isn't set. */
     const char *texts[N_CHECK_TEXTS];
 };
@@ -111,10 +117,14 @@ void check_config_of_map(struct check_config *config, const struct string_map *m
 const struct check_keys *check_config_find(const struct check_config *config, const char *protocol,
                                            const char *listen_port, const struct check_keys *after);
 
-/* OWN is a result of check_config_find(). An invalid number or word counts as a missing key. */
+/* OWN is a result of check_config_find(). An invalid number or word counts as a missing key. The
+ * settings have the defaults of an OVN network. */
 bool check_config_is_on(const struct check_config *config, const struct check_keys *own);
 struct check_settings check_config_read(const struct check_config *config,
                                         const struct check_keys *own);
+
+/* Gives SETTINGS the defaults of a lan network, or else of an OVN network. True: they have changed. */
+bool check_settings_set_defaults(struct check_settings *settings, bool is_lan);
 
 /* Checks CHECK_PORTS_MAX and CHECK_CAS_MAX, but no value. ERROR_INVALID. */
 MUST_CHECK int check_config_check_limits(const struct check_config *config, struct error *error);

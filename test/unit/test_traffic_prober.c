@@ -38,6 +38,7 @@ struct check {
     enum check_status status;
     char reason[PROBE_REASON_SIZE];
     unsigned n_changes;
+    unsigned n_slow_outcomes;
 };
 
 static const struct check_settings fast = SETTINGS(20, NEVER_MS, 2, 2);
@@ -474,6 +475,93 @@ static void limits_connecting_but_not_the_response(void **state)
     assert_int_equal(waiting->status, CHECK_UNKNOWN);
 }
 
+/* The defaults of a lan network, with shorter times. */
+#define LAN_SETTINGS(TIMEOUT_MS, ...) SETTINGS(100, TIMEOUT_MS, 3, 3, .prompt_ms = 150, __VA_ARGS__)
+
+static void count_slowness(struct probe_subscriber *subscriber, const char *reason)
+{
+    (void)reason;
+    ((struct check *)subscriber->data)->n_slow_outcomes += subscriber->is_slow;
+}
+
+/* The server never answers the connections of its hang. */
+static void a_hung_target_is_slow_until_a_side_probe_passes(void **state)
+{
+    const struct check_settings settings = LAN_SETTINGS(NEVER_MS, PATH("/"));
+    struct check *check =
+        add_known(wire_ip(peers[0]), IPPROTO_TCP, PORT_MUTE, &settings, CHECK_ONLINE);
+    struct check *late;
+    int first;
+
+    (void)state;
+    check->subscriber.on_outcome = count_slowness;
+    WIRE_WAIT(check->subscriber.is_slow);
+    assert_int_equal(check->n_slow_outcomes, 1);
+    late = add(peers[0], IPPROTO_TCP, PORT_MUTE, &settings);
+    WIRE_WAIT(late->subscriber.is_slow);
+    assert_int_equal(late->status, CHECK_UNKNOWN);
+
+    first = accept4(mute_fds[0], NULL, NULL, SOCK_CLOEXEC);
+    assert_true(first >= 0);
+    response = "HTTP/1.0 200 \r\n\r\n";
+    serve(dup(mute_fds[0]), on_connection);
+    WIRE_WAIT(!check->subscriber.is_slow);
+    assert_int_equal(check->n_changes, 0);
+    assert_int_equal(late->status, CHECK_ONLINE);
+    close(first);
+}
+
+static void a_late_answer_passes(void **state)
+{
+    const struct check_settings settings = LAN_SETTINGS(NEVER_MS, PATH("/"));
+    struct check *check = add(peers[0], IPPROTO_TCP, PORT_MUTE, &settings);
+    int first;
+
+    (void)state;
+    WIRE_WAIT(check->subscriber.is_slow);
+    first = accept4(mute_fds[0], NULL, NULL, SOCK_CLOEXEC);
+    assert_int_equal(send(first, "HTTP/1.0 200 ", 13, MSG_NOSIGNAL), 13);
+    expect(check, "");
+    assert_true(check->subscriber.is_slow);
+    close(first);
+}
+
+static void a_slow_target_goes_offline_at_the_whole_timeout(void **state)
+{
+    const struct check_settings settings = LAN_SETTINGS(1500, PATH("/"));
+    struct check *check =
+        add_known(wire_ip(peers[0]), IPPROTO_TCP, PORT_MUTE, &settings, CHECK_ONLINE);
+
+    (void)state;
+    WIRE_WAIT(check->status == CHECK_OFFLINE);
+    assert_string_equal(check->reason, "Timed out: expected an HTTP status, got nothing");
+    assert_false(check->subscriber.is_slow);
+}
+
+/* The kernel would trust its entry for an hour. A host that only drops the packets is slow. */
+static void a_host_that_is_gone_is_not_slow(void **state)
+{
+    const struct check_settings settings = LAN_SETTINGS(NEVER_MS, .has_default_interval = true);
+    struct check *dropping;
+    struct check *gone;
+
+    (void)state;
+    wire_do(&node, "cd /proc/sys/net/ipv4/neigh/eth0; echo 100 >retrans_time_ms;"
+                   "echo 3600000 >base_reachable_time_ms;"
+                   "ip neighbour add 198.18.0.3 lladdr 02:00:00:00:00:03 dev eth0 nud reachable");
+    wire_do(&peer,
+            "nft 'table inet t { chain c { type filter hook input priority 0;"
+            " tcp dport %d drop; }; }'",
+            PORT_CLOSED);
+    wire_do(&node, "nft 'table inet t { chain c { type filter hook input priority 0;"
+                   " icmp type destination-unreachable drop; }; }'");
+    dropping = add(peers[0], IPPROTO_TCP, PORT_CLOSED, &settings);
+    gone = add("198.18.0.3", IPPROTO_TCP, PORT_HTTP, &settings);
+    expect(gone, "No route to host");
+    WIRE_WAIT(dropping->subscriber.is_slow);
+    assert_int_equal(dropping->status, CHECK_UNKNOWN);
+}
+
 static void a_dead_host_fails_for_udp_with_its_tcp_port(void **state)
 {
     const struct check_settings settings = SETTINGS(20, 100, 1, 1);
@@ -672,6 +760,20 @@ static void black_holes_hold_up_no_other_target(void **state)
     assert_int_equal(n_by_status[CHECK_OFFLINE], 0);
 }
 
+/* Targets count even if they share their probes. */
+static void many_targets_stretch_the_default_interval(void **state)
+{
+    const struct check_settings lan = SETTINGS(2000, 30000, 3, 3, .has_default_interval = true);
+
+    (void)state;
+    for (size_t i = 0; i < 30000; i++) {
+        add(peers[0], IPPROTO_TCP, PORT_MUTE, &lan);
+    }
+    assert_int_equal(prober_get_interval_ms(prober, &lan), 10000);
+    remove_all();
+    assert_int_equal(prober_get_interval_ms(prober, &lan), 2000);
+}
+
 /* A thread that is stuck stands for one that can't keep up. */
 static void tls_holds_up_nothing_and_blames_no_target(void **state)
 {
@@ -712,6 +814,10 @@ int main(void)
         TEST(waits_for_the_limit_on_errors),
         TEST(counts_errors_that_come_after_the_timeout),
         TEST(limits_connecting_but_not_the_response),
+        TEST(a_hung_target_is_slow_until_a_side_probe_passes),
+        TEST(a_late_answer_passes),
+        TEST(a_slow_target_goes_offline_at_the_whole_timeout),
+        TEST(a_host_that_is_gone_is_not_slow),
         TEST(a_dead_host_fails_for_udp_with_its_tcp_port),
         TEST(a_silent_tcp_port_beside_an_open_one_shows_no_dead_host),
         TEST(tells_a_missing_way_back_from_a_dead_target),
@@ -720,6 +826,7 @@ int main(void)
         TEST(recovery_before_the_control_is_no_missing_way_back),
         TEST(sources_have_a_limit),
         TEST(black_holes_hold_up_no_other_target),
+        TEST(many_targets_stretch_the_default_interval),
         TEST(tls_holds_up_nothing_and_blames_no_target),
     };
 

@@ -41,6 +41,39 @@ static void start_as(const char *holder, const char *record)
     finish_commit(NULL, NULL);
 }
 
+/* The record comes before its network. */
+static void test_the_network_gives_checks_their_defaults(void **state)
+{
+    const struct ip address = world_ip(VIP);
+    const struct catalog_record *record;
+    int64_t version;
+
+    (void)state;
+    put("load-balancer", CHECKED);
+    network("lan", LAN);
+    deliver(NULL);
+    record = catalog_find(&vips.catalog, &address, NULL);
+    assert_int_equal(record->service->settings->interval_ms, 2000);
+    assert_int_equal(record->service->settings->prompt_ms, 3000);
+    version = record->version;
+
+    network("lan", LAN);
+    deliver(NULL);
+    assert_int_equal(record->version, version);
+
+    network("up", "'type':'physical','config':{'ipv4.routes':'192.0.2.80/28'}");
+    network("lan", "'type':'ovn','config':{'network':'up','traffic.serve':'true'}");
+    deliver(NULL);
+    assert_int_equal(record->service->settings->interval_ms, 10000);
+    assert_int_equal(record->service->settings->prompt_ms, 0);
+    assert_int_not_equal(record->version, version);
+
+    network("lan", LAN);
+    put("address", "'config':{'healthcheck':'true','healthcheck.port':'80'}");
+    deliver(NULL);
+    assert_int_equal(record->own_check->interval_ms, 2000);
+}
+
 static void test_an_address_is_answered_after_the_kernel_has_its_rules(void **state)
 {
     (void)state;
@@ -772,6 +805,7 @@ int main(void)
 {
     static char adopted[] = VIP;
     const struct CMUnitTest tests[] = {
+        TEST(test_the_network_gives_checks_their_defaults),
         TEST(test_an_address_is_answered_after_the_kernel_has_its_rules),
         RESTART_TEST(test_an_adopted_address_is_answered_without_a_pause),
         RESTART_TEST(test_an_adopted_address_without_a_record_is_released),

@@ -1,6 +1,7 @@
 #include "traffic/checks/probe_attempt.h"
 
 #include "traffic/checks/exchange.h"
+#include "traffic/checks/patience.h"
 #include "traffic/checks/probe_connection.h"
 #include "traffic/checks/probe_hosts.h"
 #include "traffic/checks/probe_udp.h"
@@ -13,6 +14,12 @@
 #define CONTROL_MS      500
 #define SILENCE_MAX_MS  5000 /* The latest error is that of a failed ARP request, after 3 s. */
 #define LATENESS_MAX_MS 250  /* A timer that is later shows that this process didn't run. */
+
+/* With the defaults of a lan network. Three silences in a row must bring a target back within 6 s. */
+#define SHORT_SILENCE_MS 1250
+
+#define NEIGHBOUR_LOOK_MS 400
+#define NEIGHBOUR_WAIT_MS 1200 /* The kernel has repeated its request by then. */
 
 _Static_assert(sizeof(struct probe_key) == sizeof(struct probe_target) + sizeof(struct ip) +
                                                sizeof(uint32_t) + sizeof(void *),
@@ -172,6 +179,11 @@ static bool needs_own_address(const struct probe_attempt *attempt)
 static void start_connection(struct probe_attempt *attempt, const struct probe_source *source,
                              const struct check_settings *settings, uint32_t limit_ms);
 
+static bool has_short_defaults(const struct check_settings *settings)
+{
+    return settings->prompt_ms > 0 && settings->has_default_interval;
+}
+
 /* NOLINTNEXTLINE(misc-no-recursion): a probe turns to another address only once. */
 static void start_probe(struct probe_attempt *attempt)
 {
@@ -189,6 +201,10 @@ static void end_connection(struct probe_attempt *attempt, struct probe_result re
     bool is_established = false;
 
     if (attempt->connection != NULL) {
+        uint64_t ms = uv_now(attempt->timer.loop) - attempt->connection_started_ms;
+
+        ms -= MIN(ms, probe_connection_own_ms(attempt->connection));
+        result.waited_ms = (uint32_t)MIN(ms, UINT32_MAX);
         is_established = probe_connection_is_established(attempt->connection);
         probe_connection_close(attempt->connection);
         attempt->connection = NULL;
@@ -232,12 +248,20 @@ static bool advance_connection(struct probe_attempt *attempt)
     return true;
 }
 
+static void time_out(struct probe_attempt *attempt)
+{
+    struct probe_result result = probe_connection_time_out(attempt->connection);
+
+    result.is_timeout = true;
+    end_connection(attempt, result);
+}
+
 static void on_connection_ready(void *data)
 {
     struct probe_attempt *attempt = data;
 
     if (!advance_connection(attempt) && attempt->is_overdue) {
-        end_connection(attempt, probe_connection_time_out(attempt->connection));
+        time_out(attempt);
     }
 }
 
@@ -288,7 +312,43 @@ static void on_connection_timeout(uv_timer_t *timer)
     } else if (probe_connection_is_busy(attempt->connection)) {
         attempt->is_overdue = true;
     } else {
-        end_connection(attempt, probe_connection_time_out(attempt->connection));
+        time_out(attempt);
+    }
+}
+
+/* A host that is gone must not get the time of one that is only slow. But the kernel trusts its last
+ * answer to ARP for up to 45 s, and its error doesn't reach a probe from the listen address. Where the
+ * kernel can't be asked, the probe waits as for a slow host. */
+static void on_neighbour_look(uv_timer_t *timer)
+{
+    struct probe_attempt *attempt = timer->data;
+    struct probe_tools *tools = attempt->subject->tools;
+    const struct ip *address = &attempt->subject->key.target.address;
+    uint64_t now_ms = uv_now(timer->loop);
+    uint64_t waited_ms = now_ms - attempt->connection_started_ms;
+    struct error error;
+    uint64_t end_ms;
+
+    if (advance_connection(attempt)) {
+        return;
+    }
+    end_ms = connection_end_ms(attempt);
+    if (probe_connection_is_established(attempt->connection) ||
+        now_ms + NEIGHBOUR_LOOK_MS >= end_ms || now_ms > attempt->due_ms + LATENESS_MAX_MS ||
+        (tools->neighbours == NULL &&
+         route_lookup_open(&tools->neighbours, &error) != ERROR_NONE)) {
+        set_timer(attempt, on_connection_timeout, end_ms > now_ms ? end_ms - now_ms : 0);
+        return;
+    }
+    route_lookup_refresh(tools->neighbours);
+    if (waited_ms >= NEIGHBOUR_WAIT_MS &&
+        route_lookup_lacks_neighbour(tools->neighbours, address)) {
+        end_connection(attempt, probe_result_of_errno(EHOSTUNREACH));
+    } else if (waited_ms >= NEIGHBOUR_WAIT_MS ||
+               route_lookup_doubt_neighbour(tools->neighbours, address)) {
+        set_timer(attempt, on_neighbour_look, NEIGHBOUR_LOOK_MS);
+    } else {
+        set_timer(attempt, on_connection_timeout, end_ms - now_ms);
     }
 }
 
@@ -310,7 +370,8 @@ static void start_connection(struct probe_attempt *attempt, const struct probe_s
                              const struct check_settings *settings, uint32_t limit_ms)
 {
     struct probe_subject *subject = attempt->subject;
-    bool resumes = !attempt->has_control && settings->interval_ms < TLS_RESUMPTION_MS;
+    bool resumes = !attempt->has_control &&
+                   patience_interval_ms(settings, subject->tools->load) < TLS_RESUMPTION_MS;
     bool is_direct = subject->key.is_direct && !attempt->has_control && !attempt->takes_own_address;
     struct probe_connection_options options = {
         .loop = subject->tools->loop,
@@ -331,16 +392,22 @@ static void start_connection(struct probe_attempt *attempt, const struct probe_s
 
     attempt->connection_started_ms = uv_now(options.loop);
     attempt->is_overdue = false;
-    if (result.decision == PROBE_PENDING) {
-        set_timer(attempt, on_connection_timeout, limit_ms);
-    } else {
+    if (!resumes && !attempt->has_control) {
+        tls_ticket_close(&subject->ticket); /* That from before the interval was stretched. */
+    }
+    if (result.decision != PROBE_PENDING) {
         end_connection(attempt, result);
+    } else if (has_short_defaults(settings) && !attempt->has_control) {
+        set_timer(attempt, on_neighbour_look, NEIGHBOUR_LOOK_MS);
+    } else {
+        set_timer(attempt, on_connection_timeout, limit_ms);
     }
 }
 
 static uint32_t silence_ms(const struct probe_key *key)
 {
-    return MIN(probe_connect_ms(key->settings), SILENCE_MAX_MS);
+    return MIN(probe_connect_ms(key->settings),
+               has_short_defaults(key->settings) ? SHORT_SILENCE_MS : SILENCE_MAX_MS);
 }
 
 /* The time that a datagram has for itself, and the least that a ping and a control have. */
@@ -598,6 +665,7 @@ void probe_tools_close(struct probe_tools *tools)
     probe_settings_close(&tools->settings);
     udp_prober_free(tools->udp);
     probe_hosts_free(tools->hosts);
+    route_lookup_close(tools->neighbours);
     probe_translator_close(&tools->translator);
     detours_close(&tools->detours);
 }

@@ -23,9 +23,11 @@ struct probe_tools {
     struct hash_table senders; /* Read-only: one entry for each listen address that is a source. */
     struct udp_prober *udp;    /* For probes from the node's address. */
     struct probe_settings settings;
+    size_t load; /* For patience_interval_ms(). The owner counts it. */
 
     /* Private. */
-    struct tls_thread *tls_thread; /* NULL until it is needed. */
+    struct tls_thread *tls_thread;   /* NULL until it is needed. */
+    struct route_lookup *neighbours; /* The same. */
     struct probe_translator translator;
     struct detours detours;
     struct probe_hosts *hosts;

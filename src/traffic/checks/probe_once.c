@@ -41,6 +41,7 @@ int probe_once_start(struct prober *prober, const struct probe_once_options *opt
     probe->subject.done = on_done;
     settings.timeout_ms = options->timeout_ms;
     settings.connect_ms = 0;
+    settings.prompt_ms = 0;
     if (!probe_key_init(&probe->subject.key, tools, &target, options->protocol,
                         is_direct ? options->destination : options->source, is_direct, &settings) ||
         !probe_subject_init(&probe->subject, tools)) {

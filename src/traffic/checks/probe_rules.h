@@ -61,6 +61,10 @@ struct probe_result {
     /* The reason, unless it has passed or is pending. The first that is set counts. */
     int errno_value;
     char text[PROBE_TEXT_SIZE]; /* Printable ASCII. */
+
+    /* Only of a probe that connects, or that needs an answer. */
+    bool is_timeout;
+    uint32_t waited_ms; /* For the target; without a control, and without this node's own time. */
 };
 
 struct probe_count {

@@ -5,6 +5,7 @@
 #include "base/xalloc.h"
 #include "traffic/checks/alarms.h"
 #include "traffic/checks/crowd.h"
+#include "traffic/checks/patience.h"
 #include "traffic/checks/probe_attempt.h"
 #include "traffic/checks/probe_udp.h"
 
@@ -28,7 +29,7 @@
 
 #define CONNECTIONS_MAX     4096 /* And at most half of the descriptors. */
 #define TLS_CONNECTIONS_MAX 512  /* Besides those, and at most a quarter as many. */
-#define PATIENCE_MS         500  /* A connection that takes longer belongs in the slow queue. */
+#define QUICK_MS            500  /* A connection that takes longer belongs in the slow queue. */
 #define VOID_RETRY_MS       1000
 #define WARNING_GAP_MS      60000
 
@@ -55,6 +56,13 @@ struct crowd_place {
     struct queue link;
 };
 
+/* It runs beside an attempt that waits, and counts in the slow queue; see patience.h. */
+struct side_probe {
+    struct probe_subject subject; /* First, for on_side_done(). */
+    struct probe *probe;
+    uint64_t started_ms;
+};
+
 struct probe {
     struct probe_subject subject; /* First, for on_done(). */
     struct hash_entry entry;
@@ -63,6 +71,8 @@ struct probe {
     struct queue subscribers;
     struct queue news_link; /* In the prober's news. */
     struct probe_count count;
+    struct patience patience;
+    struct side_probe *side;    /* NULL: none runs. */
     enum probe_outcome outcome; /* While unknown, the status is what the first subscriber knew. */
     enum probe_cause cause;     /* Of REASON. */
     char *reason;               /* Why it fails; see probe_reason_yields(). NULL: it never has. */
@@ -73,7 +83,7 @@ struct probe {
     uint8_t queue; /* An enum queue_kind. */
     uint32_t serial;
     struct queue queue_link; /* While it waits for its queue. */
-    struct alarm alarm;      /* For its next turn, or for the patience with its attempt. */
+    struct alarm alarm;      /* For its next turn, or for the next step of its attempt. */
     uint64_t started_ms;
     uint64_t next_hurry_ms; /* The earliest time. */
 
@@ -134,6 +144,28 @@ static void wait_for_turn(struct probe *probe, uint64_t turn_ms)
     wake_after(probe, turn_ms > now_ms ? turn_ms - now_ms : 1, on_turn);
 }
 
+uint32_t prober_get_interval_ms(const struct prober *prober, const struct check_settings *settings)
+{
+    return patience_interval_ms(settings, prober->tools.load);
+}
+
+static uint32_t own_interval_ms(const struct probe *probe)
+{
+    return prober_get_interval_ms(probe->prober, probe->subject.key.settings);
+}
+
+static uint32_t interval_in_crowd_ms(const struct probe *probe)
+{
+    return probe->subject.key.is_direct ? crowd_interval_ms(&probe->in_crowd->members->crowd,
+                                                            &probe->count, own_interval_ms(probe))
+                                        : own_interval_ms(probe);
+}
+
+static bool is_slow(const struct probe *probe)
+{
+    return probe->patience.state == PATIENCE_SLOW && probe->count.status != CHECK_OFFLINE;
+}
+
 static void tell_subscribers(struct probe *probe)
 {
     enum check_status status = probe->count.status;
@@ -151,7 +183,9 @@ static void tell_subscribers(struct probe *probe)
 
         subscriber->cause = cause;
         subscriber->outcome = probe->outcome;
-        if (subscriber->known != status) {
+        has_new_outcome |= subscriber->is_slow != is_slow(probe);
+        subscriber->is_slow = is_slow(probe);
+        if (subscriber->known != status && probe->outcome != PROBE_UNKNOWN) {
             subscriber->known = status;
             subscriber->on_status(subscriber, status, reason);
         }
@@ -227,7 +261,7 @@ static void tell_crowd(const struct probe *probe, const struct probe_result *res
                        enum crowd_effect effect)
 {
     struct members *members = probe->in_crowd->members;
-    uint32_t interval_ms = probe->subject.key.settings->interval_ms;
+    uint32_t interval_ms = own_interval_ms(probe);
 
     for (struct queue *at = members->probes.next; at != &members->probes; at = at->next) {
         struct probe *other = queue_object(at, struct probe, in_crowd[0].link);
@@ -255,7 +289,8 @@ static void count_result(struct probe *probe, const struct probe_result *result)
     enum probe_outcome outcome = probe_result_outcome(result);
     bool has_passed = result->decision == PROBE_PASSED;
     enum check_status before = probe->count.status;
-    uint32_t interval_ms = settings->interval_ms;
+    bool was_slow = is_slow(probe);
+    uint32_t gap_ms;
     enum crowd_effect effect = CROWD_NONE;
     bool has_changed;
 
@@ -277,16 +312,23 @@ static void count_result(struct probe *probe, const struct probe_result *result)
     if (has_passed) {
         probe->streak = (struct probe_streak){0};
     }
-    has_changed = probe_count(&probe->count, has_passed, settings);
+    if (patience_count(&probe->patience, result, settings) && before == CHECK_ONLINE) {
+        probe->count.n_against = settings->n_failures - 1;
+    }
+    has_changed = probe_count(&probe->count, has_passed, settings) || is_slow(probe) != was_slow;
     if (probe->subject.key.is_direct) {
         struct crowd *crowd = &probe->in_crowd->members->crowd;
 
-        effect = crowd_count(crowd, before, probe->count.status, has_passed, interval_ms,
+        effect = crowd_count(crowd, before, probe->count.status, has_passed, own_interval_ms(probe),
                              uv_now(probe->prober->loop));
-        interval_ms = crowd_interval_ms(crowd, &probe->count, interval_ms);
     }
+    gap_ms =
+        patience_gap_ms(&probe->patience, &probe->count, interval_in_crowd_ms(probe), settings);
+    /* After a late answer the next turn has passed, but the server needs a rest. */
     wait_for_turn(probe,
-                  probe_next_ms(probe->serial, interval_ms, probe->started_ms, &probe->count));
+                  patience_was_late(&probe->patience, settings)
+                      ? uv_now(probe->prober->loop) + gap_ms
+                      : probe_next_ms(probe->serial, gap_ms, probe->started_ms, &probe->count));
     if (has_changed || outcome != probe->outcome || probe->has_new_reason) {
         probe->outcome = outcome;
         tell_subscribers(probe);
@@ -304,14 +346,28 @@ static enum queue_kind first_queue(const struct probe *probe)
     return probe->subject.key.settings->type == CHECK_HTTPS ? QUEUE_TLS : QUEUE_QUICK;
 }
 
+static void free_place(struct prober *prober, enum queue_kind kind)
+{
+    prober->queues[kind].n_running--;
+    if (!queue_empty(&prober->queues[kind].waiting)) {
+        want_work(prober);
+    }
+}
+
+static void stop_side(struct probe *probe)
+{
+    if (probe->side != NULL) {
+        free_place(probe->prober, QUEUE_SLOW);
+        probe_subject_close(&probe->side->subject);
+        free(probe->side);
+        probe->side = NULL;
+    }
+}
+
 static void leave_queue(struct probe *probe)
 {
-    struct probe_queue *queue = &probe->prober->queues[probe->queue];
-
-    queue->n_running--;
-    if (!queue_empty(&queue->waiting)) {
-        want_work(probe->prober);
-    }
+    stop_side(probe);
+    free_place(probe->prober, probe->queue);
 }
 
 static void on_done(struct probe_subject *subject, const struct probe_result *result)
@@ -319,32 +375,118 @@ static void on_done(struct probe_subject *subject, const struct probe_result *re
     struct probe *probe = (struct probe *)subject;
 
     leave_queue(probe);
-    if (probe->queue == QUEUE_SLOW &&
-        uv_now(probe->prober->loop) - probe->started_ms < PATIENCE_MS) {
+    if (probe->queue == QUEUE_SLOW && uv_now(probe->prober->loop) - probe->started_ms < QUICK_MS) {
         probe->queue = (uint8_t)first_queue(probe);
     }
     count_result(probe, result);
 }
 
+static void on_side_turn(struct alarm *alarm);
+
+static void plan_side(struct probe *probe, uint64_t turn_ms)
+{
+    uint64_t now_ms = uv_now(probe->prober->loop);
+
+    if (probe->subject.key.settings->prompt_ms > 0) {
+        wake_after(probe, turn_ms > now_ms ? turn_ms - now_ms : 1, on_side_turn);
+    }
+}
+
+static void plan_first_side(struct probe *probe)
+{
+    plan_side(probe,
+              probe->started_ms + patience_alone_ms(&probe->patience, interval_in_crowd_ms(probe)));
+}
+
+/* A failure doesn't end the waiting attempt: the server may take only one connection at a time. */
+static void on_side_done(struct probe_subject *subject, const struct probe_result *result)
+{
+    const struct side_probe *side = (struct side_probe *)subject;
+    struct probe *probe = side->probe;
+    uint64_t started_ms = side->started_ms;
+    uint64_t waited_ms = uv_now(probe->prober->loop) - probe->started_ms;
+    bool was_slow = is_slow(probe);
+
+    if (result->decision == PROBE_PASSED) {
+        probe_attempt_stop(&probe->subject);
+        probe->started_ms = started_ms;
+        on_done(&probe->subject, result);
+        return;
+    }
+    stop_side(probe);
+    plan_side(probe, started_ms + interval_in_crowd_ms(probe));
+    if (result->decision == PROBE_FAILED) {
+        patience_count_side(&probe->patience,
+                            waited_ms - MIN(waited_ms, probe_attempt_own_ms(&probe->subject)),
+                            probe->subject.key.settings);
+    }
+    if (is_slow(probe) != was_slow) {
+        tell_subscribers(probe);
+    }
+}
+
+/* False: out of memory. */
+static bool start_side(struct probe *probe)
+{
+    struct probe_tools *tools = &probe->prober->tools;
+    struct check_settings settings = *probe->subject.key.settings;
+    struct side_probe *side = malloc(sizeof *side);
+
+    if (side == NULL) {
+        return false;
+    }
+    *side = (struct side_probe){.subject = {.key = probe->subject.key, .done = on_side_done},
+                                .probe = probe,
+                                .started_ms = uv_now(tools->loop)};
+    settings.timeout_ms = settings.prompt_ms;
+    settings.connect_ms = settings.prompt_ms = 0;
+    side->subject.key.settings = probe_settings_take(&tools->settings, &settings);
+    if (side->subject.key.settings == NULL || !probe_subject_init(&side->subject, tools)) {
+        free(side);
+        return false;
+    }
+    probe->side = side;
+    probe->prober->queues[QUEUE_SLOW].n_running++;
+    if (!probe_attempt_start(&side->subject, false)) {
+        stop_side(probe);
+    }
+    return probe->side != NULL;
+}
+
+/* Side probes take only the places that no other probe waits for. */
+static void on_side_turn(struct alarm *alarm)
+{
+    struct probe *probe = probe_of(alarm);
+    const struct probe_queue *slow = &probe->prober->queues[QUEUE_SLOW];
+
+    if (probe_attempt_has_ended(&probe->subject)) {
+        return;
+    }
+    if (slow->n_running >= slow->limit || !queue_empty(&slow->waiting) || !start_side(probe)) {
+        wake_after(probe, interval_in_crowd_ms(probe), on_side_turn);
+    }
+}
+
 /* The connection moves to the slow queue. If that is full, it ends and begins anew there. */
-static void on_patience_lost(struct alarm *alarm)
+static void on_not_quick(struct alarm *alarm)
 {
     struct probe *probe = probe_of(alarm);
     uint64_t now_ms = uv_now(probe->prober->loop);
     struct probe_queue *slow = &probe->prober->queues[QUEUE_SLOW];
-    uint64_t end_ms = probe->started_ms + PATIENCE_MS + probe_attempt_own_ms(&probe->subject);
+    uint64_t end_ms = probe->started_ms + QUICK_MS + probe_attempt_own_ms(&probe->subject);
 
     if (probe_attempt_has_ended(&probe->subject)) {
         return;
     }
     if (now_ms < end_ms) {
-        wake_after(probe, end_ms - now_ms, on_patience_lost);
+        wake_after(probe, end_ms - now_ms, on_not_quick);
         return;
     }
     leave_queue(probe);
     probe->queue = QUEUE_SLOW;
     if (slow->n_running < slow->limit) {
         slow->n_running++;
+        plan_first_side(probe);
     } else {
         probe_attempt_stop(&probe->subject);
         on_turn(alarm);
@@ -354,13 +496,14 @@ static void on_patience_lost(struct alarm *alarm)
 /* A control takes time, so it is skipped while a failure would only be counted. */
 static bool needs_explanation(const struct probe *probe)
 {
-    return probe->count.status != CHECK_ONLINE || is_learning(probe) ||
+    return probe->count.status != CHECK_ONLINE || is_learning(probe) || is_slow(probe) ||
            probe->count.n_against + 1 >= probe->subject.key.settings->n_failures;
 }
 
 /* Returns its share of a burst. */
 static unsigned start(struct probe *probe)
 {
+    patience_begin(&probe->patience);
     if (!probe_attempt_start(&probe->subject, needs_explanation(probe))) {
         const struct probe_result result = probe_result_of_errno(ENOMEM);
 
@@ -370,7 +513,9 @@ static unsigned start(struct probe *probe)
     probe->started_ms = uv_now(probe->prober->loop);
     probe->prober->queues[probe->queue].n_running++;
     if (probe->queue == QUEUE_QUICK || probe->queue == QUEUE_TLS) {
-        wake_after(probe, PATIENCE_MS, on_patience_lost);
+        wake_after(probe, QUICK_MS, on_not_quick);
+    } else if (probe->queue == QUEUE_SLOW) {
+        plan_first_side(probe);
     }
     return probe->queue == QUEUE_UDP && has_source(probe) ? SOURCE_DATAGRAM_WEIGHT : 1;
 }
@@ -456,8 +601,8 @@ static struct probe *probe_new(struct prober *prober, const struct probe_key *ke
     if (status == CHECK_UNKNOWN) {
         on_turn(&probe->alarm);
     } else {
-        wait_for_turn(
-            probe, probe_turn_ms(probe->serial, key->settings->interval_ms, uv_now(prober->loop)));
+        wait_for_turn(probe,
+                      probe_turn_ms(probe->serial, own_interval_ms(probe), uv_now(prober->loop)));
     }
     return probe;
 }
@@ -478,7 +623,7 @@ void prober_hurry(struct prober *prober)
 
         if (probe->count.status == CHECK_ONLINE && now_ms >= probe->next_hurry_ms &&
             is_idle(probe)) {
-            probe->next_hurry_ms = now_ms + probe->subject.key.settings->interval_ms;
+            probe->next_hurry_ms = now_ms + own_interval_ms(probe);
             wake_after(probe, 0, on_turn);
         }
     }
@@ -499,8 +644,9 @@ static void introduce(struct probe_subscriber *subscriber, enum check_status kno
     struct probe *probe = subscriber->probe;
 
     subscriber->outcome = PROBE_UNKNOWN;
+    subscriber->is_slow = false;
     subscriber->known = known;
-    if (probe->outcome != PROBE_UNKNOWN) {
+    if (probe->outcome != PROBE_UNKNOWN || is_slow(probe)) {
         queue_remove(&probe->news_link);
         queue_push(&probe->prober->news, &probe->news_link);
         want_work(probe->prober);
@@ -538,6 +684,7 @@ void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
                         settings)) {
         xalloc_die();
     }
+    prober->tools.load += patience_load(key.settings);
     probe =
         hash_table_object(hash_table_find(&prober->probes, &key, sizeof key), struct probe, entry);
     if (probe == NULL) {
@@ -555,6 +702,7 @@ void prober_remove(struct prober *prober, struct probe_subscriber *subscriber)
 {
     struct probe *probe = subscriber->probe;
 
+    prober->tools.load -= patience_load(probe->subject.key.settings);
     subscriber->probe = NULL;
     queue_remove(&subscriber->link);
     if (!queue_empty(&probe->subscribers)) {
@@ -623,7 +771,7 @@ static void on_closed(uv_handle_t *handle)
 
 void prober_close(struct prober *prober, void (*closed)(void *data), void *data)
 {
-    assert(prober->probes.n_entries == 0);
+    assert(prober->probes.n_entries == 0 && prober->tools.load == 0);
     prober->closed = closed;
     prober->closed_data = data;
     hash_table_close(&prober->probes);

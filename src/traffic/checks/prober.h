@@ -37,7 +37,10 @@ struct probe_subscriber {
     bool expects_answer; /* A UDP target fails unless it or its host answers. */
 
     enum probe_outcome outcome; /* Read-only: that of the last probe. */
-    enum probe_cause cause;     /* Read-only: that of the callbacks' REASON. */
+    /* Read-only: the target misses the default timeout, but isn't offline (patience.h). Its status may
+     * still be unknown. ON_OUTCOME follows each change. */
+    bool is_slow;
+    enum probe_cause cause; /* Read-only: that of the callbacks' REASON. */
 
     /* Private. */
     enum check_status known;
@@ -60,6 +63,9 @@ void prober_hurry(struct prober *prober);
 /* Clients that had the node's address as their source have got ICMP errors from this UDP target,
  * and no answer. They may have left no error for its probes. */
 void prober_note_refusal(struct prober *prober, const struct ip *address, uint16_t port);
+
+/* Returns the interval of SETTINGS, or a longer one if that is the default and the targets are many. */
+uint32_t prober_get_interval_ms(const struct prober *prober, const struct check_settings *settings);
 
 /* For probe_once.h. */
 struct probe_tools *prober_get_tools(struct prober *prober);

@@ -337,23 +337,44 @@ static void read_network(struct network *network, const struct lbstate_network *
     }
 }
 
-/* Gives the service of ENTRY the source that follows from its keys and its network's. Each version
- * has a service of its own, because a health may share the earlier service. */
-static void resolve_source(struct catalog *catalog, struct entry *entry)
+static bool has_other_defaults(const struct service *service, bool is_lan)
 {
+    for (size_t i = 0; i < service->n_settings; i++) {
+        struct check_settings settings = service->settings[i];
+
+        if (check_settings_set_defaults(&settings, is_lan)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Gives the record of ENTRY the source and the times of checks that follow from its keys and its
+ * network. Each version has a service of its own, because a health may share the earlier service. */
+static void follow_network(struct catalog *catalog, struct entry *entry)
+{
+    bool is_lan = entry->network->type == LBSTATE_NETWORK_TYPE_LAN;
     struct service *service = entry->record.service;
     enum service_source source;
 
+    if (entry->record.own_check != NULL &&
+        check_settings_set_defaults(entry->record.own_check, is_lan)) {
+        entry->record.version = ++catalog->last_version;
+    }
     if (service == NULL) {
         return;
     }
     source = source_resolve(service->source_keys, entry->network->source);
     /* Answers to the listen address would go to the router's choice, which may be another node. */
     source = source == SOURCE_LISTEN && entry->network->is_bgp ? SOURCE_NODE : source;
-    if (source == service->source && service->is_bgp == entry->network->is_bgp) {
+    if (source == service->source && service->is_bgp == entry->network->is_bgp &&
+        !has_other_defaults(service, is_lan)) {
         return;
     }
     service = service_copy(service);
+    for (size_t i = 0; i < service->n_settings; i++) {
+        check_settings_set_defaults(&service->settings[i], is_lan);
+    }
     service->source = source;
     service->is_bgp = entry->network->is_bgp;
     service_release(entry->record.service);
@@ -378,7 +399,7 @@ static void change_network(struct catalog *catalog, struct network *network,
         entry->record.failover_ms = network->failover_ms;
         entry->record.is_bgp = network->is_bgp;
         entry->record.is_whole = network->is_whole;
-        resolve_source(catalog, entry);
+        follow_network(catalog, entry);
     }
     note_entries(catalog, network);
     if (network->type == LBSTATE_NETWORK_TYPE_OVN) {
@@ -533,7 +554,7 @@ static void read_record(struct catalog *catalog, struct entry *entry,
         rv = service_from_load_balancer(change->record.load_balancer, &record->service, &error);
     }
     if (rv == ERROR_NONE) {
-        resolve_source(catalog, entry);
+        follow_network(catalog, entry);
     } else {
         record->fault = xstrdup(error.message);
     }

@@ -45,6 +45,7 @@ static struct check_settings settings_of(const struct service *service,
 
     settings.n_successes = 3 + (MIN(connect_ms, HOLDER_DELAY_MS) - 1) / settings.interval_ms;
     settings.n_failures = 1;
+    settings.prompt_ms = 0; /* It would shorten the gaps between the passes. */
     settings.connect_ms = MIN(connect_ms, CONNECT_MS);
     return settings;
 }

@@ -337,3 +337,21 @@ bool route_lookup_doubt_neighbour(struct route_lookup *route_lookup, const struc
     answer = ask_of_neighbour(route_lookup, buffer, NEIGHBOUR_PROBE, address, hop.interface.index);
     return answer != NULL && ((const struct nlmsgerr *)mnl_nlmsg_get_payload(answer))->error == 0;
 }
+
+bool route_lookup_lacks_neighbour(struct route_lookup *route_lookup, const struct ip *address)
+{
+    alignas(struct nlmsghdr) char buffer[BUFFER_SIZE];
+    struct hop hop = route_lookup_find(route_lookup, address);
+    const struct nlmsghdr *answer;
+    const struct ndmsg *neighbour;
+
+    if (hop.kind != HOP_INTERFACE || hop.gateway.family != 0) {
+        return false;
+    }
+    answer = ask_of_neighbour(route_lookup, buffer, NEIGHBOUR_GET, address, hop.interface.index);
+    if (answer == NULL || answer->nlmsg_type != RTM_NEWNEIGH) {
+        return false;
+    }
+    neighbour = mnl_nlmsg_get_payload(answer);
+    return (neighbour->ndm_state & (NUD_INCOMPLETE | NUD_FAILED)) != 0;
+}

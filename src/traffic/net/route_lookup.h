@@ -78,4 +78,7 @@ bool route_lookup_find_neighbour(struct route_lookup *route_lookup, uint32_t ind
  * refuses. */
 bool route_lookup_doubt_neighbour(struct route_lookup *route_lookup, const struct ip *address);
 
+/* True: ADDRESS is on a link of this host, and the kernel has asked for it without an answer so far. */
+bool route_lookup_lacks_neighbour(struct route_lookup *route_lookup, const struct ip *address);
+
 #endif

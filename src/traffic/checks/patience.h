@@ -1,0 +1,57 @@
+/* patience.h - what the short default times of a lan network mean for a target. Pure functions.
+ *
+ * The default timeout, PROMPT_MS of the settings, is provisional. A probe that misses it goes on until
+ * TIMEOUT_MS, and its result counts as always. While it waits, *side probes* ask the target anew, one at
+ * a time, and end after PROMPT_MS. So a target that hangs is found soon, and so is its recovery.
+ *
+ *     PATIENCE_PROMPT --- n_failures misses in a row --> PATIENCE_SLOW
+ *                     <-- n_successes passes in time ---
+ *
+ * A slow target goes offline when a probe has waited for all of TIMEOUT_MS. Without PROMPT_MS no target
+ * is ever slow. */
+#ifndef LBSTATE_TRAFFIC_PATIENCE_H
+#define LBSTATE_TRAFFIC_PATIENCE_H
+
+#include "traffic/checks/probe_rules.h"
+
+enum patience_state { PATIENCE_PROMPT, PATIENCE_SLOW };
+
+/* A zeroed one is that of a new target. */
+struct patience {
+    uint8_t state; /* An enum patience_state. */
+
+    /* Private. */
+    bool has_missed;    /* The waiting probe is counted already. */
+    uint16_t answer_ms; /* That the last probe took. 0: it got no answer. */
+    uint32_t n_against; /* Probes in a row that contradict the state. */
+};
+
+/* Returns how long a probe waits alone, before its first side probe. INTERVAL_MS is that in effect. */
+uint32_t patience_alone_ms(const struct patience *patience, uint32_t interval_ms);
+
+/* A side probe has failed, beside a probe that has waited for WAITED_MS. */
+void patience_count_side(struct patience *patience, uint64_t waited_ms,
+                         const struct check_settings *settings);
+
+/* A probe begins. */
+void patience_begin(struct patience *patience);
+
+/* Counts the RESULT of a probe, or of a side probe that has passed in its place. True: the target goes
+ * offline, whatever its count of failures is. */
+bool patience_count(struct patience *patience, const struct probe_result *result,
+                    const struct check_settings *settings);
+
+/* True: the last probe was answered, but not in time. */
+bool patience_was_late(const struct patience *patience, const struct check_settings *settings);
+
+/* Returns the gap before the next probe of a target with COUNT. INTERVAL_MS is that in effect. */
+uint32_t patience_gap_ms(const struct patience *patience, const struct probe_count *count,
+                         uint32_t interval_ms, const struct check_settings *settings);
+
+/* Returns what a target with SETTINGS adds to the load of a node. */
+unsigned patience_load(const struct check_settings *settings);
+
+/* Returns the interval in effect on a node with LOAD. */
+uint32_t patience_interval_ms(const struct check_settings *settings, size_t load);
+
+#endif

@@ -1,0 +1,190 @@
+/* The default times of checks, and when they make a target slow. */
+#include "test/lib/cmocka_all.h"
+#include "traffic/checks/patience.h"
+
+#define KEYS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+static struct check_settings on_lan(const char *const *keys)
+{
+    struct check_settings settings;
+    struct check_config config;
+
+    check_config_init(&config);
+    for (; *keys != NULL; keys += 2) {
+        check_config_add(&config, keys[0], keys[1]);
+    }
+    settings = check_config_read(&config, NULL);
+    check_settings_set_defaults(&settings, true);
+    return settings;
+}
+
+static void tuned_keys_keep_their_meaning(void **state)
+{
+    const struct {
+        const char *const *keys;
+        uint32_t interval_ms, prompt_ms, timeout_ms, connect_ms;
+        uint32_t stretched_ms;
+    } cases[] = {
+        {KEYS("healthcheck", "true"), 2000, 3000, 30000, 10000, 10000},
+        {KEYS("healthcheck.interval", "0", "healthcheck.timeout", "0", "healthcheck.failure_count",
+              "0"),
+         2000, 3000, 30000, 10000, 10000},
+        {KEYS("healthcheck.failure_count", "3"), 10000, 0, 30000, 9000, 10000},
+        {KEYS("healthcheck.success_count", "1"), 10000, 0, 30000, 9000, 10000},
+        {KEYS("healthcheck.interval", "1", "healthcheck.failure_count", "2"), 1000, 3000, 30000,
+         900, 1000},
+        {KEYS("healthcheck.interval", "3"), 3000, 3000, 30000, 2700, 3000},
+        {KEYS("healthcheck.interval", "4"), 4000, 0, 30000, 3600, 4000},
+        {KEYS("healthcheck.timeout", "3"), 2000, 0, 3000, 0, 10000},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct check_settings settings = on_lan(cases[i].keys);
+
+        assert_int_equal(settings.interval_ms, cases[i].interval_ms);
+        assert_int_equal(settings.prompt_ms, cases[i].prompt_ms);
+        assert_int_equal(settings.timeout_ms, cases[i].timeout_ms);
+        assert_int_equal(settings.connect_ms, cases[i].connect_ms);
+        assert_int_equal(patience_interval_ms(&settings, 30000), cases[i].stretched_ms);
+    }
+}
+
+static void the_load_stretches_the_interval(void **state)
+{
+    const struct check_settings tcp = on_lan(KEYS("healthcheck", "true"));
+    const struct check_settings https = on_lan(KEYS("healthcheck.type", "https"));
+
+    (void)state;
+    assert_int_equal(patience_interval_ms(&tcp, 0), 2000);
+    assert_int_equal(patience_interval_ms(&tcp, (size_t)2000 * patience_load(&tcp)), 2000);
+    assert_int_equal(patience_interval_ms(&tcp, (size_t)2001 * patience_load(&tcp)), 3000);
+    assert_int_equal(patience_interval_ms(&https, (size_t)400 * patience_load(&https)), 2000);
+    assert_int_equal(patience_interval_ms(&https, (size_t)2000 * patience_load(&https)), 10000);
+}
+
+static struct check_settings lan;
+static struct patience patience;
+
+static int set_up(void **state)
+{
+    (void)state;
+    lan = on_lan(KEYS("healthcheck", "true"));
+    patience = (struct patience){0};
+    return 0;
+}
+
+/* These end the waiting probe, and begin the next one. */
+static bool end(struct probe_result result)
+{
+    bool goes_offline = patience_count(&patience, &result, &lan);
+
+    patience_begin(&patience);
+    return goes_offline;
+}
+
+static void answer(enum probe_decision decision, uint32_t waited_ms)
+{
+    assert_false(end((struct probe_result){.decision = decision, .waited_ms = waited_ms}));
+}
+
+static bool time_out(uint32_t waited_ms)
+{
+    return end((struct probe_result){
+        .decision = PROBE_FAILED, .is_timeout = true, .waited_ms = waited_ms});
+}
+
+static void a_hang_is_slow_after_8_s_and_offline_after_30_s(void **state)
+{
+    uint32_t waited_ms = patience_alone_ms(&patience, lan.interval_ms);
+
+    (void)state;
+    while (patience.state == PATIENCE_PROMPT) {
+        waited_ms += lan.prompt_ms;
+        patience_count_side(&patience, waited_ms, &lan);
+    }
+    assert_int_equal(waited_ms, 8000);
+    assert_false(time_out(lan.connect_ms));
+    assert_true(time_out(30000));
+}
+
+static void only_misses_in_a_row_count_and_each_once(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 3; i++) {
+        patience_count_side(&patience, 5000, &lan);
+        answer(PROBE_PASSED, 6000);
+        answer(i == 0 ? PROBE_FAILED : PROBE_PASSED, 2999);
+        assert_int_equal(patience.state, PATIENCE_PROMPT);
+    }
+    assert_false(time_out(30000)); /* It had no side probes. */
+}
+
+static void late_answers_keep_a_target_slow_and_alone(void **state)
+{
+    (void)state;
+    for (int i = 1; i < 100; i++) {
+        answer(PROBE_PASSED, 5000);
+        assert_int_equal(patience.state, i < 3 ? PATIENCE_PROMPT : PATIENCE_SLOW);
+        assert_true(patience_was_late(&patience, &lan));
+        assert_int_equal(patience_alone_ms(&patience, 2000), 7500);
+    }
+    answer(PROBE_PASSED, 29999);
+    assert_true(time_out(30000));
+    assert_int_equal(patience_alone_ms(&patience, 2000), 2000);
+}
+
+static void passes_in_time_end_slowness_at_half_the_interval(void **state)
+{
+    const struct probe_count online = {CHECK_ONLINE, 0};
+
+    (void)state;
+    patience.state = PATIENCE_SLOW;
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(patience_gap_ms(&patience, &online, 2000, &lan), 2000);
+        answer(PROBE_PASSED, 1);
+        answer(PROBE_PASSED, 1);
+        assert_int_equal(patience_gap_ms(&patience, &online, 2000, &lan), 1000);
+        answer(i == 0 ? PROBE_FAILED : PROBE_PASSED, i == 0 ? 1 : 3000);
+    }
+    for (int i = 0; i < 3; i++) {
+        assert_int_equal(patience.state, PATIENCE_SLOW);
+        answer(PROBE_PASSED, 1);
+    }
+    assert_int_equal(patience.state, PATIENCE_PROMPT);
+}
+
+static void only_the_defaults_hasten_a_return(void **state)
+{
+    const struct check_settings tuned = on_lan(KEYS("healthcheck.interval", "2"));
+    const struct probe_count rising = {CHECK_OFFLINE, 1};
+
+    (void)state;
+    assert_int_equal(patience_gap_ms(&patience, &rising, 2000, &lan), 1000);
+    assert_int_equal(patience_gap_ms(&patience, &(struct probe_count){CHECK_ONLINE, 1}, 2000, &lan),
+                     2000);
+    assert_int_equal(patience_gap_ms(&patience, &rising, 2000, &tuned), 2000);
+    check_settings_set_defaults(&lan, false);
+    assert_int_equal(patience_gap_ms(&patience, &rising, 10000, &lan), 10000);
+    for (int i = 0; i < 5; i++) {
+        assert_false(time_out(30000));
+    }
+    assert_int_equal(patience.state, PATIENCE_PROMPT);
+}
+
+#define TEST(NAME) cmocka_unit_test_setup(NAME, set_up)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(tuned_keys_keep_their_meaning),
+        TEST(the_load_stretches_the_interval),
+        TEST(a_hang_is_slow_after_8_s_and_offline_after_30_s),
+        TEST(only_misses_in_a_row_count_and_each_once),
+        TEST(late_answers_keep_a_target_slow_and_alone),
+        TEST(passes_in_time_end_slowness_at_half_the_interval),
+        TEST(only_the_defaults_hasten_a_return),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
