@@ -252,7 +252,7 @@ class Lbtraffic(Balancer):
             return next((node for node in self.nodes if members[node.name]["leads"]), None)
         return wait_for("a leader", find)
 
-    def spread(self) -> dict[Host | None, int]:
+    def spread(self, is_checked: bool = False) -> dict[Host | None, int]:
         """Creates FEW load balancers until every node holds one. Returns one for each node.
 
         A node that has returned takes no address back, so they are deleted first.
@@ -263,7 +263,7 @@ class Lbtraffic(Balancer):
             self.size = 0
             time.sleep(0.5)  # Until the former holders are silent.
             self.forget_neighbours()
-            self.fill_up(FEW)
+            self.fill_up(FEW, is_checked)
             held = {self.holder(number): number for number in range(1, FEW + 1)}
             return held if set(held) == set(self.nodes) else None
 
@@ -275,7 +275,8 @@ class Lbtraffic(Balancer):
         return wait_for("addresses on all nodes", attempt)
 
 
-def start_cluster(lab: Lab, n_nodes: int = len(NODES), failover_ms: int | None = None) -> Lbtraffic:
+def start_cluster(lab: Lab, n_nodes: int = len(NODES), failover_ms: int | None = None,
+                  is_checked: bool = False) -> Lbtraffic:
     """Nodes that serve FEW load balancers."""
     cluster = Lbtraffic(lab, n_nodes)
     if failover_ms:
@@ -283,5 +284,5 @@ def start_cluster(lab: Lab, n_nodes: int = len(NODES), failover_ms: int | None =
             "network", "set", "lan", f"traffic.failover_ms={failover_ms}")])
     for node in cluster.nodes:
         node.traffic.start()
-    cluster.spread()
+    cluster.spread(is_checked)
     return cluster

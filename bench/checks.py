@@ -7,7 +7,7 @@ import unittest.mock
 from collections.abc import Iterable
 
 from balancers import BACKENDS, PORT, RECORDS, Lan, Lbtraffic, listen_address, new_lab
-from lab import Lab, Process, wait_for
+from lab import Host, Lab, Process, wait_for
 from report import markdown
 from systems import NODES
 
@@ -41,10 +41,14 @@ def start_server(lan: Lan) -> pathlib.Path:
     return certificate
 
 
-def count_accepted(lan: Lan) -> int:
-    names, values = (line.split() for line in lan.server.run("cat", "/proc/net/snmp").splitlines()
+def read_tcp_counter(host: Host, name: str) -> int:
+    names, values = (line.split() for line in host.run("cat", "/proc/net/snmp").splitlines()
                      if line.startswith("Tcp:"))
-    return int(values[names.index("PassiveOpens")])
+    return int(values[names.index(name)])
+
+
+def count_accepted(lan: Lan) -> int:
+    return read_tcp_counter(lan.server, "PassiveOpens")
 
 
 def cpu_seconds(process: Process) -> float:

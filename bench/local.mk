@@ -5,7 +5,8 @@ EXTRA_DIST += bench/README.md bench/balancers.py bench/baseline.py bench/cells.p
 	bench/systems.py bench/traffic.py bench/traffic_baseline.py bench/traffic_failover.py \
 	bench/checks.py bench/https.py bench/direct.py bench/direct_costs.py bench/farms.py \
 	bench/direct_failover.py bench/routing.py bench/cluster.py bench/member.py \
-	bench/processes.py bench/waiting.py
+	bench/processes.py bench/waiting.py bench/backend_costs.py bench/backend_faults.py \
+	bench/pools.py
 
 bench_common = \
 	bench/load.h \
@@ -31,5 +32,5 @@ bench_stream_LDADD = $(base_libraries)
 bench_watch_SOURCES = bench/watch.c $(bench_common)
 bench_watch_LDADD = $(base_libraries)
 
-bench: $(bench_programs) $(bin_PROGRAMS) $(sbin_PROGRAMS)
+bench: $(bench_programs) $(bin_PROGRAMS) $(sbin_PROGRAMS) contrib/impair-link$(EXEEXT)
 .PHONY: bench

@@ -14,7 +14,7 @@ from collections.abc import Callable
 
 from balancers import (FEW, LISTEN, PROCESSORS, RECORDS, Balancer, Keepalived, Lan, Lbtraffic,
                        backends, listen_address, new_lab, start_cluster)
-from lab import Lab, Node, wait_for
+from lab import Lab, Node, Process, wait_for
 from report import markdown, median_with_spread, number
 from systems import BenchError
 
@@ -136,6 +136,12 @@ def count_held(node: Node) -> int:
     return int(counts[-1]) if counts else 0
 
 
+def peak_memory(process: Process) -> float:
+    """In MB."""
+    status = pathlib.Path(f"/proc/{process.pid}/status").read_text()
+    return int(status.split("VmHWM:")[1].split()[0]) / 1024
+
+
 class LoneNode:
     """One node with SIZE checked load balancers. Its lbtrafficd doesn't run yet."""
 
@@ -170,11 +176,10 @@ class LoneNode:
 
     def stop(self) -> float:
         """Returns the peak memory in MB."""
-        assert self.node.traffic.process
-        status = pathlib.Path(f"/proc/{self.node.traffic.process.pid}/status").read_text()
+        peak = peak_memory(self.node.traffic.running_process())
         self.node.traffic.stop(signal.SIGKILL)
         self.node.run(self.lan.lab.build / "lbtrafficd", "--cleanup")
-        return int(status.split("VmHWM:")[1].split()[0]) / 1024
+        return peak
 
 
 def measure_start(table: Table, lab_of: NewLab, restarts: int, turns: int) -> None:

@@ -2,6 +2,7 @@
 import os
 import pathlib
 import statistics
+import tempfile
 import time
 from collections.abc import Callable, Sequence
 from typing import TypeVar
@@ -82,18 +83,22 @@ def compare_starts(nodes: list[LoneNode], turns: int) -> list[list[str]]:
                      *in_turns(nodes, 5, restart))]
 
 
-def measure(directory: str, build: str, programs: str, turns: int) -> str:
-    """PROGRAMS is the folder of the baseline. Returns Markdown."""
-    baseline = pathlib.Path(directory, "baseline")
-    baseline.mkdir()
+def as_build(directory: str, build: str, programs: str) -> str:
+    """Returns a folder in DIRECTORY with the baseline's PROGRAMS, and the clients of BUILD."""
+    baseline = pathlib.Path(tempfile.mkdtemp(dir=directory))
     for name in ("lbstated", "lbtrafficd", "lbctl"):
         (baseline / name).symlink_to(pathlib.Path(programs, name))
     (baseline / "bench").symlink_to(pathlib.Path(build, "bench"))
+    return str(baseline)
 
+
+def measure(directory: str, build: str, programs: str, turns: int) -> str:
+    """PROGRAMS is the folder of the baseline. Returns Markdown."""
+    baseline = as_build(directory, build, programs)
     rows = [["", "lbstate", "baseline", "lbstate / baseline", "goal", "reached"]]
-    with new_lab(directory, build) as ours, new_lab(directory, str(baseline)) as theirs:
+    with new_lab(directory, build) as ours, new_lab(directory, baseline) as theirs:
         rows += compare_clusters([start_cluster(ours), start_cluster(theirs)], RATE_TURNS * turns)
-    with new_lab(directory, build) as ours, new_lab(directory, str(baseline)) as theirs:
+    with new_lab(directory, build) as ours, new_lab(directory, baseline) as theirs:
         rows += compare_starts([LoneNode(Lbtraffic(lab, 1)) for lab in (ours, theirs)],
                                RATE_TURNS * turns)
     commit = os.path.basename(programs).split("-")[0]

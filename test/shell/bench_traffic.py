@@ -1,6 +1,8 @@
 """The benchmark of the data plane notices wrong answers and moves, so that no figure hides them."""
+from backend_faults import Outcome, longest_gap, lowest_share
 from balancers import SUBNET, Lan, backends
 from lab import running_lab
+from pools import Client
 from systems import BenchError
 from traffic import count_moves
 
@@ -25,6 +27,22 @@ def test_moves_are_counted():
                        "10.1.0.1 dev eth0 FAILED\n"
                        "10.1.0.1 dev eth0 lladdr 02:00:00:00:00:0c STALE\n"
                        "10.1.0.1 dev eth0 lladdr 02:00:00:00:00:0b STALE\n") == 2
+
+
+def test_failed_and_delayed_clients_are_counted():
+    _, failed, soon, later = clients = [Client(10.1, 10.1, 0.001, "b1"), Client(10.2, 10.2, 5),
+                                        Client(10.9, 10.9, 1, "b1"), Client(11, 11, 1, "b2")]
+    outcome = Outcome(clients, faults=[10])
+    assert outcome.failed() == [failed]
+    assert outcome.delayed() == [soon, later]
+    assert outcome.delayed_later() == [later]
+
+
+def test_a_backend_without_clients_is_noticed():
+    names = ["b1", "b2", "b3"]
+    assert (lowest_share(names * 200, names), longest_gap(names * 200, names)) == (1 / 3, 2)
+    answers = names * 150 + ["b1", "b2"] * 75
+    assert (lowest_share(answers, names), longest_gap(answers, names)) == (1 / 6, 150)
 
 
 def test_wrong_answers_are_noticed(keep):
