@@ -106,12 +106,13 @@ groups:
 
       - alert: LbstateTrafficWarning
         expr: >
-          max without (instance, severity, listen_address, remedy)
+          max without (instance, severity, member, listen_address, remedy)
           (lbstate_traffic_problem{severity="warning"})
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Member {{ $labels.member }}: {{ $labels.cause }}. See `lbctl status`."
+          summary: >-
+            {{ with $labels.members }}On {{ . }}: {{ end }}{{ $labels.cause }}. See `lbctl status`.
 
       - alert: LbstateAddressesUnheld
         expr: max without (instance) (lbstate_traffic_unheld_addresses) > 0

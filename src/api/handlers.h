@@ -72,9 +72,10 @@ void handle_watch_get(struct api_call *call);
 void handle_internal_cluster_changes_get(struct api_call *call);
 void handle_internal_cluster_records_get(struct api_call *call);
 
-/* traffic/: reports.c, member.c, rebalance.c, roster.c, status.c */
+/* traffic/: reports.c, member.c, rebalance.c, roster.c, roster_health.c, status.c */
 void handle_traffic_lease_get(struct api_call *call);
 void handle_traffic_lease_post(struct api_call *call);
+void handle_traffic_health_get(struct api_call *call);
 void handle_traffic_health_post(struct api_call *call);
 void handle_traffic_member_get(struct api_call *call);
 void handle_traffic_rebalance_post(struct api_call *call);

@@ -5,13 +5,15 @@
 
 #define RPC_BACKENDS "backends"
 #define RPC_CHECK    "check"
-#define RPC_FLOWS    "flows" /* Only another lbtrafficd asks this. */
+#define RPC_FLOWS    "flows"  /* Only another lbtrafficd asks this. */
+#define RPC_HEALTH   "health" /* Only an lbstated asks this. */
 #define RPC_VISIT    "visit"
 
-#define RPCS_MAX      32    /* Open ones, at one lbstated or lbtrafficd. */
-#define FLOW_RPCS_MAX 32    /* Those for flows count apart. */
-#define RPC_POLL_MS   20000 /* lbstated ends a poll without RPCs after this time. */
-#define RPC_RETRY_MS  250   /* lbtrafficd's pause after a poll has failed. */
-#define RPC_ANSWER_MS 5500  /* From the delivery of an RPC to its answer. */
+#define RPCS_MAX        32    /* Open ones, at one lbstated or lbtrafficd. */
+#define FLOW_RPCS_MAX   32    /* Those for flows count apart. */
+#define HEALTH_RPCS_MAX 16    /* So do those for health. */
+#define RPC_POLL_MS     20000 /* lbstated ends a poll without RPCs after this time. */
+#define RPC_RETRY_MS    250   /* lbtrafficd's pause after a poll has failed. */
+#define RPC_ANSWER_MS   5500  /* From the delivery of an RPC to its answer. */
 
 #endif

@@ -1,9 +1,8 @@
 #include "records/traffic_summary.h"
 
 #include "records/frontend_stmt.h"
-#include "records/traffic_health.h"
+#include "records/traffic_offline.h"
 #include "records/traffic_records.h"
-#include "rules/health.h"
 #include "rules/mode.h"
 #include "rules/network.h"
 #include "store/schema.h"
@@ -32,16 +31,6 @@ static struct frontend_stmt list_addresses = {
                  " WHERE (h.stranded IS NOT 0) = ?2 LIMIT ?3",
                  3, 5}};
 
-static const struct db_stmt count_offline = {
-    "traffic_summary.count_offline",
-    "SELECT CAST(total(n_offline) AS INTEGER) FROM traffic_health WHERE network_id = ?", 1, 1};
-
-static const struct db_stmt list_offline = {
-    "traffic_summary.offline",
-    "SELECT CAST(listen_address AS TEXT) FROM traffic_health WHERE network_id = ? AND n_offline > 0"
-    " ORDER BY listen_address LIMIT ?",
-    2, 1};
-
 static int add_addresses(struct store_tx *tx, const struct network *network, bool are_unheld,
                          struct traffic_summary *summary, struct error *error)
 {
@@ -65,43 +54,15 @@ static int add_addresses(struct store_tx *tx, const struct network *network, boo
     return rv;
 }
 
-static int add_offline(struct store_tx *tx, const struct network *network,
-                       struct traffic_summary *summary, struct error *error)
-{
-    const struct db_value params[] = {db_integer(network->id), db_integer(TRAFFIC_LISTED_MAX)};
-    size_t *n = &summary->n_listed_offline;
-    struct db_rows rows;
-    int rv = db_query(tx->db, &list_offline, params, tx->arena, &rows, error);
-
-    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows && *n < TRAFFIC_LISTED_MAX; i++) {
-        const struct traffic_place place = {network->project_name, network->name,
-                                            rows.values[i].bytes.data};
-        struct traffic_health health = {0};
-
-        rv = store_health_get(tx, network->id, place.address, &health, error);
-        for (size_t j = 0; rv == ERROR_NONE && j < health.n_targets && *n < TRAFFIC_LISTED_MAX;
-             j++) {
-            if (health_target_has_failed(&health.targets[j])) {
-                summary->offline[(*n)++] = (struct traffic_listed_target){place, health.targets[j]};
-            }
-        }
-    }
-    return rv;
-}
-
-/* Adds all of NETWORK except the list of its held addresses. */
+/* Counts the addresses of NETWORK, and lists the unheld ones. */
 static int add_network(struct store_tx *tx, const struct network *network,
                        struct traffic_summary *summary, struct error *error)
 {
     const struct db_value id = db_integer(network->id);
     struct db_rows addresses;
-    struct db_rows offline;
     int rv =
         frontend_query(tx->db, tx->schema, &count_addresses, &id, tx->arena, &addresses, error);
 
-    if (rv == ERROR_NONE) {
-        rv = db_query(tx->db, &count_offline, &id, tx->arena, &offline, error);
-    }
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -111,17 +72,14 @@ static int add_network(struct store_tx *tx, const struct network *network,
         summary->n_routed += addresses.values[0].integer;
     }
     summary->n_unheld += addresses.values[1].integer;
-    summary->n_offline += offline.values[0].integer;
     if (addresses.values[1].integer > 0) {
         rv = add_addresses(tx, network, true, summary, error);
-    }
-    if (rv == ERROR_NONE && offline.values[0].integer > 0) {
-        rv = add_offline(tx, network, summary, error);
     }
     return rv;
 }
 
-static int add_networks(struct store_tx *tx, struct traffic_summary *summary, struct error *error)
+static int add_networks(struct store_tx *tx, const struct unstored_health *unstored,
+                        struct traffic_summary *summary, struct error *error)
 {
     const struct db_value type = db_integer(NETWORK_LAN);
     struct network *served;
@@ -150,6 +108,9 @@ static int add_networks(struct store_tx *tx, struct traffic_summary *summary, st
     for (size_t i = 0; rv == ERROR_NONE && i < n_served; i++) {
         rv = add_addresses(tx, &served[i], false, summary, error);
     }
+    if (rv == ERROR_NONE && summary->n_addresses > 0) {
+        rv = traffic_offline_read(tx, served, n_served, unstored, &summary->offline, error);
+    }
     return rv;
 }
 
@@ -164,5 +125,5 @@ int store_traffic_summarize(struct store_request *request, struct store_tx *tx, 
         return rv;
     }
     rv = traffic_members_count(tx, false, &r->summary.members, error);
-    return rv != ERROR_NONE ? rv : add_networks(tx, &r->summary, error);
+    return rv != ERROR_NONE ? rv : add_networks(tx, &r->unstored, &r->summary, error);
 }

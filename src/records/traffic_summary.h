@@ -5,6 +5,7 @@
 
 #include "entity/traffic.h"
 #include "records/traffic_members.h"
+#include "rules/traffic_body.h"
 
 #define TRAFFIC_LISTED_MAX 100 /* Items of each list. */
 
@@ -30,11 +31,28 @@ struct traffic_listed_target {
     struct traffic_target target;
 };
 
+/* The offline targets that have the same address. */
+struct traffic_offline_host {
+    struct traffic_listed_target first; /* The one that has been offline longest. */
+    int64_t n_targets;
+    int64_t n_load_balancers;
+    int64_t n_ports; /* Different protocols and ports. */
+};
+
+/* A target with another role doesn't count as offline here. */
+struct traffic_offline {
+    int64_t n_targets;
+    int64_t n_hosts;
+    struct traffic_listed_target targets[TRAFFIC_LISTED_MAX];
+    size_t n_listed_targets;
+    struct traffic_offline_host hosts[TRAFFIC_LISTED_MAX]; /* Most load balancers first. */
+    size_t n_listed_hosts;
+};
+
 struct traffic_summary {
     struct traffic_members members; /* Their counts leave stranded addresses out. */
     int64_t n_addresses;            /* Of served records. */
     int64_t n_unheld;               /* Without a holder, or stranded. */
-    int64_t n_offline;              /* Targets, without those that have another role. */
 
     /* The served networks with traffic.announce=bgp, and how many addresses they have. */
     const struct network **routed_networks;
@@ -43,14 +61,14 @@ struct traffic_summary {
 
     struct traffic_listed_address addresses[TRAFFIC_LISTED_MAX]; /* Unheld ones first. */
     size_t n_listed_addresses;
-    struct traffic_listed_target offline[TRAFFIC_LISTED_MAX];
-    size_t n_listed_offline;
+    struct traffic_offline offline;
 };
 
 struct store_summary_request {
     struct store_request base;
-    int64_t own_id;                 /* Input. */
-    struct traffic_summary summary; /* Output; its texts are in base.arena. */
+    int64_t own_id;                  /* Input. */
+    struct unstored_health unstored; /* Input. It replaces the stored health of its addresses. */
+    struct traffic_summary summary;  /* Output; its texts are in base.arena. */
 };
 
 /* For store_request.run of a read. Before SCHEMA_WITH_TRAFFIC there are only members. Errors are those

@@ -1,6 +1,7 @@
 #include "rules/closed_ports.h"
 
 #include <stdio.h>
+#include <string.h>
 
 const char *closed_port_describe(const struct closed_port *port,
                                  char ret_cause[CLOSED_PORT_TEXT_SIZE])
@@ -24,4 +25,10 @@ const char *closed_port_describe(const struct closed_port *port,
     snprintf(ret_cause, CLOSED_PORT_TEXT_SIZE, "Port %s/%u has no usable backend: %s",
              port->is_udp ? "udp" : "tcp", port->number, why);
     return remedy;
+}
+
+bool closed_port_is_unreached(const char *cause)
+{
+    return strstr(cause, CLOSED_PORT_UNREACHED_START) == cause &&
+           strstr(cause, CLOSED_PORT_UNREACHED_END) != NULL;
 }

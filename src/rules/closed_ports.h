@@ -21,4 +21,11 @@ struct closed_port {
 const char *closed_port_describe(const struct closed_port *port,
                                  char ret_cause[CLOSED_PORT_TEXT_SIZE]);
 
+/* The cause of a finding of the topic `backends` is these words, with the name of a port between them.
+ * A lease has no code for it, because a leader of release 0.3.0 refuses new members. */
+#define CLOSED_PORT_UNREACHED_START "No backend of "
+#define CLOSED_PORT_UNREACHED_END   " passes the node's health checks"
+
+bool closed_port_is_unreached(const char *cause);
+
 #endif

@@ -202,6 +202,7 @@ static int read_report(json_t *json, struct arena *arena, struct health_report *
         return rv;
     }
     ip_format(&ip, address);
+    report->standby_for = json_integer_value(json_object_get(json, "standby_for"));
     report->project = arena_strdup(arena, project);
     report->network = arena_strdup(arena, network);
     report->health.listen_address = arena_strdup(arena, address);
@@ -212,15 +213,16 @@ static int read_report(json_t *json, struct arena *arena, struct health_report *
     return check_targets(&report->health, error);
 }
 
-static int read_reports(json_t *array, struct arena *arena, struct health_report **ret_reports,
-                        size_t *ret_n_reports, struct error *error)
+static int read_reports(json_t *array, size_t n_max, struct arena *arena,
+                        struct health_report **ret_reports, size_t *ret_n_reports,
+                        struct error *error)
 {
     size_t n = json_array_size(array);
     struct health_report *reports;
 
-    if (!json_is_array(array) || n > HEALTH_REPORTS_MAX) {
-        return error_set(error, ERROR_INVALID, "reports: expected an array of at most %d items",
-                         HEALTH_REPORTS_MAX);
+    if (!json_is_array(array) || n > n_max) {
+        return error_set(error, ERROR_INVALID, "reports: expected an array of at most %zu items",
+                         n_max);
     }
     reports = arena_calloc(arena, n + 1, sizeof *reports);
     if (reports == NULL) {
@@ -244,11 +246,19 @@ int traffic_body_reports(const char *text, size_t size, struct arena *arena,
     int rv = parse(text, size, &json, error);
 
     if (rv == ERROR_NONE) {
-        rv = read_reports(json_object_get(json, "reports"), arena, ret_reports, ret_n_reports,
-                          error);
+        rv = read_reports(json_object_get(json, "reports"), HEALTH_REPORTS_MAX, arena, ret_reports,
+                          ret_n_reports, error);
         json_decref(json);
     }
     return rv;
+}
+
+int traffic_body_unstored(json_t *answer, struct arena *arena, struct unstored_health *ret_unstored,
+                          bool *ret_is_complete, struct error *error)
+{
+    *ret_is_complete = json_is_true(json_object_get(answer, "complete"));
+    return read_reports(json_object_get(answer, "reports"), SIZE_MAX, arena, &ret_unstored->reports,
+                        &ret_unstored->n_reports, error);
 }
 
 const char *lease_neighbours_name(enum lease_neighbours neighbours)

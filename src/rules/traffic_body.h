@@ -11,6 +11,8 @@
 
 #define HEALTH_REPORTS_MAX 1000
 
+struct json_t;
+
 struct lease {
     struct lease_body body;   /* Its links are sorted by name. */
     struct ip_subnet *routes; /* Those of BODY, parsed. */
@@ -32,6 +34,15 @@ struct health_report {
     const char *project;
     const char *network;
     struct traffic_health health; /* With its canonical listen address. */
+    /* Only in an answer to the RPC `health`. Not 0: the sender probes beside that holder, as nodes
+     * behind BGP do. */
+    int64_t standby_for;
+};
+
+/* What probes have found, and the store lacks. */
+struct unstored_health {
+    struct health_report *reports;
+    size_t n_reports;
 };
 
 MUST_CHECK int traffic_body_lease(const char *text, size_t size, struct arena *arena,
@@ -40,6 +51,11 @@ MUST_CHECK int traffic_body_lease(const char *text, size_t size, struct arena *a
 MUST_CHECK int traffic_body_reports(const char *text, size_t size, struct arena *arena,
                                     struct health_report **ret_reports, size_t *ret_n_reports,
                                     struct error *error);
+
+/* Reads an answer to the RPC `health`, which may be NULL. *RET_IS_COMPLETE: all reports fit into it. */
+MUST_CHECK int traffic_body_unstored(struct json_t *answer, struct arena *arena,
+                                     struct unstored_health *ret_unstored, bool *ret_is_complete,
+                                     struct error *error);
 
 /* True: LEASE has a finding of the severity unfit that concerns ADDRESS, or says that no router learns
  * of ADDRESS. */

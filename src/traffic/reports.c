@@ -89,6 +89,16 @@ uint64_t reports_write_lease(struct vips *vips, const char *phase, struct buffer
     return left_ms;
 }
 
+static void write_report(struct json_writer *w, const struct vip *vip,
+                         const struct catalog_record *record, bool with_causes)
+{
+    json_write_member(w, "project", record->project);
+    json_write_member(w, "network", record->network);
+    write_address(w, "name", vip);
+    json_write_key(w, "record");
+    health_write(vip->health, record, with_causes, w);
+}
+
 void reports_write_health(struct vips *vips, struct queue *sent, struct buffer *body)
 {
     struct json_writer w;
@@ -104,14 +114,34 @@ void reports_write_health(struct vips *vips, struct queue *sent, struct buffer *
         const struct catalog_record *record = catalog_find(&vips->catalog, &vip->address, NULL);
 
         json_write_object_begin(&w);
-        json_write_member(&w, "project", record->project);
-        json_write_member(&w, "network", record->network);
-        write_address(&w, "name", vip);
-        json_write_key(&w, "record");
-        health_write(vip->health, record, vips->reports_causes, &w);
+        write_report(&w, vip, record, vips->reports_causes);
         json_write_object_end(&w);
         queue_push(sent, &vip->in_reports);
     }
     json_write_array_end(&w);
     json_write_object_end(&w);
+}
+
+void reports_write_unstored(const struct vips *vips, struct json_writer *w)
+{
+    const struct vip *vip = vips_next(vips, NULL);
+
+    json_write_key(w, "reports");
+    json_write_array_begin(w);
+    for (; vip != NULL && w->buffer->size < REPORTS_UNSTORED_SIZE; vip = vips_next(vips, vip)) {
+        const struct catalog_record *record = catalog_find(&vips->catalog, &vip->address, NULL);
+
+        if (record == NULL || vip->health == NULL || vip->health->prober == NULL ||
+            vip->health->version != record->version || !health_differs(vip->health, record, true)) {
+            continue;
+        }
+        json_write_object_begin(w);
+        write_report(w, vip, record, true);
+        if (!vip->is_assigned && !vip_stands_in(vip)) {
+            json_write_integer_member(w, "standby_for", (int64_t)record->holder);
+        }
+        json_write_object_end(w);
+    }
+    json_write_array_end(w);
+    json_write_bool_member(w, "complete", vip == NULL);
 }

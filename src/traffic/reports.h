@@ -14,11 +14,18 @@
 /* A batch ends with the report that passes this size, so that a body stays under 1 MiB. */
 #define REPORTS_BATCH_SIZE ((size_t)256 * 1024)
 
+/* The answer to RPC_HEALTH ends in the same way. */
+#define REPORTS_UNSTORED_SIZE ((size_t)640 * 1024)
+
 /* Writes a lease, and clears vips->has_news. Returns what liveness_write() does. */
 uint64_t reports_write_lease(struct vips *vips, const char *phase, struct buffer *body);
 
 /* Writes a batch of the first vips->reports, and moves them to SENT. A VIP leaves SENT when it
  * changes, and returns to vips->reports if its health still differs. */
 void reports_write_health(struct vips *vips, struct queue *sent, struct buffer *body);
+
+/* Writes the members of the answer to RPC_HEALTH: a report for each address whose probes on this node
+ * differ from the stored health. VIPS needn't be settled. */
+void reports_write_unstored(const struct vips *vips, struct json_writer *w);
 
 #endif

@@ -5,6 +5,7 @@
 #include "base/traffic_rpc.h"
 #include "traffic/kernel/tally.h"
 #include "traffic/ondemand/ondemand_check.h"
+#include "traffic/reports.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -190,7 +191,7 @@ static const char *text_of(const json_t *object, const char *key)
 static void begin(struct rpcs *rpcs, const json_t *item)
 {
     const char *question = text_of(item, "question");
-    bool is_full = rpcs->n_open == RPCS_MAX + FLOW_RPCS_MAX;
+    bool is_full = rpcs->n_open == RPCS_MAX + FLOW_RPCS_MAX + HEALTH_RPCS_MAX;
     struct rpc *rpc = is_full ? NULL : calloc(1, sizeof *rpc);
 
     if (rpc == NULL) {
@@ -210,6 +211,9 @@ static void begin(struct rpcs *rpcs, const json_t *item)
             .data = rpc,
             .done = on_flows_written};
         conn_sync_ask(rpcs->conn_sync, &rpc->flows);
+    } else if (strcmp(question, RPC_HEALTH) == 0) {
+        reports_write_unstored(rpcs->vips, &rpc->writer);
+        finish(rpc);
     } else if (!ip_parse(text_of(item, "address"), &rpc->address)) {
         refuse(rpc, "The inquiry has no address");
     } else if (strcmp(question, RPC_BACKENDS) == 0) {

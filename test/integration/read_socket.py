@@ -24,7 +24,8 @@ REFUSED = [("GET", "/internal/sql?database=global"), ("GET", "/internal/export")
            ("POST", "/2.0/projects"), ("POST", "/2.0/transactions"),
            ("POST", INQUIRY + "/check"), ("POST", INQUIRY + "/visit"),
            ("POST", "/internal/traffic/inquiries"), ("POST", "/internal/traffic/answers"),
-           ("GET", "/internal/traffic/lease"), ("GET", "/internal/traffic/members")]
+           ("GET", "/internal/traffic/lease"), ("GET", "/internal/traffic/members"),
+           ("GET", "/internal/traffic/health")]
 # What a member sends with a request that it relays.
 AS_MEMBER = {"Lbstate-Request-Id": "a-1", "Lbstate-Request-Fresh": "1"}
 

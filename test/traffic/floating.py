@@ -188,10 +188,11 @@ def await_findings(site, expected, meanwhile=lambda: None):
     """EXPECTED maps the node and address of each finding about the passage to words of it."""
     def attempt():
         meanwhile()
-        found = {(problem["member"], place["listen_address"]):
+        found = {(member, place["listen_address"]):
                  f"{problem['severity']}: {problem['cause']}. {problem['remedy']}"
                  for problem in site.node.request("GET", "/internal/traffic/status")["problems"]
-                 if problem["topic"] == "passage" for place in problem["places"]}
+                 if problem["topic"] == "passage" for place in problem["places"]
+                 for member in problem["members"]}
         if found.keys() != {(node.name, address) for node, address in expected} or not all(
                 words in found[node.name, address] for (node, address), words in expected.items()):
             raise Failure(str(found))

@@ -36,10 +36,11 @@ def cluster(keep_for_test):
 
 def findings(node):
     """Maps (member, address) to the severity and the texts of each finding about the passage."""
-    return {(problem["member"], place["listen_address"]):
+    return {(member, place["listen_address"]):
             f"{problem['severity']}: {problem['cause']}. {problem['remedy']}"
             for problem in node.request("GET", "/internal/traffic/status")["problems"]
-            if problem["topic"] == "passage" for place in problem["places"]}
+            if problem["topic"] == "passage" for place in problem["places"]
+            for member in problem["members"]}
 
 
 def await_findings(node, expected):

@@ -4,7 +4,7 @@ import signal
 
 import pytest
 
-from fixture import CHECKED, COMMAND_PAUSE_S, backend, running_site
+from fixture import CHECKED, COMMAND_PAUSE_S, await_text, backend, running_site
 from lab import Failure, wait_for
 from peers import Server, await_outcomes
 
@@ -69,6 +69,28 @@ def test_port_needs_a_usable_backend(site):
     await_verdict(site.node, "served")
 
 
+def test_wrong_port_is_one_problem(site):
+    addresses = [site.create(site.backends[:2], target_port="9002", config=CHECKED)
+                 for _ in site.nodes]
+
+    def attempt():
+        status = await_verdict(site.node, "unserved")
+        unfit = [finding for member in status["members"]
+                 for finding in (member.get("lease") or {}).get("findings", [])
+                 if finding["severity"] == "unfit"]
+        found = [(each["cause"], each["addresses"]) for each in status["problems"]]
+        if len(unfit) != len(site.nodes) * len(addresses) or found != [
+                ("Port tcp/80 has no usable backend: all are offline", len(addresses))]:
+            raise Failure(str(status))
+        return True
+    wait_for("one problem, although each node is unfit for each address", attempt, COMMAND_PAUSE_S)
+
+
+def await_offline(node, count, *words):
+    await_text(f"the status of {node}", lambda: check(node).stdout,
+               f"\nOffline backends: {count}\n", *words)
+
+
 def lose_majority(site, address):
     """Leaves only the lbstated of the holder of ADDRESS, and returns that node."""
     def own_holder(node):
@@ -107,17 +129,26 @@ def test_verdict_needs_no_majority(site):
         status = await_verdict(holder, "served", "reaches 1 of 3 members")
         assert status["own_view"] and status["unheld_addresses"] == 0, status
     await_error(holder, "port", address, "has no usable backend: all are offline")
+    dead = f"lan {address} -> {b1.ipv4} "
+    await_offline(holder, "2 on 1 host", dead, "/9001 and 1 more port since")
+    await_text("the metrics", lambda: holder.lbctl("query", "--raw", "/1.0/metrics"),
+               f'lbstate_traffic_host_offline{{target_address="{b1.ipv4}"}} 1')
     with Server(b1, 9001):
         await_verdict(holder, "served")
+        await_offline(holder, 0)
 
         # Another member knows the holder only from the link.
         holder.store.stop(signal.SIGKILL)
         witness = next(node for node in site.nodes if node is not holder)
         witness.store.start()
         await_verdict(witness, "served", f"{holder.name} answers on the link")
+        await_offline(witness, "unknown", f"what the checks of {holder.name} find now")
         holder.traffic.stop(signal.SIGKILL)
         status = await_verdict(witness, "served", f"stands in for the holder, {holder.name}")
         assert status["unheld_addresses"] == 0, status
+        await_offline(witness, 0)
+    await_offline(witness, "2 on 1 host", dead)
+    with Server(b1, 9001):
         witness.traffic.stop(signal.SIGKILL)
         status = await_verdict(witness, "unknown", "It is unknown whether the holder")
         assert (status["unheld_addresses"], status["unknown_addresses"]) == (0, 1), status

@@ -17,9 +17,10 @@ def statuses(member):
 
 
 def copy_warnings(member):
-    return {problem["member"]: problem["cause"].split(":")[0]
+    return {name: problem["cause"].split(":")[0]
             for problem in member.get("/internal/traffic/status")["problems"]
-            if (problem["topic"], problem["severity"]) == ("copy", "warning")}
+            if (problem["topic"], problem["severity"]) == ("copy", "warning")
+            for name in problem["members"]}
 
 
 def restart_with_damage(cluster, damaged):

@@ -252,6 +252,88 @@ def test_an_evacuated_member_that_serves(keep_for_test):
         node.stop()
 
 
+def test_members_share_the_problem_of_one_cause(keep_for_test):
+    def await_problems(*expected):
+        def attempt():
+            found = [(each["severity"], each["cause"], each["member"], each["members"],
+                      each["addresses"])
+                     for each in n1.call("GET", "/internal/traffic/status")["problems"]]
+            if found != list(expected):
+                raise Failure(str(found))
+            return True
+        wait_for(f"the problems {expected}", attempt)
+
+    n1, n2 = keep_for_test(running_cluster(CURRENT, CURRENT)).members
+    addresses = [address(i) for i in range(15)]
+    write(n1, "POST", "/1.0/networks", LAN)
+    write(n1, "POST", "/2.0/transactions", {"operations": [
+        {"op": "create", "kind": "forward", "network": "lan", "record": {"listen_address": each}}
+        for each in addresses]})
+    second = Node(n2)
+    await_verdict(n1, "served")
+    first = Node(n1, phase="stopping")  # So it takes no address.
+
+    step("an address counts once")
+    for node in first, second:
+        node.set(findings=[finding("warning", each) for each in addresses])
+    await_problems(("warning", "It is broken", "n1", ["n1", "n2"], 15))
+    wait_for("the text", lambda: "and 12 more on n1, n2: It is broken.\n" in check(n1).stdout)
+    wait_for("the metric", lambda: any(line.endswith(',members="n1,n2"} 15')
+                                       for line in metrics(n1, "lbstate_traffic_problem")))
+
+    step("another member joins the holder's error, but only for the same address")
+    second.set(findings=[finding("unfit")])
+    first.set(findings=[finding("unfit"), finding("unfit", address(1))])
+    await_problems(("error", "It is broken", "n2", ["n2", "n1"], 1),
+                   ("warning", "It is broken", "n1", ["n1"], 1))
+
+    step("failing checks are a problem of their own only while no port is closed")
+    unreached = "No backend of port tcp/80 passes the node's health checks"
+    failing = finding("unfit", cause=unreached) | {"topic": "backends"}
+    first.set(findings=[failing])
+    second.set(findings=[failing])
+    await_problems(("error", unreached, "n2", ["n2", "n1"], 1))
+    first.set(findings=[failing | {"cause": "No route"}])
+    second.set(findings=[failing, finding("unserved", cause="Closed") | {"topic": "port"}])
+    await_problems(("error", "Closed", "n2", ["n2"], 1), ("warning", "No route", "n1", ["n1"], 1))
+    for node in first, second:
+        node.stop()
+
+
+def test_each_dead_host_is_named_once(keep_for_test):
+    def target(host, port=8080, since=1798222646, **fields):
+        return {"address": f"10.0.0.{host}", "protocol": "tcp", "port": port, "last_port": port,
+                "status": "offline", "reason": "Timeout", "since": since} | fields
+
+    member, = keep_for_test(running_cluster(CURRENT)).members
+    write(member, "POST", "/1.0/networks", LAN)
+    node = Node(member)
+    for part in range(510), range(510, 1020):
+        write(member, "POST", "/2.0/transactions", {"operations": [
+            {"op": "create", "kind": "load-balancer", "network": "lan",
+             "record": {"listen_address": address(i)}} for i in part]})
+    await_verdict(member, "served")
+    reports = [{"project": "default", "network": "lan", "name": address(i), "record": {
+        "targets": [target(4 if i < 900 else 5), target(6, status="online"),
+                    target(8, other_role=True)]}} for i in range(1020)]
+    reports[1000]["record"]["targets"] += [target(5, 53, 1798222600), target(7)]
+    for part in reports[:510], reports[510:]:
+        wait_for("the reports", lambda: [member.call("POST", HEALTH, {"reports": part})])
+    expected = f"""
+Offline backends: 1022 on 3 hosts
+  900 load balancers -> 10.0.0.4 tcp/8080 since 2026-12-25 18:17:26 UTC: Timeout
+  120 load balancers -> 10.0.0.5 tcp/53 and 1 more port since 2026-12-25 18:16:40 UTC: Timeout
+  lan {address(1000)} -> 10.0.0.7 tcp/8080 since 2026-12-25 18:17:26 UTC: Timeout
+"""
+    wait_for("the hosts", lambda: member.lbctl("status", "--timeout", "100").endswith(expected))
+    status = member.get("/internal/traffic/status")
+    assert [each["targets"] for each in status["offline_by_host"]] == [900, 121, 1], status
+    assert len(status["offline"]) == 100
+    wait_for("the metrics", lambda: metrics(member, "lbstate_traffic_host_offline") == [
+        f'{{target_address="10.0.0.{host}"}} {n}' for host, n in ((4, 900), (5, 120), (7, 1))])
+    node.stop()
+
+
 def test_a_server_without_served_records_needs_no_lbtrafficd(member):
     assert await_verdict(member, "served")["problems"] == []
 

@@ -98,7 +98,7 @@ static void check_holder(struct problem_search *search, const struct search_node
 
         if (keeps(holder, holding)) {
             last = warn(search, holder, holding->place.address);
-            problem_add_place(last, &holding->place);
+            search_add_place(search, last, &holding->place);
             n_explained++;
         }
     }

@@ -1,15 +1,15 @@
 #include "api/traffic/problem_list.h"
 
-bool problem_list_add(struct problem_list *list, const struct traffic_problem *key,
-                      struct arena *arena, struct traffic_problem **ret_problem)
+#include <assert.h>
+
+bool problem_list_add(struct problem_list *list, const char *topic, const char *cause,
+                      const char *remedy, struct arena *arena, struct traffic_problem **ret_problem)
 {
     struct traffic_problem *problem;
-    const char *cause;
 
     for (size_t i = 0; i < list->n_listed; i++) {
         problem = list->listed[i];
-        if (strcmp(problem->member, key->member) == 0 && strcmp(problem->cause, key->cause) == 0 &&
-            strcmp(problem->remedy, key->remedy) == 0) {
+        if (strcmp(problem->cause, cause) == 0 && strcmp(problem->remedy, remedy) == 0) {
             *ret_problem = problem;
             return true;
         }
@@ -20,25 +20,30 @@ bool problem_list_add(struct problem_list *list, const struct traffic_problem *k
         return true;
     }
     problem = arena_alloc(arena, sizeof *problem);
-    cause = arena_strdup(arena, key->cause);
+    cause = arena_strdup(arena, cause);
     if (problem == NULL || cause == NULL) {
         return false;
     }
-    *problem = *key;
-    problem->cause = cause;
+    *problem = (struct traffic_problem){.topic = topic, .cause = cause, .remedy = remedy};
     list->listed[list->n_listed++] = problem;
     *ret_problem = problem;
     return true;
 }
 
-void problem_add_place(struct traffic_problem *problem, const struct traffic_place *place)
+void problem_add_member(struct traffic_problem *problem, const char *name)
 {
-    if (problem != NULL) {
-        problem->n_addresses++;
-        if (problem->n_places < PROBLEM_PLACES_MAX) {
-            problem->places[problem->n_places++] = *place;
+    for (size_t i = 0; i < problem->n_members; i++) {
+        if (strcmp(problem->members[i], name) == 0) {
+            return;
         }
     }
+    assert(problem->n_members < MEMBERS_MAX);
+    problem->members[problem->n_members++] = name;
+}
+
+const char *problem_first_member(const struct traffic_problem *problem)
+{
+    return problem->n_members > 0 ? problem->members[0] : "";
 }
 
 const char *problem_severity_name(enum problem_severity severity)
@@ -54,7 +59,13 @@ static void write_problem(struct json_writer *w, enum problem_severity severity,
     json_write_object_begin(w);
     json_write_member(w, "severity", problem_severity_name(severity));
     json_write_member(w, "topic", problem->topic);
-    json_write_member(w, "member", problem->member);
+    json_write_member(w, "member", problem_first_member(problem));
+    json_write_key(w, "members");
+    json_write_array_begin(w);
+    for (size_t i = 0; i < problem->n_members; i++) {
+        json_write_string(w, problem->members[i]);
+    }
+    json_write_array_end(w);
     json_write_integer_member(w, "addresses", problem->n_addresses);
     json_write_key(w, "places");
     json_write_array_begin(w);

@@ -17,12 +17,13 @@ enum problem_severity {
 
 #define PROBLEM_SEVERITIES (PROBLEM_WARNING + 1)
 
-/* Addresses that have the same cause on the same member share one. */
+/* All addresses and members that have the same cause share one. */
 struct traffic_problem {
     const char *topic;
-    const char *member; /* "": it concerns no single member. */
-    const char *cause;  /* Each is a sentence without its period. */
+    const char *cause; /* Each is a sentence without its period. */
     const char *remedy;
+    const char *members[MEMBERS_MAX]; /* Those on which it was found; maybe none. */
+    size_t n_members;
     int64_t n_addresses;
     struct traffic_place places[PROBLEM_PLACES_MAX]; /* The first of them. */
     size_t n_places;
@@ -40,14 +41,17 @@ struct traffic_problems {
     int64_t n_unknown; /* Addresses of whose holder nothing is known. */
 };
 
-/* Gets the problem of LIST that has the member, cause and remedy of KEY, or adds a copy of KEY in
- * ARENA. Of the texts it copies only the cause. *RET_PROBLEM is NULL if LIST is full. False: out of
- * memory. */
-MUST_CHECK bool problem_list_add(struct problem_list *list, const struct traffic_problem *key,
-                                 struct arena *arena, struct traffic_problem **ret_problem);
+/* Gets the problem of LIST that has CAUSE and REMEDY, or adds one in ARENA. Of the texts it copies
+ * only the cause. *RET_PROBLEM is NULL if LIST is full. False: out of memory. */
+MUST_CHECK bool problem_list_add(struct problem_list *list, const char *topic, const char *cause,
+                                 const char *remedy, struct arena *arena,
+                                 struct traffic_problem **ret_problem);
 
-/* PROBLEM may be NULL. */
-void problem_add_place(struct traffic_problem *problem, const struct traffic_place *place);
+/* Does nothing if PROBLEM has the member NAME, which is borrowed. */
+void problem_add_member(struct traffic_problem *problem, const char *name);
+
+/* "": PROBLEM concerns no member. */
+const char *problem_first_member(const struct traffic_problem *problem);
 
 /* Writes the members "verdict", "problems" and "omitted_problems". */
 void problems_write(struct json_writer *w, const struct traffic_problems *problems);

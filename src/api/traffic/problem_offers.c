@@ -90,19 +90,6 @@ static bool gets_clients(const struct offerers *offerers, size_t index)
     return offerers->best != OFFER_NONE && offerers->ranks[index] == offerers->best;
 }
 
-static bool has_topic(const struct search_node *node, const struct lease_finding *finding)
-{
-    for (size_t i = 0; node != NULL && node->is_running && i < node->body->n_findings; i++) {
-        const struct lease_finding *other = &node->body->findings[i];
-
-        if (other->topic == finding->topic && strcmp(other->address, finding->address) == 0 &&
-            strcmp(other->cause, finding->cause) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* All nodes probe, so they would repeat what the holder says of the backends. */
 void problem_offers_add_finding(struct problem_search *search, const struct search_node *node,
                                 const struct lease_finding *finding,
@@ -112,7 +99,7 @@ void problem_offers_add_finding(struct problem_search *search, const struct sear
     bool fails;
 
     survey(search, routed, &offerers);
-    if (node != offerers.holder && has_topic(offerers.holder, finding) &&
+    if (node != offerers.holder && search_has_finding(offerers.holder, finding) &&
         gets_clients(&offerers, (size_t)(offerers.holder - search->nodes))) {
         return;
     }
@@ -120,10 +107,11 @@ void problem_offers_add_finding(struct problem_search *search, const struct sear
     fails = finding->severity != FINDING_WARNING &&
             (finding->topic != FINDING_BACKENDS || node == offerers.holder) &&
             gets_clients(&offerers, (size_t)(node - search->nodes));
-    problem_add_place(search_add(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING,
-                                 finding_topic_name(finding->topic), node, finding->cause,
-                                 finding->remedy),
-                      &routed->holding.place);
+    search_add_place(search,
+                     search_add(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING,
+                                finding_topic_name(finding->topic), node, finding->cause,
+                                finding->remedy),
+                     &routed->holding.place);
 }
 
 /* The texts of one member's problem, which usually concerns many addresses. */
@@ -146,8 +134,9 @@ static void check_member(struct problem_search *search, const struct offerers *o
             words->cause =
                 search_say(search, "%s doesn't announce the address: %s", node->name, route->fault);
         }
-        problem_add_place(
-            search_add(search, PROBLEM_WARNING, TOPIC, node, words->cause, route->remedy), place);
+        search_add_place(
+            search, search_add(search, PROBLEM_WARNING, TOPIC, node, words->cause, route->remedy),
+            place);
     }
     for (size_t i = 0;
          !routed->is_direct && gets_clients(offerers, index) && i < node->body->n_findings; i++) {
@@ -157,9 +146,10 @@ static void check_member(struct problem_search *search, const struct offerers *o
             break; /* Those that concern all addresses come first. */
         }
         if (finding->severity != FINDING_WARNING) {
-            problem_add_place(search_add(search, PROBLEM_ERROR, finding_topic_name(finding->topic),
-                                         node, finding->cause, finding->remedy),
-                              place);
+            search_add_place(search,
+                             search_add(search, PROBLEM_ERROR, finding_topic_name(finding->topic),
+                                        node, finding->cause, finding->remedy),
+                             place);
         }
     }
 }
@@ -233,17 +223,19 @@ static void check_address(struct problem_search *search, const struct routed_add
         check_member(search, &offerers, i, routed, &words[i]);
     }
     if (offerers.best == OFFER_NONE) {
-        problem_add_place(explain_no_offer(search, &offerers), place);
+        search_add_place(search, explain_no_offer(search, &offerers), place);
     } else if (is_out_of_sight(search, &offerers, routed)) {
-        problem_add_place(
+        search_add_place(
+            search,
             explain_out_of_sight(search, offerers.holder, &words[offerers.holder - search->nodes]),
             place);
     } else if (offerers.best == OFFER_STANDBY && !search->request->is_own_view &&
                offerers.holder != offerers.unknown) {
-        problem_add_place(search_add(search, PROBLEM_WARNING, TOPIC, NULL,
-                                     "Only standbys offer the address, so the router chooses",
-                                     "See the other problems. A leader will name another holder"),
-                          place);
+        search_add_place(search,
+                         search_add(search, PROBLEM_WARNING, TOPIC, NULL,
+                                    "Only standbys offer the address, so the router chooses",
+                                    "See the other problems. A leader will name another holder"),
+                         place);
     }
 }
 

@@ -2,6 +2,7 @@
 
 #include "rules/assignment.h"
 
+#include <stdio.h>
 #include <sys/param.h>
 
 /* -- The lists ------------------------------------------------------------- */
@@ -29,17 +30,50 @@ struct traffic_problem *search_add(struct problem_search *search, enum problem_s
                                    const char *topic, const struct search_node *node,
                                    const char *cause, const char *remedy)
 {
-    const struct traffic_problem key = {.topic = topic,
-                                        .member = node == NULL ? "" : node->stored->name,
-                                        .cause = cause,
-                                        .remedy = remedy};
     struct traffic_problem *problem = NULL;
 
-    if (!problem_list_add(&search->request->problems.lists[severity], &key, search->tx->arena,
-                          &problem)) {
+    if (!problem_list_add(&search->request->problems.lists[severity], topic, cause, remedy,
+                          search->tx->arena, &problem)) {
         search_lack_memory(search);
     }
+    if (problem != NULL && node != NULL) {
+        problem_add_member(problem, node->stored->name);
+    }
     return problem;
+}
+
+/* An entry of problem_search.counted. */
+struct counted_place {
+    struct hash_entry entry;
+    struct counted_key {
+        const struct traffic_problem *problem;
+        char address[IP_TEXT_SIZE];
+    } key;
+};
+
+void search_add_place(struct problem_search *search, struct traffic_problem *problem,
+                      const struct traffic_place *place)
+{
+    struct counted_place *counted;
+    struct counted_key key;
+
+    memset(&key, 0, sizeof key);
+    key.problem = problem;
+    snprintf(key.address, sizeof key.address, "%s", place->address);
+    if (problem == NULL || hash_table_find(&search->counted, &key, sizeof key) != NULL) {
+        return;
+    }
+    counted = arena_alloc(search->tx->arena, sizeof *counted);
+    if (counted == NULL) {
+        search_lack_memory(search);
+        return;
+    }
+    memcpy(&counted->key, &key, sizeof key);
+    hash_table_add(&search->counted, &counted->entry, &counted->key, sizeof key);
+    problem->n_addresses++;
+    if (problem->n_places < PROBLEM_PLACES_MAX) {
+        problem->places[problem->n_places++] = *place;
+    }
 }
 
 /* -- What is known --------------------------------------------------------- */
@@ -175,6 +209,19 @@ void search_prepare_nodes(struct problem_search *search)
     for (size_t i = 0; i < search->n_nodes; i++) {
         find_stand_ins(search, &search->nodes[i]);
     }
+}
+
+bool search_has_finding(const struct search_node *node, const struct lease_finding *finding)
+{
+    for (size_t i = 0; node != NULL && node->is_running && i < node->body->n_findings; i++) {
+        const struct lease_finding *other = &node->body->findings[i];
+
+        if (other->topic == finding->topic && strcmp(other->address, finding->address) == 0 &&
+            strcmp(other->cause, finding->cause) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* False: TEXT is "", which stands for all addresses. */

@@ -4,6 +4,7 @@
 #define LBSTATE_API_TRAFFIC_PROBLEM_SEARCH_H
 
 #include "api/traffic/problems.h"
+#include "base/hash_table.h"
 #include "records/traffic_routed.h"
 
 /* What is known of one member's lbtrafficd. */
@@ -40,6 +41,7 @@ struct problem_search {
     size_t n_nodes;
     struct traffic_holdings named; /* The addresses that leases name. */
     struct routed_addresses routed;
+    struct hash_table counted; /* Each problem's addresses. The owner of the search closes it. */
 
     /* The first failure. The work goes on after it, and its result is dropped. */
     int rv;
@@ -60,15 +62,23 @@ const struct traffic_holding *search_find_named(const struct problem_search *sea
 const struct routed_address *search_find_routed(const struct problem_search *search,
                                                 const char *text);
 
+/* True: NODE, which may be NULL, runs, and has a finding with the address and cause of FINDING. */
+bool search_has_finding(const struct search_node *node, const struct lease_finding *finding);
+
 void search_lack_memory(struct problem_search *search);
 
 /* Returns a text in the transaction's arena; "" without memory. */
 __attribute__((format(printf, 2, 3))) const char *search_say(struct problem_search *search,
                                                              const char *format, ...);
 
-/* Finds or adds a problem. NODE may be NULL. CAUSE is copied. NULL: the list is full. */
+/* Finds or adds a problem, and gives it NODE, which may be NULL. CAUSE is copied. NULL: the list is
+ * full. */
 struct traffic_problem *search_add(struct problem_search *search, enum problem_severity severity,
                                    const char *topic, const struct search_node *node,
                                    const char *cause, const char *remedy);
+
+/* Gives PROBLEM, which may be NULL, the address of PLACE, unless it has that one. */
+void search_add_place(struct problem_search *search, struct traffic_problem *problem,
+                      const struct traffic_place *place);
 
 #endif

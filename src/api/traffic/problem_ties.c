@@ -11,9 +11,10 @@ static void warn_of_tie(struct problem_search *search, const struct tie *tie, co
 
     ip_format(&tie->address, address);
     place.address = search_say(search, "%s", address);
-    problem_add_place(search_add(search, PROBLEM_WARNING, finding_topic_name(FINDING_RECORD), NULL,
-                                 cause, remedy),
-                      &place);
+    search_add_place(search,
+                     search_add(search, PROBLEM_WARNING, finding_topic_name(FINDING_RECORD), NULL,
+                                cause, remedy),
+                     &place);
 }
 
 static void check_with(struct problem_search *search, const struct tie *tie)

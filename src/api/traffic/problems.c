@@ -30,9 +30,10 @@ static void add_holdings(struct problem_search *search, struct traffic_problem *
     search->rv = traffic_places_of_member(search->tx, node->stored->id, only_stranded,
                                           PROBLEM_PLACES_MAX, &holdings, search->error);
     for (size_t i = 0; i < holdings.n; i++) {
-        problem_add_place(problem, &holdings.all[i].place);
+        search_add_place(search, problem, &holdings.all[i].place);
     }
-    problem->n_addresses = node->n_assigned - (only_stranded ? node->n_held : 0);
+    problem->n_addresses +=
+        node->n_assigned - (only_stranded ? node->n_held : 0) - (int64_t)holdings.n;
 }
 
 /* -- Addresses without a holder -------------------------------------------- */
@@ -143,7 +144,7 @@ static void check_unassigned(struct problem_search *search)
 
         if (listed->member[0] == '\0' && !listed->is_routed) {
             problem = explain_no_holder(search, &listed->place);
-            problem_add_place(problem, &listed->place);
+            search_add_place(search, problem, &listed->place);
             n--;
         }
     }
@@ -318,11 +319,11 @@ static void check_refusals(struct problem_search *search, struct search_node *no
                    (!refusal->by_check ||
                     (holds &&
                      !lease_is_unfit(node->seen->lease, &node->seen->lease->refused[i])))) {
-            problem_add_place(search_add(search, holds ? PROBLEM_ERROR : PROBLEM_WARNING,
-                                         TOPIC_HOLDER, node,
-                                         describe_refusal(search, node, refusal),
-                                         refusal->by_check ? REPAIR_SERVICE : remedy),
-                              &holding->place);
+            search_add_place(search,
+                             search_add(search, holds ? PROBLEM_ERROR : PROBLEM_WARNING,
+                                        TOPIC_HOLDER, node, describe_refusal(search, node, refusal),
+                                        refusal->by_check ? REPAIR_SERVICE : remedy),
+                             &holding->place);
         }
         node->n_refused += holds;
         node->is_explained |= holds;
@@ -357,26 +358,91 @@ static bool gets_clients(const struct problem_search *search, const struct searc
     return false;
 }
 
+static bool has_closed_port(const struct search_node *node, const char *address)
+{
+    for (size_t i = 0; node->body != NULL && i < node->body->n_findings; i++) {
+        const struct lease_finding *finding = &node->body->findings[i];
+
+        if (finding->topic == FINDING_PORT && finding->severity != FINDING_WARNING &&
+            strcmp(finding->address, address) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True: FINDING only repeats that NODE, which may be NULL, has a port without a usable backend. All
+ * nodes report that their checks fail, too, so that the leader can tell whether a move would help. */
+static bool repeats_closed_port(const struct search_node *node, const struct lease_finding *finding)
+{
+    return node != NULL && finding->topic == FINDING_BACKENDS &&
+           closed_port_is_unreached(finding->cause) && has_closed_port(node, finding->address);
+}
+
+/* Returns a running node to which clients of HOLDING go, and that has a fault with it. NULL: there is
+ * none. */
+static const struct search_node *find_failing(const struct problem_search *search,
+                                              const struct traffic_holding *holding,
+                                              const char *address)
+{
+    for (size_t i = 0; i < search->n_nodes; i++) {
+        const struct search_node *node = &search->nodes[i];
+
+        for (size_t j = 0; node->is_running && j < node->body->n_findings; j++) {
+            const struct lease_finding *finding = &node->body->findings[j];
+
+            if (finding->severity != FINDING_WARNING && strcmp(finding->address, address) == 0 &&
+                node->body->failure[0] == '\0' && gets_clients(search, node, finding, holding)) {
+                return node;
+            }
+        }
+    }
+    return NULL;
+}
+
+/* If the clients of HOLDING fail for a cause that NODE has, too, both nodes share the error. */
+static void add_link_finding(struct problem_search *search, struct search_node *node,
+                             const struct lease_finding *finding,
+                             const struct traffic_holding *holding)
+{
+    const struct search_node *failing = NULL;
+    struct traffic_problem *problem;
+    bool fails = finding->severity != FINDING_WARNING;
+
+    if (fails && gets_clients(search, node, finding, holding)) {
+        node->is_explained |= finding->topic != FINDING_PORT;
+        failing = node;
+    } else if (fails) {
+        failing = find_failing(search, holding, finding->address);
+        fails = search_has_finding(failing, finding);
+    }
+    if (repeats_closed_port(failing, finding)) {
+        return;
+    }
+    problem = search_add(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING,
+                         finding_topic_name(finding->topic), fails ? failing : node, finding->cause,
+                         finding->remedy);
+    if (problem != NULL) {
+        problem_add_member(problem, node->stored->name);
+    }
+    search_add_place(search, problem, &holding->place);
+}
+
 static void check_findings(struct problem_search *search, struct search_node *node)
 {
     for (size_t i = 0; i < node->body->n_findings; i++) {
         const struct lease_finding *finding = &node->body->findings[i];
         const struct traffic_holding *holding = search_find_named(search, finding->address);
         const struct routed_address *routed = search_find_routed(search, finding->address);
-        const char *topic = finding_topic_name(finding->topic);
-        bool fails = finding->severity != FINDING_WARNING;
 
         if (finding->address[0] == '\0') {
-            add_for_all(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING, topic, node,
-                        finding->cause, finding->remedy);
-        } else if (routed != NULL) {
+            add_for_all(search,
+                        finding->severity != FINDING_WARNING ? PROBLEM_ERROR : PROBLEM_WARNING,
+                        finding_topic_name(finding->topic), node, finding->cause, finding->remedy);
+        } else if (routed != NULL && !repeats_closed_port(node, finding)) {
             problem_offers_add_finding(search, node, finding, routed);
-        } else if (holding != NULL) {
-            fails &= gets_clients(search, node, finding, holding);
-            problem_add_place(search_add(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING, topic,
-                                         node, finding->cause, finding->remedy),
-                              &holding->place);
-            node->is_explained |= fails && finding->topic != FINDING_PORT;
+        } else if (routed == NULL && holding != NULL) {
+            add_link_finding(search, node, finding, holding);
         }
     }
 }
@@ -450,7 +516,7 @@ static void add_covered(struct problem_search *search, struct traffic_problem *p
 
             if (holding != NULL && holding->member_id == node->stored->id &&
                 search_find_routed(search, address) == NULL) {
-                problem_add_place(problem, &holding->place);
+                search_add_place(search, problem, &holding->place);
             }
         }
     }
@@ -532,9 +598,10 @@ static void on_closed_port(void *data, const struct traffic_holding *holding,
 
     for (size_t i = 0; i < search->n_nodes; i++) {
         if (search->nodes[i].stored->id == holding->member_id) {
-            problem_add_place(search_add(search, PROBLEM_ERROR, finding_topic_name(FINDING_PORT),
-                                         &search->nodes[i], cause, remedy),
-                              &holding->place);
+            search_add_place(search,
+                             search_add(search, PROBLEM_ERROR, finding_topic_name(FINDING_PORT),
+                                        &search->nodes[i], cause, remedy),
+                             &holding->place);
         }
     }
 }
@@ -573,6 +640,23 @@ static void check_stored_ports(struct problem_search *search)
                 TRAFFIC_SUSPECTS_MAX),
             "Start all members: then the holders report their ports");
     }
+}
+
+/* True: NODE may serve addresses whose backends fail, and neither the store nor this member would
+ * know. Behind BGP, each node checks the backends of all addresses. */
+static bool lacks_health(const struct problem_search *search, const struct search_node *node)
+{
+    bool asks = search->request->roster.asks_health;
+    bool has_witness = false;
+
+    for (size_t i = 0; i < search->n_nodes; i++) {
+        has_witness |= search->nodes[i].seen->has_told_health;
+    }
+    if (asks ? node->seen->has_told_health : node->is_running) {
+        return false;
+    }
+    return node->replaces || (node->n_assigned > 0 && !node->is_idle) ||
+           (node->stored->n_held > node->n_held && !has_witness);
 }
 
 /* -- The cluster ----------------------------------------------------------- */
@@ -678,8 +762,10 @@ int problems_find(struct store_request *request, struct store_tx *tx, struct err
 {
     struct problems_request *r = (struct problems_request *)request;
     struct problem_search search = {.request = r, .tx = tx, .error = error};
-    int rv = store_traffic_summarize(request, tx, error);
+    int rv;
 
+    r->summary.unstored = r->roster.unstored;
+    rv = store_traffic_summarize(request, tx, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -690,6 +776,7 @@ int problems_find(struct store_request *request, struct store_tx *tx, struct err
 
         r->stand_ins[i] =
             node->is_covered && node->has_one_stand_in ? node->stand_in->stored->name : NULL;
+        r->lacks_health[i] = lacks_health(&search, node);
     }
     if (!r->omits_cluster) {
         check_cluster(&search);
@@ -712,5 +799,6 @@ int problems_find(struct store_request *request, struct store_tx *tx, struct err
     if (r->summary.summary.n_addresses > 0 && !r->omits_cluster) {
         problem_ties_check(&search);
     }
+    hash_table_close(&search.counted);
     return search.rv;
 }

@@ -3,6 +3,7 @@
 #include "api/handlers.h"
 #include "api/response.h"
 #include "api/traffic/assigner.h"
+#include "api/traffic/roster_health.h"
 #include "base/clock.h"
 #include "base/json_read.h"
 #include "cluster/copies.h"
@@ -219,7 +220,7 @@ static void end_asking(struct roster *roster)
 {
     if (--roster->n_asked == 0) {
         take_local(&roster->members[0], roster->call);
-        roster->done(roster->call);
+        roster_health_gather(roster, roster->call, roster->done);
     }
 }
 
@@ -301,6 +302,7 @@ void roster_complete(struct roster *roster, struct api_call *call, unsigned wait
         leadership_get(api->leadership, &view);
     }
     roster->has_leader = view.place != LEADERSHIP_NOWHERE;
+    roster->asks_health |= !roster->has_leader;
     roster->call = call;
     roster->done = done;
     roster->n_asked = 1;

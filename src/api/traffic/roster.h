@@ -7,8 +7,10 @@
 #include "api/api.h"
 #include "rules/traffic_body.h"
 
-/* How long members may take to tell their leases. With it, `lbctl status` stays below 2 s. */
-#define ROSTER_WAIT_MS 600
+/* How long members may take to tell their leases, and then their unstored health. With both,
+ * `lbctl status` stays below 2 s. */
+#define ROSTER_WAIT_MS        600
+#define ROSTER_HEALTH_WAIT_MS 400
 
 /* An lbtrafficd without a lease for this long is silent. One that finds no leader sends a lease
  * each second. */
@@ -26,6 +28,7 @@ struct roster_member {
     bool is_lease_known;       /* If so, and LEASE is NULL, its lbtrafficd doesn't run. */
     const struct lease *lease; /* May be NULL. */
     int64_t age_ms;            /* Of LEASE. */
+    bool has_told_health;      /* The roster has all the unstored health of its lbtrafficd. */
 };
 
 /* Valid when zeroed. */
@@ -37,6 +40,11 @@ struct roster {
 
     /* For roster_complete(): don't wait for members that didn't answer the last time. */
     bool skips_silent;
+
+    /* Also ask each running lbtrafficd for the health that it can't store. roster_complete() sets this
+     * if there is no leader. */
+    bool asks_health;
+    struct unstored_health unstored; /* The result: at most one report for each address. */
 
     /* Private. */
     struct api_call *call;
@@ -51,8 +59,8 @@ void roster_remember(struct api_call *call);
 void roster_take_own(struct roster *roster, struct api_call *call);
 
 /* Asks the members of which ROSTER has no fresh lease, unless the leader knows that they are
- * offline, or WAIT_MS is 0. Calls DONE within WAIT_MS, maybe before it returns. It doesn't fail: a lease that can't be
- * had stays unknown. ROSTER is in the memory of CALL. */
+ * offline, or WAIT_MS is 0. Calls DONE within WAIT_MS and ROSTER_HEALTH_WAIT_MS, maybe before it
+ * returns. It doesn't fail: what can't be had stays unknown. ROSTER is in the memory of CALL. */
 void roster_complete(struct roster *roster, struct api_call *call, unsigned wait_ms,
                      void (*done)(struct api_call *call));
 

@@ -35,6 +35,10 @@ struct rpc {
     size_t *n_open; /* The counter of its kind. */
     uint64_t deadline_us;
     struct peer_request request; /* If it is for another member. */
+
+    /* Of RPC_HEALTH, whose answer isn't the response to CALL, and whose deadline is fixed. */
+    void *data;
+    void (*done)(void *data, const char *answer, size_t size);
 };
 
 struct rpcs {
@@ -42,6 +46,7 @@ struct rpcs {
     struct queue own; /* For this member's lbtrafficd. */
     size_t n_open;    /* With those for other members. */
     size_t n_flows_open;
+    size_t n_health_open;
     int64_t last_id;
     struct api_call *poll; /* NULL: lbtrafficd doesn't wait. */
 };
@@ -81,7 +86,9 @@ static void respond_to_poll(struct rpcs *rpcs, uint64_t now_us)
 
         if (rpc->id == 0) {
             rpc->id = ++rpcs->last_id;
-            rpc->deadline_us = now_us + RPC_ANSWER_MS * UINT64_C(1000);
+            if (rpc->done == NULL) {
+                rpc->deadline_us = now_us + RPC_ANSWER_MS * UINT64_C(1000);
+            }
             json_write_object_begin(w);
             json_write_integer_member(w, "id", rpc->id);
             json_write_member(w, "question", rpc->question);
@@ -121,6 +128,9 @@ static void advance(struct rpcs *rpcs)
 
         if (now_us < rpc->deadline_us) {
             due_us = MIN(due_us, rpc->deadline_us);
+        } else if (rpc->done != NULL) {
+            take(rpc);
+            rpc->done(rpc->data, NULL, 0);
         } else if (rpc->id == 0) {
             respond_unanswered(take(rpc), "Its lbtrafficd doesn't run, or is of release 0.2.0",
                                "See `systemctl status lbtrafficd` there, or upgrade it");
@@ -201,6 +211,11 @@ void handle_traffic_answers_post(struct api_call *call)
     for (struct queue *i = rpcs->own.next; i != &rpcs->own; i = i->next) {
         struct rpc *rpc = queue_object(i, struct rpc, link);
 
+        if (rpc->id == id && rpc->done != NULL) {
+            take(rpc);
+            rpc->done(rpc->data, call->http->body, call->http->body_size);
+            break;
+        }
         if (rpc->id == id) {
             response_begin(&response);
             json_write_raw(&response.json, call->http->body, call->http->body_size);
@@ -397,6 +412,31 @@ void handle_traffic_members_get(struct api_call *call)
     response_send(&response, call, NULL, 0);
 }
 
+/* -- The side of the status ------------------------------------------------- */
+
+void rpcs_ask_health(struct api_call *call, unsigned wait_ms, void *data,
+                     void (*done)(void *data, const char *answer, size_t size))
+{
+    struct rpcs *rpcs = call->api->rpcs;
+    struct rpc *rpc = rpcs == NULL || rpcs->n_health_open == HEALTH_RPCS_MAX
+                          ? NULL
+                          : arena_alloc(&call->http->arena, sizeof *rpc);
+
+    if (rpc == NULL) {
+        done(data, NULL, 0);
+        return;
+    }
+    *rpc = (struct rpc){.call = call,
+                        .question = RPC_HEALTH,
+                        .n_open = &rpcs->n_health_open,
+                        .deadline_us = clock_monotonic_us() + wait_ms * UINT64_C(1000),
+                        .data = data,
+                        .done = done};
+    rpcs->n_health_open++;
+    queue_push(&rpcs->own, &rpc->link);
+    advance(rpcs);
+}
+
 /* -- Between the members' lbtrafficd ---------------------------------------- */
 
 /* Takes only digits. */
@@ -480,8 +520,14 @@ void rpcs_close(struct api *api)
         api_fail(rpcs->poll, ERROR_UNAVAILABLE, "lbstate is shutting down");
     }
     while (!queue_empty(&rpcs->own)) {
-        api_fail(take(queue_object(rpcs->own.next, struct rpc, link)), ERROR_UNAVAILABLE,
-                 "lbstate is shutting down");
+        struct rpc *rpc = queue_object(rpcs->own.next, struct rpc, link);
+        struct api_call *call = take(rpc);
+
+        if (rpc->done != NULL) {
+            rpc->done(rpc->data, NULL, 0);
+        } else {
+            api_fail(call, ERROR_UNAVAILABLE, "lbstate is shutting down");
+        }
     }
     uv_close((uv_handle_t *)&rpcs->timer, on_closed);
 }

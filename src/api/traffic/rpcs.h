@@ -12,4 +12,10 @@ MUST_CHECK int rpcs_open(struct api *api, struct error *error);
  * NULL. The loop frees the memory. */
 void rpcs_close(struct api *api);
 
+/* Asks this member's lbtrafficd for its unstored health. DONE is called once within WAIT_MS, maybe
+ * before this function returns. Its ANSWER is JSON, and valid during that call; NULL: none has come.
+ * CALL must live until then. */
+void rpcs_ask_health(struct api_call *call, unsigned wait_ms, void *data,
+                     void (*done)(void *data, const char *answer, size_t size));
+
 #endif

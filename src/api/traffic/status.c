@@ -54,6 +54,9 @@ static void write_members(struct json_writer *w, const struct problems_request *
         if (found->stand_ins[i] != NULL) {
             json_write_member(w, "stand_in", found->stand_ins[i]);
         }
+        if (found->lacks_health[i]) {
+            json_write_bool_member(w, "health_unknown", true);
+        }
         json_write_bool_member(w, "online", seen->is_online);
         if (roster->is_confirmed) {
             json_write_bool_member(w, "leads", seen->leads);
@@ -87,7 +90,7 @@ static void write_offers(struct json_writer *w, const struct traffic_members *me
     json_write_array_end(w);
 }
 
-static void write_lists(struct json_writer *w, const struct problems_request *found)
+static void write_addresses(struct json_writer *w, const struct problems_request *found)
 {
     const struct traffic_summary *summary = &found->summary.summary;
 
@@ -110,13 +113,35 @@ static void write_lists(struct json_writer *w, const struct problems_request *fo
         json_write_object_end(w);
     }
     json_write_array_end(w);
+}
+
+static void write_target(struct json_writer *w, const struct traffic_listed_target *listed)
+{
+    write_place(w, &listed->place);
+    json_write_key(w, "target");
+    traffic_target_v2_0_to_json(w, &listed->target);
+}
+
+static void write_offline(struct json_writer *w, const struct traffic_offline *offline)
+{
     json_write_key(w, "offline");
     json_write_array_begin(w);
-    for (size_t i = 0; i < summary->n_listed_offline; i++) {
+    for (size_t i = 0; i < offline->n_listed_targets; i++) {
         json_write_object_begin(w);
-        write_place(w, &summary->offline[i].place);
-        json_write_key(w, "target");
-        traffic_target_v2_0_to_json(w, &summary->offline[i].target);
+        write_target(w, &offline->targets[i]);
+        json_write_object_end(w);
+    }
+    json_write_array_end(w);
+    json_write_key(w, "offline_by_host");
+    json_write_array_begin(w);
+    for (size_t i = 0; i < offline->n_listed_hosts; i++) {
+        const struct traffic_offline_host *host = &offline->hosts[i];
+
+        json_write_object_begin(w);
+        json_write_integer_member(w, "load_balancers", host->n_load_balancers);
+        json_write_integer_member(w, "targets", host->n_targets);
+        json_write_integer_member(w, "ports", host->n_ports);
+        write_target(w, &host->first);
         json_write_object_end(w);
     }
     json_write_array_end(w);
@@ -176,10 +201,12 @@ static void finish_status(struct api_call *call, struct store_request *done)
     json_write_integer_member(w, "served_addresses", summary->n_addresses);
     json_write_integer_member(w, "unheld_addresses", r->found.problems.n_unheld);
     json_write_integer_member(w, "unknown_addresses", r->found.problems.n_unknown);
-    json_write_integer_member(w, "offline_targets", summary->n_offline);
+    json_write_integer_member(w, "offline_targets", summary->offline.n_targets);
+    json_write_integer_member(w, "offline_hosts", summary->offline.n_hosts);
     json_write_key(w, "members");
     write_members(w, &r->found);
-    write_lists(w, &r->found);
+    write_addresses(w, &r->found);
+    write_offline(w, &summary->offline);
     write_backends(w, "inactive_backends", "inactive", &r->marked[MARK_INACTIVE]);
     write_backends(w, "weighted_backends", "weighted", &r->marked[MARK_WEIGHTED]);
     write_backends(w, "backup_backends", "backups", &r->marked[MARK_BACKUP]);
@@ -213,6 +240,7 @@ static void on_located(struct api_call *call, struct store_request *done)
         return;
     }
     r->found.is_own_view = done->kind == STORE_READ_LOCAL;
+    r->found.roster.asks_health = r->found.is_own_view;
     if (!r->found.is_own_view) {
         roster_take_own(&r->found.roster, call);
     }

@@ -6,6 +6,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#define MEMBERS_LABEL_SIZE 1024 /* Further names are cut off. */
+
 void traffic_metrics_prepare(struct problems_request *found, struct api_call *call,
                              void (*done)(struct api_call *call))
 {
@@ -59,15 +61,23 @@ static void write_target(struct buffer *out, const char *family,
 static void write_problem(struct buffer *out, const char *family, enum problem_severity severity,
                           const struct traffic_problem *problem)
 {
+    char members[MEMBERS_LABEL_SIZE] = "";
     const struct prometheus_label labels[] = {
         {"severity", problem_severity_name(severity)},
         {"topic", problem->topic},
-        {"member", problem->member},
+        {"member", problem_first_member(problem)},
         {"listen_address", problem->n_places > 0 ? problem->places[0].address : ""},
         {"cause", problem->cause},
         {"remedy", problem->remedy},
+        {"members", members},
     };
 
+    for (size_t i = 0; i < problem->n_members; i++) {
+        size_t size = strlen(members);
+
+        snprintf(members + size, sizeof members - size, "%s%s", i > 0 ? "," : "",
+                 problem->members[i]);
+    }
     prometheus_sample(out, family, labels, sizeof labels / sizeof labels[0],
                       (uint64_t)problem->n_addresses);
 }
@@ -100,6 +110,7 @@ void traffic_metrics_write(struct buffer *out, const struct problems_request *fo
     const struct traffic_summary *summary = found != NULL ? &found->summary.summary : NULL;
     static const char held[] = "lbstate_traffic_held_addresses";
     static const char target[] = "lbstate_traffic_target_offline";
+    static const char host[] = "lbstate_traffic_host_offline";
 
     write_problems(out, found != NULL ? &found->problems : NULL);
     prometheus_family(out, held, PROMETHEUS_GAUGE, "Listen addresses that the member holds.");
@@ -112,10 +123,19 @@ void traffic_metrics_write(struct buffer *out, const struct problems_request *fo
                 "Listen addresses of served networks without a working holder.",
                 summary != NULL ? &summary->n_unheld : NULL);
     write_count(out, "lbstate_traffic_offline_targets", "Targets that fail their health checks.",
-                summary != NULL ? &summary->n_offline : NULL);
+                summary != NULL ? &summary->offline.n_targets : NULL);
     prometheus_family(out, target, PROMETHEUS_GAUGE,
                       "When the target went offline, in seconds since 1970; at most 100 targets.");
-    for (size_t i = 0; summary != NULL && i < summary->n_listed_offline; i++) {
-        write_target(out, target, &summary->offline[i]);
+    for (size_t i = 0; summary != NULL && i < summary->offline.n_listed_targets; i++) {
+        write_target(out, target, &summary->offline.targets[i]);
+    }
+    prometheus_family(
+        out, host, PROMETHEUS_GAUGE,
+        "Load balancers in which a target of the host is offline; at most 100 hosts.");
+    for (size_t i = 0; summary != NULL && i < summary->offline.n_listed_hosts; i++) {
+        const struct traffic_offline_host *listed = &summary->offline.hosts[i];
+        const struct prometheus_label label = {"target_address", listed->first.target.address};
+
+        prometheus_sample(out, host, &label, 1, (uint64_t)listed->n_load_balancers);
     }
 }

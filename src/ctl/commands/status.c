@@ -1,9 +1,11 @@
 /* lbctl status: problems, members, holders and failed backends on one screen. */
+#include "base/xalloc.h"
 #include "ctl/commands/backend_state.h"
 #include "ctl/commands/record.h"
 #include "ctl/commands/status_problems.h"
 #include "ctl/commands/traffic_read.h"
 #include "ctl/commands/traffic_text.h"
+#include "ctl/io/text.h"
 
 #include <string.h>
 #include <time.h>
@@ -90,12 +92,19 @@ static void append_address(struct buffer *out, const json_t *address)
     }
 }
 
+/* ITEM is a host with its first offline target, or a single target. */
 static void append_offline(struct buffer *out, const json_t *item)
 {
     const json_t *target = json_object_get(item, "target");
+    json_int_t n_load_balancers = member_integer(item, "load_balancers");
+    json_int_t n_others = member_integer(item, "ports") - 1;
 
     buffer_append_string(out, "  ");
-    traffic_text_place(out, item);
+    if (n_load_balancers > 1) {
+        buffer_printf(out, "%" JSON_INTEGER_FORMAT " load balancers", n_load_balancers);
+    } else {
+        traffic_text_place(out, item);
+    }
     buffer_append_string(out, " -> ");
     traffic_text_member(out, target, "address");
     buffer_append_char(out, ' ');
@@ -104,7 +113,13 @@ static void append_offline(struct buffer *out, const json_t *item)
     if (member_integer(target, "last_port") != member_integer(target, "port")) {
         buffer_printf(out, "-%" JSON_INTEGER_FORMAT, member_integer(target, "last_port"));
     }
-    traffic_text_check(out, target);
+    if (n_load_balancers <= 1) {
+        traffic_text_check(out, target);
+    }
+    if (n_others > 0) {
+        buffer_printf(out, " and %" JSON_INTEGER_FORMAT " more port%s", n_others,
+                      n_others > 1 ? "s" : "");
+    }
     traffic_text_transition(out, target);
 }
 
@@ -144,11 +159,56 @@ static void append_backends(struct buffer *out, const char *title, const json_t 
     }
 }
 
+/* Appends the names of the members whose checks may find more than STATUS has. */
+static void append_unheard(struct buffer *out, const json_t *status)
+{
+    const json_t *members = json_object_get(status, "members");
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+
+        if (member_flag(member, "health_unknown")) {
+            buffer_append_string(out, out->size > 0 ? ", " : "");
+            text_escape(out, name_of(member), strlen(name_of(member)));
+        }
+    }
+}
+
+static void append_offline_backends(struct buffer *out, const json_t *status)
+{
+    const json_t *hosts = json_object_get(status, "offline_by_host");
+    json_int_t n_targets = member_integer(status, "offline_targets");
+    json_int_t n_hosts = member_integer(status, "offline_hosts");
+    struct buffer unheard = {0};
+
+    append_unheard(&unheard, status);
+    if (n_targets == 0 && unheard.size > 0) {
+        buffer_append_string(out, "\nOffline backends: unknown\n");
+    } else if (hosts != NULL && n_hosts < n_targets) {
+        buffer_printf(out,
+                      "\nOffline backends: %" JSON_INTEGER_FORMAT " on %" JSON_INTEGER_FORMAT
+                      " host%s\n",
+                      n_targets, n_hosts, n_hosts > 1 ? "s" : "");
+    } else {
+        buffer_printf(out, "\nOffline backends: %" JSON_INTEGER_FORMAT "\n", n_targets);
+    }
+    if (hosts != NULL) {
+        append_list(out, hosts, n_hosts, append_offline);
+    } else { /* The lbstated is of release 0.3.0 or older. */
+        append_list(out, json_object_get(status, "offline"), n_targets, append_offline);
+    }
+    xalloc_check_buffer(&unheard);
+    if (unheard.size > 0) {
+        buffer_printf(out, "  It is unknown what the checks of %s find now.\n",
+                      xalloc_string(&unheard));
+    }
+    buffer_close(&unheard);
+}
+
 static int print_traffic(struct ctl *ctl, const json_t *status, struct lbstate_error *error)
 {
     json_int_t n_unknown = member_integer(status, "unknown_addresses");
     json_int_t n_served = member_integer(status, "served_addresses");
-    json_int_t n_offline = member_integer(status, "offline_targets");
     struct buffer text = {0};
 
     buffer_printf(&text,
@@ -160,8 +220,7 @@ static int print_traffic(struct ctl *ctl, const json_t *status, struct lbstate_e
     }
     buffer_append_char(&text, '\n');
     append_list(&text, json_object_get(status, "addresses"), n_served, append_address);
-    buffer_printf(&text, "\nOffline backends: %" JSON_INTEGER_FORMAT "\n", n_offline);
-    append_list(&text, json_object_get(status, "offline"), n_offline, append_offline);
+    append_offline_backends(&text, status);
     append_backends(&text, "Drained or disabled", json_object_get(status, "inactive"),
                     member_integer(status, "inactive_backends"));
     append_backends(&text, "Weighted", json_object_get(status, "weighted"),

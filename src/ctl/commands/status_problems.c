@@ -2,6 +2,7 @@
 
 #include "ctl/commands/record.h"
 #include "ctl/commands/traffic_text.h"
+#include "ctl/io/text.h"
 
 #include <stdint.h>
 #include <string.h>
@@ -15,6 +16,7 @@
 static void append_places(struct buffer *out, const json_t *problem, size_t n_max)
 {
     const json_t *places = json_object_get(problem, "places");
+    const json_t *members = json_object_get(problem, "members");
     const char *member = member_text(problem, "member");
     json_int_t n_all = member_integer(problem, "addresses");
     bool has_member = member[0] != '\0' && strcmp(member, "none") != 0;
@@ -30,6 +32,12 @@ static void append_places(struct buffer *out, const json_t *problem, size_t n_ma
     if (has_member) {
         buffer_append_string(out, n > 0 ? " on " : "");
         traffic_text_member(out, problem, "member");
+    }
+    for (size_t i = 1; i < json_array_size(members); i++) {
+        const json_t *name = json_array_get(members, i);
+
+        buffer_append_string(out, ", ");
+        text_escape(out, json_string_value(name), json_string_length(name));
     }
     buffer_append_string(out, n > 0 || has_member ? ": " : "");
 }

@@ -1,5 +1,6 @@
 #include "traffic/decisions/reach.h"
 
+#include "rules/closed_ports.h"
 #include "rules/failover.h"
 
 #include <netinet/in.h>
@@ -221,7 +222,7 @@ static void say_unreached(struct reach_finding *finding, const struct port_state
 
     name_port(state, port);
     snprintf(finding->cause, sizeof finding->cause,
-             "No backend of %s passes the node's health checks", port);
+             CLOSED_PORT_UNREACHED_START "%s" CLOSED_PORT_UNREACHED_END, port);
     finding->remedy = "Check the backends, and the node's link and routes to them";
     finding->severity = FINDING_UNFIT;
 }
