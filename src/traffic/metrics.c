@@ -37,6 +37,36 @@ static void write_counter(struct buffer *out, const struct catalog *catalog,
     }
 }
 
+/* The kernel's counter outlives this process, and the other doesn't. So they are two series. */
+static void write_second_tries(struct buffer *out, const struct vips *vips,
+                               const struct counts *counts)
+{
+    static const char name[] = "lbtraffic_second_tries_total";
+
+    prometheus_family(out, name, PROMETHEUS_COUNTER,
+                      "Times that this node has let a client try again after a backend failed it.");
+    for (size_t i = 0; i < counts->n; i++) {
+        const struct count *count = &counts->all[i];
+        const struct vip *vip =
+            count->key.set == SET_SECOND_TRIES ? vips_find(vips, &count->key.address) : NULL;
+        const struct catalog_record *record =
+            vip == NULL ? NULL : catalog_find(&vips->catalog, &vip->address, NULL);
+        char address[IP_TEXT_SIZE];
+
+        if (record != NULL) {
+            struct prometheus_label labels[] = {{"project", record->project},
+                                                {"network", record->network},
+                                                {"address", address},
+                                                {"cause", "refused"}};
+
+            ip_format(&vip->address, address);
+            prometheus_sample(out, name, labels, 4, count->n_total);
+            labels[3].value = "unanswered";
+            prometheus_sample(out, name, labels, 4, vip->n_diverted);
+        }
+    }
+}
+
 /* The gauges are served without the counters, too: they say why those are missing. */
 static void on_counted(void *data, const struct counts *counts, const char *failure)
 {
@@ -68,6 +98,7 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
                       "Connections that this node has refused for lack of a backend.");
         write_counter(&out, &vips->catalog, counts, SET_DENIED, "lbtraffic_denied_total",
                       "Connections that this node has refused because of traffic.allow.");
+        write_second_tries(&out, vips, counts);
         is_complete = backend_metrics_write(&out, vips, counts);
     }
     if (!is_complete || buffer_failed(&out)) {

@@ -94,6 +94,22 @@ static void write_backends(struct json_writer *w, const struct catalog_record *r
     json_write_object_end(w);
 }
 
+static int64_t get_total(const struct counts *counts, const struct vip *vip, enum set_id set)
+{
+    const struct count *count =
+        counts_find(counts, &(struct element){.address = vip->address, .set = (uint8_t)set});
+
+    return count == NULL ? 0 : (int64_t)count->n_total;
+}
+
+static void write_totals(struct json_writer *w, const struct vip *vip, const struct counts *counts)
+{
+    json_write_integer_member(w, "connections", get_total(counts, vip, SET_CONNECTIONS));
+    json_write_integer_member(w, "refused", get_total(counts, vip, SET_REFUSED));
+    json_write_integer_member(w, "second_tries",
+                              get_total(counts, vip, SET_SECOND_TRIES) + (int64_t)vip->n_diverted);
+}
+
 static void write_offer(struct json_writer *w, const struct vip *vip,
                         const struct catalog_record *record)
 {
@@ -136,6 +152,7 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
     if (vip->advertisement.is_routed) {
         write_offer(&rpc->writer, vip, record);
     }
+    write_totals(&rpc->writer, vip, counts);
     write_backends(&rpc->writer, record, tallies);
     free(tallies);
     finish(rpc);

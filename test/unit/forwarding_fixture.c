@@ -283,8 +283,8 @@ static void on_drained(void *data, const struct ip *address, int64_t tag, size_t
 
 static void open_module(void)
 {
-    struct forwarding_options options = {&fixture.loop, NULL,       on_adopted,
-                                         on_committed,  on_refused, on_drained};
+    struct forwarding_options options = {&fixture.loop, NULL,       on_adopted, on_committed,
+                                         on_refused,    on_drained, NULL};
     struct error error = ERROR_INIT;
 
     fixture.committed = 0;

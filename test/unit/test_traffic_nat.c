@@ -74,6 +74,7 @@ static void a_plain_service_has_few_elements(void **state)
         {own, .set = SET_HELD},
         {own, .set = SET_CONNECTIONS},
         {own, .set = SET_REFUSED},
+        {own, .set = SET_SECOND_TRIES},
         {own, .set = SET_PORTS, .protocol = IPPROTO_TCP, .port = 80, .pool = pool},
         {own, address(0), .port = 8080, IPPROTO_TCP, SET_SENT_PORTS},
         {own, address(0), pool, 0, 8080, .set = SET_TCP_TARGETS},
@@ -90,7 +91,7 @@ static void a_plain_service_has_few_elements(void **state)
     assert_int_equal(elements.buffer.size, sizeof(expected));
     assert_memory_equal(elements.buffer.data, expected, sizeof(expected));
     service_elements(&service, false, &elements);
-    assert_int_equal(elements_count(&elements), 8);
+    assert_int_equal(elements_count(&elements), 9);
     service_elements(NULL, true, &elements);
     assert_int_equal(elements_count(&elements), 0);
 }

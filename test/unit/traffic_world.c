@@ -3,6 +3,7 @@
 #include "test/lib/cmocka_all.h"
 #include "traffic/bgp/uplinks.h"
 #include "traffic/decisions/host_path.h"
+#include "traffic/decisions/second_try.h"
 #include "traffic/kernel/sockets.h"
 
 #include <inttypes.h>
@@ -139,6 +140,29 @@ void host_path_follow(struct host_path *host_path, struct vip *vip, const char *
 }
 
 void host_path_forget(struct vip *vip)
+{
+    (void)vip;
+}
+
+int second_try_open(struct vips *vips, struct second_try **ret_second_try, struct error *error)
+{
+    (void)vips;
+    (void)error;
+    *ret_second_try = NULL;
+    return ERROR_NONE;
+}
+
+void second_try_close(struct second_try *second_try)
+{
+    (void)second_try;
+}
+
+void second_try_follow(struct vip *vip)
+{
+    (void)vip;
+}
+
+void second_try_forget(struct vip *vip)
 {
     (void)vip;
 }
@@ -536,6 +560,17 @@ void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
 void prober_remind(struct probe_subscriber *subscriber)
 {
     (void)subscriber;
+}
+
+void prober_hurry_one(struct probe_subscriber *subscriber)
+{
+    (void)subscriber;
+}
+
+uint32_t prober_get_connect_ms(const struct probe_subscriber *subscriber)
+{
+    (void)subscriber;
+    return 0;
 }
 
 void prober_repeat(struct probe_subscriber *subscriber)

@@ -233,8 +233,15 @@ static void end_connection(struct probe_attempt *attempt, struct probe_result re
 /* True: the connection has ended. Another may have begun. */
 static bool advance_connection(struct probe_attempt *attempt)
 {
+    struct probe_subject *subject = attempt->subject;
+    bool was_established = probe_connection_is_established(attempt->connection);
     struct probe_result result = probe_connection_advance(attempt->connection);
 
+    if (subject->key.protocol == IPPROTO_TCP && !was_established &&
+        (result.decision == PROBE_PASSED || probe_connection_is_established(attempt->connection))) {
+        connect_time_add(&subject->connect_time,
+                         uv_now(attempt->timer.loop) - attempt->connection_started_ms);
+    }
     if (result.decision == PROBE_PENDING) {
         return false;
     }

@@ -13,6 +13,7 @@
 #include "traffic/checks/probe_source.h"
 #include "traffic/checks/probe_settings.h"
 #include "traffic/checks/streams.h"
+#include "traffic/checks/suspicion.h"
 #include "traffic/kernel/detours.h"
 
 #include <uv.h>
@@ -57,6 +58,7 @@ struct probe_subject {
     bool expects_answer; /* For UDP: the target or its host must answer. Its answers set it, too. */
 
     /* Read-only. */
+    struct connect_time connect_time;
     struct probe_tools *tools;
     struct probe_attempt *attempt; /* NULL: none runs. */
 

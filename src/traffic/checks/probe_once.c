@@ -48,7 +48,7 @@ int probe_once_start(struct prober *prober, const struct probe_once_options *opt
         free(probe);
         return error_no_memory(error);
     }
-    if (!probe_attempt_start(&probe->subject, true)) {
+    if (!probe_attempt_start(&probe->subject, !options->skips_control)) {
         probe_once_cancel(probe);
         return error_no_memory(error);
     }

@@ -17,7 +17,8 @@ struct probe_once_options {
     const struct ip *destination; /* Instead of a source: the listen address of direct return. */
     /* Its times and counts are ignored. NULL: it only connects, or sends an empty datagram. */
     const struct check_settings *settings;
-    uint32_t timeout_ms; /* At least 1. With one of those two, a failure takes up to 0.5 s more. */
+    uint32_t timeout_ms; /* At least 1. With one of those two, a failure takes up to 0.5 s more, */
+    bool skips_control;  /* unless it needs no advice. */
 
     void *data;
     /* Called once, but not before probe_once_start() returns. The probe is freed by then. REASON's text is

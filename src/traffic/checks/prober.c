@@ -613,20 +613,34 @@ bool prober_takes_source(const struct prober *prober, const struct ip *address)
            hash_table_find(&prober->tools.senders, address, sizeof *address) != NULL;
 }
 
+static void hurry(struct probe *probe)
+{
+    uint64_t now_ms = uv_now(probe->prober->loop);
+
+    if (probe->count.status == CHECK_ONLINE && now_ms >= probe->next_hurry_ms && is_idle(probe)) {
+        probe->next_hurry_ms = now_ms + own_interval_ms(probe);
+        wake_after(probe, 0, on_turn);
+    }
+}
+
 void prober_hurry(struct prober *prober)
 {
-    uint64_t now_ms = uv_now(prober->loop);
-
     for (struct hash_entry *entry = hash_table_next(&prober->probes, NULL); entry != NULL;
          entry = hash_table_next(&prober->probes, entry)) {
-        struct probe *probe = hash_table_object(entry, struct probe, entry);
-
-        if (probe->count.status == CHECK_ONLINE && now_ms >= probe->next_hurry_ms &&
-            is_idle(probe)) {
-            probe->next_hurry_ms = now_ms + own_interval_ms(probe);
-            wake_after(probe, 0, on_turn);
-        }
+        hurry(hash_table_object(entry, struct probe, entry));
     }
+}
+
+void prober_hurry_one(struct probe_subscriber *subscriber)
+{
+    if (subscriber->probe->count.n_against == 0) {
+        hurry(subscriber->probe);
+    }
+}
+
+uint32_t prober_get_connect_ms(const struct probe_subscriber *subscriber)
+{
+    return subscriber->probe->subject.connect_time.usual_ms;
 }
 
 void prober_note_refusal(struct prober *prober, const struct ip *address, uint16_t port)

@@ -82,6 +82,13 @@ void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
  * were new. */
 void prober_remind(struct probe_subscriber *subscriber);
 
+/* As prober_hurry(), for the subscriber's target. It does nothing after a failure, so that the
+ * further ones take as long as the settings say. */
+void prober_hurry_one(struct probe_subscriber *subscriber);
+
+/* Returns the usual time in which the subscriber's target accepts a probe. 0: it isn't known. */
+uint32_t prober_get_connect_ms(const struct probe_subscriber *subscriber);
+
 /* Probes the subscriber's target now, in place of an attempt that is under way. */
 void prober_repeat(struct probe_subscriber *subscriber);
 

@@ -573,6 +573,10 @@ static struct service_check read_check(const struct lbstate_health_target *targe
         .has_other_role = target->other_role,
     };
 
+    if (probe_cause_parse(target->cause) == CAUSE_SLOW) {
+        check.status = CHECK_ONLINE;
+        check.is_too_slow = true;
+    }
     if (!ip_parse(target->address, &check.address)) {
         check.address = (struct ip){0};
     }

@@ -3,11 +3,14 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/xalloc.h"
+#include "traffic/net/diversion.h"
 
 #include <assert.h>
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define SLOW_REASON "No answer within the default healthcheck.timeout"
 
 struct health_target {
     struct probe_subscriber subscriber;
@@ -16,6 +19,9 @@ struct health_target {
     enum check_status stored; /* See health_note_stored(). */
     uint8_t cause;            /* The enum probe_cause of REASON. */
     uint8_t bar;              /* An enum probe_cause; see health_bar(). */
+    uint8_t verdict;          /* An enum check_doubt; see health_set_verdict(). */
+    bool is_slow : 1;      /* As its subscriber says, or else as it was before the first result. */
+    bool was_too_slow : 1; /* At the last health_divert(). */
 };
 
 static const char *protocol_name(const struct service_check *check)
@@ -54,6 +60,8 @@ static void inherit_check(struct health *health, size_t index, const struct heal
 
         health->service->checks[index].status = same->status;
         health->targets[index].since = target->since;
+        health->targets[index].is_slow = target->is_slow;
+        health->targets[index].was_too_slow = target->was_too_slow;
         set_reason(health, index, (struct probe_reason){target->cause, get_reason(target)});
     }
 }
@@ -142,6 +150,7 @@ void health_free(struct health *health)
             free(health->targets[i].reason);
             health->service->checks[i].status = CHECK_UNKNOWN;
             health->service->checks[i].has_other_role = false;
+            health->service->checks[i].is_too_slow = false;
         }
         service_release(health->service);
         free(health);
@@ -181,6 +190,7 @@ bool health_follow_store(struct health *health, const struct catalog_record *rec
         has_changed |= service->checks[i].status != health->targets[i].stored;
         service->checks[i].status = health->targets[i].stored;
         service->checks[i].has_other_role = false;
+        health->targets[i].is_slow = false;
     }
     for (size_t i = 0; record->health != NULL && i < record->health->n_targets; i++) {
         const struct stored_target *stored = &record->health->targets[i];
@@ -190,8 +200,16 @@ bool health_follow_store(struct health *health, const struct catalog_record *rec
             size_t index = (size_t)(check - service->checks);
 
             health->targets[index].since = stored->since;
-            set_reason(health, index, (struct probe_reason){stored->cause, stored->reason});
+            health->targets[index].is_slow = stored->check.is_too_slow;
+            set_reason(health, index,
+                       stored->check.is_too_slow
+                           ? (struct probe_reason){CAUSE_NONE, ""}
+                           : (struct probe_reason){stored->cause, stored->reason});
         }
+    }
+    for (size_t i = 0; i < service->n_checks; i++) {
+        has_changed |= health->targets[i].was_too_slow != health->targets[i].is_slow;
+        health->targets[i].was_too_slow = health->targets[i].is_slow;
     }
     return has_changed;
 }
@@ -200,7 +218,7 @@ bool health_follow_store(struct health *health, const struct catalog_record *rec
 static void log_status(const struct service *service, const struct service_check *check,
                        bool was_unknown, const char *reason)
 {
-    bool is_offline = check->status == CHECK_OFFLINE;
+    bool is_offline = check->status == CHECK_OFFLINE || check->is_too_slow;
     bool has_failed = is_offline && !check->has_other_role;
     enum log_level level = was_unknown ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO;
     char address[IP_TEXT_SIZE];
@@ -226,6 +244,7 @@ static void set_status(struct health *health, struct health_target *target,
     const struct service_check before = *check;
 
     check->status = status;
+    check->is_too_slow &= status != CHECK_OFFLINE;
     set_reason(health, index, reason);
     if (before.status != status || before.has_other_role != check->has_other_role) {
         target->since = clock_wall_s();
@@ -282,6 +301,11 @@ static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
         subscriber->cause != CAUSE_NONE &&
         (subscriber->cause != target->cause || strcmp(reason, get_reason(target)) != 0)) {
         set_status(health, target, CHECK_OFFLINE, (struct probe_reason){subscriber->cause, reason});
+    }
+    if (target->is_slow != subscriber->is_slow &&
+        (subscriber->is_slow || subscriber->outcome != PROBE_UNKNOWN)) {
+        target->is_slow = subscriber->is_slow;
+        health->on_changed(health->data);
     }
     health->on_outcome(health->data);
 }
@@ -378,6 +402,64 @@ void health_stop_probes(struct health *health)
     }
 }
 
+void health_set_verdict(struct health *health, size_t check, enum check_doubt verdict)
+{
+    if (health->targets[check].verdict != verdict) {
+        health->targets[check].verdict = (uint8_t)verdict;
+        health->on_changed(health->data);
+    }
+}
+
+static void find_too_slow(struct health *health)
+{
+    struct service *service = health->service;
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t k = 0; k < service->ports[i].n_targets; k++) {
+            const struct target *target = &service->ports[i].targets[k];
+
+            if (target->is_diverted && health->targets[target->check].is_slow) {
+                service->checks[target->check].is_too_slow = true;
+            }
+        }
+    }
+}
+
+void health_divert(struct health *health)
+{
+    struct service *service = health->service;
+
+    for (size_t i = 0; i < service->n_checks; i++) {
+        const struct health_target *target = &health->targets[i];
+
+        service->checks[i].doubt =
+            target->verdict == DOUBT_NONE && target->is_slow ? DOUBT_SLOW : target->verdict;
+        service->checks[i].is_too_slow = false;
+    }
+    diversion_apply(service);
+    find_too_slow(health);
+    for (size_t i = 0; i < service->n_checks && health->prober != NULL; i++) {
+        const struct service_check *check = &service->checks[i];
+        struct health_target *target = &health->targets[i];
+
+        if (check->is_too_slow != target->was_too_slow && check->status != CHECK_OFFLINE) {
+            target->since = clock_wall_s();
+            log_status(service, check, false, SLOW_REASON);
+        }
+        target->was_too_slow = check->is_too_slow;
+    }
+}
+
+void health_hurry(struct health *health, size_t check)
+{
+    prober_hurry_one(&health->targets[check].subscriber);
+}
+
+uint32_t health_get_connect_ms(const struct health *health, size_t check)
+{
+    return prober_get_connect_ms(&health->targets[check].subscriber);
+}
+
 void health_set_drained(struct health *health, size_t backend)
 {
     if (backend < health->n_backends) {
@@ -424,15 +506,25 @@ static bool drained_differs(const struct health *health, const struct catalog_re
     return n != (record->health == NULL ? 0 : record->health->n_drained);
 }
 
-static bool is_reported(const struct service *service, const struct service_check *check)
+/* Without its cause, other nodes would take a slow target for a dead one. */
+static bool is_reported_as_slow(const struct service_check *check, bool with_causes)
 {
-    return check->status == CHECK_OFFLINE ||
+    return check->is_too_slow && with_causes;
+}
+
+static bool is_reported(const struct service *service, const struct service_check *check,
+                        bool with_causes)
+{
+    return check->status == CHECK_OFFLINE || is_reported_as_slow(check, with_causes) ||
            (check->status == CHECK_ONLINE && service->n_checks <= HEALTH_REPORTED_MAX);
 }
 
 static bool target_differs(const struct service_check *check, const struct health_target *target,
                            const struct stored_target *stored, bool with_causes)
 {
+    if (is_reported_as_slow(check, with_causes) || stored->check.is_too_slow) {
+        return is_reported_as_slow(check, with_causes) != stored->check.is_too_slow;
+    }
     if (check->status != stored->check.status) {
         return true;
     }
@@ -451,7 +543,7 @@ bool health_differs(const struct health *health, const struct catalog_record *re
 
     assert(health->version == record->version);
     for (size_t i = 0; i < service->n_checks && n < HEALTH_REPORTED_MAX; i++) {
-        n += is_reported(service, &service->checks[i]);
+        n += is_reported(service, &service->checks[i], with_causes);
     }
     if (n != n_stored) {
         return true;
@@ -471,6 +563,8 @@ bool health_differs(const struct health *health, const struct catalog_record *re
 static void write_target(const struct service_check *check, const struct health_target *target,
                          bool with_causes, struct json_writer *w)
 {
+    bool is_slow = is_reported_as_slow(check, with_causes);
+    enum probe_cause cause = is_slow ? CAUSE_SLOW : target->cause;
     char address[IP_TEXT_SIZE];
 
     ip_format(&check->address, address);
@@ -479,8 +573,9 @@ static void write_target(const struct service_check *check, const struct health_
     json_write_member(w, "protocol", protocol_name(check));
     json_write_integer_member(w, "port", check->first);
     json_write_integer_member(w, "last_port", check->last);
-    json_write_member(w, "status", check->status == CHECK_ONLINE ? "online" : "offline");
-    json_write_member(w, "reason", get_reason(target));
+    json_write_member(w, "status",
+                      check->status == CHECK_ONLINE && !is_slow ? "online" : "offline");
+    json_write_member(w, "reason", is_slow ? SLOW_REASON : get_reason(target));
     json_write_integer_member(w, "since", target->since);
     if (check->listen_port != 0) {
         json_write_integer_member(w, "listen_port", check->listen_port);
@@ -488,8 +583,8 @@ static void write_target(const struct service_check *check, const struct health_
     if (with_causes && check->has_other_role) {
         json_write_bool_member(w, "other_role", true);
     }
-    if (with_causes && target->cause != CAUSE_NONE) {
-        json_write_member(w, "cause", probe_cause_name(target->cause));
+    if (with_causes && cause != CAUSE_NONE) {
+        json_write_member(w, "cause", probe_cause_name(cause));
     }
     json_write_object_end(w);
 }
@@ -505,7 +600,7 @@ void health_write(const struct health *health, const struct catalog_record *reco
     json_write_key(w, "targets");
     json_write_array_begin(w);
     for (size_t i = 0; i < service->n_checks && n < HEALTH_REPORTED_MAX; i++) {
-        if (is_reported(service, &service->checks[i])) {
+        if (is_reported(service, &service->checks[i], with_causes)) {
             write_target(&service->checks[i], &health->targets[i], with_causes, w);
             n++;
         }

@@ -82,6 +82,17 @@ const char *health_get_reason(const struct health *health, size_t check);
  * CAUSE_NONE lifts the bar. HEALTH must probe, and forgets the bar when the probes stop. */
 void health_bar(struct health *health, size_t check, enum probe_cause bar);
 
+/* Takes the verdict of the quick probes on a target (second_try.h). */
+void health_set_verdict(struct health *health, size_t check, enum check_doubt verdict);
+
+/* Gives the service's checks their doubts, and diverts its targets (diversion.h). To be called after
+ * each change, before the service is used. */
+void health_divert(struct health *health);
+
+/* As prober_hurry_one() and prober_get_connect_ms(). HEALTH must probe. */
+void health_hurry(struct health *health, size_t check);
+uint32_t health_get_connect_ms(const struct health *health, size_t check);
+
 void health_set_drained(struct health *health, size_t backend);
 
 /* Only WITH_CAUSES has a report "cause" and "other_role", which release 0.3.0 refuses. */

@@ -268,8 +268,11 @@ static void examine(struct host_path *host_path, struct host_path_vip *entry)
 {
     const struct interface *front =
         link_find_place(host_path->vips->link, &entry->vip->address, entry->parent);
+    const struct floating *floating = entry->vip->floating;
     const struct obstacle_scene scene = {&host_path->firewall, host_path->route_lookup,
-                                         get_service(entry), front == NULL ? "" : front->name};
+                                         get_service(entry), front == NULL ? "" : front->name,
+                                         floating != NULL &&
+                                             own_service_is_failing(&floating->service)};
     struct findings *findings = &host_path->vips->findings;
     struct address_findings *of = &entry->vip->findings;
     uint64_t now_us = clock_monotonic_us();
@@ -294,6 +297,7 @@ static void examine(struct host_path *host_path, struct host_path_vip *entry)
             is_found |= name_suspect(entry, now_us, &obstacle);
         }
         waits = is_found;
+        is_found = is_found || obstacles_name_doubted(scene.service, &obstacle);
     }
     if (is_found) {
         findings_set(findings, of, FINDING_PASSAGE, obstacle.severity, obstacle.cause,
@@ -351,6 +355,9 @@ static void add_sample(struct host_path *host_path, struct host_path_vip *entry,
         entry->unfit_port_index == port_index) {
         entry->is_unfit = false;
         entry->backoff = (struct backoff){0};
+    }
+    if (entry->vip->floating != NULL && loss->kind >= LOSS_SILENCE) {
+        own_service_hurry(&entry->vip->floating->service);
     }
     if (is_news || loss->n_samples >= LOSS_SAMPLES) {
         mark(host_path, entry);
@@ -414,7 +421,7 @@ static void add_target_samples(struct host_path *host_path, struct host_path_vip
             stages == (1U << TRACE_PASSED | 1U << TRACE_REFUSED)) {
             tell_of_refusal(host_path, service, port_index, key);
         }
-        if (key->target.family == 0 || service_trusts_checks(service) ||
+        if (key->target.family == 0 ||
             (!is_single && !shared_ports_add_sample(&host_path->ports, &entry->ports, key, stages,
                                                     host_path->reading.started_us))) {
             continue;

@@ -96,7 +96,7 @@ static bool next_target(struct path *path)
     for (size_t i = path->next_target; i < port->n_targets; i++) {
         const struct target *target = &port->targets[i];
 
-        if (service_target_is_usable(service, target)) {
+        if (service_target_gets_clients(service, target)) {
             path->way.target = target->address;
             path->way.target_port = target->port != 0 ? target->port : path->way.listen_port;
             path->next_target = i + path->step;
@@ -392,18 +392,20 @@ static bool explain_backends(const struct path *path, const struct loss *loss,
     return true;
 }
 
-/* A closed port is left to the health check. */
+/* A refusal needs a failed probe, too. So its finding ends with the next probe that passes, or gives
+ * way to that of the check. */
 static bool explain_own_service(const struct path *path, const struct loss *loss,
                                 struct obstacle *obstacle)
 {
     char port_index[PORT_INDEX_TEXT_SIZE];
 
-    if (loss->kind != LOSS_SILENCE) {
+    if (loss->kind == LOSS_REFUSAL && !path->scene->has_failed_probe) {
         return false;
     }
     name_port_index(path, port_index);
     *obstacle = (struct obstacle){.severity = FINDING_UNSERVED};
-    SAY(obstacle->cause, "The node has answered none of the recent clients of %s", port_index);
+    SAY(obstacle->cause, "The node has %s none of the recent clients of %s",
+        loss->kind == LOSS_SILENCE ? "answered" : "accepted", port_index);
     SAY(obstacle->remedy,
         "Check that the service accepts connections, and that the firewall passes its answers");
     return true;
@@ -499,4 +501,68 @@ bool obstacles_name_suspect(const struct service *service, const struct suspect 
         "Check that it is up, listens on its target port, and has a way back%s",
         get_further_remedy(service, port_index));
     return true;
+}
+
+/* Returns how much the doubt about TARGET matters. 0: not at all, or it is listed as offline. Unless the checks can be trusted, a
+ * target may serve clients that fails its probes; the traces name one that doesn't. */
+static unsigned weigh_doubt(const struct service *service, const struct target *target)
+{
+    enum check_doubt doubt = service_target_doubt(service, target);
+
+    if (doubt == DOUBT_NONE || !service_target_is_usable(service, target) ||
+        (target->is_diverted && service_check_of(service, target)->is_too_slow)) {
+        return 0;
+    }
+    if (doubt == DOUBT_SLOW || target->is_diverted) {
+        return doubt == DOUBT_SLOW ? 1 : 2;
+    }
+    return service_trusts_checks(service) ? 3 : 0;
+}
+
+static void blame_doubted(const struct service *service, const struct target *target,
+                          struct obstacle *obstacle)
+{
+    static const char *const faults[] = {
+        [DOUBT_SLOW] = "doesn't answer its checks in time",
+        [DOUBT_SILENT] = "doesn't answer",
+        [DOUBT_REFUSING] = "doesn't accept connections",
+    };
+    const struct service_check *check = service_check_of(service, target);
+    bool is_slow = check->doubt == DOUBT_SLOW;
+    char address[IP_TEXT_SIZE];
+
+    ip_format(&target->address, address);
+    *obstacle = (struct obstacle){.severity = is_slow || target->is_diverted ? FINDING_WARNING
+                                                                             : FINDING_UNSERVED,
+                                  .is_at_backends = true};
+    SAY(obstacle->cause, "The backend %s port %u %s, and %s", address, check->first,
+        faults[check->doubt],
+        target->is_diverted ? "gets no new clients"
+                            : "still gets clients, because too few others are left");
+    SAY(obstacle->remedy, "%s",
+        is_slow ? "Check its load. If it may take so long, set healthcheck.timeout"
+                : "Check that it is up, and listens on that port");
+}
+
+bool obstacles_name_doubted(const struct service *service, struct obstacle *ret_obstacle)
+{
+    const struct target *worst = NULL;
+    unsigned worst_weight = 0;
+
+    for (size_t i = 0; i < service->n_ports && service->n_checks > 0; i++) {
+        const struct service_port in_use = service_port_in_use(service, &service->ports[i]);
+
+        for (size_t k = 0; k < in_use.n_targets; k++) {
+            unsigned weight = weigh_doubt(service, &in_use.targets[k]);
+
+            if (weight > worst_weight) {
+                worst = &in_use.targets[k];
+                worst_weight = weight;
+            }
+        }
+    }
+    if (worst != NULL) {
+        blame_doubted(service, worst, ret_obstacle);
+    }
+    return worst != NULL;
 }

@@ -17,7 +17,8 @@ struct obstacle_scene {
     const struct firewall *firewall;
     struct route_lookup *route_lookup;
     const struct service *service;
-    const char *front; /* The interface on which the node answers for the address. "": none. */
+    const char *front;     /* The interface on which the node answers for the address. "": none. */
+    bool has_failed_probe; /* The service of a floating address has, and isn't offline yet. */
 };
 
 struct obstacle {
@@ -46,5 +47,8 @@ bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
 /* Names a target whose loss is certain. False: the target gets no connections. */
 bool obstacles_name_suspect(const struct service *service, const struct suspect *suspect,
                             struct obstacle *ret_obstacle);
+
+/* Names the worst of the targets that are in use and have a doubt. False: there is none. */
+bool obstacles_name_doubted(const struct service *service, struct obstacle *ret_obstacle);
 
 #endif

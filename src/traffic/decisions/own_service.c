@@ -66,8 +66,8 @@ static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
     if (subscriber->outcome == PROBE_DOWN && reason[0] != '\0') {
         service->cause = subscriber->cause;
         snprintf(service->reason, sizeof service->reason, "%s", reason);
-        service->on_changed(service->data);
     }
+    service->on_changed(service->data);
 }
 
 static void on_status(struct probe_subscriber *subscriber, enum check_status status,
@@ -142,6 +142,19 @@ void own_service_stop(struct own_service *service)
 enum check_status own_service_status(const struct own_service *service)
 {
     return !is_probed(service) || service->has_socket ? CHECK_ONLINE : service->check.status;
+}
+
+void own_service_hurry(struct own_service *service)
+{
+    if (is_probed(service)) {
+        prober_hurry_one(&service->subscribers[service->current]);
+    }
+}
+
+bool own_service_is_failing(const struct own_service *service)
+{
+    return is_probed(service) && own_service_status(service) != CHECK_OFFLINE &&
+           service->subscribers[service->current].outcome == PROBE_DOWN;
 }
 
 bool own_service_has_other_role(const struct own_service *service)

@@ -51,6 +51,12 @@ MUST_CHECK int own_service_look(struct own_service *service, bool has_address, s
 /* CHECK_ONLINE if nothing is probed. */
 enum check_status own_service_status(const struct own_service *service);
 
+/* Clients fail, so the next probe comes at once, as with prober_hurry_one(). */
+void own_service_hurry(struct own_service *service);
+
+/* True: the last probe has failed, but the service isn't offline yet. */
+bool own_service_is_failing(const struct own_service *service);
+
 /* True: the status is CHECK_OFFLINE, but only because the service has another role. */
 bool own_service_has_other_role(const struct own_service *service);
 

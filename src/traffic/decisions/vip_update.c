@@ -82,6 +82,7 @@ void vip_remove(struct vip *vip)
     reach_stop(&vip->reach);
     liveness_remove(&vip->vips->liveness, &vip->monitored);
     host_path_forget(vip);
+    second_try_forget(vip);
     floats_forget(vip);
     findings_forget(&vip->vips->findings, &vip->findings);
     advertisement_forget(vip);
@@ -237,6 +238,7 @@ static void remove_rules(struct vip *vip)
     if (vip->health == NULL) {
         return;
     }
+    second_try_forget(vip);
     health_free(vip->health);
     vip->health = NULL;
     set_text(&vip->kernel_refusal, NULL);
@@ -276,7 +278,9 @@ static void update_rules(struct vip *vip, const struct facts *facts)
     target_places_note(vip->health->service, vips->link, vips->target_routes,
                        vip->reach.service_routes.odd_links != 0, &vip->are_rules_stale);
     dsr_backends_update(vip);
+    second_try_follow(vip);
     if (vip->are_rules_stale) {
+        health_divert(vip->health);
         vip->are_rules_stale = false;
         vips->needs_commit = true;
         forwarding_set(vips->forwarding, vip->health->service, vip->health->version);

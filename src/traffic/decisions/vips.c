@@ -146,6 +146,15 @@ static void on_drained(void *data, const struct ip *address, int64_t tag, size_t
     }
 }
 
+static void on_diverted(void *data, const struct ip *address, size_t n_flows)
+{
+    struct vip *vip = vips_find(data, address);
+
+    if (vip != NULL) {
+        vip->n_diverted += n_flows;
+    }
+}
+
 static void on_interfaces(void *data)
 {
     struct vips *vips = data;
@@ -400,7 +409,8 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
                                                   .on_adopted = on_adopted,
                                                   .on_committed = on_committed,
                                                   .on_refused = on_refused,
-                                                  .on_drained = on_drained};
+                                                  .on_drained = on_drained,
+                                                  .on_diverted = on_diverted};
     const struct link_options link = {.loop = loop,
                                       .data = vips,
                                       .on_interfaces = on_interfaces,
@@ -439,6 +449,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
     vips->prober = prober_open(loop);
     rv = target_routes_open(loop, vips->link, vips->prober, &vips->target_routes, error);
     rv = rv != ERROR_NONE ? rv : host_path_open(loop, vips, &vips->host_path, error);
+    rv = rv != ERROR_NONE ? rv : second_try_open(vips, &vips->second_try, error);
     for (struct vip *vip = vips_next(vips, NULL); vip != NULL && rv == ERROR_NONE;
          vip = vips_next(vips, vip)) {
         if (!vip->advertisement.is_routed) {
@@ -480,6 +491,7 @@ void vips_close(struct vips *vips)
     routes_close(&vips->routes);
     catalog_close(&vips->catalog);
     target_routes_close(vips->target_routes);
+    second_try_close(vips->second_try);
     if (vips->host_path != NULL) {
         host_path_close(vips->host_path);
     }

@@ -18,6 +18,7 @@
 #include "traffic/decisions/liveness.h"
 #include "traffic/decisions/reach.h"
 #include "traffic/decisions/routes.h"
+#include "traffic/decisions/second_try.h"
 #include "traffic/decisions/state.h"
 #include "traffic/decisions/ties.h"
 #include "traffic/decisions/vip_failover.h"
@@ -59,6 +60,8 @@ struct vip {
     struct reach reach;
     int64_t probed_version; /* Of the record for which dsr_backends.h has had the link probed. */
     struct host_path_vip *host_path; /* Owned by host_path.c. */
+    struct suspicion *suspicions;    /* Owned by second_try.c. */
+    uint64_t n_diverted;             /* Clients that have waited for a diverted target. */
 
     struct queue in_marked;
     struct queue in_commit;
@@ -77,6 +80,7 @@ struct vips {
     struct prober *prober;
     struct target_routes *target_routes;
     struct host_path *host_path;
+    struct second_try *second_try;
     struct routes routes;
     struct vip_states states;
     struct liveness liveness;

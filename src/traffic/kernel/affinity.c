@@ -147,7 +147,7 @@ static uint32_t find_winner(const struct table *table, uint32_t cell, enum candi
         /* 1 - x is below the logarithm, which most losers therefore don't need. */
         if ((~x >> 8) * best_weight >= limit ||
             (candidates == NOT_FULL && share->n_slots == share->most) ||
-            (candidates == USABLE && !service_target_is_usable(table->service, target))) {
+            (candidates == USABLE && !service_target_gets_clients(table->service, target))) {
             continue;
         }
         draw = negative_log(x);
@@ -220,7 +220,8 @@ static void replace_unusable(struct table *table)
         if (starts_cell(table, slot)) {
             winner = NOBODY;
         }
-        if (!service_target_is_usable(table->service, &table->port->targets[table->owners[slot]])) {
+        if (!service_target_gets_clients(table->service,
+                                         &table->port->targets[table->owners[slot]])) {
             if (winner == NOBODY) {
                 winner = find_winner(table, cell_of(table, slot), USABLE);
             }

@@ -58,7 +58,7 @@ static void add_direct_totals(struct counts *counts)
         return;
     }
     for (size_t i = 0; i < counts->n; i++) {
-        if (!set_is_direct(counts->all[i].key.set)) {
+        if (!set_is_direct(counts->all[i].key.set) && counts->all[i].key.set != SET_SECOND_TRIES) {
             const struct element key = direct_counter(&counts->all[i].key);
             const struct count *direct = find(counts, &key);
 
@@ -77,10 +77,10 @@ static void add_direct_totals(struct counts *counts)
 static int read_totals(struct counters *counters, struct error *error)
 {
     static const enum set_id sets[] = {
-        SET_CONNECTIONS,      SET_REFUSED,       SET_DENIED,
-        SET_SENT_PORTS,       SET_SENT_HOSTS,    SET_DIRECT_CONNECTIONS,
-        SET_DIRECT_REFUSED,   SET_DIRECT_DENIED, SET_DIRECT_SENT_PORTS,
-        SET_DIRECT_SENT_HOSTS};
+        SET_CONNECTIONS,       SET_REFUSED,       SET_DENIED,
+        SET_SENT_PORTS,        SET_SENT_HOSTS,    SET_DIRECT_CONNECTIONS,
+        SET_DIRECT_REFUSED,    SET_DIRECT_DENIED, SET_DIRECT_SENT_PORTS,
+        SET_DIRECT_SENT_HOSTS, SET_SECOND_TRIES};
     struct counts *counts = &counters->counts;
     struct mnl_socket *socket = NULL;
     int rv = nfnetlink_open(&socket, error);

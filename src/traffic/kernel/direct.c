@@ -107,7 +107,7 @@ static uint32_t add_pool(const struct service *service, const struct service_por
     for (uint32_t slot = 0; slot < picker.n_slots; slot++) {
         const struct target *target = &targets[owners[slot]];
 
-        if (service_target_is_usable(service, target)) {
+        if (service_target_gets_clients(service, target)) {
             add(service,
                 (struct element){.set = SET_DIRECT_SLOTS,
                                  .pool = pool,
@@ -130,9 +130,10 @@ static uint32_t add_pools(const struct service *service, const struct service_po
     uint32_t spare;
 
     for (size_t i = 0; i < port->n_targets; i++) {
-        n_usable += service_target_is_usable(service, &port->targets[i]);
+        n_usable += service_target_gets_clients(service, &port->targets[i]);
         scratch[i] = port->targets[i];
         scratch[i].state = TARGET_ACTIVE;
+        scratch[i].is_diverted = false;
         scratch[i].check = SERVICE_NO_CHECK;
     }
     if (service->has_affinity || n_usable <= 1 || n_usable == port->n_targets) {

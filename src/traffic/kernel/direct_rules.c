@@ -3,6 +3,7 @@
 #include "traffic/kernel/direct_rules.h"
 
 #include "traffic/kernel/direct.h"
+#include "traffic/kernel/doubts.h"
 #include "traffic/kernel/rule_text.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/slots.h"
@@ -50,6 +51,8 @@ static const struct word {
 #define DELETE(MAP) " delete @" MAP "_$ { <flow> : meta priority }"
 #define END_KEPT    FIND("kept") " add @ended_$ { <flow> : meta priority }" DELETE("kept")
 
+#define WAY "$ daddr . tcp dport . meta priority"
+
 // clang-format off
 
 /* A statement that finds its map full ends the rule. So none of them shares a rule with the
@@ -61,6 +64,10 @@ static const char flow_chains[] =
     FLOW_MAP("kept", "flags dynamic, timeout; timeout 5d; size 524288;")
     FLOW_MAP("ended", "flags dynamic; size 524288;")
 
+    /* As in doubts.h. Only the client's acknowledgement shows that the target has accepted. */
+    DOUBTS_PROVEN_SET("proven", "classid")
+    DOUBTS_DOUBTED_SET("classid")
+
     /* A client may use its port again, so a SYN ends what the maps know. */
     "chain first_$ {\n"
     "   " END_KEPT "\n"
@@ -68,11 +75,15 @@ static const char flow_chains[] =
     "    jump choose_$\n"
     "   " UPDATE("opening") "\n"
     "    jump count_$\n"
+    "    " WAY " != @proven_$ add @doubted_$ { " WAY " }\n"
     "    goto send_$\n"
     "}\n"
 
     "chain opened_$ {\n"
     "   " UPDATE("flows") DELETE("opening") "\n"
+    "    " WAY " @proven_$ goto send_$\n"
+    "    add @proven_$ { " WAY " }\n"
+    "    delete @doubted_$ { " WAY " }\n"
     "    goto send_$\n"
     "}\n"
 

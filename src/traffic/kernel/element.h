@@ -27,10 +27,13 @@ enum set_id {
     SET_HAIRPINS,   /* Clients that are their own target, and so can't keep their address. */
     SET_SENT_PORTS, /* These two have all targets, and exist for their counters (nat_counter()). */
     SET_SENT_HOSTS,
-    SET_UNCHECKED, /* Held addresses without service_trusts_checks(), for trace.h. */
-    SET_PARENTS,   /* No rule uses it. It tells the next run on which interface to answer. */
-    SET_FLOATING,  /* The checked ports of floating addresses, for trace.h. */
-    SET_PASSED,    /* Addresses with direct return. */
+    SET_UNCHECKED,      /* Held addresses without service_trusts_checks(), for trace.h. */
+    SET_RETRIED,        /* For doubts.h: the single TCP ports with a second try, */
+    SET_RETRIED_RANGES, /* the addresses whose ranges have one, */
+    SET_SECOND_TRIES,   /* and the counters of hidden resets. */
+    SET_PARENTS,        /* No rule uses it. It tells the next run on which interface to answer. */
+    SET_FLOATING,       /* The checked ports of floating addresses, for trace.h. */
+    SET_PASSED,         /* Addresses with direct return. */
 
     /* The table for direct return has the others. Those that have a namesake above are like it. A
      * target is named by its id, in POOL. */

@@ -11,6 +11,7 @@
 #include "traffic/kernel/nat.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/sweeper.h"
+#include "traffic/net/diversion.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -259,7 +260,8 @@ static void report_adopted(const struct forwarding_options *options, const struc
 static int open_handles(struct forwarding *forwarding, struct error *error)
 {
     const struct forwarding_options *options = &forwarding->options;
-    struct sweeper_options sweeper = {options->loop, options->data, options->on_drained};
+    struct sweeper_options sweeper = {options->loop, options->data, options->on_drained,
+                                      options->on_diverted};
     int result =
         uv_poll_init(options->loop, &forwarding->events, loader_get_event_fd(forwarding->loader));
 
@@ -484,7 +486,7 @@ static struct shared_service *get_translated(const struct state *state)
 
 /* A sweep reads all flows of the node. It is skipped where only TCP's targets have changed. If one
  * of them is lost, the sweep can wait: it only concerns clients that repeat their SYN, which takes
- * them a second. The sweeper itself knows about backends that aren't active. */
+ * them a second. For a diverted target, most of that second has passed. The sweeper itself knows about backends that aren't active. */
 static enum sweep_need get_sweep_need(const struct frontend *frontend, bool is_rebuilt)
 {
     const struct service *old = shared_service_get(get_translated(&frontend->loaded));
@@ -508,7 +510,8 @@ static enum sweep_need get_sweep_need(const struct frontend *frontend, bool is_r
     if (old == NULL || new == NULL) {
         return SWEEP_NONE;
     }
-    if (old->source != new->source || !allow_equal(&old->allowed, &new->allowed) ||
+    if (diversion_is_active(new) || old->source != new->source ||
+        !allow_equal(&old->allowed, &new->allowed) ||
         (new->closes_offline && (!old->closes_offline || nat_loses_target(old, new)))) {
         return SWEEP_URGENT;
     }

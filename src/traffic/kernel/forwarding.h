@@ -40,6 +40,10 @@ struct forwarding_options {
      * idle for the kernel's timeout, or its target fails. Under direct return only the node's own clients
      * count. */
     void (*on_drained)(void *data, const struct ip *address, int64_t tag, size_t backend);
+
+    /* So many clients have waited for a diverted target of this service. Their next SYN goes to
+     * another one. */
+    void (*on_diverted)(void *data, const struct ip *address, size_t n_flows);
 };
 
 /* An existing table stays as it is until the first commit, which replaces its contents at once.

@@ -263,6 +263,7 @@ static bool can_wait(enum set_id set, bool is_new_direct)
     switch (set) {
     case SET_SENT_PORTS:
     case SET_SENT_HOSTS:
+    case SET_SECOND_TRIES:
     case SET_DIRECT_SENT_PORTS:
     case SET_DIRECT_SENT_HOSTS:
         return true;

@@ -1,6 +1,7 @@
 #include "traffic/kernel/nat.h"
 
 #include "traffic/kernel/slots.h"
+#include "traffic/net/diversion.h"
 
 #include <assert.h>
 #include <netinet/in.h>
@@ -171,6 +172,45 @@ static void add_counters(const struct service *service, struct elements *out)
     }
 }
 
+/* PORT is checked. A range that leads to other ports consists of single ones. */
+static bool is_range(const struct service *service, const struct service_port *port)
+{
+    bool is_found = port->first != port->last;
+
+    for (size_t i = 0; i < port->n_targets && !is_found; i++) {
+        const struct service_check *check = service_check_of(service, &port->targets[i]);
+
+        is_found = check->first != check->last;
+    }
+    return is_found;
+}
+
+/* The rules learn the open ports of a whole address. So its ranges have a second try only if all its
+ * TCP ports have one. */
+static void add_second_try(const struct service *service, struct elements *out)
+{
+    bool has_range = false;
+    bool helps_all = true;
+
+    add_address(service, SET_SECOND_TRIES, NULL, out);
+    for (size_t i = 0; i < service->n_ports && service->ports[i].protocol == IPPROTO_TCP; i++) {
+        const struct service_port in_use = service_port_in_use(service, &service->ports[i]);
+
+        if (!diversion_helps(service, &in_use)) {
+            helps_all = false;
+        } else if (is_range(service, &in_use)) {
+            has_range = true;
+        } else {
+            elements_add(out, &(struct element){.address = service->address,
+                                                .set = SET_RETRIED,
+                                                .port = in_use.first});
+        }
+    }
+    if (has_range && helps_all) {
+        add_address(service, SET_RETRIED_RANGES, NULL, out);
+    }
+}
+
 void nat_add_elements(const struct service *service, bool is_held, struct elements *out)
 {
     size_t n_targets = 0;
@@ -225,6 +265,8 @@ void nat_add_elements(const struct service *service, bool is_held, struct elemen
     }
     if (service->is_direct) {
         add_address(service, SET_PASSED, NULL, out);
+    } else if (service->n_checks > 0) {
+        add_second_try(service, out);
     }
 }
 
@@ -326,6 +368,20 @@ static bool has_former_source(const struct service *service, const struct flow *
     default:
         return is_listen && ip_compare(&flow->client, &flow->target) != 0;
     }
+}
+
+bool nat_diverts_flow(const struct service *service, const struct flow *flow)
+{
+    const struct service_port *port = service != NULL && flow->is_translated && flow->is_opening
+                                          ? find_port(service, flow)
+                                          : NULL;
+
+    for (size_t i = 0; port != NULL && i < port->n_targets; i++) {
+        if (port->targets[i].is_diverted && goes_to(flow, &port->targets[i])) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool nat_keeps_flow(const struct service *service, const struct flow *flow, bool *busy_backends)

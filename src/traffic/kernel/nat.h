@@ -57,7 +57,11 @@ struct flow {
     uint32_t left_s; /* Until it expires. */
 };
 
-/* Says whether FLOW goes on at the holder. SERVICE is NULL if the record is gone. If the flow goes
+/* True: the client of FLOW waits for a diverted target. Without the flow, its next SYN goes to another
+ * one. SERVICE may be NULL. */
+bool nat_diverts_flow(const struct service *service, const struct flow *flow);
+
+/* Says whether any other FLOW goes on at the holder. SERVICE is NULL if the record is gone. If the flow goes
  * on, this sets the flags in BUSY_BACKENDS of the backends that must wait for it to be drained. That
  * array has nat_count_backends() entries. */
 bool nat_keeps_flow(const struct service *service, const struct flow *flow, bool *busy_backends);

@@ -16,6 +16,8 @@ void rule_text_expand(struct buffer *text, const struct rule_family *family, con
             buffer_append_string(text, family->protocol);
         } else if (*c == '~') {
             buffer_append_string(text, family->type);
+        } else if (*c == '#') {
+            buffer_printf(text, "%d", family->number);
         } else if (*c == '^') {
             buffer_append_string(text, family->too_big);
         } else {

@@ -1,6 +1,7 @@
 #include "traffic/kernel/ruleset.h"
 
 #include "traffic/kernel/direct_rules.h"
+#include "traffic/kernel/doubts.h"
 #include "traffic/kernel/mute.h"
 #include "traffic/kernel/nat.h"
 #include "traffic/kernel/nfnetlink.h"
@@ -325,6 +326,7 @@ static void write_table(struct buffer *text, const struct bridges *bridges,
     write_family(text, &rule_families[0]);
     write_family(text, &rule_families[1]);
     buffer_append_string(text, shared_chains);
+    doubts_write_rules(text);
     trace_write_rules(text, extras.has_floating);
     if (extras.has_bgp) {
         buffer_append_string(text, shield_hook);

@@ -46,7 +46,7 @@ static struct usable sum_usable(const struct service *service, const struct serv
     struct usable usable = {0};
 
     for (size_t i = 0; i < port->n_targets; i++) {
-        if (service_target_is_usable(service, &port->targets[i])) {
+        if (service_target_gets_clients(service, &port->targets[i])) {
             usable.n_targets++;
             usable.weight += port->targets[i].weight;
             usable.divisor = common_divisor(usable.divisor, port->targets[i].weight);
@@ -102,7 +102,7 @@ static void fill_by_share(const struct service *service, const struct service_po
     for (uint32_t i = 0; i < port->n_targets; i++) {
         const struct target *target = &port->targets[i];
 
-        if (service_target_is_usable(service, target) && target->weight < light_below) {
+        if (service_target_gets_clients(service, target) && target->weight < light_below) {
             out_targets[slot++] = i;
             left.weight -= target->weight;
             left.n_targets--;
@@ -113,7 +113,7 @@ static void fill_by_share(const struct service *service, const struct service_po
         uint32_t n_free = n_slots - slot;
         uint32_t n;
 
-        if (!service_target_is_usable(service, target) || target->weight < light_below) {
+        if (!service_target_gets_clients(service, target) || target->weight < light_below) {
             continue;
         }
         n = (n_free * target->weight + left.weight / 2) / left.weight;

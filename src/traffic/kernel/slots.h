@@ -21,7 +21,7 @@ struct picker {
 
 struct picker picker_get(unsigned number);
 
-/* Below, PORT is a result of service_port_in_use(). */
+/* Below, PORT is a result of service_port_in_use(). A diverted target doesn't count as usable. */
 
 /* Returns the number of the picker for PORT, with at most MAX_SLOTS slots. MAX_SLOTS is at least
  * four for each target. PICKER_NONE: no target is usable. */

@@ -51,7 +51,8 @@ struct item {
     bool is_held;
     bool is_taken_over;
     bool is_lost;
-    bool *is_busy; /* For each backend. */
+    bool *is_busy;     /* For each backend. */
+    size_t n_diverted; /* Flows that were deleted for nat_diverts_flow(). */
     atomic_bool is_outdated;
 };
 
@@ -335,6 +336,10 @@ static bool keeps_flow(void *data, const struct flow *flow)
     if (item->shared != NULL && !item->is_held) {
         return !flow->is_translated || !is_own_address(sweeper, &flow->client);
     }
+    if (nat_diverts_flow(shared_service_get(item->shared), flow)) {
+        item->n_diverted++;
+        return false;
+    }
     if (!(item->is_lost && !is_own_address(sweeper, &flow->client)) &&
         !is_from_other_node(sweeper, item, flow) &&
         nat_keeps_flow(shared_service_get(item->shared), flow, item->is_busy)) {
@@ -418,6 +423,9 @@ static void finish_sweep(uv_work_t *work, int status)
             if (!has_failed) {
                 finish_task(sweeper, task, item);
             }
+        }
+        if (item->n_diverted > 0 && sweeper->closed == NULL) {
+            sweeper->options.on_diverted(sweeper->options.data, &item->address, item->n_diverted);
         }
         shared_service_unref(item->shared);
         free(item->is_busy);

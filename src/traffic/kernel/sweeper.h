@@ -24,6 +24,7 @@ struct sweeper_options {
     uv_loop_t *loop;
     void *data;
     void (*on_drained)(void *data, const struct ip *address, int64_t tag, size_t backend);
+    void (*on_diverted)(void *data, const struct ip *address, size_t n_flows);
 };
 
 /* ERROR_NO_MEMORY. */

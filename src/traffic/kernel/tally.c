@@ -49,8 +49,9 @@ struct tally *tally_backends(const struct service *service, size_t n_backends,
                 const struct service_check *check = &service->checks[target->check];
 
                 tallies[target->backend].is_checked = true;
-                tallies[target->backend]
-                    .has_status[check->has_other_role ? CHECK_ONLINE : check->status] = true;
+                tallies[target->backend].has_status[check->has_other_role ? CHECK_ONLINE
+                                                    : check->is_too_slow  ? CHECK_OFFLINE
+                                                                          : check->status] = true;
             }
             if (count != NULL) {
                 const struct share share = {target->backend, (size_t)(count - counts->all)};

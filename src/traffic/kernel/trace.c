@@ -21,11 +21,18 @@ static const char *const stage_names[TRACE_STAGES] = {"arrived",  "astray",    "
                                                       "admitted", "denied",    "passed",
                                                       "answered", "delivered", "refused"};
 
+// clang-format off
+
+#define GOTO_FOR_REFUSAL(CHAIN)                                                                    \
+    "    tcp flags & rst == rst goto " CHAIN "\n"                                                  \
+    "    icmp type destination-unreachable icmp code != frag-needed goto " CHAIN "\n"              \
+    "    icmpv6 type destination-unreachable goto " CHAIN "\n"
+
 /* The rules before tracking come first, so that they see what the table `raw` drops. UDP has no
  * first packet that could be told there. The others come last, or next to tracking.
  *
  * A flow is assured after TCP's handshake, and after two seconds of UDP in both directions. The
- * node's own clients are left out, because they take another way. */
+ * node's own clients are left out, because they take another way. They only get the second try. */
 static const char chains[] =
     "chain trace_entry {\n"
     "    type filter hook prerouting priority -390; policy accept;\n"
@@ -54,6 +61,7 @@ static const char chains[] =
     "}\n"
 
     "chain trace_answer {\n"
+    "    tcp flags & (syn | ack) == syn | ack jump doubts_skip\n"
     "    tcp flags & (syn | ack) == syn | ack goto trace_answered\n"
     "    meta l4proto udp goto trace_answered\n"
     "}\n"
@@ -65,23 +73,57 @@ static const char chains[] =
 
     "chain trace_input {\n"
     "    type filter hook input priority 1000; policy accept;\n"
-    "    ct status & (assured | dnat) == dnat ct direction original goto trace_request\n"
+    "    ct status & (assured | dnat) == dnat goto trace_entering\n"
     "}\n"
 
-    "chain trace_request {\n"
-    "    meta iiftype != loopback tcp flags & (syn | ack) == syn goto trace_passed\n"
-    "    meta iiftype != loopback meta l4proto udp ct status & confirmed == 0 goto trace_passed\n"
+    "chain trace_entering {\n"
+    "    ct direction original goto trace_request\n"
+    "    goto trace_own_reply\n"
     "}\n"
 
     "chain trace_leaving {\n"
     "    ct direction original goto trace_request\n"
-    "    meta oiftype loopback accept\n"
-    "    tcp flags & (syn | ack) == syn | ack goto trace_delivered\n"
+    "    meta oiftype loopback goto trace_own_reply\n"
+    "    tcp flags & (syn | ack) == syn | ack goto trace_acceptance\n"
     "    meta l4proto udp goto trace_delivered\n"
-    "    tcp flags & rst == rst goto trace_refused\n"
-    "    icmp type destination-unreachable icmp code != frag-needed goto trace_refused\n"
-    "    icmpv6 type destination-unreachable goto trace_refused\n"
+    GOTO_FOR_REFUSAL("trace_refusal")
+    "}\n"
+
+    "chain trace_request {\n"
+    "    meta iiftype != loopback tcp flags & (syn | ack) == syn goto trace_opening\n"
+    "    meta iiftype != loopback meta l4proto udp ct status & confirmed == 0 goto trace_passed\n"
+    "    tcp flags & (syn | ack) == syn goto trace_own_opening\n"
+    "}\n"
+
+    "chain trace_opening {\n"
+    "    jump doubts_skip\n"
+    "    jump trace_passed\n"
+    "    goto doubts_request\n"
+    "}\n"
+
+    "chain trace_acceptance {\n"
+    "    jump doubts_skip\n"
+    "    jump trace_delivered\n"
+    "    goto doubts_answer\n"
+    "}\n"
+
+    "chain trace_refusal {\n"
+    "    jump trace_refused\n"
+    "    goto doubts_refusal\n"
+    "}\n"
+
+    "chain trace_own_opening {\n"
+    "    jump doubts_skip_own\n"
+    "    goto doubts_request\n"
+    "}\n"
+
+    "chain trace_own_reply {\n"
+    "    tcp flags & (syn | ack) == syn | ack jump doubts_skip_own\n"
+    "    tcp flags & (syn | ack) == syn | ack goto doubts_answer_own\n"
+    GOTO_FOR_REFUSAL("doubts_refusal")
     "}\n";
+
+// clang-format on
 
 /* These are appended to the chains above, so that they need no further hook. TCP is told by its flags
  * alone, because a firewall may exempt it from tracking. A flow that another program translates, as
@@ -145,13 +187,13 @@ static void write_rule(struct buffer *text, const char *stage, const struct fami
     buffer_printf(text,
                   "    %s version %d ct protocol %s ct original %s daddr @%s_%s update @trace_%s_%s"
                   " { ct original %s daddr . ct protocol . ct original proto-dst . ct %s %s %s }"
-                  " accept\n",
+                  " return\n",
                   ip, family->number, protocol, ip, set, ip, stage, ip, ip,
                   names_target ? "reply" : "original", ip, names_target ? "saddr" : "daddr");
 }
 
-/* The kernel's time for listing a set grows with the square of its size. So the TCP targets that health
- * checks judge share one element, which has the listen address in the place of the target. */
+/* The kernel's time for listing a set grows with the square of its size. So the TCP targets that quick
+ * probes judge share one element, which has the listen address in the place of the target. */
 static void write_stage(struct buffer *text, const char *stage)
 {
     buffer_printf(text, "chain trace_%s {\n", stage);

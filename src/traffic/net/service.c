@@ -341,7 +341,8 @@ static void add_target(struct builder *b, struct destination *d, const struct se
         check.first = range->first;
         check.last = range->last;
         check.is_elsewhere |= port != 0 && (port < range->first || port > range->last);
-        b->service.has_blind_port |= check.is_elsewhere;
+        b->service.has_blind_port |= check.is_elsewhere || !check.has_second_try ||
+                                     check.first != check.last || listen->first != listen->last;
         target.check = (uint32_t)(b->checks.size / sizeof check);
         buffer_append(&b->checks, &check, sizeof check);
     }
@@ -564,6 +565,7 @@ static const struct service_check *read_check(struct service *service,
         .listen_port = own == NULL ? 0 : own->listen_port,
         .settings = index,
         .starts_offline = settings.starts_offline,
+        .has_second_try = settings.has_second_try,
         .is_elsewhere = check_settings_resolve(&settings, protocol) != protocol,
     };
     return check;

@@ -34,6 +34,7 @@ struct target {
     uint32_t backend; /* Its index in the record's backends. */
     uint32_t check;   /* For service_check_of(). */
     bool is_backup;
+    bool is_diverted; /* The owner of the service sets it (diversion.h). */
 
     /* Only under direct return. The owner of the service sets them (target_places.h). */
     bool is_own;
@@ -54,6 +55,14 @@ struct service_port {
 
 enum check_status { CHECK_UNKNOWN, CHECK_ONLINE, CHECK_OFFLINE };
 
+/* What speaks against a target that isn't offline. A later one weighs more. */
+enum check_doubt {
+    DOUBT_NONE,
+    DOUBT_SLOW,     /* Its check misses the default timeout. */
+    DOUBT_SILENT,   /* Quick probes of its target port get no answer, */
+    DOUBT_REFUSING, /* or an error. */
+};
+
 /* A range of target ports of one address, with one check. FIRST is probed. */
 struct service_check {
     struct ip address;
@@ -63,12 +72,15 @@ struct service_check {
     /* That in the keys of its port entry; 0: the entry has the general keys. Two entries may lead to
      * one port, and check it differently. */
     uint16_t listen_port;
-    enum check_status status; /* The owner of the service sets it. */
+    enum check_status status; /* The owner of the service sets these two. */
+    uint8_t doubt;            /* An enum check_doubt. */
 
     uint8_t settings;    /* Its index in the service's settings. */
-    bool starts_offline; /* As there. */
+    bool starts_offline; /* These two are as there. */
+    bool has_second_try;
     bool is_elsewhere;   /* Its probes have another port or protocol. */
     bool has_other_role; /* With CHECK_OFFLINE: that is no fault. The owner sets it, too. */
+    bool is_too_slow;    /* It is slow and diverted, so operators see it as offline. The same. */
 };
 
 struct service {
@@ -90,7 +102,7 @@ struct service {
     size_t n_checks;
     struct check_settings *settings;
     uint8_t n_settings;
-    bool has_blind_port;              /* A target is unchecked, or its check is elsewhere. */
+    bool has_blind_port;              /* See service_trusts_checks(). */
     char parent[SERVICE_PARENT_SIZE]; /* See service_set_parent(). Unused bytes are 0. */
     unsigned n_shares;                /* Owners beyond the first. */
 };
@@ -180,8 +192,8 @@ static inline bool service_target_is_away(const struct service *service,
     return service->is_direct && !target->is_own && target->interface == 0;
 }
 
-/* True: health checks take a target out that fails its clients. They can't if the traffic has a source
- * that they can't have. */
+/* True: a target that fails its clients is probed at once, and fails that probe and its checks, too.
+ * That needs a check of the very port, the second try, and a source that probes can have. */
 static inline bool service_trusts_checks(const struct service *service)
 {
     return service->n_checks > 0 && !service->has_blind_port &&
@@ -194,8 +206,23 @@ static inline bool service_target_is_usable(const struct service *service,
     return target->state == TARGET_ACTIVE && !service_target_has_failed(service, target);
 }
 
+/* True: TARGET gets new connections, if it is in use. */
+static inline bool service_target_gets_clients(const struct service *service,
+                                               const struct target *target)
+{
+    return service_target_is_usable(service, target) && !target->is_diverted;
+}
+
+static inline enum check_doubt service_target_doubt(const struct service *service,
+                                                    const struct target *target)
+{
+    const struct service_check *check = service_check_of(service, target);
+
+    return check == NULL ? DOUBT_NONE : (enum check_doubt)check->doubt;
+}
+
 /* Returns PORT with only the targets that are in use: its backups if it has some and no other target
- * is usable, and else the others. The usable ones among them get the new connections. */
+ * is usable, and else the others. */
 struct service_port service_port_in_use(const struct service *service,
                                         const struct service_port *port);
 

@@ -2,6 +2,7 @@
 #include "traffic/bgp/offers.h"
 #include "traffic/bgp/uplinks.h"
 #include "traffic/decisions/host_path.h"
+#include "traffic/decisions/second_try.h"
 #include "traffic/decisions/target_routes.h"
 #include "traffic/kernel/forwarding.h"
 #include "traffic/link/multicast.h"
@@ -42,4 +43,8 @@ int host_path_open(uv_loop_t *loop, struct vips *vips, struct host_path **ret_ho
 void host_path_follow(struct host_path *host_path, struct vip *vip, const char *parent) {}
 void host_path_forget(struct vip *vip) {}
 void host_path_close(struct host_path *host_path) {}
+int second_try_open(struct vips *vips, struct second_try **ret_second_try, struct error *error) { return ERROR_NONE; }
+void second_try_follow(struct vip *vip) {}
+void second_try_forget(struct vip *vip) {}
+void second_try_close(struct second_try *second_try) {}
 // clang-format on

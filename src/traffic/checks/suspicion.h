@@ -1,0 +1,45 @@
+/* suspicion.h - the quick probes of a target whose clients wait: how long they take, and what their
+ * results mean. Pure functions.
+ *
+ *                silence               silence
+ *     --> asked --------> asked again --------> silent
+ *
+ *     From each state, an error leads to refusing, and a pass to cleared.
+ */
+#ifndef LBSTATE_TRAFFIC_SUSPICION_H
+#define LBSTATE_TRAFFIC_SUSPICION_H
+
+#include "traffic/checks/probe_rules.h"
+
+enum suspicion_state {
+    SUSPICION_ASKED,
+    SUSPICION_ASKED_AGAIN,
+    SUSPICION_SILENT,
+    SUSPICION_REFUSING,
+    SUSPICION_CLEARED,
+};
+
+/* The time that a target's checks take to connect. A zeroed one has no sample. */
+struct connect_time {
+    uint16_t usual_ms; /* 0: it isn't known. */
+    bool was_repeated; /* Private. */
+};
+
+void connect_time_add(struct connect_time *time, uint64_t sample_ms);
+
+/* Below, USUAL_MS is that of a struct connect_time. */
+
+/* True: a client that has waited for WAITED_MS is a reason to probe. Under direct return the node
+ * sees only the client's packets, so the way to the client counts, too. */
+bool suspicion_arises(uint32_t waited_ms, uint32_t usual_ms, bool is_direct);
+
+/* Returns the time that the next probe has to connect. */
+uint32_t suspicion_patience_ms(enum suspicion_state state, uint32_t usual_ms);
+
+/* Takes the result of a probe. PROBE_UNKNOWN leaves a verdict as it is, and ends any other state. */
+enum suspicion_state suspicion_next(enum suspicion_state state, enum probe_outcome outcome,
+                                    enum probe_cause cause);
+
+enum check_doubt suspicion_doubt(enum suspicion_state state);
+
+#endif

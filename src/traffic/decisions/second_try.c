@@ -1,0 +1,347 @@
+#include "traffic/decisions/second_try.h"
+
+#include "base/log.h"
+#include "base/xalloc.h"
+#include "traffic/checks/probe_once.h"
+#include "traffic/checks/suspicion.h"
+#include "traffic/decisions/obstacles.h"
+#include "traffic/decisions/vips.h"
+#include "traffic/kernel/direct.h"
+#include "traffic/kernel/doubts.h"
+#include "traffic/kernel/nfnetlink.h"
+#include "traffic/net/diversion.h"
+
+#include <assert.h>
+#include <netinet/in.h>
+#include <stdlib.h>
+
+#define TICK_MS 100
+#define REST_MS 500 /* After a verdict or a pass, before the target's next probe. */
+
+#define STARTS_MAX  64  /* Probes in a tick. */
+#define RUNNING_MAX 256 /* Targets that have a verdict get only half of them. */
+
+/* A verdict has so many other targets of its port probed. So the next SYN of a lone client meets no
+ * further dead one, or gets its refusal if all are dead. */
+#define SIBLINGS_MAX 8
+
+struct suspicion {
+    struct vip *vip;
+    struct suspicion *next; /* Of the same VIP. */
+    struct service_check key;
+    size_t check;         /* The index of KEY in the service. */
+    uint16_t listen_port; /* At which clients wait. 0: it is a sibling. */
+
+    enum suspicion_state state;
+    struct probe_once *probe; /* NULL: it is in one of the queues. */
+    struct queue link;
+    uint64_t rested_ms;
+};
+
+struct second_try {
+    struct vips *vips;
+    struct mnl_socket *socket;
+    uv_timer_t timer;
+    bool has_failed;
+
+    struct queue asked;   /* These two wait for their probes: without a verdict, */
+    struct queue judged;  /* and with one. */
+    struct queue resting; /* In the order of RESTED_MS. */
+    unsigned n_started;   /* In this tick. */
+    unsigned n_running;
+};
+
+static void start_waiting(struct second_try *second_try);
+
+static void suspect(struct vip *vip, const struct target *target, uint16_t listen_port)
+{
+    struct suspicion *suspicion;
+    size_t n = 0;
+
+    for (suspicion = vip->suspicions; suspicion != NULL; suspicion = suspicion->next) {
+        if (suspicion->check == target->check || ++n == SECOND_TRY_SUSPECTS_MAX) {
+            return;
+        }
+    }
+    suspicion = xmalloc(sizeof *suspicion);
+    *suspicion = (struct suspicion){.vip = vip,
+                                    .next = vip->suspicions,
+                                    .key = vip->health->service->checks[target->check],
+                                    .check = target->check,
+                                    .listen_port = listen_port};
+    vip->suspicions = suspicion;
+    queue_push(&vip->vips->second_try->asked, &suspicion->link);
+}
+
+static void drop(struct suspicion *suspicion)
+{
+    struct suspicion **place = &suspicion->vip->suspicions;
+
+    while (*place != suspicion) {
+        place = &(*place)->next;
+    }
+    *place = suspicion->next;
+    if (suspicion->probe != NULL) {
+        probe_once_cancel(suspicion->probe);
+        suspicion->vip->vips->second_try->n_running--;
+    }
+    queue_remove(&suspicion->link);
+    free(suspicion);
+}
+
+/* False: VIP has no such port at which another target could help. */
+static bool find_port(const struct vip *vip, uint16_t listen_port, struct service_port *ret_in_use)
+{
+    const struct service *service = vip->health->service;
+    size_t index;
+
+    if (!obstacles_find_port_index(service, IPPROTO_TCP, listen_port, &index) ||
+        index == service->n_ports) {
+        return false;
+    }
+    *ret_in_use = service_port_in_use(service, &service->ports[index]);
+    return diversion_helps(service, ret_in_use);
+}
+
+static bool is_meant(const struct doubt *doubt, const struct target *target)
+{
+    if (doubt->is_direct) {
+        return direct_target_id(&target->address) == doubt->target_id;
+    }
+    return doubt->target_port == (target->port != 0 ? target->port : doubt->port) &&
+           ip_compare(&target->address, &doubt->target) == 0;
+}
+
+static void on_doubt(void *data, const struct doubt *doubt)
+{
+    const struct second_try *second_try = data;
+    struct vip *vip = vips_find(second_try->vips, &doubt->address);
+    struct service_port in_use;
+
+    if (vip == NULL || vip->health == NULL || vip->health->prober == NULL ||
+        !find_port(vip, doubt->port, &in_use)) {
+        return;
+    }
+    for (const struct target *target = in_use.targets; target < in_use.targets + in_use.n_targets;
+         target++) {
+        if (is_meant(doubt, target) && service_target_is_usable(vip->health->service, target) &&
+            suspicion_arises(doubt->waited_ms, health_get_connect_ms(vip->health, target->check),
+                             doubt->is_direct)) {
+            suspect(vip, target, doubt->port);
+        }
+    }
+}
+
+static void suspect_siblings(const struct suspicion *suspicion)
+{
+    const struct service *service = suspicion->vip->health->service;
+    struct service_port in_use;
+    size_t n = 0;
+
+    if (suspicion->listen_port == 0 ||
+        !find_port(suspicion->vip, suspicion->listen_port, &in_use)) {
+        return;
+    }
+    for (size_t i = 0; i < in_use.n_targets && n < SIBLINGS_MAX; i++) {
+        const struct target *target = &in_use.targets[i];
+
+        if (service_target_is_usable(service, target) &&
+            service_target_doubt(service, target) <= DOUBT_SLOW) {
+            suspect(suspicion->vip, target, 0);
+            n++;
+        }
+    }
+}
+
+static void take_result(struct suspicion *suspicion, enum probe_outcome outcome,
+                        enum probe_cause cause)
+{
+    struct health *health = suspicion->vip->health;
+    struct second_try *second_try = suspicion->vip->vips->second_try;
+    enum check_doubt before = suspicion_doubt(suspicion->state);
+    enum check_doubt doubt;
+
+    suspicion->state = suspicion_next(suspicion->state, outcome, cause);
+    doubt = suspicion_doubt(suspicion->state);
+    health_set_verdict(health, suspicion->check, doubt);
+    if (before == DOUBT_NONE && doubt != DOUBT_NONE) {
+        suspect_siblings(suspicion);
+    } else if (before == DOUBT_SILENT && doubt == DOUBT_NONE) {
+        health_hurry(health, suspicion->check); /* It may just have become slower than usual. */
+    }
+    suspicion->rested_ms = uv_now(second_try->timer.loop) + REST_MS;
+    queue_push(suspicion->state == SUSPICION_ASKED_AGAIN ? &second_try->asked
+                                                         : &second_try->resting,
+               &suspicion->link);
+}
+
+static void on_probed(void *data, enum probe_outcome outcome, struct probe_reason reason)
+{
+    struct suspicion *suspicion = data;
+    struct second_try *second_try = suspicion->vip->vips->second_try;
+
+    suspicion->probe = NULL;
+    second_try->n_running--;
+    take_result(suspicion, outcome, reason.cause);
+    start_waiting(second_try);
+}
+
+/* Of a range, only the checked port is known to be open. */
+static uint16_t choose_port(const struct service *service, const struct service_check *check)
+{
+    uint16_t checked = service->settings[check->settings].port;
+
+    return check->first != check->last && checked != 0 ? checked : check->first;
+}
+
+static void start_probe(struct second_try *second_try, struct suspicion *suspicion)
+{
+    const struct health *health = suspicion->vip->health;
+    const struct service *service = health->service;
+    bool has_source = service->source == SOURCE_LISTEN && !health->lacks_listen_source;
+    const struct probe_once_options options = {
+        .address = suspicion->key.address,
+        .protocol = IPPROTO_TCP,
+        .port = choose_port(service, &service->checks[suspicion->check]),
+        .source = has_source ? &service->address : NULL,
+        .destination = service->is_direct ? &service->address : NULL,
+        .timeout_ms = suspicion_patience_ms(suspicion->state,
+                                            health_get_connect_ms(health, suspicion->check)),
+        .skips_control = true,
+        .data = suspicion,
+        .done = on_probed,
+    };
+    struct error error;
+
+    second_try->n_started++;
+    if (probe_once_start(health->prober, &options, &suspicion->probe, &error) == ERROR_NONE) {
+        second_try->n_running++;
+    } else {
+        /* The check's own probes log a lack of memory. */
+        take_result(suspicion, PROBE_UNKNOWN, CAUSE_NONE);
+    }
+}
+
+static void start_some(struct second_try *second_try, struct queue *queue, unsigned running_max)
+{
+    while (!queue_empty(queue) && second_try->n_started < STARTS_MAX &&
+           second_try->n_running < running_max) {
+        start_probe(second_try, queue_object(queue_pop(queue), struct suspicion, link));
+    }
+}
+
+static void start_waiting(struct second_try *second_try)
+{
+    start_some(second_try, &second_try->asked, RUNNING_MAX);
+    start_some(second_try, &second_try->judged, RUNNING_MAX / 2);
+}
+
+static void end_rests(struct second_try *second_try)
+{
+    while (!queue_empty(&second_try->resting)) {
+        struct suspicion *first = queue_object(second_try->resting.next, struct suspicion, link);
+
+        if (first->rested_ms > uv_now(second_try->timer.loop)) {
+            break;
+        }
+        if (first->state == SUSPICION_CLEARED) {
+            drop(first);
+        } else {
+            queue_remove(&first->link);
+            queue_push(&second_try->judged, &first->link);
+        }
+    }
+}
+
+/* A table may be missing for a moment, or for a reason that is reported elsewhere. */
+static void read_doubts(struct second_try *second_try)
+{
+    struct error error;
+    int code = doubts_read(second_try->socket, false, on_doubt, second_try, &error);
+    bool has_failed;
+
+    if (code == ERROR_NONE && second_try->vips->n_direct > 0) {
+        code = doubts_read(second_try->socket, true, on_doubt, second_try, &error);
+    }
+    has_failed = code != ERROR_NONE && code != ERROR_NOT_FOUND;
+    if (has_failed && !second_try->has_failed) {
+        log_event(LOG_LEVEL_WARNING, "traffic",
+                  "Can't find out which clients wait; only the checks notice a dead backend",
+                  LOG_TEXT("error", error.message));
+    }
+    second_try->has_failed = has_failed;
+}
+
+static void on_tick(uv_timer_t *timer)
+{
+    struct second_try *second_try = timer->data;
+
+    second_try->n_started = 0;
+    end_rests(second_try);
+    if (vips_attract(second_try->vips)) {
+        read_doubts(second_try);
+    }
+    start_waiting(second_try);
+}
+
+void second_try_follow(struct vip *vip)
+{
+    struct health *health = vip->health;
+    struct suspicion *next;
+
+    for (struct suspicion *suspicion = vip->suspicions; suspicion != NULL; suspicion = next) {
+        const struct service_check *check = service_find_check(health->service, &suspicion->key);
+        bool goes_on = check != NULL && check->has_second_try && check->status != CHECK_OFFLINE &&
+                       health->prober != NULL;
+
+        next = suspicion->next;
+        if (check != NULL) {
+            suspicion->check = (size_t)(check - health->service->checks);
+            health_set_verdict(health, suspicion->check,
+                               goes_on ? suspicion_doubt(suspicion->state) : DOUBT_NONE);
+        }
+        if (!goes_on) {
+            drop(suspicion);
+        }
+    }
+}
+
+void second_try_forget(struct vip *vip)
+{
+    while (vip->suspicions != NULL) {
+        drop(vip->suspicions);
+    }
+}
+
+int second_try_open(struct vips *vips, struct second_try **ret_second_try, struct error *error)
+{
+    struct second_try *second_try = xcalloc(1, sizeof *second_try);
+
+    if (nfnetlink_open(&second_try->socket, error) != ERROR_NONE) {
+        free(second_try);
+        return (int)error->code;
+    }
+    second_try->vips = vips;
+    queue_init(&second_try->asked);
+    queue_init(&second_try->judged);
+    queue_init(&second_try->resting);
+    uv_timer_init(vips->loop, &second_try->timer);
+    second_try->timer.data = second_try;
+    uv_timer_start(&second_try->timer, on_tick, TICK_MS, TICK_MS);
+    *ret_second_try = second_try;
+    return ERROR_NONE;
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    free(handle->data);
+}
+
+void second_try_close(struct second_try *second_try)
+{
+    if (second_try != NULL) {
+        assert(second_try->n_running == 0 && queue_empty(&second_try->asked));
+        nfnetlink_close(second_try->socket);
+        uv_close((uv_handle_t *)&second_try->timer, on_closed);
+    }
+}

@@ -1,0 +1,183 @@
+#include "traffic/kernel/doubts.h"
+
+#include "traffic/kernel/nfnetlink.h"
+#include "traffic/kernel/rule_text.h"
+#include "traffic/kernel/ruleset.h"
+
+#include <endian.h>
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <stdalign.h>
+#include <string.h>
+
+#define DOUBTED_MS 2000 /* As in DOUBTS_DOUBTED_SET. */
+
+/* nft 1.0.6 knows the type of a flow's port only behind these tests. */
+#define OF_TCP "    $ version # ct protocol tcp "
+
+#define LISTEN "ct original $ daddr"
+#define PORT   LISTEN " . ct original proto-dst"
+#define WAY    PORT " . ct reply $ saddr . ct reply proto-src"
+#define CLIENT LISTEN " . ct original $ saddr . ct original proto-src"
+
+// clang-format off
+
+#define PROOF_CHAINS(SUFFIX)                                                                       \
+    DOUBTS_PROVEN_SET("proven" SUFFIX, "~ . inet_service")                                         \
+    "chain doubts_skip" SUFFIX " {\n"                                                              \
+    OF_TCP WAY " @proven" SUFFIX "_$ accept\n"                                                     \
+    "}\n"                                                                                          \
+    "chain doubts_answer" SUFFIX " {\n"                                                            \
+    OF_TCP LISTEN " @held_$ add @proven" SUFFIX "_$ { " WAY " }\n"                                 \
+    OF_TCP "delete @doubted_$ { " WAY " }\n"                                                       \
+    OF_TCP LISTEN " @retried_ranges_$ update @open_$ { " PORT " }\n"                               \
+    "}\n"
+
+/* These come before the rules of the families, which are appended to their chains.
+ *
+ * A reset that has ended its flow lets the repeated SYN choose anew. After an ICMP error the flow
+ * stays until its target is diverted. An error for an unconfirmed flow is this node's own: it is a
+ * target's fault only if there is no route, and otherwise the word of a firewall. */
+static const char first_rules[] =
+    "chain doubts_select {\n}\n"
+    "chain doubts_hide {\n}\n"
+
+    "chain doubts_request {\n"
+    "    jump doubts_select\n"
+    "}\n"
+
+    "chain doubts_refusal {\n"
+    "    meta l4proto tcp ct status ! dying accept\n"
+    "    ct status ! confirmed icmp code > 1 accept\n"
+    "    ct status ! confirmed icmpv6 code != { 0, 3 } accept\n"
+    "    jump doubts_select\n"
+    "}\n";
+
+static const char family_rules[] =
+    DOUBTS_DOUBTED_SET("~ . inet_service")
+
+    /* The ports of ranges that have served a client. Any other may rightly be closed. */
+    "set open_$ { type ~ . inet_service; flags dynamic, timeout; timeout 1h; size 65536; }\n"
+
+    /* A client's refusals are hidden for 1.5 s, which covers its first two SYNs. So it gets the third
+     * one, whatever the daemon does. */
+    "set hiding_$ { type ~ . ~ . inet_service; flags dynamic, timeout; timeout 1500ms;"
+    " size 65536; }\n"
+    "set hidden_$ { type ~ . ~ . inet_service; flags dynamic, timeout; timeout 5s; size 65536; }\n"
+
+    PROOF_CHAINS("")
+    PROOF_CHAINS("_own")
+
+    /* Returns only for a port with the second try. */
+    "chain doubts_select {\n"
+    OF_TCP PORT " @retried_$ return\n"
+    OF_TCP LISTEN " @retried_ranges_$ " PORT " @open_$ return\n"
+    "}\n"
+
+    "chain doubts_request {\n"
+    OF_TCP "add @doubted_$ { " WAY " }\n"
+    "}\n"
+
+    "chain doubts_hide {\n"
+    OF_TCP "tcp flags & rst == rst " LISTEN " @second_tries_$\n"
+    "}\n"
+
+    /* A statement that finds its set full ends the rule, and then the refusal passes. */
+    "chain doubts_refusal {\n"
+    OF_TCP "add @doubted_$ { " WAY " }\n"
+    OF_TCP CLIENT " @hiding_$ goto doubts_hide\n"
+    OF_TCP CLIENT " @hidden_$ delete @open_$ { " PORT " } accept\n"
+    OF_TCP "add @hidden_$ { " CLIENT " } add @hiding_$ { " CLIENT " } goto doubts_hide\n"
+    "}\n";
+
+static const char last_rules[] =
+    "chain doubts_select {\n    accept\n}\n"
+    "chain doubts_hide {\n    drop\n}\n";
+
+// clang-format on
+
+void doubts_write_rules(struct buffer *text)
+{
+    buffer_append_string(text, first_rules);
+    rule_text_expand(text, &rule_families[0], family_rules);
+    rule_text_expand(text, &rule_families[1], family_rules);
+    buffer_append_string(text, last_rules);
+}
+
+struct reader {
+    int family;
+    bool is_direct;
+    void (*visit)(void *data, const struct doubt *doubt);
+    void *data;
+};
+
+static uint16_t get_port(const uint8_t *bytes)
+{
+    return (uint16_t)(bytes[0] << 8 | bytes[1]);
+}
+
+/* Each field of a key is padded to four bytes. False: KEY has another layout. */
+static bool read_key(const struct reader *reader, const struct nlattr *key, struct doubt *doubt)
+{
+    size_t size = reader->family == 4 ? 4 : 16;
+    const uint8_t *bytes = mnl_attr_get_payload(key);
+
+    if (mnl_attr_get_payload_len(key) != size + 8 + (reader->is_direct ? 0 : size)) {
+        return false;
+    }
+    memcpy(doubt->address.bytes, bytes, size);
+    doubt->port = get_port(bytes + size);
+    bytes += size + 4;
+    if (reader->is_direct) {
+        memcpy(&doubt->target_id, bytes, sizeof doubt->target_id);
+    } else {
+        memcpy(doubt->target.bytes, bytes, size);
+        doubt->target_port = get_port(bytes + size);
+    }
+    return true;
+}
+
+static void read_elements(void *data, const struct nlmsghdr *message)
+{
+    const struct nlattr *list = nfnetlink_find(message, NFTA_SET_ELEM_LIST_ELEMENTS);
+    const struct nlattr *item = NULL;
+    const struct reader *reader = data;
+
+    while ((item = nfnetlink_next(list, item)) != NULL) {
+        const struct nlattr *left = nfnetlink_find_nested(item, NFTA_SET_ELEM_EXPIRATION);
+        const struct nlattr *key =
+            nfnetlink_find_nested(nfnetlink_find_nested(item, NFTA_SET_ELEM_KEY), NFTA_DATA_VALUE);
+        struct doubt doubt = {.address.family = reader->family,
+                              .target.family = reader->family,
+                              .is_direct = reader->is_direct};
+
+        if (left != NULL && key != NULL && read_key(reader, key, &doubt)) {
+            uint64_t left_ms = be64toh(mnl_attr_get_u64(left));
+
+            doubt.waited_ms = left_ms < DOUBTED_MS ? (uint32_t)(DOUBTED_MS - left_ms) : 0;
+            reader->visit(reader->data, &doubt);
+        }
+    }
+}
+
+int doubts_read(struct mnl_socket *socket, bool is_direct,
+                void (*visit)(void *data, const struct doubt *doubt), void *data,
+                struct error *error)
+{
+    int code = ERROR_NONE;
+
+    for (size_t i = 0; i < 2 && code == ERROR_NONE; i++) {
+        alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
+        struct nlmsghdr *request =
+            nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETSETELEM,
+                            is_direct ? NFPROTO_NETDEV : NFPROTO_INET, NLM_F_DUMP);
+        struct reader reader = {rule_families[i].number, is_direct, visit, data};
+
+        mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
+        mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_SET,
+                          reader.family == 4 ? "doubted_ip" : "doubted_ip6");
+        code = nfnetlink_request(socket, request, read_elements, &reader, error);
+    }
+    return code;
+}

@@ -1,0 +1,52 @@
+/* doubts.h - the kernel's part of the second try: it notes the targets whose clients wait, and hides
+ * their refusals. The clients then repeat their SYN.
+ *
+ * A target that has just accepted a connection is *proven* for a tenth of a second. Its next
+ * connections skip these rules and the traces, which that one has passed. Any other SYN makes its
+ * target *doubted* until a connection is accepted. So a reading costs little while all is well. */
+#ifndef LBSTATE_TRAFFIC_DOUBTS_H
+#define LBSTATE_TRAFFIC_DOUBTS_H
+
+#include "base/buffer.h"
+#include "base/error.h"
+#include "rules/ip.h"
+
+struct mnl_socket;
+
+/* The declarations of the sets, for both tables. KEY names the target. */
+#define DOUBTS_PROVEN_SET(NAME, KEY)                                                               \
+    "set " NAME "_$ { type ~ . inet_service . " KEY "; flags dynamic, timeout; timeout 100ms;"     \
+    " gc-interval 500ms; size 65536; }\n"
+#define DOUBTS_DOUBTED_SET(KEY)                                                                    \
+    "set doubted_$ { type ~ . inet_service . " KEY "; flags dynamic, timeout; timeout 2s;"         \
+    " gc-interval 500ms; size 8192; }\n"
+
+struct doubt {
+    struct ip address;
+    uint16_t port;
+    bool is_direct;
+    uint32_t target_id; /* Under direct return; see direct_target_id(). Otherwise the next two. */
+    struct ip target;
+    uint16_t target_port;
+    uint32_t waited_ms; /* Since the first client that wasn't accepted; at most 2 s. */
+};
+
+/* Appends the sets and chains, for the body of the table inet. trace.c leads TCP's first packets to
+ * these chains:
+ *
+ *     doubts_skip, doubts_skip_own      end the hook for a proven target, and else return
+ *     doubts_request                    takes a SYN on its way to the target
+ *     doubts_answer, doubts_answer_own  take the target's SYN-ACK on its way to the client
+ *     doubts_refusal                    takes a reset or an ICMP error on that way
+ *
+ * The node's own clients aren't traced, so their connections prove a target only for each other. */
+void doubts_write_rules(struct buffer *text);
+
+/* Calls VISIT for each doubted target of the table inet, or of that for direct return. This waits for
+ * no transaction, and takes some milliseconds at worst, so it may run on the loop. It has the errors
+ * of nfnetlink.h. */
+MUST_CHECK int doubts_read(struct mnl_socket *socket, bool is_direct,
+                           void (*visit)(void *data, const struct doubt *doubt), void *data,
+                           struct error *error);
+
+#endif

@@ -1,0 +1,93 @@
+#include "traffic/net/diversion.h"
+
+#include <netinet/in.h>
+
+struct census {
+    size_t n_usable;
+    enum check_doubt least; /* Of the usable targets. */
+};
+
+static struct census take_census(const struct service *service, const struct service_port *in_use)
+{
+    struct census census = {.least = DOUBT_REFUSING};
+
+    for (size_t i = 0; i < in_use->n_targets; i++) {
+        const struct target *target = &in_use->targets[i];
+
+        if (service_target_is_usable(service, target)) {
+            enum check_doubt doubt = service_target_doubt(service, target);
+
+            census.n_usable++;
+            census.least = doubt < census.least ? doubt : census.least;
+        }
+    }
+    return census;
+}
+
+/* Diverts up to N_MAX targets that have DOUBT. Returns their number. */
+static size_t divert(const struct service *service, const struct service_port *in_use,
+                     enum check_doubt doubt, size_t n_max)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < in_use->n_targets && n < n_max; i++) {
+        struct target *target = &in_use->targets[i];
+
+        if (service_target_is_usable(service, target) &&
+            service_target_doubt(service, target) == doubt) {
+            target->is_diverted = true;
+            n++;
+        }
+    }
+    return n;
+}
+
+static void apply_to_port(const struct service *service, const struct service_port *port)
+{
+    const struct service_port in_use = service_port_in_use(service, port);
+    const struct census census = take_census(service, &in_use);
+    size_t n_left = census.n_usable / 2;
+
+    for (size_t i = 0; i < port->n_targets; i++) {
+        port->targets[i].is_diverted = false;
+    }
+    if (census.least <= DOUBT_SLOW) {
+        divert(service, &in_use, DOUBT_REFUSING, SIZE_MAX);
+        n_left -= divert(service, &in_use, DOUBT_SILENT, n_left);
+    }
+    if (census.least == DOUBT_NONE) {
+        divert(service, &in_use, DOUBT_SLOW, n_left);
+    }
+}
+
+void diversion_apply(struct service *service)
+{
+    for (size_t i = 0; i < service->n_ports; i++) {
+        apply_to_port(service, &service->ports[i]);
+    }
+}
+
+bool diversion_is_active(const struct service *service)
+{
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t j = 0; j < service->ports[i].n_targets; j++) {
+            if (service->ports[i].targets[j].is_diverted) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Diverted targets count, because their refusals may still be on the way. */
+bool diversion_helps(const struct service *service, const struct service_port *in_use)
+{
+    struct census census;
+
+    if (in_use->protocol != IPPROTO_TCP || !service_port_is_checked(service, in_use) ||
+        !service_check_of(service, in_use->targets)->has_second_try) {
+        return false;
+    }
+    census = take_census(service, in_use);
+    return census.n_usable >= 2 && census.least <= DOUBT_SLOW;
+}

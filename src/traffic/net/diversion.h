@@ -1,0 +1,23 @@
+/* diversion.h - which doubted targets of a service get no new connections, and where a client gets
+ * a second try (doc/checks.md). Pure functions.
+ *
+ * A diverted target is still usable: it keeps its connections, and no backup or other node takes
+ * its place. */
+#ifndef LBSTATE_TRAFFIC_DIVERSION_H
+#define LBSTATE_TRAFFIC_DIVERSION_H
+
+#include "traffic/net/service.h"
+
+/* Sets IS_DIVERTED of all targets, by the statuses and doubts of their checks. A target is diverted
+ * only while a better one stays that accepts connections. An overload makes targets silent or slow,
+ * so those doubts divert at most half of a port's usable targets. */
+void diversion_apply(struct service *service);
+
+/* True: a target of SERVICE is diverted. */
+bool diversion_is_active(const struct service *service);
+
+/* IN_USE is a result of service_port_in_use(). True: a client that one of its targets fails may be
+ * served by another. */
+bool diversion_helps(const struct service *service, const struct service_port *in_use);
+
+#endif

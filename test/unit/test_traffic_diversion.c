@@ -1,0 +1,145 @@
+/* What the quick probes of the second try conclude, and which targets that diverts. */
+#include "test/lib/cmocka_all.h"
+#include "traffic/checks/suspicion.h"
+#include "traffic/net/diversion.h"
+
+#include <netinet/in.h>
+#include <string.h>
+
+#define N_TARGETS_MAX 8
+
+static struct target targets[N_TARGETS_MAX];
+static struct service_check checks[N_TARGETS_MAX];
+static struct service_port port;
+static struct service service;
+
+/* A letter is a target: healthy, Late (slow), Silent, Refusing, offline, drained, or a backup. */
+static void make_service(const char *letters)
+{
+    static const char doubts[] = "hLSR";
+    size_t n = strlen(letters);
+
+    for (uint32_t i = 0; i < n; i++) {
+        const char *doubt = strchr(doubts, letters[i]);
+
+        targets[i] = (struct target){.state = letters[i] == 'd' ? TARGET_DRAIN : TARGET_ACTIVE,
+                                     .check = i,
+                                     .is_backup = letters[i] == 'b',
+                                     .is_diverted = true};
+        checks[i] =
+            (struct service_check){.status = letters[i] == 'o' ? CHECK_OFFLINE : CHECK_ONLINE,
+                                   .doubt = (uint8_t)(doubt == NULL ? 0 : doubt - doubts),
+                                   .has_second_try = true};
+    }
+    port = (struct service_port){.protocol = IPPROTO_TCP, .targets = targets, .n_targets = n};
+    service = (struct service){.ports = &port, .n_ports = 1, .checks = checks, .n_checks = n};
+}
+
+static bool helps(void)
+{
+    const struct service_port in_use = service_port_in_use(&service, &port);
+
+    return diversion_helps(&service, &in_use);
+}
+
+static void diverts_only_while_a_better_target_stays(void **state)
+{
+    static const struct {
+        const char *targets;
+        const char *diverted;
+        bool helps;
+    } cases[] = {
+        {"hhh", "...", true},   {"Rh", "x.", true},     {"RRh", "xx.", true},
+        {"RRR", "...", false},  {"R", ".", false},      {"h", ".", false},
+        {"Ro", "..", false},    {"Rd", "..", false},    {"Rb", "..", false},
+        {"RS", "..", false},    {"Sh", "x.", true},     {"SSh", "x..", true},
+        {"SSSh", "xx..", true}, {"SSho", "x...", true}, {"RSSh", "xxx.", true},
+        {"Lh", "x.", true},     {"LLh", "x..", true},   {"LLL", "...", true},
+        {"LSh", ".x.", true},   {"RL", "x.", true},     {"SL", "x.", true},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        char diverted[N_TARGETS_MAX + 1] = "";
+
+        make_service(cases[i].targets);
+        diversion_apply(&service);
+        for (size_t k = 0; k < port.n_targets; k++) {
+            diverted[k] = targets[k].is_diverted ? 'x' : '.';
+        }
+        if (strcmp(diverted, cases[i].diverted) != 0 || helps() != cases[i].helps) {
+            fail_msg("%s: diverts %s, and helps: %d", cases[i].targets, diverted, helps());
+        }
+        assert_int_equal(diversion_is_active(&service), strchr(diverted, 'x') != NULL);
+    }
+}
+
+static void needs_tcp_and_its_key(void **state)
+{
+    (void)state;
+    make_service("hh");
+    port.protocol = IPPROTO_UDP;
+    assert_false(helps());
+    make_service("hh");
+    checks[0].has_second_try = checks[1].has_second_try = false;
+    assert_false(helps());
+}
+
+static void an_error_counts_at_once_and_silence_twice(void **state)
+{
+    enum suspicion_state once = suspicion_next(SUSPICION_ASKED, PROBE_DOWN, CAUSE_TIMEOUT);
+    enum suspicion_state twice = suspicion_next(once, PROBE_DOWN, CAUSE_TIMEOUT);
+    enum suspicion_state refusing = suspicion_next(SUSPICION_ASKED, PROBE_DOWN, CAUSE_REFUSED);
+
+    (void)state;
+    assert_int_equal(suspicion_doubt(once), DOUBT_NONE);
+    assert_int_equal(suspicion_doubt(twice), DOUBT_SILENT);
+    assert_int_equal(suspicion_doubt(refusing), DOUBT_REFUSING);
+    assert_int_equal(suspicion_next(twice, PROBE_DOWN, CAUSE_UNREACHABLE), refusing);
+    assert_int_equal(suspicion_next(refusing, PROBE_DOWN, CAUSE_TIMEOUT), refusing);
+    for (enum suspicion_state i = SUSPICION_ASKED; i < SUSPICION_CLEARED; i++) {
+        assert_int_equal(suspicion_next(i, PROBE_ANSWERED, CAUSE_NONE), SUSPICION_CLEARED);
+        assert_int_equal(suspicion_next(i, PROBE_UNKNOWN, CAUSE_NONE),
+                         i == twice || i == refusing ? i : SUSPICION_CLEARED);
+    }
+}
+
+static void a_far_target_gets_more_time(void **state)
+{
+    (void)state;
+    assert_int_equal(suspicion_patience_ms(SUSPICION_ASKED, 1), 200);
+    assert_int_equal(suspicion_patience_ms(SUSPICION_ASKED_AGAIN, 300), 1200);
+    assert_int_equal(suspicion_patience_ms(SUSPICION_ASKED, 0), 900);
+    assert_int_equal(suspicion_patience_ms(SUSPICION_SILENT, 1), 900);
+    assert_false(suspicion_arises(49, 1, false));
+    assert_true(suspicion_arises(50, 1, false));
+    assert_false(suspicion_arises(599, 300, false));
+    assert_false(suspicion_arises(299, 1, true));
+    assert_true(suspicion_arises(1000, 5000, false));
+}
+
+static void one_lost_syn_makes_no_target_far(void **state)
+{
+    static const uint64_t samples[][2] = {{0, 1},    {300, 300},   {1004, 300},   {2, 2},
+                                          {1200, 2}, {1200, 1200}, {70000, 5000}, {3, 3}};
+    struct connect_time time = {0};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof samples / sizeof samples[0]; i++) {
+        connect_time_add(&time, samples[i][0]);
+        assert_int_equal(time.usual_ms, samples[i][1]);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(diverts_only_while_a_better_target_stays),
+        cmocka_unit_test(needs_tcp_and_its_key),
+        cmocka_unit_test(an_error_counts_at_once_and_silence_twice),
+        cmocka_unit_test(a_far_target_gets_more_time),
+        cmocka_unit_test(one_lost_syn_makes_no_target_far),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
