@@ -132,6 +132,44 @@ static void http_bodies(void **state)
                   "Invalid HTTP response: Invalid character in Content-Length");
 }
 
+static void http_lines_need_no_cr(void **state)
+{
+    const struct check_settings s = {.type = CHECK_HTTP, .texts[CHECK_EXPECT] = "O\\nK"};
+
+    (void)state;
+    expect_reason(&s, false, BYTES("HTTP/1.1 200 OK\nContent-Type: a\n\nO\nK"), NULL, PASSED);
+    expect_reason(&s, false, BYTES("HTTP/1.1 100\n\nHTTP/1.1 200\n\r\nO\nK"), NULL, PASSED);
+    expect_reason(&s, false, BYTES("HTTP/1.1 200 O\nK: 1\n"), NULL, PENDING);
+    expect_reason(&s, false, BYTES("HTTP/1.1 200 OK\nContent-Length: 2\n\nO\nK"), NULL,
+                  "Wrong body: expected \"O\\nK\", got \"O\\n\"");
+}
+
+static void plain_http_at_a_tls_port_suggests_https(void **state)
+{
+    struct check_settings s = {.type = CHECK_HTTP};
+
+    (void)state;
+    expect_reason(&s, false, BYTES("HTTP/1.1 400 "), NULL,
+                  "HTTP status 400 instead of 200-399; for a TLS port set healthcheck.type=https");
+    expect_reason(&s, false, BYTES("\25\3\1\0\2\2F"), NULL,
+                  "Not HTTP, but a TLS alert; for a TLS port set healthcheck.type=https");
+    s.type = CHECK_HTTPS;
+    expect_reason(&s, false, BYTES("HTTP/1.1 400 "), NULL, "HTTP status 400 instead of 200-399");
+    expect_reason(&s, false, NULL, 0, "Closed", "Closed: expected an HTTP status, got nothing");
+}
+
+static void only_an_unfinished_page_gets_more_time(void **state)
+{
+    const struct exchange http = {&(struct check_settings){.type = CHECK_HTTP}, false, 0};
+    const struct exchange tcp = {&(struct check_settings){.type = CHECK_TCP}, false, 0};
+
+    (void)state;
+    assert_int_equal(exchange_rest_ms(&http, BYTES(OK)), 500);
+    assert_int_equal(exchange_rest_ms(&http, BYTES(OK "Content-Length: 2\r\n\r\n{")), 500);
+    assert_int_equal(exchange_rest_ms(&http, BYTES(OK "Content-Length: 2\r\n\r\n{}")), 100);
+    assert_int_equal(exchange_rest_ms(&tcp, BYTES(OK)), 100);
+}
+
 static void dns_responses(void **state)
 {
     struct check_settings s = {.type = CHECK_DNS, .texts[CHECK_DNS_NAME] = "www.example"};
@@ -194,6 +232,9 @@ int main(void)
         cmocka_unit_test(expected_bytes),
         cmocka_unit_test(http_statuses),
         cmocka_unit_test(http_bodies),
+        cmocka_unit_test(http_lines_need_no_cr),
+        cmocka_unit_test(plain_http_at_a_tls_port_suggests_https),
+        cmocka_unit_test(only_an_unfinished_page_gets_more_time),
         cmocka_unit_test(dns_responses),
         cmocka_unit_test(only_an_answer_can_tell_a_role),
     };

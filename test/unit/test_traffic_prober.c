@@ -5,6 +5,7 @@
 #include "traffic/checks/prober.h"
 #include "traffic/net/probe_target.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <openssl/ssl.h>
 #include <stdatomic.h>
@@ -285,7 +286,8 @@ static void requests_a_page(void **state)
     } cases[] = {
         {"HTTP/1.1 503 \033[2Jevil\r\n\r\n", "HTTP status 503 instead of 200-399"},
         {"SSH-2.0-evil\r\n", "Not HTTP: \"SSH-2.0-evil\\r\\n\""},
-        {NULL, "Closed: expected an HTTP status, got nothing"},
+        {NULL,
+         "Closed: expected an HTTP status, got nothing; for a TLS port set healthcheck.type=https"},
         {endless, "Gave up after 16 KiB: expected a final HTTP status, got "
                   "\"HTTP/1.1 103 00000000000000000000000000000000000000000\"..."},
         {"HTTP/1.0 302 Found\r\n\r\n", ""},
@@ -305,6 +307,36 @@ static void requests_a_page(void **state)
     settings.timeout_ms = 100;
     expect(add(peers[0], IPPROTO_TCP, PORT_MUTE, &settings),
            "Timed out: expected an HTTP status, got nothing");
+}
+
+static void on_result_freeze(struct probe_subscriber *subscriber, const char *reason)
+{
+    (void)subscriber;
+    (void)reason;
+    node.is_frozen = true;
+}
+
+/* The server never closes. The node stands still from its result on, so no time passes for it. */
+static void a_server_can_finish_its_response(void **state)
+{
+    static const char head[] = "HTTP/1.0 200 OK\r\nContent-Length: 2\r\n\r\n";
+    const struct check_settings settings = SETTINGS(NEVER_MS, NEVER_MS, 1, 1, PATH("/"));
+    struct check *check = add(peers[0], IPPROTO_TCP, PORT_MUTE, &settings);
+    ssize_t n = -1;
+    int fd = -1;
+
+    (void)state;
+    check->subscriber.on_outcome = on_result_freeze;
+    WIRE_WAIT(fd >= 0 || (fd = accept4(mute_fds[0], NULL, NULL, SOCK_NONBLOCK)) >= 0);
+    WIRE_WAIT(n > 0 || (n = read(fd, request, sizeof request)) > 0);
+    assert_int_equal(send(fd, head, sizeof head - 1, MSG_NOSIGNAL), sizeof head - 1);
+    expect(check, "");
+    assert_int_equal(send(fd, "{}", 2, MSG_NOSIGNAL), 2);
+    remove_all();
+    node.is_frozen = false;
+    WIRE_WAIT(n == 0 || (n = read(fd, request, sizeof request)) == 0 || errno != EAGAIN);
+    assert_int_equal(n, 0);
+    close(fd);
 }
 
 static void sends_and_expects(void **state)
@@ -805,6 +837,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(connects),
         TEST(requests_a_page),
+        TEST(a_server_can_finish_its_response),
         TEST(sends_and_expects),
         TEST(probes_another_port_and_protocol),
         TEST(tls_meets_other_servers),

@@ -11,6 +11,13 @@
 #define EXPECTED_SIZE 34
 #define RECEIVED_SIZE 60
 
+/* A server that takes one connection at a time and never closes it serves nobody meanwhile. */
+#define REST_MS      100
+#define HTTP_REST_MS 500 /* For a response that isn't complete. */
+
+/* It fits after the longest list of statuses. */
+#define TLS_HINT "; for a TLS port set healthcheck.type=https"
+
 #define DNS_HEADER_SIZE 12
 #define DNS_IS_RESPONSE 0x80 /* In the third byte. */
 #define DNS_RECURSES    0x01
@@ -192,26 +199,53 @@ static int on_message_complete(llhttp_t *parser)
     return HPE_PAUSED;
 }
 
+/* Returns the size of the head with its empty line. 0: it isn't complete. A line needs no CR. */
+static size_t measure_head(const char *data, size_t size)
+{
+    for (size_t i = 2; i < size; i++) {
+        if (data[i] == '\n' && data[i - (data[i - 1] == '\r' ? 2 : 1)] == '\n') {
+            return i + 1;
+        }
+    }
+    return 0;
+}
+
+/* Returns why the response in DATA is invalid, a literal, or NULL. llhttp gets each line of the head
+ * with a CR, which shell scripts leave out. */
+static const char *read_body(const char *data, size_t size, struct body *body)
+{
+    static const llhttp_settings_t callbacks = {.on_body = on_body,
+                                                .on_message_complete = on_message_complete};
+    size_t head_size = measure_head(data, size);
+    llhttp_errno_t status = HPE_OK;
+    llhttp_t parser;
+
+    body->is_complete = false;
+    body->size = 0;
+    llhttp_init(&parser, HTTP_RESPONSE, &callbacks);
+    parser.data = body;
+    for (size_t at = 0, n; at < head_size && status == HPE_OK; at += n + 1) {
+        n = (size_t)((const char *)memchr(data + at, '\n', head_size - at) - (data + at));
+        status = llhttp_execute(&parser, data + at, n - (n > 0 && data[at + n - 1] == '\r'));
+        status = status != HPE_OK ? status : llhttp_execute(&parser, "\r\n", 2);
+    }
+    if (status == HPE_OK && head_size > 0) {
+        status = llhttp_execute(&parser, data + head_size, size - head_size);
+    }
+    return status == HPE_OK || body->is_complete ? NULL : llhttp_get_error_reason(&parser);
+}
+
 /* DATA begins with the final response. */
 static struct probe_result search_body(const struct exchange *exchange, const char *data,
                                        size_t size, const char *end)
 {
-    static const llhttp_settings_t callbacks = {.on_body = on_body,
-                                                .on_message_complete = on_message_complete};
-    struct probe_result result;
-    llhttp_errno_t status;
     struct body body;
-    llhttp_t parser;
+    const char *fault = read_body(data, size, &body);
+    struct probe_result result =
+        search(exchange, body.data, body.size, body.is_complete ? "Wrong body" : end);
 
-    body.is_complete = false;
-    body.size = 0;
-    llhttp_init(&parser, HTTP_RESPONSE, &callbacks);
-    parser.data = &body;
-    status = llhttp_execute(&parser, data, size);
-    result = search(exchange, body.data, body.size, body.is_complete ? "Wrong body" : end);
-    if (result.decision != PROBE_PASSED && status != HPE_OK && !body.is_complete) {
-        return failure(CAUSE_PROTOCOL, "Invalid HTTP response: %s",
-                       llhttp_get_error_reason(&parser));
+    if (result.decision != PROBE_PASSED && fault != NULL) {
+        return failure(CAUSE_PROTOCOL, "Invalid HTTP response: %s", fault);
     }
     if (result.decision == PROBE_FAILED && body.is_complete) {
         result.cause = CAUSE_ANSWER; /* Even an empty body is one. */
@@ -228,18 +262,26 @@ static bool matches(char pattern, char c)
     return pattern == '_' ? c == ' ' || c == '\r' || c == '\n' : c == pattern;
 }
 
-/* llhttp reads only responses whose body counts. It would refuse the shell scripts that many health
- * ports are, which end their lines without a CR, or send only a status. */
+/* llhttp judges only responses whose body counts. It would refuse the shell scripts that many health
+ * ports are, which may send only a status. */
 static struct probe_result judge_http(const struct exchange *exchange, const char *data,
                                       size_t size, const char *end)
 {
     static const char pattern[] = "HTTP/1.0 000_";
     const char *statuses = get_text(exchange, CHECK_HTTP_STATUS, DEFAULT_STATUSES);
     const size_t pattern_size = sizeof pattern - 1;
+    const bool is_plain = exchange->settings->type == CHECK_HTTP;
     unsigned status = 0;
 
+    /* A TLS server answers a plain request with an alert, with the status 400, or by closing. */
+    if (is_plain && size > 0 && data[0] == TLS_ALERT) {
+        return failure(CAUSE_PROTOCOL, "Not HTTP, but a TLS alert" TLS_HINT);
+    }
+    if (is_plain && size == 0 && end != NULL && strcmp(end, EXCHANGE_TIMED_OUT) != 0) {
+        return failure(CAUSE_CLOSED, "%s: expected an HTTP status, got nothing" TLS_HINT, end);
+    }
     for (;;) {
-        const char *head_end;
+        size_t head_size;
 
         for (size_t i = 0; i < size && i < pattern_size; i++) {
             if (!matches(pattern[i], data[i])) {
@@ -252,18 +294,19 @@ static struct probe_result judge_http(const struct exchange *exchange, const cha
         if (data[pattern_size - 4] != '1') {
             break;
         }
-        head_end = memmem(data, size, "\r\n\r\n", 4); /* Of the interim response. */
-        if (head_end == NULL) {
+        head_size = measure_head(data, size); /* Of the interim response. */
+        if (head_size == 0) {
             return miss(CAUSE_CLOSED, "a final HTTP status", data, size, end);
         }
-        size -= (size_t)(head_end + 4 - data);
-        data = head_end + 4;
+        size -= head_size;
+        data += head_size;
     }
     for (size_t i = pattern_size - 4; i < pattern_size - 1; i++) {
         status = status * 10 + (unsigned)(data[i] - '0');
     }
     if (!check_statuses_have(statuses, status)) {
-        return failure(CAUSE_ANSWER, "HTTP status %03u instead of %s", status, statuses);
+        return failure(CAUSE_ANSWER, "HTTP status %03u instead of %s%s", status, statuses,
+                       is_plain && status == 400 ? TLS_HINT : "");
     }
     return exchange->settings->texts[CHECK_EXPECT] == NULL ? passed
                                                            : search_body(exchange, data, size, end);
@@ -302,6 +345,19 @@ static struct probe_result judge_dns(const struct exchange *exchange, const char
     size -= prefix_size;
     return search(exchange, message, MIN(size, message_size),
                   size >= message_size ? "Wrong response" : end);
+}
+
+uint32_t exchange_rest_ms(const struct exchange *exchange, const char *data, size_t size)
+{
+    struct body body;
+
+    if ((exchange->settings->type != CHECK_HTTP && exchange->settings->type != CHECK_HTTPS) ||
+        size == 0) {
+        return REST_MS;
+    }
+    return read_body(data, MIN(size, EXCHANGE_RESPONSE_MAX), &body) != NULL || body.is_complete
+               ? REST_MS
+               : HTTP_REST_MS;
 }
 
 struct probe_result exchange_judge(const struct exchange *exchange, const char *data, size_t size,

@@ -206,7 +206,11 @@ static void end_connection(struct probe_attempt *attempt, struct probe_result re
         ms -= MIN(ms, probe_connection_own_ms(attempt->connection));
         result.waited_ms = (uint32_t)MIN(ms, UINT32_MAX);
         is_established = probe_connection_is_established(attempt->connection);
-        probe_connection_close(attempt->connection);
+        if (is_established && !result.is_timeout) {
+            lingering_add(&subject->tools->lingering, attempt->connection);
+        } else {
+            probe_connection_close(attempt->connection);
+        }
         attempt->connection = NULL;
     }
     if (result.decision != PROBE_VOID && is_tcp) {
@@ -654,6 +658,7 @@ bool probe_tools_init(struct probe_tools *tools, uv_loop_t *loop)
 {
     *tools =
         (struct probe_tools){.loop = loop, .hosts = probe_hosts_new(loop), .streams.loop = loop};
+    lingering_init(&tools->lingering, loop);
     tools->udp =
         tools->hosts == NULL
             ? NULL
@@ -667,6 +672,7 @@ bool probe_tools_init(struct probe_tools *tools, uv_loop_t *loop)
 void probe_tools_close(struct probe_tools *tools)
 {
     assert(tools->senders.n_entries == 0);
+    lingering_close(&tools->lingering);
     hash_table_close(&tools->senders);
     tls_thread_stop(tools->tls_thread);
     probe_settings_close(&tools->settings);

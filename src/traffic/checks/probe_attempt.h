@@ -10,6 +10,7 @@
 #define LBSTATE_TRAFFIC_PROBE_ATTEMPT_H
 
 #include "base/hash_table.h"
+#include "traffic/checks/lingering.h"
 #include "traffic/checks/probe_source.h"
 #include "traffic/checks/probe_settings.h"
 #include "traffic/checks/streams.h"
@@ -33,6 +34,7 @@ struct probe_tools {
     struct detours detours;
     struct probe_hosts *hosts;
     struct streams streams;
+    struct lingering lingering;
 };
 
 /* What is probed, and how. It has no padding, so it can be the key of a table. */

@@ -12,26 +12,26 @@
 #include <unistd.h>
 
 #define ENCRYPTED_MAX 65536 /* Bytes of the handshake and the response. */
-
-/* The first byte of a server's first TLS record. */
-#define TLS_ALERT     21
-#define TLS_HANDSHAKE 22
+#define DRAINED_MAX   65536 /* Bytes after the result. */
 
 struct probe_connection {
     uv_poll_t poll;
     int fd;
-    struct stream *stream; /* Not NULL: it stands for these two. */
-    int events;            /* That it waits for. */
+    struct stream *stream;   /* Not NULL: it stands for these two. */
+    struct streams *streams; /* Of STREAM, which may outlive its probe. */
+    int events;              /* That it waits for. */
     void (*on_ready)(void *data);
     void *data;
-    const struct probe_source *source; /* NULL: FLOW wasn't made. */
+    struct probe_source source; /* Without a translator, FLOW wasn't made. */
     struct probe_flow flow;
 
     struct exchange exchange;
     bool was_writable; /* Without an error. */
     bool is_established;
     bool has_sent;
+    bool has_ended; /* The server has closed or reset it. */
     size_t received_size;
+    size_t drained_size;
     struct tls_session *tls; /* NULL: it has none. Otherwise it has the buffers. */
     struct buffer to_send;
     struct buffer response;
@@ -128,7 +128,7 @@ static struct probe_result open_socket(struct probe_connection *c, uv_loop_t *lo
         if (result.decision != PROBE_PENDING) {
             return result;
         }
-        c->source = source;
+        c->source = *source;
     }
     if (connect(c->fd, &address.any, sizeof address) != 0 && errno != EINPROGRESS) {
         return probe_result_of_errno(errno);
@@ -163,7 +163,12 @@ static struct probe_result open_direct(struct probe_connection *c,
     errno_value = stream_open(
         options->streams,
         &(struct stream_options){options->listen, options->target, hop, on_stream, c}, &c->stream);
-    return errno_value == 0 ? pending : probe_result_of_errno(errno_value);
+    if (errno_value != 0) {
+        return probe_result_of_errno(errno_value);
+    }
+    c->streams = options->streams;
+    streams_take(c->streams);
+    return pending;
 }
 
 /* The reset still needs the flow. */
@@ -171,12 +176,16 @@ static void release(struct probe_connection *c)
 {
     if (c->stream != NULL) {
         stream_close(c->stream);
+        streams_release(c->streams);
+    }
+    if (c->fd >= 0 && c->is_established && !c->has_ended) {
+        shutdown(c->fd, SHUT_WR); /* It fails only if the connection is gone. */
     }
     if (c->fd >= 0) {
         close(c->fd);
     }
-    if (c->source != NULL) {
-        probe_source_end(c->source, &c->flow);
+    if (c->source.translator != NULL) {
+        probe_source_end(&c->source, &c->flow);
     }
     tls_session_close(c->tls);
     buffer_close(&c->to_send);
@@ -277,13 +286,20 @@ static struct probe_result decrypt(struct probe_connection *c, const char *data,
     return wait_for(c, 0);
 }
 
+static ssize_t read_some(struct probe_connection *c, char *out, size_t size)
+{
+    ssize_t n =
+        c->stream != NULL ? stream_receive(c->stream, out, size) : recv(c->fd, out, size, 0);
+
+    c->has_ended |= n == 0 || (n < 0 && errno != EAGAIN);
+    return n;
+}
+
 /* It reads once, so that no target can keep the loop here. */
 static struct probe_result receive(struct probe_connection *c, const struct tls_output *output)
 {
     char data[EXCHANGE_RESPONSE_MAX];
-    size_t size = sizeof data - c->response.size;
-    ssize_t n =
-        c->stream != NULL ? stream_receive(c->stream, data, size) : recv(c->fd, data, size, 0);
+    ssize_t n = read_some(c, data, sizeof data - c->response.size);
     struct probe_result result;
 
     if (n < 0 && errno != ECONNRESET) {
@@ -367,9 +383,37 @@ struct probe_result probe_connection_time_out(struct probe_connection *c)
         return (struct probe_result){
             .decision = PROBE_FAILED, .cause = CAUSE_TIMEOUT, .text = "Timed out"};
     }
-    result = judge(c, output, "Timed out");
+    result = judge(c, output, EXCHANGE_TIMED_OUT);
     result.cause = result.cause == CAUSE_CLOSED ? CAUSE_TIMEOUT : result.cause;
     return result;
+}
+
+bool probe_connection_drain(struct probe_connection *c)
+{
+    char data[EXCHANGE_RESPONSE_MAX];
+    ssize_t n = read_some(c, data, sizeof data);
+
+    c->drained_size += n > 0 ? (size_t)n : 0;
+    if (c->has_ended || c->drained_size > DRAINED_MAX) {
+        return true;
+    }
+    wait_for(c, UV_READABLE);
+    return false;
+}
+
+uint32_t probe_connection_retire(struct probe_connection *c, void (*on_ready)(void *data),
+                                 void *data)
+{
+    const struct tls_output *output = c->tls == NULL ? NULL : tls_session_output(c->tls);
+    const struct buffer *response = output != NULL ? &output->response : &c->response;
+    uint32_t rest_ms = exchange_rest_ms(&c->exchange, response->data, response->size);
+
+    c->on_ready = on_ready;
+    c->data = data;
+    c->exchange.settings = NULL;
+    tls_session_close(c->tls);
+    c->tls = NULL;
+    return rest_ms;
 }
 
 bool probe_connection_is_established(const struct probe_connection *c)

@@ -3,7 +3,8 @@
  *
  * A connection ends with a reset, which leaves no TIME_WAIT here, and frees its conntrack entry soon.
  * Without an exchange the reset replaces the last step of the handshake, so the server accepts
- * nothing. */
+ * nothing. After an exchange it follows the server's FIN or else our own, so the server reads an
+ * orderly end. */
 #ifndef LBSTATE_TRAFFIC_PROBE_CONNECTION_H
 #define LBSTATE_TRAFFIC_PROBE_CONNECTION_H
 
@@ -34,7 +35,8 @@ struct probe_connection_options {
 struct probe_result probe_connection_start(const struct probe_connection_options *options,
                                            struct probe_connection **ret_connection);
 
-/* Does what the socket allows now. After another result than PROBE_PENDING, only close it. */
+/* Does what the socket allows now. After another result than PROBE_PENDING, it must not be
+ * called again. */
 struct probe_result probe_connection_advance(struct probe_connection *c);
 
 /* RESULT is the last one of probe_connection_advance(). True: it doesn't count, because the ticket may
@@ -52,6 +54,17 @@ bool probe_connection_is_busy(const struct probe_connection *c);
 
 /* Returns for how long it has been busy in all. */
 uint64_t probe_connection_own_ms(const struct probe_connection *c);
+
+/* These two are for an established connection that has its result. */
+
+/* Drops what has come. True: the server has closed, or its response is too long. Otherwise ON_READY
+ * follows when there is more. */
+bool probe_connection_drain(struct probe_connection *c);
+
+/* From now on C has this ON_READY and DATA, and borrows only the loop, the translator and the streams.
+ * Returns how long its server may need to finish. */
+uint32_t probe_connection_retire(struct probe_connection *c, void (*on_ready)(void *data),
+                                 void *data);
 
 /* The descriptor is closed when this returns. */
 void probe_connection_close(struct probe_connection *c);

@@ -311,6 +311,10 @@ static void on_closed(uv_handle_t *handle)
 /* A backend may have answered a SYN that seems lost. */
 void stream_close(struct stream *stream)
 {
+    if (stream->result == 0 && !stream->owes_ack && !stream->has_ended && !stream->is_reset) {
+        send_flags(stream, TH_FIN | TH_ACK);
+        stream->unacknowledged++;
+    }
     if (stream->has_mac && stream->result != ECONNREFUSED && !stream->is_reset) {
         send_flags(stream, TH_RST);
     }

@@ -52,7 +52,8 @@ struct stream_options {
 int stream_open(struct streams *streams, const struct stream_options *options,
                 struct stream **ret_stream);
 
-/* The loop frees the memory. */
+/* After an exchange, a FIN precedes the reset unless the backend has sent one. The loop frees the
+ * memory. */
 void stream_close(struct stream *stream);
 
 /* Returns the result of the handshake: 0, EINPROGRESS, ECONNREFUSED or EHOSTUNREACH. */
