@@ -4,6 +4,7 @@
 #include "rules/port.h"
 #include "rules/text.h"
 
+#include <assert.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -195,16 +196,23 @@ static uint32_t read_ms(const char *seconds)
     return (uint32_t)MIN(ms, UINT32_MAX);
 }
 
-static uint8_t read_type(const char *value)
+const char *check_type_name(uint8_t type)
 {
     static const char *const names[] = {[CHECK_TCP] = "tcp",
                                         [CHECK_HTTP] = "http",
                                         [CHECK_HTTPS] = "https",
                                         [CHECK_UDP] = "udp",
                                         [CHECK_DNS] = "dns"};
+
+    assert(type != CHECK_DEFAULT && type <= CHECK_DNS);
+    return names[type];
+}
+
+static uint8_t read_type(const char *value)
+{
     uint8_t type = CHECK_DNS;
 
-    while (type != CHECK_DEFAULT && !text_equal(value, names[type])) {
+    while (type != CHECK_DEFAULT && !text_equal(value, check_type_name(type))) {
         type--;
     }
     return type;

@@ -101,6 +101,9 @@ struct check_config {
     struct check_keys ports[CHECK_PORTS_MAX];
 };
 
+/* Returns the word of healthcheck.type for a TYPE other than CHECK_DEFAULT. */
+const char *check_type_name(uint8_t type);
+
 /* Returns the general key of a port form, and any other KEY as it is. */
 const char *check_key_general(const char *key);
 

@@ -7,6 +7,8 @@
 #include "traffic/ondemand/ondemand_check.h"
 #include "traffic/reports.h"
 
+#include <netinet/in.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,6 +17,7 @@
 
 /* A list of backends ends at this size, because lbstated takes 1 MiB. */
 #define BACKENDS_SIZE_MAX (512 * 1024)
+#define CHECKS_SIZE_MAX   (768 * 1024) /* With the backends. */
 
 struct rpc {
     struct rpcs *rpcs;
@@ -110,6 +113,46 @@ static void write_totals(struct json_writer *w, const struct vip *vip, const str
                               get_total(counts, vip, SET_SECOND_TRIES) + (int64_t)vip->n_diverted);
 }
 
+static void write_check(struct json_writer *w, const struct prober *prober,
+                        const struct service_port *port, struct check_settings settings)
+{
+    char listen_port[sizeof "65535"];
+
+    check_settings_resolve(&settings, port->protocol);
+    snprintf(listen_port, sizeof listen_port, "%u", port->first);
+    json_write_object_begin(w);
+    json_write_member(w, "protocol", port->protocol == IPPROTO_TCP ? "tcp" : "udp");
+    json_write_member(w, "listen_port", listen_port);
+    json_write_member(w, "type", check_type_name(settings.type));
+    json_write_integer_member(w, "port", settings.port);
+    json_write_integer_member(w, "interval_ms", prober_get_interval_ms(prober, &settings));
+    json_write_integer_member(w, "timeout_ms",
+                              settings.prompt_ms > 0 ? settings.prompt_ms : settings.timeout_ms);
+    json_write_integer_member(w, "failure_count", settings.n_failures);
+    json_write_integer_member(w, "success_count", settings.n_successes);
+    json_write_key(w, "role");
+    json_write_bool(w, settings.asks_role);
+    json_write_key(w, "second_try");
+    json_write_bool(w, settings.has_second_try);
+    json_write_object_end(w);
+}
+
+static void write_checks(struct json_writer *w, const struct prober *prober,
+                         const struct service *service)
+{
+    json_write_key(w, "checks");
+    json_write_array_begin(w);
+    for (size_t i = 0; i < service->n_ports && w->buffer->size < CHECKS_SIZE_MAX; i++) {
+        const struct service_port *port = &service->ports[i];
+
+        if (port->is_first && service_port_is_checked(service, port)) {
+            write_check(w, prober, port,
+                        service->settings[service_check_of(service, port->targets)->settings]);
+        }
+    }
+    json_write_array_end(w);
+}
+
 static void write_offer(struct json_writer *w, const struct vip *vip,
                         const struct catalog_record *record)
 {
@@ -154,6 +197,7 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
     }
     write_totals(&rpc->writer, vip, counts);
     write_backends(&rpc->writer, record, tallies);
+    write_checks(&rpc->writer, vips->prober, record->service);
     free(tallies);
     finish(rpc);
 }

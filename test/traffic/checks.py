@@ -253,6 +253,28 @@ def test_a_new_target_waits_for_its_first_success(site):
             probe.close()
 
 
+def test_info_has_the_settings_in_effect(site):
+    address = create(site, site.backends[:1], "tcp:443,80-82 tcp:5432 udp:53", "8080")
+    site.node.lbctl("lb", "unset", "lan", address, *(key for key in CHECKED if "." in key))
+    pairs = ("failure_count=2", "port=8008", "http_path=/primary", "role=true", "second_try=false")
+    set_keys(site, address, "udp.53.healthcheck=false",
+             *(f"tcp.5432.healthcheck.{pair}" for pair in pairs))
+    info = ("lb", "info", "lan", address)
+    expected = [
+        {"protocol": "tcp", "listen_port": "443", "type": "tcp", "port": 0, "interval_ms": 2000,
+         "timeout_ms": 3000, "failure_count": 3, "success_count": 3, "role": False,
+         "second_try": True},
+        {"protocol": "tcp", "listen_port": "5432", "type": "http", "port": 8008,
+         "interval_ms": 10000, "timeout_ms": 30000, "failure_count": 2, "success_count": 3,
+         "role": True, "second_try": False}]
+    wait_for("the checks", lambda: json.loads(
+        site.node.lbctl(*info, "-f", "json")).get("checks") == expected)
+    wait_for("their lines", lambda: (
+        "Check of tcp/443: tcp every 2 s, timeout 3 s, failure count 3, success count 3\n"
+        "Check of tcp/5432: http on port 8008 every 10 s, timeout 30 s, failure count 2, "
+        "success count 3, asks for a role, no second try\n") in site.node.lbctl(*info))
+
+
 def test_clients_set_the_keys(site):
     require("incus")
     address = create(site, site.backends[:1], "tcp:80", "8080")

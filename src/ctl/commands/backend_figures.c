@@ -154,6 +154,9 @@ int backend_figures_add(const struct traffic_reader *reader, json_t *info, const
     for (size_t i = 0; i < json_array_size(backends); i++) {
         xjson_append(rows, new_row(json_array_get(backends, i), health, question.answer));
     }
+    if (json_array_size(json_object_get(question.answer, "checks")) > 0) {
+        xjson_set(info, "checks", json_incref(json_object_get(question.answer, "checks")));
+    }
     json_decref(question.answer);
     return rv;
 }

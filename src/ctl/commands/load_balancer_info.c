@@ -85,13 +85,38 @@ static void append_backend(struct buffer *out, const char *name, const json_t *b
     buffer_append_char(out, '\n');
 }
 
+static void append_check(struct buffer *out, const json_t *check)
+{
+    buffer_append_string(out, "Check of ");
+    traffic_text_member(out, check, "protocol");
+    buffer_append_string(out, "/");
+    traffic_text_member(out, check, "listen_port");
+    buffer_append_string(out, ": ");
+    traffic_text_member(out, check, "type");
+    if (member_integer(check, "port") != 0) {
+        buffer_printf(out, " on port %" JSON_INTEGER_FORMAT, member_integer(check, "port"));
+    }
+    buffer_printf(
+        out,
+        " every %" JSON_INTEGER_FORMAT " s, timeout %" JSON_INTEGER_FORMAT
+        " s, failure count %" JSON_INTEGER_FORMAT ", success count %" JSON_INTEGER_FORMAT "%s%s\n",
+        member_integer(check, "interval_ms") / 1000, member_integer(check, "timeout_ms") / 1000,
+        member_integer(check, "failure_count"), member_integer(check, "success_count"),
+        member_flag(check, "role") ? ", asks for a role" : "",
+        member_flag(check, "second_try") ? "" : ", no second try");
+}
+
 static int print_holder(struct ctl *ctl, const json_t *info, struct lbstate_error *error)
 {
+    const json_t *checks = json_object_get(info, "checks");
     struct buffer text = {0};
     int rv;
 
     traffic_text_holder_line(&text, info);
     offerers_append(&text, json_object_get(info, "offers"));
+    for (size_t i = 0; i < json_array_size(checks); i++) {
+        append_check(&text, json_array_get(checks, i));
+    }
     rv = traffic_text_print(ctl, &text, error);
     return rv != LBSTATE_OK ? rv : backend_figures_print(ctl, info, error);
 }

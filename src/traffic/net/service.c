@@ -389,6 +389,7 @@ static int add_ports(struct builder *b, const char *protocol, const char *listen
                                  SERVICE_TARGETS_MAX);
             }
             run.continues = port != range->first;
+            run.is_first = r == 0 && !run.continues;
             run.first = (uint16_t)port;
             run.last = (uint16_t)(port + n - 1);
             buffer_append(&b->ports, &run, sizeof run);

@@ -47,6 +47,7 @@ struct service_port {
     uint16_t first;
     uint16_t last;
     bool continues; /* The range of the one before, which leads to other target ports. */
+    bool is_first;  /* FIRST is the first port that its port entry names. */
     /* Backups come last. Each part is ordered by address and port, so that the record's order is
      * irrelevant. */
     struct target *targets;
