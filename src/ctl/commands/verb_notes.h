@@ -41,8 +41,8 @@
     "\n"                                                                                           \
     "Keys:\n"                                                                                      \
     "  healthcheck                   true or false; healthcheck.* needs true\n"                    \
-    "  healthcheck.interval          seconds\n"                                                    \
-    "  healthcheck.timeout           seconds\n"                                                    \
+    "  healthcheck.interval          seconds; 2, or 10 with a count or on OVN\n"                   \
+    "  healthcheck.timeout           seconds; without it, up to 30\n"                              \
     "  healthcheck.success_count     good probes until a backend is online\n"                      \
     "  healthcheck.failure_count     failed probes until it is offline\n"                          \
     "  healthcheck.initial           offline: a new backend must pass a probe first\n"             \
@@ -75,8 +75,8 @@
     "Keys:\n"                                                                                      \
     "  healthcheck                   true: only a node whose service passes holds it\n"            \
     "  healthcheck.port              of that service; the check needs it\n"                        \
-    "  healthcheck.interval          seconds\n"                                                    \
-    "  healthcheck.timeout           seconds\n"                                                    \
+    "  healthcheck.interval          seconds; 2, or 10 if a count is set\n"                        \
+    "  healthcheck.timeout           seconds; without it, up to 30\n"                              \
     "  healthcheck.success_count     good probes until a service passes\n"                         \
     "  healthcheck.failure_count     failed probes until it fails\n"                               \
     "  healthcheck.type              tcp, http, https, udp or dns\n" KEYS_OF_PROBES                \
