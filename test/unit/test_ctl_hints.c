@@ -141,6 +141,20 @@ static void hints_are_of_the_command(void **state)
     fake_daemon_stop(daemon);
 }
 
+/* The member can read its own copy where the hint is right. */
+static void refuse_export(void *data, const struct fake_request *request,
+                          struct fake_answer *answer)
+{
+    const struct refusal *const *refusal = data;
+
+    if ((*refusal)->hint[0] != '\0' &&
+        strstr(request->target, "/1.0/projects?consistency=local") != NULL) {
+        answer->body = fake_sync("[]");
+    } else {
+        refuse(data, request, answer);
+    }
+}
+
 /* Without a majority a member still has its own copy. No other refusal is a reason to take it. */
 static void an_export_without_a_leader_has_a_hint(void **state)
 {
@@ -150,6 +164,7 @@ static void an_export_without_a_leader_has_a_hint(void **state)
          ". Use --local to save this member's own copy"},
         {503, "No other member knows the key of this one",
          ". Use --local to save this member's own copy"},
+        {503, "In other words", ". Use --local to save this member's own copy"},
         {503, "Too many connections", ""},
         {503, "Out of memory", ""},
         {503, "Daemon not ready yet", ""},
@@ -158,7 +173,7 @@ static void an_export_without_a_leader_has_a_hint(void **state)
         {403, "Something else", ""},
     };
     const struct refusal *refusal = refusals;
-    struct fake_daemon *daemon = fake_daemon_start(refuse, &refusal);
+    struct fake_daemon *daemon = fake_daemon_start(refuse_export, &refusal);
     const char *socket = fake_daemon_socket(daemon);
 
     (void)state;

@@ -62,14 +62,20 @@ static int get(struct ctl *ctl, const char *project, const char *path, json_t **
 {
     struct lbstate_response response;
     int rv = record_read(ctl, project, path, &response, error);
+    /* A 503 that passes mustn't be taken for an old cluster. That refuses /2.0 again and again,
+     * while it serves /1.0. */
+    bool serves_v1 =
+        rv == LBSTATE_REFUSED && error->http_status == 503 && record_can_read(ctl, false);
 
+    if (serves_v1) {
+        rv = record_read(ctl, project, path, &response, error);
+    }
     *ret_object = NULL;
     if (rv == LBSTATE_OK) {
         rv = record_decode(&response, JSON_OBJECT, ret_object, error);
         lbstate_response_close(&response);
     } else if (rv == LBSTATE_REFUSED &&
-               (error->http_status == 404 ||
-                (error->http_status == 503 && strstr(error->message, "newer schema") != NULL))) {
+               (error->http_status == 404 || (error->http_status == 503 && serves_v1))) {
         rv = LBSTATE_OK;
     }
     return rv;

@@ -80,6 +80,19 @@ int record_read(struct ctl *ctl, const char *project, const char *path,
     return rv;
 }
 
+bool record_can_read(struct ctl *ctl, bool is_local)
+{
+    const char *path = is_local ? "/1.0/projects?consistency=local" : "/1.0/projects";
+    struct lbstate_response response;
+    struct lbstate_error error;
+
+    if (record_read(ctl, NULL, path, &response, &error) != LBSTATE_OK) {
+        return false;
+    }
+    lbstate_response_close(&response);
+    return true;
+}
+
 int record_list(struct ctl *ctl, const char *path, json_t **ret_records,
                 struct lbstate_error *error)
 {

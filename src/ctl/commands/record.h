@@ -12,6 +12,10 @@
 int record_read(struct ctl *ctl, const char *project, const char *path,
                 struct lbstate_response *ret_response, struct lbstate_error *error);
 
+/* True: the member can read records now; with IS_LOCAL, those of its own copy. A 503 has no code, so
+ * this tells its causes apart. */
+bool record_can_read(struct ctl *ctl, bool is_local);
+
 /* RET_RECORDS is an array of objects, for json_decref(). */
 int record_list(struct ctl *ctl, const char *path, json_t **ret_records,
                 struct lbstate_error *error);

@@ -93,15 +93,14 @@ static size_t scan_piece(struct scan *scan, const char *bytes, size_t size, cons
 
 /* Suggests --local for errors that it helps with: there is no majority, or a timeout, which may
  * have that reason. Other errors, such as "Too many connections", would also affect --local. */
-static void suggest_local(struct lbstate_error *error)
+static void suggest_local(struct ctl *ctl, struct lbstate_error *error)
 {
     size_t size = strlen(error->message);
     const char *hint = "";
 
     if (error->code == LBSTATE_TIMEOUT) {
         hint = ". If the cluster has no leader, use --local to save this member's own copy";
-    } else if (error->http_status == 503 && (strstr(error->message, "No member") != NULL ||
-                                             strstr(error->message, "No other member") != NULL)) {
+    } else if (error->http_status == 503 && record_can_read(ctl, true)) {
         hint = ". Use --local to save this member's own copy";
     }
     snprintf(error->message + size, sizeof error->message - size, "%s", hint);
@@ -140,7 +139,7 @@ static int download(struct ctl *ctl, struct download *d, struct lbstate_error *e
                            "This version of lbstated doesn't support exports. Upgrade it");
     }
     if (rv != LBSTATE_OK && !local) {
-        suggest_local(error);
+        suggest_local(ctl, error);
     }
     if (rv == LBSTATE_OK && !d->scan.is_complete) {
         return client_fail(error, LBSTATE_PROTOCOL, "The answer isn't a complete export");
