@@ -170,6 +170,9 @@ class Checks:
     def kernels(self) -> None:
         self.make("kernels", self.gcc(), "traffic-kernels")
 
+    def patroni(self) -> None:
+        self.make("patroni", self.gcc(), "traffic-patroni")
+
     def tortures(self) -> None:
         self.make("torture", self.gcc(), "torture", "SEED=1", "TIME=300", "NODES=3")
         self.make("torture-five", self.gcc(self.root), "torture", "SEED=2", "TIME=300", "NODES=5")
@@ -194,5 +197,6 @@ PARTS |= {
     "releases": Part(Checks.older_releases, "--tools", "--tools"),
     "packages": Part(Checks.packages, "--tools --packaging --roots"),
     "kernels": Part(Checks.kernels, "--tools"),
+    "patroni": Part(Checks.patroni, "--patroni"),
     "tortures": Part(Checks.tortures, "--tools", "--tools"),
 }

@@ -11,6 +11,11 @@ traffic-torture: lbstated$(EXEEXT) lbtrafficd$(EXEEXT) lbctl$(EXEEXT)
 	$(top_srcdir)/test/traffic/torture/torture.py --time $(TIME) $(SEED:%=--seed %) $(TORTURE_FLAGS)
 .PHONY: traffic-torture
 
+# It needs the packages of `contrib/setup --patroni`.
+traffic-patroni: lbstated$(EXEEXT) lbtrafficd$(EXEEXT) lbctl$(EXEEXT)
+	PYTHONDONTWRITEBYTECODE=1 PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 $(PYTEST) $(top_srcdir)/test/traffic/patroni.py
+.PHONY: traffic-patroni
+
 EXTRA_DIST += test/traffic/kernels/run
 traffic-kernels: lbstated$(EXEEXT) lbtrafficd$(EXEEXT) lbctl$(EXEEXT)
 	$(top_srcdir)/test/traffic/kernels/run $(CODENAMES)

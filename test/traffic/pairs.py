@@ -1,7 +1,6 @@
 """The recipes with floating addresses, on two machines. Each meets its failure."""
 import contextlib
 import re
-import signal
 
 import pytest
 
@@ -10,7 +9,7 @@ from lab import wait_for
 from needs import require
 from peers import UDP, ask, connect
 from recipe_files import ATTEMPT_S, apply, await_answers, recipe
-from servers import dnsmasq, running
+from servers import dnsmasq, frozen, running
 
 
 @pytest.fixture(scope="module")
@@ -43,9 +42,11 @@ def test_dns_pair(site):
     text = recipe("A DNS pair on two machines")
     addresses = re.findall("listen_address: (.*)", text)
     with start(n2):
-        with start(n1):
+        with start(n1) as server:
             apply(site, text)
             await_servers(n1, n2)
+            with frozen(server.pid):
+                await_servers(n2, n2)
             n2.pull_cable()
             await_servers(n1, n1)
             n2.plug_in()
@@ -76,11 +77,8 @@ def test_haproxy_behind_a_floating_address(site):
         address = apply(site, recipe(heading))
         first = wait_for("an answer", try_fetch)
         second = other(site, first)
-        proxies[first].send_signal(signal.SIGSTOP)
-        try:
+        with frozen(proxies[first].pid):
             await_answers(fetch, second, n=3)
-        finally:
-            proxies[first].send_signal(signal.SIGCONT)
         second.on(site.back).pull_cable()
         await_answers(fetch, first, n=3)
         second.on(site.back).plug_in()

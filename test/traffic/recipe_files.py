@@ -31,3 +31,15 @@ def await_answers(ask, *expected, n=20):
             raise Failure(str(seen))
         return True
     wait_for(f"the answers {expected}", attempt, pause_s=0.3)
+
+
+def await_roles(site, address, *expected):
+    """EXPECTED has "online", "other role" or the cause for each target. They are ordered by
+    address, protocol and the listen port of their keys."""
+    def attempt():
+        seen = ["other role" if target.get("other_role") else target.get("cause", target["status"])
+                for target in site.node.records("health").get(address, {}).get("targets", [])]
+        if seen != list(expected):
+            raise Failure(str(seen))
+        return True
+    wait_for(f"{expected} at {address}", attempt)

@@ -1,7 +1,13 @@
 """Debian's servers on the hosts of a lab, and certificates for them."""
 import contextlib
+import os
+import pathlib
+import signal
+import tempfile
 
 from lab import LIMIT_S, wait_for
+
+NOBODY = 65534
 
 
 @contextlib.contextmanager
@@ -18,6 +24,28 @@ def running(host, label, port, *command):
     finally:
         process.terminate()
         process.wait(LIMIT_S)
+
+
+@contextlib.contextmanager
+def frozen(pid):
+    """The process hangs, while its kernel still accepts connections."""
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        os.kill(pid, signal.SIGCONT)
+
+
+def postgres_folder(stack):
+    """Returns a folder, and the prefix for commands of its owner. PostgreSQL refuses root."""
+    folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir="/tmp")))
+    try:
+        os.chown(folder, NOBODY, NOBODY)
+        user = ("setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups",
+                "--pdeathsig=KILL")
+    except OSError:  # The lab's user namespace has no other user.
+        user = ("unshare", "--map-user=1", "--map-group=1")
+    return folder, (*user, "env", "--chdir=/")
 
 
 def make_certificate(host, name, names="DNS:ca.invalid", issuer=None):

@@ -1,25 +1,21 @@
-"""The recipes of doc/recipes.md, word for word, with Debian's servers. Each meets its failure."""
+"""The recipes of doc/recipes.md, word for word, with Debian's servers. Each fails, and hangs."""
 import contextlib
 import ftplib
 import http.server
-import os
 import pathlib
 import re
 import ssl
 import struct
-import tempfile
 import threading
 
 import pytest
 
-from fixture import running_site
+from fixture import TOP, running_site
 from lab import LIMIT_S, wait_for
 from needs import require
 from peers import TCP, UDP, connect
-from recipe_files import ATTEMPT_S, apply, await_answers, recipe
-from servers import dnsmasq, haproxy, make_certificate, running
-
-NOBODY = 65534
+from recipe_files import ATTEMPT_S, apply, await_answers, await_roles, recipe
+from servers import dnsmasq, frozen, haproxy, make_certificate, postgres_folder, running
 
 
 @pytest.fixture(scope="module")
@@ -42,14 +38,7 @@ class Postgres:
     def __init__(self, stack, host, primary=None):
         self.host = host
         self.programs = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin"))
-        data = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir="/tmp")))
-        try:
-            os.chown(data, NOBODY, NOBODY)
-            user = ("setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups",
-                    "--pdeathsig=KILL")
-        except OSError:  # The lab's user namespace has no other user.
-            user = ("unshare", "--map-user=1", "--map-group=1")
-        user += ("env", "--chdir=/")
+        data, user = postgres_folder(stack)
         if primary:
             host.run(*user, self.programs / "pg_basebackup", "-h", primary.host.ipv4, "-U", "lab",
                      "-D", data, "--write-recovery-conf", "--no-sync", "--checkpoint=fast",
@@ -62,9 +51,10 @@ class Postgres:
             "-k", "", "-F", "-c", "shared_buffers=1MB", "-c", f"cluster_name={host}"))
         stack.callback(server.send_signal, 2)  # It doesn't wait for clients.
         self.role = None
+        self.answering = threading.Lock()
         self.update_role()
         with host.entered():
-            self.health = http.server.HTTPServer(("", 8008), self.make_handler(), False)
+            self.health = http.server.ThreadingHTTPServer(("", 8008), self.make_handler(), False)
         self.health.socket.bind(("", 8008))  # server_bind() would ask a name server.
         self.health.server_activate()
         stack.callback(self.health.server_close)
@@ -76,8 +66,9 @@ class Postgres:
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_GET(self):
-                self.send_response_only(200 if self.path == postgres.role else 503)
-                self.end_headers()
+                with postgres.answering, contextlib.suppress(OSError):
+                    self.send_response_only(200 if self.path == postgres.role else 503)
+                    self.end_headers()
         return Handler
 
     def query(self, client, address, port, sql):
@@ -87,6 +78,22 @@ class Postgres:
     def update_role(self, sql="SELECT pg_is_in_recovery()"):
         answer = wait_for("PostgreSQL", lambda: self.query(self.host, "127.0.0.1", 5432, sql))
         self.role = "/replica" if answer == "t" else "/primary"
+
+
+def expect_clean_status(site):
+    status = site.node.request("GET", "/internal/traffic/status")
+    assert (status["offline_targets"], status["offline"]) == (0, []), status
+    wait_for("no problem",
+             lambda: not site.node.request("GET", "/internal/traffic/status")["problems"])
+
+
+def test_each_check_sets_a_short_timeout():
+    """The other tests wait so long for a server that hangs that any timeout would pass."""
+    records = [text for text in (TOP / "doc/recipes.md").read_text().split("    kind: ")
+               if "      healthcheck: true\n" in text]
+    assert records
+    for text in records:
+        assert re.search("\n      healthcheck.timeout: [1-5]\n", text), text
 
 
 def test_postgresql(site):
@@ -101,17 +108,19 @@ def test_postgresql(site):
                 "SELECT current_setting('cluster_name'), pg_is_in_recovery()"), expected, n=6)
         await_server(5000, "b1|f")
         await_server(5001, "b2|t")
+        await_roles(site, address, "online", "other role", "other role", "online")
+        expect_clean_status(site)
 
-        # The former primary goes on running, as it does until its manager has stopped it.
-        with connect(site.client, address, 5000) as session:
+        # The former primary goes on running, because its manager hangs.
+        with connect(site.client, address, 5000) as session, first.answering:
             session.send(struct.pack("!II", 8, 80877103))  # It asks for TLS.
             assert session.recv(1) == b"N"
-            first.role = None
             second.update_role("SELECT NOT pg_promote()")
             expect_reset(session)
-        await_server(5000, "b2|f")
-        assert "tcp/5001 has no usable backend" in wait_for("a problem", lambda: (
-            text := site.node.lbctl("status")).count("no usable backend") == 1 and text)
+            await_server(5000, "b2|f")
+            await_roles(site, address, "timeout", "timeout", "online", "other role")
+            assert "tcp/5001 has no usable backend" in wait_for("a problem", lambda: (
+                text := site.node.lbctl("status")).count("no usable backend") == 1 and text)
 
 
 def test_redis(site):
@@ -130,11 +139,13 @@ def test_redis(site):
         with connect(site.client, target, 6379, timeout_s=ATTEMPT_S) as connection:
             return command(connection, line).split()[-1]
 
-    with start(b1), start(b2, "--replicaof", b1.ipv4, 6379):
+    with start(b1), start(b2, "--replicaof", b1.ipv4, 6379) as second:
         address = apply(site, recipe("Redis: the master"))
         await_answers(lambda: ask(address), "b1.rdb")
         wait_for("the reason", lambda: r'expected "role:master", got "$' in site.node.lbctl(
             "lb", "info", "lan", address))
+        await_roles(site, address, "online", "other role")
+        expect_clean_status(site)
         with connect(site.client, address, 6379) as session:
             assert command(session, "SET a 1") == "+OK\r\n"
             for host, master in ((b2, "NO ONE"), (b1, f"{b2.ipv4} 6379")):
@@ -143,6 +154,10 @@ def test_redis(site):
             expect_reset(session)
         await_answers(lambda: ask(address), "b2.rdb")
         await_answers(lambda: ask(address, "SET a 2"), "+OK", n=1)
+        with frozen(second.pid):
+            await_answers(lambda: ask(b1.ipv4, "REPLICAOF NO ONE"), "+OK", n=1)
+            await_roles(site, address, "online", "timeout")
+            await_answers(lambda: ask(address), "b1.rdb")
 
 
 def test_api_on_the_nodes(site):
@@ -163,7 +178,7 @@ def test_api_on_the_nodes(site):
 
     # Only the first is a member, so that the address can't move.
     n2, n3 = site.lab.add_host("n2", 12), site.lab.add_host("n3", 13)
-    with start(n2, 200), start(n3, 200):
+    with start(n2, 200), start(n3, 200) as third:
         with start(site.node, 200):
             address = apply(site, re.sub(
                 r"    -----BEGIN.*-----\n", re.sub("(?m)^(?=.)", "    ", ca.read_text()),
@@ -177,6 +192,9 @@ def test_api_on_the_nodes(site):
                 await_answers(lambda: ask(client), "n2", "n3")
             assert "HTTP status 500 instead of 200" in wait_for(
                 "a check", lambda: site.node.lbctl("lb", "check", "lan", address))
+            with frozen(third.pid):
+                await_roles(site, address, "answer", "online", "timeout")
+                await_answers(lambda: ask(site.client), "n2")
 
 
 def test_name_servers(site):
@@ -190,11 +208,14 @@ def test_name_servers(site):
             return connection.recv(1000)[-1]
 
     with dnsmasq(b1, "--host-record=www.example,192.0.2.101"):
-        with dnsmasq(b2, "--host-record=www.example,192.0.2.102"):
+        with dnsmasq(b2, "--host-record=www.example,192.0.2.102") as second:
             address = apply(site, recipe("Name servers"))
             for kind in (UDP, TCP):
                 await_answers(lambda: ask(kind), 101, 102)
+            with frozen(second.pid):
+                await_roles(site, address, "online", "online", "timeout", "timeout")
         with dnsmasq(b2):  # It has lost its forwarders.
+            await_roles(site, address, "online", "online", "answer", "answer")
             for kind in (UDP, TCP):
                 await_answers(lambda: ask(kind), 101)
             assert "DNS status REFUSED" in wait_for(
@@ -223,7 +244,9 @@ def test_passive_ftp(site):
     sources = [f"192.0.2.{number}" for number in range(101, 121)]
     site.client.ip(*(f"address add {source}/24 dev eth0" for source in sources))
     with start(site.backends[0]):
-        with start(site.backends[1]):
+        with start(site.backends[1]) as second:
             address = apply(site, recipe("Passive FTP"))
             await_answers(lambda: frozenset(map(download, sources)), frozenset({"b1", "b2"}), n=1)
+            with frozen(second.pid):
+                await_answers(lambda: frozenset(map(download, sources)), frozenset({"b1"}), n=1)
         await_answers(lambda: frozenset(map(download, sources)), frozenset({"b1"}), n=1)

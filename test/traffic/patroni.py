@@ -1,0 +1,152 @@
+"""The PostgreSQL recipe of doc/recipes.md, word for word, with Debian's Patroni and etcd."""
+import contextlib
+import json
+import pathlib
+
+import pytest
+
+from fixture import running_site
+from lab import LIMIT_S, Failure, wait_for
+from recipe_files import apply, await_answers, await_roles, recipe
+from servers import frozen, postgres_folder, running
+
+PROGRAMS = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin"))
+PRIMARY, REPLICAS, ALL = 5000, 5001, 5002
+
+
+class Cluster:
+    """A Patroni on each backend. Their etcd is on the client."""
+
+    def __init__(self, stack, site):
+        self.site = site
+        url = f"http://{site.client.ipv4}:2379"
+        stack.enter_context(running(
+            site.client, "etcd", 2379, "etcd", "--data-dir", site.lab.folder / "etcd",
+            "--enable-v2", "--listen-client-urls", url, "--advertise-client-urls", url))
+        self.patronis = {}
+        self.data = {}
+        for host in site.backends:
+            self.start(stack, host)
+            wait_for(f"the PostgreSQL of {host}", lambda: self.query(host.ipv4, 5432, "SELECT 1"))
+
+    def start(self, stack, host):
+        folder, user = postgres_folder(stack)
+        self.data[host] = folder / "data"
+        (folder / "patroni.yml").write_text(json.dumps({
+            "scope": "lab", "name": host.name,
+            "etcd": {"host": f"{self.site.client.ipv4}:2379"},
+            "restapi": {"listen": "0.0.0.0:8008", "connect_address": f"{host.ipv4}:8008"},
+            "bootstrap": {"dcs": {"ttl": 20, "loop_wait": 1, "retry_timeout": 9},
+                          "initdb": ["no-sync", "no-locale"]},
+            "watchdog": {"mode": "off"},
+            "postgresql": {
+                "listen": "0.0.0.0:5432", "connect_address": f"{host.ipv4}:5432",
+                "data_dir": str(self.data[host]), "bin_dir": str(PROGRAMS),
+                "pgpass": str(folder / "pgpass"), "pg_hba": ["host all,replication all all trust"],
+                "basebackup": ["no-sync", {"checkpoint": "fast"}],
+                "authentication": {"superuser": {"username": "lab"},
+                                   "replication": {"username": "replicator"}},
+                "parameters": {"unix_socket_directories": "", "fsync": "off",
+                               "shared_buffers": "1MB"}}}))
+        # Patroni detaches PostgreSQL. A namespace of processes ends that, too.
+        self.patronis[host] = host.spawn("patroni", "unshare", "--pid", "--kill-child",
+                                         "--mount-proc", *user, "patroni", folder / "patroni.yml")
+        stack.callback(self.kill, host)
+
+    def kill(self, host):
+        self.patronis[host].kill()
+        self.patronis[host].wait(LIMIT_S)
+
+    def patroni_pid(self, host):
+        pid = self.patronis[host].pid
+        return int(pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text())
+
+    def query(self, address, port, sql):
+        return self.site.client.run(PROGRAMS / "psql", "-XAtc", sql, "-h", address, "-p", port,
+                                    "-U", "lab", "postgres", env={"PGCONNECT_TIMEOUT": "5"}).strip()
+
+    def control(self, *arguments):
+        host = self.site.backends[0]
+        return wait_for(f"patronictl {arguments}", lambda: [host.run(
+            "patronictl", "-c", self.data[host].parent / "patroni.yml", *arguments)])[0]
+
+    def await_servers(self, address, port, *hosts):
+        await_answers(lambda: self.query(address, port, "SELECT inet_server_addr()"),
+                      *(host.ipv4 for host in hosts), n=8)
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(1))
+    apply(site, recipe("Recipes"))
+    return site
+
+
+def await_status(site, n_offline, *causes):
+    """Waits until the status counts N_OFFLINE targets, and has exactly a problem for each CAUSE."""
+    def attempt():
+        status = site.node.request("GET", "/internal/traffic/status")
+        found = [problem["cause"] for problem in status["problems"]]
+        if status["offline_targets"] != n_offline or found != list(causes):
+            raise Failure(str(status))
+        return True
+    wait_for(f"{n_offline} offline targets and {causes}", attempt)
+
+
+def test_recipe(site):
+    b1, b2, b3 = site.backends
+    with contextlib.ExitStack() as stack:
+        cluster = Cluster(stack, site)
+        address = apply(site, recipe("PostgreSQL: the primary and the replicas"))
+        primary, replica = ("online", "other role"), ("other role", "online")
+
+        print("Healthy")
+        await_roles(site, address, *primary, *replica)
+        cluster.await_servers(address, PRIMARY, b1)
+        cluster.await_servers(address, REPLICAS, b2)
+        await_status(site, 0)
+
+        print("After a switchover")
+        cluster.control("switchover", "--force", "--candidate", "b2")
+        await_roles(site, address, *replica, *primary)
+        cluster.await_servers(address, PRIMARY, b2)
+        cluster.await_servers(address, REPLICAS, b1)
+        await_status(site, 0)
+
+        print("A third server, and the port that doc/recipes.md suggests for all")
+        lb = f"networks/lan/load-balancers/{address}"
+        names = ["db1", "db2", "db3"]
+        site.write("PATCH", lb, {
+            "config": {f"tcp.{ALL}.healthcheck.http_path": "/health",
+                       f"tcp.{ALL}.healthcheck.role": "false"},
+            "backends": [{"name": name, "target_address": host.ipv4, "target_port": "5432"}
+                         for name, host in zip(names, site.backends)],
+            "ports": [{"protocol": "tcp", "listen_port": str(port), "target_backend": names}
+                      for port in (PRIMARY, REPLICAS, ALL)]})
+        primary, replica = (*primary, "online"), (*replica, "online")
+        await_roles(site, address, *replica, *primary, *replica)
+        await_status(site, 0)
+        for host in site.backends:
+            assert "Traceback" not in host.log("patroni").read_text(), host
+
+        print("A replica whose PostgreSQL has stopped, and then a dead one")
+        cluster.control("pause", "--wait")
+        with contextlib.suppress(Failure):  # The server ends this connection, too.
+            cluster.query(b3.ipv4, 5432,
+                          f"COPY (SELECT) TO PROGRAM '{PROGRAMS}/pg_ctl stop -W -D .'")
+        await_roles(site, address, *replica, *primary, "other role", "other role", "answer")
+        await_status(site, 1)
+        cluster.kill(b3)
+        await_roles(site, address, *replica, *primary, *["refused"] * 3)
+        await_status(site, 3)
+        cluster.await_servers(address, REPLICAS, b1)
+        cluster.control("resume")
+
+        print("The primary's Patroni is frozen, and its PostgreSQL still takes writes")
+        with frozen(cluster.patroni_pid(b2)):
+            await_roles(site, address, *primary, *["timeout"] * 3, *["refused"] * 3)
+            assert cluster.query(b2.ipv4, 5432, "SELECT pg_is_in_recovery()") == "f"
+            cluster.await_servers(address, PRIMARY, b1)
+            cluster.query(address, PRIMARY, "CREATE TABLE t ()")
+            assert "tcp/5001 has no usable backend: those that answer have another role" in \
+                " ".join(site.node.lbctl("status").split())
