@@ -162,6 +162,53 @@ static bool add_idle_keys(json_t *warnings, const json_t *before, const json_t *
            add(warnings, "The key", &unused, "has no effect on a check of this type", cure);
 }
 
+/* True: the check that KEY belongs to is on and asks for a role, but reads no answer. */
+static bool is_blind_to_roles(const json_t *config, const char *key)
+{
+    static const struct typed_key answered = {.types = " http https dns "};
+    char name[64];
+
+    return member_is_true(config, find_check_key(config, key, ".role", name)) &&
+           check_uses(config, key, NULL) && !check_uses(config, key, &answered) &&
+           member_text(config, find_check_key(config, key, ".expect", name))[0] == '\0';
+}
+
+/* Returns a key of CONFIG that asks for a role in vain, or NULL. The general key has an effect
+ * through the check of any port that doesn't have its own. */
+static const char *find_blind_role(json_t *config)
+{
+    static const char general[] = CHECK_KEY ".role";
+    bool is_general_blind = is_blind_to_roles(config, general);
+    char name[64];
+
+    for (void *i = json_object_iter(config); i != NULL; i = json_object_iter_next(config, i)) {
+        const char *key = json_object_iter_key(i);
+        const char *role =
+            port_prefix_size(key) > 0 ? find_check_key(config, key, ".role", name) : "";
+
+        if (strcmp(role, key) == 0 && is_blind_to_roles(config, key)) {
+            return key;
+        }
+        if (strcmp(role, general) == 0 && check_uses(config, key, NULL)) {
+            is_general_blind &= is_blind_to_roles(config, key);
+        }
+    }
+    return is_general_blind ? general : NULL;
+}
+
+static bool add_blind_role(json_t *warnings, const json_t *before, const json_t *record)
+{
+    const char *key = find_blind_role(json_object_get(record, "config"));
+    const char *former = find_blind_role(json_object_get(before, "config"));
+    struct finding blind = {0};
+
+    if (key != NULL && (former == NULL || strcmp(key, former) != 0)) {
+        note(&blind, key);
+    }
+    return add(warnings, "The key", &blind, "has no effect on a check that reads no answer",
+               "Set healthcheck.http_path or healthcheck.expect");
+}
+
 static bool add_ended_checks(json_t *warnings, const json_t *before, const json_t *lb)
 {
     const json_t *config = json_object_get(lb, "config");
@@ -286,7 +333,8 @@ json_t *advice_new(const json_t *before, const json_t *record, enum advice_sourc
     json_t *warnings = json_array();
 
     if (warnings == NULL || !add_forgotten_type(warnings, before, record, source) ||
-        !add_idle_keys(warnings, before, record) || !add_ended_checks(warnings, before, record) ||
+        !add_idle_keys(warnings, before, record) || !add_blind_role(warnings, before, record) ||
+        !add_ended_checks(warnings, before, record) ||
         !add_idle_backends(warnings, before, record, source) ||
         !add_idle_ports(warnings, before, record, source)) {
         json_decref(warnings);

@@ -34,6 +34,8 @@ struct lease_refusal {
     const char *address; //db: max=64
     const char *reason;  //db: max=1024
     bool by_check;       /* Only the check of a floating address' service speaks against it. */
+    /* That service has another role. */
+    bool other_role; //db: omitempty=yes
 };
 
 struct lease_silence {

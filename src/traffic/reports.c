@@ -15,6 +15,9 @@ static void write_refusal(struct json_writer *w, const struct vip *vip, const ch
     json_write_member(w, "reason", reason);
     if (reason == vip->refusal && vip->is_refused_by_check) {
         json_write_bool_member(w, "by_check", true);
+        if (vip->vips->reports_causes && floats_has_other_role(vip)) {
+            json_write_bool_member(w, "other_role", true);
+        }
     }
     json_write_object_end(w);
 }

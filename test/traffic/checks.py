@@ -11,6 +11,7 @@ from fixture import CHECKED, await_text, backend, running_site
 from lab import LIMIT_S, Failure, wait_for
 from needs import require
 from peers import UDP, Server, ask, await_outcomes
+from recipe_files import await_roles
 from servers import dnsmasq, haproxy, make_certificate
 
 
@@ -273,6 +274,73 @@ def test_info_has_the_settings_in_effect(site):
         "Check of tcp/443: tcp every 2 s, timeout 3 s, failure count 3, success count 3\n"
         "Check of tcp/5432: http on port 8008 every 10 s, timeout 30 s, failure count 2, "
         "success count 3, asks for a role, no second try\n") in site.node.lbctl(*info))
+
+
+def test_roles(site):
+    def server(host, status):
+        return haproxy(host, 8099, "bind :8099", f"http-request return status {status}")
+
+    def lbctl(*arguments):
+        result = site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket,
+                                   *arguments)
+        return " ".join([f"exit={result.returncode}", *result.stdout.split()])
+
+    def state():
+        return site.node.request("GET", f"/1.0/networks/lan/load-balancers/{address}/state")[
+            "backend_health"]["b2"]["ports"]
+
+    b1, b2, _ = site.backends
+    with server(b1, 200):
+        with server(b2, 503):
+            address = create(site, [b1, b2], "tcp:80", "8099", http_path="/")
+            await_roles(site, address, "online", "answer")
+            set_keys(site, address, "tcp.80.healthcheck.role=true")
+            await_roles(site, address, "online", "other role")
+            assert state() == [{"protocol": "tcp", "port": 8099, "status": "offline",
+                                "other_role": True, "listen_port": 80}]
+            info = lbctl("lb", "info", "lan", address)
+            assert "other role since" in info and "offline" not in info, info
+            assert "degraded" not in info, info
+            assert backend_steps(site, address)[f"b2 at {b2.ipv4} tcp/8099, check for port 80"] == (
+                "ok", "It has another role, and gets no connections: "
+                      "HTTP status 503 instead of 200-399")
+            await_text("the status", lambda: lbctl("status", "--check"), "exit=0",
+                       "Offline backends: 0")
+        await_roles(site, address, "online", "refused")
+        await_text("the status", lambda: lbctl("status"), "Offline backends: 1", "refused")
+    with server(b1, 503), server(b2, 503):
+        await_roles(site, address, "other role", "other role")
+        await_text("the status", lambda: lbctl("status", "--check"), "exit=1",
+                   "Port tcp/80 has no usable backend: all have another role")
+        assert "No backend has the role of this port" in lbctl("lb", "check", "lan", address)
+
+
+def test_the_reason_is_the_present_one(site):
+    b1 = site.backends[0]
+
+    def server(answer):
+        return haproxy(b1, 8099, "bind :8099", f"http-request return {answer}")
+
+    address = create(site, [b1], "tcp:80", "8099", http_path="/", expect="ready")
+    await_reasons(site, address, "Connection refused")
+    for status in 500, 503:
+        with server(f"status {status}"):
+            await_reasons(site, address, f"HTTP status {status}")
+
+
+def test_warns_of_a_role_that_no_check_can_tell(site):
+    address = create(site, site.backends[:1], "tcp:80 tcp:81", "8080")
+    for pair, key in (("healthcheck.role=true", "healthcheck.role"),
+                      ("healthcheck.second_try=false", None),  # It has warned already.
+                      ("tcp.80.healthcheck.expect=master", None),
+                      ("tcp.81.healthcheck.role=true", "tcp.81.healthcheck.role"),
+                      ("healthcheck.http_path=/", None),
+                      ("healthcheck.type=tcp", "tcp.81.healthcheck.role")):
+        result = site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket,
+                                   "lb", "set", "lan", address, pair)
+        assert (result.returncode, result.stderr) == (0, "" if key is None else (
+            f'Warning: The key "{key}" has no effect on a check that reads no answer. '
+            "Set healthcheck.http_path or healthcheck.expect\n")), pair
 
 
 def test_clients_set_the_keys(site):

@@ -509,3 +509,21 @@ def test_replaces_a_load_balancer(site):
         site.write("DELETE", f"networks/lan/addresses/{address}")
         site.serve([b1], address=address)
         await_none(site, [address])
+
+
+def test_a_standby_has_another_role(site):
+    """Each service answers with the name of its node."""
+    n1, n2 = site.nodes
+    with Services(site):
+        address = create(site, config=CHECK | {
+            "healthcheck.role": "true", "healthcheck.type": "udp", "healthcheck.expect": "n2"})
+        await_served(site, [address], [n2])
+        await_text("the info", lambda: lbctl(n1, "address", "info", "lan", address),
+                   "n1: other role: Its service at")
+        wait_for("no problem",
+                 lambda: not n1.request("GET", "/internal/traffic/status")["problems"])
+        await_check(n1, address, f"ok service {n1.ipv4} udp/80 (n1): It has another role")
+        n1.lbctl("address", "set", "lan", address, "healthcheck.expect=n1")
+        await_served(site, [address], [n1])
+        n1.lbctl("address", "set", "lan", address, "healthcheck.expect=n3")
+        await_status(n1, "exit=1", "has another role", "Give the service of one node the role")

@@ -6,6 +6,7 @@ from fixture import CHECKED, FAMILIES, await_text, running_site
 from holders import await_recorded, gather
 from lab import wait_for
 from peers import TCP, UDP, Connections, Server, ask, await_answer, connect, exchange
+from recipe_files import await_roles
 from releases import build_release, restart, table_handle
 
 
@@ -104,6 +105,20 @@ def test_old_daemon_holds_nothing_that_it_misreads(site, released):
     restart(node, site.lab.build)
     site.await_backends(address, *site.backends)
     set_failover("")
+
+
+def test_both_serve_the_new_keys_of_checks(site, released):
+    """The servers answer with their names. The old daemon knows neither roles nor causes."""
+    b1, b2, _ = site.backends
+    restart(site.node, released)
+    address = site.create([b1, b2], config=CHECKED | {
+        "healthcheck.type": "udp", "healthcheck.expect": "b1", "healthcheck.role": "true",
+        "healthcheck.second_try": "false", "tcp.80.healthcheck.second_try": "true"})
+    await_roles(site, address, "online", "online", "offline", "offline")
+    site.await_backends(address, b1)
+    restart(site.node, site.lab.build)
+    await_roles(site, address, "online", "online", "other role", "other role")
+    site.await_backends(address, b1)
 
 
 def test_each_stands_in_for_the_other(site, released):

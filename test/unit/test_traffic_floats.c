@@ -400,6 +400,7 @@ static void test_another_role_is_a_finding_only_of_the_holder(void **state)
 #define ROLE_CAUSE "Its service at " OWN " port 80 has another role: 503"
     (void)state;
     start_as(MINE, "'config':{" KEYS ",'healthcheck.role':'true'}");
+    vips_set_level(&vips, LEASE_LEVEL);
     pass(ANSWER ADD);
     world_fail(OWN, CAUSE_ANSWER, "503");
     expect("");
@@ -407,7 +408,7 @@ static void test_another_role_is_a_finding_only_of_the_holder(void **state)
     assert_lease_has("'severity':'unfit','cause':'" ROLE_CAUSE "','remedy':'Give the service");
     put("holder", THEIRS);
     deliver(RELEASE TAKE_OFF "observe 2 " VIP "\n");
-    assert_lease_has(REFUSAL ROLE_CAUSE "','by_check':true}");
+    assert_lease_has(REFUSAL ROLE_CAUSE "','by_check':true,'other_role':true}");
     assert_lease_has(NO_FINDING);
     fail_check("");
     assert_lease_has(UNFIT);

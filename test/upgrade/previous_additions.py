@@ -3,6 +3,7 @@ import json
 
 from checks import await_program_schema, await_refusal
 from cluster import CURRENT, running_cluster, step, wait_for
+from leases import HEALTH, LEASE, LEVEL
 from programs import build_release
 
 KEY = "traffic.failover_ms"
@@ -16,7 +17,23 @@ WITH_ADDITIONS = [
     ("PUT", "/1.0/networks/lan", {"config": LAN["config"] | LONG["config"]}),
     *(("POST", "/2.0/transactions", {"operations": [
         {"op": op, "kind": "network", "record": {"name": op, "type": "lan", **LONG}}]})
-      for op in ("create", "apply", "restore"))]
+      for op in ("create", "apply", "restore")),
+    *(("POST", "/2.0/networks/lan/load-balancers",
+       {"listen_address": f"198.18.0.{number}", "config": {key: "false"}})
+      for number, key in enumerate(("healthcheck.role", "healthcheck.second_try"), 1))]
+TARGET = {"address": "10.0.0.1", "protocol": "tcp", "port": 80, "last_port": 80,
+          "status": "offline", "reason": "", "since": 1}
+
+
+def report(**fields):
+    place = {"project": "default", "network": "lan", "name": "198.18.0.1"}
+    return "POST", HEALTH, {"reports": [place | {"record": {"targets": [TARGET | fields]}}]}
+
+
+def level(member):
+    """Returns the level of the cluster, as an lbtrafficd learns it."""
+    lease = {"phase": "starting", "level": LEVEL}
+    return wait_for("a lease", lambda: member.call("POST", LEASE, lease))["level"]
 
 
 def send(member, *request):
@@ -32,8 +49,9 @@ def test_additions_wait_for_the_last_old_member(keep_for_test):
     for leader, known in (old, "120"), (new, "800"):
         step(f"{leader.name} leads")
         leader.take_lead()
-        for request in WITH_ADDITIONS:
+        for request in *WITH_ADDITIONS, report(cause="answer"), report(other_role=True):
             await_refusal(new, f"{old.name} (older version)", *request)
+        assert (level(new), send(new, *report())) == (LEVEL - 1, 200)
         new.lbctl("network", "set", "lan", f"{KEY}={known}")
         assert send(new, "PATCH", "/2.0/networks/lan", {"config": {KEY: "10001"}}) == 400
         assert old.get("/2.0/networks/lan")["config"][KEY] == known
@@ -46,5 +64,6 @@ def test_additions_wait_for_the_last_old_member(keep_for_test):
     await_program_schema(old)
     for request in WITH_ADDITIONS:
         assert send(new, *request) in (200, 201), request
+    assert (level(new), send(new, *report(cause="answer", other_role=True))) == (LEVEL, 200)
     networks = json.loads(old.lbctl("network", "list", "--format", "json"))
     assert [network["config"][KEY] for network in networks] == ["801"] * 6, networks

@@ -13,10 +13,23 @@ static json_t *new_report(const json_t *member, const char *state, const char *c
                      cause);
 }
 
+/* NULL: LEASE doesn't refuse ADDRESS. */
+static const json_t *find_refusal(const json_t *lease, const char *address)
+{
+    const json_t *refused = json_object_get(lease, "refused");
+
+    for (size_t i = 0; i < json_array_size(refused); i++) {
+        if (member_is(json_array_get(refused, i), "address", address)) {
+            return json_array_get(refused, i);
+        }
+    }
+    return NULL;
+}
+
 /* Returns why the member with the fresh LEASE can't serve ADDRESS, or NULL. */
 static const char *find_fault(const json_t *lease, const char *address)
 {
-    const json_t *refused = json_object_get(lease, "refused");
+    const json_t *refusal = find_refusal(lease, address);
     const json_t *findings = json_object_get(lease, "findings");
 
     if (member_text(lease, "failure")[0] != '\0') {
@@ -25,10 +38,8 @@ static const char *find_fault(const json_t *lease, const char *address)
     if (member_integer(lease, "level") == 0) {
         return "Its lbtrafficd is too old for floating addresses";
     }
-    for (size_t i = 0; i < json_array_size(refused); i++) {
-        if (member_is(json_array_get(refused, i), "address", address)) {
-            return member_text(json_array_get(refused, i), "reason");
-        }
+    if (refusal != NULL) {
+        return member_text(refusal, "reason");
     }
     for (size_t i = 0; i < json_array_size(findings); i++) {
         const json_t *finding = json_array_get(findings, i);
@@ -65,7 +76,10 @@ static json_t *judge_member(const json_t *member, const char *address)
     }
     fault = find_fault(lease, address);
     if (fault != NULL) {
-        return new_report(member, "failing", fault);
+        bool has_other_role = member_text(lease, "failure")[0] == '\0' &&
+                              member_flag(find_refusal(lease, address), "other_role");
+
+        return new_report(member, has_other_role ? "other role" : "failing", fault);
     }
     if (member_flag(member, "evacuated")) {
         return new_report(member, "evacuated", "It takes no address until `lbctl cluster restore`");

@@ -23,7 +23,9 @@ static const char *stored_health(const json_t *health, const char *name)
     size_t n_offline = 0;
 
     for (size_t i = 0; i < n; i++) {
-        const char *status = member_text(json_array_get(ports, i), "status");
+        const json_t *port = json_array_get(ports, i);
+        const char *status =
+            member_flag(port, "other_role") ? "online" : member_text(port, "status");
 
         n_online += strcmp(status, "online") == 0;
         n_offline += strcmp(status, "offline") == 0;

@@ -36,6 +36,7 @@ static const json_t *find_target(const json_t *targets, const json_t *backend, c
             member_integer(target, "listen_port") == member_integer(port, "listen_port") &&
             member_is(target, "protocol", member_text(port, "protocol")) &&
             member_is(target, "status", member_text(port, "status")) &&
+            member_flag(target, "other_role") == member_flag(port, "other_role") &&
             is_same_address(member_text(target, "address"), member_text(backend, "address"))) {
             return target;
         }
@@ -76,7 +77,11 @@ static void append_backend(struct buffer *out, const char *name, const json_t *b
         buffer_printf(out, "/%" JSON_INTEGER_FORMAT, member_integer(port, "port"));
         traffic_text_check(out, port);
         buffer_append_string(out, ": ");
-        traffic_text_member(out, port, "status");
+        if (member_flag(port, "other_role")) {
+            buffer_append_string(out, "other role");
+        } else {
+            traffic_text_member(out, port, "status");
+        }
         if (target != NULL) {
             traffic_text_transition(out, target);
         }

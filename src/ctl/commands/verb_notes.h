@@ -29,6 +29,7 @@
 /* The most important keys. The completion of shells reads them from the lines that begin with two
  * blanks. */
 #define KEYS_OF_PROBES                                                                             \
+    "  healthcheck.role              true: an unexpected answer is no fault\n"                     \
     "  healthcheck.send              such as PING\\r\\n\n"                                         \
     "  healthcheck.expect            what the response must contain\n"                             \
     "  healthcheck.dns_name          the name to ask for\n"                                        \
@@ -46,6 +47,7 @@
     "  healthcheck.success_count     good probes until a backend is online\n"                      \
     "  healthcheck.failure_count     failed probes until it is offline\n"                          \
     "  healthcheck.initial           offline: a new backend must pass a probe first\n"             \
+    "  healthcheck.second_try        false: clients of a dead backend get no other\n"              \
     "  healthcheck.type              tcp, http, https, udp or dns\n"                               \
     "  healthcheck.port              instead of the target port\n" KEYS_OF_PROBES                  \
     "  traffic.mode                  nat or direct: backends answer clients directly\n"            \

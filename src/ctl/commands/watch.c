@@ -107,11 +107,18 @@ static const char *description_of(const struct lbstate_change *change)
 static void append_health(struct buffer *line, const struct lbstate_health *health)
 {
     size_t n_offline = 0;
+    size_t n_other_role = 0;
 
     for (size_t i = 0; i < health->n_targets; i++) {
         n_offline += health->targets[i].status == LBSTATE_HEALTH_STATUS_OFFLINE;
+        n_other_role += health->targets[i].other_role;
     }
-    buffer_printf(line, " \"%zu online, %zu offline\"", health->n_targets - n_offline, n_offline);
+    buffer_printf(line, " \"%zu online, %zu offline", health->n_targets - n_offline,
+                  n_offline - n_other_role);
+    if (n_other_role > 0) {
+        buffer_printf(line, ", %zu in another role", n_other_role);
+    }
+    buffer_append_char(line, '"');
 }
 
 /* Prints `812 update load-balancer default/ovn0/198.51.100.10 "web"`. */

@@ -230,6 +230,11 @@ bool floats_passes(const struct vip *vip)
     return vip->floating->passes;
 }
 
+bool floats_has_other_role(const struct vip *vip)
+{
+    return own_service_has_other_role(&vip->floating->service);
+}
+
 /* The first result takes a moment. A refusal meanwhile would move a new address, and the addresses
  * tied to it. */
 const char *floats_get_refusal(const struct vip *vip, bool has_other_holder)
@@ -254,8 +259,8 @@ static void report(struct vip *vip)
     struct findings *findings = &vip->vips->findings;
 
     /* Another role is no fault of a standby. Its refusal keeps the address away. */
-    if (floating->cause[0] == '\0' || (own_service_has_other_role(&floating->service) &&
-                                       !floats_is_ready(vip) && !vip->is_assigned)) {
+    if (floating->cause[0] == '\0' ||
+        (floats_has_other_role(vip) && !floats_is_ready(vip) && !vip->is_assigned)) {
         findings_clear(findings, &vip->findings, FINDING_BACKENDS);
     } else if (fails(floating)) {
         findings_set(findings, &vip->findings, FINDING_BACKENDS, FINDING_UNFIT, floating->cause,

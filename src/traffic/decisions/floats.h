@@ -72,6 +72,9 @@ bool floats_is_ready(const struct vip *vip);
 /* True: the node has an interface for VIP, and its service passes now. */
 bool floats_passes(const struct vip *vip);
 
+/* True: its service fails only because it has another role. */
+bool floats_has_other_role(const struct vip *vip);
+
 /* To be called last in each update of VIP. The address gets an interface if the node answers for
  * it. ROUTE is NULL unless the node should have the address. Sets the finding of the topic
  * `backends`. */
