@@ -45,7 +45,7 @@ bgpdir = $(pkgdatadir)/bgp
 dist_bgp_DATA = contrib/bgp/bird.conf contrib/bgp/frr.conf
 
 prometheusdir = $(pkgdatadir)/prometheus
-dist_prometheus_DATA = contrib/prometheus/alerts.yml
+dist_prometheus_DATA = contrib/prometheus/alerts.yml contrib/prometheus/dashboard.json
 
 # bash looks for a file that is named as the command.
 dist_zshcompletion_DATA = contrib/completion/_lbctl

@@ -154,6 +154,17 @@ groups:
           summary: >-
             {{ $labels.address }} refuses clients for lack of a backend. See `lbctl lb info`.
 
+      # A backend that fails some clients can pass all its checks.
+      - alert: LbstateSecondTriesLasting
+        expr: >
+          sum by (cluster, project, network, address) (rate(lbtraffic_second_tries_total[5m]))
+          > 0.01 * sum by (cluster, project, network, address) (rate(lbtraffic_connections_total[5m]))
+        for: 10m # Longer than the range, so that the death of a backend doesn't count.
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Clients of {{ $labels.address }} keep waiting for a second try. Run `lbctl lb check`.
+
       - alert: LbstateRecordsRefused
         expr: lbtraffic_refused_records > 0
         for: 2m

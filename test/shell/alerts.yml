@@ -33,6 +33,7 @@ tests:
       - {series: 'lbstate_traffic_target_offline{instance="n1", port="80"}', values: _x5 1 stale}
       - {series: 'lbtraffic_connections_total{instance="t1", address="a"}', values: 0+1000x25}
       - {series: 'lbtraffic_refused_total{instance="t1", address="a"}', values: 0x4 3x20}
+      - {series: 'lbtraffic_second_tries_total{instance="t1", address="a"}', values: 0x4 500x20}
       - {series: 'lbtraffic_refused_records{instance="t1"}', values: 0x4 1 0x20}
       - {series: 'lbtraffic_rules_applied{instance="t1"}', values: 1x4 0 1x20}
       - {series: 'lbtraffic_store_connected{instance="t1"}', values: 1x4 0 1x20}
@@ -95,6 +96,7 @@ tests:
       - {series: 'lbstate_traffic_target_offline{instance="n2", port="80"}', values: 1x25}
       - {series: 'lbtraffic_connections_total{instance="t1", address="a"}', values: 0x25}
       - {series: 'lbtraffic_refused_total{instance="t1", address="a"}', values: 0+1x25}
+      - {series: 'lbtraffic_second_tries_total{instance="t1", address="a"}', values: 0+1x25}
       - {series: 'lbtraffic_refused_records{instance="t1"}', values: 1x25}
       - {series: 'lbtraffic_rules_applied{instance="t1"}', values: 0x25}
       - {series: 'lbtraffic_store_connected{instance="t1"}', values: 0x25}
@@ -121,6 +123,7 @@ tests:
           - {labels: '{alertname="LbstateTargetOffline"}', value: 1}
           - {labels: '{alertname="LbstateManyTargetsOffline"}', value: 1}
           - {labels: '{alertname="LbstateConnectionsRefused"}', value: 1}
+          - {labels: '{alertname="LbstateSecondTriesLasting"}', value: 1}
           - {labels: '{alertname="LbstateRecordsRefused"}', value: 1}
           - {labels: '{alertname="LbstateRulesNotApplied"}', value: 1}
           - {labels: '{alertname="LbstateRulesStale"}', value: 1}
