@@ -15,7 +15,7 @@
 #define REPORTS_BATCH_SIZE ((size_t)256 * 1024)
 
 /* The answer to RPC_HEALTH ends in the same way. */
-#define REPORTS_UNSTORED_SIZE ((size_t)640 * 1024)
+#define REPORTS_UNSTORED_SIZE ((size_t)896 * 1024)
 
 /* Writes a lease, and clears vips->has_news. Returns what liveness_write() does. */
 uint64_t reports_write_lease(struct vips *vips, const char *phase, struct buffer *body);

@@ -207,6 +207,9 @@ def test_traffic_and_checks_go_on_without_the_store(site):
         for node in site.nodes:  # Each has noticed it by itself.
             site.router.host.ip(f"route replace {nat} via {node.ipv6} metric 1")
             site.await_backends(nat, b1)
+        wait_for("the offline backend in the status", lambda: {
+            (each["listen_address"], each["target"]["address"])
+            for each in await_status(n1, "served")["offline"]} == {(nat, b2.ipv6)})
         site.router.host.ip(f"route delete {nat} metric 1")
         reject(holder, b1, b2)
         wait_for("the holder's withdrawal", lambda: site.router.announcers(direct).keys() ==

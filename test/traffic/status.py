@@ -146,7 +146,7 @@ def test_verdict_needs_no_majority(site):
         holder.traffic.stop(signal.SIGKILL)
         status = await_verdict(witness, "served", f"stands in for the holder, {holder.name}")
         assert status["unheld_addresses"] == 0, status
-        await_offline(witness, 0)
+        await_offline(witness, 0, f"UTC; {witness.name} stands in\n")
     await_offline(witness, "2 on 1 host", dead)
     with Server(b1, 9001):
         witness.traffic.stop(signal.SIGKILL)

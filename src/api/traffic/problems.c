@@ -776,6 +776,7 @@ int problems_find(struct store_request *request, struct store_tx *tx, struct err
 
         r->stand_ins[i] =
             node->is_covered && node->has_one_stand_in ? node->stand_in->stored->name : NULL;
+        r->is_idle[i] = node->is_idle;
         r->lacks_health[i] = lacks_health(&search, node);
     }
     if (!r->omits_cluster) {

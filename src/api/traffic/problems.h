@@ -21,8 +21,9 @@ struct problems_request {
     /* Output, for each member of the summary: the name of the one member that answers for all
      * addresses that this one doesn't serve, or NULL. */
     const char *stand_ins[MEMBERS_MAX];
-    /* Output, in the same order: it is unknown what the member's health checks find now. */
-    bool lacks_health[MEMBERS_MAX];
+    /* Outputs, in the same order. */
+    bool is_idle[MEMBERS_MAX];      /* Stand-ins have all its addresses on links. */
+    bool lacks_health[MEMBERS_MAX]; /* It is unknown what its checks find now. */
 };
 
 /* For store_request.run of a read. It also fills the summary. Errors are those of the store. */

@@ -90,6 +90,19 @@ static void write_offers(struct json_writer *w, const struct traffic_members *me
     json_write_array_end(w);
 }
 
+static void write_stand_in(struct json_writer *w, const struct problems_request *found,
+                           const struct traffic_listed_address *address)
+{
+    const struct traffic_members *members = &found->summary.summary.members;
+
+    for (size_t i = 0; i < members->n; i++) {
+        if (found->stand_ins[i] != NULL && (found->is_idle[i] || address->is_stranded) &&
+            strcmp(members->all[i].name, address->member) == 0) {
+            json_write_member(w, "stand_in", found->stand_ins[i]);
+        }
+    }
+}
+
 static void write_addresses(struct json_writer *w, const struct problems_request *found)
 {
     const struct traffic_summary *summary = &found->summary.summary;
@@ -109,6 +122,8 @@ static void write_addresses(struct json_writer *w, const struct problems_request
         }
         if (address->is_routed) {
             write_offers(w, &summary->members, found->listed_ranks[i]);
+        } else {
+            write_stand_in(w, found, address);
         }
         json_write_object_end(w);
     }

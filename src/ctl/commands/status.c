@@ -79,6 +79,7 @@ static void append_address(struct buffer *out, const json_t *address)
     } else {
         buffer_append_string(out, ": ");
         traffic_text_holder(out, address);
+        traffic_text_stand_in(out, address);
     }
     for (size_t i = 0; i < json_array_size(offers); i++) {
         const json_t *offer = json_array_get(offers, i);

@@ -73,6 +73,15 @@ void traffic_text_holder(struct buffer *out, const json_t *holder)
     }
 }
 
+void traffic_text_stand_in(struct buffer *out, const json_t *object)
+{
+    if (json_object_get(object, "stand_in") != NULL) {
+        buffer_append_string(out, "; ");
+        traffic_text_member(out, object, "stand_in");
+        buffer_append_string(out, " stands in");
+    }
+}
+
 void traffic_text_holder_line(struct buffer *out, const json_t *info)
 {
     const json_t *holder = json_object_get(info, "holder");
@@ -83,11 +92,7 @@ void traffic_text_holder_line(struct buffer *out, const json_t *info)
     } else {
         buffer_append_string(out, "none; see `lbctl status`");
     }
-    if (json_object_get(info, "stand_in") != NULL) {
-        buffer_append_string(out, "; ");
-        traffic_text_member(out, info, "stand_in");
-        buffer_append_string(out, " stands in");
-    }
+    traffic_text_stand_in(out, info);
     buffer_append_char(out, '\n');
 }
 

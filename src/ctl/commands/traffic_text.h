@@ -25,6 +25,9 @@ void traffic_text_transition(struct buffer *out, const json_t *target);
 /* Appends the member of HOLDER and its time, or that it is stranded. */
 void traffic_text_holder(struct buffer *out, const json_t *holder);
 
+/* Appends "; n1 stands in" if OBJECT has the member "stand_in". */
+void traffic_text_stand_in(struct buffer *out, const json_t *object);
+
 /* Appends the line "Holder: ..." for the members "holder" and "stand_in" of INFO. */
 void traffic_text_holder_line(struct buffer *out, const json_t *info);
 
