@@ -89,6 +89,7 @@ void handle_traffic_inquiries_post(struct api_call *call);
 void handle_traffic_answers_post(struct api_call *call);
 void handle_traffic_members_get(struct api_call *call);
 void handle_traffic_member_backends_get(struct api_call *call);
+void handle_traffic_member_connections_get(struct api_call *call);
 void handle_traffic_member_check_post(struct api_call *call);
 void handle_traffic_member_visit_post(struct api_call *call);
 void handle_traffic_partners_get(struct api_call *call);

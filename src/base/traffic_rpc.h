@@ -3,11 +3,12 @@
 #ifndef LBSTATE_BASE_TRAFFIC_RPC_H
 #define LBSTATE_BASE_TRAFFIC_RPC_H
 
-#define RPC_BACKENDS "backends"
-#define RPC_CHECK    "check"
-#define RPC_FLOWS    "flows"  /* Only another lbtrafficd asks this. */
-#define RPC_HEALTH   "health" /* Only an lbstated asks this. */
-#define RPC_VISIT    "visit"
+#define RPC_BACKENDS    "backends"
+#define RPC_CHECK       "check"
+#define RPC_CONNECTIONS "connections"
+#define RPC_FLOWS       "flows"  /* Only another lbtrafficd asks this. */
+#define RPC_HEALTH      "health" /* Only an lbstated asks this. */
+#define RPC_VISIT       "visit"
 
 #define RPCS_MAX        32    /* Open ones, at one lbstated or lbtrafficd. */
 #define FLOW_RPCS_MAX   32    /* Those for flows count apart. */

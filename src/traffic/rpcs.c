@@ -3,6 +3,8 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/traffic_rpc.h"
+#include "base/xalloc.h"
+#include "traffic/host_counts.h"
 #include "traffic/kernel/tally.h"
 #include "traffic/ondemand/ondemand_check.h"
 #include "traffic/reports.h"
@@ -23,6 +25,7 @@ struct rpc {
     struct rpcs *rpcs;
     struct queue link;
     struct ip address;
+    char *project; /* Of RPC_CONNECTIONS; NULL: all. */
     struct buffer answer;
     struct json_writer writer; /* Of ANSWER, within its object. */
     struct counters_request reading;
@@ -35,6 +38,7 @@ static void free_rpc(struct rpc *rpc)
     rpc->rpcs->n_open--;
     queue_remove(&rpc->link);
     buffer_close(&rpc->answer);
+    free(rpc->project);
     free(rpc);
 }
 
@@ -202,6 +206,20 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
     finish(rpc);
 }
 
+static void on_hosts_counted(void *data, const struct counts *counts, const char *failure)
+{
+    struct rpc *rpc = data;
+
+    if (rpc->rpcs->vips == NULL) {
+        free_rpc(rpc);
+    } else if (failure != NULL) {
+        refuse(rpc, failure);
+    } else {
+        host_counts_write(&rpc->writer, rpc->rpcs->vips, counts, rpc->project, &rpc->address);
+        finish(rpc);
+    }
+}
+
 static void on_flows_written(void *data)
 {
     struct rpc *rpc = data;
@@ -279,6 +297,11 @@ static void begin(struct rpcs *rpcs, const json_t *item)
         refuse(rpc, "The inquiry has no address");
     } else if (strcmp(question, RPC_BACKENDS) == 0) {
         rpc->reading = (struct counters_request){.data = rpc, .done = on_counted};
+        counters_read(rpcs->counters, &rpc->reading);
+    } else if (strcmp(question, RPC_CONNECTIONS) == 0) {
+        rpc->project =
+            text_of(item, "project")[0] != '\0' ? xstrdup(text_of(item, "project")) : NULL;
+        rpc->reading = (struct counters_request){.data = rpc, .done = on_hosts_counted};
         counters_read(rpcs->counters, &rpc->reading);
     } else if (strcmp(question, RPC_CHECK) == 0) {
         start_check(rpc, ONDEMAND_CHECK_CHECK);

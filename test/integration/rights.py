@@ -124,7 +124,7 @@ FOR_TENANT_READERS = "|".join([
     r"GET /[12]\.0/networks(/{}(/state|/leases)?)?",
     r"GET /[12]\.0/networks/{}/" + FRONTENDS + r"(/{}(/state)?)?",
     r"GET /internal/traffic/networks/{}/" + FRONTENDS + "/{}",
-    r"GET /internal/traffic/members/{}/addresses/{}/backends"])
+    r"GET /internal/traffic/members/{}/(addresses/{}/backends|connections/{})"])
 FOR_TENANTS = "|".join([
     FOR_TENANT_READERS,
     r"\w+ /[12]\.0/networks(/{}(/(load-balancers|forwards)(/{})?)?)?",
@@ -256,6 +256,10 @@ def lists_have_only_own_projects(member, certificates):
         forbidden(tenant, "GET", f"/internal/traffic/members/n1/addresses/{address}/backends")
     assert "unanswered" in metadata(
         tenant, "/internal/traffic/members/x/addresses/203.0.1.1/backends")
+    connections = "/internal/traffic/members/x/connections/0.0.0.0"
+    for query in "", "?project=p2", "?project=p1&all-projects=true":
+        forbidden(tenant, "GET", connections + query)
+    assert "unanswered" in metadata(tenant, connections + "?project=p1")
 
 
 def read_changes(watch, last):

@@ -30,9 +30,10 @@ struct rpc {
     struct api_call *call;
     const char *question;
     char address[IP_TEXT_SIZE];
-    int64_t cursor; /* Of RPC_FLOWS, which has no address. */
-    int64_t id;     /* 0: lbtrafficd hasn't got it yet. */
-    size_t *n_open; /* The counter of its kind. */
+    const char *project; /* Of RPC_CONNECTIONS; NULL: all. */
+    int64_t cursor;      /* Of RPC_FLOWS, which has no address. */
+    int64_t id;          /* 0: lbtrafficd hasn't got it yet. */
+    size_t *n_open;      /* The counter of its kind. */
     uint64_t deadline_us;
     struct peer_request request; /* If it is for another member. */
 
@@ -92,6 +93,9 @@ static void respond_to_poll(struct rpcs *rpcs, uint64_t now_us)
             json_write_object_begin(w);
             json_write_integer_member(w, "id", rpc->id);
             json_write_member(w, "question", rpc->question);
+            if (rpc->project != NULL) {
+                json_write_member(w, "project", rpc->project);
+            }
             if (rpc->address[0] != '\0') {
                 json_write_member(w, "address", rpc->address);
             } else {
@@ -245,7 +249,10 @@ static void on_relayed(struct peer_request *request)
     } else if (request->status == 200) {
         http_respond(call->http, 200, &header, 1, request->response_body, request->response_size);
     } else if (request->status == 404) {
-        respond_unanswered(call, "Its lbstated is of release 0.2.0 or older",
+        respond_unanswered(call,
+                           strcmp(rpc->question, RPC_CONNECTIONS) == 0
+                               ? "Its lbstated is of release 0.3.0 or older"
+                               : "Its lbstated is of release 0.2.0 or older",
                            "Upgrade its packages");
     } else {
         respond_unanswered(call, "Its lbstated is starting, stopping or busy", "Try again");
@@ -261,7 +268,7 @@ static void relay(struct rpc *rpc, uint64_t member_id)
     request->data = rpc;
     request->member_id = member_id;
     request->method = http->method;
-    request->target = http->path;
+    request->target = strcmp(rpc->question, RPC_CONNECTIONS) == 0 ? http->target : http->path;
     request->deadline_us = http->received_us + (RPC_ANSWER_MS + RELAY_MS) * UINT64_C(1000);
     request->done = on_relayed;
     peers_submit(cluster_peers(rpc->call->api->cluster), request);
@@ -320,9 +327,17 @@ static void submit(struct api_call *call, uint64_t member_id, const struct rpc *
     advance(rpcs);
 }
 
+static bool wants_all_projects(const struct api_call *call)
+{
+    const char *all = http_query_get(call->http, "all-projects");
+
+    return all != NULL && strcmp(all, "true") == 0;
+}
+
 static void ask(struct api_call *call, const char *question)
 {
-    struct rpc rpc = {.question = question};
+    const bool has_project = strcmp(question, RPC_CONNECTIONS) == 0 && !wants_all_projects(call);
+    struct rpc rpc = {.question = question, .project = has_project ? call->project : NULL};
     struct ip address;
 
     if (get_rpcs(call) == NULL) {
@@ -336,14 +351,20 @@ static void ask(struct api_call *call, const char *question)
     submit(call, find_member(call, call->params[0]), &rpc);
 }
 
-struct address_check {
+/* lbtrafficd knows no rights, so a transaction first finds out whether a tenant may ask. */
+struct rights_check {
     struct store_request base;
+    const char *question;
+    const char *project; /* NULL: ADDRESS is checked. */
     char address[IP_TEXT_SIZE];
 };
 
-static int check_address(struct store_request *request, struct store_tx *tx, struct error *error)
+static int check_rights(struct store_request *request, struct store_tx *tx, struct error *error)
 {
-    return served_check_rights(tx, ((struct address_check *)request)->address, error);
+    const struct rights_check *check = (struct rights_check *)request;
+
+    return check->project != NULL ? rights_check_project(tx->rights, check->project, error)
+                                  : served_check_rights(tx, check->address, error);
 }
 
 /* A member that relays the check makes the RPC itself. */
@@ -352,34 +373,52 @@ static void on_checked(struct api_call *call, struct store_request *done)
     if (relay_is_relayed(call->http)) {
         response_empty(call, done->revision);
     } else {
-        ask(call, RPC_BACKENDS);
+        ask(call, ((struct rights_check *)done)->question);
     }
 }
 
 static void on_checked_by_leader(struct api_call *call, const struct peer_request *answer)
 {
+    const struct rights_check *check = call->data;
+
     (void)answer;
-    ask(call, RPC_BACKENDS);
+    ask(call, check->question);
 }
 
-/* lbtrafficd knows no rights, so a transaction first finds out whether the address is a tenant's. */
-void handle_traffic_member_backends_get(struct api_call *call)
+static void ask_within_rights(struct api_call *call, const char *question, const char *project)
 {
     static const struct request_type type = {.reads_records = true,
-                                             .run = check_address,
+                                             .run = check_rights,
                                              .finish = on_checked,
                                              .finish_relayed = on_checked_by_leader};
-    struct address_check *check;
+    struct rights_check *check;
     struct ip address;
 
     if (!rights_are_restricted(call->rights) || !ip_parse(call->params[1], &address)) {
-        ask(call, RPC_BACKENDS);
+        ask(call, question);
         return;
     }
     check = api_alloc(call, sizeof *check);
     if (check != NULL) {
+        check->question = question;
+        check->project = project;
         ip_format(&address, check->address);
+        call->data = check;
         api_submit(call, &check->base, "traffic_address_check", &type);
+    }
+}
+
+void handle_traffic_member_backends_get(struct api_call *call)
+{
+    ask_within_rights(call, RPC_BACKENDS, NULL);
+}
+
+void handle_traffic_member_connections_get(struct api_call *call)
+{
+    if (wants_all_projects(call) && rights_are_restricted(call->rights)) {
+        api_fail(call, ERROR_FORBIDDEN, "Certificate is restricted");
+    } else {
+        ask_within_rights(call, RPC_CONNECTIONS, call->project);
     }
 }
 

@@ -135,6 +135,7 @@ static void run(uv_work_t *work)
     struct counters *counters = work->data;
     uint64_t start_ms = clock_thread_cpu_us() / 1000;
 
+    counters->counts.read_ms = clock_monotonic_us() / 1000;
     if (read_totals(counters, &counters->error) == ERROR_NONE && counters->counts.n > 0 &&
         flows_filter(count_flow, &counters->counts, &counters->error) != ERROR_NONE) {
         error_prefix(&counters->error, "Connection tracking: ");

@@ -21,6 +21,7 @@ struct count {
 struct counts {
     struct count *all; /* In the order of elements_sort(), each key once. */
     size_t n;
+    uint64_t read_ms; /* When the reading began, on the monotonic clock. */
 };
 
 /* NULL: the kernel has no such element. */
