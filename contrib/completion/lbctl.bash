@@ -131,6 +131,9 @@ _lbctl_records() {
     LISTEN_ADDRESS:*)
         lbctl "${connection[@]}" "${kind[@]}" list "${arguments[0]}" --format csv --columns l 2>/dev/null
         ;;
+    ADDRESS:host)
+        lbctl "${connection[@]}" host list "${scope[@]}" --format csv --columns a 2>/dev/null
+        ;;
     BACKEND:*)
         lbctl "${connection[@]}" "${kind[@]}" show "${names[@]}" 2>/dev/null | _lbctl_backends
         ;;
@@ -147,7 +150,7 @@ _lbctl_records() {
 
 _lbctl() {
     local cur prev words cword i word option help options commands
-    local path=(lbctl) arguments=() connection=()
+    local path=(lbctl) arguments=() connection=() scope=()
 
     # Addresses have colons, at which bash would split them.
     if declare -F _get_comp_words_by_ref >/dev/null; then
@@ -168,6 +171,8 @@ _lbctl() {
             option=
         elif [[ $word == --*=* ]]; then
             [[ $word == --socket=* || $word == --remote=* || $word == --project=* ]] && connection+=("$word")
+        elif [[ $word == --all-projects ]]; then
+            scope=("$word")
         elif [[ $word == -* ]]; then
             [[ $'\n'$options$'\n' == *$'\n'"$word="$'\n'* ]] && option=$word
         elif [[ -n $commands ]]; then

@@ -17,6 +17,16 @@ size_t client_member(const struct lbstate_client *client);
 /* Makes the client of a remote begin at ADDRESS, if that is one of its members. */
 void client_prefer_member(struct lbstate_client *client, const char *address);
 
+/* ON_SLOW is called once, within a second after a blocking call has taken MS. It must not use the
+ * client. Zeroed: nothing is called. */
+struct client_patience {
+    unsigned ms;
+    void (*on_slow)(void *data);
+    void *data;
+};
+
+void client_set_patience(struct lbstate_client *client, struct client_patience patience);
+
 /* Finds a member that answers, unless one has answered before or the client has no choice. A request
  * with a short timeout needs that, because it would end at a member that hangs. The errors are those
  * of lbstate_call(). */

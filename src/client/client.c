@@ -34,6 +34,7 @@ struct lbstate_client {
     unsigned n_running;
     uint64_t busy_until_us; /* No transfer begins earlier. */
     bool calling_back;
+    struct client_patience patience;
 
     struct failover failover;
     struct transfer *probe; /* Runs outside the queues, and only during drive(); may be NULL. */
@@ -194,6 +195,11 @@ void client_prefer_member(struct lbstate_client *client, const char *address)
             client->failover.member = i;
         }
     }
+}
+
+void client_set_patience(struct lbstate_client *client, struct client_patience patience)
+{
+    client->patience = patience;
 }
 
 static bool has_choice(const struct lbstate_client *client)
@@ -430,6 +436,7 @@ static int poll_timeout_ms(const struct lbstate_client *client)
 static int drive(struct lbstate_client *client, const struct transfer_call *call,
                  struct lbstate_error *error)
 {
+    const uint64_t slow_us = clock_monotonic_us() + client->patience.ms * UINT64_C(1000);
     CURLMcode rv = CURLM_OK;
 
     while (rv == CURLM_OK) {
@@ -439,6 +446,10 @@ static int drive(struct lbstate_client *client, const struct transfer_call *call
         if ((call != NULL && call->finished) ||
             (client->n_running == 0 && queue_empty(&client->waiting))) {
             break;
+        }
+        if (client->patience.on_slow != NULL && clock_monotonic_us() >= slow_us) {
+            client->patience.on_slow(client->patience.data);
+            client->patience.on_slow = NULL;
         }
         if (has_choice(client)) {
             start_probe(client);

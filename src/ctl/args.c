@@ -1,5 +1,6 @@
 #include "ctl/args.h"
 
+#include "base/clock.h"
 #include "base/guess.h"
 #include "base/utf8.h"
 #include "base/xalloc.h"
@@ -18,8 +19,9 @@
 static const struct {
     const char *name;
     enum option_id id;
-} abbreviations[] = {{"f", OPTION_FORMAT},  {"fo", OPTION_FORMAT},  {"for", OPTION_FORMAT},
-                     {"p", OPTION_PROJECT}, {"re", OPTION_REQUEST}, {"t", OPTION_TIMEOUT}};
+} abbreviations[] = {{"f", OPTION_FORMAT},   {"fo", OPTION_FORMAT},  {"for", OPTION_FORMAT},
+                     {"p", OPTION_PROJECT},  {"pr", OPTION_PROJECT}, {"pro", OPTION_PROJECT},
+                     {"re", OPTION_REQUEST}, {"t", OPTION_TIMEOUT}};
 
 #define N_ABBREVIATIONS (sizeof abbreviations / sizeof abbreviations[0])
 
@@ -171,6 +173,14 @@ int arguments_kinds(const char *text, unsigned *ret_kinds, struct lbstate_error 
     } while (*word++ == ',');
     *ret_kinds = kinds;
     return LBSTATE_OK;
+}
+
+uint64_t arguments_deadline_us(const struct arguments *arguments)
+{
+    const unsigned ms =
+        arguments->timeout_ms != 0 ? arguments->timeout_ms : LBSTATE_TIMEOUT_DEFAULT_MS;
+
+    return clock_monotonic_us() + (uint64_t)ms * 1000;
 }
 
 int arguments_number(const char *name, const char *text, unsigned max, unsigned *ret_number,
@@ -350,6 +360,7 @@ static bool has_f_before_format(int argc, char **argv)
 static int parse_options(int argc, char **argv, struct arguments *arguments,
                          struct lbstate_error *error)
 {
+    const struct repeated *last_repeated = NULL;
     struct getopt_tables tables;
     char letter[] = "-?";
     int c;
@@ -384,6 +395,9 @@ static int parse_options(int argc, char **argv, struct arguments *arguments,
                 return client_fail(error, LBSTATE_INVALID, "--%s is given more than %d times",
                                    option_table[id].name, ARGS_PAIRS_MAX);
             }
+            arguments->n_runs += repeated != last_repeated;
+            last_repeated = repeated;
+            repeated->runs[repeated->n_values] = (uint16_t)(arguments->n_runs - 1);
             repeated->values[repeated->n_values++] = optarg;
         }
     }

@@ -33,6 +33,7 @@ enum headers {
 /* The values of an option that may be repeated, in their order. */
 struct repeated {
     const char *values[ARGS_PAIRS_MAX];
+    uint16_t runs[ARGS_PAIRS_MAX]; /* The run of each value, from 0. */
     size_t n_values;
 };
 
@@ -48,6 +49,7 @@ struct arguments {
     struct repeated configs;
     struct repeated ports;
     struct repeated backends;
+    size_t n_runs; /* A run is values of one of these three, without another of them in between. */
     unsigned timeout_ms;  /* 0: not given. */
     unsigned connections; /* 0: not given. */
     char **words;         /* All other words; borrowed from argv. */
@@ -61,6 +63,9 @@ int arguments_parse(const struct verb *root, int argc, char **argv, struct argum
 
 /* Returns the word at index I; NULL if there are fewer. */
 const char *arguments_word(const struct arguments *arguments, size_t i);
+
+/* Returns the monotonic time at which --timeout ends if it begins now. */
+uint64_t arguments_deadline_us(const struct arguments *arguments);
 
 /* Parses TEXT as a number from 1 to MAX. NAME is the word for it in the message. */
 int arguments_number(const char *name, const char *text, unsigned max, unsigned *ret_number,

@@ -251,6 +251,14 @@ static const char *hint_of_remote(const struct ctl *ctl, const struct lbstate_er
            "server has this address";
 }
 
+/* True: a lack of a majority may be the cause, and the command has a way around that. */
+static bool may_read_locally(const struct arguments *arguments, const struct lbstate_error *error)
+{
+    return (arguments->verb->options & OPTION_BIT(OPTION_LOCAL)) != 0 &&
+           arguments->values[OPTION_LOCAL] == NULL && strcmp(arguments->verb->name, "list") == 0 &&
+           (error->code == LBSTATE_TIMEOUT || error->http_status == 503);
+}
+
 void hint_append(struct buffer *out, const struct ctl *ctl, const char *name,
                  const struct lbstate_error *error)
 {
@@ -280,5 +288,8 @@ void hint_append(struct buffer *out, const struct ctl *ctl, const char *name,
     if (hint != NULL) {
         buffer_printf(out, "%s ", text_full_stop(error->message));
         append_filled(out, ctl->arguments, name, hint);
+    }
+    if (hint != NULL && may_read_locally(ctl->arguments, error)) {
+        buffer_append_string(out, ". Without a majority, --local reads this member's own copy");
     }
 }

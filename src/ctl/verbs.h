@@ -58,6 +58,9 @@ enum option_id {
     OPTION_TARGET,
     OPTION_RAW,
     OPTION_WAIT,
+    OPTION_WAIT_DRAINED,
+    OPTION_ALL,
+    OPTION_PROBLEMS,
     OPTION_VERSION,
     OPTION_MAX
 };
@@ -118,6 +121,7 @@ extern const struct verb verbs_address[];
 extern const struct verb verbs_cluster[];
 extern const struct verb verbs_config[];
 extern const struct verb verbs_forward[];
+extern const struct verb verbs_host[];
 extern const struct verb verbs_load_balancer[];
 extern const struct verb verbs_network[];
 extern const struct verb verbs_project[];
@@ -223,6 +227,13 @@ int verb_forward_set(struct ctl *ctl, struct lbstate_error *error);
 int verb_forward_delete(struct ctl *ctl, struct lbstate_error *error);
 int verb_forward_port_add(struct ctl *ctl, struct lbstate_error *error);
 int verb_forward_port_remove(struct ctl *ctl, struct lbstate_error *error);
+
+/* host_list.c, host_change.c, host_wait.c */
+int verb_host_list(struct ctl *ctl, struct lbstate_error *error);
+int verb_host_drain(struct ctl *ctl, struct lbstate_error *error);
+int verb_host_enable(struct ctl *ctl, struct lbstate_error *error);
+int verb_host_disable(struct ctl *ctl, struct lbstate_error *error);
+int verb_host_wait(struct ctl *ctl, struct lbstate_error *error);
 
 /* load_balancer.c */
 int verb_load_balancer_list(struct ctl *ctl, struct lbstate_error *error);

@@ -64,6 +64,9 @@ static const struct verb root_verbs[] = {
               "--project is given. The daemon's own changes are moves of addresses (holder) and\n"
               "results of health checks (health).",
      .example = "lbctl history --by user --limit 10"},
+    {.name = "host",
+     .summary = "Drain and enable a backend's address in all load balancers",
+     .verbs = verbs_host},
     {.name = "import",
      .summary = "Create records from files",
      .run = verb_import_files,

@@ -186,7 +186,8 @@ def test_states_are_shown_beyond_the_first_page(member):
 def test_local_reads_need_no_majority(cluster, member):
     lines = ["lb list ovn0", "lb list", "lb list --all-projects", "lb show ovn0 198.18.100.100",
              "forward list", "forward get ovn0 198.18.100.200 target_address",
-             "network list type=ovn", "network show ovn0", "project list", "project show default"]
+             "network list type=ovn", "network show ovn0", "project list", "project show default",
+             "lb list -c lhH", "lb list --problems", "host list"]
     before = [lbctl(member, line) for line in lines]
     wait_for("the copy", lambda: member.request("GET", "/1.0/networks/ovn0?consistency=local")[1]
              == member.request("GET", "/1.0/networks/ovn0")[1])
@@ -195,4 +196,7 @@ def test_local_reads_need_no_majority(cluster, member):
         words = [CURRENT.lbctl, "--socket", member.socket, *line.split(), "--local"]
         result = subprocess.run(words, capture_output=True, text=True)
         expect(result.stdout, output, f"{line}: {result.stderr}")
+    words = [CURRENT.lbctl, "--socket", member.socket, "lb", "list", "--timeout", "5"]
+    note, error = subprocess.run(words, capture_output=True, text=True).stderr.splitlines()
+    assert note.startswith("Still waiting") and "--local" in note and "--local" in error, error
     member.stop(signal.SIGKILL)

@@ -35,6 +35,8 @@ lbctl_of_test='lbctl() {
     *" remote list "*) printf "%s\n" "local (current)" prod ;;
     *" --remote prod trust list "*) printf "%s\n" alice bob ;;
     *" trust list-tokens "*) printf "%s\n" carol ;;
+    *" host list --all-projects "*) printf "%s\n" 10.0.0.1 10.1.0.1 ;;
+    *" host list "*) printf "%s\n" 10.0.0.1 fd00::1 ;;
     *" network list "*) printf "%s\n" ovn0 UPLINK ;;
     *" address list ovn0 "*) printf "%s\n" 198.18.0.8 ;;
     *" forward list ovn0 "* | *" net fwd list ovn0 "*) printf "%s\n" 198.18.0.7 ;;
@@ -147,6 +149,10 @@ expect "" lbctl network create ""
 expect "b1 10.0.0.1:80" lbctl lb backend drain ovn0 192.0.2.1 ""
 expect "b1" lbctl network load-balancer backend weight ovn0 192.0.2.1 b
 expect "" lbctl lb backend weight ovn0 192.0.2.1 b1 ""
+expect "10.0.0.1 fd00::1" lbctl host list ""
+expect "fd00::1" lbctl host drain --wait f
+expect "10.0.0.1 10.1.0.1" lbctl host enable --all-projects ""
+expect "" lbctl host wait 10.0.0.1 ""
 expect "tcp udp" lbctl lb port add ovn0 192.0.2.1 ""
 expect "b1 10.0.0.1:80" lbctl lb port add ovn0 192.0.2.1 tcp 80 ""
 expect "traffic.mode= traffic.affinity= traffic.allow= traffic.close_offline= traffic.source= traffic.preserve_source= traffic.with= traffic.prefer=" lbctl lb set ovn0 192.0.2.1 user.a=b t

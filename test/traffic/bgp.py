@@ -115,6 +115,11 @@ def test_wait_covers_a_standby_until_the_holder_changes(site):
         if "Not drained" not in result.stderr:  # The standby may have lost its session meanwhile.
             client.close()
             raise Failure(str(result))
+        result = site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket, "host",
+                                   "wait", b1.ipv4, "--timeout", "1")
+        if "1 connection is still open" not in result.stderr:
+            client.close()
+            raise Failure(str(result))
         return holder, standby
     holder, standby = wait_for("a connection on a standby", open_on_standby)
 

@@ -97,6 +97,68 @@ def test_connections_are_counted(site):
                    f"| b1 | {getattr(b1, family)} | drain | 2 | unchecked | 0 | 6 |")
 
 
+def await_hosts(node, expected, *words):
+    def attempt():
+        found = node.lbctl("host", "list", *words, "-f", "csv").splitlines()
+        if found != expected:
+            raise Failure(str(found))
+        return found
+    wait_for(f"the hosts {expected}", attempt, COMMAND_PAUSE_S)
+
+
+def test_a_drain_is_counted_until_it_ends(site):
+    """Two backends of one load balancer have one target, whose connections count once."""
+    node, b1 = site.node, site.backends[0]
+    for family in FAMILIES:
+        host = getattr(b1, family)
+        single, double = site.create([b1], family), site.free_address(family)
+        site.write("POST", LBS, {
+            "listen_address": double,
+            "backends": [backend(b1, family), backend(b1, family, name="twin")],
+            "ports": [{"protocol": "tcp", "listen_port": port, "target_backend": [name]}
+                      for port, name in (("80", "b1"), ("90", "twin"))]})
+        await_answering(site, double)
+        await_answering(site, single)
+        with Connections(site.client, [double], 80, 3), Connections(site.client, [single], 80, 2):
+            await_hosts(node, [f"{host},active,5"], "-c", "aso")
+            node.lbctl("host", "drain", host)
+            await_hosts(node, [f"{single},draining,2", f'{double},"1 draining, 1 drained",3'], host,
+                        "-c", "lso")
+            for line in ("status", f"lb info lan {single}", f"lb show lan {single}", "lb list"):
+                await_text(line, lambda: node.lbctl(*line.split()), "draining (2 open)")
+            for line, n in (f"host wait {host}", 5), (f"lb backend wait lan {double} {host}", 3):
+                await_text(line, lambda: node.attempt(
+                    site.lab.build / "lbctl", "--socket", node.socket, *line.split(), "--timeout",
+                    "1").stderr, f"is draining ({n} open)", f"{n} connections are still open")
+        assert node.lbctl("host", "wait", host, "--timeout", "110") == f"Host {host} is drained\n"
+        assert "draining" not in node.lbctl("lb", "list") + node.lbctl("status")
+        site.delete_all()
+
+
+def test_new_connections_are_measured(site):
+    b1, b2, _ = site.backends
+    busy = site.serve([b1])
+    await_answering(site, site.create([b2]))
+    connections = "/internal/traffic/members/none/connections/0.0.0.0"
+    assert [row[:2] for row in site.node.request("GET", connections)["connections"]] == [
+        [busy, b1.ipv4]]
+    assert site.node.request("GET", f"{connections}?project=other")["connections"] == []
+
+    def measure():
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            listing = pool.submit(site.node.lbctl, "host", "list", "-f", "json")
+            n_made = 0
+            while not concurrent.futures.wait([listing], 0.02).done:
+                ask(site.client, busy, 80)
+                n_made += 1
+        rates = [host["new_per_second"] for host in json.loads(listing.result())]
+        if None in rates or not rates[0]:
+            raise Failure(str(rates))
+        assert rates[0] <= n_made and rates[1] == 0, (rates, n_made)
+        return rates
+    wait_for("a rate", measure)
+
+
 def test_metrics_list_a_limited_number_of_backends(site):
     backends = [{"name": f"b{i}", "target_address": site.backends[0].ipv4} for i in range(501)]
     for _ in range(20):

@@ -9,7 +9,7 @@ from conntrackd import start_conntrackd
 from fixture import FAMILIES, await_text, blocks, running_site
 from lab import wait_for
 from needs import require
-from peers import Connections, Server, await_answer, await_outcomes
+from peers import Connections, Server, ask, await_answer, await_outcomes
 
 ADDRESS = "192.0.2.80"
 
@@ -87,12 +87,31 @@ def everyday_commands(site):
     site.servers[2] = Server(b3, 8080)
 
 
+def two_ports_and_hosts(site):
+    b1, b2, _ = site.backends
+    create, = blocks("doc/traffic.md", "A service with two ports")
+    (listing, drain, enable), = blocks("doc/traffic.md", "Hosts")
+
+    with Server(b1, 8443), Server(b2, 8443):
+        site.shell(site.node, "\n".join(create))
+        site.await_backends("192.0.2.82", b1, b2)
+        for port, target_port in (80, 8080), (443, 8443):
+            assert {wait_for("an answer", lambda: ask(site.client, "192.0.2.82", port)).port
+                    for _ in range(8)} == {target_port}
+    assert f"{ADDRESS} 192.0.2.82" in site.shell(site.node, listing)
+    site.shell(site.node, drain)
+    site.await_backends("192.0.2.82", b2)
+    site.shell(site.node, enable)
+    site.await_backends("192.0.2.82", b1, b2)
+
+
 def test_the_manual_in_its_order(site):
     """Each part uses the records of the one before it."""
     site.write("DELETE", "networks/lan")
     first_load_balancer(site)
     follow_a_packet(site)
     everyday_commands(site)
+    two_ports_and_hosts(site)
     site.delete_all()
     site.write("DELETE", "networks/lan")
     site.add_network()

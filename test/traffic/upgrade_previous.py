@@ -46,6 +46,18 @@ def test_takes_over_table_and_flows(site, released):
                     assert ask(site.client, address, 80, kind).source == address
 
 
+def test_hosts_of_an_old_holder_are_drained_without_counts(site, released):
+    node, b1 = site.node, site.backends[0]
+    restart(node, released)
+    site.serve(site.backends[:2])
+    result = node.attempt(site.lab.build / "lbctl", "--socket", node.socket, "host", "list",
+                          b1.ipv4, "-f", "csv", "-c", "sor")
+    assert result.stdout == "active,unknown,unknown\n", result
+    assert "The connections are unknown at this server" in result.stderr, result
+    node.lbctl("host", "disable", b1.ipv4, "--wait", "--timeout", "110")
+    restart(node, site.lab.build)
+
+
 def test_takes_over_direct_connections(site, released):
     """The backends have changed, so only the node's flows lead to the first."""
     b1, b2, _ = site.backends

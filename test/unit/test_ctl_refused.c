@@ -88,6 +88,8 @@ static const char *const questions[][9] = {
     {"network", "list-leases", "n"},
     {"lb", "list"},
     {"lb", "list", "n"},
+    {"host", "list"},
+    {"host", "wait", "10.0.0.1"},
     {"lb", "show", "n", "192.0.2.1"},
     {"lb", "get", "n", "192.0.2.1", "a"},
     {"lb", "info", "n", "192.0.2.1"},

@@ -2,6 +2,7 @@
 
 #include "base/json_read.h"
 #include "base/xalloc.h"
+#include "ctl/commands/drain_progress.h"
 #include "ctl/commands/load_balancer.h"
 #include "ctl/io/fields.h"
 #include "ctl/io/json_text.h"
@@ -18,7 +19,10 @@ static const char *word_of_state(const json_t *backend)
 {
     const char *state = member_text(backend, "state");
 
-    return strcmp(state, "drain") == 0 ? "drained" : strcmp(state, "off") == 0 ? "disabled" : NULL;
+    if (strcmp(state, "drain") == 0) {
+        return json_object_get(backend, "draining") != NULL ? "draining" : "drained";
+    }
+    return strcmp(state, "off") == 0 ? "disabled" : NULL;
 }
 
 static json_int_t weight_of(const json_t *backend)
@@ -48,6 +52,9 @@ void backend_state_append(struct buffer *out, const char *before, const json_t *
     if (state != NULL) {
         buffer_printf(out, "%s%s", separator, state);
         separator = ", ";
+    }
+    if (json_is_integer(json_object_get(backend, "draining"))) {
+        buffer_printf(out, " (%" JSON_INTEGER_FORMAT " open)", member_integer(backend, "draining"));
     }
     if (weight_of(backend) > 1) {
         buffer_printf(out, "%sweight %" JSON_INTEGER_FORMAT, separator, weight_of(backend));
@@ -99,6 +106,7 @@ json_t *backend_state_new_marked(const json_t *lb)
 int backend_state_of_load_balancer(struct ctl *ctl, json_t **ret_backends,
                                    struct lbstate_error *error)
 {
+    struct traffic_reader reader = {.ctl = ctl, .collection = "load-balancers"};
     json_t *lb;
     char *path;
     int rv = load_balancer_path_v2(ctl, &path, error);
@@ -108,12 +116,15 @@ int backend_state_of_load_balancer(struct ctl *ctl, json_t **ret_backends,
     }
     rv = get(ctl, NULL, path, &lb, error);
     free(path);
-    if (rv != LBSTATE_OK) {
-        return rv;
+    if (rv == LBSTATE_OK) {
+        rv = drain_progress_read(&reader, json_object_get(lb, "backends"),
+                                 drain_progress_deadline_us(ctl), error);
     }
-    *ret_backends = backend_state_new_marked(lb);
+    if (rv == LBSTATE_OK) {
+        *ret_backends = backend_state_new_marked(lb);
+    }
     json_decref(lb);
-    return LBSTATE_OK;
+    return rv;
 }
 
 /* Returns the marks of MARKED, from backend_state_new_marked(), as a string with JSON, which needs a
@@ -191,6 +202,16 @@ int backend_state_of_network(struct ctl *ctl, const char *project, const char *n
     }
     *ret_states = states;
     return LBSTATE_OK;
+}
+
+bool backend_state_has_drain(json_t *states)
+{
+    for (void *i = json_object_iter(states); i != NULL; i = json_object_iter_next(states, i)) {
+        if (strstr(json_string_value(json_object_iter_value(i)), "\"state\":\"drain\"") != NULL) {
+            return true;
+        }
+    }
+    return false;
 }
 
 int backend_survey_add(struct ctl *ctl, struct backend_survey *survey, size_t size,

@@ -13,7 +13,8 @@
 /* True: BACKEND, which may be NULL, is drained, disabled, weighted or a backup. */
 bool backend_state_is_marked(const json_t *backend);
 
-/* Appends the marks of BACKEND, if it has any, between BEFORE and AFTER: "drained, weight 3". */
+/* Appends the marks of BACKEND, if it has any, between BEFORE and AFTER: "drained, weight 3". With
+ * the member "draining" of drain_progress.h, it is "draining (3 open)"; a count that is null is left out. */
 void backend_state_append(struct buffer *out, const char *before, const json_t *backend,
                           const char *after);
 
@@ -30,6 +31,9 @@ int backend_state_of_load_balancer(struct ctl *ctl, json_t **ret_backends,
  * backend, for json_decref(). */
 int backend_state_of_network(struct ctl *ctl, const char *project, const char *network,
                              json_t **ret_states, struct lbstate_error *error);
+
+/* True: a backend in STATES, from backend_state_of_network() or NULL, has the state drain. */
+bool backend_state_has_drain(json_t *states);
 
 /* Tells a long list which networks need no backend_state_of_network(). It begins zeroed. */
 struct backend_survey {

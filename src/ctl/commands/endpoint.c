@@ -15,6 +15,32 @@ struct endpoint {
     const char *ports;              /* "": none. */
 };
 
+bool endpoint_parse_address(const char *text, struct in6_addr *ret_address)
+{
+    *ret_address = (struct in6_addr){.s6_addr = {[10] = 0xff, 0xff}};
+    return strchr(text, ':') != NULL ? inet_pton(AF_INET6, text, ret_address) == 1
+                                     : inet_pton(AF_INET, text, &ret_address->s6_addr[12]) == 1;
+}
+
+void endpoint_format_address(const struct in6_addr *address, char out[INET6_ADDRSTRLEN])
+{
+    if (IN6_IS_ADDR_V4MAPPED(address)) {
+        inet_ntop(AF_INET, &address->s6_addr[12], out, INET6_ADDRSTRLEN);
+    } else {
+        inet_ntop(AF_INET6, address, out, INET6_ADDRSTRLEN);
+    }
+}
+
+bool endpoint_is_same_address(const char *a, const char *b)
+{
+    struct in6_addr first;
+    struct in6_addr second;
+
+    return strcmp(a, b) == 0 ||
+           (endpoint_parse_address(a, &first) && endpoint_parse_address(b, &second) &&
+            memcmp(&first, &second, sizeof first) == 0);
+}
+
 static bool is_port_list(const char *text)
 {
     return text[0] != '\0' && text[strspn(text, "0123456789,-")] == '\0';

@@ -6,7 +6,17 @@
 #include "lbstate/lbstate.h"
 
 #include <jansson.h>
+#include <netinet/in.h>
 #include <stdbool.h>
+
+/* Parses an address without ports. One of IPv4 becomes ::ffff:A.B.C.D, so all spellings of an address
+ * have the same bytes. */
+bool endpoint_parse_address(const char *text, struct in6_addr *ret_address);
+
+void endpoint_format_address(const struct in6_addr *address, char out[INET6_ADDRSTRLEN]);
+
+/* True: A and B differ in spelling at most. */
+bool endpoint_is_same_address(const char *a, const char *b);
 
 /* Makes a backend from ADDRESS[:PORTS]. An IPv6 address with ports is in brackets. The backend's
  * name is the canonical form of TEXT, with "+" for commas, which separate names. For json_decref().

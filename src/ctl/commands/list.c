@@ -2,6 +2,7 @@
 
 #include "base/xalloc.h"
 #include "ctl/commands/record.h"
+#include "ctl/io/xjson.h"
 
 #include <string.h>
 
@@ -114,6 +115,11 @@ bool list_is_grid(const struct ctl *ctl)
     return ctl->arguments->format == FORMAT_DEFAULT || ctl->arguments->format == FORMAT_TABLE;
 }
 
+bool list_has_columns(const struct ctl *ctl)
+{
+    return ctl->arguments->format != FORMAT_JSON && ctl->arguments->format != FORMAT_YAML;
+}
+
 int list_check(struct ctl *ctl, const struct list_column *columns, struct lbstate_error *error)
 {
     const char *letters = ctl->arguments->values[OPTION_COLUMNS];
@@ -152,8 +158,7 @@ int list_print_source(struct ctl *ctl, const struct list_source *source,
                             wanted != NULL ? wanted : choose_letters(defaults, DEPTH_MAX, letters),
                             &selection, error);
 
-    if (rv == LBSTATE_OK &&
-        (ctl->arguments->format == FORMAT_JSON || ctl->arguments->format == FORMAT_YAML)) {
+    if (rv == LBSTATE_OK && !list_has_columns(ctl)) {
         source->rewind(source->data);
         return format_list(ctl, source->next, source->data, error);
     }
@@ -238,6 +243,25 @@ void list_write_texts(struct buffer *out, const json_t *record, const char *memb
 void list_write_count(struct buffer *out, const json_t *record, const char *member)
 {
     buffer_printf(out, "%zu", json_array_size(json_object_get(record, member)));
+}
+
+void list_count_word(json_t *counts, const char *word)
+{
+    xjson_set(counts, word, json_integer(member_integer(counts, word) + 1));
+}
+
+void list_write_words(struct buffer *out, json_t *counts)
+{
+    const char *before = "";
+
+    for (void *i = json_object_iter(counts); i != NULL; i = json_object_iter_next(counts, i)) {
+        if (json_object_size(counts) > 1) {
+            buffer_printf(out, "%s%" JSON_INTEGER_FORMAT " ", before,
+                          json_integer_value(json_object_iter_value(i)));
+        }
+        buffer_append_string(out, json_object_iter_key(i));
+        before = ", ";
+    }
 }
 
 void list_write_project(struct buffer *out, const json_t *record)

@@ -24,6 +24,9 @@ int list_show(struct ctl *ctl, const char *path, const struct list_column *colum
 /* True: the format is the default table. It is for people, so it may have more columns than Incus'. */
 bool list_is_grid(const struct ctl *ctl);
 
+/* False: the format is JSON or YAML, which have whole records. */
+bool list_has_columns(const struct ctl *ctl);
+
 /* Checks that --columns has only letters of COLUMNS. LBSTATE_INVALID. No request is sent. */
 int list_check(struct ctl *ctl, const struct list_column *columns, struct lbstate_error *error);
 
@@ -65,6 +68,12 @@ void list_write_count(struct buffer *out, const json_t *record, const char *memb
 
 /* Writes the texts of the member, an array, with blanks between them. */
 void list_write_texts(struct buffer *out, const json_t *record, const char *member);
+
+/* Counts WORD in the object COUNTS. */
+void list_count_word(json_t *counts, const char *word);
+
+/* Writes COUNTS as "2 online, 1 offline", or as "online" if it has only one word. */
+void list_write_words(struct buffer *out, json_t *counts);
 
 /* Columns of several kinds of records. */
 void list_write_project(struct buffer *out, const json_t *record);

@@ -4,6 +4,7 @@
 
 #include "base/json_read.h"
 #include "ctl/commands/backend_state.h"
+#include "ctl/commands/list_traffic.h"
 #include "ctl/commands/record.h"
 
 #include <stdlib.h>
@@ -25,6 +26,9 @@ struct parts {
     struct part **end; /* Where the next part is linked. */
     bool needs_states;
     struct backend_survey survey;
+    const char *network; /* NULL: each record names its own. */
+    bool wants_problems; /* The other records are left out. */
+    struct list_traffic traffic;
 
     /* The next record. */
     const struct part *current;
@@ -43,6 +47,7 @@ static void close_parts(struct parts *parts)
         free(part);
     }
     backend_survey_close(&parts->survey);
+    list_traffic_close(&parts->traffic);
 }
 
 static const char *skip_blanks(const char *text)
@@ -97,10 +102,8 @@ static int decode(struct parts *parts, json_t **ret_record, struct lbstate_error
     return LBSTATE_OK;
 }
 
-/* A format_next. */
-static int next_record(void *data, json_t **ret_record, struct lbstate_error *error)
+static int read_next(struct parts *parts, json_t **ret_record, struct lbstate_error *error)
 {
-    struct parts *parts = data;
     const struct part *part;
     json_t *record = NULL;
     int rv;
@@ -126,6 +129,24 @@ static int next_record(void *data, json_t **ret_record, struct lbstate_error *er
     backend_state_add(record, part->states);
     *ret_record = record;
     return LBSTATE_OK;
+}
+
+/* A format_next. */
+static int next_record(void *data, json_t **ret_record, struct lbstate_error *error)
+{
+    struct parts *parts = data;
+    int rv;
+
+    while ((rv = read_next(parts, ret_record, error)) == LBSTATE_OK && *ret_record != NULL) {
+        const char *network =
+            parts->network != NULL ? parts->network : member_text(*ret_record, "network");
+
+        if (list_traffic_add(&parts->traffic, network, *ret_record) || !parts->wants_problems) {
+            break;
+        }
+        json_decref(*ret_record);
+    }
+    return rv;
 }
 
 /* Adds a part with the records of KIND of NETWORK in PROJECT; NULL: the command line's project.
@@ -205,17 +226,34 @@ static int get_all(struct ctl *ctl, const char *kind, struct parts *parts,
     return rv;
 }
 
-/* Only the default table shows states. The other formats are for programs, and have what Incus has. */
-static bool shows_states(const struct ctl *ctl, const struct list_column *columns,
-                         const char *defaults)
+static bool shows(const struct ctl *ctl, const struct list_column *columns, const char *defaults,
+                  void (*write)(struct buffer *out, const json_t *record))
 {
     const char *wanted = ctl->arguments->values[OPTION_COLUMNS];
 
-    while (columns->letter != '\0' && columns->write != list_write_backends) {
+    while (columns->letter != '\0' && columns->write != write) {
         columns++;
     }
-    return list_is_grid(ctl) && columns->letter != '\0' &&
+    return list_has_columns(ctl) && columns->letter != '\0' &&
            strchr(wanted != NULL ? wanted : defaults, columns->letter) != NULL;
+}
+
+/* It reads all records once more, so only a list that needs it does so. */
+static int get_traffic(struct ctl *ctl, struct parts *parts, bool has_columns,
+                       struct lbstate_error *error)
+{
+    const bool is_wanted = has_columns || parts->wants_problems;
+    bool has_drain = false;
+    int rv = LBSTATE_OK;
+
+    for (const struct part *part = parts->first; part != NULL; part = part->next) {
+        has_drain |= backend_state_has_drain(part->states);
+    }
+    if (has_drain || is_wanted) {
+        rv = list_traffic_open(ctl, &parts->traffic, parts->network, has_drain, error);
+    }
+    /* A member that has too many watchers still lists its records. */
+    return rv == LBSTATE_REFUSED && !is_wanted ? LBSTATE_OK : rv;
 }
 
 int list_of_networks(struct ctl *ctl, const char *kind, const struct list_column *columns,
@@ -223,8 +261,15 @@ int list_of_networks(struct ctl *ctl, const char *kind, const struct list_column
 {
     const char *network = arguments_word(ctl->arguments, 0);
     bool all_projects = ctl->arguments->values[OPTION_ALL_PROJECTS] != NULL;
+    /* Only the default table shows states. The other formats are for programs, and have what Incus
+     * has. */
     struct parts parts = {.end = &parts.first,
-                          .needs_states = shows_states(ctl, columns, defaults)};
+                          .needs_states = list_is_grid(ctl) &&
+                                          shows(ctl, columns, defaults, list_write_backends),
+                          .network = network,
+                          .wants_problems = ctl->arguments->values[OPTION_PROBLEMS] != NULL};
+    const bool shows_traffic = shows(ctl, columns, defaults, list_write_holder) ||
+                               shows(ctl, columns, defaults, list_write_health);
     const struct list_source source = {rewind_parts, next_record, &parts};
     struct buffer letters = {0};
     int rv;
@@ -236,9 +281,12 @@ int list_of_networks(struct ctl *ctl, const char *kind, const struct list_column
     columns += network != NULL ? N_PLACES : 0;
     rv = list_check(ctl, columns, error);
     if (rv == LBSTATE_OK) {
+        record_mention_local(ctl, true);
         rv = network != NULL ? get(ctl, kind, NULL, network, NULL, &parts, error)
                              : get_all(ctl, kind, &parts, error);
+        record_mention_local(ctl, false);
     }
+    rv = rv != LBSTATE_OK ? rv : get_traffic(ctl, &parts, shows_traffic, error);
     if (rv != LBSTATE_OK) {
         close_parts(&parts);
         return rv;

@@ -2,8 +2,10 @@
 
 #include "ctl/commands/backend_state.h"
 #include "ctl/commands/create.h"
+#include "ctl/commands/crossed_ports.h"
 #include "ctl/commands/edit.h"
 #include "ctl/commands/list.h"
+#include "ctl/commands/list_traffic.h"
 #include "ctl/commands/traffic_text.h"
 
 #include <stdlib.h>
@@ -49,13 +51,19 @@ static const struct list_column columns[] = {
     {'P', "LISTEN PORTS", list_write_listen_ports},
     {'b', "BACKENDS", list_write_backends},
     {'L', "LOCATION", write_location},
+    {'h', "HOLDER", list_write_holder},
+    {'H', "HEALTH", list_write_health},
     {'\0', NULL, NULL},
 };
 
 int verb_load_balancer_list(struct ctl *ctl, struct lbstate_error *error)
 {
-    return list_of_networks(ctl, "load-balancers", columns,
-                            list_is_grid(ctl) ? "l(d)((p))Pb" : "ldp", error);
+    const char *defaults = list_is_grid(ctl) ? "l(d)((p))Pb" : "ldp";
+
+    if (ctl->arguments->values[OPTION_PROBLEMS] != NULL) {
+        defaults = list_is_grid(ctl) ? "l((d))(b)hH" : "ldphH";
+    }
+    return list_of_networks(ctl, "load-balancers", columns, defaults, error);
 }
 
 /* The states follow as comments, so that the YAML stays that of Incus, which `edit` takes. */
@@ -104,8 +112,11 @@ int verb_load_balancer_create(struct ctl *ctl, struct lbstate_error *error)
     }
     rv = create_record(ctl, path, kind, load_balancer_add_options, error);
     free(path);
-    return rv == LBSTATE_OK ? format_done(ctl, "Network load balancer ", address, " created", error)
-                            : rv;
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    crossed_ports_warn(ctl);
+    return format_done(ctl, "Network load balancer ", address, " created", error);
 }
 
 static int set_load_balancer(struct ctl *ctl, json_t *lb, struct lbstate_error *error)

@@ -13,10 +13,4 @@ int load_balancer_path_v2(struct ctl *ctl, char **ret_path, struct lbstate_error
 /* Adds the ports of --port to LB, each with all backends of --backend. */
 int load_balancer_add_options(struct ctl *ctl, json_t *lb, struct lbstate_error *error);
 
-/* Finds the backend of LB that has the third word as its name, or else all that have it as their
- * address. RET_BACKENDS is an array of LB's own objects, for json_decref(). LBSTATE_REFUSED: there
- * is none. */
-int load_balancer_find_backends(struct ctl *ctl, const json_t *lb, json_t **ret_backends,
-                                struct lbstate_error *error);
-
 #endif

@@ -3,6 +3,7 @@
 #include "base/xalloc.h"
 #include "ctl/commands/load_balancer.h"
 
+#include "ctl/commands/closed_ports.h"
 #include "ctl/commands/endpoint.h"
 #include "ctl/commands/record_parts.h"
 #include "ctl/io/xjson.h"
@@ -188,33 +189,6 @@ int verb_backend_add(struct ctl *ctl, struct lbstate_error *error)
 
 /* -- Backends that exist --------------------------------------------------- */
 
-int load_balancer_find_backends(struct ctl *ctl, const json_t *lb, json_t **ret_backends,
-                                struct lbstate_error *error)
-{
-    const char *word = ctl->arguments->words[2];
-    const json_t *backends = json_object_get(lb, "backends");
-    json_t *found = xalloc_check(json_array());
-    bool is_name = false;
-
-    for (size_t i = 0; !is_name && i < json_array_size(backends); i++) {
-        json_t *backend = json_array_get(backends, i);
-
-        is_name = member_is(backend, "name", word);
-        if (is_name) {
-            json_array_clear(found);
-        }
-        if (is_name || endpoint_is_backend(word, backend)) {
-            xjson_append(found, json_incref(backend));
-        }
-    }
-    if (json_array_size(found) == 0) {
-        json_decref(found);
-        return client_fail(error, LBSTATE_REFUSED, "No matching backend found");
-    }
-    *ret_backends = found;
-    return LBSTATE_OK;
-}
-
 /* Removes each element of LIST that equals VALUE. */
 static void remove_all(json_t *list, const json_t *value)
 {
@@ -230,7 +204,7 @@ static int remove_backends(struct ctl *ctl, json_t *lb, struct lbstate_error *er
     const bool detach = ctl->arguments->values[OPTION_DETACH] != NULL;
     const json_t *ports = json_object_get(lb, "ports");
     json_t *found;
-    int rv = load_balancer_find_backends(ctl, lb, &found, error);
+    int rv = record_part_find_backends(ctl, lb, &found, error);
 
     if (rv != LBSTATE_OK) {
         return rv;
@@ -258,7 +232,7 @@ static int set_member(struct ctl *ctl, json_t *lb, const char *key, json_t *valu
                       struct lbstate_error *error)
 {
     json_t *found = NULL;
-    int rv = load_balancer_find_backends(ctl, lb, &found, error);
+    int rv = record_part_find_backends(ctl, lb, &found, error);
 
     for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(found); i++) {
         xjson_set(json_array_get(found, i), key, json_incref(value));
@@ -314,6 +288,16 @@ int verb_backend_backup(struct ctl *ctl, struct lbstate_error *error)
     return record_modify(ctl, load_balancer_path_v2, set_backup, error);
 }
 
+static int take_out(struct ctl *ctl, record_change change, struct lbstate_error *error)
+{
+    int rv = record_modify(ctl, load_balancer_path_v2, change, error);
+
+    if (rv == LBSTATE_OK) {
+        closed_ports_warn_of_backend(ctl);
+    }
+    return rv;
+}
+
 static int set_drain(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
 {
     return set_member(ctl, lb, "state", json_string("drain"), error);
@@ -321,7 +305,7 @@ static int set_drain(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
 
 int verb_backend_drain(struct ctl *ctl, struct lbstate_error *error)
 {
-    return record_modify(ctl, load_balancer_path_v2, set_drain, error);
+    return take_out(ctl, set_drain, error);
 }
 
 static int set_active(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
@@ -341,5 +325,5 @@ static int set_off(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
 
 int verb_backend_disable(struct ctl *ctl, struct lbstate_error *error)
 {
-    return record_modify(ctl, load_balancer_path_v2, set_off, error);
+    return take_out(ctl, set_off, error);
 }

@@ -3,25 +3,15 @@
 #include "base/xalloc.h"
 #include "ctl/commands/backend_figures.h"
 #include "ctl/commands/backend_state.h"
+#include "ctl/commands/drain_progress.h"
+#include "ctl/commands/endpoint.h"
 #include "ctl/commands/record.h"
 #include "ctl/io/text.h"
 #include "ctl/commands/offerers.h"
 #include "ctl/commands/traffic_text.h"
 #include "ctl/io/xjson.h"
 
-#include <arpa/inet.h>
 #include <string.h>
-
-/* An IPv6 address has many spellings. */
-static bool is_same_address(const char *a, const char *b)
-{
-    struct in6_addr ip_a;
-    struct in6_addr ip_b;
-
-    return strcmp(a, b) == 0 ||
-           (inet_pton(AF_INET6, a, &ip_a) == 1 && inet_pton(AF_INET6, b, &ip_b) == 1 &&
-            IN6_ARE_ADDR_EQUAL(&ip_a, &ip_b));
-}
 
 /* NULL: none of TARGETS has PORT of BACKEND, with its status. */
 static const json_t *find_target(const json_t *targets, const json_t *backend, const json_t *port)
@@ -37,7 +27,8 @@ static const json_t *find_target(const json_t *targets, const json_t *backend, c
             member_is(target, "protocol", member_text(port, "protocol")) &&
             member_is(target, "status", member_text(port, "status")) &&
             member_flag(target, "other_role") == member_flag(port, "other_role") &&
-            is_same_address(member_text(target, "address"), member_text(backend, "address"))) {
+            endpoint_is_same_address(member_text(target, "address"),
+                                     member_text(backend, "address"))) {
             return target;
         }
     }
@@ -165,6 +156,7 @@ static int print_info(struct ctl *ctl, const json_t *info, const json_t *lb,
     if (ctl->arguments->format != FORMAT_DEFAULT) {
         return format_record(ctl, info, error);
     }
+    drain_progress_mark(json_object_get(lb, "backends"), info, member_integer(lb, "revision"));
     if (member_flag(info, "served")) {
         rv = print_holder(ctl, info, error);
     } else if (!json_is_object(json_object_get(info, "backend_health"))) {

@@ -3,7 +3,11 @@
 #include "ctl/commands/load_balancer.h"
 
 #include "base/clock.h"
+#include "base/xalloc.h"
+#include "ctl/commands/backend_figures.h"
+#include "ctl/commands/drain_progress.h"
 #include "ctl/commands/offerers.h"
+#include "ctl/commands/record_parts.h"
 #include "lbstate/watch.h"
 
 #include <stdlib.h>
@@ -26,6 +30,8 @@ struct waiter {
     bool is_drained;                    /* By the holder's report. */
     bool is_awaited;                    /* Behind BGP: the other members haven't agreed yet. */
     struct lbstate_error disconnection; /* Its code is LBSTATE_OK while the watch is connected. */
+    struct drain_count count;
+    uint64_t count_due_us;
 };
 
 static int network_path(struct ctl *ctl, char **ret_path, struct lbstate_error *error)
@@ -157,10 +163,9 @@ static int take_event(struct waiter *waiter, const struct lbstate_watch_event *e
     return rv;
 }
 
-static int time_out(const struct waiter *waiter, unsigned timeout_ms, struct lbstate_error *error)
+static int time_out(const struct waiter *waiter, struct lbstate_error *error)
 {
-    const char *why =
-        "Connections are still open; `lbctl load-balancer backend disable` would end them";
+    const char *why = NULL;
 
     if (waiter->disconnection.code != LBSTATE_OK) {
         why = waiter->disconnection.message;
@@ -169,8 +174,54 @@ static int time_out(const struct waiter *waiter, unsigned timeout_ms, struct lbs
     } else if (!waiter->is_held) {
         why = NO_HOLDER;
     }
-    return client_fail(error, LBSTATE_TIMEOUT, "Not drained after %u s. %.800s", timeout_ms / 1000,
-                       why);
+    return drain_count_time_out(waiter->ctl, &waiter->count, why, "load-balancer backend", error);
+}
+
+/* The backends that are waited for have one address. Those with one target each have all its
+ * connections. */
+static bool share_counts(const json_t *a, const json_t *b)
+{
+    return member_is(a, "target_port", member_text(b, "target_port")) &&
+           member_integer(a, "total_connections") == member_integer(b, "total_connections");
+}
+
+static int64_t sum_open(const json_t *rows)
+{
+    int64_t n_open = 0;
+
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        size_t first = 0;
+
+        while (!share_counts(json_array_get(rows, first), row)) {
+            first++;
+        }
+        n_open += first == i ? member_integer(row, "open_connections") : 0;
+    }
+    return n_open;
+}
+
+/* The count only informs. What keeps the command from getting it will show in the watch. */
+static void update_count(struct waiter *waiter)
+{
+    struct traffic_reader reader = {.ctl = waiter->ctl, .collection = "load-balancers"};
+    json_t *lb = xalloc_check(json_pack("{sO}", "backends", waiter->backends));
+    struct lbstate_error error;
+    json_t *info = NULL;
+    const bool is_known = traffic_read_holder(&reader, &info, &error) == LBSTATE_OK &&
+                          backend_figures_add(&reader, info, lb, &error) == LBSTATE_OK;
+
+    drain_count_update(waiter->ctl, &waiter->count, "Backend", waiter->ctl->arguments->words[2],
+                       is_known ? sum_open(json_object_get(info, "backends")) : 0);
+    waiter->count_due_us = clock_monotonic_us() + DRAIN_COUNT_PAUSE_US;
+    json_decref(info);
+    json_decref(lb);
+}
+
+static bool needs_count(const struct waiter *waiter)
+{
+    return (!waiter->is_drained || waiter->is_awaited) && waiter->is_held &&
+           waiter->disconnection.code == LBSTATE_OK && clock_monotonic_us() >= waiter->count_due_us;
 }
 
 static bool has_connections(const struct waiter *waiter, const json_t *answer)
@@ -221,9 +272,7 @@ static int ask_offerers(struct waiter *waiter, struct lbstate_error *error)
 
 static int follow(struct waiter *waiter, struct lbstate_watch *watch, struct lbstate_error *error)
 {
-    const unsigned given_ms = waiter->ctl->arguments->timeout_ms;
-    const unsigned timeout_ms = given_ms != 0 ? given_ms : LBSTATE_TIMEOUT_DEFAULT_MS;
-    const uint64_t deadline_ms = clock_monotonic_us() / 1000 + timeout_ms;
+    const uint64_t deadline_ms = arguments_deadline_us(waiter->ctl->arguments) / 1000;
     int rv = LBSTATE_OK;
 
     while (rv == LBSTATE_OK && (!waiter->is_drained || waiter->is_awaited)) {
@@ -232,7 +281,7 @@ static int follow(struct waiter *waiter, struct lbstate_watch *watch, struct lbs
         struct lbstate_problem problem;
 
         if (now_ms >= deadline_ms) {
-            return time_out(waiter, timeout_ms, error);
+            return time_out(waiter, error);
         }
         rv = lbstate_watch_next(watch,
                                 waiter->is_drained ? ASK_PAUSE_MS : (int)(deadline_ms - now_ms),
@@ -246,6 +295,9 @@ static int follow(struct waiter *waiter, struct lbstate_watch *watch, struct lbs
         }
         if (rv == LBSTATE_OK && waiter->is_drained && waiter->is_awaited) {
             rv = ask_offerers(waiter, error);
+        }
+        if (rv == LBSTATE_OK && needs_count(waiter)) {
+            update_count(waiter);
         }
     }
     return rv;
@@ -282,7 +334,7 @@ int verb_backend_wait(struct ctl *ctl, struct lbstate_error *error)
         rv = get(ctl, load_balancer_path_v2, &waiter.lb, error);
     }
     if (rv == LBSTATE_OK) {
-        rv = load_balancer_find_backends(ctl, waiter.lb, &waiter.backends, error);
+        rv = record_part_find_backends(ctl, waiter.lb, &waiter.backends, error);
     }
     if (rv == LBSTATE_OK) {
         const json_t *config = json_object_get(waiter.network, "config");

@@ -1,6 +1,8 @@
 #include "ctl/commands/port_list.h"
 
 #include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
 
 struct cursor {
     const char *next;
@@ -36,6 +38,22 @@ void port_list_append(struct buffer *out, const char *list)
     for (char c = take(&cursor); c != '\0'; c = take(&cursor)) {
         buffer_append_char(out, c);
     }
+}
+
+bool port_list_take(const char **list, struct port_span *ret_span)
+{
+    char *end;
+
+    ret_span->first = strtol(*list, &end, 10);
+    ret_span->last = ret_span->first;
+    if (end == *list) {
+        return false;
+    }
+    if (*end == '-') {
+        ret_span->last = strtol(end + 1, &end, 10);
+    }
+    *list = end + strspn(end, " ,");
+    return 0 <= ret_span->first && ret_span->first <= ret_span->last && ret_span->last <= 65535;
 }
 
 bool port_list_equal(const char *a, const char *b)

@@ -9,6 +9,14 @@
 /* Appends LIST as the daemon stores it: without blanks, plus signs and leading zeros. */
 void port_list_append(struct buffer *out, const char *list);
 
+struct port_span {
+    long first;
+    long last;
+};
+
+/* Takes the first port or range off *LIST. False: the list has ended, or is invalid there. */
+bool port_list_take(const char **list, struct port_span *ret_span);
+
 /* True: the lists differ in spelling at most. */
 bool port_list_equal(const char *a, const char *b);
 

@@ -1,10 +1,14 @@
 #include "ctl/commands/record.h"
 
 #include "base/xalloc.h"
+#include "client/call.h"
 #include "ctl/io/json_text.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+/* An election takes less. */
+#define READ_PATIENCE_MS 3000
 
 int record_decode(const struct lbstate_response *response, json_type type, json_t **ret_value,
                   struct lbstate_error *error)
@@ -91,6 +95,24 @@ bool record_can_read(struct ctl *ctl, bool is_local)
     }
     lbstate_response_close(&response);
     return true;
+}
+
+static void on_slow_read(void *data)
+{
+    const struct ctl *ctl = data;
+
+    fputs("Still waiting for the daemon. If a majority of the members is down, use --local to "
+          "read this member's own copy\n",
+          ctl->err);
+}
+
+void record_mention_local(struct ctl *ctl, bool is_on)
+{
+    const char *const *values = ctl->arguments->values;
+    const bool is_wanted = is_on && values[OPTION_LOCAL] == NULL && values[OPTION_QUIET] == NULL;
+
+    client_set_patience(ctl->client, (struct client_patience){
+                                         READ_PATIENCE_MS, is_wanted ? on_slow_read : NULL, ctl});
 }
 
 int record_list(struct ctl *ctl, const char *path, json_t **ret_records,

@@ -16,6 +16,10 @@ int record_read(struct ctl *ctl, const char *project, const char *path,
  * this tells its causes apart. */
 bool record_can_read(struct ctl *ctl, bool is_local);
 
+/* While it IS_ON, a read that takes long prints once that --local needs no majority, unless that option
+ * or --quiet was given. */
+void record_mention_local(struct ctl *ctl, bool is_on);
+
 /* RET_RECORDS is an array of objects, for json_decref(). */
 int record_list(struct ctl *ctl, const char *path, json_t **ret_records,
                 struct lbstate_error *error);

@@ -106,10 +106,7 @@ static void back_off(unsigned n_tries)
 int record_modify(struct ctl *ctl, record_path make_path, record_change change,
                   struct lbstate_error *error)
 {
-    unsigned timeout_ms = ctl->arguments->timeout_ms;
-    uint64_t deadline_us =
-        clock_monotonic_us() +
-        (uint64_t)(timeout_ms != 0 ? timeout_ms : LBSTATE_TIMEOUT_DEFAULT_MS) * 1000;
+    const uint64_t deadline_us = arguments_deadline_us(ctl->arguments);
     char *path;
     int rv = make_path(ctl, &path, error);
 

@@ -1,6 +1,7 @@
 #include "ctl/commands/record_parts.h"
 
 #include "ctl/commands/port_list.h"
+#include "ctl/commands/endpoint.h"
 #include "ctl/io/xjson.h"
 
 #include <string.h>
@@ -51,5 +52,32 @@ int record_ports_remove(struct ctl *ctl, json_t *record, struct lbstate_error *e
         return client_fail(error, LBSTATE_REFUSED,
                            "Multiple ports match. Use --force to remove them all");
     }
+    return LBSTATE_OK;
+}
+
+int record_part_find_backends(struct ctl *ctl, const json_t *lb, json_t **ret_backends,
+                              struct lbstate_error *error)
+{
+    const char *word = ctl->arguments->words[2];
+    const json_t *backends = json_object_get(lb, "backends");
+    json_t *found = xalloc_check(json_array());
+    bool is_name = false;
+
+    for (size_t i = 0; !is_name && i < json_array_size(backends); i++) {
+        json_t *backend = json_array_get(backends, i);
+
+        is_name = member_is(backend, "name", word);
+        if (is_name) {
+            json_array_clear(found);
+        }
+        if (is_name || endpoint_is_backend(word, backend)) {
+            xjson_append(found, json_incref(backend));
+        }
+    }
+    if (json_array_size(found) == 0) {
+        json_decref(found);
+        return client_fail(error, LBSTATE_REFUSED, "No matching backend found");
+    }
+    *ret_backends = found;
     return LBSTATE_OK;
 }

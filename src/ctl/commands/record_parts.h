@@ -14,4 +14,10 @@ const char *record_part_description(const struct ctl *ctl);
  * third on. Removes several ports only with --force. */
 int record_ports_remove(struct ctl *ctl, json_t *record, struct lbstate_error *error);
 
+/* Finds the backend of LB that has the third word as its name, or else all that have it as their
+ * address. RET_BACKENDS is an array of LB's own objects, for json_decref(). LBSTATE_REFUSED: there
+ * is none. */
+int record_part_find_backends(struct ctl *ctl, const json_t *lb, json_t **ret_backends,
+                              struct lbstate_error *error);
+
 #endif

@@ -1,6 +1,7 @@
 /* lbctl status: problems, members, holders and failed backends on one screen. */
 #include "base/xalloc.h"
 #include "ctl/commands/backend_state.h"
+#include "ctl/commands/drain_progress.h"
 #include "ctl/commands/record.h"
 #include "ctl/commands/status_problems.h"
 #include "ctl/commands/traffic_read.h"
@@ -277,7 +278,8 @@ int verb_status_show(struct ctl *ctl, struct lbstate_error *error)
     if (rv == LBSTATE_OK && ctl->arguments->format != FORMAT_DEFAULT) {
         rv = format_record(ctl, status, error);
     } else if (rv == LBSTATE_OK) {
-        rv = print_status(ctl, status, error);
+        rv = drain_progress_read_status(ctl, status, LINES_MAX, error);
+        rv = rv != LBSTATE_OK ? rv : print_status(ctl, status, error);
     }
     if (rv == LBSTATE_OK && ctl->arguments->values[OPTION_CHECK] != NULL) {
         rv = status_problems_check(status, error);

@@ -12,13 +12,23 @@
 /* With the daemon's own view, which takes up to 0.6 s, a command stays below two seconds. */
 #define LEADER_WAIT_MS 700
 
-static int get(struct ctl *ctl, const char *path, unsigned timeout_ms, json_t **ret_object,
-               struct lbstate_error *error)
+static const char *network_of(const struct traffic_reader *reader)
+{
+    return reader->network != NULL ? reader->network : reader->ctl->arguments->words[0];
+}
+
+static const char *address_of(const struct traffic_reader *reader)
+{
+    return reader->address != NULL ? reader->address : reader->ctl->arguments->words[1];
+}
+
+static int get(const struct traffic_reader *reader, const char *path, unsigned timeout_ms,
+               json_t **ret_object, struct lbstate_error *error)
 {
     const struct lbstate_request request = {
-        .method = "GET", .path = path, .timeout_ms = timeout_ms};
+        .method = "GET", .path = path, .project = reader->project, .timeout_ms = timeout_ms};
 
-    return record_call(ctl, &request, ret_object, error);
+    return record_call(reader->ctl, &request, ret_object, error);
 }
 
 /* The daemon makes a local read wait 5 s for a first copy, which a spare never gets. After an error
@@ -56,7 +66,7 @@ static int read_own_copy(struct traffic_reader *reader, const char *path, json_t
                            "has no copy of the records. Run the command on a voter or stand-by");
     }
     buffer_printf(&local, "%s?consistency=local", path);
-    rv = get(reader->ctl, xalloc_string(&local), 0, ret_object, error);
+    rv = get(reader, xalloc_string(&local), 0, ret_object, error);
     reader->is_own_view |= rv == LBSTATE_OK;
     buffer_close(&local);
     return rv;
@@ -74,9 +84,9 @@ static int read_path(struct traffic_reader *reader, char *path, json_t **ret_obj
         return rv;
     }
     rv = LBSTATE_TIMEOUT;
+    reader->is_own_view |= reader->ctl->arguments->values[OPTION_LOCAL] != NULL;
     if (!reader->is_own_view) {
-        rv = get(reader->ctl, path, timeout_ms != 0 ? timeout_ms : LEADER_WAIT_MS, ret_object,
-                 error);
+        rv = get(reader, path, timeout_ms != 0 ? timeout_ms : LEADER_WAIT_MS, ret_object, error);
     }
     if (rv == LBSTATE_TIMEOUT || (rv == LBSTATE_REFUSED && error->http_status >= 500)) {
         rv = read_own_copy(reader, path, ret_object, error);
@@ -112,10 +122,9 @@ int traffic_read_optional_status(struct traffic_reader *reader, json_t **ret_sta
 int traffic_read_record(struct traffic_reader *reader, json_t **ret_object,
                         struct lbstate_error *error)
 {
-    char **words = reader->ctl->arguments->words;
     char *path;
-    int rv =
-        lbstate_path(&path, error, "2.0", "networks", words[0], reader->collection, words[1], NULL);
+    int rv = lbstate_path(&path, error, "2.0", "networks", network_of(reader), reader->collection,
+                          address_of(reader), NULL);
 
     return rv != LBSTATE_OK ? rv : read_path(reader, path, ret_object, error);
 }
@@ -123,10 +132,9 @@ int traffic_read_record(struct traffic_reader *reader, json_t **ret_object,
 int traffic_read_state(struct traffic_reader *reader, json_t **ret_object,
                        struct lbstate_error *error)
 {
-    char **words = reader->ctl->arguments->words;
     char *path;
-    int rv = lbstate_path(&path, error, "1.0", "networks", words[0], reader->collection, words[1],
-                          "state", NULL);
+    int rv = lbstate_path(&path, error, "1.0", "networks", network_of(reader), reader->collection,
+                          address_of(reader), "state", NULL);
 
     return rv != LBSTATE_OK ? rv : read_path(reader, path, ret_object, error);
 }
@@ -134,10 +142,9 @@ int traffic_read_state(struct traffic_reader *reader, json_t **ret_object,
 int traffic_read_holder(struct traffic_reader *reader, json_t **ret_object,
                         struct lbstate_error *error)
 {
-    char **words = reader->ctl->arguments->words;
     char *path;
-    int rv = lbstate_path(&path, error, "internal", "traffic", "networks", words[0],
-                          reader->collection, words[1], NULL);
+    int rv = lbstate_path(&path, error, "internal", "traffic", "networks", network_of(reader),
+                          reader->collection, address_of(reader), NULL);
 
     return rv != LBSTATE_OK ? rv : read_path(reader, path, ret_object, error);
 }
@@ -200,7 +207,7 @@ int traffic_ask(const struct traffic_reader *reader, struct traffic_question *qu
                                       .timeout_ms = timeout_ms};
     char *path;
     int rv = lbstate_path(&path, error, "internal", "traffic", "members", question->member,
-                          "addresses", reader->ctl->arguments->words[1], name, NULL);
+                          "addresses", address_of(reader), name, NULL);
 
     if (rv == LBSTATE_OK) {
         request.path = path;

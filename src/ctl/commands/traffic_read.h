@@ -13,6 +13,11 @@ struct traffic_reader {
     struct ctl *ctl;
     const char *collection; /* Such as "load-balancers". */
     bool is_own_view;       /* No leader has answered in time. Later reads don't wait for one. */
+
+    /* NULL: that of the command line, whose first two words are the network and the address. */
+    const char *project;
+    const char *network;
+    const char *address;
 };
 
 /* Like traffic_read_status(), but doesn't wait again for a leader that hasn't answered READER. The
@@ -20,7 +25,7 @@ struct traffic_reader {
 int traffic_read_optional_status(struct traffic_reader *reader, json_t **ret_status,
                                  struct lbstate_error *error);
 
-/* These get an object about the address that the first two words name, for json_decref(). Their
+/* These get an object about the address of READER, for json_decref(). Their
  * errors are those of lbstate_call(). */
 
 /* The record of /2.0. */

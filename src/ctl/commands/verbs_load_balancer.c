@@ -134,8 +134,9 @@ const struct verb verbs_load_balancer[] = {
                 OPTION_BIT(OPTION_BACKEND) | OPTION_BIT(OPTION_TARGET),
      .notes =
          "Each --port, such as tcp:80 or udp:53,8000-8010, sends to all of --backend, such as\n"
-         "192.0.2.4:8080 or [2001:db8::4]:8080. A backend without ports gets the listen "
-         "ports.\n" NOTES_OF_CREATE KEYS_OF_LOAD_BALANCER,
+         "192.0.2.4:8080 or [2001:db8::4]:8080. A backend without ports gets the listen ports.\n"
+         "Lists give each port its own target port: --port tcp:80,443 --backend\n"
+         "192.0.2.4:8080,8443.\n" NOTES_OF_CREATE KEYS_OF_LOAD_BALANCER,
      .example = "lbctl lb create ovn0 198.51.100.11 --port tcp:80 \\\n"
                 "    --backend 10.10.10.11:8080 --backend 10.10.10.12:8080 healthcheck=true"},
     {.name = "delete",
@@ -180,12 +181,16 @@ const struct verb verbs_load_balancer[] = {
      .run = verb_load_balancer_list,
      .words = "[NETWORK]",
      .n_words_max = 1,
-     .options =
-         OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_COLUMNS) | OPTION_BIT(OPTION_LOCAL),
+     .options = OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_COLUMNS) |
+                OPTION_BIT(OPTION_LOCAL) | OPTION_BIT(OPTION_PROBLEMS),
      .notes = "Columns: l listen address, d description, p number of ports, P listen ports,\n"
-              "b backends, L location; without NETWORK also e project and n network. The default\n"
-              "is ldp, and in a table ldpPb; a terminal that is too narrow loses p, then d.",
-     .example = "lbctl lb list --all-projects"},
+              "b backends, L location, h holder, H health of the active backends; without NETWORK\n"
+              "also e project and n network. The default is ldp, and in a table ldpPb; a terminal\n"
+              "that is too narrow loses p, then d. With --problems it is ldphH, and in a table\n"
+              "ldbhH.",
+     .example = "lbctl lb list --all-projects\n"
+                "lbctl lb list --columns lhH\n"
+                "lbctl lb list --problems"},
     {.name = "port", .summary = "Manage the ports of a load balancer", .verbs = port_verbs},
     {.name = "set",
      .summary = "Set or remove config keys of a load balancer",

@@ -7,7 +7,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/ioctl.h>
 
 static int print(FILE *out, struct buffer *text, struct lbstate_error *error)
@@ -279,10 +278,7 @@ const char *member_text(const json_t *object, const char *key)
 
 bool member_is_true(const json_t *config, const char *key)
 {
-    const char *text = member_text(config, key);
-
-    return strcasecmp(text, "true") == 0 || strcasecmp(text, "yes") == 0 ||
-           strcasecmp(text, "on") == 0 || strcmp(text, "1") == 0;
+    return text_is_true(member_text(config, key));
 }
 
 bool member_is(const json_t *object, const char *key, const char *text)

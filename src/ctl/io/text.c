@@ -3,6 +3,7 @@
 #include "base/utf8.h"
 
 #include <string.h>
+#include <strings.h>
 #include <wchar.h>
 
 bool text_acts(uint32_t c)
@@ -27,6 +28,12 @@ void text_print_line(FILE *file, const char *lead, const char *text)
     text_escape(&line, text, strlen(text));
     fprintf(file, "%s: %s\n", lead, buffer_string(&line) != NULL ? line.data : "Out of memory");
     buffer_close(&line);
+}
+
+bool text_is_true(const char *text)
+{
+    return strcasecmp(text, "true") == 0 || strcasecmp(text, "yes") == 0 ||
+           strcasecmp(text, "on") == 0 || strcmp(text, "1") == 0;
 }
 
 const char *text_full_stop(const char *sentence)

@@ -24,6 +24,9 @@ size_t text_escape(struct buffer *out, const char *text, size_t size);
 /* Prints "LEAD: TEXT" as a line, with TEXT escaped. */
 void text_print_line(FILE *file, const char *lead, const char *text);
 
+/* Parses a boolean of a config as the daemon does. */
+bool text_is_true(const char *text);
+
 /* Returns what ends SENTENCE before another one: ".", or "" if it has its end. */
 const char *text_full_stop(const char *sentence);
 

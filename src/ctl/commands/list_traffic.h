@@ -1,0 +1,30 @@
+/* list_traffic.h - adds what the holders know to a list of load balancers: the holder, the health, and
+ * the progress of drains. */
+#ifndef LBSTATE_CTL_LIST_TRAFFIC_H
+#define LBSTATE_CTL_LIST_TRAFFIC_H
+
+#include "ctl/commands/inventory.h"
+
+/* Begins zeroed. Unless it is open, it knows no holder, and no drain that has ended. */
+struct list_traffic {
+    struct inventory inventory;
+    json_t *draining; /* For each entry, the array of its backends in the state drain; or null. */
+};
+
+/* NETWORK and the errors are as for inventory_open(). WITH_DRAINS: it asks the holders for the counts
+ * of backends that are draining. TRAFFIC must be closed after an error, too. */
+int list_traffic_open(struct ctl *ctl, struct list_traffic *traffic, const char *network,
+                      bool with_drains, struct lbstate_error *error);
+
+void list_traffic_close(struct list_traffic *traffic);
+
+/* Adds the members that the columns need to LB, a record of the list in NETWORK, unless the format has
+ * no columns. True: LB has a problem, that is no holder that works, a port without a usable backend, or
+ * an active backend that fails its check. */
+bool list_traffic_add(const struct list_traffic *traffic, const char *network, json_t *lb);
+
+/* The columns. */
+void list_write_holder(struct buffer *out, const json_t *lb);
+void list_write_health(struct buffer *out, const json_t *lb);
+
+#endif

@@ -1,0 +1,34 @@
+#include "ctl/commands/mention.h"
+
+#include "base/xalloc.h"
+#include "ctl/advice.h"
+#include "ctl/io/text.h"
+
+#define NAMES_MAX 8
+
+bool mention_add(struct mention *mention)
+{
+    if (++mention->n > NAMES_MAX) {
+        return false;
+    }
+    buffer_append_string(&mention->text, mention->n > 1 ? ", " : "");
+    return true;
+}
+
+void mention_warn(const struct ctl *ctl, struct mention *mention, const char *before,
+                  const char *after)
+{
+    if (mention->n > 0 && advice_is_wanted(ctl)) {
+        struct buffer line = {0};
+
+        buffer_printf(&line, "%s%s", before, xalloc_string(&mention->text));
+        if (mention->n > NAMES_MAX) {
+            buffer_printf(&line, " and %zu more", mention->n - NAMES_MAX);
+        }
+        buffer_append_string(&line, after);
+        text_print_line(ctl->err, "Warning", xalloc_string(&line));
+        buffer_close(&line);
+    }
+    buffer_close(&mention->text);
+    mention->n = 0;
+}

@@ -1,0 +1,241 @@
+#include "ctl/commands/stored_health.h"
+
+#include "base/xalloc.h"
+#include "ctl/commands/endpoint.h"
+#include "ctl/commands/port_list.h"
+#include "ctl/io/text.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#define CHECK_KEY "healthcheck"
+
+/* The check of a port entry (doc/checks.md). */
+struct check {
+    const struct inventory_entry *entry;
+    const struct lbstate_load_balancer_port *port;
+    long listen_port; /* That in the keys of its own; 0: it has none. */
+    bool is_on;
+    bool starts_offline;
+};
+
+/* Numbers of target ports. */
+struct tally {
+    size_t n_all;
+    size_t n_online;
+    size_t n_offline;
+    size_t n_other_role;
+};
+
+static bool has_port(const char *list, long number)
+{
+    for (struct port_span span; port_list_take(&list, &span);) {
+        if (span.first <= number && number <= span.last) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static long find_keyed_port(const struct lbstate_load_balancer *lb,
+                            const struct lbstate_load_balancer_port *port)
+{
+    const size_t size = strlen(port->protocol);
+
+    for (size_t i = 0; i < lb->n_config; i++) {
+        const char *key = lb->config[i].key;
+
+        if (strncmp(key, port->protocol, size) == 0 && key[size] == '.' &&
+            has_port(port->listen_port, strtol(key + size + 1, NULL, 10))) {
+            return strtol(key + size + 1, NULL, 10);
+        }
+    }
+    return 0;
+}
+
+/* Returns the value of the port's own key, or else of the general one. */
+static const char *get_setting(const struct check *check, const char *key)
+{
+    const struct lbstate_load_balancer *lb = check->entry->lb;
+    const char *value = "";
+    char own[64];
+
+    if (check->listen_port != 0) {
+        snprintf(own, sizeof own, "%.3s.%ld.%s", check->port->protocol, check->listen_port, key);
+        value = inventory_config(lb->config, lb->n_config, own);
+    }
+    return value[0] != '\0' ? value : inventory_config(lb->config, lb->n_config, key);
+}
+
+static struct check find_check(const struct inventory_entry *entry,
+                               const struct lbstate_load_balancer_port *port)
+{
+    struct check check = {entry, port, find_keyed_port(entry->lb, port), false, false};
+    const char *on = get_setting(&check, CHECK_KEY);
+
+    check.is_on = on[0] != '\0' ? text_is_true(on)
+                                : strcmp(get_setting(&check, "traffic.mode"), "direct") == 0;
+    check.starts_offline = strcmp(get_setting(&check, CHECK_KEY ".initial"), "offline") == 0;
+    return check;
+}
+
+/* Without target ports, the listen ports are the target ports. */
+static const char *target_ports(const struct check *check, const struct lbstate_backend *backend)
+{
+    return backend->target_port[0] != '\0' ? backend->target_port : check->port->listen_port;
+}
+
+static void add_span(struct tally *tally, const struct check *check,
+                     const struct lbstate_backend *backend, struct port_span span)
+{
+    const struct lbstate_health *health = check->entry->health;
+
+    tally->n_all += (size_t)(span.last - span.first + 1);
+    for (size_t i = 0; health != NULL && i < health->n_targets; i++) {
+        const struct lbstate_health_target *target = &health->targets[i];
+        const int64_t n = MIN(span.last, target->last_port) - MAX(span.first, target->port) + 1;
+
+        if (n <= 0 || target->listen_port != check->listen_port ||
+            strcmp(target->protocol, check->port->protocol) != 0 ||
+            !endpoint_is_same_address(target->address, backend->target_address)) {
+            continue;
+        }
+        if (target->status == LBSTATE_HEALTH_STATUS_ONLINE) {
+            tally->n_online += (size_t)n;
+        } else if (target->other_role) {
+            tally->n_other_role += (size_t)n;
+        } else {
+            tally->n_offline += (size_t)n;
+        }
+    }
+}
+
+static void add_backend(struct tally *tally, const struct check *check,
+                        const struct lbstate_backend *backend)
+{
+    const char *list = target_ports(check, backend);
+
+    for (struct port_span span; check->is_on && port_list_take(&list, &span);) {
+        add_span(tally, check, backend, span);
+    }
+}
+
+bool stored_health_leads_to(const struct lbstate_load_balancer_port *port,
+                            const struct lbstate_backend *backend)
+{
+    for (size_t i = 0; i < port->n_target_backend; i++) {
+        if (strcmp(port->target_backend[i], backend->name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *stored_health_of(const struct inventory_entry *entry,
+                             const struct lbstate_backend *backend)
+{
+    struct tally tally = {0};
+
+    for (size_t i = 0; i < entry->lb->n_ports; i++) {
+        if (stored_health_leads_to(&entry->lb->ports[i], backend)) {
+            const struct check check = find_check(entry, &entry->lb->ports[i]);
+
+            add_backend(&tally, &check, backend);
+        }
+    }
+    if (tally.n_all == 0) {
+        return "unchecked";
+    }
+    if (tally.n_offline > 0) {
+        return tally.n_offline >= tally.n_all ? "offline" : "degraded";
+    }
+    if (tally.n_other_role >= tally.n_all) {
+        return "other role";
+    }
+    return tally.n_online + tally.n_other_role >= tally.n_all ? "online" : "unknown";
+}
+
+bool stored_health_is_drained(const struct inventory_entry *entry,
+                              const struct lbstate_backend *backend)
+{
+    const struct lbstate_health *health = entry->health;
+
+    /* An older report may be about an earlier drain. */
+    if (health == NULL || health->record_revision < entry->states_revision) {
+        return false;
+    }
+    for (size_t i = 0; i < health->n_drained; i++) {
+        if (strcmp(health->drained[i], backend->name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *stored_health_state(const struct inventory_entry *entry,
+                                const struct lbstate_backend *backend)
+{
+    if (backend->state == LBSTATE_BACKEND_STATE_ACTIVE) {
+        return "active";
+    }
+    if (backend->state == LBSTATE_BACKEND_STATE_OFF) {
+        return "disabled";
+    }
+    return entry->holder == NULL || stored_health_is_drained(entry, backend) ? "drained"
+                                                                             : "draining";
+}
+
+/* Returns how many of the target ports in TALLY get new connections. */
+static size_t count_usable(const struct check *check, const struct tally *tally)
+{
+    return check->starts_offline
+               ? tally->n_online
+               : tally->n_all - MIN(tally->n_all, tally->n_offline + tally->n_other_role);
+}
+
+/* BACKEND has a target port for each of the N listen ports. Sets those of IS_OPEN that it serves. */
+static void mark_open(bool *is_open, size_t n, const struct check *check,
+                      const struct lbstate_backend *backend)
+{
+    const char *list = target_ports(check, backend);
+    size_t i = 0;
+
+    for (struct port_span span; port_list_take(&list, &span);) {
+        for (long number = span.first; number <= span.last && i < n; number++) {
+            struct tally tally = {0};
+
+            add_span(&tally, check, backend, (struct port_span){number, number});
+            is_open[i++] |= count_usable(check, &tally) > 0;
+        }
+    }
+}
+
+bool stored_health_is_closed(const struct inventory_entry *entry,
+                             const struct lbstate_load_balancer_port *port)
+{
+    const struct check check = find_check(entry, port);
+    bool *is_open = NULL; /* For each listen port, once a backend serves only some. */
+    bool is_closed = true;
+    size_t n = 0;
+
+    for (size_t i = 0; is_closed && i < entry->lb->n_backends; i++) {
+        const struct lbstate_backend *backend = &entry->lb->backends[i];
+        struct tally tally = {0};
+
+        if (backend->state != LBSTATE_BACKEND_STATE_ACTIVE ||
+            !stored_health_leads_to(port, backend)) {
+            continue;
+        }
+        add_backend(&tally, &check, backend);
+        is_closed = count_usable(&check, &tally) < tally.n_all;
+        if (is_closed && count_usable(&check, &tally) > 0) {
+            n = n != 0 ? n : tally.n_all;
+            is_open = is_open != NULL ? is_open : xcalloc(n, sizeof *is_open);
+            mark_open(is_open, n, &check, backend);
+            is_closed = memchr(is_open, false, n * sizeof *is_open) != NULL;
+        }
+    }
+    free(is_open);
+    return is_closed;
+}

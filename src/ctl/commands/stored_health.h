@@ -1,0 +1,28 @@
+/* stored_health.h - judges the backends and ports of a load balancer by what its holder has stored.
+ * Pure functions. Each ENTRY has a load balancer. */
+#ifndef LBSTATE_CTL_STORED_HEALTH_H
+#define LBSTATE_CTL_STORED_HEALTH_H
+
+#include "ctl/commands/inventory.h"
+
+/* Returns the word of `lb info`, such as "online" or "degraded"; or "other role" if all its
+ * targets have one. */
+const char *stored_health_of(const struct inventory_entry *entry,
+                             const struct lbstate_backend *backend);
+
+/* True: the holder has reported that BACKEND, which isn't active, has no connection left. */
+bool stored_health_is_drained(const struct inventory_entry *entry,
+                              const struct lbstate_backend *backend);
+
+/* Returns "active", "draining", "drained" or "disabled". Without a holder nothing is draining. */
+const char *stored_health_state(const struct inventory_entry *entry,
+                                const struct lbstate_backend *backend);
+
+bool stored_health_leads_to(const struct lbstate_load_balancer_port *port,
+                            const struct lbstate_backend *backend);
+
+/* True: a listen port of PORT has no usable backend. */
+bool stored_health_is_closed(const struct inventory_entry *entry,
+                             const struct lbstate_load_balancer_port *port);
+
+#endif

@@ -1,0 +1,67 @@
+/* The table of `lbctl host`. */
+#include "ctl/verbs.h"
+
+#define NOTES_OF_HOST                                                                              \
+    "It changes all load balancers of the project in one transaction. More than 1,000 need\n"      \
+    "several; if one fails, repeat the command. A forward can't be drained or disabled."
+
+const struct verb verbs_host[] = {
+    {.name = "disable",
+     .summary = "End the connections of a host, and send it none",
+     .run = verb_host_disable,
+     .words = "ADDRESS",
+     .n_words_min = 1,
+     .n_words_max = 1,
+     .options = OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_WAIT_DRAINED),
+     .notes = NOTES_OF_HOST,
+     .example = "lbctl host disable 10.10.10.11"},
+    {.name = "drain",
+     .summary = "Send a host no new connections",
+     .run = verb_host_drain,
+     .words = "ADDRESS",
+     .n_words_min = 1,
+     .n_words_max = 1,
+     .options = OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_WAIT_DRAINED),
+     .notes = "Its open connections go on. Disabled backends stay so.\n" NOTES_OF_HOST,
+     .example = "lbctl host drain 10.10.10.11 --wait --timeout 600"},
+    {.name = "enable",
+     .summary = "Send a host connections again",
+     .run = verb_host_enable,
+     .words = "ADDRESS",
+     .n_words_min = 1,
+     .n_words_max = 1,
+     .options = OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_ALL),
+     .notes = "It ends drains. It names disabled backends, and leaves them unless --all is\n"
+              "given.\n" NOTES_OF_HOST,
+     .example = "lbctl host enable 10.10.10.11 --all"},
+    {.name = "list",
+     .alias = "ls",
+     .summary = "List the hosts, or the load balancers of one",
+     .run = verb_host_list,
+     .words = "[ADDRESS]",
+     .n_words_max = 1,
+     .options =
+         OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_COLUMNS) | OPTION_BIT(OPTION_LOCAL),
+     .notes =
+         "Columns: a address, l load balancers, f forwards, s states of the backends, H their\n"
+         "health, o open connections, r new ones a second, which takes a second to measure.\n"
+         "With ADDRESS, a row is a load balancer or a forward. It has e project, n network,\n"
+         "l listen address and b backends in place of l and f. A terminal that is too narrow\n"
+         "loses f or b.",
+     .example = "lbctl host list\n"
+                "lbctl host list 10.10.10.11"},
+    {.name = "wait",
+     .summary = "Wait until a drained host has no connection left",
+     .run = verb_host_wait,
+     .words = "ADDRESS",
+     .n_words_min = 1,
+     .n_words_max = 1,
+     .options = OPTION_BIT(OPTION_ALL_PROJECTS),
+     .notes =
+         "Exits with 4 after --timeout, and with 1 if one of the host's backends is active or\n"
+         "all are removed. It doesn't wait for forwards.",
+     .example = "lbctl host drain 10.10.10.11\n"
+                "lbctl host wait 10.10.10.11 --timeout 600 || lbctl host disable 10.10.10.11\n"
+                "lbctl host enable 10.10.10.11 --all"},
+    {.name = NULL},
+};
