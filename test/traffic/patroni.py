@@ -2,6 +2,7 @@
 import contextlib
 import json
 import pathlib
+import re
 
 import pytest
 
@@ -57,10 +58,6 @@ class Cluster:
         self.patronis[host].kill()
         self.patronis[host].wait(LIMIT_S)
 
-    def patroni_pid(self, host):
-        pid = self.patronis[host].pid
-        return int(pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text())
-
     def query(self, address, port, sql):
         return self.site.client.run(PROGRAMS / "psql", "-XAtc", sql, "-h", address, "-p", port,
                                     "-U", "lab", "postgres", env={"PGCONNECT_TIMEOUT": "5"}).strip()
@@ -82,6 +79,11 @@ def shared_site(keep):
     return site
 
 
+def patroni_pid(host):
+    """The first process of the namespace is only Patroni's parent."""
+    return int(re.search(r"pid=(\d+)", host.run("ss", "-Hltnp", "sport = 8008"))[1])
+
+
 def await_status(site, n_offline, *causes):
     """Waits until the status counts N_OFFLINE targets, and has exactly a problem for each CAUSE."""
     def attempt():
@@ -97,6 +99,7 @@ def test_recipe(site):
     b1, b2, b3 = site.backends
     with contextlib.ExitStack() as stack:
         cluster = Cluster(stack, site)
+        starts = {host: len(host.log("patroni").read_text()) for host in (b1, b2)}
         address = apply(site, recipe("PostgreSQL: the primary and the replicas"))
         primary, replica = ("online", "other role"), ("other role", "online")
 
@@ -105,6 +108,9 @@ def test_recipe(site):
         cluster.await_servers(address, PRIMARY, b1)
         cluster.await_servers(address, REPLICAS, b2)
         await_status(site, 0)
+        # Later, Patroni logs its own failed connections to PostgreSQL in that way.
+        for host, start in starts.items():
+            assert "Traceback" not in host.log("patroni").read_text()[start:], host
 
         print("After a switchover")
         cluster.control("switchover", "--force", "--candidate", "b2")
@@ -126,8 +132,6 @@ def test_recipe(site):
         primary, replica = (*primary, "online"), (*replica, "online")
         await_roles(site, address, *replica, *primary, *replica)
         await_status(site, 0)
-        for host in site.backends:
-            assert "Traceback" not in host.log("patroni").read_text(), host
 
         print("A replica whose PostgreSQL has stopped, and then a dead one")
         cluster.control("pause", "--wait")
@@ -143,7 +147,7 @@ def test_recipe(site):
         cluster.control("resume")
 
         print("The primary's Patroni is frozen, and its PostgreSQL still takes writes")
-        with frozen(cluster.patroni_pid(b2)):
+        with frozen(patroni_pid(b2)):
             await_roles(site, address, *primary, *["timeout"] * 3, *["refused"] * 3)
             assert cluster.query(b2.ipv4, 5432, "SELECT pg_is_in_recovery()") == "f"
             cluster.await_servers(address, PRIMARY, b1)

@@ -308,6 +308,36 @@ static void a_forbidden_socket_has_a_hint(void **state)
     fake_daemon_stop(daemon);
 }
 
+/* DATA counts down the requests to /2.0 that get 503. */
+static void refuse_v2(void *data, const struct fake_request *request, struct fake_answer *answer)
+{
+    int *n_refusals = data;
+
+    if (strncmp(request->target, "/2.0", 4) != 0) {
+        answer->body = fake_sync("{\"backends\": [{\"name\": \"b\"}]}");
+    } else if ((*n_refusals)-- > 0) {
+        fake_error(answer, 503, "Not now");
+    } else {
+        answer->body = strdup("{\"backends\": [{\"name\": \"b\", \"state\": \"active\", "
+                              "\"weight\": 3}]}");
+    }
+}
+
+static void only_a_cluster_without_v2_hides_the_marks_of_backends(void **state)
+{
+    int n_refusals = 1;
+    struct fake_daemon *daemon = fake_daemon_start(refuse_v2, &n_refusals);
+
+    (void)state;
+    assert_int_equal(lbctl(fake_daemon_socket(daemon), "lb", "show", "ovn0", "192.0.2.1"), 0);
+    assert_non_null(strstr(ctl_printed.out, "weight 3"));
+    n_refusals = 1000;
+    assert_int_equal(lbctl(fake_daemon_socket(daemon), "lb", "show", "ovn0", "192.0.2.1"), 0);
+    assert_null(strstr(ctl_printed.out, "weight 3"));
+    ctl_run_end();
+    fake_daemon_stop(daemon);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -319,6 +349,7 @@ int main(void)
         cmocka_unit_test(a_daemon_that_hangs_up_has_a_hint),
         cmocka_unit_test(a_daemon_that_does_not_run_has_a_hint),
         cmocka_unit_test(a_forbidden_socket_has_a_hint),
+        cmocka_unit_test(only_a_cluster_without_v2_hides_the_marks_of_backends),
     };
 
     return cmocka_run_group_tests_name("ctl hints", tests, NULL, NULL);

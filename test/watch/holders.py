@@ -153,6 +153,14 @@ def test_a_single_server(member, node):
     kinds = [line["kind"] for line in Watch(member, "since=0").until(revision)]
     assert kinds[-602:] == ["holder"] * 601 + ["health"]
 
+    step("another role is no offline target")
+    report(member, {**TARGET, "other_role": True, "cause": "answer"}, targets[1])
+    assert statuses(member) == ["offline"] * 2 + ["online"] * 2 + ["unknown"] * 2
+    assert f"tcp/8081: other role {since}" in member.lbctl("lb", "info", "lan", FIRST)
+    found = metrics(member)
+    assert found["lbstate_traffic_offline_targets"] == "0"
+    assert not any("target_offline{" in key for key in found)
+
     step("the metrics list a limited number of targets")
     report(member, *[{**TARGET, "port": port, "last_port": port} for port in range(1, 151)])
     found = metrics(member)
