@@ -89,7 +89,10 @@ def dead_host(network, rng):
 @kind
 def dead_server(network, rng):
     record = pick_record(network, rng)
-    names = rng.choice(([rng.choice(record.backends)], record.backends))
+    return close_port(network, record, rng.choice(([rng.choice(record.backends)], record.backends)))
+
+
+def close_port(network, record, names):
     yield Plan(f"{', '.join(names)} of {record.address}",
                [("server", record.number, name) for name in names])
     network.update_servers()
@@ -126,6 +129,25 @@ def silent_server(network, rng):
     elif "tcp" in record.protocols:
         yield from change_firewall(network, name, Plan(f"{name} of {record.address}",
                                                        [("silent", record.number, name)]))
+
+
+@kind
+def dying_backend(network, rng):
+    """Of a record that has the second try. dying.py sends the clients."""
+    records = [record for record in network.records.values()
+               if record.has_second_try and len(record.active) > 1]
+    if not records:
+        return
+    record = rng.choice(records)
+    name = rng.choice(record.active)
+    how = rng.choice(("close", "close", "close_all", "drop", "pull_cable", "cut_off"))
+    if how in ("close", "close_all"):
+        yield from close_port(network, record, [name] if how == "close" else record.active)
+    elif how == "drop":
+        yield from change_firewall(network, name, Plan(f"{name} drops TCP of {record.address}",
+                                                       [("silent", record.number, name)]))
+    elif name not in network.layout.nodes:
+        yield from lose_port(network, name, network.layout.backends[name], how)
 
 
 @kind

@@ -92,6 +92,15 @@ class Record:
         return self.kind == "forward" and self.number % 2 == 1
 
     @property
+    def forbids_second_try(self):
+        return self.number % 5 == 0
+
+    @property
+    def has_second_try(self):
+        return (self.kind == "load-balancer" and self.is_checked and not self.is_direct and
+                "tcp" in self.protocols and not self.forbids_second_try)
+
+    @property
     def listen_port(self):
         keeps_port = self.is_whole_address or self.is_floating or self.is_direct
         return self.target_port if keeps_port else 80
@@ -109,6 +118,7 @@ class Record:
         backends = [f"{name} ({states[name]})" if name in states else name
                     for name in self.backends]
         keys = "".join(f", {name} {value}" for name in KEYS if (value := getattr(self, name)))
+        keys += ", no second try" * (self.is_checked and self.forbids_second_try)
         return (f"{'direct ' * self.is_direct}{self.kind} {self.address} "
                 f"{'+'.join(self.protocols)}, "
                 f"{self.check if self.is_checked else 'no'} check, source {self.source}, "

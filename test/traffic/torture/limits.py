@@ -4,7 +4,8 @@
 BLIND_SPOTS = ("may_be_one_way", "may_be_closed_on_purpose", "knows_no_neighbour",
                "fails_out_of_sight")
 EXCUSES = (*BLIND_SPOTS, "hears_no_holder", "has_stale_announcer", "lacks_records",
-           "may_lose_flows", "stall_delays_recovery", "stall_explains_circle")
+           "may_lose_flows", "meets_planned_move", "stall_delays_recovery",
+           "stall_delays_second_try", "stall_explains_circle")
 
 
 class Limits:

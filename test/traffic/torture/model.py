@@ -111,6 +111,42 @@ class Model:
             return []
         return present
 
+    def after_deaths(self, facts):
+        """Returns the model with FACTS broken, too, if each of them is the death of a backend."""
+        def is_death(part, *where):
+            return part in ("server", "silent") or (part == "port" and
+                                                    where[0] not in self.layout.nodes)
+
+        if facts and all(is_death(*fact) for fact in facts):
+            return Model(self.layout, {*self.broken, *facts})
+        return None
+
+    def refuses(self, node, record, backend):
+        """Whether only a closed port keeps NODE from the backend."""
+        closed = ("server", record.number, backend)
+        return (closed in self.broken and
+                Model(self.layout, self.broken - {closed}).reaches(node, record, backend))
+
+    def takers(self, node, group, record, facts):
+        """The backends to which NODE must give the clients of those that die by FACTS.
+
+        Backups wait for the health checks, and so does the silence of over half of the backends.
+        """
+        after = self.after_deaths(facts)
+        if not after or node not in after.able_nodes(group):
+            return set()
+        in_use = self.in_use(node, record)
+        dead = {name for name in in_use if not after.reaches(node, record, name)}
+        silent = [name for name in dead if not after.refuses(node, record, name)]
+        if not any(self.reaches(node, record, name) for name in dead):
+            return set()
+        return set(in_use) - dead if 2 * len(silent) <= len(in_use) else set()
+
+    def only_refuses(self, node, record, facts):
+        """Whether all backends, also the backups, have closed their ports after FACTS."""
+        after = self.after_deaths(facts)
+        return bool(after) and all(after.refuses(node, record, name) for name in record.active)
+
     def is_sound(self, record):
         """Whether each node could serve RECORD if nothing were broken, and all can answer it."""
         whole = Model(self.layout)

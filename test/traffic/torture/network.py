@@ -175,19 +175,21 @@ class Network:
         """A server's thread may be slower than its kernel, so a response gets more time."""
         if not record.is_checked:
             return {}
+        checked = CHECKED | ({"healthcheck.second_try": "false"} if record.forbids_second_try
+                             else {})
         if record.check == "https":
-            return CHECKED | {"healthcheck.type": "https", "healthcheck.timeout": str(RESPONSE_S),
+            return checked | {"healthcheck.type": "https", "healthcheck.timeout": str(RESPONSE_S),
                               "healthcheck.http_host": "backend.example",
                               "healthcheck.tls_ca": self.certificate.read_text()}
         if record.check == "expect":
-            keys = CHECKED | {"healthcheck.send": r"?\n", "healthcheck.expect": r"\n",
+            keys = checked | {"healthcheck.send": r"?\n", "healthcheck.expect": r"\n",
                               "healthcheck.initial": "offline",
                               "healthcheck.timeout": str(RESPONSE_S)}
             if record.is_floating:
                 return keys
             return {f"{protocol}.{record.listen_port}.{key}": value
                     for protocol in record.protocols for key, value in keys.items()}
-        return CHECKED
+        return checked
 
     def body(self, record):
         if record.is_floating:

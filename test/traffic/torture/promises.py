@@ -14,6 +14,9 @@ CHECK_S = (int(CHECKED["healthcheck.failure_count"]) + 1) * int(CHECKED["healthc
 # A longer timeout also applies to connecting.
 LONGER_CHECK_S = int(CHECKED["healthcheck.failure_count"]) * (
     RESPONSE_S - int(CHECKED["healthcheck.timeout"]))
+# doc/checks.md, for one client: it repeats its SYN, or no other backend would help.
+SECOND_TRY_S = 1
+REFUSAL_S = 3
 # doc/floating.md: the address leaves the interface of a dead or frozen lbtrafficd.
 EXPIRY_S = 8
 # doc/firewalls.md

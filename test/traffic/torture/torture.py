@@ -16,6 +16,7 @@ sys.path[1:1] = [str(TOP / "test/traffic"), str(TOP / "contrib/lab")]
 
 import clients  # noqa: E402
 import faults  # noqa: E402
+from dying import Dying, find_demands  # noqa: E402
 from judge import Judge, Violation  # noqa: E402
 from lab import Failure, running_lab  # noqa: E402
 from lasting import Lasting  # noqa: E402
@@ -28,6 +29,8 @@ from stalls import Stalls  # noqa: E402
 MAX_FAULTS = 2  # At a time.
 N_RECORDS = 3  # At the start.
 QUIET_SHARE = 0.08
+DYING = "dying-backend"
+DYING_SHARE = 0.25  # Of the faults. Few records suit that kind, so it is tried first.
 
 Fault = collections.namedtuple("Fault", "kind plan rest")
 Recovery = collections.namedtuple("Recovery", "seconds promised_s kind excuses")
@@ -44,6 +47,7 @@ class Trial:
                                   options.kinds, options.setups)
         self.faults = []
         self.steps = []
+        self.dying = None  # The patient clients of this step.
         # At the end of the last step. Before the first, these daemons didn't run.
         self.broken = set(itertools.product(("lbtrafficd", "speaker"), self.layout.nodes))
 
@@ -76,7 +80,7 @@ class Trial:
             rng = self.random(step)
             hold_s = self.options.quiet if rng.random() < QUIET_SHARE else self.options.hold
             wants_repair = rng.random() < (0, 0.6, 1)[len(self.faults)]
-            if kind := (not wants_repair and self.cause(rng)) or self.repair(rng):
+            if kind := (not wants_repair and self.cause(step, rng)) or self.repair(rng):
                 self.settle(kind, hold_s)
         if self.faults:
             while self.faults:
@@ -87,22 +91,34 @@ class Trial:
         self.steps.append(f"{time.strftime('%T')} {kind} {text}")
         print(self.steps[-1], flush=True)
 
-    def cause(self, rng):
+    def draw_kinds(self, step, rng):
+        """Returns the kinds to try, each with its random numbers."""
+        names = faults.fitting(self.options.faults, self.layout)
+        others = [name for name in names if name != DYING]
+        own = self.random(f"{step} {DYING}")
+        is_dying = DYING in names and (not others or own.random() < DYING_SHARE)
+        return ([(DYING, own)] * 20 * is_dying +
+                [(kind, rng) for kind in (rng.choices(others, k=100) if others else ())])
+
+    def cause(self, step, rng):
         """Returns the kind of the new fault, or None if none fits."""
         model = self.network.model
-        names = faults.fitting(self.options.faults, self.layout)
-        for kind in rng.choices(names, k=100) if names else ():
-            rest = faults.kinds[kind](self.network, rng)
+        for kind, numbers in self.draw_kinds(step, rng):
+            rest = faults.kinds[kind](self.network, numbers)
             plan = next(rest, None)
             if (not plan or model.broken & {*plan.facts, *plan.needs} or
                     (plan.writes and not model.majority())):
+                continue
+            demands = find_demands(self.network, plan.facts, self.judge.attempts)
+            if kind == DYING and not demands:
                 continue
             self.note(kind, plan.text)
             self.network.lab.cleanup.callback(rest.close)
             model.broken |= set(plan.facts)
             if plan.writes:
                 self.judge.limits.note_write()
-            next(rest, None)
+            with Dying(self.network, demands) as self.dying:
+                next(rest, None)
             if plan.facts:
                 self.faults.append(Fault(kind, plan, rest))
             return kind
@@ -131,10 +147,16 @@ class Trial:
         print(f"         agreed after {delay_s:.1f} s of {promise_s:.0f} s; status --check "
               f"{'has nobody to ask' if not check else 'fails' if check.returncode else 'passes'}",
               flush=True)
+        self.check_dying()
         self.check_lasting(kind)
         used = self.judge.limits.used
         self.recoveries.append(Recovery(delay_s, promise_s, kind, set(used)))
         used.clear()
+
+    def check_dying(self):
+        dying, self.dying = self.dying, None
+        if dying and (complaints := dying.check(self.judge)):
+            raise Violation("; ".join(complaints))
 
     def check_lasting(self, kind):
         """Two faults may take all copies of a flow, and so may one if there is only one node."""
