@@ -3,6 +3,7 @@ import asyncio
 import collections
 import contextlib
 import dataclasses
+import re
 import statistics
 import sys
 import time
@@ -26,7 +27,7 @@ SHARE_S = 3
 # A fair random choice among three misses one of these less than once in a thousand runs.
 SHARE_MIN = 0.18
 GAP_MAX = 50
-DIVERTED = "divert"  # In the log of lbtrafficd.
+DIVERTED = re.compile("Found a problem.*gets no new clients")  # In the log of lbtrafficd.
 
 Fault = Callable[[Backend], contextlib.AbstractContextManager[None]]
 DEATHS: dict[str, Fault] = {"stops": Backend.stopped, "loses its cable": Backend.unplugged,
@@ -217,7 +218,7 @@ def measure_steady(directory: str, build: str, seconds: int) -> str:
         log = "".join(node.traffic.log.read_text() for node in site.nodes)
         taken_out = [log.count("A target is offline"),
                      site.proxy.log("haproxy").read_text().count(" is DOWN")]
-    diverted = log.count(DIVERTED)
+    diverted = len(DIVERTED.findall(log))
     answers = [([each.backend for each in pool.clients], [each.host.name for each in pool.backends])
                for pool in pools]
     shares = [lowest_share(*each) for each in answers]

@@ -191,7 +191,8 @@ class Pool:
         begin = time.monotonic()
         for count in itertools.count():
             due = begin + count / RATE
-            await asyncio.sleep(due - time.monotonic())
+            if due > time.monotonic():  # One client in each turn of the loop might never catch up.
+                await asyncio.sleep(due - time.monotonic())
             async with self.gate:
                 self.clients.append(Client(time.monotonic(), due))
                 self.connections.add(self.connect(self.clients[-1]))
