@@ -3,6 +3,7 @@ import asyncio
 import collections
 import contextlib
 import dataclasses
+import itertools
 import re
 import statistics
 import sys
@@ -21,7 +22,6 @@ LATER_S = 1
 RETURN_GOAL_S = 6
 RESTARTS_APART_S = 8
 RESTART_S = 6  # Long enough for three failed checks.
-OUT_S = 1  # A backend is out if it has had no client for so long.
 FAR_MS = 300
 SHARE_S = 3
 # A fair random choice among three misses one of these less than once in a thousand runs.
@@ -119,6 +119,13 @@ async def restart_all(pool: Pool, turns: int) -> Outcome:
     return outcome
 
 
+def is_out(pool: Pool, backend: Backend) -> bool:
+    """It counts clients rather than time, so that a pause of this process can't look the same."""
+    later = itertools.takewhile(lambda each: each.begin > backend.last_client,
+                                reversed(pool.clients))
+    return sum(each.backend is not None for each in later) > GAP_MAX
+
+
 async def hang(pool: Pool, turns: int) -> Outcome:
     """Times the last client of the hanging backend."""
     outcome = Outcome(pool.clients)
@@ -129,7 +136,7 @@ async def hang(pool: Pool, turns: int) -> Outcome:
             await await_phase(pool, turn, turns)
             begin = time.monotonic()
             with backend.hanging():
-                while time.monotonic() < min(backend.last_client + OUT_S, begin + LIMIT_S):
+                while not is_out(pool, backend) and time.monotonic() < begin + LIMIT_S:
                     await asyncio.sleep(0.1)
             outcome.seconds.append(backend.last_client - begin)
             await await_return(backend)

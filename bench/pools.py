@@ -27,6 +27,7 @@ PATIENCE_S = 5  # Of a client.
 CONNECT_TIMEOUT_S = 1  # Of HAProxy. Its first try and its three retries fit into PATIENCE_S.
 INTERVAL_S = 2  # Of the default checks of both systems.
 SETTLE_S = 0.1  # The open connections get this long to end before a fault.
+BACKLOG_S = 0.25  # Clients that are later are left out, so that an overload can't grow.
 LIMIT_S = 120
 REQUEST = b"GET /client HTTP/1.0\r\n\r\n"
 RESPONSE = b"HTTP/1.0 200 OK\r\n\r\n"
@@ -188,14 +189,14 @@ class Pool:
                                if answer == RESPONSE + each.host.name.encode()), None)
 
     async def send_clients(self) -> None:
-        begin = time.monotonic()
-        for count in itertools.count():
-            due = begin + count / RATE
+        due = time.monotonic()
+        while True:
             if due > time.monotonic():  # One client in each turn of the loop might never catch up.
                 await asyncio.sleep(due - time.monotonic())
             async with self.gate:
                 self.clients.append(Client(time.monotonic(), due))
                 self.connections.add(self.connect(self.clients[-1]))
+            due = max(due + 1 / RATE, time.monotonic() - BACKLOG_S)
 
     async def settle(self) -> None:
         """Lets the open connections end. A fault that follows at once meets no accepted one."""
