@@ -155,6 +155,35 @@ try() {
     lbctl lb set lan "$address" healthcheck=false
 }
 
+# The checks probe once an hour. The guest is slow, so this only asks that b2 is diverted, and back.
+divert() {
+    for address in $addresses; do
+        lbctl lb set lan "$address" healthcheck=true healthcheck.interval=3600 \
+            healthcheck.failure_count=3
+        await is_online
+    done
+    say "a backend stops before its checks notice"
+    kill "$(cat /run/b2.pid)"
+    for address in $addresses; do
+        await is_diverted
+    done
+    on node nft list set inet lbstate second_tries_ip | grep -q 'packets [1-9]' ||
+        fail "no refusal was hidden"
+    start_server b2
+    await_all
+    for address in $addresses; do
+        lbctl lb set lan "$address" healthcheck=false
+    done
+}
+
+is_online() {
+    [ "$(lbctl lb info lan "$address" | grep -c 'tcp/80: online')" -eq 2 ]
+}
+
+is_diverted() {
+    reaches b1 && lbctl status | grep -A 3 'gets no new clients' | grep -q "$address"
+}
+
 await_all() {
     for address in $addresses; do
         await reaches "b1 b2"
@@ -228,6 +257,7 @@ try direct 192.0.2.130 192.0.2. 192.0.2.20
 try direct 2001:db8::102 2001:db8:: 2001:db8::20
 try nat 192.0.2.129 192.0.2. 192.0.2.129
 try nat 2001:db8::101 2001:db8:: 2001:db8::101
+divert
 replace_interface
 use_bridge
 offer
