@@ -162,7 +162,15 @@ static int set_log_format(enum log_format *to, const char *value, struct error *
  * the wrong place. Messages must not repeat it. */
 static bool has_token(const char *text)
 {
-    return strstr(text, "eyJ") != NULL;
+    static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
+
+    /* The random part of a temporary path may have the first three, too. */
+    for (const char *at = strstr(text, "eyJ"); at != NULL; at = strstr(at + 1, "eyJ")) {
+        if (strspn(at, letters) >= 12) {
+            return true;
+        }
+    }
+    return false;
 }
 
 int daemon_settings_join_token(const struct daemon_settings *settings, struct join_token *ret_token,

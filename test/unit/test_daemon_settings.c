@@ -430,6 +430,7 @@ static void token_is_read_when_it_is_needed(void **state)
     struct join_token token;
 
     (void)state;
+    assert_int_equal(READ("--socket=/tmp/tmp.fVeyJB/socket"), ERROR_NONE); /* It is no token. */
     assert_int_equal(READ("--join=@/nonexistent/token"), ERROR_NONE);
     assert_int_equal(daemon_settings_join_token(&settings, &token, &error), ERROR_INVALID);
     assert_non_null(strstr(error.message, "/nonexistent/token: No such file or directory"));
