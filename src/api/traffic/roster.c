@@ -164,14 +164,6 @@ static size_t index_of(const struct roster *roster, int64_t id)
     return i;
 }
 
-const struct roster_member *roster_find(const struct roster *roster, int64_t id)
-{
-    static const struct roster_member unknown = {0};
-    size_t i = index_of(roster, id);
-
-    return i < roster->n_members ? &roster->members[i] : &unknown;
-}
-
 /* ROSTER has no members yet. This member becomes the first. */
 static void list_members(struct roster *roster, struct api *api)
 {

@@ -65,7 +65,17 @@ void roster_complete(struct roster *roster, struct api_call *call, unsigned wait
                      void (*done)(struct api_call *call));
 
 /* Never NULL: of a member that isn't in ROSTER nothing is known. */
-const struct roster_member *roster_find(const struct roster *roster, int64_t id);
+static inline const struct roster_member *roster_find(const struct roster *roster, int64_t id)
+{
+    static const struct roster_member unknown = {0};
+
+    for (size_t i = 0; i < roster->n_members; i++) {
+        if (roster->members[i].id == id) {
+            return &roster->members[i];
+        }
+    }
+    return &unknown;
+}
 
 /* Writes the member "lease", unless it is unknown. It is fresh below an age of FRESH_MS. */
 void roster_write_lease(struct json_writer *w, const struct roster_member *member,
