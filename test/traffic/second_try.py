@@ -1,6 +1,7 @@
 """The second try, on one node. Most checks probe once an hour, so they notice no fault."""
 import concurrent.futures
 import contextlib
+import itertools
 import json
 import re
 import signal
@@ -300,6 +301,33 @@ def test_forged_clients_only_cause_a_few_probes(site):
         assert count_probes() <= 2 * (time.monotonic() - start) + 2
         assert count_second_tries(site, address) == {"refused": 0, "unanswered": 0}
     assert b1.ipv4 not in str(get_problems(site))
+
+
+def test_an_address_has_at_most_256_suspects(site):
+    """b1 has 300 closed target ports, and notes those that are probed. Clients have low ports."""
+    b1, b2, _ = site.backends
+    address = site.free_address()
+    backends = [backend(b1, target_port=str(9000 + i), name=f"closed{i}") for i in range(300)]
+    ports = itertools.cycle(range(2000, 30000))
+
+    def count_probed():
+        for _ in range(200):
+            send_segment(site.client, (site.client.ipv4, next(ports)), (address, 80), 1, 0, SYN)
+        return len(re.findall(r"\b9\d{3}\b", b1.run("nft", "list set inet wall probed")))
+
+    with Server(b1, 8008), Server(b2, 8008), ruled(b1, "accept"):
+        b1.run("nft", "add set inet wall probed { type inet_service; flags dynamic; };"
+               " insert rule inet wall in tcp sport >= 30000 add @probed { tcp dport }")
+        site.write("POST", "networks/lan/load-balancers", {
+            "listen_address": address, "config": HOURLY | {"healthcheck.port": "8008"},
+            **direct_lab.targets([backend(b2), *backends], "80")})
+        await_online(site, address, 301)
+        wait_for("256 probed ports", lambda: count_probed() >= 256, 0.1)
+        other = serve(site, site.backends[1:])
+        survive(site, lambda: stopped(site, site.backends[2]), site.client, [other],
+                site.backends[:0:-1])
+        site.await_backends(other, *site.backends[1:])
+        assert count_probed() == 256
 
 
 def test_the_target_port_is_probed_if_the_check_is_elsewhere(site):

@@ -377,7 +377,7 @@ void fixture_serve(const struct service *service)
 void fixture_await_sweep(void)
 {
     struct target target = {.address = lan_address(SERVER_A), .weight = 1, .state = TARGET_DRAIN};
-    struct service_port port = {IPPROTO_TCP, 1, 1, false, &target, 1};
+    struct service_port port = {IPPROTO_TCP, 1, 1, false, false, &target, 1};
     struct service service = {.address = lan_address(250), .ports = &port, .n_ports = 1};
 
     is_swept = false;

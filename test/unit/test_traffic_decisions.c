@@ -585,6 +585,12 @@ static void each_cause_has_a_code(void **state)
         assert_int_equal(probe_cause_parse(probe_cause_name(cause)), cause);
     }
     assert_int_equal(probe_cause_parse("of a later release"), CAUSE_NONE);
+    assert_int_equal(probe_cause_of_old_reason("Port 53: The host doesn't answer"),
+                     CAUSE_DEAD_HOST);
+    assert_int_equal(probe_cause_of_old_reason("Connection refused"), CAUSE_NONE);
+    assert_int_equal(probe_cause_of_old_reason(
+                         "Timed out, but only from the listen address: set traffic.source=node"),
+                     CAUSE_SOURCE);
 }
 
 int main(void)

@@ -1,6 +1,8 @@
 /* What the quick probes of the second try conclude, and which targets that diverts. */
 #include "test/lib/cmocka_all.h"
 #include "traffic/checks/suspicion.h"
+#include "traffic/decisions/obstacles.h"
+#include "traffic/kernel/service_elements.h"
 #include "traffic/net/diversion.h"
 
 #include <netinet/in.h>
@@ -23,6 +25,8 @@ static void make_service(const char *letters)
         const char *doubt = strchr(doubts, letters[i]);
 
         targets[i] = (struct target){.state = letters[i] == 'd' ? TARGET_DRAIN : TARGET_ACTIVE,
+                                     .address = {4, {10, 0, 0, (uint8_t)i}},
+                                     .weight = 1,
                                      .check = i,
                                      .is_backup = letters[i] == 'b',
                                      .is_diverted = true};
@@ -32,7 +36,11 @@ static void make_service(const char *letters)
                                    .has_second_try = true};
     }
     port = (struct service_port){.protocol = IPPROTO_TCP, .targets = targets, .n_targets = n};
-    service = (struct service){.ports = &port, .n_ports = 1, .checks = checks, .n_checks = n};
+    service = (struct service){.address = {4, {10, 0, 1, 1}},
+                               .ports = &port,
+                               .n_ports = 1,
+                               .checks = checks,
+                               .n_checks = n};
 }
 
 static bool helps(void)
@@ -83,6 +91,47 @@ static void needs_tcp_and_its_key(void **state)
     make_service("hh");
     checks[0].has_second_try = checks[1].has_second_try = false;
     assert_false(helps());
+}
+
+static size_t count_elements(enum set_id set)
+{
+    struct elements elements = {0};
+    size_t n = 0;
+
+    service_elements(&service, true, &elements);
+    for (size_t i = 0; i < elements_count(&elements); i++) {
+        n += elements_at(&elements, i)->set == set;
+    }
+    elements_close(&elements);
+    return n;
+}
+
+/* A scan of a range must not fill the set of doubted targets. */
+static void direct_return_watches_one_port_of_a_range(void **state)
+{
+    (void)state;
+    make_service("hh");
+    diversion_apply(&service);
+    service.is_direct = true;
+    port.first = 1000;
+    port.last = 2000;
+    assert_int_equal(count_elements(SET_DIRECT_RETRIED), 1);
+    checks[1].status = CHECK_OFFLINE;
+    assert_int_equal(count_elements(SET_DIRECT_RETRIED), 0);
+}
+
+static void a_slow_target_is_named_unless_it_is_listed_as_offline(void **state)
+{
+    struct obstacle obstacle;
+
+    (void)state;
+    make_service("Lh");
+    diversion_apply(&service);
+    checks[0].is_too_slow = true;
+    assert_false(obstacles_name_doubted(&service, true, &obstacle));
+    assert_true(obstacles_name_doubted(&service, false, &obstacle));
+    assert_int_equal(obstacle.severity, FINDING_WARNING);
+    assert_non_null(strstr(obstacle.cause, "10.0.0.0 port 0 doesn't answer its checks in time"));
 }
 
 static void an_error_counts_at_once_and_silence_twice(void **state)
@@ -136,6 +185,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(diverts_only_while_a_better_target_stays),
         cmocka_unit_test(needs_tcp_and_its_key),
+        cmocka_unit_test(direct_return_watches_one_port_of_a_range),
+        cmocka_unit_test(a_slow_target_is_named_unless_it_is_listed_as_offline),
         cmocka_unit_test(an_error_counts_at_once_and_silence_twice),
         cmocka_unit_test(a_far_target_gets_more_time),
         cmocka_unit_test(one_lost_syn_makes_no_target_far),

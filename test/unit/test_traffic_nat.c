@@ -28,7 +28,7 @@ static void make_service(size_t n_targets)
         targets[i] = (struct target){address(i), 8080, 1, TARGET_ACTIVE, i, i, .is_backup = false};
         checks[i].status = CHECK_UNKNOWN;
     }
-    ports[0] = (struct service_port){IPPROTO_TCP, 80, 80, false, targets, n_targets};
+    ports[0] = (struct service_port){IPPROTO_TCP, 80, 80, false, false, targets, n_targets};
     service = (struct service){address(5000), .ports = ports, .n_ports = 1, .checks = checks,
                                .n_checks = n_targets};
 }
@@ -178,8 +178,8 @@ static void the_slots_of_a_service_are_limited(void **state)
     make_service(2);
     targets[1].weight = 1000;
     for (size_t i = 0; i < SERVICE_TARGETS_MAX / 2; i++) {
-        many[i] = (struct service_port){IPPROTO_TCP, (uint16_t)(i + 1), (uint16_t)(i + 1),
-                                        false,       targets,           2};
+        many[i] = (struct service_port){
+            IPPROTO_TCP, (uint16_t)(i + 1), (uint16_t)(i + 1), false, false, targets, 2};
     }
     service.ports = many;
     service.n_ports = SERVICE_TARGETS_MAX / 2;
@@ -325,7 +325,7 @@ static void flows_go_on_or_end(void **state)
 
     (void)state;
     make_service(4);
-    ports[1] = (struct service_port){IPPROTO_UDP, 70, 90, false, targets, 4};
+    ports[1] = (struct service_port){IPPROTO_UDP, 70, 90, false, false, targets, 4};
     service.n_ports = 2;
     targets[1].state = TARGET_DRAIN;
     targets[2].state = TARGET_OFF;
@@ -597,7 +597,7 @@ static void differences_lead_to_the_wanted_state(void **state)
 
     (void)state;
     make_service(6);
-    ports[1] = (struct service_port){IPPROTO_UDP, 53, 53, false, targets, 6};
+    ports[1] = (struct service_port){IPPROTO_UDP, 53, 53, false, false, targets, 6};
     service.n_ports = 2;
     for (int round = 0; round < 300; round++) {
         struct elements swapped = old;

@@ -54,8 +54,10 @@ static void the_load_stretches_the_interval(void **state)
 {
     const struct check_settings tcp = on_lan(KEYS("healthcheck", "true"));
     const struct check_settings https = on_lan(KEYS("healthcheck.type", "https"));
+    const struct check_settings hourly = on_lan(KEYS("healthcheck.interval", "3600"));
 
     (void)state;
+    assert_int_equal(patience_load(&hourly), 0);
     assert_int_equal(patience_interval_ms(&tcp, 0), 2000);
     assert_int_equal(patience_interval_ms(&tcp, (size_t)2000 * patience_load(&tcp)), 2000);
     assert_int_equal(patience_interval_ms(&tcp, (size_t)2001 * patience_load(&tcp)), 3000);
@@ -128,9 +130,13 @@ static void late_answers_keep_a_target_slow_and_alone(void **state)
         assert_int_equal(patience.state, i < 3 ? PATIENCE_PROMPT : PATIENCE_SLOW);
         assert_true(patience_was_late(&patience, &lan));
         assert_int_equal(patience_alone_ms(&patience, 2000), 7500);
+        assert_int_equal(patience_has_sides(&patience, &lan), i < 3);
     }
     answer(PROBE_PASSED, 29999);
-    assert_true(time_out(30000));
+    assert_false(time_out(30000));
+    assert_false(patience_has_sides(&patience, &lan));
+    assert_false(time_out(lan.connect_ms));
+    assert_true(patience_has_sides(&patience, &lan));
     assert_int_equal(patience_alone_ms(&patience, 2000), 2000);
 }
 

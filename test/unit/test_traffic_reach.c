@@ -104,7 +104,11 @@ static int set_up(void **state)
         uint16_t port = (uint16_t)(80 + i);
 
         targets[i] = (struct target){.address = address, .port = 8080, .weight = 1, .check = i};
-        ports[i] = (struct service_port){IPPROTO_TCP, port, port, false, &targets[i], 1};
+        ports[i] = (struct service_port){.protocol = IPPROTO_TCP,
+                                         .first = port,
+                                         .last = port,
+                                         .targets = &targets[i],
+                                         .n_targets = 1};
         checks[i] = (struct service_check){
             .address = address, .protocol = IPPROTO_TCP, .first = 8080, .last = 8080};
     }
@@ -278,6 +282,20 @@ static void without_checks_the_routes_decide(void **state)
 
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
 
+static void another_node_outwaits_a_holder_with_a_stretched_interval(void **state)
+{
+    struct check_settings lan = settings;
+
+    (void)state;
+    lan.interval_ms = 2000;
+    lan.has_default_interval = true;
+    service.settings = &lan;
+    store("refused", "refused");
+    assert_int_equal(after(0), FINDING_UNFIT);
+    assert_true(world.recovery_ms > CHECK_OVN_INTERVAL_MS);
+    service.settings = &settings;
+}
+
 static void another_role_makes_no_node_unfit(void **state)
 {
     (void)state;
@@ -307,6 +325,7 @@ int main(void)
         TEST(without_checks_the_routes_decide),
         TEST(a_first_port_without_any_way_back_decides),
         TEST(a_later_port_without_any_way_back_decides),
+        TEST(another_node_outwaits_a_holder_with_a_stretched_interval),
         TEST(another_role_makes_no_node_unfit),
     };
 

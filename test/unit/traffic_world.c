@@ -549,7 +549,7 @@ void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
                 const struct service_check *check, const struct check_settings *settings)
 {
     (void)prober;
-    (void)settings;
+    world.recovery_ms = (settings->n_successes - 1) * settings->interval_ms;
     subscriber->probe = malloc(sizeof *subscriber->probe);
     assert_non_null(subscriber->probe);
     subscriber->probe->target = check->address;

@@ -13,6 +13,7 @@
 #define WORLD_NODE_ADDRESS "192.0.2.11"
 
 struct traffic_world {
+    uint32_t recovery_ms; /* That the passes of the last new subscriber span. */
     /* Set by the test; NULL: none. */
     const char *adopted;
     const char *own_address;

@@ -28,6 +28,12 @@ static void count_in_time(struct patience *patience, bool has_passed,
 }
 
 /* Side probes would pile up at a slow server that takes one request at a time. */
+bool patience_has_sides(const struct patience *patience, const struct check_settings *settings)
+{
+    return settings->prompt_ms > 0 &&
+           !(patience->state == PATIENCE_SLOW && patience_was_late(patience, settings));
+}
+
 uint32_t patience_alone_ms(const struct patience *patience, uint32_t interval_ms)
 {
     return MAX(interval_ms, patience->answer_ms + patience->answer_ms / 2U);
@@ -53,6 +59,8 @@ bool patience_count(struct patience *patience, const struct probe_result *result
                     const struct check_settings *settings)
 {
     bool is_answer = !result->is_timeout && result->errno_value == 0;
+    bool has_hung = result->is_timeout && result->waited_ms >= settings->timeout_ms;
+    bool is_spared = !patience_has_sides(patience, settings);
 
     assert(result->decision == PROBE_PASSED || result->decision == PROBE_FAILED);
     if (settings->prompt_ms == 0) {
@@ -63,9 +71,11 @@ bool patience_count(struct patience *patience, const struct probe_result *result
     } else if (!patience->has_missed) {
         count_miss(patience, settings);
     }
+    if (has_hung && is_spared) {
+        return false; /* It may still be working off the side probes that found it slow. */
+    }
     patience->answer_ms = is_answer ? (uint16_t)MIN(result->waited_ms, UINT16_MAX) : 0;
-    return patience->state == PATIENCE_SLOW && result->is_timeout &&
-           result->waited_ms >= settings->timeout_ms;
+    return patience->state == PATIENCE_SLOW && has_hung;
 }
 
 bool patience_was_late(const struct patience *patience, const struct check_settings *settings)
@@ -88,6 +98,9 @@ uint32_t patience_gap_ms(const struct patience *patience, const struct probe_cou
 
 unsigned patience_load(const struct check_settings *settings)
 {
+    if (!settings->has_default_interval) {
+        return 0;
+    }
     return settings->type == CHECK_HTTPS ? HTTPS_LOAD : 1;
 }
 

@@ -7,8 +7,9 @@
  *     PATIENCE_PROMPT --- n_failures misses in a row --> PATIENCE_SLOW
  *                     <-- n_successes passes in time ---
  *
- * A slow target goes offline when a probe has waited for all of TIMEOUT_MS. Without PROMPT_MS no target
- * is ever slow. */
+ * A slow target goes offline when a probe has waited for all of TIMEOUT_MS. But one that has answered
+ * late gets no side probes, and its failures are counted as always. Without PROMPT_MS no target is ever
+ * slow. */
 #ifndef LBSTATE_TRAFFIC_PATIENCE_H
 #define LBSTATE_TRAFFIC_PATIENCE_H
 
@@ -22,9 +23,12 @@ struct patience {
 
     /* Private. */
     bool has_missed;    /* The waiting probe is counted already. */
-    uint16_t answer_ms; /* That the last probe took. 0: it got no answer. */
+    uint16_t answer_ms; /* That the last answer took. 0: a probe has failed since. */
     uint32_t n_against; /* Probes in a row that contradict the state. */
 };
+
+/* False: no side probes are sent. */
+bool patience_has_sides(const struct patience *patience, const struct check_settings *settings);
 
 /* Returns how long a probe waits alone, before its first side probe. INTERVAL_MS is that in effect. */
 uint32_t patience_alone_ms(const struct patience *patience, uint32_t interval_ms);
@@ -41,7 +45,7 @@ void patience_begin(struct patience *patience);
 bool patience_count(struct patience *patience, const struct probe_result *result,
                     const struct check_settings *settings);
 
-/* True: the last probe was answered, but not in time. */
+/* True: the last answer didn't come in time. */
 bool patience_was_late(const struct patience *patience, const struct check_settings *settings);
 
 /* Returns the gap before the next probe of a target with COUNT. INTERVAL_MS is that in effect. */

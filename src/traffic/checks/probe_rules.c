@@ -136,6 +136,14 @@ enum probe_cause probe_cause_parse(const char *name)
     return CAUSE_NONE;
 }
 
+enum probe_cause probe_cause_of_old_reason(const char *reason)
+{
+    if (strstr(reason, "The host doesn't answer") != NULL) {
+        return CAUSE_DEAD_HOST;
+    }
+    return strstr(reason, "only from the listen address") != NULL ? CAUSE_SOURCE : CAUSE_NONE;
+}
+
 /* Returns what CAUSE says of the listen address and the node's link. */
 static enum probe_cause get_blame(enum probe_cause cause)
 {

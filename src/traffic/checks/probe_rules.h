@@ -97,6 +97,10 @@ enum probe_cause probe_result_cause(const struct probe_result *result);
 const char *probe_cause_name(enum probe_cause cause);
 enum probe_cause probe_cause_parse(const char *name);
 
+/* Release 0.3.0 stores no code. Returns the cause that its REASON shows, of those that a new holder acts
+ * on, and else CAUSE_NONE. */
+enum probe_cause probe_cause_of_old_reason(const char *reason);
+
 static inline bool probe_cause_has_advice(enum probe_cause cause)
 {
     return cause >= CAUSE_DETOUR;

@@ -387,7 +387,7 @@ static void plan_side(struct probe *probe, uint64_t turn_ms)
 {
     uint64_t now_ms = uv_now(probe->prober->loop);
 
-    if (probe->subject.key.settings->prompt_ms > 0) {
+    if (patience_has_sides(&probe->patience, probe->subject.key.settings)) {
         wake_after(probe, turn_ms > now_ms ? turn_ms - now_ms : 1, on_side_turn);
     }
 }

@@ -604,10 +604,11 @@ static void read_health(struct catalog_record *record, const struct lbstate_heal
     next = (char *)(stored->drained + health->n_drained);
     for (size_t i = 0; i < health->n_targets; i++) {
         const struct lbstate_health_target *target = &health->targets[i];
+        enum probe_cause cause = probe_cause_parse(target->cause);
 
-        stored->targets[i] =
-            (struct stored_target){read_check(target), (uint8_t)probe_cause_parse(target->cause),
-                                   target->since, append_text(&next, target->reason)};
+        cause = cause != CAUSE_NONE ? cause : probe_cause_of_old_reason(target->reason);
+        stored->targets[i] = (struct stored_target){
+            read_check(target), (uint8_t)cause, target->since, append_text(&next, target->reason)};
     }
     for (size_t i = 0; i < health->n_drained; i++) {
         stored->drained[i] = append_text(&next, health->drained[i]);

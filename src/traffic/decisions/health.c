@@ -378,8 +378,7 @@ void health_start_probes(struct health *health, struct prober *prober)
             .destination = service->is_direct ? &service->address : NULL,
             .doubts_status = health->trust == HEALTH_DOUBTED ||
                              (health->trust == HEALTH_OFFLINE_DOUBTED && is_offline),
-            /* Without a stored cause, the host may be dead, too. */
-            .expects_answer = is_offline && (cause == CAUSE_DEAD_HOST || cause == CAUSE_NONE),
+            .expects_answer = is_offline && cause == CAUSE_DEAD_HOST,
             .on_status = on_status,
             .on_outcome = on_outcome,
         };

@@ -235,6 +235,20 @@ static bool name_suspect(struct host_path_vip *entry, uint64_t now_us,
     return false;
 }
 
+/* IS_FOUND: OBSTACLE is set. It stays unless a doubted target is worse. Returns true if it is set now. */
+static bool name_doubted(const struct host_path_vip *entry, bool is_found,
+                         struct obstacle *obstacle)
+{
+    struct obstacle doubted;
+
+    if (obstacles_name_doubted(get_service(entry), entry->vip->vips->reports_causes, &doubted) &&
+        (!is_found || doubted.severity > obstacle->severity)) {
+        *obstacle = doubted;
+        return true;
+    }
+    return is_found;
+}
+
 /* An earlier loss counts while its cause may still be there. */
 static bool recall_loss(const struct host_path *host_path, struct host_path_vip *entry,
                         const struct obstacle_scene *scene, uint64_t now_us,
@@ -297,7 +311,7 @@ static void examine(struct host_path *host_path, struct host_path_vip *entry)
             is_found |= name_suspect(entry, now_us, &obstacle);
         }
         waits = is_found;
-        is_found = is_found || obstacles_name_doubted(scene.service, &obstacle);
+        is_found = name_doubted(entry, is_found, &obstacle);
     }
     if (is_found) {
         findings_set(findings, of, FINDING_PASSAGE, obstacle.severity, obstacle.cause,

@@ -505,12 +505,13 @@ bool obstacles_name_suspect(const struct service *service, const struct suspect 
 
 /* Returns how much the doubt about TARGET matters. 0: not at all, or it is listed as offline. Unless the checks can be trusted, a
  * target may serve clients that fails its probes; the traces name one that doesn't. */
-static unsigned weigh_doubt(const struct service *service, const struct target *target)
+static unsigned weigh_doubt(const struct service *service, const struct target *target,
+                            bool lists_slow)
 {
     enum check_doubt doubt = service_target_doubt(service, target);
 
     if (doubt == DOUBT_NONE || !service_target_is_usable(service, target) ||
-        (target->is_diverted && service_check_of(service, target)->is_too_slow)) {
+        (lists_slow && target->is_diverted && service_check_of(service, target)->is_too_slow)) {
         return 0;
     }
     if (doubt == DOUBT_SLOW || target->is_diverted) {
@@ -544,7 +545,8 @@ static void blame_doubted(const struct service *service, const struct target *ta
                 : "Check that it is up, and listens on that port");
 }
 
-bool obstacles_name_doubted(const struct service *service, struct obstacle *ret_obstacle)
+bool obstacles_name_doubted(const struct service *service, bool lists_slow,
+                            struct obstacle *ret_obstacle)
 {
     const struct target *worst = NULL;
     unsigned worst_weight = 0;
@@ -553,7 +555,7 @@ bool obstacles_name_doubted(const struct service *service, struct obstacle *ret_
         const struct service_port in_use = service_port_in_use(service, &service->ports[i]);
 
         for (size_t k = 0; k < in_use.n_targets; k++) {
-            unsigned weight = weigh_doubt(service, &in_use.targets[k]);
+            unsigned weight = weigh_doubt(service, &in_use.targets[k], lists_slow);
 
             if (weight > worst_weight) {
                 worst = &in_use.targets[k];

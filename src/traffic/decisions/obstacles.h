@@ -48,7 +48,9 @@ bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
 bool obstacles_name_suspect(const struct service *service, const struct suspect *suspect,
                             struct obstacle *ret_obstacle);
 
-/* Names the worst of the targets that are in use and have a doubt. False: there is none. */
-bool obstacles_name_doubted(const struct service *service, struct obstacle *ret_obstacle);
+/* Names the worst of the targets that are in use and have a doubt. False: there is none. LISTS_SLOW:
+ * the stored health has the targets that are too slow as offline, so they need no finding. */
+bool obstacles_name_doubted(const struct service *service, bool lists_slow,
+                            struct obstacle *ret_obstacle);
 
 #endif

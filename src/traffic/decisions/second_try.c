@@ -9,7 +9,6 @@
 #include "traffic/kernel/direct.h"
 #include "traffic/kernel/doubts.h"
 #include "traffic/kernel/nfnetlink.h"
-#include "traffic/net/diversion.h"
 
 #include <assert.h>
 #include <netinet/in.h>
@@ -18,12 +17,21 @@
 #define TICK_MS 100
 #define REST_MS 500 /* After a verdict or a pass, before the target's next probe. */
 
-#define STARTS_MAX  64  /* Probes in a tick. */
-#define RUNNING_MAX 256 /* Targets that have a verdict get only half of them. */
+/* Each lane has its own limits, so that neither starves the other. */
+#define ASKED_STARTS_MAX  48 /* Probes in a tick. */
+#define JUDGED_STARTS_MAX 16
+#define RUNNING_MAX       160
 
 /* A verdict has so many other targets of its port probed. So the next SYN of a lone client meets no
  * further dead one, or gets its refusal if all are dead. */
 #define SIBLINGS_MAX 8
+
+/* Suspicions that wait for their probes. */
+struct lane {
+    struct queue waiting;
+    unsigned n_started; /* In this tick. */
+    unsigned n_running;
+};
 
 struct suspicion {
     struct vip *vip;
@@ -44,14 +52,20 @@ struct second_try {
     uv_timer_t timer;
     bool has_failed;
 
-    struct queue asked;   /* These two wait for their probes: without a verdict, */
-    struct queue judged;  /* and with one. */
+    struct lane asked;    /* Without a verdict, */
+    struct lane judged;   /* and with one. */
     struct queue resting; /* In the order of RESTED_MS. */
-    unsigned n_started;   /* In this tick. */
-    unsigned n_running;
 };
 
 static void start_waiting(struct second_try *second_try);
+
+static struct lane *get_lane(const struct suspicion *suspicion)
+{
+    struct second_try *second_try = suspicion->vip->vips->second_try;
+
+    return suspicion_doubt(suspicion->state) == DOUBT_NONE ? &second_try->asked
+                                                           : &second_try->judged;
+}
 
 static void suspect(struct vip *vip, const struct target *target, uint16_t listen_port)
 {
@@ -70,7 +84,7 @@ static void suspect(struct vip *vip, const struct target *target, uint16_t liste
                                     .check = target->check,
                                     .listen_port = listen_port};
     vip->suspicions = suspicion;
-    queue_push(&vip->vips->second_try->asked, &suspicion->link);
+    queue_push(&get_lane(suspicion)->waiting, &suspicion->link);
 }
 
 static void drop(struct suspicion *suspicion)
@@ -83,13 +97,13 @@ static void drop(struct suspicion *suspicion)
     *place = suspicion->next;
     if (suspicion->probe != NULL) {
         probe_once_cancel(suspicion->probe);
-        suspicion->vip->vips->second_try->n_running--;
+        get_lane(suspicion)->n_running--;
     }
     queue_remove(&suspicion->link);
     free(suspicion);
 }
 
-/* False: VIP has no such port at which another target could help. */
+/* False: VIP has no such checked port. */
 static bool find_port(const struct vip *vip, uint16_t listen_port, struct service_port *ret_in_use)
 {
     const struct service *service = vip->health->service;
@@ -100,7 +114,7 @@ static bool find_port(const struct vip *vip, uint16_t listen_port, struct servic
         return false;
     }
     *ret_in_use = service_port_in_use(service, &service->ports[index]);
-    return diversion_helps(service, ret_in_use);
+    return service_port_is_checked(service, ret_in_use);
 }
 
 static bool is_meant(const struct doubt *doubt, const struct target *target)
@@ -118,7 +132,8 @@ static void on_doubt(void *data, const struct doubt *doubt)
     struct vip *vip = vips_find(second_try->vips, &doubt->address);
     struct service_port in_use;
 
-    if (vip == NULL || vip->health == NULL || vip->health->prober == NULL ||
+    if (!suspicion_arises(doubt->waited_ms, 0, doubt->is_direct) || vip == NULL ||
+        vip->health == NULL || vip->health->prober == NULL ||
         !find_port(vip, doubt->port, &in_use)) {
         return;
     }
@@ -170,7 +185,7 @@ static void take_result(struct suspicion *suspicion, enum probe_outcome outcome,
         health_hurry(health, suspicion->check); /* It may just have become slower than usual. */
     }
     suspicion->rested_ms = uv_now(second_try->timer.loop) + REST_MS;
-    queue_push(suspicion->state == SUSPICION_ASKED_AGAIN ? &second_try->asked
+    queue_push(suspicion->state == SUSPICION_ASKED_AGAIN ? &second_try->asked.waiting
                                                          : &second_try->resting,
                &suspicion->link);
 }
@@ -181,7 +196,7 @@ static void on_probed(void *data, enum probe_outcome outcome, struct probe_reaso
     struct second_try *second_try = suspicion->vip->vips->second_try;
 
     suspicion->probe = NULL;
-    second_try->n_running--;
+    get_lane(suspicion)->n_running--;
     take_result(suspicion, outcome, reason.cause);
     start_waiting(second_try);
 }
@@ -194,7 +209,7 @@ static uint16_t choose_port(const struct service *service, const struct service_
     return check->first != check->last && checked != 0 ? checked : check->first;
 }
 
-static void start_probe(struct second_try *second_try, struct suspicion *suspicion)
+static void start_probe(struct lane *lane, struct suspicion *suspicion)
 {
     const struct health *health = suspicion->vip->health;
     const struct service *service = health->service;
@@ -213,27 +228,27 @@ static void start_probe(struct second_try *second_try, struct suspicion *suspici
     };
     struct error error;
 
-    second_try->n_started++;
+    lane->n_started++;
     if (probe_once_start(health->prober, &options, &suspicion->probe, &error) == ERROR_NONE) {
-        second_try->n_running++;
+        lane->n_running++;
     } else {
         /* The check's own probes log a lack of memory. */
         take_result(suspicion, PROBE_UNKNOWN, CAUSE_NONE);
     }
 }
 
-static void start_some(struct second_try *second_try, struct queue *queue, unsigned running_max)
+static void start_some(struct lane *lane, unsigned starts_max)
 {
-    while (!queue_empty(queue) && second_try->n_started < STARTS_MAX &&
-           second_try->n_running < running_max) {
-        start_probe(second_try, queue_object(queue_pop(queue), struct suspicion, link));
+    while (!queue_empty(&lane->waiting) && lane->n_started < starts_max &&
+           lane->n_running < RUNNING_MAX) {
+        start_probe(lane, queue_object(queue_pop(&lane->waiting), struct suspicion, link));
     }
 }
 
 static void start_waiting(struct second_try *second_try)
 {
-    start_some(second_try, &second_try->asked, RUNNING_MAX);
-    start_some(second_try, &second_try->judged, RUNNING_MAX / 2);
+    start_some(&second_try->asked, ASKED_STARTS_MAX);
+    start_some(&second_try->judged, JUDGED_STARTS_MAX);
 }
 
 static void end_rests(struct second_try *second_try)
@@ -248,7 +263,7 @@ static void end_rests(struct second_try *second_try)
             drop(first);
         } else {
             queue_remove(&first->link);
-            queue_push(&second_try->judged, &first->link);
+            queue_push(&second_try->judged.waiting, &first->link);
         }
     }
 }
@@ -276,7 +291,7 @@ static void on_tick(uv_timer_t *timer)
 {
     struct second_try *second_try = timer->data;
 
-    second_try->n_started = 0;
+    second_try->asked.n_started = second_try->judged.n_started = 0;
     end_rests(second_try);
     if (vips_attract(second_try->vips)) {
         read_doubts(second_try);
@@ -322,8 +337,8 @@ int second_try_open(struct vips *vips, struct second_try **ret_second_try, struc
         return (int)error->code;
     }
     second_try->vips = vips;
-    queue_init(&second_try->asked);
-    queue_init(&second_try->judged);
+    queue_init(&second_try->asked.waiting);
+    queue_init(&second_try->judged.waiting);
     queue_init(&second_try->resting);
     uv_timer_init(vips->loop, &second_try->timer);
     second_try->timer.data = second_try;
@@ -340,7 +355,7 @@ static void on_closed(uv_handle_t *handle)
 void second_try_close(struct second_try *second_try)
 {
     if (second_try != NULL) {
-        assert(second_try->n_running == 0 && queue_empty(&second_try->asked));
+        assert(second_try->asked.n_running + second_try->judged.n_running == 0);
         nfnetlink_close(second_try->socket);
         uv_close((uv_handle_t *)&second_try->timer, on_closed);
     }

@@ -36,13 +36,16 @@ static void on_status(struct probe_subscriber *subscriber, enum check_status sta
 }
 
 /* The holder withdraws its finding at its first probe that passes. A standby probe needs several
- * passes, which span more time. */
+ * passes, which span more time. The holder may have stretched a default interval to its maximum. */
 static struct check_settings settings_of(const struct service *service,
                                          const struct service_check *check)
 {
     struct check_settings settings = service->settings[check->settings];
     uint32_t connect_ms = probe_connect_ms(&settings);
 
+    if (settings.has_default_interval) {
+        settings.interval_ms = CHECK_OVN_INTERVAL_MS;
+    }
     settings.n_successes = 3 + (MIN(connect_ms, HOLDER_DELAY_MS) - 1) / settings.interval_ms;
     settings.n_failures = 1;
     settings.prompt_ms = 0; /* It would shorten the gaps between the passes. */

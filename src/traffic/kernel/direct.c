@@ -3,6 +3,7 @@
 #include "base/fnv.h"
 #include "traffic/kernel/nat.h"
 #include "traffic/kernel/slots.h"
+#include "traffic/net/diversion.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -236,6 +237,9 @@ void direct_add_elements(const struct service *service, bool is_held, struct ele
                 add_pools(service, &port, slots_per_target * port.n_targets, scratch, out);
 
             nat_add_range(service, &port, pool, true, out);
+            if (diversion_helps(service, &port)) {
+                add(service, (struct element){.set = SET_DIRECT_RETRIED, .port = port.first}, out);
+            }
         }
     }
     free(scratch);

@@ -75,7 +75,7 @@ static const char flow_chains[] =
     "    jump choose_$\n"
     "   " UPDATE("opening") "\n"
     "    jump count_$\n"
-    "    " WAY " != @proven_$ add @doubted_$ { " WAY " }\n"
+    "    " WAY " != @proven_$ $ daddr . tcp dport @retried_$ add @doubted_$ { " WAY " }\n"
     "    goto send_$\n"
     "}\n"
 

@@ -50,6 +50,7 @@ enum set_id {
     SET_DIRECT_SPARES,  /* A pool, to the one for the flows of its empty slots. */
     SET_DIRECT_HOSTS,   /* A target, to its address, */
     SET_DIRECT_DEVICES, /* and to the index of its interface, in SLOT. */
+    SET_DIRECT_RETRIED, /* Of a range, only the first port. */
     SET_DIRECT_OWN,     /* Targets on this node. */
     SET_DIRECT_AWAY,    /* Targets on no link of this node. */
 
