@@ -16,6 +16,7 @@ struct port_sets {
     uint64_t online[PORT_WORDS];
     uint64_t offline[PORT_WORDS];
     uint64_t other_role[PORT_WORDS]; /* These are offline, too. */
+    uint64_t slow[PORT_WORDS];       /* So are these, but they serve when no better one is left. */
 };
 
 static bool has_port(const uint64_t set[PORT_WORDS], unsigned port)
@@ -52,6 +53,9 @@ static void add_health(struct port_sets *sets, const struct traffic_health *heal
             ip_compare(&ip, &wanted) == 0) {
             add_ports(target->status == HEALTH_ONLINE ? sets->online : sets->offline,
                       (uint16_t)target->port, (uint16_t)target->last_port);
+            if (target->cause != NULL && strcmp(target->cause, "slow") == 0) {
+                add_ports(sets->slow, (uint16_t)target->port, (uint16_t)target->last_port);
+            }
             if (target->other_role) {
                 add_ports(sets->other_role, (uint16_t)target->port, (uint16_t)target->last_port);
             }
@@ -241,7 +245,7 @@ static bool next_port(struct port_cursor *cursor)
     return true;
 }
 
-/* Adds the listen ports of PORT whose target on BACKEND isn't offline to OPEN. Returns true if
+/* Adds the listen ports of PORT whose target on BACKEND is usable to OPEN. Returns true if
  * that is all of them. Notes in CLOSED why the others aren't open. */
 static bool add_open_ports(uint64_t open[PORT_WORDS], const struct network_load_balancer_port *port,
                            const struct network_load_balancer_backend *backend,
@@ -257,7 +261,7 @@ static bool add_open_ports(uint64_t open[PORT_WORDS], const struct network_load_
     add_health(&sets, health, backend->target_address, port->protocol, own);
     while (next_port(&listen)) {
         next_port(&target); /* A single target port stays for all listen ports. */
-        if (!has_port(sets.offline, target.port)) {
+        if (!has_port(sets.offline, target.port) || has_port(sets.slow, target.port)) {
             add_ports(open, (uint16_t)listen.port, (uint16_t)listen.port);
         } else if (has_port(sets.other_role, target.port)) {
             closed->has_other_role = true;

@@ -30,7 +30,7 @@ MUST_CHECK int load_balancer_health_to_json(struct json_writer *w,
                                             struct error *error);
 
 /* Finds the first listen port whose backends are all offline, in another role, drained or disabled, or
- * that has none. False: there is no such port. */
+ * that has none. A slow backend is usable. False: there is no such port. */
 bool load_balancer_find_closed_port(const struct network_load_balancer *lb,
                                     const struct traffic_health *health,
                                     struct closed_port *ret_port);

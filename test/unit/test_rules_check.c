@@ -282,6 +282,11 @@ static void each_check_of_a_port_has_its_health(void **state)
     assert_true(load_balancer_find_closed_port(&lb, &health, &closed));
     assert_int_equal(closed.number, 5001);
     assert_true(closed.has_other_role && !closed.has_offline);
+    targets[1].other_role = false;
+    targets[1].cause = "slow";
+    assert_false(load_balancer_find_closed_port(&lb, &health, &closed));
+    targets[1].cause = "timeout";
+    assert_true(load_balancer_find_closed_port(&lb, &health, &closed));
     set("tcp.5001.healthcheck", "false");
     assert_false(load_balancer_find_closed_port(&lb, &health, &closed));
 }
