@@ -101,7 +101,7 @@ def test_recipe(site):
         cluster = Cluster(stack, site)
         starts = {host: len(host.log("patroni").read_text()) for host in (b1, b2)}
         address = apply(site, recipe("PostgreSQL: the primary and the replicas"))
-        primary, replica = ("online", "other role"), ("other role", "online")
+        primary, replica = ("online", "other role", "online"), ("other role", "online", "online")
 
         print("Healthy")
         await_roles(site, address, *primary, *replica)
@@ -119,17 +119,14 @@ def test_recipe(site):
         cluster.await_servers(address, REPLICAS, b1)
         await_status(site, 0)
 
-        print("A third server, and the port that doc/recipes.md suggests for all")
+        print("A third server")
         lb = f"networks/lan/load-balancers/{address}"
         names = ["db1", "db2", "db3"]
         site.write("PATCH", lb, {
-            "config": {f"tcp.{ALL}.healthcheck.http_path": "/health",
-                       f"tcp.{ALL}.healthcheck.role": "false"},
             "backends": [{"name": name, "target_address": host.ipv4, "target_port": "5432"}
                          for name, host in zip(names, site.backends)],
             "ports": [{"protocol": "tcp", "listen_port": str(port), "target_backend": names}
                       for port in (PRIMARY, REPLICAS, ALL)]})
-        primary, replica = (*primary, "online"), (*replica, "online")
         await_roles(site, address, *replica, *primary, *replica)
         await_status(site, 0)
 
@@ -138,7 +135,7 @@ def test_recipe(site):
         with contextlib.suppress(Failure):  # The server ends this connection, too.
             cluster.query(b3.ipv4, 5432,
                           f"COPY (SELECT) TO PROGRAM '{PROGRAMS}/pg_ctl stop -W -D .'")
-        await_roles(site, address, *replica, *primary, "other role", "other role", "answer")
+        await_roles(site, address, *replica, *primary, "other role", "other role", "refused")
         await_status(site, 1)
         cluster.kill(b3)
         await_roles(site, address, *replica, *primary, *["refused"] * 3)
@@ -148,7 +145,7 @@ def test_recipe(site):
 
         print("The primary's Patroni is frozen, and its PostgreSQL still takes writes")
         with frozen(patroni_pid(b2)):
-            await_roles(site, address, *primary, *["timeout"] * 3, *["refused"] * 3)
+            await_roles(site, address, *primary, "timeout", "timeout", "online", *["refused"] * 3)
             assert cluster.query(b2.ipv4, 5432, "SELECT pg_is_in_recovery()") == "f"
             cluster.await_servers(address, PRIMARY, b1)
             cluster.query(address, PRIMARY, "CREATE TABLE t ()")

@@ -108,7 +108,8 @@ def test_postgresql(site):
                 "SELECT current_setting('cluster_name'), pg_is_in_recovery()"), expected, n=6)
         await_server(5000, "b1|f")
         await_server(5001, "b2|t")
-        await_roles(site, address, "online", "other role", "other role", "online")
+        await_roles(site, address, "online", "other role", "online",
+                    "other role", "online", "online")
         expect_clean_status(site)
 
         # The former primary goes on running, because its manager hangs.
@@ -118,7 +119,8 @@ def test_postgresql(site):
             second.update_role("SELECT NOT pg_promote()")
             expect_reset(session)
             await_server(5000, "b2|f")
-            await_roles(site, address, "timeout", "timeout", "online", "other role")
+            await_roles(site, address, "timeout", "timeout", "online",
+                        "online", "other role", "online")
             assert "tcp/5001 has no usable backend" in wait_for("a problem", lambda: (
                 text := site.node.lbctl("status")).count("no usable backend") == 1 and text)
 
