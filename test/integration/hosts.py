@@ -91,8 +91,16 @@ def report(server, address, targets=(), drained=(), record_revision=None):
 
 
 @contextlib.contextmanager
-def interrupted(server, before_transaction):
-    """Yields a socket that leads to SERVER. BEFORE_TRANSACTION gets the number of each, from 1."""
+def interrupted(server, before_transaction=None, answers=()):
+    """Yields a socket that leads to SERVER. BEFORE_TRANSACTION gets the number of each, from 1.
+    ANSWERS maps parts of request lines to the answer, or to the status of a refusal."""
+    def respond(answer):
+        status = answer if isinstance(answer, int) else 200
+        body = json.dumps({"type": "sync", "status_code": 200, "metadata": answer} if status == 200
+                          else {"type": "error", "error_code": status, "error": "Refused"})
+        return (f"HTTP/1.1 {status} X\r\nContent-Type: application/json\r\n"
+                f"Content-Length: {len(body)}\r\n\r\n{body}").encode()
+
     count = []
 
     class Handler(socketserver.BaseRequestHandler):
@@ -104,7 +112,11 @@ def interrupted(server, before_transaction):
                     if data.startswith(b"POST /2.0/transactions"):
                         count.append(None)
                         before_transaction(len(count))
-                    others[ready].sendall(data)
+                    line = data.partition(b"\r\n")[0] if ready is self.request else b""
+                    if parts := [part for part in answers if part.encode() in line]:
+                        ready.sendall(respond(answers[parts[0]]))
+                    else:
+                        others[ready].sendall(data)
 
     with tempfile.TemporaryDirectory(dir="/tmp") as folder:
         with socketserver.ThreadingUnixStreamServer(f"{folder}/socket", Handler) as proxy:
@@ -249,6 +261,7 @@ def test_large_changes_take_several_transactions(server):
                   "Host 10.10.10.4 is drained\n")
     assert "tcp:80 and 995 more. New clients are refused" in errors, errors
     assert "doesn't carry the traffic of ovn0 198.19.0.1, " in errors, errors
+    equal(lbctl(server, "host list -f csv -c s")[0], "drain\n")
 
     # These exceed the size of a body, and those the size of what a transaction writes.
     for i in range(3):
@@ -353,6 +366,97 @@ def test_health_is_listed(server, keep_for_test):
     equal(lbctl(server, "lb backend drain lan 203.0.113.7 b"),
           ("", warning.format("lan 203.0.113.7 tcp:80")))
     equal(lbctl(server, "lb backend drain lan 203.0.113.6 b --quiet"), ("", ""))
+
+
+def test_each_live_member_behind_bgp_counts(server):
+    def counted(n):
+        return {"revision": 1 << 40, "read_ms": 1, "next": "",
+                "connections": [["203.0.113.1", H4, n, n]]}
+
+    def offered(n, revision=1 << 40):
+        return {"offer": "standby", "revision": revision,
+                "backends": {"a": {"open_connections": n}}}
+
+    transact(server, [balancer("203.0.113.1", backend("a", H4, state="drain"), backend("b", H5))])
+    old = {"unanswered": "Its lbstated is of release 0.3.0 or older",
+           "remedy": "Upgrade its packages"}
+    busy = {"unanswered": "Its lbstated is starting, stopping or busy", "remedy": "Try again"}
+    dead = {"unanswered": "Its lbstated doesn't answer", "remedy": "See `lbctl status`"}
+    unknown = "draining,unknown\n"
+    with holding(server):
+        report(server, "203.0.113.1", drained=["a"])
+        server.call("PATCH", "/1.0/networks/lan", {"config": {"traffic.announce": "bgp"}})
+        for connections, backends, code, listed in [
+                (counted(0), 503, 0, "drained,0\n"), (dead, 503, 0, unknown),
+                (old, offered(0), 0, unknown), (old, dead, 0, unknown),
+                (503, 503, 4, unknown), (busy, 503, 4, unknown), (old, 503, 4, unknown),
+                (old, offered(2), 4, unknown), (404, offered(0, 1), 4, unknown)]:
+            with interrupted(server, answers={
+                    "/traffic/networks/": {"bgp_members": ["n1", "n2"]},
+                    "/n1/connections/": counted(0), "/n2/connections/": connections,
+                    "/n2/addresses/": backends}) as path:
+                lbctl(server, f"host wait {H4} --timeout {1 if code else LIMIT_S}", code, path)
+                equal(lbctl(server, f"host list {H4} -f csv -c so", path=path)[0], listed)
+
+
+def test_lists_without_a_majority_show_what_the_members_know(server):
+    def listed(line, status):
+        with interrupted(server, answers={
+                "GET /1.0/projects": 503, "/traffic/status": status,
+                "/n2/connections/": {"connections": [["203.0.113.1", H5, 7, 7]]},
+                "/n2/addresses/": {"backends": {"c": {"open_connections": 3}}}}) as path:
+            return lbctl(server, f"{line} --local", path=path)
+
+    transact(server, [balancer("203.0.113.1", backend("a", H4), backend("b", H5),
+                               backend("c", "10.0.0.6", state="drain"),
+                               config={"healthcheck": "true"})])
+    stand_in = {"name": "n2", "online": True, "lease": {"fresh": True}}
+    members = [{"name": "none", "online": False, "stand_in": "n2"}, stand_in]
+    status = {"members": members, "offline_hosts": 1, "offline_targets": 1, "offline": [{
+        "project": "default", "network": "lan", "listen_address": "203.0.113.1",
+        "target": target(H5, "offline")}]}
+    with holding(server):
+        report(server, "203.0.113.1", [target(H4, "online"), target(H5, "online")])
+        equal(listed("lb list lan --problems -f csv -c hH", status),
+              ('n2 (for none),"1 online, 1 offline"\n', ""))
+        equal(listed(f"host list {H5} -f csv -c Ho", status), ("offline,7\n", ""))
+        assert "draining (3 open)" in listed("lb list lan -c b", status)[0]
+        untold = [members[0], {**stand_in, "health_unknown": True}]
+        for partial in {**status, "offline_targets": 101}, {**status, "members": untold}, 403:
+            output, errors = listed(f"host list {H4} -f csv -c H", partial)
+            equal(output, "unknown\n")
+            assert "the health is unknown for lan 203.0.113.1" in errors, errors
+
+
+def test_a_drain_whose_count_cannot_be_read_is_draining(server):
+    transact(server, [balancer("203.0.113.1", backend("a", H4, state="drain"), backend("b", H5))])
+    for answer in 503, "no object":
+        with interrupted(server, answers={"/traffic/networks/": answer}) as path:
+            for line in "status", "lb show lan 203.0.113.1":
+                output = "".join(lbctl(server, line, path=path))
+                assert "draining" in output, output
+
+
+def test_slow_and_unreported_targets_are_usable(server):
+    late = {"healthcheck": "true", "healthcheck.initial": "offline"}
+    pair = backend("a", H4), backend("b", H5)
+    ports = ",".join(str(port) for port in range(1000, 1064))
+    many = [backend(f"m{i}", f"10.0.1.{i}", "") for i in range(1, 18)]
+    transact(server, [
+        balancer("203.0.113.1", *pair, config={"healthcheck": "true"}),
+        *(balancer(f"203.0.113.{i}", *pair, config=late) for i in (2, 3)),
+        balancer("203.0.113.4", backend("a", H4, ""), *many, listen_port=ports, config=late),
+        balancer("198.19.0.1", backend("a", "10.10.10.4"), backend("b", "10.10.10.5"),
+                 network="ovn0", config=late)])
+    equal(lbctl(server, "lb list ovn0 --problems -f csv"), ("", ""))
+    equal(lbctl(server, "lb backend drain ovn0 198.19.0.1 a"), ("", ""))
+    transact(server, [lb_op("delete", "198.19.0.1")])
+    with holding(server):
+        for i in 1, 2:
+            report(server, f"203.0.113.{i}",
+                   [target(H4, "online"), target(H5, "offline", cause="slow")])
+        equal(lbctl(server, f"host drain {H4}")[1], "Warning: No usable backend is left for "
+              "lan 203.0.113.3 tcp:80. New clients are refused there\n")
 
 
 def test_crossed_ports_get_the_right_form(server):

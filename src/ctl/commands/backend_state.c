@@ -117,10 +117,8 @@ int backend_state_of_load_balancer(struct ctl *ctl, json_t **ret_backends,
     rv = get(ctl, NULL, path, &lb, error);
     free(path);
     if (rv == LBSTATE_OK) {
-        rv = drain_progress_read(&reader, json_object_get(lb, "backends"),
-                                 drain_progress_deadline_us(ctl), error);
-    }
-    if (rv == LBSTATE_OK) {
+        drain_progress_read(&reader, NULL, json_object_get(lb, "backends"),
+                            drain_progress_deadline_us(ctl));
         *ret_backends = backend_state_new_marked(lb);
     }
     json_decref(lb);

@@ -58,8 +58,8 @@ static int find_of_backend(struct ctl *ctl, struct mention *ports, struct lbstat
 {
     struct traffic_reader reader = {.ctl = ctl, .collection = "load-balancers"};
     /* The user has just named the project. */
-    const struct inventory_network network = {.project = (char[]){"default"},
-                                              .name = ctl->arguments->words[0]};
+    struct inventory_network network = {.project = (char[]){"default"},
+                                        .name = ctl->arguments->words[0]};
     json_t *traffic = NULL;
     json_t *record = NULL;
     json_t *found = NULL;
@@ -78,6 +78,7 @@ static int find_of_backend(struct ctl *ctl, struct mention *ports, struct lbstat
             .network = &network, .address = ctl->arguments->words[1], .lb = lb, .health = health};
 
         assert(lb != NULL);
+        network.is_served = member_flag(traffic, "served");
         closed_ports_find(ports, &entry, is_among, found);
     }
     lbstate_v2_load_balancer_free(lb);

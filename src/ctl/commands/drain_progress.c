@@ -7,6 +7,7 @@
 #include "ctl/io/text.h"
 #include "ctl/io/xjson.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -77,47 +78,81 @@ static bool has_drain(const json_t *backends)
     return false;
 }
 
-int drain_progress_read(struct traffic_reader *reader, json_t *backends, uint64_t deadline_us,
-                        struct lbstate_error *error)
+void drain_progress_doubt(json_t *backends)
 {
+    for (size_t i = 0; i < json_array_size(backends); i++) {
+        if (member_is(json_array_get(backends, i), "state", "drain")) {
+            xjson_set(json_array_get(backends, i), "draining", json_null());
+        }
+    }
+}
+
+static int add_counts(const struct traffic_reader *reader, const json_t *status, json_t *info,
+                      json_t *backends, struct lbstate_error *error)
+{
+    const char *holder = member_text(json_object_get(info, "holder"), "member");
+    const char *stand_in =
+        traffic_find_stand_in(status, holder, reader->address, traffic_is_stranded(info));
+    json_t *lb;
+    int rv;
+
+    if (stand_in != NULL) {
+        xjson_set(info, "stand_in", json_string(stand_in));
+    } else if (traffic_is_stranded(info)) {
+        return LBSTATE_OK;
+    }
+    lb = xalloc_check(json_pack("{sO}", "backends", backends));
+    rv = backend_figures_add(reader, info, lb, error);
+    json_decref(lb);
+    return rv;
+}
+
+bool drain_progress_read(struct traffic_reader *reader, const json_t *status, json_t *backends,
+                         uint64_t deadline_us)
+{
+    struct lbstate_error error;
     json_t *info = NULL;
     bool needs_counts = false;
-    int rv = has_drain(backends) ? traffic_read_holder(reader, &info, error) : LBSTATE_OK;
+    int rv = has_drain(backends) ? traffic_read_holder(reader, &info, &error) : LBSTATE_OK;
 
+    assert(status == NULL || reader->address != NULL);
     for (size_t i = 0; i < json_array_size(backends); i++) {
         needs_counts |= may_be_draining(json_array_get(backends, i), info, 0);
     }
-    if (needs_counts && !traffic_is_stranded(info) && clock_monotonic_us() < deadline_us) {
-        json_t *lb = xalloc_check(json_pack("{sO}", "backends", backends));
-
-        rv = backend_figures_add(reader, info, lb, error);
-        json_decref(lb);
+    if (needs_counts && clock_monotonic_us() < deadline_us) {
+        rv = add_counts(reader, status, info, backends, &error);
     }
-    drain_progress_mark(backends, info, 0);
+    if (rv == LBSTATE_OK) {
+        drain_progress_mark(backends, info, 0);
+    } else {
+        drain_progress_doubt(backends);
+    }
     json_decref(info);
-    return rv == LBSTATE_REFUSED ? LBSTATE_OK : rv;
+    return rv == LBSTATE_OK;
 }
 
-int drain_progress_read_status(struct ctl *ctl, json_t *status, size_t n,
-                               struct lbstate_error *error)
+void drain_progress_read_status(struct ctl *ctl, json_t *status, size_t n)
 {
     const uint64_t deadline_us = drain_progress_deadline_us(ctl);
     const json_t *items = json_object_get(status, "inactive");
     struct traffic_reader reader = {
         .ctl = ctl, .collection = "load-balancers", .is_own_view = member_flag(status, "own_view")};
-    int rv = LBSTATE_OK;
+    bool can_read = true;
 
-    for (size_t i = 0; rv == LBSTATE_OK && i < n && i < json_array_size(items); i++) {
+    for (size_t i = 0; i < n && i < json_array_size(items); i++) {
         const json_t *item = json_array_get(items, i);
         json_t *backends = xalloc_check(json_pack("[O*]", json_object_get(item, "backend")));
 
         reader.project = member_text(item, "project");
         reader.network = member_text(item, "network");
         reader.address = member_text(item, "listen_address");
-        rv = drain_progress_read(&reader, backends, deadline_us, error);
+        if (can_read) {
+            can_read = drain_progress_read(&reader, status, backends, deadline_us);
+        } else {
+            drain_progress_doubt(backends);
+        }
         json_decref(backends);
     }
-    return rv;
 }
 
 void drain_count_update(const struct ctl *ctl, struct drain_count *count, const char *kind,

@@ -15,15 +15,17 @@ void drain_progress_mark(json_t *backends, const json_t *info, int64_t revision)
 /* Returns until when a command asks holders for counts. Later backends are only "draining". */
 uint64_t drain_progress_deadline_us(const struct ctl *ctl);
 
-/* The same as drain_progress_mark() for BACKENDS of the load balancer of READER, whose holder
- * it asks until DEADLINE_US. A refusal is no error: the record was deleted, or the cluster is too old to
- * have holders. Other errors are those of lbstate_call(). */
-int drain_progress_read(struct traffic_reader *reader, json_t *backends, uint64_t deadline_us,
-                        struct lbstate_error *error);
+/* The same as drain_progress_mark() for BACKENDS of the load balancer of READER, whose holder it asks
+ * until DEADLINE_US; or the stand-in that STATUS names, which may be NULL. The counts only inform, so
+ * there is no error. False: a read has failed, and the backends are "draining" without a count. */
+bool drain_progress_read(struct traffic_reader *reader, const json_t *status, json_t *backends,
+                         uint64_t deadline_us);
 
 /* The same for the first N items of the list "inactive" of STATUS. */
-int drain_progress_read_status(struct ctl *ctl, json_t *status, size_t n,
-                               struct lbstate_error *error);
+void drain_progress_read_status(struct ctl *ctl, json_t *status, size_t n);
+
+/* Makes those of the array BACKENDS that have the state drain "draining" without a count. */
+void drain_progress_doubt(json_t *backends);
 
 /* How often a command that waits asks for the count. */
 #define DRAIN_COUNT_PAUSE_US (2 * 1000 * 1000)

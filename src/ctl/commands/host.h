@@ -21,7 +21,7 @@ struct host_use {
 
     /* Set by host_connections_read(). */
     enum host_count count;
-    int64_t n_open;
+    int64_t n_open;    /* If the count is unknown, the sum of the members that have answered. */
     double per_second; /* Negative: unknown. */
 };
 

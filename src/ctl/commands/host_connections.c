@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/traffic_rpc.h"
 #include "ctl/commands/endpoint.h"
+#include "ctl/commands/offerers.h"
 #include "ctl/commands/record.h"
 #include "ctl/commands/traffic_read.h"
 #include "ctl/io/xjson.h"
@@ -25,6 +26,8 @@ struct sample {
     int64_t read_ms; /* Of the first page; 0: there was none. */
     int64_t revision;
     char silence[256]; /* Why the member hasn't answered; "": it has. */
+    bool is_old;       /* It doesn't know the question. */
+    bool is_busy;      /* It may well run, and answer later. */
 };
 
 struct member {
@@ -39,6 +42,8 @@ struct survey {
     json_t *projects;       /* Its keys are those of the uses. */
     bool asks_each_project; /* Else it asks for all at once. */
     json_t *names;          /* Its keys are the members to ask. */
+    bool lacks_count;       /* Of some member. */
+    bool lacks_rate;
 };
 
 static void close_sample(struct sample *sample)
@@ -47,12 +52,19 @@ static void close_sample(struct sample *sample)
     free(sample->n_total);
 }
 
+/* Returns the member that has ENTRY on its link; NULL: none. ENTRY has a holder. */
+static const char *find_server(const struct inventory_entry *entry)
+{
+    return entry->stand_in != NULL || entry->holder->stranded ? entry->stand_in
+                                                              : entry->holder->member;
+}
+
 /* Behind BGP, each member that offers an address may have clients. */
 static bool is_counted_by(const struct inventory_entry *entry, const char *member)
 {
     return entry->holder != NULL &&
            (entry->network->is_bgp ||
-            (!entry->holder->stranded && strcmp(entry->holder->member, member) == 0));
+            (find_server(entry) != NULL && strcmp(find_server(entry), member) == 0));
 }
 
 static void take_page(const struct survey *survey, const json_t *page, struct sample *sample)
@@ -76,6 +88,7 @@ static void take_page(const struct survey *survey, const json_t *page, struct sa
             !endpoint_parse_address(texts[0], &listen) ||
             !endpoint_parse_address(texts[1], &host)) {
             snprintf(sample->silence, sizeof sample->silence, "Its answer is malformed");
+            sample->is_busy = true;
             return;
         }
         use = host_find_served(survey->uses, &host, &listen);
@@ -119,6 +132,10 @@ static int add_pages(const struct survey *survey, const char *member, const char
         rv = get_page(survey->ctl, member, project, first, &page, error);
         client_copy_text(sample->silence, sizeof sample->silence, member_text(page, "unanswered"));
         client_copy_text(first, sizeof first, member_text(page, "next"));
+        sample->is_old =
+            member_is(page, "remedy", "Upgrade its packages") ||
+            member_is(page, "unanswered", "Its lbtrafficd is too old for this question");
+        sample->is_busy = !sample->is_old && traffic_is_busy(page);
         take_page(survey, page, sample);
         json_decref(page);
     }
@@ -144,8 +161,10 @@ static int take_sample(struct survey *survey, const char *member, struct sample 
         rv = add_pages(survey, member, json_object_iter_key(i), ret_sample, error);
     }
     if (rv == LBSTATE_REFUSED || rv == LBSTATE_TIMEOUT) {
+        ret_sample->is_old = rv == LBSTATE_REFUSED && error->http_status == 404;
+        ret_sample->is_busy = rv == LBSTATE_REFUSED && !ret_sample->is_old;
         client_copy_text(ret_sample->silence, sizeof ret_sample->silence,
-                         error->http_status == 404
+                         ret_sample->is_old
                              ? "The lbstated that lbctl uses is of release 0.3.0 or older"
                              : error->message);
         return LBSTATE_OK;
@@ -191,12 +210,57 @@ static int find_members(struct survey *survey, struct lbstate_error *error)
         xjson_set(survey->projects, entry->network->project, json_null());
         if (entry->network->is_bgp) {
             routed = entry;
-        } else if (!entry->holder->stranded) {
-            xjson_set(survey->names, entry->holder->member, json_null());
+        } else if (find_server(entry) != NULL) {
+            xjson_set(survey->names, find_server(entry), json_null());
         }
     }
     survey->asks_each_project = json_object_size(survey->projects) == 1;
     return routed != NULL ? add_bgp_members(survey, routed, error) : LBSTATE_OK;
+}
+
+/* ANSWER is that of the RPC `backends` for the load balancer of USE. */
+static bool may_have_clients(const struct host_use *use, const json_t *answer)
+{
+    const struct lbstate_load_balancer *lb = use->entry->lb;
+    const json_t *backends = json_object_get(answer, "backends");
+    bool may_have = member_integer(answer, "revision") < use->entry->states_revision;
+
+    for (size_t i = 0; i < lb->n_backends; i++) {
+        may_have |=
+            host_has_backend(&use->host, &lb->backends[i]) &&
+            member_integer(json_object_get(backends, lb->backends[i].name), "open_connections") > 0;
+    }
+    return may_have && offerers_has_offer(answer);
+}
+
+/* Asks MEMBER with the RPC `backends`, until it must be awaited or is silent. */
+static int ask_old(const struct survey *survey, struct member *member, struct lbstate_error *error)
+{
+    struct sample *sample = &member->first;
+    int rv = LBSTATE_OK;
+
+    sample->silence[0] = '\0';
+    for (size_t i = 0;
+         rv == LBSTATE_OK && !sample->is_busy && sample->silence[0] == '\0' && i < survey->uses->n;
+         i++) {
+        const struct host_use *use = &survey->uses->all[i];
+        const struct traffic_reader reader = {.ctl = survey->ctl, .address = use->entry->address};
+        struct traffic_question question = {.member = member->name};
+
+        if (!use->entry->network->is_bgp || use->entry->lb == NULL) {
+            continue;
+        }
+        rv = traffic_ask(&reader, &question, RPC_BACKENDS, ANSWER_WAIT_MS, error);
+        rv = rv != LBSTATE_OK ? rv : traffic_await(&reader, &question, 1, error);
+        sample->is_busy =
+            traffic_is_busy(question.answer) || may_have_clients(use, question.answer);
+        if (!traffic_lacks_address(question.answer)) {
+            client_copy_text(sample->silence, sizeof sample->silence,
+                             member_text(question.answer, "unanswered"));
+        }
+        json_decref(question.answer);
+    }
+    return rv;
 }
 
 static int add_open(struct survey *survey, struct member *member,
@@ -205,11 +269,16 @@ static int add_open(struct survey *survey, struct member *member,
     const struct sample *sample = &member->first;
     int rv = take_sample(survey, member->name, &member->first, error);
 
+    if (rv == LBSTATE_OK && sample->is_old && connections->asks_old) {
+        rv = ask_old(survey, member, error);
+    }
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    if (sample->silence[0] != '\0') {
-        if (mention_add(&connections->silent)) {
+    connections->is_awaited |= sample->is_busy;
+    if (sample->is_old || sample->silence[0] != '\0') {
+        survey->lacks_count = true;
+        if (sample->silence[0] != '\0' && mention_add(&connections->silent)) {
             buffer_printf(&connections->silent.text, "%s (%s)", traffic_member_name(member->name),
                           sample->silence);
         }
@@ -236,6 +305,7 @@ static int add_rates(struct survey *survey, struct member *member, struct lbstat
     const bool has_answer = rv == LBSTATE_OK && second.silence[0] == '\0';
 
     member->needs_rate = has_answer && span_ms == 0;
+    survey->lacks_rate |= !has_answer || span_ms < 0;
     for (size_t i = 0; has_answer && span_ms > 0 && i < survey->uses->n; i++) {
         struct host_use *use = &survey->uses->all[i];
         /* A counter begins anew if its backend was removed meanwhile. */
@@ -268,6 +338,19 @@ static int measure_rates(struct survey *survey, struct member *members, size_t n
     return rv;
 }
 
+/* Behind BGP, a sum needs the figures of all members. */
+static void doubt_sums(const struct survey *survey)
+{
+    for (size_t i = 0; i < survey->uses->n; i++) {
+        struct host_use *use = &survey->uses->all[i];
+
+        if (use->entry->network->is_bgp && use->count == HOST_COUNT_KNOWN) {
+            use->count = survey->lacks_count ? HOST_COUNT_UNKNOWN : HOST_COUNT_KNOWN;
+            use->per_second = survey->lacks_count || survey->lacks_rate ? -1 : use->per_second;
+        }
+    }
+}
+
 int host_connections_read(struct ctl *ctl, const struct host_uses *uses,
                           struct host_connections *connections, struct lbstate_error *error)
 {
@@ -287,8 +370,10 @@ int host_connections_read(struct ctl *ctl, const struct host_uses *uses,
     }
     rv = rv != LBSTATE_OK ? rv : measure_rates(&survey, members, n_members, error);
     for (size_t i = 0; i < n_members; i++) {
+        survey.lacks_rate |= members[i].needs_rate;
         close_sample(&members[i].first);
     }
+    doubt_sums(&survey);
     free(members);
     json_decref(survey.names);
     json_decref(survey.projects);

@@ -7,10 +7,13 @@
 #include "ctl/commands/mention.h"
 
 struct host_connections {
-    bool wants_rates; /* Set by the caller. It takes a second. */
+    /* Set by the caller. */
+    bool wants_rates; /* It takes a second. */
+    bool asks_old;    /* A member of release 0.3.0 is asked for each load balancer behind BGP. */
 
     int64_t revision;      /* The oldest among the members that have answered; else INT64_MAX. */
     struct mention silent; /* The other members, with the causes. The caller closes it. */
+    bool is_awaited; /* One has refused for now; or an old one has connections or old records. */
 };
 
 /* Sets the counts of USES. A member that doesn't answer, or is of release 0.3.0, is no error. Errors

@@ -2,6 +2,7 @@
 #include "ctl/commands/endpoint.h"
 #include "ctl/commands/host_connections.h"
 #include "ctl/commands/list.h"
+#include "ctl/commands/own_view.h"
 #include "ctl/commands/record.h"
 #include "ctl/commands/stored_health.h"
 #include "ctl/io/xjson.h"
@@ -36,7 +37,8 @@ static void add_backends(json_t *record, const struct host_use *use)
         state = stored_health_state(use->entry, backend);
         health = stored_health_of(use->entry, backend);
         /* The holder's report says nothing of the other members that offer the address. */
-        if (use->entry->network->is_bgp && use->n_open > 0 && strcmp(state, "drained") == 0) {
+        if (use->entry->network->is_bgp && (use->n_open > 0 || use->count == HOST_COUNT_UNKNOWN) &&
+            strcmp(state, "drained") == 0) {
             state = "draining";
         }
         list_count_word(json_object_get(record, "states"), state);
@@ -271,7 +273,10 @@ int verb_host_list(struct ctl *ctl, struct lbstate_error *error)
         rv = inventory_open(&inventory, NULL, error);
         record_mention_local(ctl, false);
     }
-    rv = rv != LBSTATE_OK ? rv : print(&inventory, has_host ? &host : NULL, error);
+    if (rv == LBSTATE_OK) {
+        own_view_apply(&inventory);
+        rv = print(&inventory, has_host ? &host : NULL, error);
+    }
     inventory_close(&inventory);
     return rv;
 }

@@ -90,11 +90,11 @@ static int read_records(struct waiter *waiter, struct lbstate_error *error)
 }
 
 /* A router may send clients to any member that offers an address, and only the holder reports. A member
- * that doesn't answer is usually dead, so it is only named. */
+ * that can't be reached is usually dead, so it is only named. */
 static int ask_members(struct waiter *waiter, struct lbstate_error *error)
 {
     struct ctl *ctl = waiter->inventory->ctl;
-    struct host_connections connections = {0};
+    struct host_connections connections = {.asks_old = waiter->n_pending == 0};
     int rv = host_connections_read(ctl, &waiter->uses, &connections, error);
     int64_t n_routed = 0;
     int64_t n_open = 0;
@@ -109,7 +109,7 @@ static int ask_members(struct waiter *waiter, struct lbstate_error *error)
     }
     waiter->asked_us = clock_monotonic_us();
     waiter->is_drained = rv == LBSTATE_OK && waiter->n_pending == 0 && n_routed == 0 &&
-                         connections.revision >= waiter->bgp_revision;
+                         !connections.is_awaited && connections.revision >= waiter->bgp_revision;
     if (waiter->is_drained) {
         mention_warn(ctl, &connections.silent, "The connections are unknown at ",
                      ", which may still announce addresses");

@@ -90,6 +90,7 @@ static void clear_entry(struct inventory_entry *entry)
     lbstate_v2_forward_free(entry->forward);
     lbstate_v2_holder_free(entry->holder);
     lbstate_v2_health_free(entry->health);
+    lbstate_v2_health_free(entry->offline);
     free(entry->line);
     *entry = (struct inventory_entry){.network = entry->network, .address = entry->address};
 }
@@ -307,6 +308,7 @@ void inventory_close(struct inventory *inventory)
     buffer_close(&inventory->entry_memory);
     free(inventory->networks);
     json_decref(inventory->indexes);
+    json_decref(inventory->own_status);
     *inventory = (struct inventory){.ctl = inventory->ctl};
 }
 

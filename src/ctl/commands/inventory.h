@@ -26,6 +26,13 @@ struct inventory_entry {
     struct lbstate_health *health;
     char *line;              /* Of the watch, with LB; only if the inventory keeps lines. */
     int64_t states_revision; /* The backends of LB have had their targets and states since then. */
+
+    /* Set by own_view_apply(). */
+    bool is_outdated;               /* The targets in HEALTH may be, so OFFLINE counts instead. */
+    bool is_unheard;                /* The lbtrafficd of the holder, or of its stand-in, is. */
+    bool has_all_offline;           /* OFFLINE is complete. */
+    struct lbstate_health *offline; /* Only offline targets; may be NULL. */
+    const char *stand_in;           /* NULL: none. */
 };
 
 /* Begins zeroed, apart from the first two members. */
@@ -38,6 +45,7 @@ struct inventory {
     size_t n_entries;
     int64_t revision;
     struct lbstate_error disconnection; /* Its code is LBSTATE_OK while the watch is connected. */
+    json_t *own_status;                 /* Set by own_view_apply(); may be NULL. */
 
     /* Private. */
     struct buffer entry_memory;

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "ctl/commands/drain_progress.h"
 #include "ctl/commands/list.h"
+#include "ctl/commands/own_view.h"
 #include "ctl/commands/stored_health.h"
 #include "ctl/io/xjson.h"
 
@@ -31,29 +32,29 @@ static json_t *new_draining(const struct inventory_entry *entry)
     return backends;
 }
 
-static int read_drains(struct list_traffic *traffic, struct lbstate_error *error)
+static void read_drains(struct list_traffic *traffic)
 {
     struct ctl *ctl = traffic->inventory.ctl;
     const uint64_t deadline_us = drain_progress_deadline_us(ctl);
     struct traffic_reader reader = {.ctl = ctl, .collection = "load-balancers"};
     size_t n_asked = 0;
-    int rv = LBSTATE_OK;
+    bool can_read = true;
 
     traffic->draining = xalloc_check(json_array());
-    for (size_t i = 0; rv == LBSTATE_OK && i < traffic->inventory.n_entries; i++) {
+    for (size_t i = 0; i < traffic->inventory.n_entries; i++) {
         const struct inventory_entry *entry = &traffic->inventory.entries[i];
         json_t *backends = new_draining(entry);
 
         xjson_append(traffic->draining, backends);
-        if (json_is_array(backends) && n_asked++ < QUESTIONS_MAX &&
+        if (can_read && json_is_array(backends) && n_asked++ < QUESTIONS_MAX &&
             clock_monotonic_us() < deadline_us) {
             reader.project = entry->network->project;
             reader.network = entry->network->name;
             reader.address = entry->address;
-            rv = drain_progress_read(&reader, backends, deadline_us, error);
+            can_read =
+                drain_progress_read(&reader, traffic->inventory.own_status, backends, deadline_us);
         }
     }
-    return rv;
 }
 
 int list_traffic_open(struct ctl *ctl, struct list_traffic *traffic, const char *network,
@@ -63,7 +64,13 @@ int list_traffic_open(struct ctl *ctl, struct list_traffic *traffic, const char 
 
     traffic->inventory.ctl = ctl;
     rv = inventory_open(&traffic->inventory, network, error);
-    return rv == LBSTATE_OK && with_drains ? read_drains(traffic, error) : rv;
+    if (rv == LBSTATE_OK) {
+        own_view_apply(&traffic->inventory);
+    }
+    if (rv == LBSTATE_OK && with_drains) {
+        read_drains(traffic);
+    }
+    return rv;
 }
 
 void list_traffic_close(struct list_traffic *traffic)
@@ -91,18 +98,6 @@ static void add_drains(json_t *lb, const json_t *draining)
     }
 }
 
-/* Only a holder's report makes a backend drained. */
-static void doubt_drains(json_t *lb)
-{
-    const json_t *backends = json_object_get(lb, "backends");
-
-    for (size_t i = 0; i < json_array_size(backends); i++) {
-        if (member_is(json_array_get(backends, i), "state", "drain")) {
-            xjson_set(json_array_get(backends, i), "draining", json_null());
-        }
-    }
-}
-
 /* True: the holder is a problem. */
 static bool describe_holder(struct buffer *out, const struct inventory_entry *entry)
 {
@@ -114,10 +109,16 @@ static bool describe_holder(struct buffer *out, const struct inventory_entry *en
         buffer_append_string(out, "none");
         return true;
     }
+    if (entry->stand_in != NULL) {
+        buffer_printf(out, "%s (for %s)", entry->stand_in, entry->holder->member);
+        return entry->holder->stranded;
+    }
     buffer_printf(out, "%s%s", traffic_member_name(entry->holder->member),
-                  entry->holder->stranded ? " (stranded)" : "");
+                  entry->holder->stranded ? " (stranded)"
+                  : entry->is_unheard     ? " (not heard)"
+                                          : "");
     /* Behind BGP, the other members serve the address. */
-    return entry->holder->stranded && !entry->network->is_bgp;
+    return (entry->holder->stranded || entry->is_unheard) && !entry->network->is_bgp;
 }
 
 /* True: the health is a problem. A backend that an operator has taken out may well be offline. */
@@ -158,7 +159,8 @@ bool list_traffic_add(const struct list_traffic *traffic, const char *network, j
     bool has_problem;
 
     if (entry == NULL || entry->lb == NULL) {
-        doubt_drains(lb);
+        /* Only a holder's report makes a backend drained. */
+        drain_progress_doubt(json_object_get(lb, "backends"));
         return false;
     }
     has_problem = describe_holder(&holder, entry);

@@ -278,8 +278,8 @@ int verb_status_show(struct ctl *ctl, struct lbstate_error *error)
     if (rv == LBSTATE_OK && ctl->arguments->format != FORMAT_DEFAULT) {
         rv = format_record(ctl, status, error);
     } else if (rv == LBSTATE_OK) {
-        rv = drain_progress_read_status(ctl, status, LINES_MAX, error);
-        rv = rv != LBSTATE_OK ? rv : print_status(ctl, status, error);
+        drain_progress_read_status(ctl, status, LINES_MAX);
+        rv = print_status(ctl, status, error);
     }
     if (rv == LBSTATE_OK && ctl->arguments->values[OPTION_CHECK] != NULL) {
         rv = status_problems_check(status, error);

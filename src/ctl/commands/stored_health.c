@@ -11,13 +11,17 @@
 
 #define CHECK_KEY "healthcheck"
 
+/* With more checks than this, a holder stores only the offline targets. */
+#define STORED_CHECKS_MAX 1024
+
 /* The check of a port entry (doc/checks.md). */
 struct check {
     const struct inventory_entry *entry;
     const struct lbstate_load_balancer_port *port;
     long listen_port; /* That in the keys of its own; 0: it has none. */
     bool is_on;
-    bool starts_offline;
+    bool asks_role;
+    bool needs_online; /* A target that isn't stored as online gets no connections. */
 };
 
 /* Numbers of target ports. */
@@ -25,6 +29,7 @@ struct tally {
     size_t n_all;
     size_t n_online;
     size_t n_offline;
+    size_t n_slow; /* These are offline, too. */
     size_t n_other_role;
 };
 
@@ -71,12 +76,13 @@ static const char *get_setting(const struct check *check, const char *key)
 static struct check find_check(const struct inventory_entry *entry,
                                const struct lbstate_load_balancer_port *port)
 {
-    struct check check = {entry, port, find_keyed_port(entry->lb, port), false, false};
+    struct check check = {
+        .entry = entry, .port = port, .listen_port = find_keyed_port(entry->lb, port)};
     const char *on = get_setting(&check, CHECK_KEY);
 
     check.is_on = on[0] != '\0' ? text_is_true(on)
                                 : strcmp(get_setting(&check, "traffic.mode"), "direct") == 0;
-    check.starts_offline = strcmp(get_setting(&check, CHECK_KEY ".initial"), "offline") == 0;
+    check.asks_role = text_is_true(get_setting(&check, CHECK_KEY ".role"));
     return check;
 }
 
@@ -89,7 +95,8 @@ static const char *target_ports(const struct check *check, const struct lbstate_
 static void add_span(struct tally *tally, const struct check *check,
                      const struct lbstate_backend *backend, struct port_span span)
 {
-    const struct lbstate_health *health = check->entry->health;
+    const struct inventory_entry *entry = check->entry;
+    const struct lbstate_health *health = entry->is_outdated ? entry->offline : entry->health;
 
     tally->n_all += (size_t)(span.last - span.first + 1);
     for (size_t i = 0; health != NULL && i < health->n_targets; i++) {
@@ -107,6 +114,7 @@ static void add_span(struct tally *tally, const struct check *check,
             tally->n_other_role += (size_t)n;
         } else {
             tally->n_offline += (size_t)n;
+            tally->n_slow += strcmp(target->cause, "slow") == 0 ? (size_t)n : 0;
         }
     }
 }
@@ -135,12 +143,15 @@ bool stored_health_leads_to(const struct lbstate_load_balancer_port *port,
 const char *stored_health_of(const struct inventory_entry *entry,
                              const struct lbstate_backend *backend)
 {
+    /* A list of the offline targets doesn't tell who has a role. */
+    bool is_rest_online = entry->has_all_offline;
     struct tally tally = {0};
 
     for (size_t i = 0; i < entry->lb->n_ports; i++) {
         if (stored_health_leads_to(&entry->lb->ports[i], backend)) {
             const struct check check = find_check(entry, &entry->lb->ports[i]);
 
+            is_rest_online &= !(check.is_on && check.asks_role);
             add_backend(&tally, &check, backend);
         }
     }
@@ -153,7 +164,8 @@ const char *stored_health_of(const struct inventory_entry *entry,
     if (tally.n_other_role >= tally.n_all) {
         return "other role";
     }
-    return tally.n_online + tally.n_other_role >= tally.n_all ? "online" : "unknown";
+    return is_rest_online || tally.n_online + tally.n_other_role >= tally.n_all ? "online"
+                                                                                : "unknown";
 }
 
 bool stored_health_is_drained(const struct inventory_entry *entry,
@@ -182,16 +194,43 @@ const char *stored_health_state(const struct inventory_entry *entry,
     if (backend->state == LBSTATE_BACKEND_STATE_OFF) {
         return "disabled";
     }
+    if (!entry->network->is_served) {
+        return "drain";
+    }
     return entry->holder == NULL || stored_health_is_drained(entry, backend) ? "drained"
                                                                              : "draining";
 }
 
-/* Returns how many of the target ports in TALLY get new connections. */
+/* True: an online target of ENTRY would be in its health. Ports may share checks, so this counts too
+ * many rather than too few. */
+static bool stores_online(const struct inventory_entry *entry)
+{
+    const struct lbstate_load_balancer *lb = entry->lb;
+    size_t n_checks = 0;
+
+    for (size_t i = 0; i < lb->n_ports && n_checks <= STORED_CHECKS_MAX; i++) {
+        const struct check check = find_check(entry, &lb->ports[i]);
+
+        for (size_t j = 0; check.is_on && j < lb->n_backends; j++) {
+            const char *list = target_ports(&check, &lb->backends[j]);
+            const bool is_target = stored_health_leads_to(check.port, &lb->backends[j]);
+
+            for (struct port_span span; is_target && port_list_take(&list, &span);) {
+                n_checks++;
+            }
+        }
+    }
+    return entry->network->is_served && !entry->is_outdated && n_checks <= STORED_CHECKS_MAX;
+}
+
+/* Returns how many of the target ports in TALLY can get new connections. A slow one gets them when no
+ * better one is left. */
 static size_t count_usable(const struct check *check, const struct tally *tally)
 {
-    return check->starts_offline
-               ? tally->n_online
-               : tally->n_all - MIN(tally->n_all, tally->n_offline + tally->n_other_role);
+    const size_t n_out = tally->n_offline - tally->n_slow + tally->n_other_role;
+
+    return check->needs_online ? tally->n_online + tally->n_slow
+                               : tally->n_all - MIN(tally->n_all, n_out);
 }
 
 /* BACKEND has a target port for each of the N listen ports. Sets those of IS_OPEN that it serves. */
@@ -214,11 +253,13 @@ static void mark_open(bool *is_open, size_t n, const struct check *check,
 bool stored_health_is_closed(const struct inventory_entry *entry,
                              const struct lbstate_load_balancer_port *port)
 {
-    const struct check check = find_check(entry, port);
+    struct check check = find_check(entry, port);
     bool *is_open = NULL; /* For each listen port, once a backend serves only some. */
     bool is_closed = true;
     size_t n = 0;
 
+    check.needs_online =
+        strcmp(get_setting(&check, CHECK_KEY ".initial"), "offline") == 0 && stores_online(entry);
     for (size_t i = 0; is_closed && i < entry->lb->n_backends; i++) {
         const struct lbstate_backend *backend = &entry->lb->backends[i];
         struct tally tally = {0};

@@ -14,7 +14,8 @@ const char *stored_health_of(const struct inventory_entry *entry,
 bool stored_health_is_drained(const struct inventory_entry *entry,
                               const struct lbstate_backend *backend);
 
-/* Returns "active", "draining", "drained" or "disabled". Without a holder nothing is draining. */
+/* Returns "active", "draining", "drained" or "disabled". Without a holder nothing is draining.
+ * On a network that isn't served, nothing is known of a drain, and the word is the record's "drain". */
 const char *stored_health_state(const struct inventory_entry *entry,
                                 const struct lbstate_backend *backend);
 

@@ -54,6 +54,20 @@ static bool lacks_copy(struct ctl *ctl)
     return lacks;
 }
 
+bool traffic_lacks_leader(struct ctl *ctl)
+{
+    const struct lbstate_request request = {
+        .method = "GET", .path = "/1.0/projects", .timeout_ms = LEADER_WAIT_MS};
+    struct lbstate_response response;
+    struct lbstate_error error;
+    int rv = lbstate_call(ctl->client, &request, &response, &error);
+
+    if (rv == LBSTATE_OK) {
+        lbstate_response_close(&response);
+    }
+    return rv != LBSTATE_OK && (rv != LBSTATE_REFUSED || error.http_status >= 500);
+}
+
 static int read_own_copy(struct traffic_reader *reader, const char *path, json_t **ret_object,
                          struct lbstate_error *error)
 {
@@ -177,6 +191,27 @@ void traffic_add_stand_in(json_t *info, const json_t *status)
     }
 }
 
+bool traffic_is_heard(const json_t *member)
+{
+    return member_flag(member, "online") && member_flag(json_object_get(member, "lease"), "fresh");
+}
+
+const char *traffic_find_stand_in(const json_t *status, const char *holder, const char *address,
+                                  bool is_stranded)
+{
+    const json_t *addresses = json_object_get(status, "addresses");
+    const json_t *member = traffic_find_member(status, holder);
+    const json_t *item = is_stranded || !traffic_is_heard(member) ? member : NULL;
+
+    /* The list is cut, so it can't replace the member's item. */
+    for (size_t i = 0; item == NULL && i < json_array_size(addresses); i++) {
+        if (member_is(json_array_get(addresses, i), "listen_address", address)) {
+            item = json_array_get(addresses, i);
+        }
+    }
+    return json_string_value(json_object_get(item, "stand_in"));
+}
+
 static void on_answer(void *data, const struct lbstate_response *response,
                       const struct lbstate_error *error)
 {
@@ -198,6 +233,9 @@ static void on_answer(void *data, const struct lbstate_response *response,
         return;
     }
     question->answer = xalloc_check(json_pack("{ssss}", "unanswered", cause, "remedy", remedy));
+    if (error->code == LBSTATE_REFUSED && error->http_status != 404) {
+        xjson_set(question->answer, "busy", json_true());
+    }
 }
 
 int traffic_ask(const struct traffic_reader *reader, struct traffic_question *question,
@@ -229,6 +267,17 @@ int traffic_await(const struct traffic_reader *reader, const struct traffic_ques
         }
     }
     return rv;
+}
+
+bool traffic_lacks_address(const json_t *answer)
+{
+    return member_is(answer, "unanswered", "It has no rules for the address");
+}
+
+bool traffic_is_busy(const json_t *answer)
+{
+    return member_flag(answer, "busy") ||
+           (member_is(answer, "remedy", "Try again") && !traffic_lacks_address(answer));
 }
 
 const char *traffic_member_name(const char *member)

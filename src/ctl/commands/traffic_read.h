@@ -9,6 +9,9 @@
 /* Gets the status for json_decref(). The errors are those of lbstate_call(). */
 int traffic_read_status(struct ctl *ctl, json_t **ret_status, struct lbstate_error *error);
 
+/* True: no leader has answered a read within a second. */
+bool traffic_lacks_leader(struct ctl *ctl);
+
 struct traffic_reader {
     struct ctl *ctl;
     const char *collection; /* Such as "load-balancers". */
@@ -49,12 +52,19 @@ bool traffic_is_stranded(const json_t *info);
 /* Adds "stand_in" to INFO if its holder is stranded, and STATUS names the member that answers. */
 void traffic_add_stand_in(json_t *info, const json_t *status);
 
+/* True: the lbtrafficd of MEMBER, an item of a status, has sent a lease lately. */
+bool traffic_is_heard(const json_t *member);
+
+/* Returns the member that answers for ADDRESS in place of HOLDER. NULL: STATUS names none, or is NULL. */
+const char *traffic_find_stand_in(const json_t *status, const char *holder, const char *address,
+                                  bool is_stranded);
+
 /* A question to the lbtrafficd of MEMBER. */
 struct traffic_question {
     const char *member;
 
     /* The result, for json_decref(). If the member didn't answer, its members are "unanswered" with
-     * the cause, and "remedy". */
+     * the cause, "remedy", and "busy" if this machine's lbstated has refused the question. */
     json_t *answer;
 
     struct lbstate_error failure; /* Private: why ANSWER is NULL. */
@@ -69,6 +79,12 @@ int traffic_ask(const struct traffic_reader *reader, struct traffic_question *qu
  * Errors concern this machine: its lbstated is gone, or memory lacks. */
 int traffic_await(const struct traffic_reader *reader, const struct traffic_question *questions,
                   size_t n, struct lbstate_error *error);
+
+/* True: ANSWER says that its member has no rules for the address, and so no connections. */
+bool traffic_lacks_address(const json_t *answer);
+
+/* True: ANSWER is a refusal that may pass, of a member that may well run. */
+bool traffic_is_busy(const json_t *answer);
 
 /* Returns the name of MEMBER for people. */
 const char *traffic_member_name(const char *member);
