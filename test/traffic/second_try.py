@@ -70,7 +70,8 @@ FAULTS = {"stopped": (stopped, "doesn't accept connections"),
           "cut_off": (lambda _, host: cut_off(host), "doesn't")}
 
 
-def serve(site, hosts, family="ipv4", config=None, backups=(), listen_port="80", target_port="8080"):
+def serve(site, hosts, family="ipv4", config=None, backups=(), listen_port="80",
+          target_port="8080"):
     """Creates a load balancer for TCP alone, and waits for the first probes."""
     address = site.free_address(family)
     backends = [backend(host, family, target_port, backup=host in backups)
@@ -103,14 +104,18 @@ def burst(host, addresses, port=80):
         return set(pool.map(lambda address: outcome(client, address), addresses * N_CLIENTS))
 
 
+def get_repetitions(client):
+    info = client.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, TOTAL_RETRANS + 4)
+    return struct.unpack_from("I", info, TOTAL_RETRANS)[0]
+
+
 def count_repetitions(host, address, port=80):
     """Returns how often a client has repeated its SYN before it was refused."""
     with host.make_socket(address) as client:
         client.settimeout(LIMIT_S)
         with pytest.raises(ConnectionRefusedError):
             client.connect((address, port))
-        info = client.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, TOTAL_RETRANS + 4)
-    return struct.unpack_from("I", info, TOTAL_RETRANS)[0]
+        return get_repetitions(client)
 
 
 def count_second_tries(site, address):
@@ -150,9 +155,9 @@ def knocking(host, address, port=80, kind=socket.SOCK_STREAM):
 
 
 def survive(site, fault, client, addresses, hosts, port=80, while_dead=lambda: None):
-    """The first of HOSTS has FAULT, and the others must serve all clients. A daemon that the machine
-    holds up for seconds loses some, so that is tried again. Without the second try, ten clients of
-    each address would fail."""
+    """The first of HOSTS has FAULT, and the others must serve all clients. A daemon that the
+    machine holds up for seconds loses some, so that is tried again. Without the second try, ten
+    clients of each address would fail."""
     def attempt():
         for address in addresses:
             await_outcomes(client, address, port, {host.name for host in hosts})
@@ -274,9 +279,17 @@ def test_the_kernel_alone_lets_the_third_refusal_pass(site):
 def test_silence_diverts_at_most_half(site):
     b1, b2, _ = site.backends
     address = serve(site, site.backends)
+
+    def is_served_at_a_later_try():
+        with contextlib.suppress(TimeoutError), \
+                connect(site.client, address, 80, timeout_s=1.5) as client:
+            return get_repetitions(client) > 0
+        return False
+
     with ruled(b1, "tcp dport 8080 drop"), ruled(b2, "tcp dport 8080 drop"), \
             knocking(site.client, address):
         await_problem(site, "error", f"The backend {b2.ipv4} port 8080 doesn't answer, and still")
+        wait_for("a client that has met b2, and then b3", is_served_at_a_later_try)
     wait_for("the end of the problem", lambda: not get_problems(site))
 
 
@@ -335,7 +348,8 @@ def test_the_target_port_is_probed_if_the_check_is_elsewhere(site):
         for host in site.backends:
             stack.enter_context(Server(host, 8008))
         address = serve(site, site.backends, config={"healthcheck.port": "8008"})
-        survive(site, lambda: stopped(site, site.backends[0]), site.client, [address], site.backends,
+        survive(site, lambda: stopped(site, site.backends[0]), site.client, [address],
+                site.backends,
                 while_dead=lambda: await_problem(site, "warning", "port 8080 doesn't accept"))
 
 

@@ -377,7 +377,10 @@ bool nat_diverts_flow(const struct service *service, const struct flow *flow)
                                           : NULL;
 
     for (size_t i = 0; port != NULL && i < port->n_targets; i++) {
-        if (port->targets[i].is_diverted && goes_to(flow, &port->targets[i])) {
+        const struct target *target = &port->targets[i];
+
+        if (goes_to(flow, target) &&
+            (target->is_diverted || diversion_leaves(service, port, target))) {
             return true;
         }
     }

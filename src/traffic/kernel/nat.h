@@ -57,8 +57,8 @@ struct flow {
     uint32_t left_s; /* Until it expires. */
 };
 
-/* True: the client of FLOW waits for a diverted target. Without the flow, its next SYN goes to another
- * one. SERVICE may be NULL. */
+/* True: the client of FLOW waits for a diverted target, or for one that diversion_leaves(). Without the
+ * flow, its next SYN draws anew. SERVICE may be NULL. */
 bool nat_diverts_flow(const struct service *service, const struct flow *flow);
 
 /* Says whether any other FLOW goes on at the holder. SERVICE is NULL if the record is gone. If the flow goes

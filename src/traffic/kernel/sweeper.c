@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "traffic/kernel/flows.h"
 #include "traffic/kernel/resets.h"
+#include "traffic/net/diversion.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -35,6 +36,7 @@ struct task {
     struct shared_service *shared;
     bool is_held;
     bool is_due;
+    bool repeats;   /* A silent target goes on getting clients. */
     bool is_urgent; /* Until its next sweep has ended. */
     bool is_taken_over;
     bool is_lost;
@@ -249,6 +251,7 @@ int sweeper_resume(struct sweeper *sweeper, const struct ip *address, struct sha
     task->shared = shared;
     task->is_held = is_held;
     task->is_due = true;
+    task->repeats = is_held && diversion_leaves_any(shared->service);
     task->is_urgent |= need == SWEEP_URGENT || n_backends > 0;
     task->is_paused = false;
     task->n_backends = n_backends;
@@ -384,7 +387,7 @@ static void run_sweep(uv_work_t *work)
 
 static void finish_task(struct sweeper *sweeper, struct task *task, const struct item *item)
 {
-    task->is_due = false;
+    task->is_due = task->repeats;
     task->is_urgent = false;
     task->is_taken_over = false;
     task->is_lost = false;
@@ -397,7 +400,7 @@ static void finish_task(struct sweeper *sweeper, struct task *task, const struct
                                         i);
         }
     }
-    if (task->n_backends == 0) {
+    if (task->n_backends == 0 && !task->repeats) {
         remove_task(sweeper, task);
     }
 }

@@ -39,7 +39,8 @@ void sweeper_close(struct sweeper *sweeper, void (*closed)(void *data), void *da
 void sweeper_pause(struct sweeper *sweeper, const struct ip *address);
 
 /* Tells what the kernel has for ADDRESS now; SHARED may be NULL. The flows are swept as NEED says,
- * and again while backends aren't drained. A sweep that was paused stays due. ERROR_NO_MEMORY. */
+ * and again while backends aren't drained, or while diversion_leaves_any(). A sweep that was
+ * paused stays due. ERROR_NO_MEMORY. */
 MUST_CHECK int sweeper_resume(struct sweeper *sweeper, const struct ip *address,
                               struct shared_service *shared, bool is_held, enum sweep_need need,
                               struct error *error);

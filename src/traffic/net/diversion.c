@@ -91,3 +91,30 @@ bool diversion_helps(const struct service *service, const struct service_port *i
     census = take_census(service, in_use);
     return census.n_usable >= 2 && census.least <= DOUBT_SLOW;
 }
+
+bool diversion_leaves(const struct service *service, const struct service_port *port,
+                      const struct target *target)
+{
+    struct service_port in_use;
+
+    if (service_target_doubt(service, target) != DOUBT_SILENT ||
+        !service_target_gets_clients(service, target)) {
+        return false;
+    }
+    in_use = service_port_in_use(service, port);
+    return diversion_helps(service, &in_use);
+}
+
+bool diversion_leaves_any(const struct service *service)
+{
+    for (size_t i = 0; i < service->n_ports; i++) {
+        const struct service_port *port = &service->ports[i];
+
+        for (size_t j = 0; j < port->n_targets; j++) {
+            if (diversion_leaves(service, port, &port->targets[j])) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
