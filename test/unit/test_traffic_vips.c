@@ -120,6 +120,25 @@ static void test_an_adopted_address_is_answered_without_a_pause(void **state)
     assert_true(queue_empty(&vips.reports));
 }
 
+static void test_old_health_replaces_no_adopted_rules(void **state)
+{
+    (void)state;
+    expect("answer " VIP "\n");
+    vips_doubt_health(&vips);
+    assert_int_not_equal(vips.hesitates_us, 0);
+    vips.hesitates_us = UINT64_MAX; /* However slow this test is. */
+    network("lan", LAN);
+    put("load-balancer", CHECKED);
+    put("holder", MINE);
+    put("health", A_FAILED);
+    deliver("probe 10.0.0.1 -\nprobe 10.0.0.2 ?\nset " VIP " -?\ntranslate " VIP "\n");
+    assert_true(queue_object(world.subscribers.next, struct probe_subscriber, link)->doubts_status);
+    world_probe("10.0.0.1", CHECK_ONLINE, "");
+    expect("set " VIP " +?\n");
+    world_probe("10.0.0.2", CHECK_OFFLINE, "Refused");
+    expect("set " VIP " +-\ncommit\n");
+}
+
 static void test_an_adopted_address_without_a_record_is_released(void **state)
 {
     (void)state;
@@ -808,6 +827,7 @@ int main(void)
         TEST(test_the_network_gives_checks_their_defaults),
         TEST(test_an_address_is_answered_after_the_kernel_has_its_rules),
         RESTART_TEST(test_an_adopted_address_is_answered_without_a_pause),
+        RESTART_TEST(test_old_health_replaces_no_adopted_rules),
         RESTART_TEST(test_an_adopted_address_without_a_record_is_released),
         TEST(test_all_records_anew_keep_the_address_and_unstored_health),
         TEST(test_the_holder_reports_until_the_store_has_its_health),

@@ -315,6 +315,16 @@ enum probe_outcome health_get_outcome(const struct health *health, size_t check)
     return health->prober == NULL ? PROBE_UNKNOWN : health->targets[check].subscriber.outcome;
 }
 
+bool health_awaits_probes(const struct health *health)
+{
+    for (size_t i = 0; i < health->service->n_checks && health->prober != NULL; i++) {
+        if (health_get_outcome(health, i) == PROBE_UNKNOWN) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool health_lacks_way_back(const struct health *health, size_t check)
 {
     return health->service->checks[check].status == CHECK_OFFLINE &&

@@ -222,6 +222,9 @@ static void update_health(struct vip *vip, const struct catalog_record *record, 
         health_stop_probes(vip->health);
         vip->are_rules_stale |= health_follow_store(vip->health, record);
     }
+    if (is_probed && !was_probed && vip->vips->doubts_health) {
+        health_doubt_all(vip->health);
+    }
     if (is_probed && vip->health->prober == NULL) {
         health_start_probes(vip->health, vip->vips->prober);
     }

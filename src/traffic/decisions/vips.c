@@ -1,5 +1,6 @@
 #include "traffic/decisions/vips.h"
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "traffic/decisions/dsr_backends.h"
 #include "traffic/decisions/vip_update.h"
@@ -7,6 +8,8 @@
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
+
+#define HESITATION_US UINT64_C(1000000)
 
 static void mark_all(struct vips *vips)
 {
@@ -311,6 +314,20 @@ static void update_speaker(const struct vips *vips)
     link_set_speaker(vips->link, &speaker);
 }
 
+static bool hesitates(struct vips *vips)
+{
+    if (vips->hesitates_us != 0 && clock_monotonic_us() < vips->hesitates_us) {
+        for (const struct vip *vip = vips_next(vips, NULL); vip != NULL;
+             vip = vips_next(vips, vip)) {
+            if (vip->health != NULL && health_awaits_probes(vip->health)) {
+                return true;
+            }
+        }
+    }
+    vips->hesitates_us = 0;
+    return false;
+}
+
 int vips_settle(struct vips *vips, struct error *error)
 {
     if (!vips->catalog.is_loaded) {
@@ -331,7 +348,7 @@ int vips_settle(struct vips *vips, struct error *error)
     floats_settle(vips);
     update_marked(vips);
     offers_apply(vips->advertisements.offers);
-    if (vips->needs_commit) {
+    if (vips->needs_commit && !hesitates(vips)) {
         commit(vips);
     }
     if (vips_count_answered(vips) != vips->n_logged) {
@@ -344,6 +361,12 @@ int vips_settle(struct vips *vips, struct error *error)
     update_speaker(vips);
     liveness_settle(&vips->liveness, vips->link);
     return ERROR_NONE;
+}
+
+void vips_doubt_health(struct vips *vips)
+{
+    vips->doubts_health = true;
+    vips->hesitates_us = clock_monotonic_us() + HESITATION_US;
 }
 
 void vips_set_member(struct vips *vips, uint64_t member_id)
@@ -395,6 +418,7 @@ void vips_confirm(struct vips *vips, uint64_t until_us)
     struct queue *link;
 
     assert(vips->catalog.is_loaded && vips->member_id != 0 && queue_empty(&vips->marked));
+    vips->doubts_health = false;
     link_confirm(vips->link, until_us);
     vip_failover_confirm(vips, until_us, was_confirmed);
     while ((link = queue_pop(&vips->waiting)) != NULL) {

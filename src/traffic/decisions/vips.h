@@ -124,6 +124,8 @@ struct vips {
     struct queue committed;   /* Held VIPs that wait for the kernel; oldest first. */
     struct queue waiting;     /* VIPs that wait for time to pass. Each confirmation marks them. */
     bool needs_commit;
+    bool doubts_health;    /* See vips_doubt_health(). */
+    uint64_t hesitates_us; /* Until then the first commit may wait for probes. 0: it doesn't. */
 };
 
 /* Answers at once for the addresses that an earlier run held. VIPS must be closed after an error,
@@ -232,6 +234,11 @@ static inline void vips_doubt_flows(struct vips *vips)
 }
 
 void vips_note_flows(struct vips *vips);
+
+/* The catalog is about to get records whose health may be old, because no leader could store any. Until
+ * the first confirmation, the first probe of each target decides. The rules of an earlier run know
+ * better, so they stay until then, but for at most a second. */
+void vips_doubt_health(struct vips *vips);
 
 void vips_set_member(struct vips *vips, uint64_t member_id);
 void vips_set_evacuated(struct vips *vips, bool is_evacuated);
