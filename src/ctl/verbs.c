@@ -70,6 +70,7 @@ const struct option_info option_table[OPTION_MAX] = {
     [OPTION_RAW] = {"raw", '\0', NULL, "Print the whole answer, also if it is an error"},
     [OPTION_WAIT] = {"wait", '\0', NULL, "No effect; for scripts written for incus"},
     [OPTION_WAIT_DRAINED] = {"wait", '\0', NULL, "Then wait until no connection is left"},
+    [OPTION_WAIT_ONLINE] = {"wait", '\0', NULL, "Then wait until no target is offline or unknown"},
     [OPTION_ALL] = {"all", '\0', NULL, "Also enable the backends that are disabled"},
     [OPTION_PROBLEMS] = {"problems", '\0', NULL, "Only those whose holder or backends fail"},
     [OPTION_VERSION] = {"version", '\0', NULL, "Print the version of lbctl"},

@@ -94,6 +94,9 @@ static void write_backends(struct json_writer *w, const struct catalog_record *r
         json_write_key(w, record->backends[i].name);
         json_write_object_begin(w);
         json_write_member(w, "health", tally_health(&tallies[i]));
+        if (tallies[i].is_diverted) {
+            json_write_bool_member(w, "diverted", true);
+        }
         json_write_integer_member(w, "open_connections", (int64_t)tallies[i].n_open);
         json_write_integer_member(w, "total_connections", (int64_t)tallies[i].n_total);
         json_write_object_end(w);

@@ -190,10 +190,12 @@ def test_addresses_are_compared_by_value(server):
           f"{H6},2001:db8:6::1 2001:db8:6::2\nfd00::5,2001:db8:6::1\nfd00::40,2001:db8:6::2\n")
     lbctl(server, "host drain fd00:0:0::04")
     equal(list(states(server).values()), [["drain", "active"]] * 2)
+    lbctl(server, f"host enable [{H6}]")
+    equal(list(states(server).values()), [["active", "active"]] * 2)
     start = revision(server)
     for verb in "list", "drain", "wait", "enable", "disable":
         assert "No backend of this project has" in lbctl(server, f"host {verb} fd00::9", 1)[1]
-        for wrong in "web1", f"{H4}:8080", "''":
+        for wrong in "web1", f"{H4}:8080", f"[{H6}]:8080", "[", "''":
             assert "isn't an IP address" in lbctl(server, f"host {verb} {wrong}", 2)[1]
         lbctl(server, f"host {verb} {H6} --all-projects --project default", 2)
     equal(revision(server), start)
@@ -309,6 +311,54 @@ def test_waiting_ends_with_the_last_report(server):
         equal((waiter.stdout.read(), waiter.wait()), (f"Host {H4} is drained\n", 0))
 
 
+def test_a_disabled_host_is_not_called_drained(server):
+    transact(server, [balancer("203.0.113.1", backend("a", H4, state="off"), backend("b", H5))])
+    with holding(server):
+        report(server, "203.0.113.1", drained=["a"])
+        equal(lbctl(server, f"host disable {H4} --wait --timeout {LIMIT_S}")[0],
+              f"Host {H4}: nothing to change\nHost {H4} has no connection left\n")
+
+
+def test_enabling_waits_for_the_checks(server):
+    checked = {"healthcheck": "true"}
+    transact(server, [
+        balancer("203.0.113.1", backend("a", H4, state="drain"), backend("b", H4, "8081"),
+                 backend("c", H4, "8082", state="off"), backend("d", H5), config=checked),
+        balancer("203.0.113.2", backend("a", H4), backend("b", "10.0.0.6", state="off"))])
+    others = target(H4, "offline", 8082), target(H5, "offline")
+    with holding(server):
+        report(server, "203.0.113.1", [target(H4, "offline"), *others])
+        assert ("2 of the host's targets are still offline or unknown. To wait for the checks, "
+                "add --wait\n") in lbctl(server, f"host enable {H4}")[1]
+        with subprocess.Popen(command(server, f"host enable {H4} --wait --timeout {LIMIT_S}"),
+                              text=True, stdout=subprocess.PIPE) as waiter:
+            equal(waiter.stdout.readline(), f"Host {H4}: nothing to change\n")
+            report(server, "203.0.113.1", [target(H4, "online"), *others], drained=["c"])
+            assert "1 of the host's targets is still" in lbctl(
+                server, f"host enable {H4} --wait --timeout 1", 4)[1]
+            equal(waiter.poll(), None)
+            report(server, "203.0.113.1", [
+                target(H4, "online"), target(H4, "offline", 8081, other_role=True), *others])
+            equal((waiter.stdout.read(), waiter.wait()), (f"Host {H4} has no offline target\n", 0))
+        assert "--wait" not in lbctl(server, f"host enable {H4}")[1]
+    assert "No backend of the host is active" in lbctl(server, "host enable 10.0.0.6 --wait", 1)[1]
+
+
+def test_info_tells_roles_and_omits_a_count_of_0(server):
+    transact(server, [balancer("203.0.113.1", backend("a", H4, state="drain"), backend("b", H5),
+                               config={"healthcheck": "true"})])
+    figures = {"health": "online", "open_connections": 0, "total_connections": 0}
+    with holding(server), interrupted(server, answers={
+            "/addresses/": {"backends": {"a": figures, "b": figures}}}) as path:
+        report(server, "203.0.113.1",
+               [target(H4, "online"), target(H5, "offline", other_role=True)])
+        info = " ".join(lbctl(server, "lb info lan 203.0.113.1", path=path)[0].split())
+        assert "drain | 1 | online |" in info and "active | 1 | other role |" in info, info
+        assert f"a ({H4}): draining - tcp" in info, info
+        rows = json.loads(lbctl(server, "lb info lan 203.0.113.1 -f json", path=path)[0])
+        equal([row["health"] for row in rows["backends"]], ["online"] * 2)
+
+
 def test_health_is_listed(server, keep_for_test):
     def listed(line):
         return lbctl(server, f"{line} -f csv")[0].splitlines()
@@ -400,12 +450,13 @@ def test_each_live_member_behind_bgp_counts(server):
 
 
 def test_lists_without_a_majority_show_what_the_members_know(server):
-    def listed(line, status):
+    def listed(line, status, option="--local"):
         with interrupted(server, answers={
-                "GET /1.0/projects": 503, "/traffic/status": status,
+                "GET /1.0/projects": 503, "/state HTTP": 503, "/traffic/status": status,
                 "/n2/connections/": {"connections": [["203.0.113.1", H5, 7, 7]]},
-                "/n2/addresses/": {"backends": {"c": {"open_connections": 3}}}}) as path:
-            return lbctl(server, f"{line} --local", path=path)
+                "/n2/addresses/": {"backends": {
+                    "c": {"health": "degraded", "open_connections": 3}}}}) as path:
+            return lbctl(server, f"{line} {option}", path=path)
 
     transact(server, [balancer("203.0.113.1", backend("a", H4), backend("b", H5),
                                backend("c", "10.0.0.6", state="drain"),
@@ -421,6 +472,8 @@ def test_lists_without_a_majority_show_what_the_members_know(server):
               ('n2 (for none),"1 online, 1 offline"\n', ""))
         equal(listed(f"host list {H5} -f csv -c Ho", status), ("offline,7\n", ""))
         assert "draining (3 open)" in listed("lb list lan -c b", status)[0]
+        info = " ".join(listed("lb info lan 203.0.113.1", status, "--timeout 60")[0].split())
+        assert "; n2 stands in" in info and "drain | 1 | degraded | 3 |" in info, info
         untold = [members[0], {**stand_in, "health_unknown": True}]
         for partial in {**status, "offline_targets": 101}, {**status, "members": untold}, 403:
             output, errors = listed(f"host list {H4} -f csv -c H", partial)

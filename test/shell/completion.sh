@@ -152,6 +152,7 @@ expect "" lbctl lb backend weight ovn0 192.0.2.1 b1 ""
 expect "10.0.0.1 fd00::1" lbctl host list ""
 expect "fd00::1" lbctl host drain --wait f
 expect "10.0.0.1 10.1.0.1" lbctl host enable --all-projects ""
+expect "--wait" lbctl host enable 10.0.0.1 --w
 expect "" lbctl host wait 10.0.0.1 ""
 expect "tcp udp" lbctl lb port add ovn0 192.0.2.1 ""
 expect "b1 10.0.0.1:80" lbctl lb port add ovn0 192.0.2.1 tcp 80 ""

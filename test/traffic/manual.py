@@ -90,7 +90,7 @@ def everyday_commands(site):
 def two_ports_and_hosts(site):
     b1, b2, _ = site.backends
     create, = blocks("doc/traffic.md", "A service with two ports")
-    (listing, drain, enable), = blocks("doc/traffic.md", "Hosts")
+    (listing,), (drain, _, enable) = blocks("doc/traffic.md", "Hosts")
 
     with Server(b1, 8443), Server(b2, 8443):
         site.shell(site.node, "\n".join(create))

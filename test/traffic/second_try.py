@@ -183,6 +183,11 @@ def test_no_client_fails(site, name):
             tries = count_second_tries(site, address)
             assert tries["refused" if name == "stopped" else "unanswered"] > 0, tries
         site.node.lbctl("status", "--check")
+        info = ("lb", "info", "lan", addresses[0])
+        await_text("lb info", lambda: site.node.lbctl(*info), "| online, diverted |")
+        rows = json.loads(site.node.lbctl(*info, "-f", "json", "--timeout", "60"))["backends"]
+        assert [(row["health"], row.get("diverted")) for row in rows] == [
+            ("online", True), ("online", None), ("online", None)]
 
     survive(site, lambda: fault(site, b1), site.client, addresses, site.backends,
             while_dead=check_reports)

@@ -39,20 +39,33 @@ static const char *stored_health(const json_t *health, const char *name)
     return n_online == n ? "online" : "unknown";
 }
 
+static bool has_only_other_roles(const json_t *health, const char *name)
+{
+    const json_t *ports = json_object_get(json_object_get(health, name), "ports");
+
+    for (size_t i = 0; i < json_array_size(ports); i++) {
+        if (!member_flag(json_array_get(ports, i), "other_role")) {
+            return false;
+        }
+    }
+    return json_array_size(ports) > 0;
+}
+
 /* NULL: out of memory. */
 static json_t *new_row(const json_t *backend, const json_t *health, const json_t *answer)
 {
     const char *name = member_text(backend, "name");
     const json_t *figures = json_object_get(json_object_get(answer, "backends"), name);
 
-    return json_pack("{ss ss ss ss sI sb ss sO? sO?}", "name", name, "target_address",
+    return json_pack("{ss ss ss ss sI sb ss sO? sO? sO*}", "name", name, "target_address",
                      member_text(backend, "target_address"), "target_port",
                      member_text(backend, "target_port"), "state", member_text(backend, "state"),
                      "weight", member_integer(backend, "weight"), "backup",
                      member_flag(backend, "backup"), "health",
                      figures != NULL ? member_text(figures, "health") : stored_health(health, name),
                      "open_connections", json_object_get(figures, "open_connections"),
-                     "total_connections", json_object_get(figures, "total_connections"));
+                     "total_connections", json_object_get(figures, "total_connections"), "diverted",
+                     json_object_get(figures, "diverted"));
 }
 
 /* Returns why there are no counts, or JSON's null. NULL: out of memory. */
@@ -171,20 +184,28 @@ static const char *format_number(const json_t *row, const char *key, char out[NU
     return json_is_integer(number) ? out : "unknown";
 }
 
-static void add_row(struct table *table, const json_t *row)
+/* STORED is the member "backend_health". */
+static void add_row(struct table *table, const json_t *row, const json_t *stored)
 {
+    const bool has_other_role = member_is(row, "health", "online") &&
+                                has_only_other_roles(stored, member_text(row, "name"));
+    const bool is_diverted = member_flag(row, "diverted") && !member_is(row, "health", "offline");
     char numbers[3][NUMBER_SIZE];
     char state[32];
+    char health[32];
     const char *const texts[] = {member_text(row, "name"),
                                  member_text(row, "target_address"),
                                  state,
                                  format_number(row, "weight", numbers[0]),
-                                 member_text(row, "health"),
+                                 health,
                                  format_number(row, "open_connections", numbers[1]),
                                  format_number(row, "total_connections", numbers[2])};
 
     snprintf(state, sizeof state, "%s%s", member_text(row, "state"),
              member_flag(row, "backup") ? " backup" : "");
+    snprintf(health, sizeof health, "%s%s",
+             has_other_role ? "other role" : member_text(row, "health"),
+             is_diverted ? ", diverted" : "");
     table_add(table, texts);
 }
 
@@ -199,7 +220,7 @@ int backend_figures_print(struct ctl *ctl, const json_t *info, struct lbstate_er
 
     format_table_init(ctl, &table, headers, sizeof headers / sizeof headers[0]);
     for (size_t i = 0; i < json_array_size(rows); i++) {
-        add_row(&table, json_array_get(rows, i));
+        add_row(&table, json_array_get(rows, i), json_object_get(info, "backend_health"));
     }
     rv = format_table(ctl, &table, error);
     if (rv != LBSTATE_OK || !json_is_string(json_object_get(info, "connections_unknown"))) {

@@ -53,7 +53,7 @@ void backend_state_append(struct buffer *out, const char *before, const json_t *
         buffer_printf(out, "%s%s", separator, state);
         separator = ", ";
     }
-    if (json_is_integer(json_object_get(backend, "draining"))) {
+    if (member_integer(backend, "draining") > 0) {
         buffer_printf(out, " (%" JSON_INTEGER_FORMAT " open)", member_integer(backend, "draining"));
     }
     if (weight_of(backend) > 1) {

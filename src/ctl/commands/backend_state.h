@@ -14,7 +14,7 @@
 bool backend_state_is_marked(const json_t *backend);
 
 /* Appends the marks of BACKEND, if it has any, between BEFORE and AFTER: "drained, weight 3". With
- * the member "draining" of drain_progress.h, it is "draining (3 open)"; a count that is null is left out. */
+ * the member "draining" of drain_progress.h, it is "draining (3 open)"; a count that is null or 0 is left out. */
 void backend_state_append(struct buffer *out, const char *before, const json_t *backend,
                           const char *after);
 

@@ -11,8 +11,17 @@
 int host_parse(const struct ctl *ctl, struct in6_addr *ret_host, struct lbstate_error *error)
 {
     const char *word = ctl->arguments->words[0];
+    const size_t size = strlen(word);
+    char *bare = xstrdup(word);
+    const bool has_brackets = word[0] == '[' && word[size - 1] == ']' && strchr(word, ':') != NULL;
+    bool is_address;
 
-    return endpoint_parse_address(word, ret_host)
+    if (has_brackets) {
+        bare[size - 1] = '\0';
+    }
+    is_address = endpoint_parse_address(has_brackets ? bare + 1 : bare, ret_host);
+    free(bare);
+    return is_address
                ? LBSTATE_OK
                : client_fail(error, LBSTATE_INVALID,
                              "\"%s\" isn't an IP address without a port, such as 192.0.2.4 or "

@@ -31,7 +31,7 @@ struct host_uses {
     size_t n;
 };
 
-/* Reads the first word. LBSTATE_INVALID. */
+/* Reads the first word. An IPv6 address may be in brackets. LBSTATE_INVALID. */
 int host_parse(const struct ctl *ctl, struct in6_addr *ret_host, struct lbstate_error *error);
 
 /* Returns the uses of HOST; NULL: those of all hosts. */
@@ -58,5 +58,13 @@ void host_warn_of_forwards(const struct inventory *inventory, const struct in6_a
  * --timeout. LBSTATE_REFUSED: one is active, or all were removed. In host_wait.c. */
 int host_await(struct inventory *inventory, const struct in6_addr *host,
                struct lbstate_error *error);
+
+/* Waits until no checked target of HOST's active backends is offline or unknown, and says so.
+ * LBSTATE_TIMEOUT after --timeout. LBSTATE_REFUSED: no backend is active. In host_online.c. */
+int host_await_online(struct inventory *inventory, const struct in6_addr *host,
+                      struct lbstate_error *error);
+
+/* Warns of the targets that host_await_online() would wait for. In host_online.c. */
+void host_warn_of_offline(const struct inventory *inventory, const struct in6_addr *host);
 
 #endif

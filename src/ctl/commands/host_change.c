@@ -327,6 +327,10 @@ static int run(struct ctl *ctl, struct change *change, const char *done,
     }
     if (rv == LBSTATE_OK && ctl->arguments->values[OPTION_WAIT_DRAINED] != NULL) {
         rv = host_await(&change->inventory, &change->host, error);
+    } else if (rv == LBSTATE_OK && ctl->arguments->values[OPTION_WAIT_ONLINE] != NULL) {
+        rv = host_await_online(&change->inventory, &change->host, error);
+    } else if (rv == LBSTATE_OK && change->state == LBSTATE_BACKEND_STATE_ACTIVE) {
+        host_warn_of_offline(&change->inventory, &change->host);
     }
     inventory_close(&change->inventory);
     return rv;

@@ -21,6 +21,7 @@ struct waiter {
     size_t n_pending;      /* Those whose report is missing. */
     size_t n_unheld;       /* Those of them that have no holder that works. */
     int64_t bgp_revision;  /* Members that have it send no new clients. 0: there is no BGP. */
+    bool has_drain;        /* Else all backends are disabled. */
 
     bool is_drained;
     bool has_warned; /* Of missing holders. */
@@ -55,6 +56,7 @@ static int add_use(struct waiter *waiter, struct host_use use, struct lbstate_er
         if (backend->state == LBSTATE_BACKEND_STATE_ACTIVE) {
             return refuse_active(entry, backend, error);
         }
+        waiter->has_drain |= backend->state == LBSTATE_BACKEND_STATE_DRAIN;
         is_pending |= !stored_health_is_drained(entry, backend);
     }
     if (entry->network->is_served) {
@@ -79,6 +81,7 @@ static int read_records(struct waiter *waiter, struct lbstate_error *error)
     waiter->n_pending = 0;
     waiter->n_unheld = 0;
     waiter->bgp_revision = 0;
+    waiter->has_drain = false;
     for (size_t i = 0; rv == LBSTATE_OK && i < all.n; i++) {
         if (all.all[i].entry->lb != NULL) {
             has_backend = true;
@@ -113,7 +116,7 @@ static int ask_members(struct waiter *waiter, struct lbstate_error *error)
     if (waiter->is_drained) {
         mention_warn(ctl, &connections.silent, "The connections are unknown at ",
                      ", which may still announce addresses");
-    } else if (rv == LBSTATE_OK) {
+    } else if (rv == LBSTATE_OK && waiter->has_drain) {
         drain_count_update(ctl, &waiter->count, "Host", ctl->arguments->words[0],
                            is_known ? n_open : 0);
     }
@@ -154,6 +157,8 @@ static int time_out(const struct waiter *waiter, struct lbstate_error *error)
         why = disconnection->message;
     } else if (waiter->n_unheld > 0) {
         why = "No lbtrafficd holds some of the addresses, so none reports on their connections";
+    } else if (!waiter->has_drain) {
+        why = "The holders haven't reported the end of the connections";
     }
     return drain_count_time_out(waiter->inventory->ctl, &waiter->count, why, "host", error);
 }
@@ -194,7 +199,8 @@ int host_await(struct inventory *inventory, const struct in6_addr *host,
     free(waiter.uses.all);
     return rv != LBSTATE_OK
                ? rv
-               : format_done(ctl, "Host ", ctl->arguments->words[0], " is drained", error);
+               : format_done(ctl, "Host ", ctl->arguments->words[0],
+                             waiter.has_drain ? " is drained" : " has no connection left", error);
 }
 
 int verb_host_wait(struct ctl *ctl, struct lbstate_error *error)

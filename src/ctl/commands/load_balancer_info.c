@@ -144,6 +144,10 @@ static int print_health(struct ctl *ctl, const json_t *info, const json_t *lb,
         buffer_append_string(
             &text, "No leader answered in time. This is only this member's own view:\n"
                    "later changes of the record, its holder and its health are unknown.\n");
+        if (json_object_get(info, "stand_in") != NULL &&
+            !json_is_string(json_object_get(info, "connections_unknown"))) {
+            buffer_append_string(&text, "Only the table is current: it comes from the stand-in.\n");
+        }
     }
     return traffic_text_print(ctl, &text, error);
 }
@@ -167,14 +171,23 @@ static int print_info(struct ctl *ctl, const json_t *info, const json_t *lb,
     return rv != LBSTATE_OK ? rv : print_health(ctl, info, lb, error);
 }
 
-/* Only a stranded address is worth the time that the status takes. */
+/* The status takes time, so it is read only if there may be a stand-in. Without a majority, nobody can
+ * store that an address is stranded. */
 static int add_stand_in(struct traffic_reader *reader, json_t *info, struct lbstate_error *error)
 {
+    const char *holder = member_text(json_object_get(info, "holder"), "member");
+    const bool is_stranded = traffic_is_stranded(info);
+    const bool may_be_outdated =
+        reader->is_own_view && holder[0] != '\0' && json_object_get(info, "bgp_members") == NULL;
     json_t *status = NULL;
-    int rv = traffic_is_stranded(info) ? traffic_read_optional_status(reader, &status, error)
-                                       : LBSTATE_OK;
+    int rv = is_stranded || may_be_outdated ? traffic_read_optional_status(reader, &status, error)
+                                            : LBSTATE_OK;
+    const char *stand_in =
+        traffic_find_stand_in(status, holder, reader->ctl->arguments->words[1], is_stranded);
 
-    traffic_add_stand_in(info, status);
+    if (stand_in != NULL && stand_in[0] != '\0') {
+        xjson_set(info, "stand_in", json_string(stand_in));
+    }
     json_decref(status);
     return rv;
 }

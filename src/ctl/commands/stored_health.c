@@ -223,6 +223,28 @@ static bool stores_online(const struct inventory_entry *entry)
     return entry->network->is_served && !entry->is_outdated && n_checks <= STORED_CHECKS_MAX;
 }
 
+size_t stored_health_count_awaited(const struct inventory_entry *entry,
+                                   const struct lbstate_backend *backend)
+{
+    const bool needs_online = stores_online(entry);
+    size_t n = 0;
+
+    for (size_t i = 0; i < entry->lb->n_ports; i++) {
+        const struct check check = find_check(entry, &entry->lb->ports[i]);
+        const bool is_checked = check.is_on && stored_health_leads_to(check.port, backend);
+        const char *list = target_ports(&check, backend);
+
+        for (struct port_span span; is_checked && port_list_take(&list, &span);) {
+            struct tally tally = {0};
+
+            add_span(&tally, &check, backend, span);
+            n += tally.n_offline > 0 ||
+                 (needs_online && tally.n_online + tally.n_other_role < tally.n_all);
+        }
+    }
+    return n;
+}
+
 /* Returns how many of the target ports in TALLY can get new connections. A slow one gets them when no
  * better one is left. */
 static size_t count_usable(const struct check *check, const struct tally *tally)

@@ -10,6 +10,11 @@
 const char *stored_health_of(const struct inventory_entry *entry,
                              const struct lbstate_backend *backend);
 
+/* Returns how many checked targets of BACKEND are offline or unknown. Another role is neither, and a
+ * range of ports is one target. Where online targets aren't stored, only the offline ones count. */
+size_t stored_health_count_awaited(const struct inventory_entry *entry,
+                                   const struct lbstate_backend *backend);
+
 /* True: the holder has reported that BACKEND, which isn't active, has no connection left. */
 bool stored_health_is_drained(const struct inventory_entry *entry,
                               const struct lbstate_backend *backend);

@@ -30,10 +30,14 @@ const struct verb verbs_host[] = {
      .words = "ADDRESS",
      .n_words_min = 1,
      .n_words_max = 1,
-     .options = OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_ALL),
-     .notes = "It ends drains. It names disabled backends, and leaves them unless --all is\n"
-              "given.\n" NOTES_OF_HOST,
-     .example = "lbctl host enable 10.10.10.11 --all"},
+     .options =
+         OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_ALL) | OPTION_BIT(OPTION_WAIT_ONLINE),
+     .notes = "It ends drains, also those of single backends. It names disabled backends, and\n"
+              "leaves them unless --all is given. Offline targets get no connections yet.\n"
+              "With --wait it exits with 4 after --timeout, and with 1 if no backend is "
+              "active.\n" NOTES_OF_HOST,
+     .example = "lbctl host enable 10.10.10.11 --all\n"
+                "lbctl host enable 10.10.10.11 --wait --timeout 600"},
     {.name = "list",
      .alias = "ls",
      .summary = "List the hosts, or the load balancers of one",

@@ -45,6 +45,7 @@ struct tally *tally_backends(const struct service *service, size_t n_backends,
             const struct count *count = counts_find(counts, &key);
 
             assert(target->backend < n_backends);
+            tallies[target->backend].is_diverted |= target->is_diverted;
             if (service_check_of(service, target) != NULL) {
                 const struct service_check *check = &service->checks[target->check];
 

@@ -9,6 +9,7 @@
 struct tally {
     bool is_checked;
     bool has_status[CHECK_OFFLINE + 1]; /* One of its targets has this enum check_status. */
+    bool is_diverted;                   /* One of its targets is. */
     uint64_t n_open;
     uint64_t n_total;
 };
