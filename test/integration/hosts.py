@@ -313,6 +313,8 @@ def test_waiting_ends_with_the_last_report(server):
 
 def test_a_disabled_host_is_not_called_drained(server):
     transact(server, [balancer("203.0.113.1", backend("a", H4, state="off"), backend("b", H5))])
+    failure = lbctl(server, f"host disable {H4} --wait --timeout 1", 4)[1]
+    assert "Error: Disabled, but not confirmed after 1 s. No lbtrafficd holds" in failure, failure
     with holding(server):
         report(server, "203.0.113.1", drained=["a"])
         equal(lbctl(server, f"host disable {H4} --wait --timeout {LIMIT_S}")[0],
@@ -447,6 +449,12 @@ def test_each_live_member_behind_bgp_counts(server):
                     "/n2/addresses/": backends}) as path:
                 lbctl(server, f"host wait {H4} --timeout {1 if code else LIMIT_S}", code, path)
                 equal(lbctl(server, f"host list {H4} -f csv -c so", path=path)[0], listed)
+        for backends, code in [(offered(0), 0), (dead, 0), (busy, 4), (503, 4)]:
+            with interrupted(server, answers={
+                    "/traffic/networks/": {"bgp_members": ["n2"]},
+                    "/n2/addresses/": backends}) as path:
+                lbctl(server, "lb backend wait lan 203.0.113.1 a "
+                      f"--timeout {1 if code else LIMIT_S}", code, path)
 
 
 def test_lists_without_a_majority_show_what_the_members_know(server):

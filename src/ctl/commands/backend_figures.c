@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-/* With the wait for a leader that hasn't answered, each stays below two seconds. */
+/* The wait is shorter in the own view, because the command has already waited for a leader. */
 #define HOLDER_WAIT_MS          1700
 #define HOLDER_WAIT_OWN_VIEW_MS 900
 

@@ -169,21 +169,21 @@ void drain_count_update(const struct ctl *ctl, struct drain_count *count, const 
     count->n_open = n_open;
 }
 
-int drain_count_time_out(const struct ctl *ctl, const struct drain_count *count, const char *why,
-                         const char *command, struct lbstate_error *error)
+int drain_count_time_out(const struct ctl *ctl, const struct drain_count *count, const char *state,
+                         const char *why, const char *command, struct lbstate_error *error)
 {
     const unsigned given_ms = ctl->arguments->timeout_ms;
     const unsigned seconds = (given_ms != 0 ? given_ms : LBSTATE_TIMEOUT_DEFAULT_MS) / 1000;
     char open[48] = "Connections are";
 
     if (why != NULL) {
-        return client_fail(error, LBSTATE_TIMEOUT, "Not drained after %u s. %.800s", seconds, why);
+        return client_fail(error, LBSTATE_TIMEOUT, "%s after %u s. %.800s", state, seconds, why);
     }
     if (count->n_open > 0) {
         snprintf(open, sizeof open, "%" PRId64 " %s", count->n_open,
                  count->n_open == 1 ? "connection is" : "connections are");
     }
     return client_fail(error, LBSTATE_TIMEOUT,
-                       "Not drained after %u s. %s still open; `lbctl %s disable` would end %s",
+                       "%s after %u s. %s still open; `lbctl %s disable` would end %s", state,
                        seconds, open, command, count->n_open == 1 ? "it" : "them");
 }

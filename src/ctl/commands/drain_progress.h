@@ -39,9 +39,9 @@ struct drain_count {
 void drain_count_update(const struct ctl *ctl, struct drain_count *count, const char *kind,
                         const char *name, int64_t n_open);
 
-/* Returns LBSTATE_TIMEOUT. WHY is NULL if the cause is the connections, which the verb `disable` of
- * COMMAND would end. */
-int drain_count_time_out(const struct ctl *ctl, const struct drain_count *count, const char *why,
-                         const char *command, struct lbstate_error *error);
+/* Returns LBSTATE_TIMEOUT, with a message that begins with STATE. WHY is NULL if the cause is the
+ * connections, which the verb `disable` of COMMAND would end. */
+int drain_count_time_out(const struct ctl *ctl, const struct drain_count *count, const char *state,
+                         const char *why, const char *command, struct lbstate_error *error);
 
 #endif

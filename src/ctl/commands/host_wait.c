@@ -160,7 +160,9 @@ static int time_out(const struct waiter *waiter, struct lbstate_error *error)
     } else if (!waiter->has_drain) {
         why = "The holders haven't reported the end of the connections";
     }
-    return drain_count_time_out(waiter->inventory->ctl, &waiter->count, why, "host", error);
+    return drain_count_time_out(waiter->inventory->ctl, &waiter->count,
+                                waiter->has_drain ? "Not drained" : "Disabled, but not confirmed",
+                                why, "host", error);
 }
 
 static void warn_of_unserved(const struct inventory *inventory, const struct in6_addr *host)

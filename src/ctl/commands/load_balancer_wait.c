@@ -174,7 +174,8 @@ static int time_out(const struct waiter *waiter, struct lbstate_error *error)
     } else if (!waiter->is_held) {
         why = NO_HOLDER;
     }
-    return drain_count_time_out(waiter->ctl, &waiter->count, why, "load-balancer backend", error);
+    return drain_count_time_out(waiter->ctl, &waiter->count, "Not drained", why,
+                                "load-balancer backend", error);
 }
 
 /* The backends that are waited for have one address. Those with one target each have all its
@@ -236,8 +237,8 @@ static bool has_connections(const struct waiter *waiter, const json_t *answer)
     return has;
 }
 
-/* A router may send clients to any member that offers the address. One that doesn't answer is usually
- * dead, so it is only named. */
+/* A router may send clients to any member that offers the address. A busy one is asked again. One
+ * that can't be reached is usually dead, so it is only named. */
 static int ask_offerers(struct waiter *waiter, struct lbstate_error *error)
 {
     struct traffic_reader reader = {.ctl = waiter->ctl, .collection = "load-balancers"};
@@ -254,7 +255,8 @@ static int ask_offerers(struct waiter *waiter, struct lbstate_error *error)
     waiter->is_awaited = false;
     json_object_foreach(answers, member, answer)
     {
-        waiter->is_awaited |= offerers_has_offer(answer) && has_connections(waiter, answer);
+        waiter->is_awaited |= traffic_is_busy(answer) ||
+                              (offerers_has_offer(answer) && has_connections(waiter, answer));
     }
     json_object_foreach(answers, member, answer)
     {

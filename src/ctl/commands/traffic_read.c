@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* With the daemon's own view, which takes up to 0.6 s, a command stays below two seconds. */
+/* Short, because without a majority the daemon's own view follows, which takes up to 0.6 s. */
 #define LEADER_WAIT_MS 700
 
 static const char *network_of(const struct traffic_reader *reader)
