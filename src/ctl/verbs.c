@@ -66,6 +66,8 @@ const struct option_info option_table[OPTION_MAX] = {
     [OPTION_WEIGHT] = {"weight", '\0', "WEIGHT", "The share of new connections, 1 to 1000"},
     [OPTION_BACKUP] = {"backup", '\0', NULL, "Use the backend only while no other one is usable"},
     [OPTION_DETACH] = {"detach", '\0', NULL, "Also take the backend out of the ports that use it"},
+    [OPTION_KEEP_TOKEN] = {"keep-token", '\0', NULL,
+                           "Use the same link in each run with this PORT"},
     [OPTION_TARGET] = {"target", '\0', "MEMBER", "The member of the cluster to use"},
     [OPTION_RAW] = {"raw", '\0', NULL, "Print the whole answer, also if it is an error"},
     [OPTION_WAIT] = {"wait", '\0', NULL, "No effect; for scripts written for incus"},

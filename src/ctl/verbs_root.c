@@ -147,8 +147,13 @@ static const struct verb root_verbs[] = {
      .no_project = true,
      .words = "[PORT]",
      .n_words_max = 1,
+     .options = OPTION_BIT(OPTION_KEEP_TOKEN),
      .notes = "Prints a link to 127.0.0.1 with a new token, and runs until it is interrupted. The\n"
-              "page has your rights. Without PORT, it takes a free one.",
+              "page has your rights. Without PORT, it takes a free one.\n"
+              "\n"
+              "With --keep-token, bookmarks and open tabs survive a restart. The token is then in\n"
+              "~/.config/lbctl/ui; delete its file for a new one. Use it only if you trust the\n"
+              "machine's other users: one who takes PORT between two runs gets the token.",
      .example = "lbctl ui 8080"},
     {.name = "version",
      .summary = "Show the versions of lbctl and of the daemon",

@@ -52,6 +52,14 @@ def command(member, *words):
 
 
 @contextlib.contextmanager
+def reserved_port():
+    with socket.socket() as reserved:  # No other test gets the port while this is bound.
+        reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        reserved.bind(("127.0.0.1", 0))
+        yield reserved.getsockname()[1]
+
+
+@contextlib.contextmanager
 def running_proxy(words, how=signal.SIGTERM):
     with subprocess.Popen(words, stdout=subprocess.PIPE, text=True) as process:
         try:
@@ -137,6 +145,21 @@ def test_only_the_requests_of_the_page_pass(member, proxy):
     equal(get(member, "/2.0"), before)
 
 
+def test_transactions_only_patch_load_balancers(member, proxy):
+    patch = {"op": "patch", "kind": "load-balancer", "network": "ovn0", "name": "198.18.0.1",
+             "record": {"description": "together"}}
+    network = {"op": "patch", "kind": "network", "name": "ovn0", "record": {"description": "no"}}
+    before = get(member, "/2.0")
+    for body in (None, [patch], {"operations": [patch, network]}, {"operations": [patch, "patch"]},
+                 {"operations": [patch, {**patch, "op": "delete"}]},
+                 {"operations": [patch], "dry_run": True}):
+        assert b"lbctl ui serves only" in proxy.expect(404, "POST", "/2.0/transactions", body).body
+    proxy.expect(400, "POST", "/2.0/transactions", {"operations": [{**patch, "Op": "delete"}]})
+    equal(get(member, "/2.0"), before)
+    proxy.expect(200, "POST", "/2.0/transactions", {"operations": [patch]})
+    equal(get(member, RECORD)["description"], "together")
+
+
 def test_write_keeps_its_condition_and_comes_in_the_watch(member, proxy):
     etag = f'"{get(member, RECORD)["revision"]}"'
     config = {f"user.k{i}": "x" * 1000 for i in range(500)}  # More than the sockets hold.
@@ -175,14 +198,43 @@ def test_port_can_be_chosen(member, proxy):
           (1, f"Error: Can't listen on 127.0.0.1:{proxy.port}: Address already in use\n"))
     for port in ("0", "65536", "http"):
         equal(failure(port)[0], 2)
-    with socket.socket() as reserved:  # No other test gets the port while this is bound.
-        reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        reserved.bind(("127.0.0.1", 0))
-        port = reserved.getsockname()[1]
-        with running_proxy(command(member, str(port))) as second:
-            equal(second.port, port)
-            second.expect(200, "GET", "/2.0")
-            second.expect(403, "GET", f"/ui/?token={proxy.token}")
+    equal(failure("--keep-token")[0], 2)
+    with reserved_port() as port, running_proxy(command(member, str(port))) as second:
+        equal(second.port, port)
+        second.expect(200, "GET", "/2.0")
+        second.expect(403, "GET", f"/ui/?token={proxy.token}")
+
+
+def test_token_is_kept_on_request(member, tmp_path):
+    def words(*more):
+        return ["env", f"LBSTATE_CONF={tmp_path}", *command(member, str(port), *more)]
+
+    def failure():
+        result = subprocess.run(words("--keep-token"), capture_output=True, text=True,
+                                timeout=LIMIT_S)
+        equal((result.returncode, result.stdout), (1, ""))
+        return result.stderr
+
+    with reserved_port() as port:
+        file = tmp_path / f"ui/local-{port}.token"
+        with running_proxy(words("--keep-token")) as first:
+            equal((file.read_text(), file.stat().st_mode & 0o777), (f"{first.token}\n", 0o600))
+            equal(first.expect(200, "GET", f"/ui/?token={first.token}").headers["Set-Cookie"],
+                  f"{first.cookie}; Path=/; HttpOnly; SameSite=Strict; Max-Age=34560000")
+        with running_proxy(words()):
+            first.expect(403, "GET", "/2.0")
+        with running_proxy(words("--keep-token")):
+            first.expect(200, "GET", "/2.0")
+
+        for text in ("", first.token[:-1], first.token + "0", first.token + " x"):
+            file.write_text(text)
+            assert f"{file} has no token. Delete it" in failure()
+        file.write_text(first.token)
+        file.chmod(0o640)
+        assert f"Other users have access to {file}" in failure()
+        file.unlink()
+        with running_proxy(words("--keep-token")):
+            first.expect(403, "GET", "/2.0")
 
 
 def test_proxy_outlives_the_daemon(member, proxy):

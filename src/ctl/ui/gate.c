@@ -1,5 +1,6 @@
 #include "ctl/ui/gate.h"
 
+#include "base/json_read.h"
 #include "http/response.h"
 
 #include <assert.h>
@@ -11,18 +12,51 @@
 #define COOKIE_PREFIX "lbstate_%u="
 #define HTTP_PORT     80
 
+/* 400 days, the most that browsers allow. */
+#define COOKIE_LIFETIME "; Max-Age=34560000"
+
+static bool has_member(const json_t *object, const char *key, const char *value)
+{
+    const char *found = json_string_value(json_object_get(object, key));
+
+    return found != NULL && strcmp(found, value) == 0;
+}
+
+/* Such a transaction can do no more than PATCH. With duplicate keys, lbstated might read another
+ * value than this function. */
+static bool only_patches_load_balancers(const struct http_request *request)
+{
+    json_t *body = request->body_size == 0
+                       ? NULL
+                       : json_read(request->body, request->body_size, JSON_REJECT_DUPLICATES, NULL);
+    const json_t *operations = json_object_get(body, "operations");
+    bool is_so = json_object_size(body) == 1 && json_array_size(operations) > 0;
+
+    for (size_t i = 0; is_so && i < json_array_size(operations); i++) {
+        const json_t *operation = json_array_get(operations, i);
+
+        is_so =
+            has_member(operation, "op", "patch") && has_member(operation, "kind", "load-balancer");
+    }
+    json_decref(body);
+    return is_so;
+}
+
 /* What the page needs. Whoever gets the token can do no more. */
 static const struct {
     const char *method;
     const char *path;
+    bool (*has_allowed_body)(const struct http_request *request); /* NULL: any. */
 } allowed[] = {
-    {"GET", "/ui/*"},
-    {"GET", "/2.0"},
-    {"GET", "/2.0/history"},
-    {"GET", "/2.0/watch"},
-    {"GET", "/internal/traffic/status"},
-    {"GET", "/internal/traffic/members/*/addresses/*/backends"},
-    {"PATCH", "/2.0/networks/*/load-balancers/*"},
+    {"GET", "/ui/*", NULL},
+    {"GET", "/1.0/cluster", NULL},
+    {"GET", "/2.0", NULL},
+    {"GET", "/2.0/history", NULL},
+    {"GET", "/2.0/watch", NULL},
+    {"GET", "/internal/traffic/status", NULL},
+    {"GET", "/internal/traffic/members/*/addresses/*/backends", NULL},
+    {"PATCH", "/2.0/networks/*/load-balancers/*", NULL},
+    {"POST", "/2.0/transactions", only_patches_load_balancers},
 };
 
 static const char *const passed_headers[] = {"Content-Type", "If-Match", "Lbstate-Timeout-Ms"};
@@ -117,7 +151,7 @@ static bool is_allowed(const struct http_request *request)
     for (size_t i = 0; i < sizeof allowed / sizeof allowed[0]; i++) {
         if (strcmp(allowed[i].method, request->method) == 0 &&
             fnmatch(allowed[i].path, request->path, FNM_PATHNAME) == 0) {
-            return true;
+            return allowed[i].has_allowed_body == NULL || allowed[i].has_allowed_body(request);
         }
     }
     return false;
@@ -134,8 +168,8 @@ static void write_login(const struct gate *gate, struct buffer *out)
     };
     bool is_valid;
 
-    snprintf(cookie, sizeof cookie, COOKIE_PREFIX "%s; Path=/; HttpOnly; SameSite=Strict",
-             gate->port, gate->token);
+    snprintf(cookie, sizeof cookie, COOKIE_PREFIX "%s; Path=/; HttpOnly; SameSite=Strict%s",
+             gate->port, gate->token, gate->keeps_token ? COOKIE_LIFETIME : "");
     is_valid =
         http_response_head(out, 200, headers, sizeof headers / sizeof headers[0], 0, HTTP_CLOSE);
     assert(is_valid);

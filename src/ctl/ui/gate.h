@@ -13,6 +13,7 @@
 struct gate {
     const char *remote; /* Its name; NULL for a socket. */
     unsigned port;
+    bool keeps_token; /* Later runs have the same token, so the browser may keep its cookie. */
     char token[GATE_TOKEN_SIZE + 1];
 };
 

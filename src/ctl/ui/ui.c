@@ -1,8 +1,8 @@
 /* lbctl ui: serves lbstated's web page on the loopback interface until a signal comes. */
-#include "base/random.h"
 #include "base/xalloc.h"
 #include "ctl/args.h"
 #include "ctl/ui/session.h"
+#include "ctl/ui/token.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -47,20 +47,6 @@ static int check_page(struct lbstate_client *client, struct lbstate_error *error
     return rv;
 }
 
-static int make_token(struct gate *gate, struct lbstate_error *error)
-{
-    unsigned char bytes[GATE_TOKEN_SIZE / 2];
-    struct error cause;
-
-    if (random_bytes(bytes, sizeof bytes, &cause) != ERROR_NONE) {
-        return client_fail(error, LBSTATE_REFUSED, "Can't make a token: %s", cause.message);
-    }
-    for (size_t i = 0; i < sizeof bytes; i++) {
-        snprintf(gate->token + 2 * i, 3, "%02x", bytes[i]);
-    }
-    return LBSTATE_OK;
-}
-
 /* The gate's port may be 0, and becomes the real one. The caller closes the listener in any case. */
 static int open_listener(struct proxy *proxy, struct lbstate_error *error)
 {
@@ -87,8 +73,8 @@ static int print_link(const struct ctl *ctl, const struct gate *gate, struct lbs
     struct buffer link = {0};
 
     if (ctl->arguments->values[OPTION_QUIET] == NULL) {
-        fputs("Open this link in a browser on this machine. It works until lbctl ends (Ctrl-C).\n",
-              ctl->err);
+        fprintf(ctl->err, "Open this link in a browser on this machine. It works %s.\n",
+                gate->keeps_token ? "whenever this command runs" : "until lbctl ends (Ctrl-C)");
     }
     gate_write_link(gate, &link);
     fprintf(ctl->out, "%s\n", xalloc_string(&link));
@@ -212,13 +198,17 @@ int verb_ui_serve(struct ctl *ctl, struct lbstate_error *error)
     struct proxy proxy = {.client = ctl->client, .gate = {.remote = ctl->remote}, .listener = -1};
     int rv = LBSTATE_OK;
 
+    proxy.gate.keeps_token = ctl->arguments->values[OPTION_KEEP_TOKEN] != NULL;
     if (ctl->arguments->n_words > 0) {
         rv =
             arguments_number("PORT", ctl->arguments->words[0], UINT16_MAX, &proxy.gate.port, error);
+    } else if (proxy.gate.keeps_token) {
+        rv = client_fail(error, LBSTATE_INVALID,
+                         "--keep-token needs a PORT, because the link has that, too");
     }
     rv = rv != LBSTATE_OK ? rv : check_page(ctl->client, error);
-    rv = rv != LBSTATE_OK ? rv : make_token(&proxy.gate, error);
     rv = rv != LBSTATE_OK ? rv : open_listener(&proxy, error);
+    rv = rv != LBSTATE_OK ? rv : token_choose(&proxy.gate, error);
     rv = rv != LBSTATE_OK ? rv : serve(ctl, &proxy, error);
     if (proxy.listener >= 0) {
         close(proxy.listener);

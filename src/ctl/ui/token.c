@@ -1,0 +1,77 @@
+#include "ctl/ui/token.h"
+
+#include "base/random.h"
+#include "client/fail.h"
+#include "client/saved.h"
+#include "ctl/folder.h"
+#include "ctl/remotes.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define HINT_TO_RENEW "Delete it, and lbctl makes a new token"
+
+static int make_token(struct gate *gate, struct lbstate_error *error)
+{
+    unsigned char bytes[GATE_TOKEN_SIZE / 2];
+    struct error cause;
+
+    if (random_bytes(bytes, sizeof bytes, &cause) != ERROR_NONE) {
+        return client_fail(error, LBSTATE_REFUSED, "Can't make a token: %s", cause.message);
+    }
+    for (size_t i = 0; i < sizeof bytes; i++) {
+        snprintf(gate->token + 2 * i, 3, "%02x", bytes[i]);
+    }
+    return LBSTATE_OK;
+}
+
+/* TEXT is the content of the file PATH. */
+static int take_token(struct gate *gate, const char *path, const char *text,
+                      struct lbstate_error *error)
+{
+    const size_t size = strspn(text, "0123456789abcdef");
+    struct stat status;
+
+    if (stat(path, &status) != 0) {
+        return client_fail(error, LBSTATE_REFUSED, "%s: %s", path, strerror(errno));
+    }
+    if ((status.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
+        return client_fail(error, LBSTATE_REFUSED, "Other users have access to %s. " HINT_TO_RENEW,
+                           path);
+    }
+    if (size != GATE_TOKEN_SIZE || text[size + strspn(text + size, "\r\n")] != '\0') {
+        return client_fail(error, LBSTATE_REFUSED, "%s has no token. " HINT_TO_RENEW, path);
+    }
+    memcpy(gate->token, text, size);
+    gate->token[size] = '\0';
+    return LBSTATE_OK;
+}
+
+int token_choose(struct gate *gate, struct lbstate_error *error)
+{
+    char name[sizeof "ui/-65535.token" + SAVED_NAME_SIZE_MAX];
+    struct buffer path = {0};
+    char *text = NULL;
+    int rv;
+
+    if (!gate->keeps_token) {
+        return make_token(gate, error);
+    }
+    /* A link that was handed out for one remote must not open another, with other rights. */
+    snprintf(name, sizeof name, "ui/%.*s-%hu.token", SAVED_NAME_SIZE_MAX,
+             gate->remote != NULL ? gate->remote : REMOTES_LOCAL, (unsigned short)gate->port);
+    rv = folder_path(name, &path, error);
+    rv = rv != LBSTATE_OK ? rv : saved_read_file(NULL, name, &text, error);
+    if (rv == LBSTATE_OK && text != NULL) {
+        rv = take_token(gate, path.data, text, error);
+    } else if (rv == LBSTATE_OK) {
+        rv = make_token(gate, error);
+        rv = rv != LBSTATE_OK ? rv : folder_write(name, gate->token, error);
+    }
+    free(text);
+    buffer_close(&path);
+    return rv;
+}
