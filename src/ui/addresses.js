@@ -1,74 +1,96 @@
 // All listen addresses with their holders and health, from the lines of the watch. A change judges
 // only its own address again; a selection is one pass over all.
-import {addressKey, isTrue, judge} from "./health.js";
-import {KIND_NAMES, listText, memberName, number, parseFilter} from "./words.js";
+import {addressKey, isTrue, judge, withTargets} from "./health.js";
+import {Hosts} from "./hosts.js";
+import {
+    KIND_NAMES, endpoint, listText, memberName, parseFilter, portName, stateName,
+} from "./words.js";
 
 export const SEVERITIES = ["error", "unknown", "warning", "ok"];
 
-export const STATE_NAMES = {active: "active", drain: "drained", off: "disabled"};
-
-export const portName = port => `${port.protocol}/${port.listen_port}`;
+const PLACES_MAX = 10; // As in the status.
+const REASONS_SHOWN = 2;
+const HOSTS_FIRST = 2; // Few problems are in sight, and hosts and members each need a share.
 
 const keyOf = (project, network, name = "") => `${project}/${network}/${name}`;
+
+const placeOf = ({project, network, name}) => ({project, network, listen_address: name});
+
+// The rows of the address tell the rest, and the problems have it by host.
+const FAILING_BACKENDS = {severity: "warning", isInRows: true};
 
 // Returns what the watch alone shows to be wrong, in the form of the status' problems.
 function findFaults(holder, {ports, backends}) {
     const faults = [];
-    const add = (severity, cause, remedy, isInRows = false) =>
-        faults.push({severity, cause, remedy, members: [], isInRows});
+    const add = (cause, remedy) => faults.push({severity: "error", cause, remedy, members: []});
     const askStatus = "`lbctl status` shows an administrator why.";
     if (!holder) {
-        add("error", "No member holds this address.", askStatus);
+        add("No member holds this address.", askStatus);
     } else if (holder.stranded) {
-        add("error", "Its holder doesn't serve this address, and no other member can take it.",
-            askStatus);
+        add("Its holder doesn't serve this address, and no other member can take it.", askStatus);
     }
     const dead = ports.filter(port => port.usable.length === 0).map(portName);
     if (dead.length > 0) {
-        add("error", `No backend is usable for ${listText(dead)}.`,
+        add(`No backend is usable for ${listText(dead)}.`,
             "Repair a backend, enable one, or add one.");
     }
-    const failing = backends.filter(({offline, state}) => offline.length > 0 && state === "active");
-    if (failing.length > 0) {
-        const cause = failing.length === 1 ? `Backend ${failing[0].name} fails its health check.`
-            : `${number(failing.length)} of ${number(backends.length)} backends fail their checks.`;
-        add("warning", cause, failing[0].offline[0].reason, true);
+    if (backends.some(({offline, state}) => offline.length > 0 && state === "active")) {
+        faults.push(FAILING_BACKENDS);
     }
     return faults;
 }
 
-// Several members often report the same. The status has the worst problem first.
-function mergeMembers(problems) {
-    const merged = new Map();
-    for (const problem of problems) {
-        const key = JSON.stringify([problem.cause, problem.addresses, problem.places]);
-        merged.set(key, merged.get(key) || {...problem, members: []});
-        if (problem.member !== "" && problem.member !== "none") {
-            merged.get(key).members.push(problem.member);
-        }
+function hostProblem(host) {
+    const {address, reported, summary: {all, failing}} = host;
+    const problem = {severity: "warning", host: address, addresses: host.countEntries(failing)};
+    if (failing.uses.length === 0) {
+        return {...problem, names: all.names, reasons: [reported.target.reason],
+                places: [reported]};
     }
-    return [...merged.values()];
+    return {...problem, names: failing.names, reasons: failing.reasons.slice(0, REASONS_SHOWN),
+            places: failing.entries.slice(0, PLACES_MAX).map(placeOf)};
 }
+
+// A leader of release 0.3.0 names one member.
+const membersOf = ({member, members = [member]}) =>
+    members.filter(name => name !== "" && name !== "none");
+
+const keyOfPlace = place => keyOf(place.project, place.network, place.listen_address);
 
 const isError = fault => fault.severity === "error";
 
 // Returns what the filter searches: lower-case words, each between blanks.
-function searchText({kind, project, network, name, record, holder}, backends) {
-    const words = [
-        name, KIND_NAMES[kind], project, network, record.description, record.owner,
-        holder && memberName(holder.member), record.config.target_address,
-        ...(record.ports || []).flatMap(
-            port => [portName(port), port.target_address, port.description]),
-        ...backends.flatMap(backend => [backend.name, backend.target_address, backend.description,
-                                        backend.health, STATE_NAMES[backend.state]]),
-    ];
-    return ` ${words.filter(Boolean).join(" ").toLowerCase()} `;
+const searchText = words => ` ${words.filter(Boolean).join(" ").toLowerCase()} `;
+
+// "80,443" gives a word for each.
+const endpoints = (address, ports) => ports.split(",").map(each => endpoint(address, each));
+
+// Returns the words of each backend of ENTRY, as one text.
+function backendTexts({backends, ports}) {
+    const words = new Map(backends.map(backend => [backend, new Set([
+        backend.name, backend.target_address, backend.hostAddress, backend.description,
+        backend.health, stateName(backend),
+        ...endpoints(backend.hostAddress, backend.target_port)])]));
+    for (const {listen_port: listenPorts, rows} of ports) {
+        for (const {backend, health} of rows) {
+            const own = backend.target_port ? [] : endpoints(backend.hostAddress, listenPorts);
+            [health, ...own].forEach(word => words.get(backend).add(word));
+        }
+    }
+    return new Map(Array.from(words, ([backend, all]) => [backend, searchText([...all])]));
+}
+
+function portWords({name, record: {ports = []}}) {
+    return ports.flatMap(port => [
+        portName(port), port.description, ...endpoints(name, port.listen_port), port.target_address,
+        ...!port.target_address ? []
+            : endpoints(port.target_address, port.target_port || port.listen_port)]);
 }
 
 export class Addresses {
     constructor() {
         this.clear();
-        this.setProblems([]);
+        this.setStatus(undefined);
     }
 
     clear() {
@@ -77,6 +99,10 @@ export class Addresses {
         this.entries = new Map();
         this.inOrder = undefined; // See sorted.
         this.servedNetworks = new Set();
+        this.hosts = new Hosts();
+        this.reports = new Map(); // See setReport().
+        this.unstored = new Map(); // See setUnstored().
+        this.unstoredIn = undefined;
     }
 
     apply(lines, replaces) {
@@ -90,12 +116,12 @@ export class Addresses {
             if (kind === "network") {
                 this.setNetwork(project, network, record).forEach(each => changed.add(each));
             } else if (kind in KIND_NAMES && !record) {
-                this.entries.delete(key);
-                this.inOrder = undefined;
+                this.remove(entry);
+                changed.delete(entry);
             } else if (kind in KIND_NAMES || kind === "holder" || kind === "health") {
                 // A holder can come before its floating address.
                 if (!entry && record) {
-                    entry = {key, project, network, name};
+                    entry = {key, project, network, name, backends: []};
                     entry.order = [project, network, addressKey(name)].join("\0");
                     this.entries.set(key, entry);
                 }
@@ -107,6 +133,49 @@ export class Addresses {
             }
         }
         changed.forEach(entry => entry.record && this.derive(entry));
+    }
+
+    remove(entry) {
+        if (entry) {
+            const before = entry.backends;
+            entry.backends = [];
+            this.hosts.update(entry, before);
+            this.entries.delete(entry.key);
+            this.reports.delete(entry);
+            this.inOrder = undefined;
+        }
+    }
+
+    // Without a majority, a holder can't store health. BACKENDS are those of its present answer.
+    setReport(entry, backends) {
+        if (this.entries.get(entry.key) === entry) {
+            this.reports.set(entry, new Map(
+                Object.entries(backends).map(([name, {health}]) => [name, health])));
+            this.derive(entry);
+        }
+    }
+
+    // The own view of the STATUS has the first offline targets with their reasons, and the hosts of
+    // all. Without STATUS, the stored health counts again.
+    setUnstored(status) {
+        if (status === this.unstoredIn) {
+            return;
+        }
+        this.unstoredIn = status;
+        const {offline = [], offline_by_host: hosts = []} = status || {};
+        const keys = [...this.unstored.keys(), ...offline.map(keyOfPlace)];
+        this.unstored = new Map();
+        for (const item of offline) {
+            const key = keyOfPlace(item);
+            this.unstored.set(key, [...this.unstored.get(key) || [], item.target]);
+        }
+        const changed = new Set(keys.map(key => this.entries.get(key)));
+        if (!status) {
+            this.reports.forEach((_, entry) => changed.add(entry));
+            this.reports.clear();
+        }
+        changed.forEach(entry => entry && entry.record && this.derive(entry));
+        this.hosts.setReported(hosts);
     }
 
     // Returns the entries that must be judged again.
@@ -122,13 +191,20 @@ export class Addresses {
     }
 
     derive(entry) {
-        const judged = entry.kind === "load-balancer" ? judge(entry.record, entry.health)
-                                                      : {ports: [], backends: []};
-        entry.isServed = this.servedNetworks.has(keyOf(entry.project, entry.network));
+        const {kind, project, network, name, record, holder, backends: before} = entry;
+        const health = withTargets(entry.health, this.unstored.get(entry.key));
+        const judged = kind === "load-balancer" ? judge(record, health, this.reports.get(entry))
+                                                : {ports: [], backends: []};
+        const texts = backendTexts(judged);
+        const common = searchText([name, project, network, record.description, record.owner]);
+        entry.isServed = this.servedNetworks.has(keyOf(project, network));
         entry.ports = judged.ports;
         entry.backends = judged.backends;
-        entry.faults = entry.isServed ? findFaults(entry.holder, judged) : [];
-        entry.text = searchText(entry, judged.backends);
+        entry.faults = entry.isServed ? findFaults(holder, judged) : [];
+        entry.text = [common, ...texts.values(), searchText([
+            KIND_NAMES[kind], holder && memberName(holder.member), record.config.target_address,
+            ...portWords(entry)])].join("");
+        this.hosts.update(entry, before, backend => common + texts.get(backend));
     }
 
     // The entries that have a record. A burst of creates costs one sort for each drawing, and the
@@ -142,54 +218,74 @@ export class Addresses {
         return this.inOrder;
     }
 
-    // PROBLEMS are those of the status.
-    setProblems(problems) {
-        this.problems = mergeMembers(problems);
+    // STATUS is undefined if it can't be read.
+    setStatus(status) {
+        const {problems = [], addresses = [], members = []} = status || {};
+        this.problems = problems.map(problem => ({...problem, members: membersOf(problem)}));
         this.reported = new Map(); // The same, by the key of an entry.
         for (const problem of this.problems) {
             for (const place of problem.places) {
-                const key = keyOf(place.project, place.network, place.listen_address);
+                const key = keyOfPlace(place);
                 this.reported.set(key, [...this.reported.get(key) || [], problem]);
             }
         }
-    }
-
-    // LISTED are the addresses of the status, which has only the first hundred.
-    setOffers(listed) {
-        this.offers = new Map(listed.map(
-            each => [keyOf(each.project, each.network, each.listen_address), each.offers]));
+        this.members = new Map(members.map(member => [member.name, {...member, problems: []}]));
+        // A problem names only its first addresses, and without a leader nobody marks the others as
+        // stranded. So one that has as many as its members hold counts for all of those.
+        for (const problem of status && status.own_view ? this.problems : []) {
+            const holders = problem.members.map(name => this.members.get(name)).filter(Boolean);
+            if (problem.topic === "holder" && problem.addresses > problem.places.length &&
+                problem.addresses >= holders.reduce((n, each) => n + each.held_addresses, 0)) {
+                holders.forEach(holder => holder.problems.push(problem));
+            }
+        }
+        // The status has only the first hundred.
+        this.offers = new Map(addresses.map(each => [keyOfPlace(each), each.offers]));
     }
 
     // Returns the members that offer ENTRY to their routers, or undefined if that is unknown.
     offersOf(entry) {
-        return this.offers && this.offers.get(entry.key);
+        return this.offers.get(entry.key);
+    }
+
+    // Returns the member that serves ENTRY in place of its holder, or undefined. A holder that
+    // works may serve a part of its addresses itself.
+    standInOf({holder}) {
+        const {stand_in: standIn, lease} = holder && this.members.get(holder.member) || {};
+        return standIn && (holder.stranded || !lease || !lease.fresh || lease.failure) ? standIn
+                                                                                       : undefined;
+    }
+
+    serverOf(entry) {
+        return this.standInOf(entry) || entry.holder && entry.holder.member;
     }
 
     // The status knows the causes better, but names only some addresses, and not to each client.
     faultsOf(entry) {
-        const reported = this.reported.get(entry.key);
-        if (!reported) {
+        const {problems = []} = entry.holder && this.members.get(entry.holder.member) || {};
+        const listed = this.reported.get(entry.key);
+        if (!listed && problems.length === 0) {
             return entry.faults;
         }
+        const reported = [...new Set([...listed || [], ...problems])];
         return [...reported, ...reported.some(isError) ? [] : entry.faults];
     }
 
-    // Returns the problems of the status and the faults of the entries, the worst first. The status
-    // has no offline backends. If it has errors, those of the entries would repeat them.
+    // Returns the problems of the status, the errors of the entries and the failing hosts, the
+    // worst first. If the status has errors, those of the entries would repeat them.
     allProblems() {
-        const hasErrors = this.problems.some(isError);
         const own = new Map();
-        for (const entry of this.sorted) {
-            const errors = entry.faults.filter(isError);
-            for (const fault of errors.length === 0 ? entry.faults : hasErrors ? [] : errors) {
+        for (const entry of this.problems.some(isError) ? [] : this.sorted) {
+            for (const fault of entry.faults.filter(isError)) {
                 const key = `${fault.cause} ${fault.remedy}`;
                 own.set(key, own.get(key) || {...fault, addresses: 0, places: []});
                 own.get(key).addresses++;
-                own.get(key).places.push(
-                    {project: entry.project, network: entry.network, listen_address: entry.name});
+                own.get(key).places.push(placeOf(entry));
             }
         }
-        const all = [...this.problems, ...own.values()];
+        const hosts = this.hosts.failing().map(hostProblem);
+        const all = [...hosts.slice(0, HOSTS_FIRST), ...this.problems, ...own.values(),
+                     ...hosts.slice(HOSTS_FIRST)];
         return SEVERITIES.flatMap(severity => all.filter(each => each.severity === severity));
     }
 

@@ -1,44 +1,89 @@
-// The connections of backends. They aren't in the watch: each load balancer takes a question to its
-// holder. So only those on the screen are asked for.
+// What only the holder of a load balancer knows: its connections, and the settings of its checks.
+// That isn't in the watch: each load balancer takes a question. So only those on the screen are
+// asked for.
 import {request, url} from "./api.js";
 
 const AT_ONCE = 3; // A browser has six connections, and the read-only socket eight inquiries.
 const KEPT_MS = 20000;
+const SAMPLES_MAX = 4; // A busy holder repeats its last totals, so two would give jumping rates.
+
+// Returns the growth a second of the total that READ finds in each of SAMPLES, since that last
+// began anew. Undefined: fewer than two samples have it.
+export function rate(samples, read) {
+    const last = samples.length - 1;
+    let first = last;
+    while (first > 0 && read(samples[first - 1]) <= read(samples[first])) {
+        first--;
+    }
+    return first === last ? undefined : 1000 * (read(samples[last]) - read(samples[first])) /
+        (samples[last].at - samples[first].at);
+}
 
 export class Connections {
-    constructor() {
-        this.answers = new Map(); // By the key of an entry.
+    // SERVEROF returns the member that serves an entry, or undefined.
+    constructor(serverOf) {
+        this.serverOf = serverOf;
+        this.samples = new Map(); // The last answers of one member, by the key of an entry.
     }
 
-    // Returns open_connections and total_connections, or undefined if they are unknown.
-    of(entry, backendName) {
-        const answer = this.answers.get(entry.key);
-        const isCurrent = answer && entry.holder && answer.member === entry.holder.member &&
-            performance.now() - answer.at < KEPT_MS;
-        return isCurrent ? answer.backends.get(backendName) : undefined;
+    samplesOf(entry) {
+        const samples = this.samples.get(entry.key) || [];
+        const last = samples[samples.length - 1];
+        return last && last.member === this.serverOf(entry) && performance.now() - last.at < KEPT_MS
+            ? samples : [];
     }
 
-    // A failure makes the counts unknown. The status has its cause.
-    async ask({key, project, network, name, holder: {member}}) {
+    // Returns the `open` connections, their `total`, and the `fresh` ones a second. Each is
+    // undefined if it is unknown.
+    ofBackend(entry, name) {
+        const samples = this.samplesOf(entry);
+        const read = field => sample => sample && (sample.backends.get(name) || {})[field];
+        const last = samples[samples.length - 1];
+        return {open: read("open_connections")(last), total: read("total_connections")(last),
+                fresh: rate(samples, read("total_connections"))};
+    }
+
+    // Returns the `fresh` connections, the `refused` ones and the `secondTries` a second, and the
+    // `checks`. A holder of release 0.3.0 has none of these.
+    ofAddress(entry) {
+        const samples = this.samplesOf(entry);
+        const [{checks = []} = {}] = samples.slice(-1);
+        return {checks, fresh: rate(samples, each => each.connections),
+                refused: rate(samples, each => each.refused),
+                secondTries: rate(samples, each => each.second_tries)};
+    }
+
+    // ANSWER is MEMBER's, at the time AT. One without backends makes all unknown.
+    add(entry, member, answer, at) {
+        const before = this.samplesOf(entry).filter(sample => sample.member === member);
+        this.samples.set(entry.key, !answer.backends ? [] : [
+            ...before.slice(1 - SAMPLES_MAX),
+            {...answer, backends: new Map(Object.entries(answer.backends)), member, at}]);
+    }
+
+    // The status has the cause of a failure.
+    async ask(entry, member) {
+        const {project, network, name} = entry;
         const target = url`/internal/traffic/members/${member}/addresses/${name}/backends` +
             url`?project=${project}&network=${network}`;
-        const {backends = {}} = await request(target).catch(() => ({}));
-        this.answers.set(
-            key, {member, backends: new Map(Object.entries(backends)), at: performance.now()});
+        const answer = await request(target).catch(() => ({}));
+        this.add(entry, member, answer, performance.now());
+        return answer;
     }
 
+    // ONANSWER gets an entry, and the backends in the answer for it, if there are any.
     async refresh(entries, onAnswer) {
-        const waiting = entries.filter(entry => entry.backends.length > 0);
-        for (const [key, {at}] of this.answers) {
-            if (performance.now() - at >= KEPT_MS) {
-                this.answers.delete(key);
+        const waiting = entries.filter(entry => entry.kind === "load-balancer");
+        for (const [key, samples] of this.samples) {
+            if (samples.every(({at}) => performance.now() - at >= KEPT_MS)) {
+                this.samples.delete(key);
             }
         }
         await Promise.all(Array.from({length: AT_ONCE}, async () => {
             for (let entry = waiting.shift(); entry; entry = waiting.shift()) {
-                if (entry.holder) {
-                    await this.ask(entry);
-                    onAnswer();
+                const member = this.serverOf(entry);
+                if (member !== undefined) {
+                    onAnswer(entry, (await this.ask(entry, member)).backends);
                 }
             }
         }));

@@ -14,6 +14,16 @@ export function addressKey(address) {
     return "6" + [...head, ...zeros, ...tail].map(part => part.padStart(4, "0")).join("");
 }
 
+// Returns the usual spelling of an address.
+function usualSpelling(address) {
+    try {
+        return address.includes(":") ? new URL(`http://[${address}]`).hostname.slice(1, -1)
+                                     : address;
+    } catch {
+        return address; // Only SQL can store such a one.
+    }
+}
+
 // "80,8000-8010" becomes [[80, 80], [8000, 8010]].
 function ranges(ports) {
     return ports.split(",").map(range => range.split("-").map(Number))
@@ -22,12 +32,14 @@ function ranges(ports) {
 
 const overlaps = (all, from, to) => all.some(([first, last]) => first <= to && from <= last);
 
+// Whether the listen ports of PORT include NUMBER.
+export const hasPort = (port, number) => overlaps(ranges(port.listen_port), number, number);
+
 // Returns the listen port in the keys of PORT, or 0 if it has none of its own (doc/checks.md).
 function keyedPort(config, port) {
     for (const key of Object.keys(config)) {
         const [protocol, number, name] = key.split(".", 3);
-        if (protocol === port.protocol && name === "healthcheck" &&
-            overlaps(ranges(port.listen_port), Number(number), Number(number))) {
+        if (protocol === port.protocol && name === "healthcheck" && hasPort(port, Number(number))) {
             return Number(number);
         }
     }
@@ -44,27 +56,58 @@ function groupByAddress(targets) {
     return groups;
 }
 
-// The words are those of `lbctl lb info`.
+// Returns the `health` in the words of `lbctl lb info`, the targets that are `offline`, and one
+// that has an `otherRole`.
 function summarise({isChecked, hasUnknown, targets}) {
-    const nOffline = [...targets].filter(target => target.status === "offline").length;
+    const all = [...targets];
+    const offline = all.filter(target => target.status === "offline" && !target.other_role);
+    const result = health => ({health, offline, otherRole: all.find(target => target.other_role)});
     if (!isChecked) {
-        return "unchecked";
+        return result("unchecked");
     }
-    if (nOffline > 0) {
-        return nOffline < targets.size || hasUnknown ? "degraded" : "offline";
+    if (offline.length > 0) {
+        return result(offline.length < all.length || hasUnknown ? "degraded" : "offline");
     }
-    return hasUnknown ? "unknown" : "online";
+    if (hasUnknown) {
+        return result("unknown");
+    }
+    return result(all.every(target => target.other_role) ? "other role" : "online");
 }
 
-// HEALTH may be undefined. Returns
-//   backends: the record's, each with `health`, its `offline` targets and `isDrained`;
-//   ports: the record's, each with the names of its `usable` backends.
-export function judge(record, health) {
+// REPORTED is a holder's word for a whole backend. It has no reasons, and tells no roles.
+function replaceHealth(judged, reported, asksRole) {
+    const isFailing = reported === "offline" || reported === "degraded";
+    judged.health = asksRole && reported === "online" ? "unknown" : reported;
+    judged.offline = isFailing ? [{}] : [];
+    judged.passes = reported !== "offline";
+}
+
+// Returns HEALTH with TARGETS in place of its own results for those. Both may be undefined.
+export function withTargets(health, targets) {
+    const keyOf = each => [each.address, each.protocol, each.port, each.listen_port].join();
+    const all = targets && new Map(
+        [...health ? health.targets : [], ...targets].map(target => [keyOf(target), target]));
+    return all ? {...health, targets: [...all.values()]} : health;
+}
+
+// HEALTH may be undefined. REPORTS has the holder's present word for each backend by its name, if
+// HEALTH may be outdated. Returns
+//   backends: the record's, each with the result of summarise(), `isDrained`, `hostKey` and
+//     `hostAddress`;
+//   ports: the record's, each with `isChecked`, `asksRole`, the `path` of its check, the names of
+//     its `usable` backends, and `rows`: a `backend` with the result of summarise() for this port.
+export function judge(record, health, reports = new Map()) {
     const results = groupByAddress(health ? health.targets : []);
     const drained = new Set(health && health.record_revision >= record.revision ? health.drained
                                                                                 : []);
-    const tallies = new Map(record.backends.map(
-        backend => [backend.name, {backend, targets: new Set()}]));
+    const backends = record.backends.map(backend => ({
+        ...backend,
+        isDrained: drained.has(backend.name),
+        hostKey: addressKey(backend.target_address),
+        hostAddress: usualSpelling(backend.target_address),
+    }));
+    const tallies = new Map(backends.map(
+        backend => [backend.name, {backend, targets: new Set(), checkedRows: []}]));
 
     function judgePort(port) {
         const keyed = keyedPort(record.config, port);
@@ -72,33 +115,50 @@ export function judge(record, health) {
             record.config[`${port.protocol}.${keyed}.${name}`] || record.config[name];
         const isChecked = setting("healthcheck") ? isTrue(setting("healthcheck"))
                                                  : record.config["traffic.mode"] === "direct";
+        const asksRole = isChecked && isTrue(setting("healthcheck.role"));
 
-        function passes(tally) {
-            const targetPorts = ranges(tally.backend.target_port || port.listen_port);
-            const targets = (results.get(addressKey(tally.backend.target_address)) || []).filter(
+        function judgeRow(tally) {
+            const {backend} = tally;
+            const targetPorts = ranges(backend.target_port || port.listen_port);
+            const targets = (isChecked && results.get(backend.hostKey) || []).filter(
                 target => target.protocol === port.protocol &&
                     (target.listen_port || 0) === keyed &&
                     overlaps(targetPorts, target.port, target.last_port));
-            targets.forEach(target => tally.targets.add(target));
-            tally.isChecked = true;
-            tally.hasUnknown = tally.hasUnknown || targets.length === 0;
-            return targets.length === 0 ? setting("healthcheck.initial") !== "offline"
-                                        : targets.some(target => target.status === "online");
+            const hasUnknown = isChecked && targets.length === 0;
+            const passes = hasUnknown ? setting("healthcheck.initial") !== "offline"
+                : !isChecked || targets.some(target => target.status === "online");
+            const row = {backend, passes, ...summarise({isChecked, hasUnknown, targets})};
+            if (isChecked) {
+                targets.forEach(target => tally.targets.add(target));
+                tally.isChecked = true;
+                tally.hasUnknown = tally.hasUnknown || hasUnknown;
+                tally.checkedRows.push([row, asksRole]);
+            }
+            return row;
         }
 
-        const usable = (port.target_backend || []).filter(name => {
-            const tally = tallies.get(name);
-            return tally && (!isChecked || passes(tally)) && tally.backend.state === "active";
-        });
-        return {...port, usable};
+        const rows = (port.target_backend || []).filter(name => tallies.has(name))
+            .map(name => judgeRow(tallies.get(name)));
+        return {...port, isChecked, asksRole, path: setting("healthcheck.http_path"), rows};
     }
 
     const ports = record.ports.map(judgePort);
-    const backends = Array.from(tallies.values(), tally => ({
-        ...tally.backend,
-        health: summarise(tally),
-        offline: [...tally.targets].filter(target => target.status === "offline"),
-        isDrained: drained.has(tally.backend.name),
-    }));
+    for (const [name, tally] of tallies) {
+        const backend = Object.assign(tally.backend, summarise(tally));
+        const reported = reports.get(name);
+        const stored = backend.health === "other role" ? "online" : backend.health;
+        if (reported && reported !== stored) {
+            replaceHealth(backend, reported, false);
+            tally.checkedRows.forEach(([row, asksRole]) => replaceHealth(row, reported, asksRole));
+        }
+    }
+    for (const port of ports) {
+        port.usable = port.rows.filter(row => row.passes && row.backend.state === "active")
+            .map(row => row.backend.name);
+    }
     return {ports, backends};
 }
+
+// Returns those of the judged PORTS whose usable backends are all among NAMES.
+export const portsLostWithout = (ports, names) => ports.filter(
+    ({usable}) => usable.length > 0 && usable.every(name => names.includes(name)));

@@ -3,15 +3,21 @@ ui_files = \
 	src/ui/address_view.js \
 	src/ui/addresses.js \
 	src/ui/api.js \
-	src/ui/change.js \
+	src/ui/backend_change.js \
+	src/ui/backend_view.js \
 	src/ui/connections.js \
+	src/ui/dialog.js \
 	src/ui/dom.js \
 	src/ui/health.js \
 	src/ui/history.js \
 	src/ui/history_view.js \
+	src/ui/host_change.js \
+	src/ui/host_view.js \
+	src/ui/hosts.js \
 	src/ui/icon.svg \
 	src/ui/index.html \
 	src/ui/main.js \
+	src/ui/parts.js \
 	src/ui/place.js \
 	src/ui/status_view.js \
 	src/ui/style.css \

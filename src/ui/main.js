@@ -2,32 +2,48 @@
 import {addressesView} from "./address_view.js";
 import {Addresses} from "./addresses.js";
 import {LEADER_WAIT_MS, exchange, repeat, request} from "./api.js";
-import {openChange} from "./change.js";
+import {changeBackend} from "./backend_change.js";
 import {Connections} from "./connections.js";
 import {byId, h, render} from "./dom.js";
 import {History} from "./history.js";
 import {historyView} from "./history_view.js";
+import {changeHost} from "./host_change.js";
+import {hostsView} from "./host_view.js";
 import {currentPlace, link} from "./place.js";
 import {membersView, problemsView, verdictOf} from "./status_view.js";
 import {Watch} from "./watch.js";
-import {count, sentence, state, timeText} from "./words.js";
+import {count, memberName, sentence, state, timeText} from "./words.js";
 
 const DRAW_PAUSE_MS = 150;
 const STALE_MS = 4000; // The watch has a line each second.
 const STATUS_PAUSE_MS = 2000;
 const CONNECTIONS_PAUSE_MS = 2000;
 const NOTICE_MS = 6000;
+const OWN_VIEW_MS = 12000;      // Two of the longest pauses between readings of the status.
+const LEADERLESS_WAIT_MS = 500; // For a leader that didn't answer the last time either.
+const QUESTIONS_MAX = 100;      // To holders, for one reading of the hosts' connections.
+
+const VIEWS = {
+    "": {tab: "Status", heading: "Addresses", only: "Only problems",
+         filter: "Filter by address, backend, member or text"},
+    "hosts": {tab: "Hosts", heading: "Hosts", only: "Only problems",
+              filter: "Filter by host, backend or load balancer"},
+    "history": {tab: "History", heading: "History", only: "Only users' changes",
+                filter: "Filter by record, user or field"},
+};
 
 const addresses = new Addresses();
-const connections = new Connections();
+const connections = new Connections(entry => addresses.serverOf(entry));
 const changes = new History(drawSoon);
 const expanded = new Set();
 const watch = new Watch((lines, replaces) => addresses.apply(lines, replaces), drawSoon);
 
 let rights;             // Undefined until they are known.
 let remote = "";        // Its name in lbctl.
-let remoteReadAfter;    // So many failures of the watch.
+let member = "";        // The one that gets the requests; "" for a single server.
+let namesReadAfter;     // So many failures of the watch.
 let status;             // Undefined while it can't be read.
+let statusAt;
 let statusFailure = "";
 let hasAskedStatus = false;
 let shownAt = new Date();
@@ -36,17 +52,22 @@ let noticeTimer;
 
 // -- Drawing ------------------------------------------------------------------------------------
 
-// Returns "live", "stale", or "connecting" in the first seconds after the page was shown.
+// Returns "live", "stale", "connecting" in the first seconds after the page was shown, or "own" if
+// no leader answers, but the member tells what it and the holders know.
 function freshness() {
-    const isRecent = date => date !== undefined && Math.abs(Date.now() - date) < STALE_MS;
-    if (watch.failure !== "") {
-        return "stale";
+    const isRecent = (date, ms = STALE_MS) =>
+        date !== undefined && Math.abs(Date.now() - date) < ms;
+    if (watch.failure === "" && isRecent(watch.heardAt)) {
+        return "live";
     }
-    return isRecent(watch.heardAt) ? "live" : isRecent(shownAt) ? "connecting" : "stale";
+    if (watch.hasRecords && status && status.own_view && isRecent(statusAt, OWN_VIEW_MS)) {
+        return "own";
+    }
+    return watch.failure === "" && isRecent(shownAt) ? "connecting" : "stale";
 }
 
 // A cluster has no name, so the remote or the member stands in.
-const clusterName = () => remote || (status && status.member !== "none" ? status.member : "");
+const clusterName = () => remote || member;
 
 function staleView() {
     const age = watch.heardAt ? `This page shows the state of ${timeText(watch.heardAt)}.`
@@ -56,14 +77,18 @@ function staleView() {
         " Trying again…");
 }
 
+const ownView = () => h("p", {}, h("b", {}, "No leader answers, so nothing can be changed."),
+    ` This is the view of ${memberName(status.member)}: its own copy of the records, and what the `,
+    "holders report now.");
+
 function drawFrame(place, fresh) {
-    const tab = (view, text) =>
-        h("a", {"href": link({view}), "aria-current": place.view === view && "page"}, text);
-    const isHistory = place.view === "history";
+    const view = VIEWS[place.view];
     const [tone, text] = {
         live: ["ok", "Live"], connecting: ["unknown", "Connecting"], stale: ["warning", "Stale"],
+        own: ["warning", "No leader"],
     }[fresh];
-    render(byId("tabs"), tab("", "Status"), tab("history", "History"));
+    render(byId("tabs"), Object.entries(VIEWS).map(([name, {tab}]) =>
+        h("a", {"href": link({view: name}), "aria-current": place.view === name && "page"}, tab)));
     render(byId("session"),
         h("span.tags", {},
             clusterName() !== "" && h("span.tag.accent", {}, clusterName()),
@@ -72,16 +97,15 @@ function drawFrame(place, fresh) {
                     : count(rights.projects.length, "project")),
             rights && rights.type === "read-only" && h("span.tag", {}, "read-only")),
         state(tone, text));
-    render(byId("stale"), fresh === "stale" && staleView());
-    // A member without a leader still answers with its own view.
-    byId("overview").classList.toggle("old", fresh === "stale" && !(status && status.own_view));
+    render(byId("stale"), fresh === "stale" ? staleView() : fresh === "own" && ownView());
+    byId("overview").classList.toggle("old", fresh === "stale");
     byId("list").classList.toggle("old", fresh === "stale");
-    byId("overview").hidden = isHistory;
-    render(byId("heading"), isHistory ? "History" : "Addresses");
-    render(byId("only-label"), isHistory ? "Only users' changes" : "Only problems");
+    byId("overview").hidden = place.view === "history";
+    byId("members").hidden = place.view === "hosts";
+    render(byId("heading"), view.heading);
+    render(byId("only-label"), view.only);
     byId("only").checked = place.only;
-    byId("filter").placeholder = isHistory ? "Filter by record, user or field"
-                                           : "Filter by address, backend, member or text";
+    byId("filter").placeholder = view.filter;
     if (byId("filter").value !== place.filter) {
         byId("filter").value = place.filter;
     }
@@ -98,9 +122,14 @@ function versionOf(key) {
 function draw() {
     const place = currentPlace();
     const fresh = freshness();
-    const isStale = fresh !== "live";
+    const isLive = fresh === "live";
+    const isOwnView = fresh === "own";
+    if (isLive || isOwnView) {
+        addresses.setUnstored(isOwnView ? status : undefined);
+    }
     const {entries, counts} = addresses.select(place.filter, place.only);
-    const facts = {status, statusFailure, isStale, counts, hasCounts: watch.hasRecords};
+    const facts = {status, statusFailure, isOwnView, counts, hasCounts: watch.hasRecords,
+                   isStale: !isLive && !isOwnView};
     const hasVerdict = fresh === "stale" || hasAskedStatus && watch.hasRecords;
     const [tone, verdict] = verdictOf(facts);
     const mayChange = rights !== undefined && rights.type === "client";
@@ -116,9 +145,10 @@ function draw() {
         changes.show(place, versionOf(place.record));
         render(byId("list"), historyView(changes, place, mayChange));
     } else {
-        render(byId("list"), watch.hasRecords && addressesView(entries, {
-            addresses, connections, place, isStale, expanded, onExpand, onChange, mayChange,
-        }));
+        const context = {addresses, connections, place, isLive, isOwnView, mayChange, expanded,
+                         onExpand, onChange, onChangeHost};
+        render(byId("list"), watch.hasRecords &&
+            (place.view === "hosts" ? hostsView(context) : addressesView(entries, context)));
     }
 }
 
@@ -136,13 +166,14 @@ function onExpand(key) {
     draw();
 }
 
-function onChange(action, entry, backend) {
-    openChange(action, entry, backend, text => {
-        render(byId("notice"), h("p", {}, text));
-        clearTimeout(noticeTimer);
-        noticeTimer = setTimeout(() => render(byId("notice")), NOTICE_MS);
-    });
+function notify(text) {
+    render(byId("notice"), h("p", {}, text));
+    clearTimeout(noticeTimer);
+    noticeTimer = setTimeout(() => render(byId("notice")), NOTICE_MS);
 }
+
+const onChange = (action, entry, backend) => changeBackend(action, entry, backend, notify);
+const onChangeHost = (action, host) => changeHost(action, host, notify);
 
 function onFilter() {
     const place = {...currentPlace(), page: 0, filter: byId("filter").value,
@@ -188,14 +219,20 @@ async function readRights() {
     drawSoon();
 }
 
-// Only `lbctl ui` has this file. After a failure, another lbctl may have the port.
-async function readRemote() {
+// Only `lbctl ui` has /ui/remote. The status can't name the member, because the leader answers it.
+// After a failure, another lbctl may have the port.
+async function readNames() {
     const {nFailures} = watch;
-    if (nFailures !== remoteReadAfter) {
-        const name = await exchange("/ui/remote", {timeoutMs: STALE_MS}, answer => answer.text())
-            .catch(error => error.status === 404 ? "" : undefined);
-        if (name !== undefined) {
-            [remote, remoteReadAfter] = [name.trim(), nFailures];
+    const options = {timeoutMs: STALE_MS};
+    const unlessRefused = error => error.status === 403 || error.status === 404 ? "" : undefined;
+    if (nFailures !== namesReadAfter) {
+        const names = await Promise.all([
+            exchange("/ui/remote", options, answer => answer.text()).catch(unlessRefused),
+            request("/1.0/cluster?consistency=local", options)
+                .then(cluster => cluster.server_name, unlessRefused),
+        ]);
+        if (!names.includes(undefined)) {
+            [remote, member, namesReadAfter] = [names[0].trim(), names[1], nFailures];
         }
     }
 }
@@ -204,24 +241,44 @@ async function readRemote() {
 async function readStatus() {
     const target = "/internal/traffic/status";
     let failure = "";
-    await Promise.all([readRemote(), readRights()]);
+    const timeoutMs = freshness() === "own" ? LEADERLESS_WAIT_MS : LEADER_WAIT_MS;
+    await Promise.all([readNames(), readRights()]);
     status = rights && rights.restricted ? undefined
-        : await request(target, {timeoutMs: LEADER_WAIT_MS})
+        : await request(target, {timeoutMs})
             .catch(() => request(`${target}?consistency=local`))
             .catch(error => { failure = error.status === 403 ? "" : error.message; });
     statusFailure = failure;
     hasAskedStatus = true;
-    addresses.setProblems(status && status.problems || []);
-    addresses.setOffers(status && status.addresses || []);
+    statusAt = new Date();
+    addresses.setStatus(status);
     drawSoon();
 }
 
-function entriesOnScreen() {
-    return Array.from(byId("list").querySelectorAll("[data-key]")).filter(element => {
+function onScreen(selector) {
+    return Array.from(byId("list").querySelectorAll(selector)).filter(element => {
         const {top, bottom} = element.getBoundingClientRect();
         return bottom > 0 && top < window.innerHeight;
-    }).map(element => addresses.entries.get(element.dataset.key))
+    });
+}
+
+// A host's connections are a sum, so it gets the questions for all its load balancers, or none.
+function entriesOnScreen() {
+    let entries = onScreen("[data-key]").map(element => addresses.entries.get(element.dataset.key))
         .filter(entry => entry && entry.record);
+    for (const element of onScreen("[data-host]")) {
+        const host = addresses.hosts.all.get(element.dataset.host);
+        const more = new Set([...entries, ...host ? host.byEntry.keys() : []]);
+        entries = more.size <= QUESTIONS_MAX ? [...more] : entries;
+    }
+    return entries;
+}
+
+function onAnswer(entry, backends) {
+    if (backends && freshness() === "own") {
+        addresses.setUnstored(status); // So that the report is forgotten with it.
+        addresses.setReport(entry, backends);
+    }
+    drawSoon();
 }
 
 // The query may have the token of the link.
@@ -238,4 +295,4 @@ draw();
 watch.run();
 repeat(STALE_MS / 4, drawSoon);
 repeat(STATUS_PAUSE_MS, readStatus);
-repeat(CONNECTIONS_PAUSE_MS, () => connections.refresh(entriesOnScreen(), drawSoon));
+repeat(CONNECTIONS_PAUSE_MS, () => connections.refresh(entriesOnScreen(), onAnswer));

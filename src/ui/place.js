@@ -1,9 +1,11 @@
 // What the user looks at. It is in the URL's fragment, so links and the back button work.
 
+const VIEWS = ["hosts", "history"]; // Besides the addresses.
+
 export function currentPlace() {
     const parameters = new URLSearchParams(location.hash.slice(1));
     return {
-        view: parameters.get("view") === "history" ? "history" : "",
+        view: VIEWS.find(view => view === parameters.get("view")) || "",
         filter: parameters.get("filter") || "",
         only: parameters.has("only"), // Only problems, or only users' changes.
         page: Math.max(0, parseInt(parameters.get("page"), 10) || 0),
@@ -17,3 +19,5 @@ export function link(place) {
 
 // Returns a link to the addresses that have all WORDS.
 export const linkToAddresses = (...words) => link({filter: words.map(w => `"${w}"`).join(" ")});
+
+export const linkToHost = address => link({view: "hosts", filter: `"${address}"`});

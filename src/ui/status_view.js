@@ -1,32 +1,52 @@
 // The verdict, the problems and the members, as `lbctl status` has them.
 import {h} from "./dom.js";
-import {linkToAddresses} from "./place.js";
-import {count, listText, memberName, networkName, number, prose, sentence, state} from "./words.js";
+import {linkToAddresses, linkToHost} from "./place.js";
+import {
+    count, listText, memberName, networkName, number, prose, sentence, shortList, state,
+} from "./words.js";
 
 const PROBLEMS_SHOWN = 4;
 const PROBLEMS_MAX = 100; // With those that are folded away.
 const PLACES_SHOWN = 3;
 const SEVERITY_NAMES = {error: "Error", unknown: "Unknown", warning: "Warning"};
 
-function problemView({severity, members, addresses, places, cause, remedy, isInRows}) {
+function placesView({addresses, places}) {
     const shown = places.slice(0, PLACES_SHOWN);
-    // Such a fault has a backend's name and answer, in which a backquote is no markup.
-    const text = isInRows ? sentence : prose;
-    return h("li", {},
-        state(severity, SEVERITY_NAMES[severity]),
-        h("div", {},
-            h("p", {},
-                shown.map((place, i) => [
-                    i > 0 && ", ",
-                    h("a", {href: linkToAddresses(place.listen_address)}, place.listen_address),
-                    shown.length === 1 && ` in ${networkName(place)}`]),
-                addresses > shown.length && shown.length > 0 &&
-                    ` and ${number(addresses - shown.length)} more`,
-                members.length > 0 && [shown.length > 0 && " on ", h("b", {}, listText(members))],
-                (members.length > 0 || shown.length > 0) && ": ",
-                text(cause)),
-            remedy !== "" && h("p.muted", {}, text(remedy))));
+    return [
+        shown.map((place, i) => [
+            i > 0 && ", ",
+            h("a", {href: linkToAddresses(place.listen_address)}, place.listen_address),
+            shown.length === 1 && ` in ${networkName(place)}`]),
+        addresses > shown.length && shown.length > 0 &&
+            ` and ${number(addresses - shown.length)} more`,
+    ];
 }
+
+function causeView(problem) {
+    const {members, places, cause, remedy} = problem;
+    return [
+        h("p", {}, placesView(problem),
+            members.length > 0 && [places.length > 0 && " on ", h("b", {}, listText(members))],
+            (members.length > 0 || places.length > 0) && ": ",
+            prose(cause)),
+        remedy !== "" && h("p.muted", {}, prose(remedy)),
+    ];
+}
+
+// It has the names and answers of backends, in which a backquote is no markup.
+function failingHostView(problem) {
+    const {host, names, reasons} = problem;
+    return [
+        h("p", {}, "Host ", h("a", {href: linkToHost(host)}, host),
+            " (", h("bdi", {}, shortList(names)), ") fails the health check of ",
+            placesView(problem), "."),
+        reasons.length > 0 && h("p.muted", {}, reasons.map(sentence).join(" ")),
+    ];
+}
+
+const problemView = problem => h("li", {},
+    state(problem.severity, SEVERITY_NAMES[problem.severity]),
+    h("div", {}, problem.host ? failingHostView(problem) : causeView(problem)));
 
 // Returns the tone and the text. It says that all is well only if it knows that.
 export function verdictOf({status, statusFailure, isStale, counts}) {
@@ -64,7 +84,7 @@ export function problemsView(facts, problems) {
             hasCounts && h("p.muted", {}, figures.filter(Boolean).join(" · "))),
         statusFailure !== "" &&
             h("p.note", {}, `The status can't be read: ${sentence(statusFailure)}`),
-        status && status.own_view &&
+        status && status.own_view && !facts.isOwnView &&
             h("p.note", {}, `No leader answers. This is the view of ${memberName(status.member)}.`),
         problems.length > 0 &&
             h("ul", {key: "first"}, problems.slice(0, PROBLEMS_SHOWN).map(problemView)),
@@ -98,6 +118,7 @@ function memberView(member, isOwnView) {
             h("h3", {}, name),
             member.leads && member.name !== "none" && h("span.tag.accent", {}, "leader"),
             member.evacuated && h("span.tag", {}, "evacuated"),
+            member.stand_in !== undefined && h("span.tag", {}, `${member.stand_in} stands in`),
             h("a", {href: linkToAddresses(name)},
                 count(member.held_addresses, "address", "addresses"))),
         h("dl", {},

@@ -12,6 +12,19 @@ export const count = (n, one, many = `${one}s`) => `${number(n)} ${n === 1 ? one
 export const listText = texts =>
     texts.length < 2 ? texts.join() : `${texts.slice(0, -1).join(", ")} and ${texts.slice(-1)}`;
 
+// As listText() for up to MAX texts; then "a, b and 7 more".
+export const shortList = (texts, max = 3) => listText(
+    texts.length <= max ? texts : [...texts.slice(0, max), `${number(texts.length - max)} more`]);
+
+export const rateText = n => number(n < 10 ? Math.round(10 * n) / 10 : Math.round(n));
+
+export const portName = port => `${port.protocol}/${port.listen_port}`;
+
+export function endpoint(address, ports) {
+    return !ports ? address : address.includes(":") ? `[${address}]:${ports}`
+                                                    : `${address}:${ports}`;
+}
+
 export const networkName = ({project, network}) =>
     project === "default" ? network : `${project}/${network}`;
 
@@ -41,6 +54,11 @@ export function parseFilter(filter) {
     return (filter.toLowerCase().match(/"[^"]+"|[^\s"]+/g) || [])
         .map(word => word.replace(/"/g, " "));
 }
+
+const STATE_NAMES = {active: "active", drain: "drained", off: "disabled"};
+
+export const stateName = ({state: name, isDrained}) =>
+    name === "drain" && !isDrained ? "draining" : STATE_NAMES[name];
 
 export const KIND_NAMES = {
     "load-balancer": "load balancer",

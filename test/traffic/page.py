@@ -16,6 +16,7 @@ from peers import Server, connect, exchange
 
 MARKUP = "<img src=x onerror=alert(1)><b>bold</b> & \"quotes\" ünï"
 N_MANY = 10_000
+EXTRA, N_EXTRA = "192.0.2.99", 1001  # A host in more load balancers than a transaction can have.
 PAGE_SIZE = 25
 
 # The lowest contrast of a text on its background, as WCAG defines it.
@@ -32,6 +33,8 @@ LOWEST_CONTRAST = """(() => {
         .map(each => light(getComputedStyle(each).color) / light(behind(each)))
         .map(ratio => Math.max(ratio, 1 / ratio)));
 })()"""
+BEYOND_THE_SCREEN = """[...document.querySelectorAll('body :not(thead *, .unseen)')]
+    .filter(each => each.getBoundingClientRect().right > innerWidth).map(each => each.outerHTML)"""
 
 
 @pytest.fixture(scope="module")
@@ -171,8 +174,8 @@ def test_shows_health_and_connections_with_problems_first(site, page):
 
     site.servers[2].close()
     page.await_text(f"{card(bad)} tr", "b3", "offline since", "Connection refused")
-    page.await_text("#problems li", f"Warning {bad} in lan: Backend b3 fails its health check.",
-                    "Connection refused")
+    page.await_text("#problems li", "Connection refused",
+                    f"Warning Host {b3.ipv6} (b3) fails the health check of {bad} in lan.")
     await_addresses(page, bad, good, forward, floating)
     page.click("#only")
     await_addresses(page, bad)
@@ -185,7 +188,9 @@ def test_shows_health_and_connections_with_problems_first(site, page):
     await_addresses(page, forward, floating, bad)
 
     for text, expected in ((f"B3 {b2.ipv6}", [bad]), ("FLOATING", [floating]), ("b3 forward", []),
-                           (b1.ipv4[:-1], [forward, floating]), (f'"{b1.ipv4[:-1]}"', [])):
+                           (b1.ipv4[:-1], [forward, floating]), (f'"{b1.ipv4[:-1]}"', []),
+                           (f"[{b2.ipv6}]:8080", [bad]), (f"[{b2.ipv6}]:8081", []),
+                           (f'"[{bad}]:80"', [bad])):
         set_filter(page, text)
         await_addresses(page, *expected)
 
@@ -229,6 +234,120 @@ def test_changes_backends_by_keyboard(site, page):
     equal(record(site, address)["description"], "theirs")
 
 
+def test_changes_hosts_by_keyboard(site, page):
+    def states():
+        return [[state for state, _ in settings(site, address)] for address in addresses]
+
+    def change(action):
+        tab_to(page, action)
+        equal(submit(page), "")
+
+    b1, b2, b3 = site.backends
+    addresses = shared, alone, disabled = [site.create(hosts) for hosts in ([b1, b2], [b1], [b2])]
+    site.set_backends(disabled, backend(b2), backend(b1, state="off"))
+    page.click("#tabs a[href*=hosts]")
+    page.await_text(".hosts tr", f"{b1.ipv4} disabled in 1 of 3 b1 3 load balancers", "unchecked 0")
+    equal(page.texts(".hosts .name > span:first-child"), [b1.ipv4, b2.ipv4])
+    open_dialog(page, f"Drain: {b1.ipv4}")
+    page.await_text("dialog", f"b1 in 2 load balancers: {shared} and {alone}",
+                    f"last usable backend of tcp/80 at {alone} and udp/80 at {alone}. New")
+    site.write("PATCH", f"networks/lan/load-balancers/{alone}", {"description": "theirs"})
+    page.await_text(".hosts", "theirs")
+    tab_to(page, "Drain")
+    assert "Somebody has changed one of its load balancers" in submit(page)
+    equal(states(), [["active", "active"], ["active"], ["active", "off"]])
+    page.press("Escape")
+    open_dialog(page, f"Drain: {b1.ipv4}")
+    change("Drain")
+    equal(states(), [["drain", "active"], ["drain"], ["active", "off"]])
+    equal(record(site, shared)["revision"], record(site, alone)["revision"])
+    page.await_text(".hosts .name", b1.ipv4, "drained in 2 of 3")
+
+    open_dialog(page, f"Enable: {b1.ipv4}")
+    page.await_text("dialog", f"Also enable 1 disabled backend: b1 of {disabled}")
+    change("Enable")
+    equal(states(), [["active", "active"], ["active"], ["active", "off"]])
+    await_equal(lambda: page.texts(".hosts .tag"), ["disabled in 1 of 3"])
+    open_dialog(page, f"Enable: {b1.ipv4}")
+    page.press(" ")
+    change("Enable")
+    equal(states(), [["active", "active"], ["active"], ["active", "active"]])
+
+    site.set_backends(alone, backend(b3, target_port=""))
+    set_filter(page, f"{b3.ipv4}:80")
+    await_equal(lambda: page.texts(".hosts .name"), [f"{b3.ipv4} b3"])
+    page.click(".uses a")
+    await_addresses(page, alone)
+
+
+def test_shows_roles_checks_and_rates(site, page):
+    def rows():
+        return page.run(
+            "[...document.querySelectorAll('tbody')].map(port => [...port.querySelectorAll("
+            "'.port th, .name, .health .state')].map(each => each.innerText).join())")
+
+    b1, b2, _ = site.backends
+    site.servers[0].statuses["/primary"] = site.servers[1].statuses["/replica"] = 200
+    address = site.free_address()
+    site.write("POST", "networks/lan/load-balancers", {
+        "listen_address": address, "backends": [backend(host) for host in site.backends],
+        "ports": [{"protocol": "tcp", "listen_port": port, "target_backend": ["b1", "b2"]}
+                  for port in ("5000", "5001")],
+        "config": {**CHECKED, "healthcheck.role": "true", "healthcheck.success_count": "2",
+                   "tcp.5000.healthcheck.http_path": "/primary",
+                   "tcp.5001.healthcheck.http_path": "/replica"}})
+    await_equal(rows, ["tcp/5000,b1,online,b2,other role", "tcp/5001,b1,other role,b2,online",
+                       "in no port,b3,unchecked"])
+    page.await_text(".verdict.ok", "All addresses are served")
+    page.await_text(".port", "tcp/5001 HTTP role check of /replica every 1 s · timeout 30 s · "
+                    "out after 1, back after 2 · second try on")
+
+    def has_rates():
+        with contextlib.suppress(OSError), connect(site.client, address, 5000, timeout_s=1):
+            pass
+        rates = page.texts(".rates b, tbody:first-of-type .rate")
+        return [each != "0" for each in rates if each != "–"] == [True, True, False, False]
+    wait_for("new connections of the address and its primary", has_rates, 0.2)
+
+    site.servers[1].close()
+    try:
+        await_equal(rows, ["tcp/5000,b1,online,b2,offline", "tcp/5001,b1,other role,b2,offline",
+                           "in no port,b3,unchecked"])
+        page.await_text("#problems li", f"Host {b2.ipv4} (b2) fails", "Connection refused")
+        page.click("#tabs a[href*=hosts]")
+        await_equal(lambda: page.texts(".hosts :is(.name > span, .state)"), [
+            b2.ipv4, "offline", b1.ipv4, "online", site.backends[2].ipv4, "unchecked"])
+    finally:
+        site.servers[1] = Server(b2, 8080)
+
+
+def test_rates_follow_one_counter(page):
+    def rates(*answers):
+        """The answers come 2 s apart. Returns the rates of the backend and of the address."""
+        return page.run("""import('/ui/connections.js').then(({Connections}) => {
+            let server;
+            const all = new Connections(() => server);
+            const entry = {key: "k"};
+            const start = performance.now();
+            for (const [i, [member, total, connections]] of %s.entries()) {
+                server = member;
+                all.add(entry, member, total === null ? {unanswered: "no"}
+                    : {backends: {b: {total_connections: total}}, connections},
+                    Math.round(start) + 2000 * i);
+            }
+            return [all.ofBackend(entry, "b").fresh, all.ofAddress(entry).fresh];
+        })""" % json.dumps(answers))
+
+    equal(rates(("n1", 10, 20)), [None, None])
+    equal(rates(("n1", 10, 20), ("n1", 10, 20), ("n1", 30, 60)), [5, 10])
+    equal(rates(("n1", 0, 0), *[("n1", 50, 50)] * 4), [0, 0])
+    equal(rates(("n1", 10, 20), ("n1", 4, 8)), [None, None])
+    equal(rates(("n1", 10, 20), ("n1", 4, 8), ("n1", 6, 12)), [1, 2])
+    equal(rates(("n1", 10, 20), ("n2", 90, 90)), [None, None])
+    equal(rates(("n1", 10, 20), ("n1", None), ("n1", 90, 90)), [None, None])
+    equal(rates(("n1", 10), ("n1", 12)), [1, None])
+
+
 def test_text_stays_text_on_each_screen(site, page):
     address = site.free_address()
     site.write("POST", "networks/lan/load-balancers", {
@@ -246,12 +365,18 @@ def test_text_stays_text_on_each_screen(site, page):
         page.set_screen(width, 800, scheme)
         backgrounds.append(page.run("getComputedStyle(document.body).backgroundColor"))
         assert page.run(LOWEST_CONTRAST) >= 4.5, page.run(LOWEST_CONTRAST)
-        equal(page.run("[...document.querySelectorAll('body :not(thead *, .unseen)')]"
-                       ".filter(each => each.getBoundingClientRect().right > innerWidth)"
-                       ".map(each => each.outerHTML)"), [])
+        equal(page.run(BEYOND_THE_SCREEN), [])
     assert backgrounds[0] != backgrounds[1], backgrounds
     open_dialog(page, f"Enable: <i> of {address}")
     page.await_text("dialog", "Enable <i>?", MARKUP)
+    equal(page.texts("main img, main i, dialog img, dialog i"), [])
+    page.press("Escape")
+    page.click("#tabs a[href*=hosts]")
+    page.await_text(".hosts", "__proto__, <i>", MARKUP)
+    page.set_screen(320, 800)
+    equal(page.run(BEYOND_THE_SCREEN), [])
+    open_dialog(page, f"Enable: {site.backends[0].ipv4}")
+    page.await_text("dialog", "__proto__, <i>")
     equal(page.texts("main img, main i, dialog img, dialog i"), [])
 
 
@@ -260,7 +385,7 @@ def test_judges_ports_with_keys_of_their_own(page):
         return {"address": "2001:db8::a", "protocol": "tcp", "port": port, "last_port": port,
                 "status": status, **fields}
 
-    def judge(config, *targets):
+    def judge(config, *targets, reported=None):
         arguments = json.dumps([
             {"config": config, "revision": 2,
              "backends": [{"name": "b", "target_address": "2001:DB8:0::A", "target_port": "",
@@ -268,7 +393,8 @@ def test_judges_ports_with_keys_of_their_own(page):
              "ports": [{"protocol": "tcp", "listen_port": ports, "target_backend": ["b"]}
                        for ports in ("80,81", "443")]},
             {"targets": targets, "drained": ["b"], "record_revision": 1}])
-        result = page.run(f"import('/ui/health.js').then(({{judge}}) => judge(...{arguments}))")
+        result = page.run(f"import('/ui/health.js').then(({{judge}}) => judge(...{arguments}, "
+                          f"new Map([['b', {json.dumps(reported)}]])))")
         equal(result["backends"][0]["isDrained"], False)
         return result["backends"][0]["health"], [len(port["usable"]) for port in result["ports"]]
 
@@ -279,30 +405,78 @@ def test_judges_ports_with_keys_of_their_own(page):
     equal(judge(checked, target(80, "online"), target(443, "offline")), ("degraded", [1, 0]))
     equal(judge({**checked, "tcp.443.healthcheck": "false"}, target(80, "offline"),
                 target(81, "offline")), ("offline", [0, 1]))
+    other = {"status": "offline", "other_role": True}
+    equal(judge(checked, target(80, "online"), target(443, **other)), ("online", [1, 0]))
+    equal(judge(checked, target(80, **other), target(443, **other)), ("other role", [0, 0]))
+    equal(judge(checked, target(80, "online"), target(443, "online"), reported="offline"),
+          ("offline", [0, 0]))
+    equal(judge(checked, target(80, "offline"), target(443, "offline"), reported="online"),
+          ("online", [1, 1]))
     equal(judge({"tcp.443.healthcheck": "yes"}, target(443, "offline"),
                 target(443, "online", listen_port=443)), ("online", [1, 1]))
 
 
-def test_merges_problems_and_sorts_once(page):
+def test_takes_problems_and_sorts_once(page):
     result = page.run("""import('/ui/addresses.js').then(({Addresses}) => {
         const all = new Addresses();
         const place = {project: "default", network: "lan"};
         const {sort} = Array.prototype;
         let nSorts = 0;
-        Array.prototype.sort = function (order) { nSorts++; return sort.call(this, order); };
+        Array.prototype.sort = function (order) {
+            nSorts += this.length > 0;
+            return sort.call(this, order);
+        };
         all.apply([{...place, kind: "network", record: {type: "lan"}}]);
         for (let i = 200; i > 0; i--) {
             all.apply([{...place, kind: "address", name: `192.0.2.${i}`, record: {config: {}}}]);
         }
         const own = all.allProblems().map(each => [each.addresses, each.places[0].listen_address]);
         Array.prototype.sort = sort;
-        all.setProblems(["n2", "n1", "n3"].map((member, i) => ({
-            severity: i === 0 ? "error" : "warning", member, cause: "c", addresses: 1,
-            places: [{...place, listen_address: "192.0.2.1"}]})));
+        all.setStatus({problems: [{member: "n2", members: ["n2", "n1"]}, {member: "n3"}].map(
+            found => ({...found, severity: "error", cause: "c", addresses: 1,
+                       places: [{...place, listen_address: "192.0.2.1"}]}))});
         return [nSorts, own, all.allProblems().map(each => [each.severity, each.members]),
                 all.faultsOf(all.sorted[0]).length];
     })""")
-    equal(result, [1, [[200, "192.0.2.1"]], [["error", ["n2", "n1", "n3"]]], 1])
+    equal(result, [1, [[200, "192.0.2.1"]], [["error", ["n2", "n1"]], ["error", ["n3"]]], 2])
+
+
+def test_names_dead_hosts(page):
+    result = page.run("""import('/ui/addresses.js').then(({Addresses}) => {
+        const all = new Addresses();
+        const place = {project: "default", network: "lan"};
+        const hosts = ["192.0.2.4", "192.0.2.5", "192.0.2.6"];
+        const target = address => ({address, protocol: "tcp", port: 80, last_port: 80,
+                                    status: "offline", reason: `${address} refuses`});
+        const line = (kind, i, record) =>
+            ({...place, kind, name: `198.18.${i >> 8}.${i & 255}`, record});
+        const health = (i, ...dead) => line("health", i, {targets: dead.map(target)});
+        const problems = () => all.allProblems().map(
+            each => [each.host, each.addresses, ...each.names, ...each.reasons].join());
+        const found = [];
+        all.apply([{...place, kind: "network", record: {type: "lan"}}]);
+        for (let i = 0; i < 1020; i++) {
+            all.apply([line("holder", i, {member: "n1"}), health(i, hosts[1], hosts[2]),
+                line("load-balancer", i, {
+                    config: {healthcheck: "true"},
+                    backends: hosts.map((address, k) => ({
+                        name: `b${k}`, target_address: address, target_port: "", state: "active"})),
+                    ports: [{protocol: "tcp", listen_port: "80",
+                             target_backend: ["b0", "b1", "b2"]}]})]);
+        }
+        found.push(problems());
+        all.apply([line("load-balancer", 0), health(1, hosts[2])]);
+        found.push(problems());
+        all.apply(Array.from({length: 1019}, (_, i) => health(i + 1)));
+        const first = {...place, listen_address: "198.18.0.1", target: target(hosts[0])};
+        all.setUnstored({offline: [first], offline_by_host: [{...first, load_balancers: 1019}]});
+        found.push(problems());
+        all.setUnstored(undefined);
+        return [...found, problems()];
+    })""")
+    equal(result, [["192.0.2.5,1020,b1,192.0.2.5 refuses", "192.0.2.6,1020,b2,192.0.2.6 refuses"],
+                   ["192.0.2.6,1019,b2,192.0.2.6 refuses", "192.0.2.5,1018,b1,192.0.2.5 refuses"],
+                   ["192.0.2.4,1019,b0,192.0.2.4 refuses"], []])
 
 
 def test_moves_leave_room_in_the_history(site, page):
@@ -333,6 +507,22 @@ def test_opens_with_incus(site, page):
         equal(submit(page), "")
         page.await_text(".name", "b1", "drain")
     equal(settings(site, address), [("drain", 1), ("active", 1)])
+
+
+def test_survives_a_restart_of_lbctl(site, page):
+    command = ["env", f"LBSTATE_CONF={site.lab.folder / 'kept'}", site.lab.build / "lbctl",
+               "--socket", site.node.socket, "ui", "--keep-token", "8099"]
+    with page_through(site, page, "kept", *command):
+        page.run("window.isFirstLoad = true")
+    page.await_text("#stale", "Trying again")
+    address = site.create(site.backends[:1])
+    proxy, _ = start_proxy(site.node, "kept", *command)
+    await_addresses(page, address)
+    equal(page.run("window.isFirstLoad"), True)
+    page.open("about:blank")
+    page.open("http://127.0.0.1:8099/ui/#view=hosts")
+    page.await_text(".hosts", site.backends[0].ipv4)
+    proxy.stop(signal.SIGKILL)
 
 
 def test_shows_the_history(site, page):
@@ -394,7 +584,7 @@ def test_offers_what_the_rights_allow(site, page):
     with page_through(site, page, "bob", *lbctl, "ui"):
         await_addresses(page, own)
         page.await_text("#problems", "Holders and backends show no outage", "1 address")
-        page.await_text("tbody tr", "b1", "unchecked 0 0 1")
+        page.await_text("tbody tr", "b1", "unchecked 0 0 0 1")
         equal(page.texts(".members"), [])
         open_dialog(page, f"Drain: b1 of {own}")
         tab_to(page, "Drain")
@@ -404,12 +594,24 @@ def test_offers_what_the_rights_allow(site, page):
         site.write("PATCH", target, site.targets([backend(site.backends[0], state="off")]))
         page.await_text("#problems li", f"Error {own} in web/own: No backend is usable for tcp/80")
         site.write("PATCH", target, site.targets([backend(site.backends[0])]))
+        page.click("#tabs a[href*=hosts]")
+        await_equal(lambda: page.texts(".hosts .name"), [f"{site.backends[0].ipv4} b1"])
+        open_dialog(page, f"Drain: {site.backends[0].ipv4}")
+        tab_to(page, "Drain")
+        equal(submit(page), "")
+        equal(site.write("GET", target)["backends"][0]["state"], "drain")
+        equal(settings(site, others), [("active", 1)])
+        site.write("PATCH", target, site.targets([backend(site.backends[0], state="active")]))
+        page.click("#tabs a")
 
         set_rights(type="read-only", restricted=False, projects=[])
         await_addresses(page, others, own)
         page.await_text("#session", "read-only")
         page.await_text(".members", "n3")
         equal(page.texts("article button"), [])
+        page.click("#tabs a[href*=hosts]")
+        page.await_text(".hosts", "2 load balancers")
+        equal(page.texts(".hosts button"), [])
     site.write("DELETE", target)
 
 
@@ -427,23 +629,38 @@ def test_says_when_it_is_stale_and_catches_up(site, page):
 
     n1.store.stop(signal.SIGKILL)
     page.await_text("#stale", "Can't reach lbstated")
-    new = site.create(site.backends[:1])
+    new = site.create(site.backends[:2], config=CHECKED)
     site.delete(old)
     await_addresses(page, old)
     n1.store.start()
     await_addresses(page, new)
     await_equal(lambda: page.texts("#stale"), [""])
     equal(page.run("window.isFirstLoad"), True)
+    page.await_text(".members", "leader")
+    equal(page.texts("#session .tag"), ["n1"])
+    page.await_text(f"{card(new)} tr", "b2", "online")
 
+    site.lab.await_serving()
     for node in (n2, n3):
+        node.traffic.stop(signal.SIGKILL)
         node.store.stop(signal.SIGKILL)
     wait_for("no leader", lambda: json.loads(n1.lbctl("status", "--format", "json"))["own_view"])
     page.open(site.link)
-    page.await_text("#stale", "one member's own copy")
-    page.await_text("#problems", "No leader answers. This is the view of n1")
-    await_addresses(page, new)
+    page.await_text("#stale", "No leader answers", "This is the view of n1")
+    page.await_text("#problems h2", "All addresses are served, with warnings")
+    page.await_text(f"{card(new)} .holder", "by n1")
+    await_equal(lambda: page.texts(".old, article button:not([aria-disabled])"), [])
+    site.servers[1].close()
+    page.await_text(f"{card(new)} tr", "b2", "offline", "Connection refused")
+    page.await_text("#problems", f"Host {site.backends[1].ipv4} (b2) fails")
+    site.servers[1] = Server(site.backends[1], 8080)
+    page.await_text(f"{card(new)} tr", "b2", "online")
+    n1.traffic.stop(signal.SIGKILL)
+    page.await_text("#overview:not(.old) .verdict:not(.ok, .warning)")
     for node in (n2, n3):
         node.store.start()
+    for node in site.nodes:
+        node.traffic.start()
     page.await_text("#session", "Live")
 
 
@@ -460,17 +677,18 @@ def test_stays_quick_with_many_addresses(site, page):
                                     "config": {"ipv4.routes": "198.18.0.0/15"}})
     addresses = [f"198.18.{i // 250}.{i % 250 + 1}" for i in range(N_MANY)]
     targets = site.targets([backend(host) for host in site.backends])
+    with_extra = site.targets([*targets["backends"], {"name": "x", "target_address": EXTRA}])
     for first in range(0, N_MANY, 500):
         site.write("POST", "transactions", {"operations": [
             {"op": "create", "kind": "load-balancer", "network": "many",
-             "record": {"listen_address": address, **targets}}
-            for address in addresses[first:first + 500]]})
+             "record": {"listen_address": address, **(with_extra if i < N_EXTRA else targets)}}
+            for i, address in enumerate(addresses[first:first + 500], first)]})
     page.open(site.link)
     page.await_text(".pages", f"1–{PAGE_SIZE} of 10,000")
     await_addresses(page, *addresses[:PAGE_SIZE])
     page.click(".pages a:last-child")
     await_addresses(page, *addresses[PAGE_SIZE:2 * PAGE_SIZE])
-    assert page.run("document.querySelectorAll('*').length") < 3000
+    assert page.run("document.querySelectorAll('*').length") < 4000
 
     page.call("Performance.enable", timeDomain="threadTicks")
     before_s = cpu_s()
@@ -481,3 +699,20 @@ def test_stays_quick_with_many_addresses(site, page):
     assert per_key_s < 0.3, per_key_s
     site.write("PATCH", f"networks/many/load-balancers/{addresses[-1]}", {"description": "last"})
     page.await_text(card(addresses[-1]), "last")
+
+    page.click("#tabs a[href*=hosts]")
+    page.await_text(".hosts tr", "b1 10,000 load balancers")
+    before_s = cpu_s()
+    page.press("/", *EXTRA)
+    await_equal(lambda: page.texts(".hosts .name"), [f"{EXTRA} x"])
+    per_key_s = (cpu_s() - before_s) / len(EXTRA)
+    print(f"a key in the filter of hosts takes {1000 * per_key_s:.0f} ms of CPU time")
+    assert per_key_s < 0.3, per_key_s
+    open_dialog(page, f"Drain: {EXTRA}")
+    tab_to(page, "Drain")
+    equal(submit(page), "")
+    await_equal(lambda: page.texts(".hosts .tag"), ["draining"])
+    first, last = (site.write("GET", f"networks/many/load-balancers/{addresses[i]}")
+                   for i in (0, N_EXTRA - 1))
+    equal([each["state"] for each in last["backends"]], ["active"] * 3 + ["drain"])
+    assert first["revision"] < last["revision"], (first, last)

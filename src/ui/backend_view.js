@@ -1,0 +1,178 @@
+// The ports of a load balancer with their checks and backends, and its rates.
+import {h} from "./dom.js";
+import {hasPort} from "./health.js";
+import {
+    ACTIONS_HEADING, actionButton, cell, figure, figureCell, healthState, moreButton, rowHeader,
+    shorten, table,
+} from "./parts.js";
+import {linkToHost} from "./place.js";
+import {
+    count, endpoint, number, portName, rateText, shortList, since, state, stateName,
+} from "./words.js";
+
+const GROUPS_SHOWN = 4;
+const ROWS_SHOWN = 8; // Of each group.
+const CHECKS_SHOWN = 4;
+const NAMES_SHOWN = 4; // Of the ports that have the same check.
+
+// Ports share their rows if these are the same. Returns groups of `ports` and `rows`. The backends
+// that are in no port have a group without ports.
+function groupPorts({ports, backends}) {
+    const groups = new Map();
+    const used = new Set(ports.flatMap(port => port.rows.map(row => row.backend)));
+    const unused = backends.filter(backend => !used.has(backend));
+    for (const port of ports) {
+        const key = JSON.stringify(
+            port.rows.map(row => [row.backend.name, row.health, row.passes]).sort());
+        groups.set(key, groups.get(key) || {ports: [], rows: port.rows});
+        groups.get(key).ports.push(port);
+    }
+    return [...groups.values(), ...unused.length === 0 ? []
+        : [{ports: [], rows: unused.map(backend => ({...backend, backend}))}]];
+}
+
+// The holder counts the connections of a backend in all ports together. So they are in only one of
+// its rows: the first that gets clients. Returns that row's group for each backend.
+function placeFigures(groups) {
+    const places = new Map();
+    for (const wanted of [row => row.passes, () => true]) {
+        for (const group of groups) {
+            group.shown.filter(row => wanted(row) && !places.has(row.backend))
+                .forEach(row => places.set(row.backend, group));
+        }
+    }
+    return places;
+}
+
+const isFailing = row => row.offline.length > 0 && row.backend.state === "active";
+
+function toneOf({ports: [port], rows}) {
+    return port.usable.length === 0 ? "error" : rows.some(isFailing) ? "warning" : "ok";
+}
+
+const seconds = ms => `${number(ms / 1000)}\u00a0s`;
+
+// CHECKS are the holder's, with the values in effect.
+function checkText(port, checks, isOwnView) {
+    const check = checks.find(each => each.protocol === port.protocol &&
+                                      hasPort(port, parseInt(each.listen_port, 10)));
+    if (!port.isChecked || !check) {
+        return port.isChecked ? "health check" : "no health check";
+    }
+    return [
+        `${check.type.toUpperCase()} ${check.role ? "role check" : "check"}` +
+            (check.type.startsWith("http") ? ` of ${port.path || "/"}` : "") +
+            (check.port ? ` on port ${check.port}` : "") + ` every ${seconds(check.interval_ms)}`,
+        `timeout ${seconds(check.timeout_ms)}`,
+        `out after ${check.failure_count}, back after ${check.success_count}`,
+        port.protocol === "tcp" && `second try ${check.second_try ? "on" : "off"}`,
+        check.role && isOwnView && "the roles may have changed",
+    ].filter(Boolean).join(" · ");
+}
+
+// Returns a row for each different check of the group's ports.
+function portsView(entry, group, {connections, isOwnView, expanded}) {
+    const {checks} = connections.ofAddress(entry);
+    const byText = new Map();
+    const row = (name, text) => h("tr.port", {role: "row"},
+        h("th", {scope: "rowgroup", role: "rowheader"}, name), cell("muted", h("bdi", {}, text)));
+    if (group.ports.length === 0) {
+        return row(state("plain", "in no port"), "");
+    }
+    for (const port of group.ports) {
+        const text = group.rows.length > 0 ? checkText(port, checks, isOwnView) : "no backends";
+        byText.set(text, byText.get(text) || []);
+        byText.get(text).push(portName(port));
+    }
+    const isExpanded = expanded.has(entry.key);
+    const tone = entry.isServed ? toneOf(group) : "plain";
+    group.isCut = group.isCut || byText.size > CHECKS_SHOWN || group.ports.length > NAMES_SHOWN;
+    return shorten([...byText], CHECKS_SHOWN, isExpanded).map(([text, names]) =>
+        row(state(tone, shortList(names, isExpanded ? Infinity : NAMES_SHOWN)), text));
+}
+
+// What a holder reports without a majority has no time and no reason. The answer of a backend with
+// another role reads like a fault, so it shows only if the port ISCLOSED.
+function healthView({health, offline: [first], otherRole}, isClosed) {
+    const port = health === "degraded" && first.port ? `${first.protocol}/${first.port} ` : "";
+    return [
+        healthState(health),
+        first && first.since > 0 && h("span.muted", {}, ` ${port}${since(first.since)}`),
+        first && Boolean(first.reason) && h("div.muted", {}, first.reason),
+        health === "other role" && (isClosed ? h("div.muted", {}, otherRole.reason)
+            : h("span.muted", {title: otherRole.reason}, " · no clients here")),
+    ];
+}
+
+function figuresView(entry, backend, connections) {
+    const {open, fresh, total} = connections.ofBackend(entry, backend.name);
+    return [figureCell("open", "open", open), figureCell("rate", "new/s", fresh, rateText),
+            figureCell("total", "in total", total)];
+}
+
+function actionsView(entry, backend, {isLive, onChange}) {
+    const button = (action, text) => actionButton(text, `${backend.name} of ${entry.name}`, isLive,
+        () => onChange(action, entry, backend));
+    return [backend.state === "active" ? button("drain", "Drain") : button("enable", "Enable"),
+            button("weight", "Weight")];
+}
+
+// COUNTEDIN is the group that has the backend's figures.
+function rowView(entry, group, row, countedIn, context) {
+    const {backend} = row;
+    return h("tr", {key: backend.name, role: "row"},
+        rowHeader(h("span", {}, backend.name),
+            backend.backup && [" ", h("span.tag", {}, "backup")],
+            backend.state !== "active" && [" ", h("span.tag.accent", {}, stateName(backend))],
+            backend.description !== "" && h("div.muted", {}, backend.description)),
+        cell("target", h("a.quiet", {href: linkToHost(backend.hostAddress)},
+            endpoint(backend.target_address, backend.target_port))),
+        cell("health", healthView(row, group.ports.some(port => port.usable.length === 0))),
+        countedIn !== group ? h("td.elsewhere.muted", {"role": "cell", "aria-colspan": 3},
+            row.passes && `counted under ${portName(countedIn.ports[0])}`)
+            : figuresView(entry, backend, context.connections),
+        h("td.weight", {key: "weight", role: "cell"},
+            h("span.unit", {}, "weight "), backend.weight),
+        context.mayChange &&
+            h("td.actions", {key: "actions", role: "cell"}, actionsView(entry, backend, context)));
+}
+
+// With BGP, other members may get clients, too.
+function ratesView(entry, {connections, addresses}) {
+    const {fresh, refused, secondTries} = connections.ofAddress(entry);
+    const item = (value, text, tone) => h(value > 0 && tone ? `span.marked.${tone}` : "span", {},
+        h("b", {}, figure(value, rateText)), ` ${text}`);
+    return h("p.note.rates", {key: "rates"},
+        h("span.muted", {}, addresses.offersOf(entry) && entry.holder
+            ? `Each second, on ${addresses.serverOf(entry)}:` : "Each second:"), " ",
+        item(fresh, "new connections"), " ", item(refused, "refused", "error"), " ",
+        item(secondTries, "second tries", "warning"));
+}
+
+export function loadBalancerView(entry, context) {
+    const isExpanded = context.expanded.has(entry.key);
+    const all = groupPorts(entry);
+    const groups = shorten(all, GROUPS_SHOWN, isExpanded,
+        group => group.ports.length > 0 && toneOf(group) !== "ok");
+    if (all.length === 0) {
+        return h("p.note.muted", {}, "It has no ports and no backends.");
+    }
+    for (const group of groups) {
+        group.isCut = group.rows.length > ROWS_SHOWN;
+        group.shown = shorten(group.rows, ROWS_SHOWN, isExpanded,
+            row => row.offline.length > 0 || row.backend.state !== "active");
+    }
+    const places = placeFigures(groups);
+    const bodies = groups.map(group => h("tbody",
+        {key: group.ports.slice(0, 1).map(portName).join()},
+        portsView(entry, group, context),
+        group.shown.map(row => rowView(entry, group, row, places.get(row.backend), context))));
+    return [
+        table("backends", ["Backend", "Target", "Health", "Open", "New/s", "Total", "Weight",
+                           context.mayChange && ACTIONS_HEADING], bodies),
+        (all.length > GROUPS_SHOWN || groups.some(group => group.isCut)) && moreButton(entry,
+            `${count(entry.backends.length, "backend")} and ${count(entry.ports.length, "port")}`,
+            context),
+        entry.isServed && ratesView(entry, context),
+    ];
+}

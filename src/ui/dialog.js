@@ -1,0 +1,58 @@
+// The dialog that asks before a write, and shows its failure.
+import {byId, h, render} from "./dom.js";
+import {sentence} from "./words.js";
+
+// Returns the text for the RequestError of a write. SUBJECT is what it had a condition on.
+export function explain({status, message}, subject) {
+    if (status === 412) {
+        return `Somebody has changed ${subject} in the meantime, so your change wasn't made. ` +
+            "Close this dialog, and look at it again.";
+    }
+    // 503 means that it wasn't.
+    const mayBeApplied = status === 0 || status >= 500 && status !== 503;
+    return sentence(message) + (mayBeApplied ? " The change may have been made." : "");
+}
+
+// BODY describes elements, and WARNING is a text or false. WRITE gets the form's elements, and
+// returns a sentence as `done` or as `failure`. ONDONE gets that if the dialog can't show it.
+export function openDialog({title, body, warning, button, write}, onDone) {
+    const dialog = byId("change");
+    let isBusy = false;
+
+    async function submit(event) {
+        const form = event.target;
+        event.preventDefault();
+        if (isBusy) {
+            return;
+        }
+        isBusy = true;
+        show("");
+        const {done, failure} = await write(form.elements);
+        const isOpen = dialog.open && dialog.contains(form); // Else the user has gone on.
+        isBusy = false;
+        if (isOpen && failure) {
+            show(failure);
+            return;
+        }
+        if (isOpen) {
+            dialog.close();
+        }
+        onDone(failure || done);
+    }
+
+    function show(failure) {
+        render(dialog, h("form", {onsubmit: submit},
+            h("h2", {id: "change-title"}, title),
+            body,
+            warning && h("p.fault.error", {}, warning),
+            h("div", {role: "alert"}, failure !== "" && h("p.fault.error", {}, failure)),
+            h("footer", {},
+                h("button", {type: "button", onclick: () => dialog.close()}, "Cancel"),
+                h(`button.${warning ? "danger" : "primary"}`,
+                    {"type": "submit", "aria-disabled": isBusy && "true"}, button))));
+    }
+
+    render(dialog);
+    show("");
+    dialog.showModal();
+}
