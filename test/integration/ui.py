@@ -216,8 +216,8 @@ def test_token_is_kept_on_request(member, tmp_path):
         return result.stderr
 
     with reserved_port() as port:
-        file = tmp_path / f"ui/local-{port}.token"
         with running_proxy(words("--keep-token")) as first:
+            file, = tmp_path.glob(f"ui/local-*-{port}.token")
             equal((file.read_text(), file.stat().st_mode & 0o777), (f"{first.token}\n", 0o600))
             equal(first.expect(200, "GET", f"/ui/?token={first.token}").headers["Set-Cookie"],
                   f"{first.cookie}; Path=/; HttpOnly; SameSite=Strict; Max-Age=34560000")
@@ -225,6 +225,11 @@ def test_token_is_kept_on_request(member, tmp_path):
             first.expect(403, "GET", "/2.0")
         with running_proxy(words("--keep-token")):
             first.expect(200, "GET", "/2.0")
+        other = pathlib.Path(member.socket).with_name("other.socket")
+        other.hardlink_to(member.socket)
+        with running_proxy([other if word == member.socket else word
+                            for word in words("--keep-token")]):
+            first.expect(403, "GET", "/2.0")
 
         for text in ("", first.token[:-1], first.token + "0", first.token + " x"):
             file.write_text(text)

@@ -1,5 +1,6 @@
 #include "ctl/ui/token.h"
 
+#include "base/fnv.h"
 #include "base/random.h"
 #include "client/fail.h"
 #include "client/saved.h"
@@ -7,6 +8,7 @@
 #include "ctl/remotes.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -50,7 +52,17 @@ static int take_token(struct gate *gate, const char *path, const char *text,
     return LBSTATE_OK;
 }
 
-int token_choose(struct gate *gate, struct lbstate_error *error)
+/* A relative path names different sockets in different folders. */
+static uint64_t hash_socket(const char *socket)
+{
+    char *whole = realpath(socket, NULL);
+    const uint64_t hash = fnv_add_text(FNV_START, whole != NULL ? whole : socket);
+
+    free(whole);
+    return hash;
+}
+
+int token_choose(struct gate *gate, const char *socket, struct lbstate_error *error)
 {
     char name[sizeof "ui/-65535.token" + SAVED_NAME_SIZE_MAX];
     struct buffer path = {0};
@@ -60,9 +72,14 @@ int token_choose(struct gate *gate, struct lbstate_error *error)
     if (!gate->keeps_token) {
         return make_token(gate, error);
     }
-    /* A link that was handed out for one remote must not open another, with other rights. */
-    snprintf(name, sizeof name, "ui/%.*s-%hu.token", SAVED_NAME_SIZE_MAX,
-             gate->remote != NULL ? gate->remote : REMOTES_LOCAL, (unsigned short)gate->port);
+    /* A link that was handed out for one remote or socket must not open another, with other rights. */
+    if (gate->remote != NULL) {
+        snprintf(name, sizeof name, "ui/%.*s-%hu.token", SAVED_NAME_SIZE_MAX, gate->remote,
+                 (unsigned short)gate->port);
+    } else {
+        snprintf(name, sizeof name, "ui/" REMOTES_LOCAL "-%016" PRIx64 "-%hu.token",
+                 hash_socket(socket), (unsigned short)gate->port);
+    }
     rv = folder_path(name, &path, error);
     rv = rv != LBSTATE_OK ? rv : saved_read_file(NULL, name, &text, error);
     if (rv == LBSTATE_OK && text != NULL) {

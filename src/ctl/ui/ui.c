@@ -208,7 +208,7 @@ int verb_ui_serve(struct ctl *ctl, struct lbstate_error *error)
     }
     rv = rv != LBSTATE_OK ? rv : check_page(ctl->client, error);
     rv = rv != LBSTATE_OK ? rv : open_listener(&proxy, error);
-    rv = rv != LBSTATE_OK ? rv : token_choose(&proxy.gate, error);
+    rv = rv != LBSTATE_OK ? rv : token_choose(&proxy.gate, lbstate_socket(ctl->client), error);
     rv = rv != LBSTATE_OK ? rv : serve(ctl, &proxy, error);
     if (proxy.listener >= 0) {
         close(proxy.listener);
