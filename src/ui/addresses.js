@@ -99,6 +99,7 @@ export class Addresses {
         this.entries = new Map();
         this.inOrder = undefined; // See sorted.
         this.servedNetworks = new Set();
+        this.bgpNetworks = new Set();
         this.hosts = new Hosts();
         this.reports = new Map(); // See setReport().
         this.unstored = new Map(); // See setUnstored().
@@ -161,6 +162,7 @@ export class Addresses {
         if (status === this.unstoredIn) {
             return;
         }
+        const isSwitch = !status || !this.unstoredIn;
         this.unstoredIn = status;
         const {offline = [], offline_by_host: hosts = []} = status || {};
         const keys = [...this.unstored.keys(), ...offline.map(keyOfPlace)];
@@ -169,9 +171,9 @@ export class Addresses {
             const key = keyOfPlace(item);
             this.unstored.set(key, [...this.unstored.get(key) || [], item.target]);
         }
-        const changed = new Set(keys.map(key => this.entries.get(key)));
+        const changed = new Set(isSwitch ? this.entries.values()
+                                         : keys.map(key => this.entries.get(key)));
         if (!status) {
-            this.reports.forEach((_, entry) => changed.add(entry));
             this.reports.clear();
         }
         changed.forEach(entry => entry && entry.record && this.derive(entry));
@@ -183,21 +185,30 @@ export class Addresses {
         const key = keyOf(project, network);
         const isServed = Boolean(record) && (record.type === "lan" ||
             record.type === "ovn" && isTrue(record.config["traffic.serve"]));
-        if (isServed === this.servedNetworks.has(key)) {
+        const isBgp = isServed && /^bgp/.test((record.config || {})["traffic.announce"]);
+        if (isServed === this.servedNetworks.has(key) && isBgp === this.bgpNetworks.has(key)) {
             return [];
         }
         this.servedNetworks[isServed ? "add" : "delete"](key);
+        this.bgpNetworks[isBgp ? "add" : "delete"](key);
         return [...this.entries.values()].filter(entry => entry.key.startsWith(key));
     }
 
     derive(entry) {
         const {kind, project, network, name, record, holder, backends: before} = entry;
         const health = withTargets(entry.health, this.unstored.get(entry.key));
-        const judged = kind === "load-balancer" ? judge(record, health, this.reports.get(entry))
-                                                : {ports: [], backends: []};
+        const isServed = this.servedNetworks.has(keyOf(project, network));
+        const judged = kind !== "load-balancer" ? {ports: [], backends: []} : judge(
+            record, health, this.reports.get(entry),
+            {isServed, isOwnView: Boolean(this.unstoredIn)});
+        // Behind BGP, other members may have clients, of which the holder's report says nothing.
+        if (this.bgpNetworks.has(keyOf(project, network))) {
+            const drainedOn = holder ? memberName(holder.member) : "the holder";
+            judged.backends.forEach(backend => Object.assign(backend, {drainedOn}));
+        }
         const texts = backendTexts(judged);
         const common = searchText([name, project, network, record.description, record.owner]);
-        entry.isServed = this.servedNetworks.has(keyOf(project, network));
+        entry.isServed = isServed;
         entry.ports = judged.ports;
         entry.backends = judged.backends;
         entry.faults = entry.isServed ? findFaults(holder, judged) : [];

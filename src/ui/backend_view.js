@@ -93,14 +93,16 @@ function portsView(entry, group, {connections, isOwnView, expanded}) {
 
 // What a holder reports without a majority has no time and no reason. The answer of a backend with
 // another role reads like a fault, so it shows only if the port ISCLOSED.
-function healthView({health, offline: [first], otherRole}, isClosed) {
+function healthView({health, offline: [first], otherRole}, isClosed, isDiverted, isOwnView) {
     const port = health === "degraded" && first.port ? `${first.protocol}/${first.port} ` : "";
     return [
         healthState(health),
+        health === "online" && Boolean(isDiverted) && h("span.muted", {}, " · diverted"),
         first && first.since > 0 && h("span.muted", {}, ` ${port}${since(first.since)}`),
         first && Boolean(first.reason) && h("div.muted", {}, first.reason),
         health === "other role" && (isClosed ? h("div.muted", {}, otherRole.reason)
-            : h("span.muted", {title: otherRole.reason}, " · no clients here")),
+            : h("span.muted", {title: otherRole.reason},
+                isOwnView ? " · as last stored" : " · no clients here")),
     ];
 }
 
@@ -127,7 +129,8 @@ function rowView(entry, group, row, countedIn, context) {
             backend.description !== "" && h("div.muted", {}, backend.description)),
         cell("target", h("a.quiet", {href: linkToHost(backend.hostAddress)},
             endpoint(backend.target_address, backend.target_port))),
-        cell("health", healthView(row, group.ports.some(port => port.usable.length === 0))),
+        cell("health", healthView(row, group.ports.some(port => port.usable.length === 0),
+            context.connections.ofBackend(entry, backend.name).isDiverted, context.isOwnView)),
         countedIn !== group ? h("td.elsewhere.muted", {"role": "cell", "aria-colspan": 3},
             row.passes && `counted under ${portName(countedIn.ports[0])}`)
             : figuresView(entry, backend, context.connections),

@@ -33,14 +33,15 @@ export class Connections {
             ? samples : [];
     }
 
-    // Returns the `open` connections, their `total`, and the `fresh` ones a second. Each is
-    // undefined if it is unknown.
+    // Returns the `open` connections, their `total`, the `fresh` ones a second, and `isDiverted`.
+    // Each is undefined if it is unknown.
     ofBackend(entry, name) {
         const samples = this.samplesOf(entry);
         const read = field => sample => sample && (sample.backends.get(name) || {})[field];
         const last = samples[samples.length - 1];
         return {open: read("open_connections")(last), total: read("total_connections")(last),
-                fresh: rate(samples, read("total_connections"))};
+                fresh: rate(samples, read("total_connections")),
+                isDiverted: read("diverted")(last)};
     }
 
     // Returns the `fresh` connections, the `refused` ones and the `secondTries` a second, and the

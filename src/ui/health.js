@@ -1,6 +1,8 @@
 // Derives the health of a load balancer's backends and ports from its record and the holder's
 // results. Pure functions.
 
+const STORED_CHECKS_MAX = 1024; // With more, a holder stores only the offline targets.
+
 export const isTrue = value => /^(true|yes|1|on)$/i.test(value || "");
 
 // Returns the same text for each spelling of an address. The texts sort as the numbers do, IPv4
@@ -32,6 +34,9 @@ function ranges(ports) {
 
 const overlaps = (all, from, to) => all.some(([first, last]) => first <= to && from <= last);
 
+const countWithin = (all, from, to) => all.reduce(
+    (n, [first, last]) => n + Math.max(0, Math.min(last, to) - Math.max(first, from) + 1), 0);
+
 // Whether the listen ports of PORT include NUMBER.
 export const hasPort = (port, number) => overlaps(ranges(port.listen_port), number, number);
 
@@ -44,6 +49,23 @@ function keyedPort(config, port) {
         }
     }
     return 0;
+}
+
+function checkOf(config, port) {
+    const keyed = keyedPort(config, port);
+    const setting = name => config[`${port.protocol}.${keyed}.${name}`] || config[name];
+    const isChecked = setting("healthcheck") ? isTrue(setting("healthcheck"))
+                                             : config["traffic.mode"] === "direct";
+    return {keyed, setting, isChecked};
+}
+
+// Ports may share checks, so this counts too many rather than too few.
+function countChecks({config, ports, backends}) {
+    const targetPorts = new Map(backends.map(backend => [backend.name, backend.target_port]));
+    return ports.filter(port => checkOf(config, port).isChecked)
+        .flatMap(port => (port.target_backend || []).map(
+            name => (targetPorts.get(name) || port.listen_port).split(",").length))
+        .reduce((a, b) => a + b, 0);
 }
 
 function groupByAddress(targets) {
@@ -91,12 +113,17 @@ export function withTargets(health, targets) {
 }
 
 // HEALTH may be undefined. REPORTS has the holder's present word for each backend by its name, if
-// HEALTH may be outdated. Returns
+// HEALTH may be outdated, as it is in the own view of a member without a majority. Returns
 //   backends: the record's, each with the result of summarise(), `isDrained`, `hostKey` and
 //     `hostAddress`;
 //   ports: the record's, each with `isChecked`, `asksRole`, the `path` of its check, the names of
 //     its `usable` backends, and `rows`: a `backend` with the result of summarise() for this port.
-export function judge(record, health, reports = new Map()) {
+export function judge(record, health, reports = new Map(),
+                      {isServed = true, isOwnView = false} = {}) {
+    const storesOnline = isServed && !isOwnView && countChecks(record) <= STORED_CHECKS_MAX;
+    // A slow target gets the clients when no better one is left. A stored role may have changed.
+    const isUsable = target =>
+        target.status === "online" || target.cause === "slow" || isOwnView && target.other_role;
     const results = groupByAddress(health ? health.targets : []);
     const drained = new Set(health && health.record_revision >= record.revision ? health.drained
                                                                                 : []);
@@ -110,11 +137,7 @@ export function judge(record, health, reports = new Map()) {
         backend => [backend.name, {backend, targets: new Set(), checkedRows: []}]));
 
     function judgePort(port) {
-        const keyed = keyedPort(record.config, port);
-        const setting = name =>
-            record.config[`${port.protocol}.${keyed}.${name}`] || record.config[name];
-        const isChecked = setting("healthcheck") ? isTrue(setting("healthcheck"))
-                                                 : record.config["traffic.mode"] === "direct";
+        const {keyed, setting, isChecked} = checkOf(record.config, port);
         const asksRole = isChecked && isTrue(setting("healthcheck.role"));
 
         function judgeRow(tally) {
@@ -125,8 +148,11 @@ export function judge(record, health, reports = new Map()) {
                     (target.listen_port || 0) === keyed &&
                     overlaps(targetPorts, target.port, target.last_port));
             const hasUnknown = isChecked && targets.length === 0;
-            const passes = hasUnknown ? setting("healthcheck.initial") !== "offline"
-                : !isChecked || targets.some(target => target.status === "online");
+            const nStored = targets.reduce(
+                (n, target) => n + countWithin(targetPorts, target.port, target.last_port), 0);
+            const passes = !isChecked || targets.some(isUsable) ||
+                (storesOnline ? hasUnknown && setting("healthcheck.initial") !== "offline"
+                              : nStored < countWithin(targetPorts, 0, Infinity));
             const row = {backend, passes, ...summarise({isChecked, hasUnknown, targets})};
             if (isChecked) {
                 targets.forEach(target => tally.targets.add(target));

@@ -15,9 +15,11 @@ const share = (n, {all: {entries}}) =>
 function statesView(summary) {
     const {drained, disabled} = summary;
     const isDrained = drained.uses.every(use => use.backend.isDrained);
+    const holders = new Set(drained.uses.map(use => use.backend.drainedOn).filter(Boolean));
+    const drainedOn = holders.size > 1 ? "the holders" : [...holders][0];
     const tag = ({entries}, text) => entries.length > 0 &&
         [" ", h("span.tag.accent", {}, text + share(entries.length, summary))];
-    return [tag(drained, stateName({state: "drain", isDrained})),
+    return [tag(drained, stateName({state: "drain", isDrained, drainedOn})),
             tag(disabled, stateName({state: "off"}))];
 }
 

@@ -57,8 +57,13 @@ export function parseFilter(filter) {
 
 const STATE_NAMES = {active: "active", drain: "drained", off: "disabled"};
 
-export const stateName = ({state: name, isDrained}) =>
-    name === "drain" && !isDrained ? "draining" : STATE_NAMES[name];
+// DRAINEDON names the member that ISDRAINED is about, if others may have connections, too.
+export function stateName({state: name, isDrained, drainedOn}) {
+    if (name === "drain" && !isDrained) {
+        return "draining";
+    }
+    return name === "drain" && drainedOn ? `drained on ${drainedOn}` : STATE_NAMES[name];
+}
 
 export const KIND_NAMES = {
     "load-balancer": "load balancer",

@@ -416,6 +416,58 @@ def test_judges_ports_with_keys_of_their_own(page):
                 target(443, "online", listen_port=443)), ("online", [1, 1]))
 
 
+def test_claims_only_what_the_stored_health_shows(page):
+    def shown(targets=(), config=(), network=(), ports="80", state="active", is_own_view=False):
+        """Returns the number of usable backends, and the texts of both lists."""
+        lines = [{"project": "default", "network": "lan", "name": "192.0.2.1", "kind": kind,
+                  "record": record} for kind, record in {
+            "network": {"type": "lan", "config": {}, **dict(network)},
+            "load-balancer": {
+                "revision": 1, "description": "", "config": {"healthcheck": "true", **dict(config)},
+                "backends": [{"name": "b", "target_address": "192.0.2.4", "target_port": "",
+                              "state": state, "description": "", "weight": 1}],
+                "ports": [{"protocol": "tcp", "listen_port": ports, "target_backend": ["b"]}]},
+            "holder": {"member": "n1"},
+            "health": {"record_revision": 1, "drained": ["b"], "targets": [
+                {"address": "192.0.2.4", "protocol": "tcp", "port": 80, "last_port": 80,
+                 "status": "offline", "reason": "r", **target} for target in targets]}}.items()]
+        return page.run("""(async (lines, isOwnView) => {
+            const {Addresses, Connections, loadBalancerView, hostsView, render} = Object.assign({},
+                ...await Promise.all("addresses connections backend_view host_view dom".split(" ")
+                    .map(name => import(`/ui/${name}.js`))));
+            const addresses = new Addresses();
+            const connections = new Connections(() => "n1");
+            addresses.apply(lines);
+            addresses.setUnstored(isOwnView ? {} : undefined);
+            const [entry] = addresses.sorted;
+            connections.add(entry, "n1", {backends: {b: {diverted: true}}}, performance.now());
+            const context = {addresses, connections, isOwnView, expanded: new Set(),
+                             place: {filter: "", page: 0}};
+            return [entry.ports[0].usable.length, ...[
+                loadBalancerView(entry, context), hostsView(context)].map(view => {
+                    const element = document.createElement("div");
+                    render(element, view);
+                    return element.textContent;
+                })];
+        })(...%s)""" % json.dumps([lines, is_own_view]))
+
+    role = [{"other_role": True}]
+    equal([shown(role)[0], shown(role, is_own_view=True)[0]], [0, 1])
+    assert "other role · as last stored" in shown(role, is_own_view=True)[1]
+    equal([shown([{}])[0], shown([{}], is_own_view=True)[0], shown([{"cause": "slow"}])[0]],
+          [0, 0, 1])
+
+    closed = {"healthcheck.initial": "offline"}
+    many = ",".join(map(str, range(1, 1026)))
+    equal([shown([], closed)[0], shown([], closed, {"type": "ovn"})[0],
+           shown([], closed, ports=many)[0], shown([{}], closed, ports=many)[0]], [0, 1, 1, 1])
+    assert "online · diverted" in shown([{"status": "online"}])[1]
+
+    for config, is_limited in ({}, False), ({"traffic.announce": "bgp"}, True):
+        for text in shown(network={"config": config}, state="drain")[1:]:
+            equal(("drained" in text, "drained on n1" in text), (True, is_limited))
+
+
 def test_takes_problems_and_sorts_once(page):
     result = page.run("""import('/ui/addresses.js').then(({Addresses}) => {
         const all = new Addresses();
