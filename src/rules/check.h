@@ -78,7 +78,8 @@ struct check_settings {
     bool has_default_interval;
     bool has_default_timeout;
     uint16_t prompt_ms; /* A provisional timeout before TIMEOUT_MS; 0: there is none. */
-    uint8_t unused[2];
+    bool is_steady;     /* No load stretches the default interval. */
+    uint8_t unused;
     /* Borrowed, and as the keys have them (check_value.h). NULL: the key isn't set. */
     const char *texts[N_CHECK_TEXTS];
 };

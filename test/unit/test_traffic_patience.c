@@ -55,8 +55,11 @@ static void the_load_stretches_the_interval(void **state)
     const struct check_settings tcp = on_lan(KEYS("healthcheck", "true"));
     const struct check_settings https = on_lan(KEYS("healthcheck.type", "https"));
     const struct check_settings hourly = on_lan(KEYS("healthcheck.interval", "3600"));
+    struct check_settings steady = tcp;
 
     (void)state;
+    steady.is_steady = true;
+    assert_int_equal(patience_interval_ms(&steady, 30000), 2000);
     assert_int_equal(patience_load(&hourly), 0);
     assert_int_equal(patience_interval_ms(&tcp, 0), 2000);
     assert_int_equal(patience_interval_ms(&tcp, (size_t)2000 * patience_load(&tcp)), 2000);

@@ -120,9 +120,8 @@ static void test_an_adopted_address_is_answered_without_a_pause(void **state)
     assert_true(queue_empty(&vips.reports));
 }
 
-static void test_old_health_replaces_no_adopted_rules(void **state)
+static void start_with_old_health(void)
 {
-    (void)state;
     expect("answer " VIP "\n");
     vips_doubt_health(&vips);
     assert_int_not_equal(vips.hesitates_us, 0);
@@ -132,6 +131,20 @@ static void test_old_health_replaces_no_adopted_rules(void **state)
     put("holder", MINE);
     put("health", A_FAILED);
     deliver("probe 10.0.0.1 -\nprobe 10.0.0.2 ?\nset " VIP " -?\ntranslate " VIP "\n");
+}
+
+static void test_a_silent_target_delays_the_first_commit_only_for_a_time(void **state)
+{
+    (void)state;
+    start_with_old_health();
+    vips.hesitates_us = 1;
+    expect("commit\n");
+}
+
+static void test_old_health_replaces_no_adopted_rules(void **state)
+{
+    (void)state;
+    start_with_old_health();
     assert_true(queue_object(world.subscribers.next, struct probe_subscriber, link)->doubts_status);
     world_probe("10.0.0.1", CHECK_ONLINE, "");
     expect("set " VIP " +?\n");
@@ -827,6 +840,7 @@ int main(void)
         TEST(test_the_network_gives_checks_their_defaults),
         TEST(test_an_address_is_answered_after_the_kernel_has_its_rules),
         RESTART_TEST(test_an_adopted_address_is_answered_without_a_pause),
+        RESTART_TEST(test_a_silent_target_delays_the_first_commit_only_for_a_time),
         RESTART_TEST(test_old_health_replaces_no_adopted_rules),
         RESTART_TEST(test_an_adopted_address_without_a_record_is_released),
         TEST(test_all_records_anew_keep_the_address_and_unstored_health),

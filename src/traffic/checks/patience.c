@@ -96,9 +96,14 @@ uint32_t patience_gap_ms(const struct patience *patience, const struct probe_cou
                : interval_ms;
 }
 
+static bool stretches(const struct check_settings *settings)
+{
+    return settings->has_default_interval && !settings->is_steady;
+}
+
 unsigned patience_load(const struct check_settings *settings)
 {
-    if (!settings->has_default_interval) {
+    if (!stretches(settings)) {
         return 0;
     }
     return settings->type == CHECK_HTTPS ? HTTPS_LOAD : 1;
@@ -109,6 +114,6 @@ uint32_t patience_interval_ms(const struct check_settings *settings, size_t load
 {
     size_t stretched_ms = MIN(howmany(load, LOAD_PER_S), CHECK_OVN_INTERVAL_MS / 1000) * 1000;
 
-    return settings->has_default_interval ? MAX(settings->interval_ms, (uint32_t)stretched_ms)
-                                          : settings->interval_ms;
+    return stretches(settings) ? MAX(settings->interval_ms, (uint32_t)stretched_ms)
+                               : settings->interval_ms;
 }

@@ -9,7 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define HESITATION_US UINT64_C(1000000)
+/* Longer than the timeouts of the recipes, so that a former primary which hangs has its result. */
+#define HESITATION_US UINT64_C(3500000)
 
 static void mark_all(struct vips *vips)
 {

@@ -237,7 +237,7 @@ void vips_note_flows(struct vips *vips);
 
 /* The catalog is about to get records whose health may be old, because no leader could store any. Until
  * the first confirmation, the first probe of each target decides. The rules of an earlier run know
- * better, so they stay until then, but for at most a second. */
+ * better, so they stay until then, but for at most 3.5 s. */
 void vips_doubt_health(struct vips *vips);
 
 void vips_set_member(struct vips *vips, uint64_t member_id);
