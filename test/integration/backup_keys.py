@@ -122,7 +122,7 @@ TIES = keys(("traffic.with", ("192.0.2.9", "2001:DB8::9")), ("traffic.prefer", (
 FRONTEND = SOURCE | TIES | keys(("traffic.allow", ("10.0.0.0/8, 2001:db8::1", "0.0.0.0/0,::/0")))
 
 CHECK = keys(
-    ("healthcheck", BOOL),
+    ("healthcheck healthcheck.role healthcheck.second_try", BOOL),
     ("healthcheck.failure_count healthcheck.interval healthcheck.success_count "
      "healthcheck.timeout healthcheck.port", NUMBER),
     ("healthcheck.type", ("https", "dns")), ("healthcheck.initial", ("online", "offline")),
