@@ -392,12 +392,15 @@ def test_no_majority_is_needed(site):
                 r"unknown +connection \(n.\): Its lbstated doesn't answer", wait_s=1)
 
     holder.store.stop(signal.SIGKILL)
-    holder.traffic.stop(signal.SIGKILL)
+    for node in *rest, holder:
+        node.traffic.stop(signal.SIGKILL)
     rest[0].store.start()
     await_info(rest[0], address, "| active | 1 | unchecked | unknown | unknown |",
                "The holder wasn't heard", "only this member's own view")
+    rest[0].traffic.start()
+    await_info(rest[0], address, f"{rest[0].name} stands in", "| active | 1 | unchecked | 0 |")
     for node in holder, rest[1]:
         node.store.start()
-    holder.traffic.start()
+        node.traffic.start()
     for node in site.nodes:
         node.await_ready()

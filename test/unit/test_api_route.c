@@ -95,6 +95,7 @@ static bool is_for_readers(const char *pattern)
         regcomp(&regex,
                 "^/internal/traffic/networks/[{][}]/(load-balancers|addresses)/[{][}]$|"
                 "^/internal/traffic/members/[{][}]/addresses/[{][}]/backends$|"
+                "^/internal/traffic/members/[{][}]/connections/[{][}]$|"
                 "^/ui(/|/[{][}])?$|"
                 "^/$|^/internal/ready$|^/2\\.0/(watch|openapi\\.json|owners/[{][}])$|"
                 "^/[12]\\.0("
