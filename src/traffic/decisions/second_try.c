@@ -323,8 +323,11 @@ void second_try_follow(struct vip *vip)
 
 void second_try_forget(struct vip *vip)
 {
-    while (vip->suspicions != NULL) {
-        drop(vip->suspicions);
+    struct suspicion *next;
+
+    for (struct suspicion *suspicion = vip->suspicions; suspicion != NULL; suspicion = next) {
+        next = suspicion->next;
+        drop(suspicion);
     }
 }
 
