@@ -22,8 +22,8 @@
 #define JUDGED_STARTS_MAX 16
 #define RUNNING_MAX       160
 
-/* A verdict has so many other targets of its port probed. So the next SYN of a lone client meets no
- * further dead one, or gets its refusal if all are dead. */
+/* After a verdict, up to so many other targets of the port are probed. A lone client's next SYN then
+ * meets no further dead target, or gets its refusal if all targets are dead. */
 #define SIBLINGS_MAX 8
 
 /* Suspicions that wait for their probes. */
