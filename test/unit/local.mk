@@ -220,9 +220,19 @@ test_unit_test_traffic_conflicts_SOURCES = test/unit/test_traffic_conflicts.c $(
 test_unit_test_traffic_conflicts_LDADD = $(traffic_test_libraries)
 test_unit_test_traffic_link_SOURCES = test/unit/test_traffic_link.c $(wire_fixture_sources)
 test_unit_test_traffic_link_LDADD = $(traffic_test_libraries)
-test_unit_test_traffic_prober_SOURCES = test/unit/test_traffic_prober.c $(wire_fixture_sources)
+prober_fixture_sources = test/unit/prober_fixture.c test/unit/prober_fixture.h $(wire_fixture_sources)
+test_unit_test_traffic_prober_SOURCES = test/unit/test_traffic_prober.c $(prober_fixture_sources)
 test_unit_test_traffic_prober_LINK = $(LINK) -Wl,--wrap=SSL_do_handshake
 test_unit_test_traffic_prober_LDADD = $(traffic_test_libraries)
+$(test_unit_test_traffic_prober_OBJECTS): $(client_header)
+test_unit_test_traffic_prober_silence_SOURCES = test/unit/test_traffic_prober_silence.c \
+	$(prober_fixture_sources)
+test_unit_test_traffic_prober_silence_LDADD = $(traffic_test_libraries)
+$(test_unit_test_traffic_prober_silence_OBJECTS): $(client_header)
+test_unit_test_traffic_prober_sources_SOURCES = test/unit/test_traffic_prober_sources.c \
+	$(prober_fixture_sources)
+test_unit_test_traffic_prober_sources_LDADD = $(traffic_test_libraries)
+$(test_unit_test_traffic_prober_sources_OBJECTS): $(client_header)
 test_unit_test_traffic_service_LDADD = $(traffic_test_libraries)
 test_unit_test_traffic_forwarding_SOURCES = test/unit/test_traffic_forwarding.c \
 	test/unit/forwarding_fixture.c test/unit/forwarding_fixture.h
@@ -255,7 +265,16 @@ test_unit_test_traffic_nat_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_forwarding_OBJECTS) $(test_unit_test_traffic_nat_OBJECTS): $(client_header)
 traffic_watch_sources = test/unit/traffic_watch.c test/unit/traffic_watch.h \
 	test/unit/traffic_world.c test/unit/traffic_world.h
-test_unit_test_traffic_vips_SOURCES = test/unit/test_traffic_vips.c $(traffic_watch_sources)
+vips_fixture_sources = test/unit/vips_fixture.c test/unit/vips_fixture.h $(traffic_watch_sources)
+test_unit_test_traffic_vips_SOURCES = test/unit/test_traffic_vips.c $(vips_fixture_sources)
+test_unit_test_traffic_vips_health_SOURCES = test/unit/test_traffic_vips_health.c \
+	$(vips_fixture_sources)
+test_unit_test_traffic_vips_health_LDADD = $(traffic_test_libraries)
+$(test_unit_test_traffic_vips_health_OBJECTS): $(client_header)
+test_unit_test_traffic_vips_takeover_SOURCES = test/unit/test_traffic_vips_takeover.c \
+	$(vips_fixture_sources)
+test_unit_test_traffic_vips_takeover_LDADD = $(traffic_test_libraries)
+$(test_unit_test_traffic_vips_takeover_OBJECTS): $(client_header)
 test_unit_test_traffic_floats_SOURCES = test/unit/test_traffic_floats.c $(traffic_watch_sources)
 test_unit_test_traffic_floats_LDADD = $(traffic_test_libraries)
 test_unit_test_traffic_floats_LINK = $(LINK) -Wl,--wrap=clock_monotonic_us
