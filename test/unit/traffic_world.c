@@ -701,11 +701,10 @@ int link_check_interface(const struct link *link, const struct ip_subnet *route,
     return link_check_route(NULL, route, parent, error);
 }
 
-const char *link_name_only_interface(const struct link *link, int family)
+const struct interfaces *link_get_interfaces(const struct link *link)
 {
     (void)link;
-    (void)family;
-    return "";
+    return NULL;
 }
 
 bool link_is_on_loopback(const struct link *link, const struct ip *address)
@@ -749,10 +748,12 @@ const char *offers_get_failure(const struct offers *offers, int family)
     return NULL;
 }
 
-int uplinks_open(uv_loop_t *loop, void (*on_changed)(void *data), void *data,
-                 struct uplinks **ret_uplinks, struct error *error)
+int uplinks_open(uv_loop_t *loop, const struct interfaces *interfaces,
+                 void (*on_changed)(void *data), void *data, struct uplinks **ret_uplinks,
+                 struct error *error)
 {
     (void)loop;
+    (void)interfaces;
     (void)on_changed;
     (void)data;
     (void)error;
@@ -765,11 +766,19 @@ void uplinks_close(struct uplinks *uplinks)
     (void)uplinks;
 }
 
-const char *uplinks_get_name(const struct uplinks *uplinks, int family)
+const char *uplinks_guess_name(const struct uplinks *uplinks, int family)
 {
     (void)uplinks;
     (void)family;
     return "eth0";
+}
+
+const char *uplinks_get_name(const struct uplinks *uplinks, int family, size_t number)
+{
+    (void)uplinks;
+    (void)family;
+    (void)number;
+    return NULL;
 }
 
 bool uplinks_lack_peering(const struct uplinks *uplinks)

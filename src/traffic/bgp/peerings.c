@@ -1,47 +1,99 @@
 #include "traffic/bgp/peerings.h"
 
-#include <libmnl/libmnl.h>
+#include "traffic/net/rtnetlink.h"
+
 #include <linux/inet_diag.h>
 #include <linux/sock_diag.h>
+#include <linux/tcp.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <stdalign.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define BGP_PORT 179
 
-/* True: the first answer to a dump is its end, without an error. */
-static bool is_missing(uint8_t family, bool is_local_port)
-{
-    alignas(struct nlmsghdr) char buffer[4096];
-    struct nlmsghdr *message = mnl_nlmsg_put_header(buffer);
-    struct inet_diag_req_v2 *request = mnl_nlmsg_put_extra_header(message, sizeof *request);
-    struct mnl_socket *socket = mnl_socket_open2(NETLINK_SOCK_DIAG, SOCK_CLOEXEC);
-    bool is_empty;
+/* The shortest OPEN and a KEEPALIVE, which accepts the other end's OPEN (RFC 4271). */
+#define GREETING_SIZE (29 + 19)
 
-    if (socket == NULL) {
-        return false;
+#define STATE_ESTABLISHED 1 /* netinet/tcp.h has it, but a struct tcp_info without the bytes. */
+
+static bool has_greeted(const struct nlmsghdr *message)
+{
+    const char *end = mnl_nlmsg_get_payload_tail(message);
+    struct tcp_info info = {0};
+
+    for (const struct nlattr *at =
+             mnl_nlmsg_get_payload_offset(message, sizeof(struct inet_diag_msg));
+         mnl_attr_ok(at, (int)(end - (const char *)at)); at = mnl_attr_next(at)) {
+        if (mnl_attr_get_type(at) == INET_DIAG_INFO) {
+            memcpy(&info, mnl_attr_get_payload(at), MIN(sizeof info, mnl_attr_get_payload_len(at)));
+        }
     }
-    message->nlmsg_type = SOCK_DIAG_BY_FAMILY;
-    message->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
-    request->sdiag_family = family;
-    request->sdiag_protocol = IPPROTO_TCP;
-    request->idiag_states = 1U << TCP_ESTABLISHED;
-    *(is_local_port ? &request->id.idiag_sport : &request->id.idiag_dport) = htons(BGP_PORT);
-    is_empty = mnl_socket_sendto(socket, message, message->nlmsg_len) > 0 &&
-               mnl_socket_recvfrom(socket, buffer, sizeof buffer) > 0 &&
-               message->nlmsg_type == NLMSG_DONE &&
-               *(const int *)mnl_nlmsg_get_payload(message) == 0;
-    mnl_socket_close(socket);
-    return is_empty;
+    return info.tcpi_bytes_acked >= GREETING_SIZE && info.tcpi_bytes_received >= GREETING_SIZE;
 }
 
-bool peerings_are_missing(int family)
+static void add(struct peerings *peerings, const struct nlmsghdr *message)
 {
-    uint8_t domain = family == 4 ? AF_INET : AF_INET6;
+    static const uint8_t mapped[12] = {[10] = 0xff, 0xff};
+    const struct inet_diag_msg *socket = mnl_nlmsg_get_payload(message);
+    struct peering peering = {.peer.family = 4, .interface = socket->id.idiag_if};
 
-    return is_missing(domain, false) && is_missing(domain, true);
+    if (socket->idiag_family == AF_INET) {
+        memcpy(peering.peer.bytes, socket->id.idiag_dst, 4);
+    } else if (memcmp(socket->id.idiag_dst, mapped, sizeof mapped) == 0) {
+        memcpy(peering.peer.bytes, &socket->id.idiag_dst[3], 4);
+    } else {
+        peering.peer.family = 6;
+        memcpy(peering.peer.bytes, socket->id.idiag_dst, 16);
+    }
+    if (peerings->n < PEERINGS_MAX && has_greeted(message)) {
+        peerings->all[peerings->n++] = peering;
+    }
+}
+
+/* mnl_cb_run() would ignore the error that ends the dump of a kernel without tcp_diag. */
+static bool dump(struct mnl_socket *socket, uint8_t family, bool is_local_port,
+                 struct peerings *peerings)
+{
+    union rtnetlink_buffer buffer;
+    struct inet_diag_req_v2 *request =
+        rtnetlink_begin(&buffer, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, sizeof *request);
+    int size;
+
+    request->sdiag_family = family;
+    request->sdiag_protocol = IPPROTO_TCP;
+    request->idiag_ext = 1U << (INET_DIAG_INFO - 1);
+    request->idiag_states = 1U << STATE_ESTABLISHED;
+    *(is_local_port ? &request->id.idiag_sport : &request->id.idiag_dport) = htons(BGP_PORT);
+    if (mnl_socket_sendto(socket, &buffer, buffer.header.nlmsg_len) < 0) {
+        return false;
+    }
+    while ((size = (int)mnl_socket_recvfrom(socket, &buffer, sizeof buffer)) > 0) {
+        for (const struct nlmsghdr *message = &buffer.header; mnl_nlmsg_ok(message, size);
+             message = mnl_nlmsg_next(message, &size)) {
+            if (message->nlmsg_type != SOCK_DIAG_BY_FAMILY) {
+                return message->nlmsg_type == NLMSG_DONE &&
+                       *(const int *)mnl_nlmsg_get_payload(message) == 0;
+            }
+            add(peerings, message);
+        }
+    }
+    return false;
+}
+
+bool peerings_list(struct peerings *ret_peerings)
+{
+    struct mnl_socket *socket = mnl_socket_open2(NETLINK_SOCK_DIAG, SOCK_CLOEXEC);
+    bool is_known = socket != NULL;
+
+    ret_peerings->n = 0;
+    for (unsigned i = 0; is_known && i < 4; i++) {
+        is_known = dump(socket, i < 2 ? AF_INET : AF_INET6, i % 2 == 1, ret_peerings);
+    }
+    if (socket != NULL) {
+        mnl_socket_close(socket);
+    }
+    return is_known;
 }
 
 bool peerings_have_frr(void)

@@ -1,12 +1,26 @@
-/* peerings.h - whether a routing daemon of this machine can be announcing anything. */
+/* peerings.h - the BGP sessions of this machine, as far as its TCP connections show them. */
 #ifndef LBSTATE_TRAFFIC_PEERINGS_H
 #define LBSTATE_TRAFFIC_PEERINGS_H
 
-#include <stdbool.h>
+#include "base/error.h"
+#include "rules/ip.h"
 
-/* True: no TCP connection of FAMILY, which is 4 or 6, is established from or to the port of BGP. False
- * also if the kernel doesn't tell. It walks the kernel's table of connections, which may take milliseconds. */
-bool peerings_are_missing(int family);
+#define PEERINGS_MAX 64
+
+struct peering {
+    struct ip peer;
+    uint32_t interface; /* To which the socket is bound, as with a link-local peer. 0: none. */
+};
+
+struct peerings {
+    struct peering all[PEERINGS_MAX]; /* In no order. Further ones are left out. */
+    size_t n;
+};
+
+/* Lists the connections from or to the port of BGP on which both ends have opened a session. The kernel
+ * also completes connections for a frozen daemon; those don't count. It walks the kernel's table of
+ * connections, which may take milliseconds. False: the kernel doesn't tell. */
+MUST_CHECK bool peerings_list(struct peerings *ret_peerings);
 
 /* True: FRR's zebra listens at its usual socket. */
 bool peerings_have_frr(void);

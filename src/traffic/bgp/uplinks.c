@@ -1,54 +1,163 @@
 #include "traffic/bgp/uplinks.h"
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/xalloc.h"
+#include "rules/failover.h"
 #include "traffic/bgp/peerings.h"
 #include "traffic/net/route_lookup.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define INTERVAL_MS 1000
 
+/* A restart of the routing daemon moves no address, as one of lbtrafficd doesn't. */
+#define RESTART_US (FAILOVER_STOPPING_MS * UINT64_C(1000))
+
+static_assert(PEERINGS_MAX <= UPLINK_ROUTERS_MAX, "Each session may have a router");
+
+/* It has no padding, so that lists can be compared as bytes. */
+struct router {
+    uint32_t interface;
+    struct ip next_hop;
+    struct ip peer;
+};
+
+struct family {
+    struct router gateway;   /* Of the last default route, which may have come from a router. */
+    uint64_t lacks_after_us; /* Unless a session is seen until then. */
+    bool lacks_peering;
+};
+
 struct uplinks {
     uv_timer_t timer;
     void (*on_changed)(void *data);
     void *data;
+    const struct interfaces *interfaces;
     struct route_lookup *route_lookup;
-    char names[2][IF_NAMESIZE];
-    bool lack_peering;
+    struct router routers[PEERINGS_MAX]; /* In the order of their bytes. */
+    size_t n_routers;
+    struct family families[2];
     bool have_frr;
 };
 
-/* The name outlasts the route, which may have come from the router. True: it has changed. */
-static bool find_name(struct uplinks *uplinks, int family)
+static bool is_link_local(const struct ip *address)
 {
-    const struct hop hop = route_lookup_find_default(uplinks->route_lookup, family);
-    char *name = uplinks->names[family == 6];
+    static const struct ip_subnet link_local = {{6, {0xfe, 0x80}}, 10};
 
-    if (hop.kind != HOP_INTERFACE || strcmp(name, hop.interface.name) == 0) {
+    return ip_subnet_contains(&link_local, address);
+}
+
+static bool carries(const struct ip *peer, int family)
+{
+    return peer->family == family || is_link_local(peer);
+}
+
+/* NULL: the interface of ROUTER is gone, or is no Ethernet. */
+static const struct interface *find_interface(const struct uplinks *uplinks,
+                                              const struct router *router)
+{
+    const struct interface *interface = interfaces_get(uplinks->interfaces, (int)router->interface);
+
+    return interface != NULL && interface->is_ethernet ? interface : NULL;
+}
+
+static struct router find_router(struct uplinks *uplinks, const struct peering *peering)
+{
+    struct router router = {peering->interface, peering->peer, peering->peer};
+    struct hop hop;
+
+    if (is_link_local(&peering->peer)) {
+        return router;
+    }
+    hop = route_lookup_find(uplinks->route_lookup, &peering->peer);
+    /* A socket that is bound to an Ethernet interface may reach its peer without that route. */
+    if (hop.interface.index == peering->interface || find_interface(uplinks, &router) == NULL) {
+        router.interface = hop.interface.index;
+        router.next_hop = hop.gateway.family != 0 ? hop.gateway : peering->peer;
+    }
+    return router;
+}
+
+static int compare_routers(const void *a, const void *b)
+{
+    return memcmp(a, b, sizeof(struct router));
+}
+
+/* This and the next two return true after a change. */
+static bool find_routers(struct uplinks *uplinks, const struct peerings *peerings)
+{
+    struct router routers[PEERINGS_MAX];
+    size_t size = peerings->n * sizeof *routers;
+
+    if (peerings->n == 0) {
         return false;
     }
-    memcpy(name, hop.interface.name, IF_NAMESIZE);
+    for (size_t i = 0; i < peerings->n; i++) {
+        routers[i] = find_router(uplinks, &peerings->all[i]);
+    }
+    qsort(routers, peerings->n, sizeof *routers, compare_routers);
+    if (peerings->n == uplinks->n_routers && memcmp(routers, uplinks->routers, size) == 0) {
+        return false;
+    }
+    memcpy(uplinks->routers, routers, size);
+    uplinks->n_routers = peerings->n;
     return true;
+}
+
+static bool find_gateway(struct uplinks *uplinks, int family)
+{
+    const struct hop hop = route_lookup_find_default(uplinks->route_lookup, family);
+    struct router *gateway = &uplinks->families[family == 6].gateway;
+    uint32_t before = gateway->interface;
+
+    if (hop.kind == HOP_INTERFACE) {
+        *gateway = (struct router){.interface = hop.interface.index, .next_hop = hop.gateway};
+    }
+    return gateway->interface != before;
+}
+
+/* PEERINGS is NULL if they are unknown. */
+static bool judge_family(struct uplinks *uplinks, const struct peerings *peerings, int family)
+{
+    struct family *state = &uplinks->families[family == 6];
+    uint64_t now_us = clock_monotonic_us();
+    bool has_peering = peerings == NULL;
+    bool lacked = state->lacks_peering;
+
+    for (size_t i = 0; !has_peering && i < peerings->n; i++) {
+        has_peering = carries(&peerings->all[i].peer, family);
+    }
+    if (has_peering) {
+        state->lacks_after_us = now_us + RESTART_US;
+    }
+    state->lacks_peering = now_us >= state->lacks_after_us;
+    return state->lacks_peering != lacked;
 }
 
 static bool look(struct uplinks *uplinks)
 {
-    bool lack_peering = peerings_are_missing(4) && peerings_are_missing(6);
-    bool have_frr = !lack_peering && peerings_have_frr();
-    bool has_changed = have_frr != uplinks->have_frr;
+    bool lacked_peering = uplinks_lack_peering(uplinks);
+    bool had_frr = uplinks->have_frr;
+    struct peerings peerings;
+    bool is_known = peerings_list(&peerings);
+    bool has_changed;
 
-    uplinks->have_frr = have_frr;
-    if (lack_peering != uplinks->lack_peering) {
-        uplinks->lack_peering = lack_peering;
-        log_event(lack_peering ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO, "traffic",
-                  lack_peering ? "No routing daemon has a BGP session"
-                               : "A routing daemon has a BGP session");
-    }
     route_lookup_refresh(uplinks->route_lookup);
-    has_changed |= find_name(uplinks, 4);
-    return find_name(uplinks, 6) || has_changed;
+    has_changed = is_known && find_routers(uplinks, &peerings);
+    for (int family = 4; family <= 6; family += 2) {
+        has_changed |= find_gateway(uplinks, family);
+        has_changed |= judge_family(uplinks, is_known ? &peerings : NULL, family);
+    }
+    uplinks->have_frr = !uplinks_lack_peering(uplinks) && peerings_have_frr();
+    if (uplinks_lack_peering(uplinks) != lacked_peering) {
+        log_event(lacked_peering ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING, "traffic",
+                  lacked_peering ? "A routing daemon has a BGP session"
+                                 : "No routing daemon has a BGP session");
+    }
+    return has_changed || uplinks->have_frr != had_frr;
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -60,8 +169,9 @@ static void on_timer(uv_timer_t *timer)
     }
 }
 
-int uplinks_open(uv_loop_t *loop, void (*on_changed)(void *data), void *data,
-                 struct uplinks **ret_uplinks, struct error *error)
+int uplinks_open(uv_loop_t *loop, const struct interfaces *interfaces,
+                 void (*on_changed)(void *data), void *data, struct uplinks **ret_uplinks,
+                 struct error *error)
 {
     struct uplinks *uplinks = xcalloc(1, sizeof *uplinks);
 
@@ -69,6 +179,7 @@ int uplinks_open(uv_loop_t *loop, void (*on_changed)(void *data), void *data,
         free(uplinks);
         return (int)error->code;
     }
+    uplinks->interfaces = interfaces;
     uplinks->on_changed = on_changed;
     uplinks->data = data;
     uv_timer_init(loop, &uplinks->timer);
@@ -92,14 +203,76 @@ void uplinks_close(struct uplinks *uplinks)
     }
 }
 
-const char *uplinks_get_name(const struct uplinks *uplinks, int family)
+/* Writes the routers of FAMILY that have or had a session, and returns their number. */
+static size_t select_routers(const struct uplinks *uplinks, int family,
+                             const struct router *out[PEERINGS_MAX])
 {
-    return uplinks->names[family == 6];
+    size_t n = 0;
+
+    for (int pass = 0; pass < 2 && n == 0; pass++) {
+        for (size_t i = 0; i < uplinks->n_routers; i++) {
+            const struct router *router = &uplinks->routers[i];
+
+            if ((pass == 1 || carries(&router->peer, family)) &&
+                find_interface(uplinks, router) != NULL) {
+                out[n++] = router;
+            }
+        }
+    }
+    return n;
+}
+
+size_t uplinks_get_routers(const struct uplinks *uplinks, int family,
+                           struct uplink_router out[UPLINK_ROUTERS_MAX])
+{
+    const struct router *routers[PEERINGS_MAX];
+    size_t n_routers = select_routers(uplinks, family, routers);
+    size_t n = 0;
+
+    if (n_routers == 0) {
+        routers[n_routers++] = &uplinks->families[family == 6].gateway;
+    }
+    for (size_t i = 0; i < n_routers; i++) {
+        const struct interface *interface = find_interface(uplinks, routers[i]);
+
+        if (interface == NULL || !interface->has_carrier || routers[i]->next_hop.family == 0) {
+            continue;
+        }
+        out[n] = (struct uplink_router){
+            routers[i]->interface, routers[i]->next_hop,
+            interfaces_find_source(uplinks->interfaces, interface->index, family)};
+        /* Several peers may be behind one router. The order puts those side by side. */
+        n +=
+            out[n].source.family != 0 && (n == 0 || memcmp(&out[n - 1], &out[n], sizeof *out) != 0);
+    }
+    return n;
+}
+
+const char *uplinks_get_name(const struct uplinks *uplinks, int family, size_t number)
+{
+    const struct router *routers[PEERINGS_MAX];
+
+    return number < select_routers(uplinks, family, routers)
+               ? find_interface(uplinks, routers[number])->name
+               : NULL;
+}
+
+const char *uplinks_guess_name(const struct uplinks *uplinks, int family)
+{
+    const struct interface *interface =
+        interfaces_get(uplinks->interfaces, (int)uplinks->families[family == 6].gateway.interface);
+
+    return interface != NULL ? interface->name : interfaces_name_only(uplinks->interfaces, family);
 }
 
 bool uplinks_lack_peering(const struct uplinks *uplinks)
 {
-    return uplinks->lack_peering;
+    return uplinks_lack_family(uplinks, 4) && uplinks_lack_family(uplinks, 6);
+}
+
+bool uplinks_lack_family(const struct uplinks *uplinks, int family)
+{
+    return uplinks->families[family == 6].lacks_peering;
 }
 
 bool uplinks_have_frr(const struct uplinks *uplinks)

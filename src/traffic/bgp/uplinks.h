@@ -1,28 +1,58 @@
 /* uplinks.h - what this node knows of its routers: the interfaces that lead to them, and whether a
- * routing daemon talks to one. It looks once a second. On the loop. */
+ * routing daemon talks to one. It looks once a second. On the loop.
+ *
+ * A *router* is the next hop towards the peer of a BGP session. Those of a FAMILY, which is 4 or 6, have
+ * a session over it, or one between link-local addresses, which carries both. Without such a session,
+ * the routers of the other family count. The routers of the last sessions outlast them, because a router
+ * keeps its routes through a graceful restart. */
 #ifndef LBSTATE_TRAFFIC_UPLINKS_H
 #define LBSTATE_TRAFFIC_UPLINKS_H
 
 #include "base/error.h"
+#include "traffic/net/interfaces.h"
 
-#include <stdbool.h>
 #include <uv.h>
+
+#define UPLINK_ROUTERS_MAX 64
+
+struct uplink_router {
+    uint32_t interface; /* Its index. It is an Ethernet interface. */
+    struct ip next_hop; /* It may have the other family, as with unnumbered BGP. */
+    struct ip source;   /* This node's address towards it, of the family that was asked for. */
+};
 
 struct uplinks;
 
-/* ON_CHANGED: uplinks_get_name() or uplinks_have_frr() has another result. ERROR_IO, ERROR_NO_MEMORY. */
-MUST_CHECK int uplinks_open(uv_loop_t *loop, void (*on_changed)(void *data), void *data,
+/* INTERFACES must outlive the uplinks. ON_CHANGED: the sessions or the routes have changed the result of
+ * a function below. ERROR_IO, ERROR_NO_MEMORY. */
+MUST_CHECK int uplinks_open(uv_loop_t *loop, const struct interfaces *interfaces,
+                            void (*on_changed)(void *data), void *data,
                             struct uplinks **ret_uplinks, struct error *error);
 
 /* UPLINKS may be NULL. The loop must run afterwards. */
 void uplinks_close(struct uplinks *uplinks);
 
-/* Returns the last interface that had the default route of FAMILY, which is 4 or 6. "": none has had
- * it. The text is valid until the loop goes on. */
-const char *uplinks_get_name(const struct uplinks *uplinks, int family);
+/* Writes the routers of FAMILY whose interfaces have a carrier now, in a stable order, and returns their
+ * number. Until there is a session, that is the gateway of the default route. There are none if the node
+ * has no address of FAMILY. It makes no system call. */
+size_t uplinks_get_routers(const struct uplinks *uplinks, int family,
+                           struct uplink_router out[UPLINK_ROUTERS_MAX]);
 
-/* True: peerings_are_missing() for both families. */
+/* Returns the interface of the router with the NUMBER, from 0, among those of FAMILY that have or had a
+ * session. It may lack a carrier, and may come more than once. NULL: there are no more. The text is valid
+ * until the loop goes on. */
+const char *uplinks_get_name(const struct uplinks *uplinks, int family, size_t number);
+
+/* Returns the last interface that had the default route of FAMILY, or else the only one with an address
+ * of it. "": there is none. The text is valid until the loop goes on. */
+const char *uplinks_guess_name(const struct uplinks *uplinks, int family);
+
+/* True: there has been no session for longer than a restart of the routing daemon takes, or since
+ * uplinks_open(). False also if the kernel doesn't tell. */
 bool uplinks_lack_peering(const struct uplinks *uplinks);
+
+/* The same for the sessions that are known to carry FAMILY. One over the other family may do so, too. */
+bool uplinks_lack_family(const struct uplinks *uplinks, int family);
 
 /* True: the session is FRR's. */
 bool uplinks_have_frr(const struct uplinks *uplinks);

@@ -60,24 +60,53 @@ static void log_route(const struct checked_route *checked)
     }
 }
 
-/* A route with BGP is in no subnet of an interface, and the nodes needn't share a link. Sets the
- * parent of ROUTE if it has none. */
-static int check_bgp_route(const struct check *check, struct route *route, struct error *error)
+/* Returns the interface with the NUMBER, from 0, among those on which the clients of ROUTE may arrive: its
+ * parent, and those with a BGP session. NULL: there are no more. */
+static const char *get_uplink(const struct uplinks *uplinks, const struct route *route,
+                              size_t number)
 {
     int family = route->subnet.address.family;
-    const char *name = uplinks_get_name(check->uplinks, family);
+    const char *name;
 
-    if (route->parent[0] == '\0') {
-        snprintf(route->parent, sizeof route->parent, "%s",
-                 name[0] != '\0' ? name : link_name_only_interface(check->link, family));
+    if (route->parent[0] != '\0') {
+        return number == 0 ? route->parent : uplinks_get_name(uplinks, family, number - 1);
     }
-    if (route->parent[0] == '\0') {
+    name = uplinks_get_name(uplinks, family, number);
+    if (name == NULL && number == 0) {
+        name = uplinks_guess_name(uplinks, family);
+    }
+    return name == NULL || name[0] == '\0' ? NULL : name;
+}
+
+/* A route with BGP is in no subnet of an interface, and the nodes needn't share a link. It works while
+ * any uplink does, but each uplink that gets clients must forward them. The first becomes the parent of
+ * RESOLVED. */
+static int check_bgp_route(const struct check *check, const struct route *route,
+                           struct route *resolved, struct error *error)
+{
+    const char *parent = get_uplink(check->uplinks, route, 0);
+    bool has_working = false;
+    const char *name;
+
+    if (parent == NULL) {
         return error_set(error, ERROR_UNAVAILABLE,
-                         "No default route of IPv%d shows the interface towards the router: add "
-                         "one, or set the network's parent",
-                         family);
+                         "Neither a BGP session nor a default route of IPv%d shows the interface "
+                         "towards the router: start BIRD or FRR, or set the network's parent",
+                         route->subnet.address.family);
     }
-    return link_check_interface(check->link, &route->subnet, route->parent, error);
+    for (size_t i = 0; (name = get_uplink(check->uplinks, route, i)) != NULL; i++) {
+        if (link_find_interface(check->link, &route->subnet, name) == NULL) {
+            continue;
+        }
+        parent = has_working ? parent : name;
+        has_working = true;
+        if (link_check_interface(check->link, &route->subnet, name, error) != ERROR_NONE) {
+            parent = name;
+            break;
+        }
+    }
+    snprintf(resolved->parent, sizeof resolved->parent, "%s", parent);
+    return link_check_interface(check->link, &route->subnet, parent, error);
 }
 
 static void check_route(void *data, const struct route *route)
@@ -94,7 +123,7 @@ static void check_route(void *data, const struct route *route)
     if (find(&check->after, route) != NULL) {
         return;
     }
-    rv = route->is_bgp ? check_bgp_route(check, &resolved, &error)
+    rv = route->is_bgp ? check_bgp_route(check, route, &resolved, &error)
                        : link_check_route(check->link, &route->subnet, route_parent(route), &error);
     if (rv == ERROR_NO_MEMORY) {
         xalloc_die();
@@ -164,21 +193,39 @@ const char *routes_failure(const struct routes *routes)
     return first == NULL || routes->n_working > 0 ? NULL : first->fault;
 }
 
-void routes_find_bridges(const struct routes *routes, const struct link *link, struct bridges *out)
+/* As get_uplink(), for any route. Without BGP, its only interface may have the name "". */
+static const char *get_parent(const struct uplinks *uplinks, const struct route *route,
+                              size_t number)
 {
+    if (route->is_bgp) {
+        return get_uplink(uplinks, route, number);
+    }
+    return number == 0 ? route->parent : NULL;
+}
+
+void routes_find_bridges(const struct routes *routes, const struct link *link,
+                         const struct uplinks *uplinks, struct bridges *out)
+{
+    const char *name;
+
     for (const struct checked_route *i = next(routes, NULL); i != NULL; i = next(routes, i)) {
-        bridges_add(out, link_find_interface(link, &i->route.subnet, route_parent(&i->resolved)));
+        for (size_t k = 0; (name = get_parent(uplinks, &i->route, k)) != NULL; k++) {
+            bridges_add(out, link_find_interface(link, &i->route.subnet, name));
+        }
     }
 }
 
 /* An interface without a carrier keeps its hook, so that no packet misses the hook later. */
 void routes_find_entrances(const struct routes *routes, const struct link *link,
-                           struct entrances *out)
+                           const struct uplinks *uplinks, struct entrances *out)
 {
     const struct interface *interface = NULL;
+    const char *name;
 
     for (const struct checked_route *i = next(routes, NULL); i != NULL; i = next(routes, i)) {
-        entrances_add(out, link_locate(link, &i->route.subnet, i->resolved.parent));
+        for (size_t k = 0; (name = get_parent(uplinks, &i->route, k)) != NULL; k++) {
+            entrances_add(out, link_locate(link, &i->route.subnet, name));
+        }
     }
     while ((interface = link_next_interface(link, interface)) != NULL) {
         if (entrances_may_be_uplink(interface)) {

@@ -40,12 +40,13 @@ void routes_visit_bgp(const struct routes *routes,
 /* Returns the fault of a route if no route works. Otherwise, and without routes, returns NULL. */
 const char *routes_failure(const struct routes *routes);
 
-/* Adds the bridges of the routes to OUT. */
-void routes_find_bridges(const struct routes *routes, const struct link *link, struct bridges *out);
+/* Adds the bridges of the routes to OUT. UPLINKS is that of the last check, here and below. */
+void routes_find_bridges(const struct routes *routes, const struct link *link,
+                         const struct uplinks *uplinks, struct bridges *out);
 
 /* Adds the interfaces on which clients may arrive to OUT. */
 void routes_find_entrances(const struct routes *routes, const struct link *link,
-                           struct entrances *out);
+                           const struct uplinks *uplinks, struct entrances *out);
 
 /* Writes the working routes as an array. */
 void routes_write(const struct routes *routes, struct json_writer *w);

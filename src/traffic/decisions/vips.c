@@ -257,7 +257,8 @@ static int follow_uplinks(struct vips *vips, struct error *error)
         uplinks_close(*uplinks);
         *uplinks = NULL;
     }
-    return has_bgp && *uplinks == NULL ? uplinks_open(vips->loop, on_uplinks, vips, uplinks, error)
+    return has_bgp && *uplinks == NULL ? uplinks_open(vips->loop, link_get_interfaces(vips->link),
+                                                      on_uplinks, vips, uplinks, error)
                                        : ERROR_NONE;
 }
 
@@ -276,8 +277,8 @@ static int check_routes(struct vips *vips, struct error *error)
     link_excuse_forwarding(vips->link, vips->n_direct > 0);
     has_changed =
         routes_check(&vips->routes, &vips->catalog, vips->link, vips->advertisements.uplinks);
-    routes_find_bridges(&vips->routes, vips->link, &bridges);
-    routes_find_entrances(&vips->routes, vips->link, &entrances);
+    routes_find_bridges(&vips->routes, vips->link, vips->advertisements.uplinks, &bridges);
+    routes_find_entrances(&vips->routes, vips->link, vips->advertisements.uplinks, &entrances);
     forwarding_set_entrances(vips->forwarding, &entrances);
     forwarding_set_bridges(vips->forwarding, &bridges);
     vips->catalog.routes_changed = false;

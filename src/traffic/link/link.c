@@ -648,9 +648,9 @@ int link_check_interface(const struct link *link, const struct ip_subnet *route,
     return interfaces_check(link->interfaces, route, parent, !link->excuses_forwarding, error);
 }
 
-const char *link_name_only_interface(const struct link *link, int family)
+const struct interfaces *link_get_interfaces(const struct link *link)
 {
-    return interfaces_name_only(link->interfaces, family);
+    return link->interfaces;
 }
 
 void link_start_acd(struct link *link, const struct ip *address, const char *parent, bool is_new)

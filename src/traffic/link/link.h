@@ -95,8 +95,8 @@ const char *link_find_excused_fault(const struct link *link, const struct ip *ad
 MUST_CHECK int link_check_interface(const struct link *link, const struct ip_subnet *route,
                                     const char *parent, struct error *error);
 
-/* See interfaces_name_only(). */
-const char *link_name_only_interface(const struct link *link, int family);
+/* The result is valid until link_close(), and always up to date. */
+const struct interfaces *link_get_interfaces(const struct link *link);
 
 /* Says whether the interface with INDEX, which leads to backends, is cut off. The node sends hellos
  * there from now on. False: out of memory. */

@@ -266,6 +266,25 @@ struct ip interfaces_find_own(const struct interfaces *interfaces,
     return best;
 }
 
+struct ip interfaces_find_source(const struct interfaces *interfaces, int index, int family)
+{
+    struct ip best = {0};
+    int best_rank = 0;
+
+    for (size_t i = 0; i < interfaces->now.n_addresses; i++) {
+        const struct interface_address *address = &interfaces->now.addresses[i];
+        const struct interface *interface = inventory_find(&interfaces->now, address->interface);
+        int rank = interface->index == index ? 3 : interface->is_ethernet ? 1 : 2;
+
+        if (address->own.family == family && address->scope == RT_SCOPE_UNIVERSE &&
+            rank > best_rank) {
+            best = address->own;
+            best_rank = rank;
+        }
+    }
+    return best;
+}
+
 const char *interfaces_name_only(const struct interfaces *interfaces, int family)
 {
     const struct interface *only = NULL;

@@ -84,6 +84,11 @@ const struct ip_subnet *interfaces_get_subnet(const struct interfaces *interface
 struct ip interfaces_find_own(const struct interfaces *interfaces,
                               const struct interface *interface, const struct ip *near);
 
+/* Returns an address of FAMILY from which this machine can send to a router on the interface with INDEX:
+ * a global one of that interface, or else of the loopback interface or a dummy one, or else of any. The
+ * family 0: there is none. */
+struct ip interfaces_find_source(const struct interfaces *interfaces, int index, int family);
+
 /* Returns the name of the only Ethernet interface that has a global address of FAMILY, which is 4 or 6.
  * "": there is none, or there are several. */
 const char *interfaces_name_only(const struct interfaces *interfaces, int family);

@@ -136,14 +136,15 @@ static struct hop describe(struct route_lookup *route_lookup, uint32_t index)
     return hop;
 }
 
-static struct ip read_address(const struct nlattr *attribute)
+/* The address begins OFFSET bytes into the payload. */
+static struct ip read_address(const struct nlattr *attribute, size_t offset)
 {
-    size_t size = mnl_attr_get_payload_len(attribute);
+    size_t size = mnl_attr_get_payload_len(attribute) - offset;
     struct ip address = {0};
 
     if (size == 4 || size == 16) {
         address.family = size == 4 ? 4 : 6;
-        memcpy(address.bytes, mnl_attr_get_payload(attribute), size);
+        memcpy(address.bytes, (const char *)mnl_attr_get_payload(attribute) + offset, size);
     }
     return address;
 }
@@ -165,9 +166,11 @@ static struct hop read_route(struct route_lookup *route_lookup, const struct nlm
         if (mnl_attr_get_type(attribute) == RTA_OIF) {
             hop = describe(route_lookup, mnl_attr_get_u32(attribute));
         } else if (mnl_attr_get_type(attribute) == RTA_GATEWAY) {
-            gateway = read_address(attribute);
+            gateway = read_address(attribute, 0);
+        } else if (mnl_attr_get_type(attribute) == RTA_VIA) {
+            gateway = read_address(attribute, sizeof(struct rtvia));
         } else if (mnl_attr_get_type(attribute) == RTA_PREFSRC) {
-            source = read_address(attribute);
+            source = read_address(attribute, 0);
         }
     }
     if (hop.kind == HOP_INTERFACE) {

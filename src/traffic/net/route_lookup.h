@@ -28,8 +28,9 @@ struct hop {
     struct hop_interface interface;
     bool has_carrier;
     bool is_broadcast; /* Of the address. */
-    struct ip gateway; /* Towards the address. The family 0: it needs none. */
-    struct ip source;  /* Of this host's own packets. The family 0: it has none. */
+    struct ip
+        gateway; /* Towards the address; for IPv4 it may be IPv6. The family 0: it needs none. */
+    struct ip source; /* Of this host's own packets. The family 0: it has none. */
     bool refuses_forwarding;
     bool has_strict_filter; /* rp_filter=1 */
 };

@@ -1,6 +1,5 @@
 #include "traffic/ondemand/steps.h"
 
-#include "traffic/bgp/peerings.h"
 #include "traffic/decisions/host_path.h"
 
 #include <netinet/in.h>
@@ -87,7 +86,7 @@ static void write_offer(const struct step *step, const struct vip *vip)
     if (obstacle != NULL) {
         say(step, vip->vips->is_evacuated && !vip->is_assigned ? WARNING : FAILED, remedy,
             "It doesn't announce the address: %s", obstacle);
-    } else if (peerings_are_missing(vip->address.family)) {
+    } else if (uplinks_lack_family(vip->vips->advertisements.uplinks, vip->address.family)) {
         say(step, WARNING, "Unless the other session carries both families, repair this one",
             "It offers the address, but has no BGP session over IPv%d", vip->address.family);
     } else {

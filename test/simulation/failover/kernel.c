@@ -304,10 +304,12 @@ void offers_set(struct offers *offers, const struct exported_address *wanted)
     *rank = wanted->rank;
 }
 
-int uplinks_open(uv_loop_t *loop, void (*on_changed)(void *data), void *data,
-                 struct uplinks **ret_uplinks, struct error *error)
+int uplinks_open(uv_loop_t *loop, const struct interfaces *interfaces,
+                 void (*on_changed)(void *data), void *data, struct uplinks **ret_uplinks,
+                 struct error *error)
 {
     (void)loop;
+    (void)interfaces;
     (void)on_changed;
     (void)data;
     (void)error;
@@ -315,7 +317,7 @@ int uplinks_open(uv_loop_t *loop, void (*on_changed)(void *data), void *data,
     return ERROR_NONE;
 }
 
-const char *uplinks_get_name(const struct uplinks *uplinks, int family)
+const char *uplinks_guess_name(const struct uplinks *uplinks, int family)
 {
     (void)uplinks;
     (void)family;
