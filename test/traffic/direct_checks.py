@@ -98,15 +98,39 @@ def test_the_reason_names_what_is_missing(site):
 
 
 def test_a_backend_that_routes_the_probe_back_stays_offline(site):
-    b1, b2, _ = site.backends
-    address = site.free_address()
-    prepare(b1, address)
-    b2.set_forwarding(True)
-    create(site, [b1], address, **HASTY)
-    await_backends(site.client, address, b1)
-    site.write("PATCH", f"networks/lan/load-balancers/{address}", targets_of([b1, b2]))
-    await_reasons(site, address, "online", LACKS_ADDRESS)
-    b2.set_forwarding(False)
+    b1, b2, b3 = site.backends
+    addresses = {family: site.free_address(family) for family in FAMILIES}
+    prepare(b1, *addresses.values())
+    for family, address in addresses.items():
+        b3.ip(f"route add {address} via {getattr(b2, family)}")
+        create(site, [b1], address, **HASTY)
+    for host in b2, b3:
+        host.set_forwarding(True)
+    for family, address in addresses.items():
+        await_backends(site.client, address, b1)
+        site.write("PATCH", f"networks/lan/load-balancers/{address}",
+                   targets_of(site.backends, family))
+    for address in addresses.values():
+        await_reasons(site, address, "online", LACKS_ADDRESS, LACKS_ADDRESS)
+    for host in b2, b3:
+        host.set_forwarding(False)
+
+
+def test_a_backend_may_route_the_probe_on(site):
+    b1, b2, b3 = site.backends
+    addresses = {family: site.free_address(family) for family in FAMILIES}
+    prepare(b3, *addresses.values())
+    for host, gateway in (b1, b2), (b2, b3):
+        host.set_forwarding(True)
+        host.ip(*(f"route add {address} via {getattr(gateway, family)}"
+                  for family, address in addresses.items()))
+    for address in addresses.values():
+        create(site, [b1], address)
+    for address in addresses.values():
+        await_reasons(site, address, "online")
+        await_backends(site.client, address, b3)
+    for host in b1, b2:
+        host.set_forwarding(False)
 
 
 def test_another_port_may_be_at_either_address(site):

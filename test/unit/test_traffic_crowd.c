@@ -86,7 +86,8 @@ static void a_damaged_segment_is_refused_or_stays_in_its_packet(void **state)
                                          7,
                                          TH_ACK,
                                          "odd",
-                                         3};
+                                         3,
+                                         false};
         uint8_t packet[TCP_SEGMENT_SIZE_MAX];
         size_t size = tcp_segment_write(&sent, packet);
         struct tcp_segment got;

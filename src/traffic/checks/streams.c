@@ -107,6 +107,7 @@ static void send_segment(struct stream *stream, uint8_t flags, uint32_t sequence
         .flags = flags,
         .data = data,
         .size = size,
+        .is_probe = true,
     };
 
     stream->owes_ack = false;

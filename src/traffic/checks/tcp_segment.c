@@ -9,6 +9,7 @@
 #define IPV6_SIZE 40
 #define TCP_SIZE  20
 
+#define CLIENT_HOPS   64
 #define DONT_FRAGMENT 0x4000
 #define FRAGMENT_BITS 0x3fff
 
@@ -38,11 +39,13 @@ static uint32_t get_32(const uint8_t *data)
 
 static void write_ip(const struct tcp_segment *segment, size_t tcp_size, uint8_t *out)
 {
+    uint8_t hops = segment->is_probe ? RULESET_PROBE_HOPS : CLIENT_HOPS;
+
     if (segment->to.address.family == 4) {
         out[0] = 0x45;
         put_16(out + 2, IPV4_SIZE + tcp_size);
         put_16(out + 6, DONT_FRAGMENT);
-        out[8] = TCP_SEGMENT_HOPS;
+        out[8] = hops;
         out[9] = IPPROTO_TCP;
         memcpy(out + 12, segment->from.address.bytes, 4);
         memcpy(out + 16, segment->to.address.bytes, 4);
@@ -51,7 +54,7 @@ static void write_ip(const struct tcp_segment *segment, size_t tcp_size, uint8_t
         out[0] = 0x60;
         put_16(out + 4, tcp_size);
         out[6] = IPPROTO_TCP;
-        out[7] = TCP_SEGMENT_HOPS;
+        out[7] = hops;
         memcpy(out + 8, segment->from.address.bytes, 16);
         memcpy(out + 24, segment->to.address.bytes, 16);
     }

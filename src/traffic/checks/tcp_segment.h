@@ -4,14 +4,11 @@
 #define LBSTATE_TRAFFIC_TCP_SEGMENT_H
 
 #include "traffic/net/probe_target.h"
-
-/* A backend may route a probe once, into a container. One that lacks the listen address may route it
- * back to a node, which then can't pass it to another backend. */
-#define TCP_SEGMENT_HOPS 2
+#include "traffic/net/socket_marks.h"
 
 #define TCP_SEGMENT_DATA_MAX 536 /* Of those that are sent. Every host takes so much. */
 #define TCP_SEGMENT_SIZE_MAX (64 + TCP_SEGMENT_DATA_MAX)
-#define TCP_SEGMENT_WINDOW   8192
+#define TCP_SEGMENT_WINDOW   RULESET_PROBE_WINDOW
 
 struct tcp_segment {
     struct probe_target from;
@@ -21,6 +18,7 @@ struct tcp_segment {
     uint8_t flags;    /* TH_SYN and so on. */
     const char *data; /* Borrowed. */
     size_t size;
+    bool is_probe; /* Only for writing. It gets the TTL of a probe, so no node balances it. */
 };
 
 /* Returns the size of the packet. */

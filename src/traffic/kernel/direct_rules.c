@@ -7,6 +7,7 @@
 #include "traffic/kernel/rule_text.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/slots.h"
+#include "traffic/net/socket_marks.h"
 
 #include <assert.h>
 #include <string.h>
@@ -14,6 +15,9 @@
 static_assert(DIRECT_GUARDED == 1 && DIRECT_HAS_OWN == 2 && DIRECT_HAS_PEERS == 4 &&
                   DIRECT_LEVEL_MASK == 0xf && FRAME_PRIVATE_TYPE == 0x88b5 && RULESET_ALIVE_S == 15,
               "the rules have these numbers");
+static_assert(RULESET_PROBE_HOPS == 208 && RULESET_PROBE_DETOUR == 16 &&
+                  RULESET_PROBE_WINDOW == 8191,
+              "and these");
 
 /* nft 1.0.6 can't update a map whose key has more than 16 bytes. */
 #define SHORT(FIELD) "jhash " FIELD " mod 4294967295 seed 1"
@@ -173,9 +177,15 @@ static const char arrival_chains[] =
     "    goto refuse_$\n"
     "}\n"
 
-    /* The probes of other nodes, and what they have balanced, are for this node's own backend.
-     * Without BGP that is so only if this table has outlived its daemon: otherwise the other nodes
-     * send their own clients here. */
+    /* Only a probe that comes straight from another node is for this node's own backend. */
+    "chain probe_$ {\n"
+    "    <ttl> 208 meta priority & 0:2 != 0:0 ether saddr @nodes goto visit_$\n"
+    "    drop\n"
+    "}\n"
+
+    /* What other nodes have balanced is for this node's own backend. Without BGP that is so only if
+     * this table has outlived its daemon: otherwise the other nodes send their own clients here. The
+     * probes of release 0.3.0 have a TTL of 2. */
     "chain visitor_$ {\n"
     "    <ttl> 2 goto visit_$\n"
     "    meta priority & 0:1 != 0:0 jump admit_$\n"
@@ -188,9 +198,10 @@ static const char arrival_chains[] =
     "    meta priority & 0:1 != 0:0 goto admit_$\n"
     "}\n"
 
-    /* Older kernels forward a packet whatever its TTL is. Probes have a TTL of 2. */
+    /* Older kernels forward a packet whatever its TTL is. */
     "chain segment_$ {\n"
     "    <has options> drop\n"
+    "    <ttl> 192-208 tcp window 8191 goto probe_$\n"
     "    meta priority != none jump special_$\n"
     "    <ttl> lt 3 drop\n"
     "    tcp flags & (fin | syn | rst) == 0 goto middle_$\n"

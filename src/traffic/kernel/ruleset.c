@@ -308,6 +308,11 @@ static void write_family(struct buffer *text, const struct rule_family *family)
 
     rule_text_expand(text, family, "chain translate_$ {\n");
     buffer_printf(text, "    %s type echo-request redirect\n", family->icmp);
+    /* A backend has routed a probe back, to an interface without the hook of direct return. */
+    buffer_printf(
+        text, "    %s %d-%d tcp window %d", family->number == 4 ? "ip ttl" : "ip6 hoplimit",
+        RULESET_PROBE_HOPS - RULESET_PROBE_DETOUR, RULESET_PROBE_HOPS - 1, RULESET_PROBE_WINDOW);
+    rule_text_expand(text, family, " $ daddr @passed_$ drop\n");
     rule_text_expand(text, family, translate_rules);
     buffer_append_string(text, "}\n");
     rule_text_expand(text, family, family_chains);

@@ -11,4 +11,11 @@
 #define RULESET_UNSET_APART 0xfffc0003U
 #define RULESET_QUESTION    0xfffd0000U
 
+/* A backend that lacks the listen address may route a probe of direct return back to a node, which must
+ * not pass it to another backend. A probe begins with this TTL, which is far from those of all common
+ * systems, and has this window. Routers and firewalls keep both recognizable. */
+#define RULESET_PROBE_HOPS   208
+#define RULESET_PROBE_DETOUR 16 /* The hops after which the rules still recognize it. */
+#define RULESET_PROBE_WINDOW 8191
+
 #endif
