@@ -248,6 +248,11 @@ test_unit_test_traffic_nfnetlink_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_nfnetlink_OBJECTS): $(client_header)
 test_unit_test_traffic_crowd_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_crowd_OBJECTS): $(client_header)
+test_unit_test_traffic_streams_LDADD = $(traffic_test_libraries)
+test_unit_test_traffic_streams_LINK = $(LINK) -Wl,--wrap=random_bytes,--wrap=uv_now,--wrap=uv_close \
+	-Wl,--wrap=uv_timer_init,--wrap=uv_timer_start,--wrap=route_lookup_find_neighbour \
+	-Wl,--wrap=wire_open,--wrap=wire_close,--wrap=wire_get_port,--wrap=wire_send
+$(test_unit_test_traffic_streams_OBJECTS): $(client_header)
 test_unit_test_traffic_patience_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_patience_OBJECTS): $(client_header)
 test_unit_test_traffic_diversion_LDADD = $(traffic_test_libraries)

@@ -38,6 +38,7 @@ struct stream {
     struct wire *wire;
     struct hash_entry in_numbers;
     struct hash_entry in_ends;
+    struct queue in_port;
     uint32_t number;
     struct ends ends;
     struct ip source;
@@ -52,6 +53,7 @@ struct stream {
     bool is_reset;
     bool owes_ack; /* For the handshake. A probe that only connects sends a reset instead. */
     bool is_reminded;
+    bool may_hurry; /* The SYN may be repeated once before the timer does that. */
     uint64_t opened_ms;
     uint32_t wait_ms;
     uint32_t start;          /* The sequence number of the SYN. */
@@ -63,7 +65,11 @@ struct stream {
 
 void streams_take(struct streams *streams)
 {
-    streams->n_users++;
+    if (streams->n_users++ == 0) {
+        for (size_t i = 0; i < STREAMS_PORT_QUEUES; i++) {
+            queue_init(&streams->by_port[i]);
+        }
+    }
 }
 
 void streams_release(struct streams *streams)
@@ -141,6 +147,7 @@ static void send_syn(struct stream *stream)
     if (route_lookup_find_neighbour(stream->streams->route_lookup, stream->interface,
                                     &stream->ends.backend.address, stream->mac.bytes)) {
         stream->has_mac = true;
+        stream->may_hurry = true;
         send_segment(stream, TH_SYN, stream->start, NULL, 0);
         wait_again(stream, REPEAT_MS, REPEAT_MAX_MS);
     } else if (uv_now(stream->timer.loop) - stream->opened_ms >= SILENCE_MS) {
@@ -168,7 +175,7 @@ static void on_timer(uv_timer_t *timer)
     }
 }
 
-/* These two return true if the owner has news. */
+/* These three return true if the owner has news. */
 
 static bool hear_handshake(struct stream *stream, const struct tcp_segment *segment)
 {
@@ -182,19 +189,30 @@ static bool hear_handshake(struct stream *stream, const struct tcp_segment *segm
     return stream->result != EINPROGRESS;
 }
 
+/* A reset may have overtaken data. If that data is lost, the backend answers the acknowledgement with
+ * a reset that fits (RFC 9293, 3.10.7.4). */
+static bool hear_reset(struct stream *stream, const struct tcp_segment *segment)
+{
+    stream->is_reset = segment->sequence == stream->expected;
+    if (!stream->is_reset && segment->sequence - stream->expected < TCP_SEGMENT_WINDOW) {
+        send_flags(stream, TH_ACK);
+    }
+    return stream->is_reset;
+}
+
 static bool hear_data(struct stream *stream, const struct tcp_segment *segment)
 {
     uint32_t n_known = stream->expected - segment->sequence;
+    uint32_t n_acknowledged = segment->acknowledged - stream->unacknowledged;
     bool is_last = (segment->flags & TH_FIN) != 0;
     bool is_taken = (segment->flags & TH_SYN) == 0 && !stream->has_ended &&
                     n_known < segment->size + is_last && stream->received.size < RECEIVED_MAX;
 
     if ((segment->flags & TH_RST) != 0) {
-        stream->is_reset = true;
-        return true;
+        return hear_reset(stream, segment);
     }
-    if (segment->acknowledged != stream->unacknowledged) {
-        buffer_consume(&stream->sent, segment->acknowledged - stream->unacknowledged);
+    if (n_acknowledged > 0 && n_acknowledged <= stream->sent.size) {
+        buffer_consume(&stream->sent, n_acknowledged);
         stream->unacknowledged = segment->acknowledged;
     }
     if (is_taken) {
@@ -214,37 +232,81 @@ static struct stream *find_by_number(const struct streams *streams, uint32_t num
                              struct stream, in_numbers);
 }
 
+static struct queue *queue_of_port(struct streams *streams, uint32_t local_port)
+{
+    return &streams->by_port[local_port % STREAMS_PORT_QUEUES];
+}
+
+/* Streams to different backends may have the same addresses and ports. */
+static bool has_same_ends(const struct stream *stream, const struct tcp_segment *segment)
+{
+    return segment->to.port == stream->ends.local_port &&
+           segment->from.port == stream->ends.backend.port &&
+           ip_compare(&segment->from.address, &stream->ends.listen) == 0 &&
+           ip_compare(&segment->to.address, &stream->source) == 0;
+}
+
 static bool belongs_to(const struct stream *stream, const struct tcp_segment *segment)
 {
-    return (segment->flags & TH_ACK) != 0 &&
-           segment->acknowledged - stream->unacknowledged <= stream->sent.size &&
-           segment->to.port == stream->ends.local_port &&
-           segment->from.port == stream->ends.backend.port &&
-           ip_compare(&segment->from.address, &stream->ends.listen) == 0;
+    return (segment->flags & TH_ACK) != 0 && has_same_ends(stream, segment) &&
+           segment->acknowledged - (stream->start + 1) < next_sequence(stream) - stream->start;
+}
+
+/* A backend that has missed the end of an earlier connection answers a SYN with that connection's
+ * numbers. A reset ends it there (RFC 9293, 3.10.7.3), and any other backend ignores that reset. */
+static void reset_former(struct stream *stream, const struct tcp_segment *segment)
+{
+    send_segment(stream, TH_RST, segment->acknowledged, NULL, 0);
+    if (stream->may_hurry) {
+        stream->may_hurry = false;
+        send_segment(stream, TH_SYN, stream->start, NULL, 0);
+    }
+}
+
+/* The segment's acknowledgement names no stream. The wire also shows packets that the node only
+ * forwards, so a segment without the ends of a stream must get no answer. */
+static void hear_stray(struct streams *streams, const struct tcp_segment *segment)
+{
+    struct queue *all = queue_of_port(streams, segment->to.port);
+
+    for (struct queue *i = all->next; i != all; i = i->next) {
+        struct stream *stream = queue_object(i, struct stream, in_port);
+
+        if (!has_same_ends(stream, segment)) {
+            continue;
+        }
+        if (stream->result == EINPROGRESS && stream->has_mac &&
+            (segment->flags & (TH_ACK | TH_RST)) == TH_ACK) {
+            reset_former(stream, segment);
+        } else if (stream->result == 0 && !stream->is_reset && (segment->flags & TH_RST) != 0 &&
+                   hear_reset(stream, segment)) {
+            stream->on_ready(stream->data);
+            return;
+        }
+    }
 }
 
 static void on_segment(void *data, const struct tcp_segment *segment)
 {
     struct stream *stream = find_by_number(data, segment->acknowledged >> NUMBER_SHIFT);
 
-    if (stream == NULL || !belongs_to(stream, segment) || stream->is_reset) {
-        return;
-    }
-    if (stream->result == EINPROGRESS ? hear_handshake(stream, segment)
-                                      : stream->result == 0 && hear_data(stream, segment)) {
+    if (stream == NULL || !belongs_to(stream, segment)) {
+        hear_stray(data, segment);
+    } else if (stream->result == EINPROGRESS
+                   ? hear_handshake(stream, segment)
+                   : stream->result == 0 && !stream->is_reset && hear_data(stream, segment)) {
         stream->on_ready(stream->data);
     }
 }
 
-/* The ports take turns, because a backend still has the last connection if its reset was lost. False:
- * all are in use. */
+/* The random start chooses the port. If the ports took turns, each of 16 targets would always get the
+ * same one, which a firewall may still take for the last connection. False: all are in use. */
 static bool choose_port(struct stream *stream)
 {
-    struct streams *streams = stream->streams;
-
     for (unsigned i = 0; i < WIRE_PORTS; i++) {
-        stream->ends.local_port = wire_get_port(stream->wire, streams->next_port++ % WIRE_PORTS);
-        if (hash_table_find(&streams->by_ends, &stream->ends, sizeof stream->ends) == NULL) {
+        stream->ends.local_port = wire_get_port(stream->wire, (stream->start + i) % WIRE_PORTS);
+        if (hash_table_find(&stream->streams->by_ends, &stream->ends, sizeof stream->ends) ==
+            NULL) {
             return true;
         }
     }
@@ -290,13 +352,14 @@ int stream_open(struct streams *streams, const struct stream_options *options,
                               .data = options->data,
                               .result = EINPROGRESS,
                               .opened_ms = uv_now(streams->loop)};
-    if (stream->source.family != family || !choose_port(stream) || !choose_start(stream)) {
+    if (stream->source.family != family || !choose_start(stream) || !choose_port(stream)) {
         free(stream);
         return EADDRNOTAVAIL;
     }
     hash_table_add(&streams->by_number, &stream->in_numbers, &stream->number,
                    sizeof stream->number);
     hash_table_add(&streams->by_ends, &stream->in_ends, &stream->ends, sizeof stream->ends);
+    queue_push(queue_of_port(streams, stream->ends.local_port), &stream->in_port);
     uv_timer_init(streams->loop, &stream->timer);
     stream->timer.data = stream;
     send_syn(stream);
@@ -321,6 +384,7 @@ void stream_close(struct stream *stream)
     }
     hash_table_remove(&stream->streams->by_number, &stream->in_numbers);
     hash_table_remove(&stream->streams->by_ends, &stream->in_ends);
+    queue_remove(&stream->in_port);
     buffer_close(&stream->sent);
     buffer_close(&stream->received);
     uv_close((uv_handle_t *)&stream->timer, on_closed);

@@ -8,10 +8,13 @@
 #define LBSTATE_TRAFFIC_STREAMS_H
 
 #include "base/hash_table.h"
+#include "base/queue.h"
 #include "traffic/net/probe_target.h"
 #include "traffic/net/route_lookup.h"
 
 #include <uv.h>
+
+#define STREAMS_PORT_QUEUES 64
 
 struct stream;
 
@@ -25,7 +28,7 @@ struct streams {
     struct wire *wires[2]; /* By family. */
     struct hash_table by_number;
     struct hash_table by_ends;
-    unsigned next_port;
+    struct queue by_port[STREAMS_PORT_QUEUES];
 };
 
 void streams_take(struct streams *streams);
