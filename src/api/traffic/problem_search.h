@@ -7,6 +7,9 @@
 #include "base/hash_table.h"
 #include "records/traffic_routed.h"
 
+#define TOPIC_HOLDER "holder"
+#define TOPIC_MEMBER "member"
+
 /* What is known of one member's lbtrafficd. */
 struct search_node {
     const struct traffic_member *stored;

@@ -1,26 +1,15 @@
 #include "traffic/decisions/host_path.h"
 
 #include "base/clock.h"
-#include "base/log.h"
 #include "base/xalloc.h"
 #include "traffic/decisions/obstacles.h"
 #include "traffic/decisions/vips.h"
-#include "traffic/kernel/flows.h"
-#include "traffic/net/sysctl.h"
+#include "traffic/diagnosis/host_readings.h"
 
 #include <assert.h>
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
-
-/* Readings take at most a fiftieth of a core, as long as the traces last. */
-#define PAUSE_MS     1000
-#define PAUSE_MAX_MS 5000
-#define PAUSE_FACTOR 50
-
-/* While somebody waits for a finding, readings may take a twentieth of a core. */
-#define URGENT_PAUSE_MS     250
-#define URGENT_PAUSE_FACTOR 20
 
 /* VIPs are examined in slices, so that the loop stays free for the link. */
 #define SLICE_US       4000
@@ -59,35 +48,12 @@ struct host_path_vip {
     struct backoff backoff;
 };
 
-/* The thread owns a reading while the reading runs. */
-struct reading {
-    uv_work_t work;
-    bool insists;
-    bool has_firewall;
-    struct firewall firewall;
-    uint64_t traces_since_us; /* 0: the traces aren't read. */
-    uint64_t started_us;
-    struct buffer traces;
-    struct tracking_sample tracking;
-    uint64_t cost_ms;
-    struct error error;
-};
-
 struct host_path {
-    uv_loop_t *loop;
     struct vips *vips;
     struct route_lookup *route_lookup;
-    uv_timer_t reading_timer;
+    struct host_readings *readings;
     uv_timer_t slice_timer;
-    struct reading reading;
-    uint64_t taken_us; /* When the last successful reading started. */
-    bool has_failed;
-    bool insists; /* Packets were lost without a known cause. */
-
-    struct firewall firewall; /* The thread reads it, too. */
-    uint64_t firewall_epoch;  /* 0: the firewall hasn't been read. */
     uint64_t routes_epoch;
-    uint64_t changed_us; /* Of the firewall. */
 
     struct crowding crowding;
     struct backoff crowding_backoff;
@@ -100,13 +66,9 @@ struct host_path {
     unsigned n_at_once;
 
     struct shared_ports ports;
-
-    bool is_closing;
-    unsigned n_open; /* The timers and the reading. */
 };
 
 static void on_slice(uv_timer_t *timer);
-static void on_reading_due(uv_timer_t *timer);
 
 static void enqueue(struct queue *queue, struct queue *link)
 {
@@ -118,7 +80,8 @@ static void enqueue(struct queue *queue, struct queue *link)
 static void mark(struct host_path *host_path, struct host_path_vip *entry)
 {
     enqueue(&host_path->stale, &entry->in_stale);
-    if (host_path->firewall_epoch != 0 && !uv_is_active((uv_handle_t *)&host_path->slice_timer)) {
+    if (host_path->readings->firewall_epoch != 0 &&
+        !uv_is_active((uv_handle_t *)&host_path->slice_timer)) {
         uv_timer_start(&host_path->slice_timer, on_slice, 0, SLICE_PAUSE_MS);
     }
 }
@@ -159,8 +122,8 @@ static void forget_served(struct host_path_vip *entry)
 /* What clients have met under other rules says nothing of the present rules. */
 static void forget_old_losses(const struct host_path *host_path, struct host_path_vip *entry)
 {
-    if (entry->losses_epoch != host_path->firewall_epoch) {
-        entry->losses_epoch = host_path->firewall_epoch;
+    if (entry->losses_epoch != host_path->readings->firewall_epoch) {
+        entry->losses_epoch = host_path->readings->firewall_epoch;
         for (size_t i = 0; entry->losses != NULL && i <= get_service(entry)->n_ports; i++) {
             if (entry->losses[i].kind < LOSS_SILENCE) {
                 entry->losses[i] = (struct loss){0};
@@ -172,7 +135,7 @@ static void forget_old_losses(const struct host_path *host_path, struct host_pat
 
 static uint64_t get_epoch(const struct host_path *host_path, const struct obstacle *obstacle)
 {
-    return obstacle->is_firewall ? host_path->firewall_epoch : host_path->routes_epoch;
+    return obstacle->is_firewall ? host_path->readings->firewall_epoch : host_path->routes_epoch;
 }
 
 /* Finds the worst of what the recent clients have met. */
@@ -192,8 +155,9 @@ static bool explain_losses(struct host_path *host_path, struct host_path_vip *en
             continue;
         }
         is_explained = obstacles_explain(scene, port_index, loss, &obstacle);
-        host_path->insists |= (loss->kind == LOSS_REQUESTS || loss->kind == LOSS_ANSWERS) &&
-                              (!is_explained || obstacle.severity != FINDING_UNFIT);
+        host_path->readings->insists |=
+            (loss->kind == LOSS_REQUESTS || loss->kind == LOSS_ANSWERS) &&
+            (!is_explained || obstacle.severity != FINDING_UNFIT);
         /* Backends that were all offline or drained meanwhile get a new start. */
         if (!is_explained && loss->kind >= LOSS_SILENCE) {
             *loss = (struct loss){.has_served = loss->has_served};
@@ -283,7 +247,7 @@ static void examine(struct host_path *host_path, struct host_path_vip *entry)
     const struct interface *front =
         link_find_place(host_path->vips->link, &entry->vip->address, entry->parent);
     const struct floating *floating = entry->vip->floating;
-    const struct obstacle_scene scene = {&host_path->firewall, host_path->route_lookup,
+    const struct obstacle_scene scene = {&host_path->readings->firewall, host_path->route_lookup,
                                          get_service(entry), front == NULL ? "" : front->name,
                                          floating != NULL &&
                                              own_service_is_failing(&floating->service)};
@@ -300,7 +264,7 @@ static void examine(struct host_path *host_path, struct host_path_vip *entry)
         /* A new finding waits until a later reading has confirmed the rules, or until they have
          * blocked for long enough. */
         waits = of->topics[FINDING_PASSAGE] == NULL && entry->was_examined &&
-                host_path->reading.started_us < host_path->changed_us + SETTLING_US &&
+                host_path->readings->started_us < host_path->readings->changed_us + SETTLING_US &&
                 now_us < entry->blocked_since_us + 2 * SETTLING_US;
         is_found = !waits;
     } else {
@@ -341,18 +305,6 @@ static void on_slice(uv_timer_t *timer)
     }
 }
 
-static int compare_traces(const void *a, const void *b)
-{
-    const struct trace *first = a;
-    const struct trace *second = b;
-    int order = ip_compare(&first->address, &second->address);
-
-    order = order != 0 ? order : first->protocol - second->protocol;
-    order = order != 0 ? order : first->port - second->port;
-    order = order != 0 ? order : ip_compare(&first->target, &second->target);
-    return order != 0 ? order : first->stage - second->stage;
-}
-
 static void add_sample(struct host_path *host_path, struct host_path_vip *entry, size_t port_index,
                        uint8_t protocol, unsigned stages)
 {
@@ -365,8 +317,8 @@ static void add_sample(struct host_path *host_path, struct host_path_vip *entry,
     }
     loss = &entry->losses[port_index];
     is_news = !loss->has_served && entry->blocked_since_us != 0;
-    if (loss_add_sample(loss, protocol, stages, host_path->reading.started_us) && entry->is_unfit &&
-        entry->unfit_port_index == port_index) {
+    if (loss_add_sample(loss, protocol, stages, host_path->readings->started_us) &&
+        entry->is_unfit && entry->unfit_port_index == port_index) {
         entry->is_unfit = false;
         entry->backoff = (struct backoff){0};
     }
@@ -437,14 +389,14 @@ static void add_target_samples(struct host_path *host_path, struct host_path_vip
         }
         if (key->target.family == 0 ||
             (!is_single && !shared_ports_add_sample(&host_path->ports, &entry->ports, key, stages,
-                                                    host_path->reading.started_us))) {
+                                                    host_path->readings->started_us))) {
             continue;
         }
         if (entry->suspects == NULL && (stages & 1U << TRACE_DELIVERED) == 0) {
             entry->suspects = xcalloc(SUSPECTS_MAX, sizeof(*entry->suspects));
         }
         if (entry->suspects != NULL &&
-            suspects_add_sample(entry->suspects, key, stages, host_path->reading.started_us)) {
+            suspects_add_sample(entry->suspects, key, stages, host_path->readings->started_us)) {
             mark(host_path, entry);
         }
     }
@@ -517,7 +469,7 @@ static void take_tracking(struct host_path *host_path, const struct tracking_sam
 {
     struct vips *vips = host_path->vips;
     struct findings *findings = &vips->findings;
-    uint64_t now_us = host_path->reading.started_us;
+    uint64_t now_us = host_path->readings->started_us;
 
     crowding_add_sample(&host_path->crowding, sample);
     if (vips->n_direct > 0 && vips->n_direct == vips->table.n_entries) { /* No VIP needs flows. */
@@ -538,33 +490,15 @@ static void take_tracking(struct host_path *host_path, const struct tracking_sam
     }
 }
 
-/* Returns true if the rules have changed. */
-static bool take_firewall(struct host_path *host_path, struct reading *reading)
+static void take_reading(void *data, const struct host_reading *reading)
 {
-    struct firewall before = host_path->firewall;
-    bool has_changed;
-
-    if (!reading->has_firewall) {
-        return false;
-    }
-    has_changed = host_path->firewall_epoch == 0 || !firewall_equals(&before, &reading->firewall);
-    host_path->firewall = reading->firewall;
-    reading->firewall = before;
-    if (has_changed && host_path->firewall_epoch++ != 0) {
-        host_path->changed_us = reading->started_us;
-    }
-    return has_changed;
-}
-
-static void take_reading(struct host_path *host_path, struct reading *reading)
-{
+    struct host_path *host_path = data;
     unsigned route_changes = route_lookup_refresh(host_path->route_lookup);
-    bool has_changed = take_firewall(host_path, reading);
+    bool has_changed = reading->has_new_firewall;
     struct queue *link;
 
     host_path->routes_epoch += (route_changes & ROUTE_LOOKUP_CHANGED_IPV4) != 0;
     host_path->n_at_once = 0;
-    host_path->taken_us = reading->started_us;
     take_tracking(host_path, &reading->tracking);
     /* After a change of the firewall, some traces are from before the change. */
     if (!has_changed) {
@@ -579,95 +513,11 @@ static void take_reading(struct host_path *host_path, struct reading *reading)
     }
 }
 
-static int read_tracking(struct tracking_sample *sample, struct error *error)
+static bool wants_traces(void *data)
 {
-    sample->n_flows = sysctl_read("netfilter/nf_conntrack_count");
-    sample->max_flows = sysctl_read("netfilter/nf_conntrack_max");
-    return crowding_is_near(sample)
-               ? flows_count_losses(&sample->n_dropped, &sample->n_evicted, error)
-               : ERROR_NONE;
-}
+    const struct host_path *host_path = data;
 
-/* The traces come first, so that the rules which they have met are known. */
-static void run_reading(uv_work_t *work)
-{
-    const struct host_path *host_path = work->data;
-    struct reading *reading = queue_object(work, struct reading, work);
-    uint64_t before_ms = clock_thread_cpu_us() / 1000;
-    struct error *error = &reading->error;
-    int code = ERROR_NONE;
-
-    if (reading->traces_since_us != 0) {
-        code = trace_read(reading->traces_since_us, &reading->traces, error);
-    }
-    if (code == ERROR_NOT_FOUND) {
-        /* The table is being rebuilt. */
-        buffer_reset(&reading->traces);
-        error_clear(error);
-        code = ERROR_NONE;
-    }
-    if (code == ERROR_NONE && reading->traces.size > 0) {
-        qsort(reading->traces.data, reading->traces.size / sizeof(struct trace),
-              sizeof(struct trace), compare_traces);
-    }
-    reading->has_firewall = host_path->firewall_epoch == 0 ||
-                            firewall_may_differ(&host_path->firewall, reading->insists);
-    if (code == ERROR_NONE && reading->has_firewall) {
-        code = firewall_read(&reading->firewall, reading->insists, error);
-    }
-    code = code != ERROR_NONE ? code : read_tracking(&reading->tracking, error);
-    assert(code == (int)error->code);
-    reading->cost_ms = clock_thread_cpu_us() / 1000 - before_ms;
-}
-
-static void release(struct host_path *host_path)
-{
-    if (--host_path->n_open == 0) {
-        firewall_close(&host_path->firewall);
-        route_lookup_close(host_path->route_lookup);
-        free(host_path);
-    }
-}
-
-static void finish_reading(uv_work_t *work, int status)
-{
-    struct host_path *host_path = work->data;
-    struct reading *reading = &host_path->reading;
-    uint64_t pause_ms = reading->cost_ms * PAUSE_FACTOR;
-    bool has_failed = reading->error.code != ERROR_NONE && reading->error.code != ERROR_NOT_FOUND;
-
-    assert(status == 0);
-    if (!host_path->is_closing) {
-        if (reading->error.code == ERROR_NONE) {
-            take_reading(host_path, reading);
-        } else if (has_failed && !host_path->has_failed) {
-            log_event(LOG_LEVEL_WARNING, "traffic",
-                      "Can't find out whether the host passes packets",
-                      LOG_TEXT("error", reading->error.message));
-        }
-        host_path->has_failed = has_failed;
-        pause_ms = pause_ms < PAUSE_MS ? PAUSE_MS : pause_ms;
-        uv_timer_start(&host_path->reading_timer, on_reading_due,
-                       pause_ms < PAUSE_MAX_MS ? pause_ms : PAUSE_MAX_MS, 0);
-    }
-    firewall_close(&reading->firewall);
-    buffer_close(&reading->traces);
-    release(host_path);
-}
-
-static void on_reading_due(uv_timer_t *timer)
-{
-    struct host_path *host_path = timer->data;
-    uint64_t last_us = host_path->reading.started_us;
-
-    host_path->reading = (struct reading){
-        .work.data = host_path,
-        .insists = host_path->insists,
-        .traces_since_us = vips_attract(host_path->vips) ? last_us : 0,
-        .started_us = clock_monotonic_us(),
-    };
-    host_path->n_open++;
-    uv_queue_work(host_path->loop, &host_path->reading.work, run_reading, finish_reading);
+    return vips_attract(host_path->vips);
 }
 
 int host_path_open(uv_loop_t *loop, struct vips *vips, struct host_path **ret_host_path,
@@ -679,33 +529,30 @@ int host_path_open(uv_loop_t *loop, struct vips *vips, struct host_path **ret_ho
         free(host_path);
         return (int)error->code;
     }
-    host_path->loop = loop;
     host_path->vips = vips;
     queue_init(&host_path->all);
     queue_init(&host_path->stale);
     queue_init(&host_path->waiting);
     shared_ports_init(&host_path->ports, on_first_port);
-    uv_timer_init(loop, &host_path->reading_timer);
     uv_timer_init(loop, &host_path->slice_timer);
-    host_path->reading_timer.data = host_path;
     host_path->slice_timer.data = host_path;
-    host_path->n_open = 2;
-    uv_timer_start(&host_path->reading_timer, on_reading_due, 0, 0);
+    host_path->readings = host_readings_open(
+        loop, &(struct host_readings_owner){host_path, wants_traces, take_reading});
     *ret_host_path = host_path;
     return ERROR_NONE;
 }
 
 static void on_timer_closed(uv_handle_t *handle)
 {
-    release(handle->data);
+    free(handle->data);
 }
 
 void host_path_close(struct host_path *host_path)
 {
     assert(queue_empty(&host_path->all));
     shared_ports_close(&host_path->ports);
-    host_path->is_closing = true;
-    uv_close((uv_handle_t *)&host_path->reading_timer, on_timer_closed);
+    host_readings_close(host_path->readings);
+    route_lookup_close(host_path->route_lookup);
     uv_close((uv_handle_t *)&host_path->slice_timer, on_timer_closed);
 }
 
@@ -742,7 +589,7 @@ void host_path_follow(struct host_path *host_path, struct vip *vip, const char *
     entry->version = version;
     entry->was_held = is_held;
     memcpy(entry->parent, parent, sizeof(entry->parent));
-    if (!entry->was_examined && host_path->firewall_epoch != 0 &&
+    if (!entry->was_examined && host_path->readings->firewall_epoch != 0 &&
         host_path->n_at_once < AT_ONCE_MAX) {
         host_path->n_at_once++;
         examine(host_path, entry);
@@ -785,20 +632,14 @@ bool host_path_catch_up(const struct vip *vip, uint64_t since_us)
 {
     struct host_path *host_path = vip->vips->host_path;
     const struct host_path_vip *entry = vip->host_path;
-    const struct reading *last = &host_path->reading;
 
-    if (host_path->taken_us >= since_us) {
+    if (host_path->readings->taken_us >= since_us) {
         /* Without a finding, a VIP waits only while a firewall settles. */
         return entry == NULL ||
                (queue_empty(&entry->in_stale) &&
                 (queue_empty(&entry->in_waiting) || vip->findings.topics[FINDING_PASSAGE] != NULL));
     }
-    /* The timer isn't active while the thread owns the reading. */
-    if (uv_is_active((uv_handle_t *)&host_path->reading_timer) &&
-        (clock_monotonic_us() - last->started_us) / 1000 >=
-            URGENT_PAUSE_MS + last->cost_ms * URGENT_PAUSE_FACTOR) {
-        uv_timer_start(&host_path->reading_timer, on_reading_due, 0, 0);
-    }
+    host_readings_hurry(host_path->readings);
     return false;
 }
 

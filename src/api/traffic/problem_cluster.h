@@ -1,0 +1,9 @@
+/* problem_cluster.h - warns of the store: its leader, members, votes, copies and size. */
+#ifndef LBSTATE_API_TRAFFIC_PROBLEM_CLUSTER_H
+#define LBSTATE_API_TRAFFIC_PROBLEM_CLUSTER_H
+
+#include "api/traffic/problem_search.h"
+
+void problem_cluster_check(struct problem_search *search);
+
+#endif
