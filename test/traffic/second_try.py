@@ -281,20 +281,25 @@ def test_the_kernel_alone_lets_the_third_refusal_pass(site):
         site.node.traffic.send(signal.SIGCONT)
 
 
-def test_silence_diverts_at_most_half(site):
+@pytest.mark.parametrize("family, allowed", [("ipv4", ""), ("ipv6", "::/0")])
+def test_silence_diverts_at_most_half_and_fails_nobody(site, family, allowed):
     b1, b2, _ = site.backends
-    address = serve(site, site.backends)
+    address = serve(site, site.backends, family, {"traffic.allow": allowed})
 
-    def is_served_at_a_later_try():
-        with contextlib.suppress(TimeoutError), \
-                connect(site.client, address, 80, timeout_s=1.5) as client:
-            return get_repetitions(client) > 0
-        return False
+    def count(_):
+        with connect(site.client, address, 80) as client:
+            return get_repetitions(client)
+
+    def is_served_by_the_second_syn():
+        with concurrent.futures.ThreadPoolExecutor(N_CLIENTS) as pool:
+            return set(pool.map(count, range(N_CLIENTS))) == {0, 1}
 
     with ruled(b1, "tcp dport 8080 drop"), ruled(b2, "tcp dport 8080 drop"), \
             knocking(site.client, address):
-        await_problem(site, "error", f"The backend {b2.ipv4} port 8080 doesn't answer, and still")
-        wait_for("a client that has met b2, and then b3", is_served_at_a_later_try)
+        await_problem(site, "warning",
+                      f"The backend {getattr(b2, family)} port 8080 doesn't answer, and delays")
+        wait_for("clients that have met b2, and then b3", is_served_by_the_second_syn)
+        site.node.lbctl("status", "--check")
     wait_for("the end of the problem", lambda: not get_problems(site))
 
 

@@ -1,5 +1,7 @@
 #include "traffic/decisions/obstacles.h"
 
+#include "traffic/net/diversion.h"
+
 #include <assert.h>
 #include <netinet/in.h>
 #include <stdio.h>
@@ -503,25 +505,32 @@ bool obstacles_name_suspect(const struct service *service, const struct suspect 
     return true;
 }
 
-/* Returns how much the doubt about TARGET matters. 0: not at all, or it is listed as offline. Unless the checks can be trusted, a
- * target may serve clients that fails its probes; the traces name one that doesn't. */
-static unsigned weigh_doubt(const struct service *service, const struct target *target,
-                            bool lists_slow)
+/* How much the doubt about a target matters. */
+enum weight { WEIGHT_NONE, WEIGHT_SLOW, WEIGHT_DIVERTED, WEIGHT_DELAYING, WEIGHT_FAILING };
+
+/* A target that is listed as offline has no weight. Unless the checks can be trusted, a target may
+ * serve clients that fails its probes; the traces name one that doesn't. IS_SPARED: repeated SYNs
+ * avoid the port's silent targets. */
+static enum weight weigh_doubt(const struct service *service, const struct target *target,
+                               bool lists_slow, bool is_spared)
 {
     enum check_doubt doubt = service_target_doubt(service, target);
 
     if (doubt == DOUBT_NONE || !service_target_is_usable(service, target) ||
         (lists_slow && target->is_diverted && service_check_of(service, target)->is_too_slow)) {
-        return 0;
+        return WEIGHT_NONE;
     }
     if (doubt == DOUBT_SLOW || target->is_diverted) {
-        return doubt == DOUBT_SLOW ? 1 : 2;
+        return doubt == DOUBT_SLOW ? WEIGHT_SLOW : WEIGHT_DIVERTED;
     }
-    return service_trusts_checks(service) ? 3 : 0;
+    if (doubt == DOUBT_SILENT && is_spared) {
+        return WEIGHT_DELAYING;
+    }
+    return service_trusts_checks(service) ? WEIGHT_FAILING : WEIGHT_NONE;
 }
 
 static void blame_doubted(const struct service *service, const struct target *target,
-                          struct obstacle *obstacle)
+                          enum weight weight, struct obstacle *obstacle)
 {
     static const char *const faults[] = {
         [DOUBT_SLOW] = "doesn't answer its checks in time",
@@ -533,13 +542,15 @@ static void blame_doubted(const struct service *service, const struct target *ta
     char address[IP_TEXT_SIZE];
 
     ip_format(&target->address, address);
-    *obstacle = (struct obstacle){.severity = is_slow || target->is_diverted ? FINDING_WARNING
-                                                                             : FINDING_UNSERVED,
-                                  .is_at_backends = true};
+    *obstacle =
+        (struct obstacle){.severity = weight == WEIGHT_FAILING ? FINDING_UNSERVED : FINDING_WARNING,
+                          .is_at_backends = true};
     SAY(obstacle->cause, "The backend %s port %u %s, and %s", address, check->first,
         faults[check->doubt],
         target->is_diverted ? "gets no new clients"
-                            : "still gets clients, because too few others are left");
+        : weight == WEIGHT_DELAYING
+            ? "delays its clients by a second, because too few others are left"
+            : "still gets clients, because too few others are left");
     SAY(obstacle->remedy, "%s",
         is_slow ? "Check its load. If it may take so long, set healthcheck.timeout"
                 : "Check that it is up, and listens on that port");
@@ -549,13 +560,14 @@ bool obstacles_name_doubted(const struct service *service, bool lists_slow,
                             struct obstacle *ret_obstacle)
 {
     const struct target *worst = NULL;
-    unsigned worst_weight = 0;
+    enum weight worst_weight = WEIGHT_NONE;
 
     for (size_t i = 0; i < service->n_ports && service->n_checks > 0; i++) {
         const struct service_port in_use = service_port_in_use(service, &service->ports[i]);
+        bool is_spared = !service->is_direct && diversion_leaves_some(service, &in_use);
 
         for (size_t k = 0; k < in_use.n_targets; k++) {
-            unsigned weight = weigh_doubt(service, &in_use.targets[k], lists_slow);
+            enum weight weight = weigh_doubt(service, &in_use.targets[k], lists_slow, is_spared);
 
             if (weight > worst_weight) {
                 worst = &in_use.targets[k];
@@ -564,7 +576,7 @@ bool obstacles_name_doubted(const struct service *service, bool lists_slow,
         }
     }
     if (worst != NULL) {
-        blame_doubted(service, worst, ret_obstacle);
+        blame_doubted(service, worst, worst_weight, ret_obstacle);
     }
     return worst != NULL;
 }

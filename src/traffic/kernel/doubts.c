@@ -66,6 +66,15 @@ static const char family_rules[] =
     " size 65536; }\n"
     "set hidden_$ { type ~ . ~ . inet_service; flags dynamic, timeout; timeout 5s; size 65536; }\n"
 
+    /* Clients pause for up to 4 s between the first SYNs. */
+    "set asking_$ { type ~ . ~ . inet_service; flags dynamic, timeout; timeout 5s; size 65536; }\n"
+
+    "chain doubts_repeat_$ {\n"
+    "    $ daddr . $ saddr . tcp sport @asking_$"
+    " meta priority set $ daddr . meta priority map @spares_$\n"
+    "    meta l4proto tcp update @asking_$ { $ daddr . $ saddr . tcp sport }\n"
+    "}\n"
+
     PROOF_CHAINS("")
     PROOF_CHAINS("_own")
 

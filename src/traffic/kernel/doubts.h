@@ -31,7 +31,8 @@ struct doubt {
     uint32_t waited_ms; /* Since the first client that wasn't accepted; at most 2 s. */
 };
 
-/* Appends the sets and chains, for the body of the table inet. trace.c leads TCP's first packets to
+/* Appends the sets and chains, for the body of the table inet. The chains doubts_repeat_ip and
+ * doubts_repeat_ip6 replace the pool of a repeated SYN by its spare one. trace.c leads TCP's first packets to
  * these chains:
  *
  *     doubts_skip, doubts_skip_own      end the hook for a proven target, and else return

@@ -31,6 +31,8 @@ enum set_id {
     SET_RETRIED,        /* For doubts.h: the single TCP ports with a second try, */
     SET_RETRIED_RANGES, /* the addresses whose ranges have one, */
     SET_SECOND_TRIES,   /* and the counters of hidden resets. */
+    SET_SPARES,         /* A pool with silent targets, to the one for repeated SYNs, */
+    SET_SPARED,         /* and the addresses that have such a pool. */
     SET_PARENTS,        /* No rule uses it. It tells the next run on which interface to answer. */
     SET_FLOATING,       /* The checked ports of floating addresses, for trace.h. */
     SET_PASSED,         /* Addresses with direct return. */

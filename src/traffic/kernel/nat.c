@@ -5,10 +5,13 @@
 
 #include <assert.h>
 #include <netinet/in.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #define INTERVAL_SIZE 256
+
+#define SPARE_PROTOCOL 0xff /* In a pool. No port has it. */
 
 void nat_add_range(const struct service *service, const struct service_port *port, uint32_t pool,
                    bool is_direct, struct elements *out)
@@ -39,18 +42,18 @@ static uint32_t make_pool(const struct service *service, unsigned picker, uint8_
     return picker << NAT_PICKER_SHIFT | (uint32_t)protocol << 16 | port;
 }
 
-static void add_port(const struct service *service, const struct service_port *port,
-                     size_t max_slots, struct elements *out)
+/* Appends the slots of PORT, and returns their pool, which has PROTOCOL. */
+static uint32_t add_pool(const struct service *service, const struct service_port *port,
+                         uint8_t protocol, size_t max_slots, struct elements *out)
 {
     unsigned number = slots_choose_picker(service, port, max_slots);
-    uint32_t pool = make_pool(service, number, port->protocol, port->first);
+    uint32_t pool = make_pool(service, number, protocol, port->first);
     uint8_t set = port->protocol == IPPROTO_TCP ? SET_TCP_TARGETS : SET_UDP_TARGETS;
     uint32_t targets[SLOTS_MAX];
     struct picker picker;
 
-    nat_add_range(service, port, pool, false, out);
     if (number == PICKER_NONE) {
-        return;
+        return pool;
     }
     picker = picker_get(number);
     slots_fill(service, port, picker, targets);
@@ -67,6 +70,7 @@ static void add_port(const struct service *service, const struct service_port *p
 
         elements_add(out, &element);
     }
+    return pool;
 }
 
 static void add_address(const struct service *service, enum set_id set, const struct ip *target,
@@ -78,6 +82,42 @@ static void add_address(const struct service *service, enum set_id set, const st
         element.target = *target;
     }
     elements_add(out, &element);
+}
+
+/* Gives the repeated SYNs of POOL, which is that of PORT, to the targets that aren't silent. */
+static void add_spare(const struct service *service, const struct service_port *port, uint32_t pool,
+                      size_t max_slots, struct elements *out)
+{
+    struct element element = {.address = service->address, .set = SET_SPARES, .pool = pool};
+    struct service_port spare = *port;
+    uint32_t spare_pool;
+
+    spare.targets = calloc(port->n_targets, sizeof *spare.targets);
+    if (spare.targets == NULL) {
+        elements_fail(out);
+        return;
+    }
+    for (size_t i = 0; i < port->n_targets; i++) {
+        spare.targets[i] = port->targets[i];
+        spare.targets[i].is_diverted |=
+            service_target_doubt(service, &port->targets[i]) == DOUBT_SILENT;
+    }
+    spare_pool = add_pool(service, &spare, SPARE_PROTOCOL, max_slots, out);
+    free(spare.targets);
+    memcpy(element.target.bytes, &spare_pool, sizeof spare_pool);
+    elements_add(out, &element);
+    add_address(service, SET_SPARED, NULL, out);
+}
+
+static void add_port(const struct service *service, const struct service_port *port,
+                     size_t max_slots, struct elements *out)
+{
+    uint32_t pool = add_pool(service, port, port->protocol, max_slots, out);
+
+    nat_add_range(service, port, pool, false, out);
+    if (diversion_leaves_some(service, port)) {
+        add_spare(service, port, pool, max_slots, out);
+    }
 }
 
 static void add_subnet(const struct service *service, const struct ip_subnet *subnet,

@@ -10,7 +10,7 @@
 #include "traffic/kernel/element.h"
 #include "traffic/net/service.h"
 
-/* Slots of one service. Beyond this, weights become less exact. */
+/* Slots of one service, without those for repeated SYNs. Beyond this, weights become less exact. */
 #define NAT_SLOTS_MAX (4 * SERVICE_TARGETS_MAX)
 
 /* The highest byte of a pool is the number of its picker. */

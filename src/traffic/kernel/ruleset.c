@@ -295,7 +295,7 @@ static void write_family(struct buffer *text, const struct rule_family *family)
         write_picker(text, family, number);
     }
 
-    rule_text_expand(text, family, "chain pick_$ {\n");
+    rule_text_expand(text, family, "chain pick_$ {\n    $ daddr @spared_$ jump doubts_repeat_$\n");
     rule_text_dispatch(text, family, 0);
     buffer_printf(text, "    meta priority & %x:0 != 0:0", NAT_GUARDED << (NAT_PICKER_SHIFT - 16));
     rule_text_expand(text, family, " goto guard_$\n    $ daddr @refused_$\n}\n");

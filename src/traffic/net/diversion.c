@@ -92,28 +92,41 @@ bool diversion_helps(const struct service *service, const struct service_port *i
     return census.n_usable >= 2 && census.least <= DOUBT_SLOW;
 }
 
+static bool is_left_silent(const struct service *service, const struct target *target)
+{
+    return service_target_doubt(service, target) == DOUBT_SILENT &&
+           service_target_gets_clients(service, target);
+}
+
 bool diversion_leaves(const struct service *service, const struct service_port *port,
                       const struct target *target)
 {
     struct service_port in_use;
 
-    if (service_target_doubt(service, target) != DOUBT_SILENT ||
-        !service_target_gets_clients(service, target)) {
+    if (!is_left_silent(service, target)) {
         return false;
     }
     in_use = service_port_in_use(service, port);
     return diversion_helps(service, &in_use);
 }
 
+bool diversion_leaves_some(const struct service *service, const struct service_port *in_use)
+{
+    for (size_t i = 0; i < in_use->n_targets; i++) {
+        if (is_left_silent(service, &in_use->targets[i])) {
+            return diversion_helps(service, in_use);
+        }
+    }
+    return false;
+}
+
 bool diversion_leaves_any(const struct service *service)
 {
     for (size_t i = 0; i < service->n_ports; i++) {
-        const struct service_port *port = &service->ports[i];
+        const struct service_port in_use = service_port_in_use(service, &service->ports[i]);
 
-        for (size_t j = 0; j < port->n_targets; j++) {
-            if (diversion_leaves(service, port, &port->targets[j])) {
-                return true;
-            }
+        if (diversion_leaves_some(service, &in_use)) {
+            return true;
         }
     }
     return false;

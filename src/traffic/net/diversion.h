@@ -20,12 +20,13 @@ bool diversion_is_active(const struct service *service);
  * served by another. */
 bool diversion_helps(const struct service *service, const struct service_port *in_use);
 
-/* True: TARGET of PORT is silent, but isn't diverted, because half of the port is already. Its clients
- * should at least draw anew with each SYN. */
+/* True: TARGET of PORT is silent, but isn't diverted, because half of the port is already. It gets
+ * only a client's first SYN. */
 bool diversion_leaves(const struct service *service, const struct service_port *port,
                       const struct target *target);
 
-/* True: that holds for a target of SERVICE. */
+/* True: that holds for a target of IN_USE, or for one of SERVICE. */
+bool diversion_leaves_some(const struct service *service, const struct service_port *in_use);
 bool diversion_leaves_any(const struct service *service);
 
 #endif
