@@ -17,7 +17,7 @@ import pytest
 from fixture import FAMILIES, running_site
 from direct_lab import (DIRECT, PORT, await_backends, create, direct_backend, prepare, serve,
                         set_backends, targets)
-from lab import LIMIT_S, wait_for
+from lab import LIMIT_S, has_bridge_netfilter, wait_for
 from needs import is_root, require_bridge_netfilter
 from peers import (ATTEMPT_S, UDP, Connections, Server, ask, await_answer, await_outcomes, connect,
                    exchange, outcome)
@@ -477,8 +477,11 @@ def test_a_node_serves_what_another_has_balanced(site):
         "traffic.announce": "bgp", "ipv4.routes": "203.0.113.0/24",
         "ipv6.routes": "2001:db8:ff::/120"}})
     with Server(second, PORT):
-        for family, address, link in (("ipv4", "203.0.113.1", site.front),
-                                      ("ipv6", "2001:db8:ff::1", site.back)):
+        for family, address, link, is_bridge in (("ipv4", "203.0.113.1", site.front, False),
+                                                 ("ipv6", "2001:db8:ff::1", site.back, False),
+                                                 ("ipv4", "203.0.113.2", site.back, True)):
+            if is_bridge:  # It isn't the network's interface.
+                second.on(link).put_on_bridge(has_bridge_netfilter())
             site.router.ip(f"route add {address} via {getattr(first, family)}")
             for host in second, site.near:
                 prepare(host, address)
@@ -491,6 +494,8 @@ def test_a_node_serves_what_another_has_balanced(site):
             wait_for("the first node", lambda: first.on(link).mac in list_nodes(second))
             before = count(second, "connections", address)
             await_backends(site.far, address, second, site.near)
+            assert {ask(site.far, address, PORT).source for _ in range(30)} == {
+                getattr(site.far, family)}
             assert count(second, "connections", address) == before
             site.write("DELETE", f"networks/routed/load-balancers/{address}")
 

@@ -2,33 +2,43 @@
 
 #include "base/xalloc.h"
 
-/* The rules know the other nodes by their answers to this node's hellos. So the link of a target on
- * this node needs hellos. */
-static void place(struct target *target, bool is_own, struct link *link,
-                  struct target_routes *target_routes, bool has_odd_links, bool *is_stale)
+static const struct interface *locate(const struct link *link, const struct target *target)
 {
     const struct ip_subnet host = {target->address, target->address.family == 4 ? 32 : 128};
-    const struct interface *interface = link_locate(link, &host, "");
+
+    return link_locate(link, &host, "");
+}
+
+/* The rules know the other nodes by their answers to this node's hellos. So the link of a target on
+ * this node needs hellos. True: such a target has come to a bridge. */
+static bool place(struct target *target, bool is_own, struct link *link,
+                  struct target_routes *target_routes, bool has_odd_links, bool *is_stale)
+{
+    const struct interface *interface = locate(link, target);
     uint32_t index = interface != NULL && !has_odd_links
                          ? 0
                          : target_routes_find_link(target_routes, &target->address);
     bool is_cut_off;
+    bool has_moved;
 
     if (index == 0 && interface != NULL) {
         index = (uint32_t)interface->index;
     }
-    *is_stale |= target->is_own != is_own || target->interface != index;
+    has_moved = target->is_own != is_own || target->interface != index;
+    *is_stale |= has_moved;
     target->is_own = is_own;
     target->interface = index;
     if (is_own && interface != NULL && !link_check_backends(link, interface->index, &is_cut_off)) {
         xalloc_die();
     }
+    return has_moved && is_own && interface != NULL && interface->is_bridge;
 }
 
-void target_places_note(struct service *service, struct link *link,
+bool target_places_note(struct service *service, struct link *link,
                         struct target_routes *target_routes, bool has_odd_links, bool *is_stale)
 {
     bool has_own_target = false;
+    bool has_new_bridge = false;
 
     for (size_t i = 0; i < service->n_ports; i++) {
         for (size_t j = 0; j < service->ports[i].n_targets; j++) {
@@ -37,10 +47,28 @@ void target_places_note(struct service *service, struct link *link,
 
             has_own_target |= is_own;
             if (service->is_direct) {
-                place(target, is_own, link, target_routes, has_odd_links, is_stale);
+                has_new_bridge |=
+                    place(target, is_own, link, target_routes, has_odd_links, is_stale);
             }
         }
     }
     *is_stale |= service->has_own_target != has_own_target;
     service->has_own_target = has_own_target;
+    return has_new_bridge;
+}
+
+void target_places_find_bridges(const struct service *service, const struct link *link,
+                                struct entrances *entrances, struct bridges *bridges)
+{
+    for (size_t i = 0; service->is_direct && service->has_own_target && i < service->n_ports; i++) {
+        for (size_t j = 0; j < service->ports[i].n_targets; j++) {
+            const struct target *target = &service->ports[i].targets[j];
+            const struct interface *interface = target->is_own ? locate(link, target) : NULL;
+
+            if (interface != NULL && interface->is_bridge) {
+                entrances_add(entrances, interface);
+                bridges_add(bridges, interface);
+            }
+        }
+    }
 }

@@ -278,8 +278,9 @@ static void update_rules(struct vip *vip, const struct facts *facts)
     if (facts->route != NULL) {
         vip->are_rules_stale |= service_set_parent(vip->health->service, facts->route->parent);
     }
-    target_places_note(vip->health->service, vips->link, vips->target_routes,
-                       vip->reach.service_routes.odd_links != 0, &vip->are_rules_stale);
+    vips->catalog.routes_changed |=
+        target_places_note(vip->health->service, vips->link, vips->target_routes,
+                           vip->reach.service_routes.odd_links != 0, &vip->are_rules_stale);
     dsr_backends_update(vip);
     second_try_follow(vip);
     if (vip->are_rules_stale) {

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "traffic/decisions/dsr_backends.h"
+#include "traffic/decisions/target_places.h"
 #include "traffic/decisions/vip_update.h"
 
 #include <assert.h>
@@ -279,6 +280,11 @@ static int check_routes(struct vips *vips, struct error *error)
         routes_check(&vips->routes, &vips->catalog, vips->link, vips->advertisements.uplinks);
     routes_find_bridges(&vips->routes, vips->link, vips->advertisements.uplinks, &bridges);
     routes_find_entrances(&vips->routes, vips->link, vips->advertisements.uplinks, &entrances);
+    for (const struct vip *i = vips_next(vips, NULL); i != NULL; i = vips_next(vips, i)) {
+        if (i->health != NULL) {
+            target_places_find_bridges(i->health->service, vips->link, &entrances, &bridges);
+        }
+    }
     forwarding_set_entrances(vips->forwarding, &entrances);
     forwarding_set_bridges(vips->forwarding, &bridges);
     vips->catalog.routes_changed = false;
@@ -348,6 +354,11 @@ int vips_settle(struct vips *vips, struct error *error)
     vip_failover_take(vips);
     update_marked(vips);
     floats_settle(vips);
+    update_marked(vips);
+    /* The first rules after a restart must already have each hook that the records need. */
+    if (vips->catalog.routes_changed && check_routes(vips, error) != ERROR_NONE) {
+        return (int)error->code;
+    }
     update_marked(vips);
     offers_apply(vips->advertisements.offers);
     if (vips->needs_commit && !hesitates(vips)) {
