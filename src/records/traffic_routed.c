@@ -19,13 +19,21 @@ enum {
 #define IS_CHECKED                                                                                 \
     HAS_CHECK("true") " OR " HAS_CHECK("on") " OR " HAS_CHECK("yes") " OR " HAS_CHECK("1")
 
+/* An entry of the ports has at most one key that switches its check. */
+#define CHECKS_EACH_PORT                                                                           \
+    "r.config GLOB '*.healthcheck\":*' AND EXISTS (SELECT 1 FROM networks_load_balancers AS l"     \
+    " WHERE l.network_id = ?1 AND l.listen_address = r.listen_address"                             \
+    " AND CASE WHEN json_valid(l.config) AND json_valid(l.ports) THEN json_array_length(l.ports)"  \
+    " = (SELECT count(*) FROM json_each(l.config) WHERE key GLOB '[tu][cd]p.*.healthcheck'"        \
+    " AND lower(value) IN ('true', 'on', 'yes', '1')) END)"
+
 /* The casts are for rows that an administrator's SQL has written. A user's text can't match the
  * pattern, because its quotes are escaped. */
 static struct frontend_stmt list_addresses = {
     .template = {"traffic_routed.addresses",
                  "SELECT CAST(r.listen_address AS TEXT), CAST(coalesce(h.member_id, 0) AS INTEGER),"
                  " h.stranded IS TRUE, instr(r.config, '\"" MODE_KEY "\":\"direct\"') > 0 IS TRUE,"
-                 " (" IS_CHECKED ") IS TRUE"
+                 " (" IS_CHECKED " OR " CHECKS_EACH_PORT ") IS TRUE"
                  " FROM ({SELECT listen_address, config FROM $T WHERE network_id = ?1; UNION ALL })"
                  " AS r LEFT JOIN traffic_holders AS h"
                  " ON h.network_id = ?1 AND h.listen_address = r.listen_address",

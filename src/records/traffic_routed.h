@@ -7,7 +7,7 @@
 struct routed_address {
     struct traffic_holding holding; /* The member's id 0: it has no holder. */
     bool is_direct;
-    bool is_checked; /* Its key healthcheck is true. The keys of ports don't count. */
+    bool is_checked; /* Its key healthcheck is true, or that of each of its ports. */
     bool is_whole;   /* Its network has bgp-routes. */
 };
 

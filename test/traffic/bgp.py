@@ -244,9 +244,12 @@ def test_traffic_and_checks_go_on_without_the_store(site):
 def test_standby_cannot_vouch_for_an_unchecked_address(site):
     """Only the holder gets the clients, and so only it would see them fail."""
     address = site.serve([site.backends[0]])
+    checked = site.serve([site.backends[0]], config={
+        "traffic.with": address, "tcp.80.healthcheck": "true", "udp.80.healthcheck": "true"})
 
     def stop_all_but_a_standby():
         holder = await_holder_preferred(site, address, *site.nodes)
+        await_holder_preferred(site, checked, *site.nodes)
         standby = next(node for node in site.nodes if node is not holder)
         await_offers(standby, address, {node.name for node in site.nodes})
         stopped = [node for node in site.nodes if node is not standby]
