@@ -75,6 +75,8 @@ const struct option_info option_table[OPTION_MAX] = {
     [OPTION_WAIT_ONLINE] = {"wait", '\0', NULL, "Then wait until no target is offline or unknown"},
     [OPTION_ALL] = {"all", '\0', NULL, "Also enable the backends that are disabled"},
     [OPTION_PROBLEMS] = {"problems", '\0', NULL, "Only those whose holder or backends fail"},
+    [OPTION_PERMANENT] = {"permanent", '\0', NULL,
+                          "Let the script add a unit that repeats it at boot"},
     [OPTION_VERSION] = {"version", '\0', NULL, "Print the version of lbctl"},
     [OPTION_DATA_FILE] = {"data-file", '\0', "FILE", "Read the body from FILE (-: standard input)"},
     [OPTION_LOCAL] = {"local", '\0', NULL, "Use this member's own copy; needs no majority"},

@@ -1,6 +1,9 @@
 """What direct return needs of a backend, and what is said when it lacks that."""
 import contextlib
 import json
+import os
+import pathlib
+import re
 import signal
 import time
 import types
@@ -18,12 +21,7 @@ TAKES_ADDRESS = "It takes the listen address on the link; it needs arp_ignore"
 REMINDER_S = 30  # A holder announces its address so often without a cause.
 N_FIRST_ANNOUNCEMENTS = 4  # Of a new holder.
 
-REDIRECT = """table inet direct {{
-    chain prerouting {{
-        type nat hook prerouting priority dstnat;
-        {match} daddr {address} redirect
-    }}
-}}"""
+MANUAL = pathlib.Path(__file__).parents[2] / "doc/direct.md"
 
 CLOSED = """table inet closed {
     chain input {
@@ -39,6 +37,14 @@ def shared_site(keep):
     site = keep(running_site(1))
     site.add_network()
     return site
+
+
+def translate_by_the_manual(host, address):
+    table = re.search(r"^    table inet direct .*?^    }", MANUAL.read_text(), re.M | re.S)[0]
+    if ":" in address:
+        table = table.replace(" ip ", " ip6 ").replace("192.0.2.4", host.ipv6)
+    host.run("nft", "-f", "-", stdin=re.sub(r"192\.0\.2\.(80|4)\b", lambda found: (
+        address if found[1] == "80" else host.ipv4), table))
 
 
 def forget_settings(*hosts):
@@ -170,10 +176,10 @@ def test_setup_is_enough_for_a_backend(site):
         await_backends(site.client, address, b1)
         await_problem(site, "warning", f"The backend {getattr(b2, family)} isn't ready")
 
-        b2.run("nft", "-f", "-", stdin=REDIRECT.format(match="ip6" if ":" in address else "ip",
-                                                       address=address))
+        translate_by_the_manual(b2, address)
         await_reasons(site, address, "online", "online")
         await_backends(site.client, address, b1, b2)
+        await_backends(b2, address, b2)
         await_all_well(site, address)
         site.delete(address)
     b2.run("nft", "flush", "ruleset")
@@ -198,6 +204,34 @@ def test_setup_is_enough_for_a_backend(site):
     assert (result.returncode, result.stderr) == (0, "") and address in b1.run("ip", "address")
     b1.ip("route delete default", "route delete ::/0")
     b1.sysctl("net.ipv4.conf.eth0.rp_filter", 0)
+
+
+def test_a_permanent_setup_outlasts_a_reboot(site, tmp_path):
+    """TMP_PATH takes the place of the folder for units, and has a mock of systemctl."""
+    def run_unit(unit, key):
+        for command in re.findall(rf"^{key}=-?(/.*)", unit.read_text(), re.M):
+            b1.run(*command.split())
+
+    b1 = site.backends[0]
+    (tmp_path / "systemctl").write_text(f'#!/bin/sh\necho "$@" >{tmp_path}/said\n')
+    (tmp_path / "systemctl").chmod(0o755)
+    for family in FAMILIES:
+        address = create(site, [b1], site.free_address(family), **HASTY)
+        b1.run("unshare", "--mount", "sh", "-c",
+               f"mount --bind {tmp_path} /etc/systemd/system && "
+               f"PATH='{tmp_path}:{os.environ['PATH']}' sh",
+               stdin=site.node.lbctl("lb", "setup", "lan", address, "--permanent"))
+        unit = tmp_path / f"lbstate-direct-{address}.service"
+        assert (tmp_path / "said").read_text() == f"--quiet enable --now {unit.name}\n"
+        await_backends(site.client, address, b1)
+
+        run_unit(unit, "ExecStop")
+        forget_settings(b1)
+        assert f" {address}/" not in b1.run("ip", "address")
+        run_unit(unit, "ExecStart")
+        await_backends(site.client, address, b1)
+        if family == "ipv4":
+            assert b1.run("cat", "/proc/sys/net/ipv4/conf/all/arp_ignore").strip() == "1"
 
 
 def test_a_backend_that_answers_arp_is_offline_and_no_rival(site):

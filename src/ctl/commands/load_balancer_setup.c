@@ -43,44 +43,102 @@ static const char not_on_nodes[] =
     "#   [Network]\n"                                                                              \
     "#   Address=@" prefix "\n"
 
+#define ARP_SETTINGS "net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2"
+
+// clang-format off
+
 /* FRR doesn't announce an address that is on lo. Only a node behind BGP has lbstate0. */
 #define ADD_ADDRESS(prefix, options)                                                               \
     "if ip link show lbstate0 >/dev/null 2>&1; then\n"                                             \
-    "    ip route replace local @ dev lo # On a node behind BGP. Repeat it at each boot.\n"        \
+    "    object=route words='local @ dev lo' # On a node behind BGP, at each boot.\n"              \
     "else\n"                                                                                       \
-    "    ip address replace @" prefix " dev lo" options "\n"                                       \
+    "    object=address words='@" prefix " dev lo" options "'\n"                                   \
     "fi\n"                                                                                         \
+    "ip $object replace $words\n"                                                                  \
     "\n"                                                                                           \
     "ip -o address show to @ | while read -r _ name _ found _; do\n"                               \
     "    case \"$name $found\" in 'lo @" prefix "' | lbstate*) continue ;; esac\n"                 \
     "    echo \"Warning: run: ip address delete $found dev $name\" >&2\n"                          \
     "done\n"
 
-// clang-format off
+/* The unit has what the script has chosen, because lbstate0 doesn't exist yet at boot. It comes before
+ * the network and the servers. */
+#define ADD_UNIT(settings)                                                                         \
+    "command -v systemctl >/dev/null || {\n"                                                       \
+    "    echo 'Error: there is no systemd, so the set-up lasts only until a reboot' >&2\n"         \
+    "    exit 1\n"                                                                                 \
+    "}\n"                                                                                          \
+    "unit=lbstate-direct-@.service\n"                                                              \
+    "cat >/etc/systemd/system/$unit <<END\n"                                                       \
+    "# Written by the script of lbctl lb setup. To undo it: systemctl disable --now $unit\n"       \
+    "[Unit]\n"                                                                                     \
+    "Description=Direct return for @\n"                                                            \
+    "Wants=network-pre.target\n"                                                                   \
+    "Before=network-pre.target\n"                                                                  \
+    "After=systemd-sysctl.service\n"                                                               \
+    "DefaultDependencies=no\n"                                                                     \
+    "\n"                                                                                           \
+    "[Service]\n"                                                                                  \
+    "Type=oneshot\n"                                                                               \
+    "RemainAfterExit=yes\n"                                                                        \
+    settings                                                                                       \
+    "ExecStart=$(command -v ip) $object replace $words\n"                                          \
+    "ExecStop=-$(command -v ip) $object delete $words\n"                                           \
+    "\n"                                                                                           \
+    "[Install]\n"                                                                                  \
+    "WantedBy=sysinit.target\n"                                                                    \
+    "END\n"                                                                                        \
+    "chmod 644 /etc/systemd/system/$unit\n"                                                        \
+    "systemctl --quiet enable --now $unit\n"
+
+#define UNTIL_REBOOT "# That lasts until a reboot, unless lbctl has got --permanent.\n"
+
+struct script {
+    const char *start;
+    const char *permanent_end;
+    const char *other_end;
+};
 
 /* The settings come first, so that the backend never answers ARP for the address. */
-static const char ipv4_script[] =
+static const struct script ipv4_script = {
     HEADING
-    "sysctl -q -w net.ipv4.conf.all.arp_ignore=1\n"
-    "sysctl -q -w net.ipv4.conf.all.arp_announce=2\n"
+    "sysctl -q -w " ARP_SETTINGS "\n"
     ADD_ADDRESS("/32", "")
     WARN_OF_ROUTE("-4")
     WARN_OF_FILTER
-    "\n"
-    "# That lasts until a reboot. To keep it, put into /etc/sysctl.d/60-direct.conf:\n"
+    "\n",
+
+    ADD_UNIT("ExecStart=$(command -v sysctl) -q -w " ARP_SETTINGS "\n"),
+
+    UNTIL_REBOOT
+    "# To keep it by hand, put into /etc/sysctl.d/60-direct.conf:\n"
     "#   net.ipv4.conf.all.arp_ignore = 1\n"
     "#   net.ipv4.conf.all.arp_announce = 2\n"
-    PERMANENT_ADDRESS("inet", "/32");
+    PERMANENT_ADDRESS("inet", "/32")};
 
-static const char ipv6_script[] =
+static const struct script ipv6_script = {
     HEADING
     ADD_ADDRESS("/128", " nodad")
     WARN_OF_ROUTE("-6")
-    "\n"
-    "# That lasts until a reboot.\n"
-    PERMANENT_ADDRESS("inet6", "/128");
+    "\n",
+
+    ADD_UNIT(""),
+
+    UNTIL_REBOOT
+    PERMANENT_ADDRESS("inet6", "/128")};
 
 // clang-format on
+
+static void print_template(FILE *out, const char *template, const char *address)
+{
+    for (const char *c = template; *c != '\0'; c++) {
+        if (*c == '@') {
+            fputs(address, out);
+        } else {
+            fputc(*c, out);
+        }
+    }
+}
 
 static int print_script(struct ctl *ctl, const json_t *lb, struct lbstate_error *error)
 {
@@ -88,6 +146,8 @@ static int print_script(struct ctl *ctl, const json_t *lb, struct lbstate_error 
     const char *address = member_text(lb, "listen_address");
     bool is_ipv6 = strchr(address, ':') != NULL;
     bool is_direct = member_is(config, "traffic.mode", "direct");
+    bool is_permanent = ctl->arguments->values[OPTION_PERMANENT] != NULL;
+    const struct script *script = is_ipv6 ? &ipv6_script : &ipv4_script;
     struct in6_addr parsed;
 
     /* A host drops the packets that have one of its own addresses as their source. */
@@ -101,13 +161,8 @@ static int print_script(struct ctl *ctl, const json_t *lb, struct lbstate_error 
         return client_fail(error, LBSTATE_PROTOCOL, "The listen address is invalid");
     }
     fputs(is_direct ? "" : not_on_nodes, ctl->out);
-    for (const char *c = is_ipv6 ? ipv6_script : ipv4_script; *c != '\0'; c++) {
-        if (*c == '@') {
-            fputs(address, ctl->out);
-        } else {
-            fputc(*c, ctl->out);
-        }
-    }
+    print_template(ctl->out, script->start, address);
+    print_template(ctl->out, is_permanent ? script->permanent_end : script->other_end, address);
     return ctl_check_output(ctl, error);
 }
 

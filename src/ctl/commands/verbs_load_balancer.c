@@ -209,8 +209,10 @@ const struct verb verbs_load_balancer[] = {
      .words = "NETWORK LISTEN_ADDRESS",
      .n_words_min = 2,
      .n_words_max = 2,
-     .notes = "The output is a shell script for root on a Linux backend. Its comments say how to\n"
-              "keep the settings across a reboot.",
+     .options = OPTION_BIT(OPTION_PERMANENT),
+     .notes =
+         "The output is a shell script for root on a Linux backend. Without --permanent, which\n"
+         "needs systemd there, the settings last until a reboot.",
      .example = "lbctl lb setup lan 192.0.2.80 >backend.sh"},
     {.name = "show",
      .summary = "Show a load balancer",
