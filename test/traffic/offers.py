@@ -1,6 +1,7 @@
 """One node behind a router: the bridges for BGP, restarts, many addresses, and refusals."""
 import json
 import re
+import signal
 import time
 
 import pytest
@@ -9,7 +10,7 @@ import direct_lab
 from bgp_lab import ROUTES, RoutedSite, await_status
 from fixture import CHECKED, FAMILIES, await_text
 from lab import TWO_CAPABILITIES, Failure, running_lab, wait_for
-from peers import ATTEMPT_S, UDP, Server, await_outcomes, outcome, read_answer
+from peers import ATTEMPT_S, UDP, Server, ask, await_outcomes, outcome, read_answer
 from routing import Bird
 
 LIFETIME_S = 3
@@ -31,6 +32,25 @@ def refusal(node, *arguments):
     result = node.attempt(node.lab.build / "lbctl", "--socket", node.socket, *arguments)
     assert result.returncode != 0, result
     return result.stderr
+
+
+def check_silence_without_rules(site, addresses):
+    """The node has a server at port 2222, and offers ADDRESSES."""
+    node = site.node
+    for address in addresses:
+        source = site.client.ipv6 if ":" in address else site.client.ipv4
+        wait_for(f"{address} not to be local", lambda: re.match(rf"{address} .* dev lbstate0 ", (
+            node.attempt("ip", "route", "get", address, "from", source, "iif", "eth0").stdout)))
+    node.traffic.send(signal.SIGSTOP)
+    try:
+        node.run("nft", "flush", "ruleset")
+        for address in addresses:
+            assert outcome(ask, site.client, address, 2222, timeout_s=0.2) == "silent", address
+    finally:
+        node.traffic.send(signal.SIGCONT)
+    for address in addresses:
+        for client in site.client, node:
+            await_outcomes(client, address, 80, {"b1"})
 
 
 def test_restart_withdraws_nothing(site):
@@ -113,6 +133,19 @@ def test_offered_address_exposes_nothing(site):
         await_outcomes(site.client, node.ipv6, 2000, {"n1"})
         for port in (2000, 2222):
             await_outcomes(site.client, address, port, {"refused"})
+        check_silence_without_rules(site, [address])
+
+    # The node's own clients follow its addresses.
+    def await_source(source):
+        wait_for(f"the source {source}", lambda: f" src {source} " in node.run(
+            "ip", "route", "get", address))
+    await_source(node.ipv6)
+    node.ip("address add 2001:db8:5::1/128 dev lo nodad")
+    wait_for("the route", lambda: [node.ip("route add 2000:: dev eth0 src 2001:db8:5::1")])
+    await_source("2001:db8:5::1")
+    node.ip("route replace unreachable 2000::", "address delete 2001:db8:5::1/128 dev lo")
+    await_source(node.ipv6)
+    node.ip("route delete 2000::")
 
     # The next run withdraws an offer whose rules are gone, although it gets no records.
     node.store.stop()
@@ -178,9 +211,10 @@ def test_routes_are_offered_whole(site):
                 client.settimeout(ATTEMPT_S)
                 client.sendto(b"?\n", (address, 2222))
                 assert outcome(read_answer, client) == "silent", address
+        anchors = wait_for("two anchors", lambda: len(found := offers(node)) == 2 and found)
+        check_silence_without_rules(site, anchors)
 
     # One address of each family stands for its route, and the other one takes over.
-    anchors = wait_for("two anchors", lambda: len(found := offers(node)) == 2 and found)
     for address in anchors:
         site.delete(address)
     rest = set(addresses) - anchors
@@ -199,6 +233,17 @@ def test_routes_are_offered_whole(site):
     await_status(node, "served", "More than 1000 addresses are announced singly")
     transact({"op": "delete", "name": address} for address in many)
     await_announced({f"{address}/{128 if ':' in address else 32}" for address in rest})
+
+
+def test_node_is_the_gateway_behind_whole_routes(site):
+    node, b1 = site.node, site.backends[0]
+    node.lbctl("network", "set", "lan", "traffic.announce=bgp-routes")
+    for family in FAMILIES:
+        client = getattr(site.client, family)
+        b1.ip(f"route add {client} via {getattr(node, family)}")
+        direct_lab.serve(site, [b1], family)
+        b1.ip(f"route delete {client}")
+    node.lbctl("network", "set", "lan", "traffic.announce=bgp")
 
 
 def test_check_warns_of_a_family_without_a_session(site):

@@ -30,6 +30,7 @@ struct offer {
     uint64_t renewed_us;
     struct queue in_changes;
     struct queue in_renewals;
+    struct queue in_new;
 };
 
 struct offers {
@@ -39,6 +40,7 @@ struct offers {
     size_t n_offers;
     struct queue changes;
     struct queue renewals; /* The oldest first. */
+    struct queue new;      /* IPv6 addresses that the kernel is about to make local. */
 
     uint64_t turn_us;   /* The earliest time of the next turn. */
     uint64_t repair_us; /* The same for the next look at the bridges. */
@@ -68,6 +70,7 @@ static struct offer *add(struct offers *offers, const struct ip_subnet *subnet)
     offer->shown.subnet = *subnet;
     queue_init(&offer->in_changes);
     queue_init(&offer->in_renewals);
+    queue_init(&offer->in_new);
     hash_table_add(&offers->table, &offer->entry, &offer->shown.subnet.address,
                    sizeof subnet->address);
     offers->n_offers++;
@@ -78,6 +81,7 @@ static void drop(struct offers *offers, struct offer *offer)
 {
     queue_remove(&offer->in_changes);
     queue_remove(&offer->in_renewals);
+    queue_remove(&offer->in_new);
     hash_table_remove(&offers->table, &offer->entry);
     offers->n_offers--;
     free(offer);
@@ -103,6 +107,7 @@ static void take_former_anchor(struct offers *offers, const struct offer *offer)
             ip_subnet_contains(&other->shown.subnet, &offer->wanted.subnet.address)) {
             export_interface_take(&offers->exports, &other->shown);
             other->shown.rank = OFFER_NONE;
+            queue_remove(&other->in_new);
         }
     }
 }
@@ -130,6 +135,11 @@ static void show(struct offers *offers, struct offer *offer)
     if (errno_value != 0) {
         error_errno(failure, ERROR_IO, errno_value,
                     "Can't put IPv%d addresses on the bridges lbstate0 and lbstate1", family);
+    }
+    queue_remove(&offer->in_new);
+    if (errno_value == 0 && !export_interface_disown(&offers->exports, &offer->wanted) &&
+        family == 6 && !are_same(&offer->shown, &offer->wanted)) {
+        queue_push(&offers->new, &offer->in_new);
     }
     offer->shown = offer->wanted;
     offer->has_waited = false;
@@ -177,8 +187,22 @@ static uint64_t get_renewal_us(const struct offers *offers)
     return oldest == NULL ? CLOCK_NEVER_US : oldest->renewed_us + SECOND_US;
 }
 
+/* An offer waits here until its first renewal at the latest. */
+static void disown_new(struct offers *offers)
+{
+    for (unsigned n = 0; n < 2 * TURN_MAX && !queue_empty(&offers->new); n++) {
+        struct offer *offer = queue_object(offers->new.next, struct offer, in_new);
+
+        if (!export_interface_disown(&offers->exports, &offer->shown)) {
+            return;
+        }
+        queue_remove(&offer->in_new);
+    }
+}
+
 static void take_turn(struct offers *offers, uint64_t now_us)
 {
+    disown_new(offers);
     if (now_us >= offers->repair_us) {
         repair(offers, now_us);
     }
@@ -207,7 +231,9 @@ static void advance(struct offers *offers)
         uv_timer_stop(&offers->timer);
         return;
     }
-    due_us = queue_empty(&offers->changes) ? MIN(get_renewal_us(offers), offers->repair_us) : 0;
+    due_us = queue_empty(&offers->changes) && queue_empty(&offers->new)
+                 ? MIN(get_renewal_us(offers), offers->repair_us)
+                 : 0;
     uv_update_time(offers->timer.loop);
     uv_timer_start(&offers->timer, on_timer,
                    (uint64_t)MAX(clock_poll_timeout_ms(MAX(due_us, offers->turn_us)), 1), 0);
@@ -286,6 +312,7 @@ void offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct export
 
     queue_init(&offers->changes);
     queue_init(&offers->renewals);
+    queue_init(&offers->new);
     uv_timer_init(loop, &offers->timer);
     offers->timer.data = offers;
     *ret_offers = offers;

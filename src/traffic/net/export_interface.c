@@ -1,5 +1,6 @@
 #include "traffic/net/export_interface.h"
 
+#include "traffic/net/export_routes.h"
 #include "traffic/net/rtnetlink.h"
 
 #include <errno.h>
@@ -12,9 +13,6 @@
 #define LIST_ATTEMPTS 5 /* Other programs change addresses, too, which interrupts a dump. */
 
 static const char *const names[] = {[OFFER_STANDBY] = "lbstate1", [OFFER_PREFERRED] = "lbstate0"};
-
-/* The near end of each peer. */
-static const uint8_t local_ipv4[] = {169, 254, 76, 1};
 
 struct bridge {
     uint32_t index;
@@ -248,7 +246,8 @@ static void begin_change(const struct export_interface *exports, union rtnetlink
     header->ifa_scope = is_ipv4 ? RT_SCOPE_LINK : RT_SCOPE_UNIVERSE;
     header->ifa_index = exports->indexes[shown->rank];
     mnl_attr_put(&buffer->header, IFA_LOCAL, size_of(address),
-                 is_ipv4 && shown->subnet.prefix == 32 ? local_ipv4 : address->bytes);
+                 is_ipv4 && shown->subnet.prefix == 32 ? export_routes_source.bytes
+                                                       : address->bytes);
     mnl_attr_put(&buffer->header, IFA_ADDRESS, size_of(address), address->bytes);
 }
 
@@ -268,10 +267,16 @@ int export_interface_put(struct export_interface *exports, const struct exported
     return rtnetlink_ask(&exports->socket, &buffer, NULL, NULL);
 }
 
+bool export_interface_disown(struct export_interface *exports, const struct exported_address *shown)
+{
+    return export_routes_disown(&exports->socket, exports->indexes[shown->rank], &shown->subnet);
+}
+
 void export_interface_take(struct export_interface *exports, const struct exported_address *shown)
 {
     union rtnetlink_buffer buffer;
 
     begin_change(exports, &buffer, RTM_DELADDR, shown);
     (void)rtnetlink_ask(&exports->socket, &buffer, NULL, NULL);
+    export_routes_forget(&exports->socket, exports->indexes[shown->rank], &shown->subnet);
 }

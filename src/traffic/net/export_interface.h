@@ -44,6 +44,10 @@ MUST_CHECK int export_interface_remove(struct export_interface *exports, struct 
 MUST_CHECK int export_interface_put(struct export_interface *exports,
                                     const struct exported_address *shown, unsigned lifetime_s);
 
+/* As export_routes_disown(), after export_interface_put(). */
+bool export_interface_disown(struct export_interface *exports,
+                             const struct exported_address *shown);
+
 /* An address that can't be taken away expires. */
 void export_interface_take(struct export_interface *exports, const struct exported_address *shown);
 

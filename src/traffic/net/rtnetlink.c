@@ -20,15 +20,17 @@ int rtnetlink_ask(struct mnl_socket **socket, union rtnetlink_buffer *buffer, mn
     int result = used == NULL || mnl_socket_sendto(used, buffer, buffer->header.nlmsg_len) < 0
                      ? MNL_CB_ERROR
                      : MNL_CB_OK;
+    bool is_refused = false;
     int errno_value;
 
     while (result == MNL_CB_OK) {
         ssize_t size = mnl_socket_recvfrom(used, buffer, sizeof *buffer);
 
         result = size < 0 ? MNL_CB_ERROR : mnl_cb_run(buffer, (size_t)size, 0, 0, take, data);
+        is_refused = size > 0 && buffer->header.nlmsg_type == NLMSG_ERROR;
     }
     errno_value = result == MNL_CB_STOP ? 0 : errno;
-    if (used != NULL && (socket == NULL || errno_value != 0)) {
+    if (used != NULL && (socket == NULL || (errno_value != 0 && !is_refused))) {
         mnl_socket_close(used);
         used = NULL;
     }

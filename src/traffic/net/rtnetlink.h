@@ -18,8 +18,8 @@ void *rtnetlink_begin(union rtnetlink_buffer *buffer, uint16_t type, uint16_t fl
 /* Sends the request in BUFFER, which must ask for a dump or an acknowledgement. Passes the answers to
  * TAKE, which may be NULL. Returns 0, or an errno. EINTR: a change has interrupted the dump.
  *
- * *SOCKET is opened if it is NULL, and the caller closes it. A failure closes it, because it may have the
- * rest of a dump. If SOCKET itself is NULL, the request has a socket of its own. */
+ * *SOCKET is opened if it is NULL, and the caller closes it. A failure other than a refusal closes it,
+ * because it may have the rest of a dump. If SOCKET itself is NULL, the request has a socket of its own. */
 int rtnetlink_ask(struct mnl_socket **socket, union rtnetlink_buffer *buffer, mnl_cb_t take,
                   void *data);
 
