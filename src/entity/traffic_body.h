@@ -84,9 +84,10 @@ enum finding_topic {
     FINDING_RECORD,
     FINDING_OFFER,
     FINDING_CONNECTIONS,
+    FINDING_GATEWAY,
 };
 
-#define FINDING_TOPICS (FINDING_CONNECTIONS + 1)
+#define FINDING_TOPICS (FINDING_GATEWAY + 1)
 
 enum finding_severity {
     FINDING_WARNING,  /* Clients are served, as far as the node knows. */
@@ -100,7 +101,7 @@ struct lease_finding {
     /* "": it concerns all addresses. */
     const char *address; //db: max=64
     enum finding_topic
-        topic; //db: values=link,conflict,passage,backends,port,translation,record,offer,connections
+        topic; //db: values=link,conflict,passage,backends,port,translation,record,offer,connections,gateway
     enum finding_severity severity; //db: values=warning,unserved,unfit
     const char *cause;              //db: max=400
     const char *remedy;             //db: max=400

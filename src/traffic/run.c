@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/stop_limit.h"
 #include "base/xalloc.h"
+#include "traffic/gateway_check.h"
 #include "traffic/kernel/floods.h"
 #include "traffic/metrics.h"
 #include "traffic/near_targets.h"
@@ -33,6 +34,7 @@ struct run {
     struct floods *floods;
     struct metrics metrics;
     struct near_targets near_targets;
+    struct gateway_check gateway_check;
     struct notifier notifier;
     void (*give_up)(const struct error *error);
     struct error *error;
@@ -172,6 +174,7 @@ static void serve(struct run *run)
         uv_timer_start(&run->watchdog, on_watchdog, 0, limit_us / 4000 + 1);
     }
     near_targets_start(&run->near_targets, &run->loop, &run->vips);
+    gateway_check_start(&run->gateway_check, &run->loop, &run->vips);
     run->prepare.data = run;
     uv_prepare_start(&run->prepare, on_prepare);
     log_event(LOG_LEVEL_INFO, "daemon", "Serving",
@@ -185,6 +188,7 @@ static void finish(struct run *run)
     stop_limit_begin();
     floods_close(run->floods);
     near_targets_stop(&run->near_targets);
+    gateway_check_stop(&run->gateway_check);
     metrics_stop(&run->metrics);
     rpcs_close(&run->rpcs);
     sync_peers_close(&run->peers);

@@ -14,7 +14,7 @@ import time
 
 import pytest
 
-from fixture import FAMILIES, running_site
+from fixture import FAMILIES, await_text, running_site
 from direct_lab import (DIRECT, PORT, await_backends, create, direct_backend, prepare, serve,
                         set_backends, targets)
 from lab import LIMIT_S, has_bridge_netfilter, wait_for
@@ -260,6 +260,37 @@ def test_errors_about_the_mtu_reach_the_backend(site):
         set_backends(site, address, direct_backend(b1, family))
         await_backends(site.client, address, b1)
         assert download(site, address, replace_backend) == "b1"
+
+
+def test_a_gateway_that_drops_the_answers_is_named(site):
+    def get_texts():
+        outcome(ask, site.far, address, PORT, timeout_s=ATTEMPT_S)
+        return " ".join(f"{each['severity']} {each['member']} {each['cause']} {each['remedy']}"
+                        for each in node.request("GET", "/internal/traffic/status")["problems"]
+                        if each["topic"] == "gateway")
+
+    def await_passage():
+        await_backends(site.far, address, b1)
+        wait_for("the end of the problem", lambda: get_texts() == "")
+
+    node, b1 = site.node, site.backends[0]
+    back = node.on(site.back)
+    b1.ip(f"route add {site.far.ipv4} via {back.ipv4}",
+          f"route add {site.far.ipv6} via {back.ipv6}")
+    address = serve(site, [b1], config=UNCHECKED)
+    node.sysctl(f"net.ipv4.conf.{back.name}.rp_filter", 1)
+    await_text("the problem", get_texts, "error", f"net/ipv4/conf/{back.name}/rp_filter=2")
+    node.sysctl(f"net.ipv4.conf.{back.name}.rp_filter", 2)
+    await_passage()
+
+    address = serve(site, [b1], "ipv6", config=UNCHECKED)
+    node.run("nft", "table inet host { chain forward { type filter hook forward priority 0;"
+                    "ct state invalid drop; }; }")
+    await_text("the problem", get_texts, "error", f"on {back.name}: its firewall")
+    node.run("nft", "delete table inet host")
+    await_passage()
+    node.sysctl(f"net.ipv4.conf.{back.name}.rp_filter", 0)
+    b1.ip(f"route delete {site.far.ipv4}", f"route delete {site.far.ipv6}")
 
 
 def send_syn(host, address, ttl):

@@ -13,7 +13,9 @@ import direct_lab
 from direct_lab import PORT, direct_backend
 from fixture import CHECKED, FAMILIES, running_site
 from lab import Failure, wait_for
-from peers import Connections, Server, exchange, outcome, read_answer, start_thread
+from needs import is_root
+from peers import (ATTEMPT_S, Connections, Server, ask, await_answer, connect, exchange, outcome,
+                   read_answer, start_thread)
 
 PAUSE_S = 0.2
 PATIENCE_S = 2.5
@@ -24,7 +26,7 @@ ROUTED = {"ipv4": "203.0.113.80", "ipv6": "2001:db8:113::80"}
 @pytest.fixture(scope="module")
 def shared_site(keep):
     site = keep(running_site(3))
-    outside = site.lab.add_link("outside")
+    outside = site.outside = site.lab.add_link("outside")
     site.router = site.lab.add_router("router", 254, site.front, outside)
     site.remote = site.lab.add_host("remote", 100, outside)
     site.remote.route(site.router.on(outside))
@@ -241,6 +243,52 @@ def test_all_nodes(site):
         site.write("DELETE", f"networks/routed/load-balancers/{address}")
 
 
+def test_errors_about_the_mtu_reach_the_node_with_the_flow(site):
+    """With NAT. The router sends its own packets to another node than those of the client."""
+    n1, n2, _ = site.nodes
+    router, server = site.router, site.servers[0]
+    site.write("POST", "networks", {"name": "whole", "type": "lan", "config": {
+        "traffic.announce": "bgp-routes", "ipv4.routes": "198.18.0.0/24",
+        "ipv6.routes": "2001:db8:18::/64"}})
+    for family, address in zip(FAMILIES, ("198.18.0.80", "2001:db8:18::80")):
+        site.create(site.backends[:1], family, address=address, network="whole")
+        remote = getattr(site.remote, family)
+        router.ip(f"route add {address} via {getattr(n1, family)}",
+                  f"route add {address} via {getattr(n2, family)} table 100",
+                  f"route add {remote} dev {router.on(site.outside).name} mtu lock 1280")
+        router.run("ip", f"-{family[-1]}", *f"rule add iif lo to {address} table 100".split())
+        await_answer(site.remote, address, 80)
+        with connect(site.remote, address, 80) as client:
+            exchange(client)
+            for connection in list(server.connections):
+                with contextlib.suppress(OSError):
+                    connection.sendall(bytes(8000))
+            assert len(client.makefile("rb").read(8000)) == 8000
+        if is_root():  # In a user namespace, nft can't send so many rules.
+            saved = n2.run("nft", "list", "table", "inet", "lbstate")
+            n2.run("nft", "--check", "-f", "-", stdin="flush ruleset\n" + saved)
+        router.ip(f"route delete {remote}")
+        site.write("DELETE", f"networks/whole/load-balancers/{address}")
+
+
+def test_a_gateway_is_named_although_it_holds_nothing(site):
+    def get_errors():
+        outcome(ask, site.remote, address, PORT, timeout_s=ATTEMPT_S)
+        return [(each["topic"], each["member"], each["remedy"]) for each in site.node.request(
+            "GET", "/internal/traffic/status")["problems"] if each["severity"] == "error"]
+
+    b1 = site.backends[0]
+    address = direct_lab.serve(site, [b1])
+    gateway = next(node for node in site.nodes if node is not site.holder(address))
+    gateway.sysctl("net.ipv4.conf.eth0.forwarding", 0)
+    b1.ip(f"route add {site.remote.ipv4} via {gateway.ipv4}")
+    wait_for("the error", lambda: (
+        "gateway", gateway.name,
+        'Run "sysctl -w net/ipv4/conf/eth0/forwarding=1" on the node') in get_errors())
+    b1.ip(f"route delete {site.remote.ipv4}")
+    gateway.sysctl("net.ipv4.conf.eth0.forwarding", 1)
+
+
 def test_ends(site):
     b1, b2, _ = site.backends
     address = direct_lab.serve(site, [b1, b2])
@@ -316,6 +364,30 @@ def test_busy_connections_end_too(site):
         finally:
             is_over.set()
             thread.join()
+
+
+def test_busy_connections_outlive_a_flush(site):
+    """The hash would move half of them, and the rules know the removed b1 only from lbtrafficd."""
+    b1, b2, b3 = site.backends
+    addresses = {family: direct_lab.serve(site, [b1, b2], family) for family in FAMILIES}
+    is_over = threading.Event()
+    with Connections(site.client, list(addresses.values()), PORT, 40) as held:
+        await_shared(site.nodes, 40)
+        set_backends(site, addresses, site.client, [b2, b3])
+        await_shared(site.nodes, 40)
+        thread = start_thread(chatter, held.clients, is_over)
+        try:
+            for node in site.nodes:
+                node.run("nft", "flush", "ruleset")
+            await_shared(site.nodes, 40)
+        finally:
+            is_over.set()
+            thread.join()
+        held.check()
+        for node in site.nodes:
+            wait_for("the end of the restoring", lambda: "elements" not in node.run(
+                "nft", "list", "set", "netdev", "lbstate", "restoring"))
+    await_shared(site.nodes, 0)
 
 
 def test_offline(site):

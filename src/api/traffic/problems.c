@@ -437,6 +437,12 @@ static void check_findings(struct problem_search *search, struct search_node *no
             add_for_all(search,
                         finding->severity != FINDING_WARNING ? PROBLEM_ERROR : PROBLEM_WARNING,
                         finding_topic_name(finding->topic), node, finding->cause, finding->remedy);
+        } else if (finding->topic == FINDING_GATEWAY && holding != NULL) {
+            /* The answers pass this node, whichever one gets the clients. */
+            search_add_place(search,
+                             search_add(search, PROBLEM_ERROR, finding_topic_name(finding->topic),
+                                        node, finding->cause, finding->remedy),
+                             &holding->place);
         } else if (routed != NULL && !repeats_closed_port(node, finding)) {
             problem_offers_add_finding(search, node, finding, routed);
         } else if (routed == NULL && holding != NULL) {

@@ -160,6 +160,13 @@ static void count_direct(struct vip *vip, const struct catalog_record *record)
     vips->catalog.routes_changed |= had_none != (vips->n_direct == 0);
 }
 
+static void count_routed_nat(struct vip *vip, const struct facts *facts)
+{
+    vip->vips->n_routed_nat -= vip->is_routed_nat;
+    vip->is_routed_nat = facts->is_routed && facts->has_rules && !vip->is_direct;
+    vip->vips->n_routed_nat += vip->is_routed_nat;
+}
+
 static struct facts gather(const struct vips *vips, const struct vip *vip)
 {
     struct facts facts = {0};
@@ -458,6 +465,7 @@ void vip_update(struct vip *vip)
 
     update_floating(vip, &facts);
     count_direct(vip, facts.record);
+    count_routed_nat(vip, &facts);
     update_failover(vip, &facts);
     update_conflict_check(vip, &facts);
     if (facts.has_rules) {

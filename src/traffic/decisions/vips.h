@@ -51,6 +51,7 @@ struct vip {
     bool is_held; /* The kernel was told to translate the address' packets. */
     bool are_rules_stale;
     bool is_direct;                 /* The VIP counts in N_DIRECT. */
+    bool is_routed_nat;             /* The same for N_ROUTED_NAT. */
     char parent[ROUTE_PARENT_SIZE]; /* With which an earlier run has held the address. */
     bool is_refused_by_check; /* REFUSAL comes from the check of a floating address' service. */
     char *refusal;            /* Why this node can't serve the address. */
@@ -91,10 +92,11 @@ struct vips {
     bool has_committed;               /* The kernel has taken or refused the first commit. */
     char failure[ERROR_MESSAGE_SIZE]; /* Why the kernel refuses the table; "": it doesn't. */
     size_t n_assigned;
-    size_t n_logged;  /* vips_count_answered() as the log has last said it. */
-    size_t n_refused; /* Without the VIPs that only a check refuses. */
-    size_t n_direct;  /* VIPs whose records have direct return. */
-    size_t n_tied;    /* VIPs whose records have traffic.with. */
+    size_t n_logged;     /* vips_count_answered() as the log has last said it. */
+    size_t n_refused;    /* Without the VIPs that only a check refuses. */
+    size_t n_direct;     /* VIPs whose records have direct return. */
+    size_t n_routed_nat; /* VIPs whose records have NAT behind BGP. */
+    size_t n_tied;       /* VIPs whose records have traffic.with. */
 
     /* Set by the owner. */
     bool is_stopping; /* The daemon expects to be back soon. */

@@ -55,6 +55,8 @@ static const struct word {
 #define DELETE(MAP) " delete @" MAP "_$ { <flow> : meta priority }"
 #define END_KEPT    FIND("kept") " add @ended_$ { <flow> : meta priority }" DELETE("kept")
 
+#define AWAIT_MAPS "    meta l4proto @" DIRECT_RULES_RESTORING_SET " drop\n"
+
 #define WAY "$ daddr . tcp dport . meta priority"
 
 // clang-format off
@@ -97,6 +99,7 @@ static const char flow_chains[] =
     "   " FIND("flows") UPDATE("flows") " goto send_$\n"
     "   " FIND("closing") UPDATE("closing") " goto send_$\n"
     "   " FIND("opening") " goto opened_$\n"
+    AWAIT_MAPS
     "    jump choose_$\n"
     "    update @flows_$ { <flow> timeout 10s : meta priority }\n"
     "    goto send_$\n"
@@ -112,6 +115,7 @@ static const char flow_chains[] =
     "   " FIND("flows") " goto close_$\n"
     "   " FIND("closing") " goto close_$\n"
     "   " FIND("opening") DELETE("opening") " goto close_$\n"
+    AWAIT_MAPS
     "    jump choose_$\n"
     "    goto close_$\n"
     "}\n";
@@ -146,6 +150,7 @@ static const char target_chains[] =
     "    fwd $ to $ daddr . meta priority map @former_hosts_$"
     " device $ daddr . meta priority map @former_devices_$\n"
     "    $ daddr . meta priority @former_own_$ goto local_$\n"
+    AWAIT_MAPS
     "    goto refuse_$\n"
     "}\n"
 
@@ -232,6 +237,8 @@ static const char arrival_chains[] =
  * interface. Each lbtrafficd sends the others a hello several times a second (segments.h). */
 static const char shared_chains[] =
     "set " RULESET_ALIVE_SET " { type inet_proto; flags timeout; timeout 15s; }\n"
+    "set " DIRECT_RULES_RESTORING_SET
+    " { type inet_proto; flags timeout; timeout 10s; elements = { 6 }; }\n"
     "set nodes { type ether_addr; flags dynamic, timeout; timeout 1d; size 4096; }\n"
 
     "chain arrive {\n"

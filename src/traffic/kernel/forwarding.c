@@ -22,6 +22,10 @@
 /* Refused services are tried again as often as the timeouts are restarted. */
 #define ALIVE_TICKS (RULESET_ALIVE_S / 3)
 
+/* A restart of a firewall deletes the rules twice. So many rebuilds after a quiet tick don't wait for the
+ * next one. */
+#define SPARE_REBUILDS 3
+
 struct state {
     struct shared_service *shared; /* NULL: there is no service. */
     bool is_held;
@@ -81,6 +85,7 @@ struct forwarding {
     bool has_mute; /* The last rebuild has loaded its rules. */
     bool needs_rebuild;
     bool may_rebuild; /* Once a tick, so that two programs can't fight at full speed. */
+    unsigned n_spare_rebuilds;
     bool needs_keep_alive;
     bool trusts_adopted;
     bool has_failed;
@@ -190,6 +195,9 @@ static void on_tick(uv_timer_t *timer)
     struct forwarding *forwarding = timer->data;
     struct frontend *frontend = NULL;
 
+    if (forwarding->may_rebuild) {
+        forwarding->n_spare_rebuilds = SPARE_REBUILDS;
+    }
     forwarding->may_rebuild = true;
     if (++forwarding->n_ticks % ALIVE_TICKS == 0) {
         forwarding->needs_keep_alive = true;
@@ -202,6 +210,17 @@ static void on_tick(uv_timer_t *timer)
     start_job(forwarding);
 }
 
+/* False: there is none. */
+static bool use_spare_rebuild(struct forwarding *forwarding)
+{
+    if (forwarding->n_spare_rebuilds == 0) {
+        return false;
+    }
+    forwarding->n_spare_rebuilds--;
+    forwarding->may_rebuild = true;
+    return true;
+}
+
 static void on_events(uv_poll_t *handle, int status, int events)
 {
     struct forwarding *forwarding = handle->data;
@@ -212,6 +231,9 @@ static void on_events(uv_poll_t *handle, int status, int events)
                   "Another program has changed the nftables table; rebuilding it",
                   LOG_TEXT("table", RULESET_TABLE));
         forwarding->needs_rebuild = true;
+        if (!forwarding->may_rebuild) {
+            (void)use_spare_rebuild(forwarding);
+        }
         start_job(forwarding);
     }
     if (status != 0) {
@@ -602,8 +624,15 @@ static void finish_job(uv_work_t *work, int status)
     }
     forwarding->needs_rebuild |= has_failed;
 
-    /* A failed change isn't reported, because the rebuild is likely to succeed. */
-    is_news = has_failed ? job->rebuilds
+    if (!has_failed && !forwarding->is_closing && loader_take_direct_load(forwarding->loader) &&
+        forwarding->observer.on_direct_rules != NULL) {
+        forwarding->observer.on_direct_rules(forwarding->observer.data);
+    }
+
+    /* A failed change isn't reported, because the rebuild is likely to succeed. Neither is a rebuild
+     * whose table another program has deleted meanwhile. */
+    is_news = has_failed ? job->rebuilds && !(job->error.code == ERROR_NOT_FOUND &&
+                                              use_spare_rebuild(forwarding))
                          : forwarding->has_failed || job->number != forwarding->reported_number;
     if (is_news && !forwarding->is_closing) {
         forwarding->has_failed = has_failed;

@@ -95,6 +95,9 @@ struct forwarding_observer {
     /* SHARED is NULL if ADDRESS has no service. ERROR_NO_MEMORY. */
     int (*on_loaded)(void *data, const struct ip *address, struct shared_service *shared,
                      bool is_held, struct error *error);
+    /* Follows those calls if the table for direct return may be new. Its rules wait for the observer
+     * (DIRECT_RULES_RESTORING_SET). */
+    void (*on_direct_rules)(void *data);
 };
 
 /* There is at most one observer. Returns the loader, for loader_send(). It stays valid until

@@ -44,6 +44,7 @@ struct loader {
     size_t n_direct;            /* Of the loaded services. */
     struct entrances entrances; /* As they should be. */
     bool has_direct_rules;      /* For those entrances. */
+    bool has_loaded_direct;     /* Since loader_take_direct_load(). */
 };
 
 /* The memory of one call. */
@@ -478,6 +479,7 @@ static int prepare_direct(struct loader *loader, struct load_change *changes, si
     code = code != ERROR_IO ? code : run_direct_rules(loader, false, error);
     code = code != ERROR_IO || !rebuilds ? code : run_direct_rules(loader, true, error);
     loader->has_direct_rules = code == ERROR_NONE;
+    loader->has_loaded_direct |= code == ERROR_NONE;
     if (code != ERROR_IO || loader->n_direct > 0) {
         return code != ERROR_NONE ? code : keep_alive(loader, true, error);
     }
@@ -667,6 +669,14 @@ const char *loader_get_arp_failure(const struct loader *loader)
 bool loader_has_postponed(const struct loader *loader)
 {
     return elements_count(&loader->postponed) > 0;
+}
+
+bool loader_take_direct_load(struct loader *loader)
+{
+    bool has_loaded = loader->has_loaded_direct;
+
+    loader->has_loaded_direct = false;
+    return has_loaded;
 }
 
 bool loader_is_in_doubt(const struct loader *loader)

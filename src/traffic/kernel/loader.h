@@ -71,6 +71,9 @@ MUST_CHECK int loader_keep_alive(struct loader *loader, struct error *error);
  * then. */
 bool loader_has_postponed(const struct loader *loader);
 
+/* True: the rules for direct return were loaded since the last call. See DIRECT_RULES_RESTORING_SET. */
+bool loader_take_direct_load(struct loader *loader);
+
 /* True: another program committed to some table at the same time as this loader, so that it wasn't
  * observed. Only a rebuild makes sure of the table, and clears this. */
 bool loader_is_in_doubt(const struct loader *loader);

@@ -8,7 +8,9 @@
 #include "traffic/kernel/rule_text.h"
 #include "traffic/kernel/sets.h"
 #include "traffic/kernel/slots.h"
+#include "traffic/kernel/too_big.h"
 #include "traffic/kernel/trace.h"
+#include "traffic/kernel/transit.h"
 
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
@@ -142,9 +144,10 @@ static const char apart_hooks[] =
     "    ip6 daddr @visitors_ip6 goto to_visitor_ip6\n"
     "}\n";
 
-/* An address that is offered for BGP may be local. Docker would then translate what this table leaves
- * to the chain screen. A translation that changes nothing prevents that. A whole route also has a
- * broadcast or anycast address, at which anybody would reach the node's services of UDP. */
+/* An address that is offered for BGP is local on a backend, and for a moment after its offer
+ * (export_routes.h). Docker would then translate what this table leaves to the chain screen. A translation
+ * that changes nothing prevents that. In that moment a whole route also has a broadcast or anycast
+ * address, at which anybody would reach the node's services of UDP. */
 static const char shield_hook[] =
     "chain shield_prerouting {\n"
     "    type nat hook prerouting priority -109; policy accept;\n"
@@ -330,7 +333,11 @@ static void write_table(struct buffer *text, const struct bridges *bridges,
     }
     write_family(text, &rule_families[0]);
     write_family(text, &rule_families[1]);
+    if (extras.has_bgp) {
+        too_big_write_rules(text);
+    }
     buffer_append_string(text, shared_chains);
+    transit_write_rules(text);
     doubts_write_rules(text);
     trace_write_rules(text, extras.has_floating);
     if (extras.has_bgp) {

@@ -28,7 +28,7 @@
 struct ruleset_extras {
     bool has_own_targets; /* Those that look into SET_VISITORS, */
     bool has_floating;    /* and into SET_FLOATING. */
-    bool has_bgp;         /* The one that shields offered addresses. */
+    bool has_bgp;         /* The one that shields offered addresses, and those of too_big.h. */
     bool has_mute;        /* Those of mute.h. */
 };
 

@@ -376,29 +376,89 @@ static void read_message(void *data, const struct nlmsghdr *message)
     }
 }
 
+static int dump(struct mnl_socket *socket, uint8_t table_family, const char *name,
+                void (*on_message)(void *data, const struct nlmsghdr *message), void *data,
+                struct error *error)
+{
+    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
+    struct nlmsghdr *request =
+        nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETSETELEM, table_family, NLM_F_DUMP);
+    int code;
+
+    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
+    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_SET, name);
+    code = nfnetlink_request(socket, request, on_message, data, error);
+    if (code != ERROR_NOT_FOUND) {
+        return code;
+    }
+    error_clear(error);
+    return ERROR_NONE;
+}
+
 int sets_read(struct mnl_socket *socket, enum set_id set,
               void (*on_element)(void *data, const struct element *element, uint64_t n_packets),
               void *data, struct error *error)
 {
-    for (int family = 4; family <= 6; family += 2) {
+    int code = ERROR_NONE;
+
+    for (int family = 4; family <= 6 && code == ERROR_NONE; family += 2) {
         struct reader reader = {set, family, on_element, data};
-        alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
-        struct nlmsghdr *request = nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETSETELEM,
-                                                   get_table_family(set), NLM_F_DUMP);
         char name[SET_NAME_SIZE];
-        int code;
 
         format_name(set, family, name);
-        mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
-        mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_SET, name);
-        code = nfnetlink_request(socket, request, read_message, &reader, error);
-        if (code == ERROR_NOT_FOUND) {
-            error_clear(error);
-        } else if (code != ERROR_NONE) {
-            return code;
-        }
+        code = dump(socket, get_table_family(set), name, read_message, &reader, error);
     }
-    return ERROR_NONE;
+    return code;
+}
+
+struct raw_reader {
+    int family;
+    void (*on_element)(void *data, const struct raw_element *element);
+    void *data;
+};
+
+/* Returns the size of the key or the value of ITEM, or 0. */
+static size_t get_bytes(const struct nlattr *item, uint16_t type, const uint8_t **ret_bytes)
+{
+    const struct nlattr *bytes =
+        nfnetlink_find_nested(nfnetlink_find_nested(item, type), NFTA_DATA_VALUE);
+
+    *ret_bytes = bytes == NULL ? NULL : mnl_attr_get_payload(bytes);
+    return bytes == NULL ? 0 : mnl_attr_get_payload_len(bytes);
+}
+
+static void read_raw_message(void *data, const struct nlmsghdr *message)
+{
+    const struct raw_reader *reader = data;
+    const struct nlattr *list = nfnetlink_find(message, NFTA_SET_ELEM_LIST_ELEMENTS);
+    const struct nlattr *item = NULL;
+
+    while ((item = nfnetlink_next(list, item)) != NULL) {
+        const struct nlattr *left = nfnetlink_find_nested(item, NFTA_SET_ELEM_EXPIRATION);
+        struct raw_element element = {.family = reader->family,
+                                      .left_ms =
+                                          left == NULL ? 0 : be64toh(mnl_attr_get_u64(left))};
+
+        element.key_size = get_bytes(item, NFTA_SET_ELEM_KEY, &element.key);
+        element.value_size = get_bytes(item, NFTA_SET_ELEM_DATA, &element.value);
+        reader->on_element(reader->data, &element);
+    }
+}
+
+int sets_read_raw(struct mnl_socket *socket, const char *name,
+                  void (*on_element)(void *data, const struct raw_element *element), void *data,
+                  struct error *error)
+{
+    int code = ERROR_NONE;
+
+    for (int family = 4; family <= 6 && code == ERROR_NONE; family += 2) {
+        struct raw_reader reader = {family, on_element, data};
+        char full_name[SET_NAME_SIZE];
+
+        snprintf(full_name, sizeof full_name, "%s_%s", name, family == 4 ? "ip" : "ip6");
+        code = dump(socket, NFPROTO_INET, full_name, read_raw_message, &reader, error);
+    }
+    return code;
 }
 
 static void collect(void *data, const struct element *element, uint64_t n_packets)

@@ -30,6 +30,21 @@ MUST_CHECK int sets_read(struct mnl_socket *socket, enum set_id set,
                                             uint64_t n_packets),
                          void *data, struct error *error);
 
+/* An element as the kernel has it. */
+struct raw_element {
+    int family;
+    const uint8_t *key;
+    size_t key_size;
+    const uint8_t *value;
+    size_t value_size; /* 0: it has none. */
+    uint64_t left_ms;  /* Until it expires. */
+};
+
+/* As sets_read(), for a set of the table inet that the packets fill. NAME lacks the family. */
+MUST_CHECK int sets_read_raw(struct mnl_socket *socket, const char *name,
+                             void (*on_element)(void *data, const struct raw_element *element),
+                             void *data, struct error *error);
+
 /* Adds the elements of SET to OUT, unsorted. */
 MUST_CHECK int sets_collect(struct mnl_socket *socket, enum set_id set, struct elements *out,
                             struct error *error);

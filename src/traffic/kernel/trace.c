@@ -69,6 +69,7 @@ static const char chains[] =
     "chain trace_exit {\n"
     "    type filter hook postrouting priority 1000; policy accept;\n"
     "    ct status & (assured | dnat) == dnat goto trace_leaving\n"
+    "    ct state invalid,untracked jump transit_exit\n"
     "}\n"
 
     "chain trace_input {\n"

@@ -4,6 +4,7 @@
 #include "traffic/kernel/direct.h"
 #include "traffic/kernel/nat.h"
 #include "traffic/sync/formers.h"
+#include "traffic/sync/mtu_relay.h"
 #include "traffic/sync/round.h"
 
 #include <assert.h>
@@ -36,6 +37,8 @@ struct conn_sync {
     struct queue retired; /* Versions that the round may still have. */
     bool has_new_services;
     bool must_read;
+    bool is_restoring; /* The rules wait for a round that lacks no connection. */
+    bool must_restore; /* No round has begun since they were loaded. */
     struct buffer received;
     struct formers formers;
     struct queue questions;
@@ -44,6 +47,8 @@ struct conn_sync {
     int64_t newest_revision;
     int64_t last_revision; /* Of the records when the last reading began. */
     unsigned n_failures;   /* In a row. */
+    struct mnl_socket *relay_socket;
+    bool has_relay_failed;
 
     /* While a round runs, its thread owns these. */
     bool is_running;
@@ -156,6 +161,18 @@ static int on_loaded(void *data, const struct ip *address, struct shared_service
     return ERROR_NONE;
 }
 
+static void on_direct_rules(void *data)
+{
+    struct conn_sync *conn_sync = data;
+
+    if (conn_sync->vips != NULL) {
+        conn_sync->is_restoring = true;
+        conn_sync->must_restore = true;
+        formers_doubt(&conn_sync->formers);
+        advance(conn_sync);
+    }
+}
+
 /* -- In the thread --------------------------------------------------------- */
 
 static void write_answer(const struct conn_sync *conn_sync, struct conn_sync_question *question)
@@ -200,7 +217,21 @@ static void run(uv_work_t *work)
 
 /* -- On the loop ----------------------------------------------------------- */
 
-static void finish_questions(const struct conn_sync *conn_sync, struct queue *questions)
+static void write_too_big(struct conn_sync *conn_sync, struct json_writer *w)
+{
+    struct error error = ERROR_INIT;
+    bool has_failed;
+
+    json_write_key(w, "too_big");
+    has_failed = mtu_relay_write(&conn_sync->relay_socket, w, &error) != ERROR_NONE;
+    if (has_failed && !conn_sync->has_relay_failed) {
+        log_event(LOG_LEVEL_WARNING, "sharing", "Can't tell other members the errors about the MTU",
+                  LOG_TEXT("error", error.message));
+    }
+    conn_sync->has_relay_failed = has_failed;
+}
+
+static void finish_questions(struct conn_sync *conn_sync, struct queue *questions)
 {
     while (!queue_empty(questions)) {
         const struct conn_sync_question *question =
@@ -214,6 +245,9 @@ static void finish_questions(const struct conn_sync *conn_sync, struct queue *qu
             shared_ports_are_needed(host_path_get_ports(conn_sync->vips->host_path))) {
             json_write_key(question->writer, "ports");
             shared_ports_write(host_path_get_ports(conn_sync->vips->host_path), question->writer);
+        }
+        if (conn_sync->vips != NULL && mtu_relay_is_needed(conn_sync->vips)) {
+            write_too_big(conn_sync, question->writer);
         }
         question->done(question->data);
     }
@@ -270,6 +304,7 @@ static void take_results(struct conn_sync *conn_sync)
     struct round *round = &conn_sync->round;
     uint64_t pause_ms = MIN(MAX(PAUSE_FACTOR * round->search_us / 1000, PAUSE_MS), PAUSE_MAX_MS);
 
+    conn_sync->is_restoring |= round->ends_restoring && conn_sync->error.code != ERROR_NONE;
     log_failure(conn_sync);
     report_room(conn_sync);
     if (round->has_audited) {
@@ -316,6 +351,7 @@ static void on_closed(uv_handle_t *handle)
     }
     hash_table_close(&conn_sync->versions);
     forget_all(conn_sync);
+    nfnetlink_close(conn_sync->relay_socket);
     forwarding_unobserve(conn_sync->forwarding);
     free(conn_sync);
 }
@@ -388,8 +424,8 @@ static void advance(struct conn_sync *conn_sync)
         rest(conn_sync);
         return;
     }
-    if (!conn_sync->must_read && conn_sync_count_waiting(conn_sync) == 0 &&
-        queue_empty(&conn_sync->questions)) {
+    if (!conn_sync->must_read && !conn_sync->must_restore &&
+        conn_sync_count_waiting(conn_sync) == 0 && queue_empty(&conn_sync->questions)) {
         return;
     }
     round->reads =
@@ -404,6 +440,10 @@ static void advance(struct conn_sync *conn_sync)
                          round->n_services == conn_sync->vips->n_direct;
     conn_sync->round_horizon = conn_sync->horizon;
     conn_sync->is_current = !conn_sync->vips->lacks_flows;
+    round->restores = conn_sync->is_restoring;
+    round->ends_restoring = conn_sync->is_restoring && conn_sync->is_current;
+    conn_sync->is_restoring &= !round->ends_restoring;
+    conn_sync->must_restore = false;
     conn_sync->n_taken = conn_sync_count_waiting(conn_sync);
     formers_take_due(&conn_sync->formers, conn_sync->vips->link, note_clock_s(), &round->formers);
     round->received = conn_sync->received;
@@ -418,7 +458,7 @@ int conn_sync_open(uv_loop_t *loop, struct vips *vips, struct conn_sync **ret_co
                    struct error *error)
 {
     struct conn_sync *conn_sync = calloc(1, sizeof *conn_sync);
-    const struct forwarding_observer observer = {conn_sync, on_loading, on_loaded};
+    const struct forwarding_observer observer = {conn_sync, on_loading, on_loaded, on_direct_rules};
 
     if (conn_sync == NULL) {
         return error_no_memory(error);

@@ -7,7 +7,7 @@
 /* Its connections reach the sync table well within this time. */
 #define UNUSED_S 60
 
-/* That also repairs a lost table, and follows a new interface. */
+/* That also follows a new interface. */
 #define RENEW_S 60
 
 struct former {
@@ -199,6 +199,16 @@ static void add_elements(const struct former *former, const struct link *link, s
         element.slot = (uint32_t)interface->index;
         elements_add(out, &element);
     }
+}
+
+void formers_doubt(struct formers *formers)
+{
+    struct former *former = NULL;
+
+    while ((former = next_former(formers, former)) != NULL) {
+        former->is_new = true;
+    }
+    formers->n_new = formers->table.n_entries;
 }
 
 void formers_take_due(struct formers *formers, const struct link *link, int64_t now_s,

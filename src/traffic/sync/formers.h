@@ -16,7 +16,7 @@
 
 /* A zeroed one is empty. */
 struct formers {
-    size_t n_new; /* Read-only: received ones that formers_take_due() hasn't returned. */
+    size_t n_new; /* Read-only: received or doubted ones that formers_take_due() hasn't returned. */
     struct hash_table table;
 };
 
@@ -35,6 +35,9 @@ void formers_write(const struct formers *formers, struct json_writer *w);
 /* Takes such an array, or NULL. ERROR_INVALID, ERROR_NO_MEMORY. */
 MUST_CHECK int formers_read(struct formers *formers, const json_t *list, int64_t now_s,
                             struct error *error);
+
+/* The kernel may have lost them. All are due. */
+void formers_doubt(struct formers *formers);
 
 /* Appends the elements that the kernel should get, or get again because they expire. */
 void formers_take_due(struct formers *formers, const struct link *link, int64_t now_s,

@@ -1,5 +1,6 @@
 #include "traffic/sync/maps.h"
 
+#include "traffic/kernel/direct_rules.h"
 #include "traffic/kernel/ruleset.h"
 
 #include <endian.h>
@@ -219,6 +220,24 @@ static void put_mark(struct buffer *batch, unsigned type)
     if (room != NULL) {
         batch->size += nfnetlink_begin(room, NFNL_SUBSYS_NONE, type, NFPROTO_UNSPEC, 0)->nlmsg_len;
     }
+}
+
+int maps_end_restoring(const struct maps *maps, struct error *error)
+{
+    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
+    struct nlmsghdr *message =
+        nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_DELSETELEM, NFPROTO_NETDEV, 0);
+    struct buffer batch = {0};
+    int rv;
+
+    mnl_attr_put_strz(message, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
+    mnl_attr_put_strz(message, NFTA_SET_ELEM_LIST_SET, DIRECT_RULES_RESTORING_SET);
+    put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
+    buffer_append(&batch, message, message->nlmsg_len);
+    put_mark(&batch, NFNL_MSG_BATCH_END);
+    rv = loader_send(maps->loader, maps->socket, &batch, error);
+    buffer_close(&batch);
+    return rv;
 }
 
 /* A deletion without elements would empty the map, so that message is left out. */

@@ -23,6 +23,9 @@ struct maps {
 /* Gets a number that differs for each table that has had the maps. */
 MUST_CHECK int maps_identify(const struct maps *maps, uint64_t *ret_table, struct error *error);
 
+/* Tells the rules that the maps have all connections (DIRECT_RULES_RESTORING_SET). */
+MUST_CHECK int maps_end_restoring(const struct maps *maps, struct error *error);
+
 struct map_reading {
     size_t
         n_strays; /* Elements of MAP_FLOWS that a single stray packet has made. They are left out. */

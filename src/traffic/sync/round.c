@@ -291,6 +291,15 @@ static int audit(struct round *round, struct buffer *found, struct error *error)
     return rv;
 }
 
+/* A table that has replaced the restored one meanwhile gets a run of its own. */
+static int end_restoring(const struct round *round, struct error *error)
+{
+    uint64_t table;
+    int rv = maps_identify(&round->maps, &table, error);
+
+    return rv != ERROR_NONE || table != round->table ? rv : maps_end_restoring(&round->maps, error);
+}
+
 int round_run(struct round *round, struct error *error)
 {
     struct lists lists = {0};
@@ -308,9 +317,14 @@ int round_run(struct round *round, struct error *error)
     elements_close(&round->formers);
     if (rv == ERROR_NONE && round->reads) {
         rv = read_news(round, &lists, error);
+    } else if (rv == ERROR_NONE && round->restores) {
+        rv = adopt(round, &lists.found, error);
     }
     if (rv == ERROR_NONE && round->table != 0) {
         rv = write_changes(round, &lists, error);
+    }
+    if (rv == ERROR_NONE && round->ends_restoring) {
+        rv = end_restoring(round, error);
     }
     if (rv == ERROR_NONE && round->reads &&
         (round->has_new_services || round->audited != round->sync_table.last ||

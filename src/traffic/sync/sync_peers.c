@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/traffic_rpc.h"
+#include "traffic/sync/mtu_relay.h"
 #include "traffic/sync/note.h"
 
 #include <inttypes.h>
@@ -18,7 +19,7 @@
 /* For a member that has been silent for SILENT_US, such as one without lbtrafficd. */
 #define ASK_SILENT_US (1000 * 1000)
 
-/* For a node without direct services, which needs only the open ports. */
+/* For a node that needs only the open ports. */
 #define ASK_PORTS_US (2000 * 1000)
 
 /* Then a drain no longer waits for its connections. */
@@ -50,6 +51,7 @@ struct sync_peer {
     int64_t newest_revision;   /* That of its last page, even if more follow. */
     uint64_t failing_since_us; /* 0: the last question was answered. */
     bool has_logged;
+    bool has_relay_failed;
 
     /* Since the last doubt. */
     bool is_done;    /* It has told all, or is given up. */
@@ -91,6 +93,18 @@ static bool take_page(struct sync_peer *peer, const json_t *metadata)
     return true;
 }
 
+static void take_too_big(struct sync_peer *peer, const json_t *told)
+{
+    struct error error = ERROR_INIT;
+    bool has_failed = mtu_relay_read(peer->peers->vips, told, &error) != ERROR_NONE;
+
+    if (has_failed && !peer->has_relay_failed) {
+        log_event(LOG_LEVEL_WARNING, "sharing", "Can't pass on a member's errors about the MTU",
+                  LOG_INTEGER("member_id", peer->id), LOG_TEXT("error", error.message));
+    }
+    peer->has_relay_failed = has_failed;
+}
+
 static void on_page(void *data, const json_t *metadata)
 {
     struct sync_peer *peer = data;
@@ -100,8 +114,10 @@ static void on_page(void *data, const json_t *metadata)
     peers->n_asked--;
     shared_ports_read(host_path_get_ports(peers->vips->host_path),
                       json_object_get(metadata, "ports"));
+    take_too_big(peer, json_object_get(metadata, "too_big"));
     if (!conn_sync_is_active(peers->conn_sync)) {
-        peer->due_us = clock_monotonic_us() + ASK_PORTS_US;
+        peer->due_us =
+            clock_monotonic_us() + (mtu_relay_is_needed(peers->vips) ? ASK_US : ASK_PORTS_US);
         return;
     }
     if (!take_page(peer, metadata)) {
@@ -295,7 +311,8 @@ void sync_peers_advance(struct sync_peers *peers)
             vips_note_flows(vips);
         }
     }
-    if (!has_direct && !shared_ports_are_needed(host_path_get_ports(vips->host_path))) {
+    if (!has_direct && !mtu_relay_is_needed(vips) &&
+        !shared_ports_are_needed(host_path_get_ports(vips->host_path))) {
         uv_timer_stop(&peers->timer);
         peers->list_due_us = 0;
         peers->has_list = false;

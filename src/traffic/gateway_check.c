@@ -1,0 +1,211 @@
+#include "traffic/gateway_check.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/xalloc.h"
+#include "traffic/kernel/nfnetlink.h"
+#include "traffic/kernel/transit.h"
+#include "traffic/net/route_lookup.h"
+#include "traffic/net/sysctl.h"
+
+#include <stdio.h>
+
+#define PAUSE_MS 1000
+
+enum drop_cause { DROP_FORWARDING, DROP_OWN_ADDRESS, DROP_FILTER, DROP_OTHER };
+
+/* A cause explains only the answers that were lost after it was seen. A backend repeats its SYN-ACK, so
+ * a fault that lasts has such ones. One that was just on its way, or whose cause is mended, has none. */
+struct dropped {
+    struct ip address;
+    enum drop_cause cause;
+    uint64_t since_us;
+};
+
+struct reading {
+    const struct gateway_check *check;
+    struct route_lookup *routes; /* NULL: no answer has needed it yet. */
+    uint64_t now_us;
+    struct buffer losses;
+    struct error error;
+};
+
+static const struct dropped *find_loss(const struct buffer *losses, const struct ip *address)
+{
+    const struct dropped *all = (const void *)losses->data;
+
+    for (size_t i = 0; i < losses->size / sizeof *all; i++) {
+        if (ip_compare(&all[i].address, address) == 0) {
+            return &all[i];
+        }
+    }
+    return NULL;
+}
+
+/* Anybody can send a SYN-ACK from the listen address to another interface. */
+static bool leads_to_targets(const struct service *service, uint32_t index)
+{
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t j = 0; j < service->ports[i].n_targets; j++) {
+            if (service->ports[i].targets[j].interface == index) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* The kernel takes the higher one of these two. */
+static long read_setting(const char *interface, const char *name)
+{
+    long for_all = sysctl_read("ipv4/conf/all/%s", name);
+    long own = sysctl_read("ipv4/conf/%s/%s", interface, name);
+
+    return for_all > own ? for_all : own;
+}
+
+static enum drop_cause find_cause(struct route_lookup *routes, const struct ip *address,
+                                  const struct interface *interface)
+{
+    struct hop back;
+
+    if (address->family == 6) {
+        return sysctl_read("ipv6/conf/all/forwarding") == 0 ? DROP_FORWARDING : DROP_OTHER;
+    }
+    if (sysctl_read("ipv4/conf/%s/forwarding", interface->name) == 0) {
+        return DROP_FORWARDING;
+    }
+    back = route_lookup_find(routes, address);
+    if (back.kind == HOP_LOCAL && read_setting(interface->name, "accept_local") <= 0) {
+        return DROP_OWN_ADDRESS;
+    }
+    return read_setting(interface->name, "rp_filter") == 1 &&
+                   back.interface.index != (uint32_t)interface->index
+               ? DROP_FILTER
+               : DROP_OTHER;
+}
+
+static void report(struct vip *vip, enum drop_cause cause, const char *interface)
+{
+    static const struct {
+        const char *reason;
+        const char *setting;
+    } texts[] = {
+        [DROP_FORWARDING] = {"it doesn't forward them", "forwarding=1"},
+        [DROP_OWN_ADDRESS] = {"it has the listen address itself", "accept_local=1"},
+        [DROP_FILTER] = {"its rp_filter is strict", "rp_filter=2"},
+        [DROP_OTHER] = {"its firewall or its routes don't pass them", NULL},
+    };
+    bool is_ipv4 = vip->address.family == 4;
+    char text[FINDING_TEXT_MAX];
+    char remedy[FINDING_TEXT_MAX];
+
+    snprintf(text, sizeof text,
+             "The node is the gateway of backends with direct return, and drops their answers on "
+             "%s: %s",
+             interface, texts[cause].reason);
+    if (texts[cause].setting != NULL) {
+        snprintf(remedy, sizeof remedy, "Run \"sysctl -w net/%s/conf/%s/%s\" on the node",
+                 is_ipv4 ? "ipv4" : "ipv6", is_ipv4 ? interface : "all", texts[cause].setting);
+    } else {
+        snprintf(remedy, sizeof remedy, "%s",
+                 "Let the node's firewall forward packets from the listen address, also those that "
+                 "connection tracking calls invalid, and give the node a route to the clients");
+    }
+    findings_set(&vip->vips->findings, &vip->findings, FINDING_GATEWAY, FINDING_UNSERVED, text,
+                 remedy);
+}
+
+static void take_answer(void *data, const struct lost_answer *lost)
+{
+    struct reading *reading = data;
+    struct vips *vips = reading->check->vips;
+    struct vip *vip = vips_find(vips, &lost->address);
+    const struct interface *interface = link_get_interface(vips->link, (int)lost->interface);
+    const struct dropped *before = find_loss(&reading->check->losses, &lost->address);
+    struct dropped loss = {.address = lost->address, .since_us = reading->now_us};
+
+    if (vip == NULL || !vip->is_direct || vip->health == NULL || interface == NULL ||
+        !leads_to_targets(vip->health->service, lost->interface)) {
+        return;
+    }
+    if (reading->routes == NULL &&
+        route_lookup_open(&reading->routes, &reading->error) != ERROR_NONE) {
+        return;
+    }
+    loss.cause = find_cause(reading->routes, &lost->address, interface);
+    if (before != NULL && before->cause == loss.cause) {
+        loss.since_us = before->since_us;
+    }
+    buffer_append(&reading->losses, &loss, sizeof loss);
+    /* The margin is for the kernel's coarse clock. */
+    if (reading->now_us - loss.since_us > (lost->age_ms + UINT64_C(50)) * 1000) {
+        report(vip, loss.cause, interface->name);
+    } else {
+        findings_clear(&vips->findings, &vip->findings, FINDING_GATEWAY);
+    }
+}
+
+static void end_findings(const struct gateway_check *check, const struct buffer *staying)
+{
+    const struct dropped *all = (const void *)check->losses.data;
+
+    for (size_t i = 0; i < check->losses.size / sizeof *all; i++) {
+        struct vip *vip = vips_find(check->vips, &all[i].address);
+
+        if (vip != NULL && find_loss(staying, &all[i].address) == NULL) {
+            findings_clear(&check->vips->findings, &vip->findings, FINDING_GATEWAY);
+        }
+    }
+}
+
+static int read_losses(struct gateway_check *check, struct reading *reading)
+{
+    int rv = check->socket != NULL ? ERROR_NONE : nfnetlink_open(&check->socket, &reading->error);
+
+    rv = rv != ERROR_NONE ? rv : transit_read(check->socket, take_answer, reading, &reading->error);
+    if (rv != ERROR_NONE) {
+        nfnetlink_close(check->socket); /* It may have the rest of a dump. */
+        check->socket = NULL;
+    }
+    route_lookup_close(reading->routes);
+    return (int)reading->error.code;
+}
+
+/* A leader of release 0.3.0 would refuse a lease with this topic. */
+static void on_timer(uv_timer_t *timer)
+{
+    struct gateway_check *check = timer->data;
+    struct reading reading = {.check = check, .now_us = clock_monotonic_us()};
+    bool has_failed = check->vips->n_direct > 0 && check->vips->reports_causes &&
+                      read_losses(check, &reading) != ERROR_NONE;
+
+    if (has_failed && !check->has_failed) {
+        log_event(LOG_LEVEL_WARNING, "traffic",
+                  "Can't find out whether the host passes direct answers",
+                  LOG_TEXT("error", reading.error.message));
+    }
+    check->has_failed = has_failed;
+    xalloc_check_buffer(&reading.losses);
+    end_findings(check, &reading.losses);
+    buffer_close(&check->losses);
+    check->losses = reading.losses;
+}
+
+void gateway_check_start(struct gateway_check *check, uv_loop_t *loop, struct vips *vips)
+{
+    *check = (struct gateway_check){.vips = vips};
+    uv_timer_init(loop, &check->timer);
+    check->timer.data = check;
+    uv_timer_start(&check->timer, on_timer, PAUSE_MS, PAUSE_MS);
+}
+
+void gateway_check_stop(struct gateway_check *check)
+{
+    if (check->vips != NULL) {
+        check->vips = NULL;
+        uv_close((uv_handle_t *)&check->timer, NULL);
+        nfnetlink_close(check->socket);
+        buffer_close(&check->losses);
+    }
+}
