@@ -4,6 +4,7 @@
 #include "entity/cluster_member.mapper.h"
 #include "entity/cluster_token.mapper.h"
 #include "records/served.h"
+#include "records/whole_routes.h"
 #include "rules/cluster_member.h"
 
 #include <stdlib.h>
@@ -116,6 +117,9 @@ int member_records_create(struct store_tx *tx, struct cluster_member *member, st
     record.n_groups = 1;
     record.failure_domain = CLUSTER_FAILURE_DOMAIN_DEFAULT;
     rv = served_check_member(tx, &record, error);
+    if (rv == ERROR_NONE) {
+        rv = whole_routes_check_member(tx, &record, error);
+    }
     if (rv == ERROR_NONE) {
         rv = store_tx_unwatched(tx, &record.revision, error);
     }

@@ -6,6 +6,7 @@
 #include "records/member_records.h"
 #include "records/member_swap.h"
 #include "records/served.h"
+#include "records/whole_routes.h"
 #include "records/server.h"
 #include "rules/cluster_member.h"
 #include "rules/record_size.h"
@@ -230,6 +231,7 @@ int store_member_update(struct store_request *request, struct store_tx *tx, stru
     }
     if (rv == ERROR_NONE && strcmp(current->address, changed.address) != 0) {
         rv = served_check_member(tx, &changed, error);
+        rv = rv != ERROR_NONE ? rv : whole_routes_check_member(tx, &changed, error);
     }
     if (rv == ERROR_NONE) {
         rv = member_swap_make_way(tx, members, n_members, current, change, error);

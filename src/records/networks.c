@@ -9,6 +9,7 @@
 #include "records/owners.h"
 #include "records/served.h"
 #include "records/uplink.h"
+#include "records/whole_routes.h"
 #include "rules/config_key.h"
 #include "rules/network.h"
 #include "rules/network_state.h"
@@ -444,6 +445,9 @@ int store_network_create(struct store_request *request, struct store_tx *tx, str
     network.project_id = projects.effective.id;
     network.project_name = projects.effective.name;
     rv = prepare(r, tx, &projects, &network, error);
+    if (rv == ERROR_NONE) {
+        rv = whole_routes_check_network(tx, NULL, &network, error);
+    }
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -517,6 +521,9 @@ static int prepare_change(struct store_network_request *r, struct store_tx *tx,
     }
     if (rv == ERROR_NONE && network_is_served(network) && !network_is_served(current)) {
         rv = store_blame(served_check_network(tx, network, error), "config.traffic.serve", error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = whole_routes_check_network(tx, current, network, error);
     }
     if (rv != ERROR_NONE) {
         return rv;

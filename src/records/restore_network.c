@@ -8,6 +8,7 @@
 #include "records/owners.h"
 #include "records/served.h"
 #include "records/uplink.h"
+#include "records/whole_routes.h"
 #include "rules/config_key.h"
 #include "rules/network.h"
 #include "rules/project.h"
@@ -223,6 +224,9 @@ static int put(struct restore *restore, struct warnings *warnings, struct error 
 
     if (rv == ERROR_NONE) {
         rv = find_uplink(restore, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = whole_routes_check_network(tx, restore->current, network, error);
     }
     if (rv == ERROR_NONE && warnings != NULL) {
         rv = warn(restore, warnings, error);

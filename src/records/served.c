@@ -164,35 +164,47 @@ int served_list_addresses(struct store_tx *tx, struct buffer *ips, struct error 
     return rv;
 }
 
-/* Writes the host of a member's ENDPOINT in canonical form. False: the host is a name. */
-static bool host_of(const char *endpoint, char ret_address[IP_TEXT_SIZE])
+bool served_parse_host(const char *endpoint, struct ip *ret_ip)
 {
     char host[ADDRESS_HOST_SIZE];
     char port[ADDRESS_PORT_SIZE];
-    struct ip ip;
 
-    if (!address_split(endpoint, host, port) || !ip_parse(host, &ip)) {
-        return false;
-    }
-    ip_format(&ip, ret_address);
-    return true;
+    return address_split(endpoint, host, port) && ip_parse(host, ret_ip);
 }
 
-static int check_members(struct store_tx *tx, const char *address, struct error *error)
+int served_find_member(struct store_tx *tx, const struct ip_subnet *subnet, const char **ret_name,
+                       struct error *error)
 {
     struct db_rows rows;
     int rv = db_query(tx->db, &select_members, NULL, tx->arena, &rows, error);
 
-    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
+    *ret_name = NULL;
+    for (size_t i = 0; rv == ERROR_NONE && *ret_name == NULL && i < rows.n_rows; i++) {
         const struct db_value *row = &rows.values[i * rows.n_columns];
-        char host[IP_TEXT_SIZE];
+        struct ip ip;
 
-        if (host_of(row[1].bytes.data, host) && strcmp(host, address) == 0) {
-            rv = error_set(error, ERROR_CONFLICT, "Address \"%s\" belongs to cluster member %s",
-                           address, TEXT_QUOTED(row[0].bytes.data));
+        if (served_parse_host(row[1].bytes.data, &ip) && ip_subnet_contains(subnet, &ip)) {
+            *ret_name = row[0].bytes.data;
         }
     }
     return rv;
+}
+
+static int check_members(struct store_tx *tx, const char *address, struct error *error)
+{
+    const char *name = NULL;
+    struct ip_subnet host;
+    int rv = ERROR_NONE;
+
+    /* Only SQL can store a listen address that is none. */
+    if (ip_parse(address, &host.address)) {
+        host.prefix = host.address.family == 4 ? 32 : 128;
+        rv = served_find_member(tx, &host, &name, error);
+    }
+    return name == NULL
+               ? rv
+               : error_set(error, ERROR_CONFLICT, "Address \"%s\" belongs to cluster member %s",
+                           address, TEXT_QUOTED(name));
 }
 
 int served_check_address(struct store_tx *tx, const char *address, struct error *error)
@@ -218,12 +230,14 @@ int served_check_member(struct store_tx *tx, const struct cluster_member *member
                         struct error *error)
 {
     char host[IP_TEXT_SIZE];
+    struct ip ip;
     int rv;
 
     /* Members also change under older schemas, which have other tables and nothing served. */
-    if (tx->schema < SCHEMA_WITH_CHANGES || !host_of(member->address, host)) {
+    if (tx->schema < SCHEMA_WITH_CHANGES || !served_parse_host(member->address, &ip)) {
         return ERROR_NONE;
     }
+    ip_format(&ip, host);
     rv = check_records(tx, host, error);
     if (rv == ERROR_CONFLICT) {
         error_prefix(error, "Member %s needs another address: ", TEXT_QUOTED(member->name));

@@ -8,6 +8,7 @@
 #include "base/buffer.h"
 #include "entity/cluster_member.h"
 #include "entity/network.h"
+#include "rules/ip.h"
 #include "store/store.h"
 
 /* Checks that ADDRESS, which is canonical, is no member's, and that no served network
@@ -25,6 +26,14 @@ MUST_CHECK int served_check_rights(struct store_tx *tx, const char *address, str
 /* Appends a struct ip to IPS for each served record, in no order; none if the database is older than
  * the table. IPS records a lack of memory. Errors of db/tx.h. */
 MUST_CHECK int served_list_addresses(struct store_tx *tx, struct buffer *ips, struct error *error);
+
+/* Reads the host of a member's ENDPOINT. False: it is a name. */
+bool served_parse_host(const char *endpoint, struct ip *ret_ip);
+
+/* *RET_NAME gets the name of a member whose address is in SUBNET, in tx->arena, or NULL. Errors of
+ * db/tx.h. */
+MUST_CHECK int served_find_member(struct store_tx *tx, const struct ip_subnet *subnet,
+                                  const char **ret_name, struct error *error);
 
 /* Checks that no served record listens on the address of MEMBER. ERROR_CONFLICT. */
 MUST_CHECK int served_check_member(struct store_tx *tx, const struct cluster_member *member,

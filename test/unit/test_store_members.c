@@ -577,11 +577,13 @@ static void a_member_changes_its_own_record(void **state)
     store_fixture_close(f, 1000);
 }
 
-static void create_lan(struct store_fixture *f)
+static void create_lan(struct store_fixture *f, const char *announce)
 {
-    struct string_pair routes[] = {{"ipv4.routes", "192.0.2.0/24"}, {"ipv6.routes", "fd00::/64"}};
+    struct string_pair config[] = {{"ipv4.routes", "192.0.2.0/24"},
+                                   {"ipv6.routes", "fd00::/64"},
+                                   {"traffic.announce", announce}};
     const struct network_body body = {
-        .name = "lan", .type = "lan", .config = {.pairs = routes, .n_pairs = 2}};
+        .name = "lan", .type = "lan", .config = {.pairs = config, .n_pairs = 3}};
     struct store_network_request request = {.project = "default", .body = &body};
 
     assert_int_equal(perform_request(f, &request.base, store_network_create), ERROR_NONE);
@@ -604,6 +606,25 @@ static enum error_code create_forward(struct store_fixture *f, const char *addre
     return code;
 }
 
+static void a_member_stays_out_of_whole_routes(void **state)
+{
+    struct store_fixture *f = *state;
+    struct cluster_member member = make_member("n3", "[fd00::a]:8443", '3');
+    struct store_member_change change = {.address = "192.0.2.7:8443"};
+    struct call call = {.request = {.id = 2, .change = &change}};
+    struct cluster_token token;
+
+    store_fixture_open(f);
+    create_lan(f, "bgp-routes");
+    enable(f);
+    add_member(f, "n2", "198.51.100.2:8443", '2');
+    assert_refused(f, &call, store_member_update, ERROR_CONFLICT, "in the route 192.0.2.0/24");
+    create_token(f, "n3", 'c');
+    call = join_call(&token, &member, 'c');
+    assert_refused(f, &call, store_member_join, ERROR_CONFLICT, "in the route fd00::/64");
+    store_fixture_close(f, 1000);
+}
+
 static void a_members_address_is_no_listen_address(void **state)
 {
     struct store_fixture *f = *state;
@@ -613,7 +634,7 @@ static void a_members_address_is_no_listen_address(void **state)
     struct cluster_token token;
 
     store_fixture_open(f);
-    create_lan(f);
+    create_lan(f, "arp");
     assert_int_equal(create_forward(f, "192.0.2.0"), ERROR_NONE);
     assert_int_equal(create_forward(f, "fd00::a"), ERROR_NONE);
     assert_refused(f, &call, store_member_enable, ERROR_CONFLICT, "a listen address of network");
@@ -756,6 +777,7 @@ int main(void)
         TEST(one_field_alone_is_a_change),
         TEST(a_member_changes_its_own_record),
         TEST(a_members_address_is_no_listen_address),
+        TEST(a_member_stays_out_of_whole_routes),
         TEST(members_exchange_addresses_only_in_a_full_cycle),
         TEST(config_is_merged_or_replaced),
         TEST(somebody_must_be_left_to_vote),
