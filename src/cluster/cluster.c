@@ -45,6 +45,11 @@ void cluster_get_link_metrics(struct cluster *c, struct tunnel_metrics *ret_metr
     tunnel_get_metrics(c->options.tunnel, ret_metrics);
 }
 
+void cluster_recall(struct cluster *c, const char *address, struct address_list *ret_addresses)
+{
+    tunnel_recall(c->options.tunnel, address, ret_addresses);
+}
+
 uint64_t cluster_own_id(const struct cluster *c)
 {
     return c->options.own_id;

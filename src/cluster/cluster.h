@@ -89,6 +89,10 @@ struct peers *cluster_peers(struct cluster *cluster);
 struct peers *cluster_remote_peers(struct cluster *cluster);
 void cluster_get_link_metrics(struct cluster *cluster, struct tunnel_metrics *ret_metrics);
 
+/* See tunnel_recall(). */
+void cluster_recall(struct cluster *cluster, const char *address,
+                    struct address_list *ret_addresses);
+
 /* Returns a reference, to be freed with directory_free(). The directory of a standalone node has
  * no members. */
 const struct directory *cluster_directory(struct cluster *cluster);

@@ -115,6 +115,13 @@ enum offer_rank {
     OFFER_PREFERRED, /* On lbstate0. */
 };
 
+/* Over which family a node has BGP sessions, compared with that of a route. */
+enum offer_sessions {
+    SESSIONS_OWN,    /* Over the same, or the node doesn't say. */
+    SESSIONS_OTHER,  /* Only over the other one. Such a session may carry both families. */
+    SESSIONS_PROVEN, /* The same, and a self-test has got through the router meanwhile. */
+};
+
 /* A route of a network with traffic.announce=bgp. */
 struct lease_offer_route {
     const char *route; //db: max=64
@@ -123,7 +130,8 @@ struct lease_offer_route {
     const char *remedy; //db: max=400
     /* It is offered as a whole, with RANK. */
     bool is_whole;
-    enum offer_rank rank; //db: values=none,standby,preferred
+    enum offer_rank rank;         //db: values=none,standby,preferred
+    enum offer_sessions sessions; //db: values=own,other,proven
 };
 
 struct lease_offer {

@@ -3,6 +3,7 @@
 #include "rules/check.h"
 #include "rules/config_key.h"
 #include "rules/failover.h"
+#include "rules/mode.h"
 
 #include <string.h>
 
@@ -38,6 +39,7 @@ static bool is_long_failover(const char *value)
 
 static const struct addition additions[] = {
     {FAILOVER_KEY, .is_new_value = is_long_failover, .misleads = always},
+    {.name = WITHDRAW_KEY},
     {.name = "healthcheck.role"},
     {.name = "healthcheck.second_try"},
     {0},

@@ -23,6 +23,7 @@ static const struct config_rule rules[] = {
     {.key = MODE_KEY, .words = MODE_WORDS},
     {.key = SOURCE_PRESERVE_KEY, .check = config_check_bool},
     {.key = SOURCE_KEY, .words = SOURCE_WORDS},
+    {.key = WITHDRAW_KEY, .check = config_check_bool},
     /* frontend_check_config() checks these. */
     {.key = ALLOW_KEY},
     {.key = TIES_PREFER_KEY},

@@ -15,6 +15,7 @@ static void on_identity(void *data, const json_t *metadata)
     if (member_id == 0) {
         copy->due_us = 0;
     } else if (copy->vips->member_id == 0) {
+        lifelines_read_members(copy->vips->lifelines, metadata);
         vips_set_member(copy->vips, member_id);
     }
 }

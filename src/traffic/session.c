@@ -90,6 +90,7 @@ static void on_lease_done(void *data, const json_t *metadata)
     if (member_id == 0) {
         return;
     }
+    lifelines_read_members(session->vips->lifelines, metadata);
     vips_set_evacuated(session->vips, json_is_true(json_object_get(metadata, "evacuated")));
     vips_set_level(session->vips, json_integer_value(json_object_get(metadata, "level")));
     take_verdicts(session->vips->link, json_object_get(metadata, "links"));

@@ -634,6 +634,18 @@ int tunnel_resolve(struct tunnel *tunnel, const char *address,
     return ERROR_NONE;
 }
 
+void tunnel_recall(struct tunnel *tunnel, const char *address, struct address_list *ret_addresses)
+{
+    struct resolution resolution = {0};
+
+    if (address_has_name(address)) {
+        resolver_get(tunnel->resolver, address, 0, 0, &resolution);
+    } else {
+        address_list_add(&resolution.addresses, address);
+    }
+    *ret_addresses = resolution.addresses;
+}
+
 void tunnel_get_status(struct tunnel *tunnel, uint64_t member_id, struct tunnel_status *ret_status)
 {
     *ret_status = (struct tunnel_status){0};

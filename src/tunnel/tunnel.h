@@ -166,6 +166,10 @@ MUST_CHECK int tunnel_resolve(struct tunnel *tunnel, const char *address,
                               const struct tunnel_patience *patience,
                               struct address_list *ret_addresses, struct error *error);
 
+/* As tunnel_resolve() for the address of a member, with what is known now; that may be none. Doesn't
+ * block. */
+void tunnel_recall(struct tunnel *tunnel, const char *address, struct address_list *ret_addresses);
+
 /* The engine's connect function. ARG is the tunnel. Doesn't block. Returns 0 or an errno value. */
 int tunnel_raft_connect(void *arg, const char *raft_address, int *ret_fd);
 

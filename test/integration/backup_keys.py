@@ -80,7 +80,7 @@ BRIDGE = ROUTES | address_keys("10.20.{n}", "fd20:{n}") | keys(
     ("ipv6.ovn.ranges", ("fd20:{n}::100-fd20:{n}::200",)), ("raw.dnsmasq", TEXT))
 
 SOURCE = keys(("traffic.source", ("listen", "node", "client")))
-SERVED = SOURCE | keys(("traffic.failover_ms", ("100", "800")),
+SERVED = SOURCE | keys(("traffic.failover_ms", ("100", "800")), ("traffic.withdraw", BOOL),
                        ("traffic.announce", ("arp", "arp", "bgp")))
 
 TARGETS = keys(("traffic.targets", ("0.0.0.0/0,::/0", "10.0.0.0/8, fd00::/8")))
@@ -132,7 +132,7 @@ CHECK = keys(
     ("healthcheck.http_path", ("/", "/health?a=b")))
 
 LOAD_BALANCER = FRONTEND | CHECK | keys(
-    ("traffic.affinity traffic.close_offline traffic.preserve_source", BOOL),
+    ("traffic.affinity traffic.close_offline traffic.preserve_source traffic.withdraw", BOOL),
     ("traffic.mode", ("nat", "nat", "direct")))
 
 FORWARD = FRONTEND | keys(("target_address", ("10.10.{n}.9", "fd10:{n}::9")),

@@ -93,6 +93,8 @@ def test_name_gets_new_address(zone, nodes):
     node.store.start()
     write(node)
     all_remember(nodes, f" {new}:8443")
+    known = nodes[0].request("GET", "/internal/traffic/member")["member_addresses"]
+    assert {each.ipv4 for each in nodes} <= set(known), known
 
 
 def test_the_name_server_is_silent(zone, nodes):

@@ -1,5 +1,6 @@
 """Three nodes behind a router: traffic.announce=bgp, with BIRD on n1 and n3, and FRR on n2."""
 import json
+import re
 import signal
 
 import pytest
@@ -67,6 +68,9 @@ def test_holder_of_nat_is_preferred_and_standbys_serve(site):
         await_holder_preferred(site, address, *site.nodes)
         site.await_backends(address, b1)
         assert await_source(site, address, 80) in {getattr(n, family) for n in site.nodes}
+    for node in site.nodes[:2]:  # A router without BFD would wait so long for a dead node.
+        session = site.router.bird.ask("show protocols all", f"{node.name}_ipv4")
+        assert re.search(r"Hold timer: +[\d.]+/9\n", session), session
     await_text("the status", lambda: site.node.lbctl("status"), "offered by n1", " (standby)")
     await_text("lb info", lambda: site.node.lbctl("lb", "info", "lan", addresses[0]),
                ": preferred\n", ": standby\n")
@@ -264,6 +268,20 @@ def test_standby_cannot_vouch_for_an_unchecked_address(site):
                 node.store.start()
     assert wait_for("a lone standby", stop_all_but_a_standby)["unknown_addresses"] == 1
     await_status(site.node, "served")
+
+
+def test_nodes_refuse_a_stored_route_that_contains_members(site):
+    site.write("POST", "networks", {"name": "near", "type": "lan", "config": {
+        "ipv4.routes": "192.0.2.8/29", "traffic.announce": "bgp"}})
+    address = site.create(site.backends[:1], address="192.0.2.9", network="near")
+    site.await_backends(address, site.backends[0])
+    wait_for("the SQL", lambda: site.node.lbctl(
+        "sql", "UPDATE networks_config SET value = 'bgp-routes' WHERE key = 'traffic.announce'"
+               " AND network_id = (SELECT id FROM networks WHERE name = 'near')") or True)
+    await_status(site.node, "unserved", "would cut the node off from the member at 192.0.2.1")
+    assert site.router.next_hops("192.0.2.8/29") == set()
+    site.write("DELETE", f"networks/near/load-balancers/{address}")
+    site.write("DELETE", "networks/near")
 
 
 def test_status_knows_when_nothing_is_announced(site):

@@ -246,12 +246,66 @@ def test_node_is_the_gateway_behind_whole_routes(site):
     node.lbctl("network", "set", "lan", "traffic.announce=bgp")
 
 
-def test_check_warns_of_a_family_without_a_session(site):
+def test_status_warns_of_a_family_without_a_session(site):
     address = site.serve(site.backends[:1], "ipv6")
     site.speakers[0].ask("disable", "uplink6")
+    await_status(site.node, "served", "no BGP session over IPv6")
     await_text("lb check", lambda: site.node.lbctl("lb", "check", "lan", address),
                "no BGP session over IPv6")
     site.speakers[0].ask("enable", "uplink6")
+
+
+def test_frozen_routing_daemon_has_no_session(site):
+    """Its kernel accepts the router's new connections."""
+    site.serve(site.backends[:1])
+    bird = site.speakers[0].process
+    bird.send_signal(signal.SIGSTOP)
+    try:
+        wait_for("a connection that nobody takes", lambda: "ino:0 " in site.node.run(
+            "ss", "-Htne", "state", "established", "sport", "179"))
+        await_status(site.node, "unserved", "No routing daemon has a BGP session")
+    finally:
+        bird.send_signal(signal.SIGCONT)
+
+
+def test_address_without_backends_is_withdrawn_on_request(site):
+    node, b1 = site.node, site.backends[0]
+    with Server(b1, 8081):
+        kept, withdrawn = (site.serve([b1], target_port="8081", config=CHECKED | keys)
+                           for keys in ({}, {"traffic.withdraw": "true"}))
+    site.router.await_next_hops(withdrawn)
+    await_status(node, "unserved", "No member announces the address: No port has a usable "
+                                   "backend, so traffic.withdraw has withdrawn the address")
+    site.router.await_next_hops(kept, node)
+    with Server(b1, 8081):
+        site.await_backends(withdrawn, b1)
+
+
+def test_addresses_of_neighbours_are_not_taken(site):
+    node, router, b2 = site.node, site.router.host, site.backends[1]
+    site.write("POST", "networks", {"name": "near", "type": "lan", "config": {
+        "ipv4.routes": str(site.lab.ipv4), "ipv6.routes": str(site.lab.ipv6),
+        "traffic.announce": "bgp"}})
+    far = site.serve(site.backends[:1])
+    addresses = [site.create(site.backends[:1], family, address=getattr(host, family),
+                             network="near") for host in (router, b2) for family in FAMILIES]
+    await_status(node, "unserved", "It is the address of a BGP neighbour",
+                 f"The machine with the MAC address {b2.mac} has this address")
+    wait_for("no other offer", lambda: offers(node) == {far})
+    for family in FAMILIES:
+        await_outcomes(site.client, getattr(b2, family), 8080, {"b2"})
+
+    # The store knows no subnets, and a single server has no member's address.
+    for address in addresses:
+        site.write("DELETE", f"networks/near/load-balancers/{address}")
+    site.write("PATCH", "networks/near", {"config": {"traffic.announce": "bgp-routes"}})
+    site.create(site.backends[:1], address="192.0.2.100", network="near")
+    await_status(node, "unserved", "would cut the node off from the gateway 192.0.2.254")
+    site.write("PATCH", "networks/near", {"config": {"ipv4.routes": "192.0.2.0/25"}})
+    await_status(node, "unserved", "would cover the subnet of the interface eth0")
+    wait_for("no other offer", lambda: offers(node) == {far})
+    site.write("DELETE", "networks/near/load-balancers/192.0.2.100")
+    site.write("DELETE", "networks/near")
 
 
 def test_route_in_a_subnet_of_the_node_is_a_warning(site):
@@ -259,5 +313,6 @@ def test_route_in_a_subnet_of_the_node_is_a_warning(site):
         "ipv4.routes": "192.0.2.128/26", "traffic.announce": "bgp"}})
     site.create(site.backends, address="192.0.2.130", network="near")
     await_status(site.node, "served", "nobody answers neighbours for it")
+    site.await_backends("192.0.2.130", *site.backends)
     site.write("DELETE", "networks/near/load-balancers/192.0.2.130")
     site.write("DELETE", "networks/near")

@@ -269,7 +269,7 @@ $(test_unit_test_traffic_direct_OBJECTS): $(client_header)
 test_unit_test_traffic_nat_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_forwarding_OBJECTS) $(test_unit_test_traffic_nat_OBJECTS): $(client_header)
 traffic_watch_sources = test/unit/traffic_watch.c test/unit/traffic_watch.h \
-	test/unit/traffic_world.c test/unit/traffic_world.h
+	test/unit/traffic_world.c test/unit/traffic_world_bgp.c test/unit/traffic_world.h
 vips_fixture_sources = test/unit/vips_fixture.c test/unit/vips_fixture.h $(traffic_watch_sources)
 test_unit_test_traffic_vips_SOURCES = test/unit/test_traffic_vips.c $(vips_fixture_sources)
 test_unit_test_traffic_vips_health_SOURCES = test/unit/test_traffic_vips_health.c \
@@ -294,7 +294,7 @@ test_unit_test_traffic_memory_LINK = $(LINK) -Wl,--wrap=malloc,--wrap=calloc,--w
 test_unit_test_traffic_target_routes_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_memory_OBJECTS) $(test_unit_test_traffic_target_routes_OBJECTS): $(client_header)
 test_unit_test_traffic_reach_SOURCES = test/unit/test_traffic_reach.c test/unit/traffic_world.c \
-	test/unit/traffic_world.h
+	test/unit/traffic_world_bgp.c test/unit/traffic_world.h
 test_unit_test_traffic_reach_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_reach_OBJECTS): $(client_header)
 test_unit_test_traffic_vips_LDADD = $(traffic_test_libraries)

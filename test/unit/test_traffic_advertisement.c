@@ -3,6 +3,9 @@
 #include "test/lib/cmocka_all.h"
 #include "test/unit/traffic_watch.h"
 
+#include <stdio.h>
+#include <string.h>
+
 #define LAN      "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28','traffic.announce':'bgp'}"
 #define BACKENDS "'backends':[{'name':'a','target_address':'10.0.0.1'}]"
 #define PORTS    "'ports':[{'protocol':'tcp','listen_port':'80','target_backend':['a']}]"
@@ -108,6 +111,106 @@ static void test_a_standby_that_serves_some_ports_offers_until_it_is_evacuated(v
     expect_rank(OFFER_NONE);
 }
 
+static void put_lb(const char *config, const char *state_of_a, const char *state_of_b)
+{
+    char text[512];
+
+    snprintf(text, sizeof text,
+             "'config':{%s},'backends':[{'name':'a','target_address':'10.0.0.1','state':'%s'},"
+             "{'name':'b','target_address':'10.0.0.2','state':'%s'}],'ports':["
+             "{'protocol':'tcp','listen_port':'80','target_backend':['a']},"
+             "{'protocol':'tcp','listen_port':'81','target_backend':['b']}]",
+             config, state_of_a, state_of_b);
+    put("load-balancer", text);
+    deliver(NULL);
+}
+
+static void test_an_address_without_backends_is_withdrawn_only_on_request(void **state)
+{
+    (void)state;
+    start_as(MINE);
+    put_lb("", "disabled", "drain");
+    expect_rank(OFFER_PREFERRED);
+    put_lb("'traffic.withdraw':'true'", "disabled", "drain");
+    expect_rank(OFFER_NONE);
+    put_lb("'traffic.withdraw':'true'", "disabled", "active");
+    finish_commit(NULL, NULL);
+    expect_rank(OFFER_PREFERRED);
+}
+
+static void test_the_network_has_the_default_of_withdrawal(void **state)
+{
+    (void)state;
+    start_as(THEIRS);
+    put_lb("", "disabled", "disabled");
+    network("lan", "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28','traffic.announce':'bgp',"
+                   "'traffic.withdraw':'true'}");
+    deliver(NULL);
+    expect_rank(OFFER_NONE);
+    put_lb("'traffic.withdraw':'false'", "disabled", "disabled");
+    expect_rank(OFFER_STANDBY);
+}
+
+static void test_a_route_is_withdrawn_with_its_last_address(void **state)
+{
+    const struct ip_subnet route = {world_ip("192.0.2.80"), 28};
+    struct aggregate_member members[2] = {0};
+    struct aggregates all = {0};
+
+    (void)state;
+    aggregates_join(&all, &members[0], &route, SHARE_FULL);
+    aggregates_join(&all, &members[1], &route, SHARE_FULL);
+    aggregates_join(&all, &members[0], &route, SHARE_WITHDRAWN);
+    assert_int_equal(aggregates_find(&all, &route)->rank, OFFER_PREFERRED);
+    assert_ptr_equal(aggregate_get_anchor(aggregates_find(&all, &route)), &members[0]);
+    aggregates_join(&all, &members[1], &route, SHARE_WITHDRAWN);
+    assert_int_equal(aggregates_find(&all, &route)->rank, OFFER_NONE);
+    aggregates_leave(&all, &members[0]);
+    assert_null(aggregates_leave(&all, &members[1]));
+    aggregates_close(&all);
+}
+
+/* The node refuses VIP while *LIFELINE is ADDRESS, and gives the REASON. */
+static void expect_spared(struct ip *lifeline, const char *address, const char *reason)
+{
+    const struct ip vip = world_ip(VIP);
+    const char *refusal;
+
+    *lifeline = world_ip(address);
+    world.on_lifelines(&vips);
+    expect_rank(OFFER_NONE);
+    refusal = vips_find(&vips, &vip)->refusal;
+    assert_non_null(refusal);
+    assert_non_null(strstr(refusal, reason));
+    *lifeline = (struct ip){0};
+    world.on_lifelines(&vips);
+    expect(NULL);
+    finish_commit(NULL, NULL);
+    expect_rank(OFFER_PREFERRED);
+}
+
+static void test_no_lifeline_is_taken(void **state)
+{
+    (void)state;
+    start_as(MINE);
+    expect_spared(&world.member, VIP, "of a member");
+    expect_spared(&world.gateway, VIP, "gateway");
+    expect_spared(&world.bgp_neighbour, VIP, "BGP neighbour");
+}
+
+static void test_no_whole_route_covers_a_lifeline(void **state)
+{
+    (void)state;
+    start_as(MINE);
+    network(
+        "lan",
+        "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28','traffic.announce':'bgp-routes'}");
+    deliver(NULL);
+    expect_spared(&world.member, "192.0.2.93", "the member at 192.0.2.93");
+    expect_spared(&world.gateway, "192.0.2.94", "the gateway 192.0.2.94");
+    expect_spared(&world.bgp_neighbour, "192.0.2.92", "the BGP neighbour 192.0.2.92");
+}
+
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
 
 int main(void)
@@ -119,6 +222,11 @@ int main(void)
         TEST(test_an_evacuated_holder_of_nat_keeps_its_rank),
         TEST(test_a_standby_that_serves_some_ports_offers_until_it_is_evacuated),
         TEST(test_a_leaving_standby_withdraws),
+        TEST(test_an_address_without_backends_is_withdrawn_only_on_request),
+        TEST(test_the_network_has_the_default_of_withdrawal),
+        TEST(test_a_route_is_withdrawn_with_its_last_address),
+        TEST(test_no_lifeline_is_taken),
+        TEST(test_no_whole_route_covers_a_lifeline),
     };
 
     log_configure(LOG_LEVEL_ERROR, LOG_TARGET_STDERR, LOG_FORMAT_TEXT);

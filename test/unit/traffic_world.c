@@ -1,7 +1,6 @@
 #include "test/unit/traffic_world.h"
 
 #include "test/lib/cmocka_all.h"
-#include "traffic/bgp/uplinks.h"
 #include "traffic/decisions/host_path.h"
 #include "traffic/decisions/second_try.h"
 #include "traffic/kernel/sockets.h"
@@ -684,111 +683,4 @@ void world_set_ways(const uint8_t *ways, size_t n_ways)
         memcpy(world.service_routes->ways, ways, n_ways);
     }
     world.service_routes->on_changed(world.service_routes->data);
-}
-
-/* -- BGP ------------------------------------------------------------------- */
-
-void forwarding_note_loss(struct forwarding *forwarding, const struct ip *address)
-{
-    (void)forwarding;
-    (void)address;
-}
-
-int link_check_interface(const struct link *link, const struct ip_subnet *route, const char *parent,
-                         struct error *error)
-{
-    (void)link;
-    return link_check_route(NULL, route, parent, error);
-}
-
-const struct interfaces *link_get_interfaces(const struct link *link)
-{
-    (void)link;
-    return NULL;
-}
-
-bool link_is_on_loopback(const struct link *link, const struct ip *address)
-{
-    (void)link;
-    (void)address;
-    return false;
-}
-
-void offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct exported_address *shown),
-                 void *data, struct offers **ret_offers)
-{
-    (void)loop;
-    (void)adopts;
-    (void)data;
-    *ret_offers = NULL;
-}
-
-void offers_close(struct offers *offers, bool withdraws)
-{
-    (void)offers;
-    (void)withdraws;
-}
-
-void offers_set(struct offers *offers, const struct exported_address *wanted)
-{
-    (void)offers;
-    world.rank = wanted->rank;
-    assert_true(world.has_bgp);
-}
-
-void offers_apply(struct offers *offers)
-{
-    (void)offers;
-}
-
-const char *offers_get_failure(const struct offers *offers, int family)
-{
-    (void)offers;
-    (void)family;
-    return NULL;
-}
-
-int uplinks_open(uv_loop_t *loop, const struct interfaces *interfaces,
-                 void (*on_changed)(void *data), void *data, struct uplinks **ret_uplinks,
-                 struct error *error)
-{
-    (void)loop;
-    (void)interfaces;
-    (void)on_changed;
-    (void)data;
-    (void)error;
-    *ret_uplinks = (void *)&world;
-    return ERROR_NONE;
-}
-
-void uplinks_close(struct uplinks *uplinks)
-{
-    (void)uplinks;
-}
-
-const char *uplinks_guess_name(const struct uplinks *uplinks, int family)
-{
-    (void)uplinks;
-    (void)family;
-    return "eth0";
-}
-
-const char *uplinks_get_name(const struct uplinks *uplinks, int family, size_t number)
-{
-    (void)uplinks;
-    (void)family;
-    (void)number;
-    return NULL;
-}
-
-bool uplinks_lack_peering(const struct uplinks *uplinks)
-{
-    (void)uplinks;
-    return false;
-}
-
-bool uplinks_have_frr(const struct uplinks *uplinks)
-{
-    (void)uplinks;
-    return false;
 }

@@ -33,11 +33,15 @@ struct traffic_world {
     bool lacks_ipv4;                /* The interface. */
     const char *listener;           /* The address of the only socket; "*": all. */
     struct link_report report;
-    bool has_bgp; /* Otherwise an offer is an error. */
+    bool has_bgp;     /* Otherwise an offer is an error. */
+    struct ip member; /* The family 0 in these three: none. */
+    struct ip gateway;
+    struct ip bgp_neighbour;
 
     struct buffer transcript;
     struct forwarding_options forwarding; /* The test calls the callbacks. */
     struct link_options link;
+    void (*on_lifelines)(void *data);
     struct held {
         struct ip address; /* The family 0: the place is free. */
         char parent[ROUTE_PARENT_SIZE];

@@ -14,6 +14,7 @@ WITH_ADDITIONS = [
     ("POST", "/2.0/networks", {"name": "b", "type": "lan", **LONG}),
     ("PATCH", "/1.0/networks/lan", LONG),
     ("PATCH", "/2.0/networks/lan", LONG),
+    ("PATCH", "/2.0/networks/lan", {"config": {"traffic.withdraw": "true"}}),
     ("PUT", "/1.0/networks/lan", {"config": LAN["config"] | LONG["config"]}),
     *(("POST", "/2.0/transactions", {"operations": [
         {"op": op, "kind": "network", "record": {"name": op, "type": "lan", **LONG}}]})

@@ -2,6 +2,7 @@
 
 #include "rules/offer.h"
 
+#include <string.h>
 #include <sys/param.h>
 
 #define TOPIC "offer"
@@ -90,6 +91,13 @@ static bool gets_clients(const struct offerers *offerers, size_t index)
     return offerers->best != OFFER_NONE && offerers->ranks[index] == offerers->best;
 }
 
+/* True: FINDING is that of traffic.withdraw, or of a neighbour that has the address. */
+static bool ends_offer(const struct lease_finding *finding)
+{
+    return finding->severity == FINDING_UNSERVED &&
+           (finding->topic == FINDING_OFFER || finding->topic == FINDING_CONFLICT);
+}
+
 /* All nodes probe, so they would repeat what the holder says of the backends. */
 void problem_offers_add_finding(struct problem_search *search, const struct search_node *node,
                                 const struct lease_finding *finding,
@@ -99,14 +107,19 @@ void problem_offers_add_finding(struct problem_search *search, const struct sear
     bool fails;
 
     survey(search, routed, &offerers);
+    if (offerers.best == OFFER_NONE && offerers.unknown == NULL && ends_offer(finding)) {
+        return; /* explain_no_offer() names it. */
+    }
     if (node != offerers.holder && search_has_finding(offerers.holder, finding) &&
         gets_clients(&offerers, (size_t)(offerers.holder - search->nodes))) {
         return;
     }
-    /* Of another node than the holder, that topic only says whether it would be a better one. */
+    /* Of another node than the holder, that topic only says whether it would be a better one. A node in
+     * another subnet doesn't see a conflict, and takes the address from its owner. */
     fails = finding->severity != FINDING_WARNING &&
             (finding->topic != FINDING_BACKENDS || node == offerers.holder) &&
-            gets_clients(&offerers, (size_t)(node - search->nodes));
+            (finding->topic == FINDING_CONFLICT ||
+             gets_clients(&offerers, (size_t)(node - search->nodes)));
     search_add_place(search,
                      search_add(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING,
                                 finding_topic_name(finding->topic), node, finding->cause,
@@ -154,8 +167,30 @@ static void check_member(struct problem_search *search, const struct offerers *o
     }
 }
 
+/* Sets both texts if the lease of NODE says why it doesn't offer ADDRESS. ROUTE may be NULL. */
+static bool find_obstacle(const struct search_node *node, const struct lease_offer_route *route,
+                          const char *address, const char **ret_reason, const char **ret_remedy)
+{
+    for (size_t i = 0; i < node->body->n_findings; i++) {
+        const struct lease_finding *finding = &node->body->findings[i];
+
+        if (ends_offer(finding) && strcmp(finding->address, address) == 0) {
+            *ret_reason = finding->cause;
+            *ret_remedy = finding->remedy;
+            return true;
+        }
+    }
+    if (route == NULL || route->fault[0] == '\0') {
+        return false;
+    }
+    *ret_reason = route->fault;
+    *ret_remedy = route->remedy;
+    return true;
+}
+
 static struct traffic_problem *explain_no_offer(struct problem_search *search,
-                                                const struct offerers *offerers)
+                                                const struct offerers *offerers,
+                                                const char *address)
 {
     const char *remedy = "Install lbstate-traffic, and run `systemctl start lbtrafficd`";
     const char *reason = "no lbtrafficd runs";
@@ -170,17 +205,14 @@ static struct traffic_problem *explain_no_offer(struct problem_search *search,
                           "Run `lbctl status` on that member, and see the other problems");
     }
     for (size_t i = 0; i < search->n_nodes; i++) {
-        const struct lease_offer_route *route = offerers->routes[i];
-
-        if (route != NULL && route->fault[0] != '\0') {
-            reason = route->fault;
-            remedy = route->remedy;
+        if (!search->nodes[i].is_running) {
+            continue;
+        }
+        if (find_obstacle(&search->nodes[i], offerers->routes[i], address, &reason, &remedy)) {
             break;
         }
-        if (search->nodes[i].is_running) {
-            reason = "each is evacuated, can't serve it, or hasn't loaded it yet";
-            remedy = "See the other problems; `lbctl lb check` tests each member";
-        }
+        reason = "each is evacuated, can't serve it, or hasn't loaded it yet";
+        remedy = "See the other problems; `lbctl lb check` tests each member";
     }
     search->request->problems.n_unheld++;
     snprintf(cause, sizeof cause, "No member announces the address: %s", reason);
@@ -212,6 +244,34 @@ static struct traffic_problem *explain_out_of_sight(struct problem_search *searc
                       "Run `lbctl status` on that member, or test the address from a client");
 }
 
+/* A session over the other family may carry the address, too, and no node can tell. So this is a warning
+ * that ends when a self-test has passed. Beside a member that has both sessions, it stays. */
+static void check_sessions(struct problem_search *search, const struct offerers *offerers,
+                           const struct traffic_place *place)
+{
+    static const char *const causes[] = {
+        "There is no BGP session over IPv4, so the router may lack the address",
+        "There is no BGP session over IPv6, so the router may lack the address"};
+    bool has[SESSIONS_PROVEN + 1] = {false};
+
+    for (size_t i = 0; i < search->n_nodes; i++) {
+        if (offerers->routes[i] != NULL && offerers->routes[i]->fault[0] == '\0') {
+            has[offerers->routes[i]->sessions] = true;
+        }
+    }
+    for (size_t i = 0; i < search->n_nodes && (has[SESSIONS_OWN] || !has[SESSIONS_PROVEN]); i++) {
+        if (offerers->ranks[i] != OFFER_NONE && offerers->routes[i]->sessions != SESSIONS_OWN) {
+            search_add_place(
+                search,
+                search_add(search, PROBLEM_WARNING, TOPIC, &search->nodes[i],
+                           causes[offerers->address.family == 6],
+                           "Repair that session. If one session carries both families, a passed "
+                           "self-test ends this warning; see doc/bgp.md"),
+                place);
+        }
+    }
+}
+
 static void check_address(struct problem_search *search, const struct routed_address *routed,
                           struct words words[MEMBERS_MAX])
 {
@@ -222,8 +282,9 @@ static void check_address(struct problem_search *search, const struct routed_add
     for (size_t i = 0; i < search->n_nodes; i++) {
         check_member(search, &offerers, i, routed, &words[i]);
     }
+    check_sessions(search, &offerers, place);
     if (offerers.best == OFFER_NONE) {
-        search_add_place(search, explain_no_offer(search, &offerers), place);
+        search_add_place(search, explain_no_offer(search, &offerers, place->address), place);
     } else if (is_out_of_sight(search, &offerers, routed)) {
         search_add_place(
             search,

@@ -4,6 +4,7 @@
 #include "api/relay/relay.h"
 #include "api/response.h"
 #include "api/traffic/assigner.h"
+#include "api/traffic/member_addresses.h"
 #include "api/traffic/roster.h"
 #include "base/clock.h"
 #include "records/traffic_health.h"
@@ -114,6 +115,7 @@ static void finish_lease(struct api_call *call, struct store_request *done)
     json_write_integer_member(&response.json, "revision", done->revision);
     json_write_integer_member(&response.json, "level", l->level);
     json_write_bool_member(&response.json, "evacuated", member->is_evacuated);
+    member_addresses_write(call->api->cluster, &response.json);
     write_verdicts(assigner_leases(call->api), member->id, &response.json);
     json_write_object_end(&response.json);
     response_send(&response, call, NULL, done->revision);

@@ -53,6 +53,7 @@
     "  traffic.mode                  nat or direct: backends answer clients directly\n"            \
     "  traffic.affinity              true or false\n"                                              \
     "  traffic.allow                 subnets of the clients that are served\n"                     \
+    "  traffic.withdraw              true: BGP withdraws it without a usable backend\n"            \
     "  traffic.close_offline         true: an offline backend loses its connections\n"             \
     "  traffic.source                what backends see: listen, node or client\n"                  \
     "  traffic.preserve_source       true is the same as traffic.source=client\n"                  \
@@ -93,6 +94,7 @@
     "  parent                        an interface\n"                                               \
     "  traffic.source                the default of its records\n"                                 \
     "  traffic.announce              arp, bgp or bgp-routes\n"                                     \
+    "  traffic.withdraw              the default of its load balancers\n"                          \
     "  traffic.failover_ms           milliseconds, 100 to 10000\n"                                 \
     "  traffic.targets               the subnets of its backends\n"                                \
     "Keys of an uplink (physical) are the first two, and:\n"                                       \
@@ -106,6 +108,7 @@
     "  traffic.serve                 true or false\n"                                              \
     "  traffic.source                the default of its records\n"                                 \
     "  traffic.announce              arp, bgp or bgp-routes\n"                                     \
+    "  traffic.withdraw              the default of its load balancers\n"                          \
     "  traffic.failover_ms           milliseconds, 100 to 10000\n"                                 \
     "  traffic.targets               the subnets of its backends\n"                                \
     "The ipv4 keys also exist for ipv6. user.* is for your own use. lbctl(1) lists\n"              \

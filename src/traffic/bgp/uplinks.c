@@ -29,6 +29,7 @@ struct family {
     struct router gateway;   /* Of the last default route, which may have come from a router. */
     uint64_t lacks_after_us; /* Unless a session is seen until then. */
     bool lacks_peering;
+    bool has_delivered;
 };
 
 struct uplinks {
@@ -134,6 +135,7 @@ static bool judge_family(struct uplinks *uplinks, const struct peerings *peering
         state->lacks_after_us = now_us + RESTART_US;
     }
     state->lacks_peering = now_us >= state->lacks_after_us;
+    state->has_delivered &= state->lacks_peering;
     return state->lacks_peering != lacked;
 }
 
@@ -273,6 +275,35 @@ bool uplinks_lack_peering(const struct uplinks *uplinks)
 bool uplinks_lack_family(const struct uplinks *uplinks, int family)
 {
     return uplinks->families[family == 6].lacks_peering;
+}
+
+void uplinks_note_delivery(struct uplinks *uplinks, int family)
+{
+    uplinks->families[family == 6].has_delivered = uplinks_lack_family(uplinks, family);
+}
+
+bool uplinks_have_delivered(const struct uplinks *uplinks, int family)
+{
+    return uplinks->families[family == 6].has_delivered;
+}
+
+const struct ip *uplinks_find_neighbour(const struct uplinks *uplinks,
+                                        const struct ip_subnet *subnet)
+{
+    for (size_t i = 0; i < uplinks->n_routers; i++) {
+        const struct router *router = &uplinks->routers[i];
+
+        if (router->interface == 0) {
+            continue; /* The peer is this node, or has no route. */
+        }
+        if (ip_subnet_contains(subnet, &router->peer)) {
+            return &router->peer;
+        }
+        if (ip_subnet_contains(subnet, &router->next_hop)) {
+            return &router->next_hop;
+        }
+    }
+    return NULL;
 }
 
 bool uplinks_have_frr(const struct uplinks *uplinks)

@@ -54,6 +54,16 @@ bool uplinks_lack_peering(const struct uplinks *uplinks);
 /* The same for the sessions that are known to carry FAMILY. One over the other family may do so, too. */
 bool uplinks_lack_family(const struct uplinks *uplinks, int family);
 
+/* To be called when a router has delivered a packet for a listen address of FAMILY. */
+void uplinks_note_delivery(struct uplinks *uplinks, int family);
+
+/* True: that has happened since uplinks_lack_family() became true. */
+bool uplinks_have_delivered(const struct uplinks *uplinks, int family);
+
+/* Returns a router or a peer whose address is in SUBNET, or NULL. It is valid until the loop goes on. */
+const struct ip *uplinks_find_neighbour(const struct uplinks *uplinks,
+                                        const struct ip_subnet *subnet);
+
 /* True: the session is FRR's. */
 bool uplinks_have_frr(const struct uplinks *uplinks);
 

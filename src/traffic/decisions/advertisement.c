@@ -2,7 +2,9 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "rules/mode.h"
 #include "rules/offer.h"
+#include "traffic/decisions/open_ports.h"
 #include "traffic/decisions/vips.h"
 
 #include <stdio.h>
@@ -94,7 +96,7 @@ static enum offer_rank choose_rank(const struct vip *vip, const struct catalog_r
     bool is_direct = record->service->is_direct;
     bool wants = is_willing(vip->vips);
 
-    if (fitness == FITNESS_DOWN || is_hidden(vip, record)) {
+    if (fitness == FITNESS_DOWN || vip->advertisement.is_withdrawn || is_hidden(vip, record)) {
         return OFFER_NONE;
     }
     if (vip->is_assigned) {
@@ -127,6 +129,20 @@ static bool report_dissent(struct vip *vip, const struct catalog_record *record)
              target, check->first);
     findings_set(&vip->vips->findings, &vip->findings, FINDING_OFFER, FINDING_WARNING, cause,
                  "Check the backend, and the node's link and routes to it");
+    return true;
+}
+
+static bool report_withdrawal(struct vip *vip, const struct catalog_record *record)
+{
+    if (!vip->advertisement.is_withdrawn) {
+        return false;
+    }
+    findings_set(&vip->vips->findings, &vip->findings, FINDING_OFFER, FINDING_UNSERVED,
+                 record->is_whole ? "No port has a usable backend. " WITHDRAW_KEY " withdraws the "
+                                    "route while that holds for all its addresses"
+                                  : "No port has a usable backend, so " WITHDRAW_KEY
+                                    " has withdrawn the address",
+                 "Repair or enable a backend; `lbctl lb info` shows their state and health");
     return true;
 }
 
@@ -177,6 +193,9 @@ static enum aggregate_share judge_share(const struct vip *vip, const struct cata
 {
     enum offer_rank rank = vip->advertisement.rank;
 
+    if (vip->advertisement.is_withdrawn && !is_pending) {
+        return SHARE_WITHDRAWN;
+    }
     if (rank == OFFER_NONE) {
         return is_pending ? SHARE_PENDING : SHARE_NONE;
     }
@@ -223,6 +242,8 @@ void advertisement_update(struct vip *vip, const struct catalog_record *record,
     if (record == NULL && !advertisement->is_routed) {
         return;
     }
+    advertisement->is_withdrawn = record != NULL && can_serve && record->withdraws &&
+                                  open_ports_are_none(vip->health->service);
     if (record != NULL && can_serve) {
         /* An adopted offer stays as it is until the node knows better. */
         rank = vips->member_id == 0 ? advertisement->rank : choose_rank(vip, record);
@@ -247,7 +268,8 @@ void advertisement_update(struct vip *vip, const struct catalog_record *record,
         findings_set(&vips->findings, &vip->findings, FINDING_OFFER, FINDING_UNFIT,
                      "FRR can't follow the offer of the address, because it is on the node's lo",
                      "Take it from there, and run `ip route add local ADDRESS dev lo` instead");
-    } else if (!report_dissent(vip, record) && !report_subnet(vip, record)) {
+    } else if (!report_dissent(vip, record) && !report_withdrawal(vip, record) &&
+               !report_subnet(vip, record)) {
         findings_clear(&vips->findings, &vip->findings, FINDING_OFFER);
     }
     note_holder(vip, record);
@@ -334,6 +356,10 @@ const char *advertisement_get_obstacle(const struct vip *vip, const char **ret_r
     if (!is_willing(vips)) {
         return vips->is_evacuated ? "It is evacuated" : "It shuts down";
     }
+    if (vip->advertisement.is_withdrawn) {
+        *ret_remedy = vip->findings.topics[FINDING_OFFER]->remedy;
+        return vip->findings.topics[FINDING_OFFER]->cause;
+    }
     for (size_t i = 0; i < FINDING_TOPICS; i++) {
         const struct finding *own = vip->findings.topics[i];
         const struct finding *finding = own != NULL ? own : vips->findings.all.topics[i];
@@ -352,12 +378,20 @@ struct route_writer {
     size_t n;
 };
 
+static void write_sessions(struct json_writer *w, const struct uplinks *uplinks, int family)
+{
+    if (uplinks_lack_family(uplinks, family)) {
+        json_write_member(w, "sessions",
+                          uplinks_have_delivered(uplinks, family) ? "proven" : "other");
+    }
+}
+
 static void write_route(void *data, const struct route *route, const char *fault)
 {
     struct route_writer *writer = data;
     const struct aggregate *aggregate =
         aggregates_find(&writer->vips->advertisements.aggregates, &route->subnet);
-    const char *remedy = "Repair the interface, or correct the network's parent";
+    const char *remedy = "Repair the interface, or correct the network's routes or parent";
     char text[IP_TEXT_SIZE];
 
     if (writer->n++ >= ROUTES_MAX) {
@@ -372,6 +406,10 @@ static void write_route(void *data, const struct route *route, const char *fault
     if (aggregate != NULL) {
         json_write_bool_member(writer->w, "is_whole", true);
         json_write_member(writer->w, "rank", offer_rank_name(aggregate->rank));
+    }
+    if (fault == NULL && writer->vips->reports_causes) {
+        write_sessions(writer->w, writer->vips->advertisements.uplinks,
+                       route->subnet.address.family);
     }
     if (fault != NULL) {
         json_write_member(writer->w, "fault", fault);

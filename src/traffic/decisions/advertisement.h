@@ -21,6 +21,7 @@ struct advertisement {
     uint64_t n_reports; /* Of the record, when the probes last started or were compared. */
     uint64_t holder;
     bool knows_holder;
+    bool is_withdrawn;                    /* By traffic.withdraw. */
     struct aggregate_member in_aggregate; /* Only with bgp-routes. */
     struct queue in_exceptions;
 };

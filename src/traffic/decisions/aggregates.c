@@ -24,7 +24,7 @@ const struct aggregate *aggregates_find(const struct aggregates *aggregates,
 /* A pending address keeps an offer from beginning, but a new record must not end an offer. */
 static void choose_rank(struct aggregate *aggregate)
 {
-    if (queue_empty(&aggregate->served) ||
+    if (aggregate->counts[SHARE_WEAK] + aggregate->counts[SHARE_FULL] == 0 ||
         (aggregate->rank == OFFER_NONE && aggregate->counts[SHARE_PENDING] > 0)) {
         aggregate->rank = OFFER_NONE;
     } else {
@@ -56,7 +56,7 @@ void aggregates_join(struct aggregates *aggregates, struct aggregate_member *mem
     }
     member->share = share;
     aggregate->counts[share]++;
-    if (share < SHARE_WEAK) {
+    if (share < SHARE_WITHDRAWN) {
         queue_remove(&member->in_served);
     } else if (queue_empty(&member->in_served)) {
         queue_push(&aggregate->served, &member->in_served);

@@ -13,6 +13,7 @@
 enum aggregate_share {
     SHARE_PENDING, /* The node is about to serve the address. */
     SHARE_NONE,
+    SHARE_WITHDRAWN, /* It has no backend. That neither needs an offer nor speaks against this node. */
     SHARE_WEAK,
     SHARE_FULL,
 };
@@ -24,7 +25,7 @@ struct aggregate {
     /* Private. */
     struct hash_entry entry;
     size_t counts[SHARE_FULL + 1];
-    struct queue served; /* The members with SHARE_WEAK or SHARE_FULL. */
+    struct queue served; /* The members with at least SHARE_WITHDRAWN. */
 };
 
 /* Embedded in its owner, who zeroes it. */

@@ -28,6 +28,7 @@ struct network {
     uint16_t failover_ms;
     bool is_bgp;
     bool is_whole;
+    bool withdraws;
     struct buffer uplink; /* The key of its uplink, if it is a served OVN network; else empty. */
     struct buffer routes; /* Of struct route. */
     char parent[ROUTE_PARENT_SIZE];
@@ -45,6 +46,7 @@ struct listing {
 struct entry {
     struct catalog_record record;
     enum lbstate_kind kind;
+    bool inherits_withdrawal; /* It is a load balancer without the key. */
     struct network *network;
     struct queue in_network;
     struct listing *listing;
@@ -141,6 +143,7 @@ const struct catalog_record *catalog_find(const struct catalog *catalog, const s
             return &best->record;
         }
         listing->route.is_bgp = best->network->is_bgp;
+        listing->route.is_whole = best->network->is_whole;
         *ret_route = &listing->route;
     }
     return &best->record;
@@ -168,6 +171,7 @@ void catalog_visit_routes(const struct catalog *catalog,
             struct route route = routes[i];
 
             route.is_bgp = network->is_bgp;
+            route.is_whole = network->is_whole;
             visit(data, &route);
         }
     }
@@ -323,6 +327,7 @@ static void read_network(struct network *network, const struct lbstate_network *
     network->failover_ms = read_failover_ms(get(record, FAILOVER_KEY));
     network->is_whole = announce_is_whole(get(record, ANNOUNCE_KEY));
     network->is_bgp = announce_is_bgp(get(record, ANNOUNCE_KEY));
+    network->withdraws = config_is_true(get(record, WITHDRAW_KEY));
     if (record->type == LBSTATE_NETWORK_TYPE_OVN) {
         if (config_is_true(get(record, "traffic.serve"))) {
             write_key(&network->uplink, UPLINKS_PROJECT, get(record, "network"));
@@ -349,7 +354,7 @@ static bool has_other_defaults(const struct service *service, bool is_lan)
     return false;
 }
 
-/* Gives the record of ENTRY the source and the times of checks that follow from its keys and its
+/* Gives the record of ENTRY the settings that follow from its keys and its
  * network. Each version has a service of its own, because a health may share the earlier service. */
 static void follow_network(struct catalog *catalog, struct entry *entry)
 {
@@ -357,6 +362,9 @@ static void follow_network(struct catalog *catalog, struct entry *entry)
     struct service *service = entry->record.service;
     enum service_source source;
 
+    if (entry->inherits_withdrawal) {
+        entry->record.withdraws = entry->network->withdraws;
+    }
     if (entry->record.own_check != NULL &&
         check_settings_set_defaults(entry->record.own_check, is_lan)) {
         entry->record.version = ++catalog->last_version;
@@ -486,6 +494,14 @@ static void read_backends(struct catalog_record *record, const struct lbstate_lo
     }
 }
 
+static void read_withdrawal(struct entry *entry, const struct lbstate_load_balancer *lb)
+{
+    const char *value = service_config_get(lb->config, lb->n_config, WITHDRAW_KEY);
+
+    entry->inherits_withdrawal = value[0] == '\0';
+    entry->record.withdraws = config_is_true(value);
+}
+
 static struct ip read_with(const struct lbstate_pair *config, size_t n_config)
 {
     struct ip with;
@@ -536,6 +552,7 @@ static void read_record(struct catalog *catalog, struct entry *entry,
 
     clear_service(record);
     entry->kind = change->kind;
+    entry->inherits_withdrawal = record->withdraws = false;
     record->version = ++catalog->last_version;
     record->is_floating = change->kind == LBSTATE_KIND_ADDRESS;
     if (record->is_floating) {
@@ -551,6 +568,7 @@ static void read_record(struct catalog *catalog, struct entry *entry,
         record->with =
             read_with(change->record.load_balancer->config, change->record.load_balancer->n_config);
         read_backends(record, change->record.load_balancer);
+        read_withdrawal(entry, change->record.load_balancer);
         rv = service_from_load_balancer(change->record.load_balancer, &record->service, &error);
     }
     if (rv == ERROR_NONE) {

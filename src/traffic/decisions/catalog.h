@@ -18,7 +18,8 @@ struct route {
     char parent[ROUTE_PARENT_SIZE]; /* "": the interface is found by the subnet. */
     /* 1: the route is only a record's address, outside the routes of a lan network. */
     uint16_t is_stray;
-    uint16_t is_bgp; /* 1: the route's network has traffic.announce=bgp. */
+    uint8_t is_bgp;   /* 1: the route's network has traffic.announce=bgp or bgp-routes. */
+    uint8_t is_whole; /* 1: it has bgp-routes. */
 };
 
 struct catalog_backend {
@@ -63,6 +64,7 @@ struct catalog_record {
     bool is_stranded;
     bool is_whole;                /* The network has traffic.announce=bgp-routes. */
     bool is_bgp;                  /* The network has traffic.announce=bgp-routes or bgp. */
+    bool withdraws;               /* A load balancer or its network has traffic.withdraw=true. */
     uint16_t failover_ms;         /* Of its network. */
     struct stored_health *health; /* NULL: none is stored. */
     uint64_t n_reports;           /* Counts the changes of HEALTH. */

@@ -55,7 +55,8 @@ void dsr_backends_update(struct vip *vip)
 {
     struct health *health = vip->health;
     const struct service *service = health->service;
-    bool has_acd = service->is_direct && vip->conflict_check.has_acd;
+    /* Behind BGP no client asks for the address on the link. */
+    bool has_acd = service->is_direct && !service->is_bgp && vip->conflict_check.has_acd;
     struct mac macs[ARP_BACKENDS_MAX];
     size_t n = has_acd ? link_get_arp_backends(vip->vips->link, &vip->address, macs) : 0;
 

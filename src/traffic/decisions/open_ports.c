@@ -39,6 +39,18 @@ static bool has_fallen_back(const struct service *service, const struct service_
     return false;
 }
 
+bool open_ports_are_none(const struct service *service)
+{
+    struct closed_port port;
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        if (!is_closed(service, &service->ports[i], &port)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void open_ports_check(struct findings *findings, struct address_findings *of,
                       const struct service *service)
 {

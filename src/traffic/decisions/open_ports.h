@@ -10,4 +10,7 @@
 void open_ports_check(struct findings *findings, struct address_findings *of,
                       const struct service *service);
 
+/* True: no port of SERVICE has a usable backend. */
+bool open_ports_are_none(const struct service *service);
+
 #endif

@@ -19,6 +19,7 @@ struct check {
     struct routes after;
     struct link *link;
     const struct uplinks *uplinks;
+    const struct lifelines *lifelines;
     bool has_changed;
 };
 
@@ -79,12 +80,15 @@ static const char *get_uplink(const struct uplinks *uplinks, const struct route 
 }
 
 /* A route with BGP is in no subnet of an interface, and the nodes needn't share a link. It works while
- * any uplink does, but each uplink that gets clients must forward them. The first becomes the parent of
- * RESOLVED. */
+ * any uplink does, but each uplink that gets clients must forward them. The parent of RESOLVED is the one
+ * that the diagnosis judges: that of ROUTE or of the default route if it works, or else the first. */
 static int check_bgp_route(const struct check *check, const struct route *route,
                            struct route *resolved, struct error *error)
 {
     const char *parent = get_uplink(check->uplinks, route, 0);
+    const char *usual = route->parent[0] != '\0'
+                            ? route->parent
+                            : uplinks_guess_name(check->uplinks, route->subnet.address.family);
     bool has_working = false;
     const char *name;
 
@@ -98,7 +102,7 @@ static int check_bgp_route(const struct check *check, const struct route *route,
         if (link_find_interface(check->link, &route->subnet, name) == NULL) {
             continue;
         }
-        parent = has_working ? parent : name;
+        parent = has_working && strcmp(name, usual) != 0 ? parent : name;
         has_working = true;
         if (link_check_interface(check->link, &route->subnet, name, error) != ERROR_NONE) {
             parent = name;
@@ -107,6 +111,40 @@ static int check_bgp_route(const struct check *check, const struct route *route,
     }
     snprintf(resolved->parent, sizeof resolved->parent, "%s", parent);
     return link_check_interface(check->link, &route->subnet, parent, error);
+}
+
+/* The node would send the packets for all of ROUTE into its bridge, and so would the router. */
+static int check_whole_route(const struct check *check, const struct ip_subnet *route,
+                             struct error *error)
+{
+    const struct interface *interface =
+        interfaces_find_covered(link_get_interfaces(check->link), route);
+    const struct {
+        const char *role;
+        const struct ip *address;
+    } lifelines[] = {
+        {"the member at", lifelines_find_member(check->lifelines, route)},
+        {"the gateway", lifelines_find_gateway(check->lifelines, route)},
+        {"the BGP neighbour", uplinks_find_neighbour(check->uplinks, route)},
+    };
+    char address[IP_TEXT_SIZE];
+    char text[IP_TEXT_SIZE];
+
+    ip_subnet_format(route, text);
+    for (size_t i = 0; i < sizeof lifelines / sizeof lifelines[0]; i++) {
+        if (lifelines[i].address != NULL) {
+            ip_format(lifelines[i].address, address);
+            return error_set(error, ERROR_CONFLICT,
+                             "With bgp-routes, the route %s would cut the node off from %s %s",
+                             text, lifelines[i].role, address);
+        }
+    }
+    return interface == NULL
+               ? ERROR_NONE
+               : error_set(
+                     error, ERROR_CONFLICT,
+                     "With bgp-routes, the route %s would cover the subnet of the interface %s",
+                     text, interface->name);
 }
 
 static void check_route(void *data, const struct route *route)
@@ -125,6 +163,9 @@ static void check_route(void *data, const struct route *route)
     }
     rv = route->is_bgp ? check_bgp_route(check, route, &resolved, &error)
                        : link_check_route(check->link, &route->subnet, route_parent(route), &error);
+    if (rv == ERROR_NONE && route->is_whole) {
+        rv = check_whole_route(check, &route->subnet, &error);
+    }
     if (rv == ERROR_NO_MEMORY) {
         xalloc_die();
     }
@@ -147,9 +188,10 @@ static void check_route(void *data, const struct route *route)
 } /* NOLINT(clang-analyzer-unix.Malloc): the table owns CHECKED. */
 
 bool routes_check(struct routes *routes, const struct catalog *catalog, struct link *link,
-                  const struct uplinks *uplinks)
+                  const struct uplinks *uplinks, const struct lifelines *lifelines)
 {
-    struct check check = {.before = routes, .link = link, .uplinks = uplinks};
+    struct check check = {
+        .before = routes, .link = link, .uplinks = uplinks, .lifelines = lifelines};
 
     link_forget_routes(link);
     catalog_visit_routes(catalog, check_route, &check);

@@ -1,4 +1,5 @@
-/* routes.h - for which routes of the served networks this node has a working interface. */
+/* routes.h - for which routes of the served networks this node has a working interface, and which
+ * ones it must not offer as a whole. */
 #ifndef LBSTATE_TRAFFIC_ROUTES_H
 #define LBSTATE_TRAFFIC_ROUTES_H
 
@@ -8,6 +9,7 @@
 #include "traffic/kernel/bridges.h"
 #include "traffic/kernel/entrances.h"
 #include "traffic/link/link.h"
+#include "traffic/net/lifelines.h"
 
 #define ROUTES_MAX 1024 /* Working routes; a lease can't have more. */
 
@@ -23,7 +25,7 @@ void routes_close(struct routes *routes);
 /* Checks the routes of CATALOG, and logs what differs from the last time. True: a route has another
  * fault or interface than before. UPLINKS may be NULL if no route has BGP. */
 bool routes_check(struct routes *routes, const struct catalog *catalog, struct link *link,
-                  const struct uplinks *uplinks);
+                  const struct uplinks *uplinks, const struct lifelines *lifelines);
 
 /* Returns why ROUTE doesn't work; NULL if it does. */
 const char *routes_fault(const struct routes *routes, const struct route *route);

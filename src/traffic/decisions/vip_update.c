@@ -167,11 +167,39 @@ static void count_routed_nat(struct vip *vip, const struct facts *facts)
     vip->vips->n_routed_nat += vip->is_routed_nat;
 }
 
+/* Returns why the address of RECORD is that of a machine which this node needs. NULL: it isn't. */
+static const char *find_owner(const struct vip *vip, const struct catalog_record *record)
+{
+    const struct ip_subnet host = {vip->address, vip->address.family == 4 ? 32 : 128};
+    const struct vips *vips = vip->vips;
+    const struct uplinks *uplinks = vips->advertisements.uplinks;
+
+    /* A node that is a backend of direct return has the address on its loopback, as any other
+     * backend does. */
+    if (link_is_own_address(vips->link, &vip->address) &&
+        !(is_direct(record) && link_is_on_loopback(vips->link, &vip->address))) {
+        return "It is an address of this node";
+    }
+    if (lifelines_find_member(vips->lifelines, &host) != NULL) {
+        return "It is the address of a member";
+    }
+    /* A floating address may be a gateway or a route reflector, also for the other nodes. */
+    if (record->is_floating) {
+        return NULL;
+    }
+    if (uplinks != NULL && uplinks_find_neighbour(uplinks, &host) != NULL) {
+        return "It is the address of a BGP neighbour";
+    }
+    return lifelines_find_gateway(vips->lifelines, &host) != NULL
+               ? "It is the address of this node's gateway"
+               : NULL;
+}
+
 static struct facts gather(const struct vips *vips, const struct vip *vip)
 {
     struct facts facts = {0};
     const char *fault;
-    bool is_own;
+    const char *owner;
 
     facts.record = catalog_find(&vips->catalog, &vip->address, &facts.route);
     if (facts.record == NULL) {
@@ -186,21 +214,18 @@ static struct facts gather(const struct vips *vips, const struct vip *vip)
         fault = link_find_excused_fault(vips->link, &vip->address, facts.route->parent);
     }
     facts.is_routed = facts.record->is_bgp;
-    /* A node that is a backend of direct return has the address on its loopback, as any other
-     * backend does. */
-    is_own = link_is_own_address(vips->link, &vip->address) &&
-             !(is_direct(facts.record) && link_is_on_loopback(vips->link, &vip->address));
+    owner = find_owner(vip, facts.record);
     facts.is_assigned =
         vips->member_id == 0 ? vip->is_adopted : facts.record->holder == vips->member_id;
-    facts.has_rules = facts.record->service != NULL && !is_own;
-    facts.is_floating =
-        facts.record->is_floating && facts.record->fault == NULL && !is_own && !facts.is_routed;
+    facts.has_rules = facts.record->service != NULL && owner == NULL;
+    facts.is_floating = facts.record->is_floating && facts.record->fault == NULL && owner == NULL &&
+                        !facts.is_routed;
     facts.is_valid = facts.has_rules || facts.is_floating;
     facts.has_interface = fault == NULL;
     if (facts.record->is_floating && facts.is_routed) {
         facts.refusal = ANNOUNCE_NO_FLOATING;
     } else if (!facts.is_valid) {
-        facts.refusal = is_own ? "It is an address of this node" : facts.record->fault;
+        facts.refusal = owner != NULL ? owner : facts.record->fault;
     } else {
         facts.refusal = fault != NULL ? fault : vip->kernel_refusal;
     }
@@ -256,17 +281,46 @@ static void remove_rules(struct vip *vip)
     forwarding_remove(vip->vips->forwarding, &vip->address);
 }
 
+/* Behind BGP, each node probes an address in one of its subnets. The probes outlast the carrier, and so
+ * their result does. A whole route takes its addresses in any case. */
+static void update_routed_conflict_check(struct vip *vip, const struct facts *facts)
+{
+    static const struct route by_subnet;
+    const struct ip_subnet host = {vip->address, vip->address.family == 4 ? 32 : 128};
+    struct conflict_check *check = &vip->conflict_check;
+    struct vips *vips = vip->vips;
+    bool is_wanted =
+        facts->is_valid && !facts->record->is_whole && link_locate(vips->link, &host, "") != NULL;
+
+    if (!is_wanted) {
+        check->usage = USAGE_UNKNOWN;
+    } else if (!check->has_acd) {
+        check->usage = vip_attracts(vip) ? USAGE_SERVED : USAGE_BLOCKED;
+    }
+    conflict_check_update(check, vips->link, is_wanted ? &by_subnet : NULL, &vips->findings,
+                          &vip->findings);
+}
+
 static void update_conflict_check(struct vip *vip, const struct facts *facts)
 {
-    bool is_wanted = facts->is_mine && facts->is_valid && facts->has_interface && !facts->is_routed;
+    bool is_wanted = facts->is_mine && facts->is_valid && facts->has_interface;
 
     if (facts->is_routed) {
-        vip->conflict_check.usage = USAGE_UNKNOWN;
-    } else if (!facts->is_assigned) {
+        update_routed_conflict_check(vip, facts);
+        return;
+    }
+    if (!facts->is_assigned) {
         conflict_check_follow(&vip->conflict_check, facts->record);
     }
     conflict_check_update(&vip->conflict_check, vip->vips->link, is_wanted ? facts->route : NULL,
                           &vip->vips->findings, &vip->findings);
+}
+
+/* Behind BGP. No neighbour can be reached on an interface that doesn't work. */
+static bool may_be_neighbour(const struct vip *vip)
+{
+    return vip->conflict_check.usage == USAGE_BLOCKED &&
+           link_find_place(vip->vips->link, &vip->address, "") != NULL;
 }
 
 /* An interface that is down doesn't end the translation, so that the flows survive its restart.
@@ -275,7 +329,7 @@ static void update_conflict_check(struct vip *vip, const struct facts *facts)
 static void update_rules(struct vip *vip, const struct facts *facts)
 {
     struct vips *vips = vip->vips;
-    bool is_held = facts->is_routed ? facts->route != NULL
+    bool is_held = facts->is_routed ? facts->route != NULL && !may_be_neighbour(vip)
                                     : facts->is_mine && vip->conflict_check.usage == USAGE_SERVED;
     bool is_probed =
         is_held && facts->has_interface &&

@@ -90,12 +90,12 @@ static void on_unfit(struct findings *findings, struct address_findings *of)
     }
 }
 
-static void on_uplinks(void *data)
+static void on_neighbours(void *data)
 {
     struct vips *vips = data;
 
     vips->catalog.routes_changed = true;
-    mark_routed(vips);
+    mark_all(vips);
 }
 
 static void on_committed(void *data, uint64_t number, const char *failure)
@@ -259,7 +259,7 @@ static int follow_uplinks(struct vips *vips, struct error *error)
         *uplinks = NULL;
     }
     return has_bgp && *uplinks == NULL ? uplinks_open(vips->loop, link_get_interfaces(vips->link),
-                                                      on_uplinks, vips, uplinks, error)
+                                                      on_neighbours, vips, uplinks, error)
                                        : ERROR_NONE;
 }
 
@@ -276,8 +276,8 @@ static int check_routes(struct vips *vips, struct error *error)
     vips->liveness.patience_ms = catalog_get_patience_ms(&vips->catalog);
     link_set_patience(vips->link, vips->liveness.patience_ms);
     link_excuse_forwarding(vips->link, vips->n_direct > 0);
-    has_changed =
-        routes_check(&vips->routes, &vips->catalog, vips->link, vips->advertisements.uplinks);
+    has_changed = routes_check(&vips->routes, &vips->catalog, vips->link,
+                               vips->advertisements.uplinks, vips->lifelines);
     routes_find_bridges(&vips->routes, vips->link, vips->advertisements.uplinks, &bridges);
     routes_find_entrances(&vips->routes, vips->link, vips->advertisements.uplinks, &entrances);
     for (const struct vip *i = vips_next(vips, NULL); i != NULL; i = vips_next(vips, i)) {
@@ -478,6 +478,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
     queue_init(&vips->waiting);
     rv = forwarding_open(&forwarding, &vips->forwarding, error);
     rv = rv != ERROR_NONE ? rv : link_open(&link, &vips->link, error);
+    rv = rv != ERROR_NONE ? rv : lifelines_open(loop, on_neighbours, vips, &vips->lifelines, error);
     rv = rv != ERROR_NONE ? rv : floats_adopt(vips, adopt, error);
     if (rv != ERROR_NONE) {
         return rv;
@@ -516,6 +517,7 @@ void vips_close(struct vips *vips)
 
     vips_part(vips);
     uplinks_close(vips->advertisements.uplinks);
+    lifelines_close(vips->lifelines);
     vips->findings.on_unfit = NULL;
     for (struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = following) {
         following = vips_next(vips, vip);

@@ -304,6 +304,24 @@ const char *interfaces_name_only(const struct interfaces *interfaces, int family
     return only == NULL ? "" : only->name;
 }
 
+const struct interface *interfaces_find_covered(const struct interfaces *interfaces,
+                                                const struct ip_subnet *subnet)
+{
+    for (size_t i = 0; i < interfaces->now.n_addresses; i++) {
+        const struct interface_address *address = &interfaces->now.addresses[i];
+        const struct interface *interface = inventory_find(&interfaces->now, address->interface);
+        bool is_single = address->subnet.prefix == (address->own.family == 4 ? 32 : 128) &&
+                         ip_compare(&address->own, &address->subnet.address) == 0;
+
+        if ((interface->is_ethernet || !is_single) &&
+            (ip_subnet_contains(subnet, &address->own) ||
+             ip_subnet_contains(subnet, &address->subnet.address))) {
+            return interface;
+        }
+    }
+    return NULL;
+}
+
 static const struct interface_address *find_address(const struct inventory *inventory,
                                                     const struct ip *address)
 {

@@ -93,6 +93,12 @@ struct ip interfaces_find_source(const struct interfaces *interfaces, int index,
  * "": there is none, or there are several. */
 const char *interfaces_name_only(const struct interfaces *interfaces, int family);
 
+/* Returns an interface of which SUBNET contains an address, or the peer of one. A single address on the
+ * loopback interface or a dummy one doesn't count: a backend of direct return has its listen address
+ * there. NULL: there is none. */
+const struct interface *interfaces_find_covered(const struct interfaces *interfaces,
+                                                const struct ip_subnet *subnet);
+
 /* True: ADDRESS is on the loopback interface, and on no other. */
 bool interfaces_loop_back(const struct interfaces *interfaces, const struct ip *address);
 

@@ -7,6 +7,7 @@
 #include "traffic/kernel/forwarding.h"
 #include "traffic/link/multicast.h"
 #include "traffic/net/inventory.h"
+#include "traffic/net/lifelines.h"
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 
@@ -30,7 +31,20 @@ const char *offers_get_failure(const struct offers *offers, int family) { return
 const char *uplinks_get_name(const struct uplinks *uplinks, int family,
                              size_t number) { return NULL; }
 bool uplinks_have_frr(const struct uplinks *uplinks) { return false; }
+bool uplinks_lack_family(const struct uplinks *uplinks, int family) { return false; }
+bool uplinks_have_delivered(const struct uplinks *uplinks, int family) { return false; }
+const struct ip *uplinks_find_neighbour(const struct uplinks *uplinks,
+                                        const struct ip_subnet *subnet) { return NULL; }
 void uplinks_close(struct uplinks *uplinks) {}
+
+int lifelines_open(uv_loop_t *loop, void (*on_changed)(void *data), void *data,
+                   struct lifelines **ret_lifelines, struct error *error) { return ERROR_NONE; }
+void lifelines_read_members(struct lifelines *lifelines, const json_t *metadata) {}
+const struct ip *lifelines_find_member(const struct lifelines *lifelines,
+                                       const struct ip_subnet *subnet) { return NULL; }
+const struct ip *lifelines_find_gateway(const struct lifelines *lifelines,
+                                        const struct ip_subnet *subnet) { return NULL; }
+void lifelines_close(struct lifelines *lifelines) {}
 
 uint32_t target_routes_find_link(struct target_routes *target_routes,
                                  const struct ip *target) { return 0; }

@@ -1,0 +1,24 @@
+#include "api/traffic/member_addresses.h"
+
+void member_addresses_write(struct cluster *cluster, struct json_writer *w)
+{
+    const struct directory *directory = cluster_directory(cluster);
+
+    json_write_key(w, "member_addresses");
+    json_write_array_begin(w);
+    for (size_t i = 0; i < directory->n_members; i++) {
+        struct address_list list;
+
+        cluster_recall(cluster, directory->members[i].address, &list);
+        for (size_t k = 0; k < list.n_items; k++) {
+            char host[ADDRESS_HOST_SIZE];
+            char port[ADDRESS_PORT_SIZE];
+
+            if (address_split(list.items[k], host, port)) {
+                json_write_string(w, host);
+            }
+        }
+    }
+    json_write_array_end(w);
+    directory_free(directory);
+}

@@ -1,0 +1,33 @@
+/* lifelines.h - the addresses through which this node reaches the other members: theirs, and those of
+ * its gateways. A node that took one would cut itself off, and the change couldn't be taken back. It
+ * follows the kernel's routes once a second. On the loop. */
+#ifndef LBSTATE_TRAFFIC_LIFELINES_H
+#define LBSTATE_TRAFFIC_LIFELINES_H
+
+#include "base/error.h"
+#include "rules/ip.h"
+
+#include <jansson.h>
+#include <uv.h>
+
+struct lifelines;
+
+/* ON_CHANGED: one of the two searches may have another result. ERROR_IO, ERROR_NO_MEMORY. */
+MUST_CHECK int lifelines_open(uv_loop_t *loop, void (*on_changed)(void *data), void *data,
+                              struct lifelines **ret_lifelines, struct error *error);
+
+/* LIFELINES may be NULL. The loop must run afterwards. */
+void lifelines_close(struct lifelines *lifelines);
+
+/* Takes the addresses of the members from the METADATA of a response of lbstated; one of release 0.3.0
+ * has none, and changes nothing. Cheap if they are the same as before. Otherwise it calls ON_CHANGED. */
+void lifelines_read_members(struct lifelines *lifelines, const json_t *metadata);
+
+/* These return an address in SUBNET, or NULL. It is valid until the loop goes on. The gateways are those
+ * of the default routes, and of the routes to the members. */
+const struct ip *lifelines_find_member(const struct lifelines *lifelines,
+                                       const struct ip_subnet *subnet);
+const struct ip *lifelines_find_gateway(const struct lifelines *lifelines,
+                                        const struct ip_subnet *subnet);
+
+#endif

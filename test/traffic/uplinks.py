@@ -1,0 +1,122 @@
+"""One node with two uplinks to two routers, and a management link that has the default route.
+
+The sessions are unnumbered and have no BFD. Each router has a client behind it.
+"""
+import re
+import types
+
+import pytest
+
+import direct_lab
+from bgp_lab import ROUTES, await_status
+from fixture import CHECKED, FAMILIES, await_text, backend
+from lab import running_lab
+from peers import Server, await_outcomes
+from routing import PATIENT_BFD_MS, Bird, read_example
+
+ADDRESSES = {"ipv4": "198.18.0.1", "ipv6": "2001:db8:ff::1"}
+ROUTER = """
+router id 10.254.0.{number};
+protocol device {{}}
+protocol kernel {{ ipv4 {{ export all; }}; }}
+protocol kernel {{ ipv6 {{ export all; }}; }}
+protocol bgp node {{
+    local as 65000; neighbor {peer} as 65001; interface "eth0";
+    error wait time 1, 2; connect delay time 1; connect retry time 2;
+    ipv4 {{ extended next hop on; import all; export none; }}; ipv6 {{ import all; export none; }};
+}}
+"""
+SESSION = """
+protocol bgp {device} from uplink {{
+    neighbor {peer} as 65000; interface "{device}";
+    ipv4 {{ extended next hop on; import none; export filter offers; }};
+    ipv6 {{ import none; export filter offers; }};
+}}
+"""
+
+
+def link_local(interface):
+    return re.search(r"fe80::[\w:]+", interface.host.run("ip", "address", "show",
+                                                         interface.device))[0]
+
+
+@pytest.fixture(scope="module")
+def net(keep):
+    lab = keep(running_lab())
+    links = [lab.add_link(name) for name in ("left", "right")]
+    node, = lab.add_cluster(1, links=[lab.lan, *links])
+    node.route(lab.add_host("management", 254).on(lab.lan))
+    b1 = lab.add_host("b1", 4)
+    Server(b1, 8080)
+    config = read_example("bird.conf", PATIENT_BFD_MS).split("\nprotocol bgp ")[0]
+    uplinks = []
+    for number, link in enumerate(links, 251):
+        outside = lab.add_link(f"beyond-{link}")
+        router = lab.add_router(f"router-{link}", number, link, outside)
+        client = lab.add_host(f"client-{link}", number - 150, outside)
+        client.route(router.on(outside))
+        own, peer = node.on(link), link_local(router.on(link))
+        node.ip(*own.address_commands("delete"),
+                f"route add {outside.ipv4} via inet6 {peer} dev {own.device}",
+                f"route add {outside.ipv6} via {peer} dev {own.device}")
+        config += SESSION.format(device=own.device, peer=peer)
+        uplinks.append(types.SimpleNamespace(
+            cable=own, client=client,
+            bird=Bird(router, config=ROUTER.format(number=number, peer=link_local(own)))))
+    Bird(node, config=config)
+    node.request("POST", "/2.0/networks", {"name": "lan", "type": "lan",
+                                           "config": {**ROUTES, "traffic.announce": "bgp"}})
+    for family in FAMILIES:
+        node.request("POST", "/2.0/networks/lan/load-balancers", {
+            "listen_address": ADDRESSES[family],
+            **direct_lab.targets([backend(b1, family)], "80")})
+    return types.SimpleNamespace(lab=lab, node=node, uplinks=uplinks)
+
+
+def await_served(*uplinks):
+    for uplink in uplinks:
+        for address in ADDRESSES.values():
+            await_outcomes(uplink.client, address, 80, {"b1"})
+
+
+def test_one_session_carries_both_families(net):
+    await_served(*net.uplinks)
+    assert await_status(net.node, "served")["problems"] == []
+
+
+def test_router_without_bfd_waits_for_a_short_time(net):
+    text = await_text("the session", lambda: net.uplinks[0].bird.ask("show protocols all node"),
+                      "Hold timer")
+    assert re.search(r"Hold timer: +[\d.]+/(\d+)", text)[1] == "9"
+
+
+def test_addresses_are_offered_while_any_uplink_works(net):
+    left, right = net.uplinks
+
+    def await_noticed(device):
+        await_text("the node's link", lambda: net.node.run("ip", "link", "show", device),
+                   "NO-CARRIER")
+
+    net.node.lbctl("network", "set", "lan", f"parent={left.cable.device}")
+    left.cable.pull_cable()
+    await_noticed(left.cable.device)
+    await_text("lb check", lambda: net.node.lbctl("lb", "check", "lan", ADDRESSES["ipv4"]),
+               "offers the address as preferred")
+    await_served(right)
+    await_status(net.node, "served")
+
+    # The management link leads to no router.
+    net.node.lbctl("network", "unset", "lan", "parent")
+    right.cable.pull_cable()
+    await_status(net.node, "unserved", "No member announces the address", "has no carrier")
+    for uplink in net.uplinks:
+        uplink.cable.plug_in()
+    await_served(left, right)
+
+
+def test_backend_behind_an_ipv6_gateway_is_routed(net):
+    net.node.request("POST", "/2.0/networks/lan/load-balancers", {
+        "listen_address": "198.18.0.2", "config": {**direct_lab.DIRECT, **CHECKED},
+        **direct_lab.targets([direct_lab.direct_backend(net.uplinks[0].client)])})
+    await_text("lb info", lambda: net.node.lbctl("lb", "info", "lan", "198.18.0.2"),
+               "In no subnet of the node")
