@@ -6,7 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define LAN      "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28','traffic.announce':'bgp'}"
+#define LAN "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28','traffic.announce':'bgp'}"
+#define WHOLE_LAN                                                                                  \
+    "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28','traffic.announce':'bgp-routes'}"
 #define BACKENDS "'backends':[{'name':'a','target_address':'10.0.0.1'}]"
 #define PORTS    "'ports':[{'protocol':'tcp','listen_port':'80','target_backend':['a']}]"
 
@@ -202,13 +204,29 @@ static void test_no_whole_route_covers_a_lifeline(void **state)
 {
     (void)state;
     start_as(MINE);
-    network(
-        "lan",
-        "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28','traffic.announce':'bgp-routes'}");
+    network("lan", WHOLE_LAN);
     deliver(NULL);
     expect_spared(&world.member, "192.0.2.93", "the member at 192.0.2.93");
     expect_spared(&world.gateway, "192.0.2.94", "the gateway 192.0.2.94");
     expect_spared(&world.bgp_neighbour, "192.0.2.92", "the BGP neighbour 192.0.2.92");
+}
+
+static void test_a_backend_in_a_whole_route_is_named(void **state)
+{
+    const struct ip address = world_ip(VIP);
+    const struct finding *finding;
+
+    (void)state;
+    start_as(MINE);
+    network("lan", WHOLE_LAN);
+    deliver(NULL);
+    expect_rank(OFFER_PREFERRED);
+    put("load-balancer", "'backends':[{'name':'a','target_address':'192.0.2.90'}]," PORTS);
+    deliver(NULL);
+    expect_rank(OFFER_PREFERRED);
+    finding = vips_find(&vips, &address)->findings.topics[FINDING_OFFER];
+    assert_non_null(finding);
+    assert_non_null(strstr(finding->cause, "The backend 192.0.2.90 is in a route"));
 }
 
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
@@ -226,6 +244,7 @@ int main(void)
         TEST(test_the_network_has_the_default_of_withdrawal),
         TEST(test_a_route_is_withdrawn_with_its_last_address),
         TEST(test_no_lifeline_is_taken),
+        TEST(test_a_backend_in_a_whole_route_is_named),
         TEST(test_no_whole_route_covers_a_lifeline),
     };
 

@@ -146,6 +146,49 @@ static bool report_withdrawal(struct vip *vip, const struct catalog_record *reco
     return true;
 }
 
+/* Returns a target of SERVICE in ROUTE that is no listen address itself, or NULL. */
+static const struct ip *find_covered_target(const struct vips *vips, const struct service *service,
+                                            const struct ip_subnet *route)
+{
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t k = 0; k < service->ports[i].n_targets; k++) {
+            const struct ip *target = &service->ports[i].targets[k].address;
+
+            if (ip_subnet_contains(route, target) && vips_find(vips, target) == NULL) {
+                return target;
+            }
+        }
+    }
+    return service->has_default && ip_subnet_contains(route, &service->default_target) &&
+                   vips_find(vips, &service->default_target) == NULL
+               ? &service->default_target
+               : NULL;
+}
+
+/* A narrower route may still lead to the backend. A refusal would let one record end a whole route. */
+static bool report_covered_target(struct vip *vip, const struct catalog_record *record,
+                                  const struct route *route)
+{
+    const struct ip *target = record == NULL || !record->is_whole || record->service == NULL ||
+                                      route == NULL || !vip->is_assigned
+                                  ? NULL
+                                  : find_covered_target(vip->vips, record->service, &route->subnet);
+    char cause[FINDING_TEXT_MAX];
+    char text[IP_TEXT_SIZE];
+
+    if (target == NULL) {
+        return false;
+    }
+    ip_format(target, text);
+    snprintf(cause, sizeof cause,
+             "The backend %s is in a route that the nodes take as a whole, so they drop its "
+             "packets unless they have a narrower route to it",
+             text);
+    findings_set(&vip->vips->findings, &vip->findings, FINDING_OFFER, FINDING_WARNING, cause,
+                 "Choose routes that hold only listen addresses, or set " ANNOUNCE_KEY "=bgp");
+    return true;
+}
+
 static bool report_subnet(struct vip *vip, const struct catalog_record *record)
 {
     if (record == NULL || !vip->is_assigned ||
@@ -269,7 +312,7 @@ void advertisement_update(struct vip *vip, const struct catalog_record *record,
                      "FRR can't follow the offer of the address, because it is on the node's lo",
                      "Take it from there, and run `ip route add local ADDRESS dev lo` instead");
     } else if (!report_dissent(vip, record) && !report_withdrawal(vip, record) &&
-               !report_subnet(vip, record)) {
+               !report_covered_target(vip, record, route) && !report_subnet(vip, record)) {
         findings_clear(&vips->findings, &vip->findings, FINDING_OFFER);
     }
     note_holder(vip, record);
