@@ -14,7 +14,7 @@ import threading
 import pytest
 
 from api_v2_common import equal, expect, get, lb_op, make_networks, op, pages, revision, transact
-from cluster import CURRENT, LIMIT_S, running_cluster, wait_for
+from cluster import CURRENT, LIMIT_S, Failure, running_cluster, wait_for
 from remote_common import enable_https
 from remotes import User, enrol
 
@@ -32,6 +32,16 @@ def lbctl(server, line, code=0, path=None):
     result = subprocess.run(command(server, line, path), capture_output=True, text=True, input="")
     assert result.returncode == code, (line, result)
     return result.stdout, result.stderr
+
+
+def await_timeout(server, line, cause, path):
+    """On a slow machine the second may end before the command has asked anybody."""
+    def attempt():
+        errors = lbctl(server, f"{line} --timeout 1", 4, path)[1]
+        if f"Error: Not drained after 1 s. {cause}" not in errors:
+            raise Failure(errors)
+        return True
+    wait_for(cause, attempt)
 
 
 def backend(name, address, port="8080", **fields):
@@ -435,26 +445,43 @@ def test_each_live_member_behind_bgp_counts(server):
     busy = {"unanswered": "Its lbstated is starting, stopping or busy", "remedy": "Try again"}
     dead = {"unanswered": "Its lbstated doesn't answer", "remedy": "See `lbctl status`"}
     unknown = "draining,unknown\n"
+    at_n2 = "The connections are unknown at n2 ({}). ".format
+    host_wait, lb_wait = f"host wait {H4}", "lb backend wait lan 203.0.113.1 a"
+
+    def wait(line, cause, path):
+        if cause:
+            await_timeout(server, line, cause, path)
+        else:
+            lbctl(server, f"{line} --timeout {LIMIT_S}", path=path)
+
     with holding(server):
+        wait_for("the holder", lambda: lbctl(server, "lb list lan -f csv -c h")[0] != "none\n")
+        with interrupted(server, answers={"/members/": dead}) as path:
+            wait(host_wait, f"The connections are unknown at this server ({dead['unanswered']})",
+                 path)
+            wait(lb_wait, f"The holder wasn't heard. {dead['unanswered']}", path)
         report(server, "203.0.113.1", drained=["a"])
         server.call("PATCH", "/1.0/networks/lan", {"config": {"traffic.announce": "bgp"}})
-        for connections, backends, code, listed in [
-                (counted(0), 503, 0, "drained,0\n"), (dead, 503, 0, unknown),
-                (old, offered(0), 0, unknown), (old, dead, 0, unknown),
-                (503, 503, 4, unknown), (busy, 503, 4, unknown), (old, 503, 4, unknown),
-                (old, offered(2), 4, unknown), (404, offered(0, 1), 4, unknown)]:
+        for connections, backends, cause, listed in [
+                (counted(0), 503, None, "drained,0\n"), (dead, 503, None, unknown),
+                (old, offered(0), None, unknown), (old, dead, None, unknown),
+                (503, 503, at_n2("Refused"), unknown), (old, 503, at_n2("Refused"), unknown),
+                (busy, 503, at_n2(busy["unanswered"]), unknown),
+                (old, offered(2), "Connections are still open", unknown),
+                (404, offered(0, 1), "The members haven't confirmed", unknown)]:
             with interrupted(server, answers={
                     "/traffic/networks/": {"bgp_members": ["n1", "n2"]},
                     "/n1/connections/": counted(0), "/n2/connections/": connections,
                     "/n2/addresses/": backends}) as path:
-                lbctl(server, f"host wait {H4} --timeout {1 if code else LIMIT_S}", code, path)
+                wait(host_wait, cause, path)
                 equal(lbctl(server, f"host list {H4} -f csv -c so", path=path)[0], listed)
-        for backends, code in [(offered(0), 0), (dead, 0), (busy, 4), (503, 4)]:
+        for backends, cause in [(offered(0), None), (dead, None), (503, at_n2("Refused")),
+                                (busy, at_n2(busy["unanswered"])),
+                                (offered(0, 1), "The members haven't confirmed")]:
             with interrupted(server, answers={
                     "/traffic/networks/": {"bgp_members": ["n2"]},
                     "/n2/addresses/": backends}) as path:
-                lbctl(server, "lb backend wait lan 203.0.113.1 a "
-                      f"--timeout {1 if code else LIMIT_S}", code, path)
+                wait(lb_wait, cause, path)
 
 
 def test_lists_without_a_majority_show_what_the_members_know(server):

@@ -169,6 +169,18 @@ void drain_count_update(const struct ctl *ctl, struct drain_count *count, const 
     count->n_open = n_open;
 }
 
+void drain_count_name_silent(struct drain_count *count, struct mention *members)
+{
+    struct buffer text = {0};
+
+    if (members != NULL && members->n > 0) {
+        buffer_append_string(&text, "The connections are unknown at ");
+        mention_append(&text, members);
+    }
+    client_copy_text(count->silence, sizeof count->silence, xalloc_string(&text));
+    buffer_close(&text);
+}
+
 int drain_count_time_out(const struct ctl *ctl, const struct drain_count *count, const char *state,
                          const char *why, const char *command, struct lbstate_error *error)
 {
@@ -176,6 +188,11 @@ int drain_count_time_out(const struct ctl *ctl, const struct drain_count *count,
     const unsigned seconds = (given_ms != 0 ? given_ms : LBSTATE_TIMEOUT_DEFAULT_MS) / 1000;
     char open[48] = "Connections are";
 
+    if (why == NULL && !count->has_open) {
+        why = count->silence[0] != '\0'
+                  ? count->silence
+                  : "The members haven't confirmed the end of the connections";
+    }
     if (why != NULL) {
         return client_fail(error, LBSTATE_TIMEOUT, "%s after %u s. %.800s", state, seconds, why);
     }

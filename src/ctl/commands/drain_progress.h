@@ -3,6 +3,7 @@
 #ifndef LBSTATE_CTL_DRAIN_PROGRESS_H
 #define LBSTATE_CTL_DRAIN_PROGRESS_H
 
+#include "ctl/commands/mention.h"
 #include "ctl/commands/traffic_read.h"
 
 #include <stdint.h>
@@ -30,17 +31,22 @@ void drain_progress_doubt(json_t *backends);
 /* How often a command that waits asks for the count. */
 #define DRAIN_COUNT_PAUSE_US (2 * 1000 * 1000)
 
-/* The open connections that a command waits for. Begins zeroed. */
+/* The open connections that a command waits for, by its last questions. Begins zeroed. */
 struct drain_count {
-    int64_t n_open; /* 0: none, or unknown. */
+    int64_t n_open;    /* 0: none, or unknown. */
+    bool has_open;     /* A member that is waited for has some, counted or not. */
+    char silence[512]; /* Names the members that are waited for, but give no count. "": none. */
 };
+
+/* Sets the silence of COUNT. MEMBERS has their names with the causes, or is NULL. */
+void drain_count_name_silent(struct drain_count *count, struct mention *members);
 
 /* Prints "KIND NAME is draining (3 open)" to ctl->err if N_OPEN is new, and isn't 0. */
 void drain_count_update(const struct ctl *ctl, struct drain_count *count, const char *kind,
                         const char *name, int64_t n_open);
 
-/* Returns LBSTATE_TIMEOUT, with a message that begins with STATE. WHY is NULL if the cause is the
- * connections, which the verb `disable` of COMMAND would end. */
+/* Returns LBSTATE_TIMEOUT, with a message that begins with STATE. WHY is NULL if COUNT has the cause.
+ * The verb `disable` of COMMAND would end open connections. */
 int drain_count_time_out(const struct ctl *ctl, const struct drain_count *count, const char *state,
                          const char *why, const char *command, struct lbstate_error *error);
 

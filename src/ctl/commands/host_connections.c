@@ -219,29 +219,30 @@ static int find_members(struct survey *survey, struct lbstate_error *error)
 }
 
 /* ANSWER is that of the RPC `backends` for the load balancer of USE. */
-static bool may_have_clients(const struct host_use *use, const json_t *answer)
+static bool has_clients(const struct host_use *use, const json_t *answer)
 {
     const struct lbstate_load_balancer *lb = use->entry->lb;
     const json_t *backends = json_object_get(answer, "backends");
-    bool may_have = member_integer(answer, "revision") < use->entry->states_revision;
+    bool has = false;
 
     for (size_t i = 0; i < lb->n_backends; i++) {
-        may_have |=
+        has |=
             host_has_backend(&use->host, &lb->backends[i]) &&
             member_integer(json_object_get(backends, lb->backends[i].name), "open_connections") > 0;
     }
-    return may_have && offerers_has_offer(answer);
+    return has;
 }
 
 /* Asks MEMBER with the RPC `backends`, until it must be awaited or is silent. */
-static int ask_old(const struct survey *survey, struct member *member, struct lbstate_error *error)
+static int ask_old(const struct survey *survey, struct member *member,
+                   struct host_connections *connections, struct lbstate_error *error)
 {
     struct sample *sample = &member->first;
     int rv = LBSTATE_OK;
 
     sample->silence[0] = '\0';
-    for (size_t i = 0;
-         rv == LBSTATE_OK && !sample->is_busy && sample->silence[0] == '\0' && i < survey->uses->n;
+    for (size_t i = 0; rv == LBSTATE_OK && !host_connections_must_wait(connections) &&
+                       !sample->is_busy && sample->silence[0] == '\0' && i < survey->uses->n;
          i++) {
         const struct host_use *use = &survey->uses->all[i];
         const struct traffic_reader reader = {.ctl = survey->ctl, .address = use->entry->address};
@@ -252,8 +253,12 @@ static int ask_old(const struct survey *survey, struct member *member, struct lb
         }
         rv = traffic_ask(&reader, &question, RPC_BACKENDS, ANSWER_WAIT_MS, error);
         rv = rv != LBSTATE_OK ? rv : traffic_await(&reader, &question, 1, error);
-        sample->is_busy =
-            traffic_is_busy(question.answer) || may_have_clients(use, question.answer);
+        sample->is_busy = traffic_is_busy(question.answer);
+        if (offerers_has_offer(question.answer)) {
+            connections->has_old_clients |= has_clients(use, question.answer);
+            connections->has_old_behind |=
+                member_integer(question.answer, "revision") < use->entry->states_revision;
+        }
         if (!traffic_lacks_address(question.answer)) {
             client_copy_text(sample->silence, sizeof sample->silence,
                              member_text(question.answer, "unanswered"));
@@ -270,12 +275,12 @@ static int add_open(struct survey *survey, struct member *member,
     int rv = take_sample(survey, member->name, &member->first, error);
 
     if (rv == LBSTATE_OK && sample->is_old && connections->asks_old) {
-        rv = ask_old(survey, member, error);
+        rv = ask_old(survey, member, connections, error);
     }
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    connections->is_awaited |= sample->is_busy;
+    connections->has_busy |= sample->is_busy;
     if (sample->is_old || sample->silence[0] != '\0') {
         survey->lacks_count = true;
         if (sample->silence[0] != '\0' && mention_add(&connections->silent)) {
@@ -349,6 +354,11 @@ static void doubt_sums(const struct survey *survey)
             use->per_second = survey->lacks_count || survey->lacks_rate ? -1 : use->per_second;
         }
     }
+}
+
+bool host_connections_must_wait(const struct host_connections *connections)
+{
+    return connections->has_busy || connections->has_old_clients || connections->has_old_behind;
 }
 
 int host_connections_read(struct ctl *ctl, const struct host_uses *uses,

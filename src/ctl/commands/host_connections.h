@@ -13,8 +13,13 @@ struct host_connections {
 
     int64_t revision;      /* The oldest among the members that have answered; else INT64_MAX. */
     struct mention silent; /* The other members, with the causes. The caller closes it. */
-    bool is_awaited; /* One has refused for now; or an old one has connections or old records. */
+    bool has_busy;         /* One of those has refused for now. */
+    bool has_old_clients;  /* A member of release 0.3.0 has connections. */
+    bool has_old_behind;   /* Such a member hasn't seen the states of the backends. */
 };
+
+/* True: a member may have connections that the counts lack. */
+bool host_connections_must_wait(const struct host_connections *connections);
 
 /* Sets the counts of USES. A member that doesn't answer, or is of release 0.3.0, is no error. Errors
  * concern this machine's daemon, and are those of lbstate_call(). */

@@ -112,7 +112,12 @@ static int ask_members(struct waiter *waiter, struct lbstate_error *error)
     }
     waiter->asked_us = clock_monotonic_us();
     waiter->is_drained = rv == LBSTATE_OK && waiter->n_pending == 0 && n_routed == 0 &&
-                         !connections.is_awaited && connections.revision >= waiter->bgp_revision;
+                         !host_connections_must_wait(&connections) &&
+                         connections.revision >= waiter->bgp_revision;
+    waiter->count.has_open =
+        (waiter->n_pending > 0 ? n_open : n_routed) > 0 || connections.has_old_clients;
+    drain_count_name_silent(
+        &waiter->count, waiter->n_pending > 0 || connections.has_busy ? &connections.silent : NULL);
     if (waiter->is_drained) {
         mention_warn(ctl, &connections.silent, "The connections are unknown at ",
                      ", which may still announce addresses");
@@ -157,7 +162,7 @@ static int time_out(const struct waiter *waiter, struct lbstate_error *error)
         why = disconnection->message;
     } else if (waiter->n_unheld > 0) {
         why = "No lbtrafficd holds some of the addresses, so none reports on their connections";
-    } else if (!waiter->has_drain) {
+    } else if (!waiter->has_drain && waiter->count.has_open) {
         why = "The holders haven't reported the end of the connections";
     }
     return drain_count_time_out(waiter->inventory->ctl, &waiter->count,

@@ -214,6 +214,11 @@ static void update_count(struct waiter *waiter)
 
     drain_count_update(waiter->ctl, &waiter->count, "Backend", waiter->ctl->arguments->words[2],
                        is_known ? sum_open(json_object_get(info, "backends")) : 0);
+    if (!waiter->is_drained) { /* Afterwards ask_offerers() knows whom the command waits for. */
+        waiter->count.has_open = waiter->count.n_open > 0;
+        client_copy_text(waiter->count.silence, sizeof waiter->count.silence,
+                         is_known ? member_text(info, "connections_unknown") : error.message);
+    }
     waiter->count_due_us = clock_monotonic_us() + DRAIN_COUNT_PAUSE_US;
     json_decref(info);
     json_decref(lb);
@@ -227,7 +232,7 @@ static bool needs_count(const struct waiter *waiter)
 
 static bool has_connections(const struct waiter *waiter, const json_t *answer)
 {
-    bool has = member_integer(answer, "revision") < waiter->revision;
+    bool has = false;
 
     for (size_t i = 0; i < json_array_size(waiter->backends); i++) {
         has |=
@@ -245,6 +250,8 @@ static int ask_offerers(struct waiter *waiter, struct lbstate_error *error)
     json_t *traffic = NULL;
     json_t *answers = NULL;
     int rv = traffic_read_holder(&reader, &traffic, error);
+    struct mention busy = {0};
+    bool is_behind = false; /* A member still has the backend active. */
     const char *member;
     json_t *answer;
 
@@ -252,12 +259,20 @@ static int ask_offerers(struct waiter *waiter, struct lbstate_error *error)
         rv = offerers_ask(&reader, traffic, ANSWER_WAIT_MS, &answers, error);
     }
     json_decref(traffic);
-    waiter->is_awaited = false;
+    waiter->count.has_open = false;
     json_object_foreach(answers, member, answer)
     {
-        waiter->is_awaited |= traffic_is_busy(answer) ||
-                              (offerers_has_offer(answer) && has_connections(waiter, answer));
+        waiter->count.has_open |= offerers_has_offer(answer) && has_connections(waiter, answer);
+        is_behind |=
+            offerers_has_offer(answer) && member_integer(answer, "revision") < waiter->revision;
+        if (traffic_is_busy(answer) && mention_add(&busy)) {
+            buffer_printf(&busy.text, "%s (%s)", traffic_member_name(member),
+                          member_text(answer, "unanswered"));
+        }
     }
+    waiter->is_awaited = waiter->count.has_open || is_behind || busy.n > 0;
+    drain_count_name_silent(&waiter->count, &busy);
+    buffer_close(&busy.text);
     json_object_foreach(answers, member, answer)
     {
         if (!waiter->is_awaited && json_object_get(answer, "unanswered") != NULL &&

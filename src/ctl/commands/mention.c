@@ -15,16 +15,22 @@ bool mention_add(struct mention *mention)
     return true;
 }
 
+void mention_append(struct buffer *out, struct mention *mention)
+{
+    buffer_append_string(out, xalloc_string(&mention->text));
+    if (mention->n > NAMES_MAX) {
+        buffer_printf(out, " and %zu more", mention->n - NAMES_MAX);
+    }
+}
+
 void mention_warn(const struct ctl *ctl, struct mention *mention, const char *before,
                   const char *after)
 {
     if (mention->n > 0 && advice_is_wanted(ctl)) {
         struct buffer line = {0};
 
-        buffer_printf(&line, "%s%s", before, xalloc_string(&mention->text));
-        if (mention->n > NAMES_MAX) {
-            buffer_printf(&line, " and %zu more", mention->n - NAMES_MAX);
-        }
+        buffer_append_string(&line, before);
+        mention_append(&line, mention);
         buffer_append_string(&line, after);
         text_print_line(ctl->err, "Warning", xalloc_string(&line));
         buffer_close(&line);

@@ -14,6 +14,9 @@ struct mention {
 /* Counts a thing. True: the caller appends its name to mention->text. */
 bool mention_add(struct mention *mention);
 
+/* Appends "a, b and 998 more". */
+void mention_append(struct buffer *out, struct mention *mention);
+
 /* Prints a warning with the names between BEFORE and AFTER, unless there is none or --quiet was given.
  * Closes MENTION. */
 void mention_warn(const struct ctl *ctl, struct mention *mention, const char *before,
