@@ -4,6 +4,7 @@ import contextlib
 import itertools
 import json
 import re
+import select
 import signal
 import socket
 import struct
@@ -263,7 +264,7 @@ def test_a_refusal_comes_where_no_other_target_helps(site):
     with stopped(site, b1, b2):
         count_repetitions(site.client, alone)
         assert count_second_tries(site, alone) == {"refused": 0, "unanswered": 0}
-        assert count_repetitions(site.client, both) in (1, 2)
+        assert count_repetitions(site.client, both) > 0
         wait_for("a refusal at once", lambda: count_repetitions(site.client, both) == 0)
 
 
@@ -279,6 +280,32 @@ def test_the_kernel_alone_lets_the_third_refusal_pass(site):
             assert count_repetitions(site.client, address) in (1, 2)
     finally:
         site.node.traffic.send(signal.SIGCONT)
+
+
+def test_a_third_refusal_stays_hidden_after_a_new_diversion(site):
+    """As in a quick rolling restart, each SYN of one client meets a target that refuses it."""
+    address = serve(site, site.backends)
+    ports = itertools.count(2000)
+
+    def await_repetitions(client, n):
+        wait_for(f"{n} repeated SYNs", lambda: get_repetitions(client) >= n or
+                 select.select([], [client], [], 0)[1], 0.02)
+
+    def attempt():
+        site.await_backends(address, *site.backends)
+        with site.client.make_socket(address) as client:
+            with contextlib.ExitStack() as stack:
+                client.bind(("", next(ports)))
+                for host in site.backends:
+                    stack.enter_context(ruled(host, "tcp sport 2000-29999 reject with tcp reset"))
+                client.setblocking(False)
+                client.connect_ex((address, 80))
+                await_repetitions(client, 1)
+                with stopped(site, site.backends[0]), knocking(site.client, address):
+                    await_repetitions(client, 2)
+            select.select([], [client], [], LIMIT_S)
+            return client.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) == 0
+    wait_for("a client that is served after three refusals", attempt)
 
 
 @pytest.mark.parametrize("family, allowed", [("ipv4", ""), ("ipv6", "::/0")])
@@ -324,33 +351,6 @@ def test_forged_clients_only_cause_a_few_probes(site):
         assert count_probes() <= 2 * (time.monotonic() - start) + 2
         assert count_second_tries(site, address) == {"refused": 0, "unanswered": 0}
     assert b1.ipv4 not in str(get_problems(site))
-
-
-def test_an_address_has_at_most_256_suspects(site):
-    """b1 has 300 closed target ports, and notes those that are probed. Clients have low ports."""
-    b1, b2, _ = site.backends
-    address = site.free_address()
-    backends = [backend(b1, target_port=str(9000 + i), name=f"closed{i}") for i in range(300)]
-    ports = itertools.cycle(range(2000, 30000))
-
-    def count_probed():
-        for _ in range(200):
-            send_segment(site.client, (site.client.ipv4, next(ports)), (address, 80), 1, 0, SYN)
-        return len(re.findall(r"\b9\d{3}\b", b1.run("nft", "list set inet wall probed")))
-
-    with Server(b1, 8008), Server(b2, 8008), ruled(b1, "accept"):
-        b1.run("nft", "add set inet wall probed { type inet_service; flags dynamic; };"
-               " insert rule inet wall in tcp sport >= 30000 add @probed { tcp dport }")
-        site.write("POST", "networks/lan/load-balancers", {
-            "listen_address": address, "config": HOURLY | {"healthcheck.port": "8008"},
-            **direct_lab.targets([backend(b2), *backends], "80")})
-        await_online(site, address, 301)
-        wait_for("256 probed ports", lambda: count_probed() >= 256, 0.1)
-        other = serve(site, site.backends[1:])
-        survive(site, lambda: stopped(site, site.backends[2]), site.client, [other],
-                site.backends[:0:-1])
-        site.await_backends(other, *site.backends[1:])
-        assert count_probed() == 256
 
 
 def test_the_target_port_is_probed_if_the_check_is_elsewhere(site):

@@ -93,6 +93,24 @@ static void needs_tcp_and_its_key(void **state)
     assert_false(helps());
 }
 
+static void only_a_further_diversion_is_a_growth(void **state)
+{
+    struct target earlier_targets[3] = {{.is_diverted = true}};
+    struct service_port earlier_port = {.targets = earlier_targets, .n_targets = 3};
+    const struct service earlier = {.ports = &earlier_port, .n_ports = 1};
+    static const struct {
+        const char *targets;
+        bool grows;
+    } cases[] = {{"Rhh", false}, {"hhh", false}, {"hRh", true}, {"RRh", true}, {"RhhR", true}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        make_service(cases[i].targets);
+        diversion_apply(&service);
+        assert_int_equal(diversion_grows(&earlier, &service), cases[i].grows);
+    }
+}
+
 static size_t count_elements(enum set_id set)
 {
     struct elements elements = {0};
@@ -185,6 +203,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(diverts_only_while_a_better_target_stays),
         cmocka_unit_test(needs_tcp_and_its_key),
+        cmocka_unit_test(only_a_further_diversion_is_a_growth),
         cmocka_unit_test(direct_return_watches_one_port_of_a_range),
         cmocka_unit_test(a_slow_target_is_named_unless_it_is_listed_as_offline),
         cmocka_unit_test(an_error_counts_at_once_and_silence_twice),

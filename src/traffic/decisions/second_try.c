@@ -22,6 +22,10 @@
 #define JUDGED_STARTS_MAX 16
 #define RUNNING_MAX       160
 
+/* An address has a share of so many suspicions. Its further ones let those of other addresses go
+ * first, and leave them as many of the running probes. */
+#define SHARE 16
+
 /* After a verdict, up to so many other targets of the port are probed. A lone client's next SYN then
  * meets no further dead target, or gets its refusal if all targets are dead. */
 #define SIBLINGS_MAX 8
@@ -29,7 +33,8 @@
 /* Suspicions that wait for their probes. */
 struct lane {
     struct queue waiting;
-    unsigned n_started; /* In this tick. */
+    struct queue surplus; /* Those beyond the share of their address. */
+    unsigned n_started;   /* In this tick. */
     unsigned n_running;
 };
 
@@ -38,7 +43,10 @@ struct suspicion {
     struct suspicion *next; /* Of the same VIP. */
     struct service_check key;
     size_t check;         /* The index of KEY in the service. */
-    uint16_t listen_port; /* At which clients wait. 0: it is a sibling. */
+    uint16_t listen_port; /* At which clients wait, */
+    bool is_sibling;      /* for another target. */
+    bool is_surplus;
+    bool was_spared; /* See take_result(). */
 
     enum suspicion_state state;
     struct probe_once *probe; /* NULL: it is in one of the queues. */
@@ -67,7 +75,26 @@ static struct lane *get_lane(const struct suspicion *suspicion)
                                                            : &second_try->judged;
 }
 
-static void suspect(struct vip *vip, const struct target *target, uint16_t listen_port)
+static void enqueue(struct suspicion *suspicion)
+{
+    struct lane *lane = get_lane(suspicion);
+
+    queue_push(suspicion->is_surplus ? &lane->surplus : &lane->waiting, &suspicion->link);
+}
+
+/* Takes SUSPICION out of its queue, or ends its probe. */
+static void interrupt(struct suspicion *suspicion)
+{
+    if (suspicion->probe != NULL) {
+        probe_once_cancel(suspicion->probe);
+        suspicion->probe = NULL;
+        get_lane(suspicion)->n_running--;
+    }
+    queue_remove(&suspicion->link);
+}
+
+static void suspect(struct vip *vip, const struct target *target, uint16_t listen_port,
+                    bool is_sibling)
 {
     struct suspicion *suspicion;
     size_t n = 0;
@@ -82,9 +109,11 @@ static void suspect(struct vip *vip, const struct target *target, uint16_t liste
                                     .next = vip->suspicions,
                                     .key = vip->health->service->checks[target->check],
                                     .check = target->check,
-                                    .listen_port = listen_port};
+                                    .listen_port = listen_port,
+                                    .is_sibling = is_sibling,
+                                    .is_surplus = n >= SHARE};
     vip->suspicions = suspicion;
-    queue_push(&get_lane(suspicion)->waiting, &suspicion->link);
+    enqueue(suspicion);
 }
 
 static void drop(struct suspicion *suspicion)
@@ -95,11 +124,7 @@ static void drop(struct suspicion *suspicion)
         place = &(*place)->next;
     }
     *place = suspicion->next;
-    if (suspicion->probe != NULL) {
-        probe_once_cancel(suspicion->probe);
-        get_lane(suspicion)->n_running--;
-    }
-    queue_remove(&suspicion->link);
+    interrupt(suspicion);
     free(suspicion);
 }
 
@@ -142,7 +167,7 @@ static void on_doubt(void *data, const struct doubt *doubt)
         if (is_meant(doubt, target) && service_target_is_usable(vip->health->service, target) &&
             suspicion_arises(doubt->waited_ms, health_get_connect_ms(vip->health, target->check),
                              doubt->is_direct)) {
-            suspect(vip, target, doubt->port);
+            suspect(vip, target, doubt->port, false);
         }
     }
 }
@@ -153,8 +178,7 @@ static void suspect_siblings(const struct suspicion *suspicion)
     struct service_port in_use;
     size_t n = 0;
 
-    if (suspicion->listen_port == 0 ||
-        !find_port(suspicion->vip, suspicion->listen_port, &in_use)) {
+    if (suspicion->is_sibling || !find_port(suspicion->vip, suspicion->listen_port, &in_use)) {
         return;
     }
     for (size_t i = 0; i < in_use.n_targets && n < SIBLINGS_MAX; i++) {
@@ -162,32 +186,92 @@ static void suspect_siblings(const struct suspicion *suspicion)
 
         if (service_target_is_usable(service, target) &&
             service_target_doubt(service, target) <= DOUBT_SLOW) {
-            suspect(suspicion->vip, target, 0);
+            suspect(suspicion->vip, target, suspicion->listen_port, true);
             n++;
         }
     }
+}
+
+static bool has_verdict(const struct vip *vip, size_t check)
+{
+    const struct suspicion *suspicion = vip->suspicions;
+
+    while (suspicion != NULL && suspicion->check != check) {
+        suspicion = suspicion->next;
+    }
+    return suspicion != NULL && suspicion_doubt(suspicion->state) != DOUBT_NONE;
+}
+
+/* True: the port of SUSPICION has other usable targets, and each of them has a verdict. */
+static bool is_last(const struct suspicion *suspicion)
+{
+    struct service_port in_use;
+    size_t n_others = 0;
+
+    if (!find_port(suspicion->vip, suspicion->listen_port, &in_use)) {
+        return false;
+    }
+    for (size_t i = 0; i < in_use.n_targets; i++) {
+        const struct target *target = &in_use.targets[i];
+
+        if (target->check != suspicion->check &&
+            service_target_is_usable(suspicion->vip->health->service, target)) {
+            if (!has_verdict(suspicion->vip, target->check)) {
+                return false;
+            }
+            n_others++;
+        }
+    }
+    return n_others > 0;
+}
+
+static void review_verdicts(struct vip *vip)
+{
+    for (struct suspicion *each = vip->suspicions; each != NULL; each = each->next) {
+        if (suspicion_doubt(each->state) != DOUBT_NONE) {
+            interrupt(each);
+            enqueue(each);
+        }
+    }
+}
+
+static void rest(struct suspicion *suspicion)
+{
+    struct second_try *second_try = suspicion->vip->vips->second_try;
+
+    suspicion->rested_ms = uv_now(second_try->timer.loop) + REST_MS;
+    queue_push(&second_try->resting, &suspicion->link);
 }
 
 static void take_result(struct suspicion *suspicion, enum probe_outcome outcome,
                         enum probe_cause cause)
 {
     struct health *health = suspicion->vip->health;
-    struct second_try *second_try = suspicion->vip->vips->second_try;
-    enum check_doubt before = suspicion_doubt(suspicion->state);
-    enum check_doubt doubt;
+    const enum suspicion_state next = suspicion_next(suspicion->state, outcome, cause);
+    const enum check_doubt before = suspicion_doubt(suspicion->state);
+    const enum check_doubt doubt = suspicion_doubt(next);
 
-    suspicion->state = suspicion_next(suspicion->state, outcome, cause);
-    doubt = suspicion_doubt(suspicion->state);
+    /* The verdict on a port's last target lets all refusals pass. But in a rolling restart, another
+     * target has come back since its last probe. So the others are probed anew first. */
+    if (before == DOUBT_NONE && doubt != DOUBT_NONE && !suspicion->was_spared &&
+        is_last(suspicion)) {
+        suspicion->was_spared = true;
+        review_verdicts(suspicion->vip);
+        rest(suspicion);
+        return;
+    }
+    suspicion->state = next;
     health_set_verdict(health, suspicion->check, doubt);
     if (before == DOUBT_NONE && doubt != DOUBT_NONE) {
         suspect_siblings(suspicion);
     } else if (before == DOUBT_SILENT && doubt == DOUBT_NONE) {
         health_hurry(health, suspicion->check); /* It may just have become slower than usual. */
     }
-    suspicion->rested_ms = uv_now(second_try->timer.loop) + REST_MS;
-    queue_push(suspicion->state == SUSPICION_ASKED_AGAIN ? &second_try->asked.waiting
-                                                         : &second_try->resting,
-               &suspicion->link);
+    if (next == SUSPICION_ASKED_AGAIN) {
+        enqueue(suspicion);
+    } else {
+        rest(suspicion);
+    }
 }
 
 static void on_probed(void *data, enum probe_outcome outcome, struct probe_reason reason)
@@ -237,12 +321,18 @@ static void start_probe(struct lane *lane, struct suspicion *suspicion)
     }
 }
 
+static void start_from(struct lane *lane, struct queue *queue, unsigned starts_max,
+                       unsigned running_max)
+{
+    while (!queue_empty(queue) && lane->n_started < starts_max && lane->n_running < running_max) {
+        start_probe(lane, queue_object(queue_pop(queue), struct suspicion, link));
+    }
+}
+
 static void start_some(struct lane *lane, unsigned starts_max)
 {
-    while (!queue_empty(&lane->waiting) && lane->n_started < starts_max &&
-           lane->n_running < RUNNING_MAX) {
-        start_probe(lane, queue_object(queue_pop(&lane->waiting), struct suspicion, link));
-    }
+    start_from(lane, &lane->waiting, starts_max, RUNNING_MAX);
+    start_from(lane, &lane->surplus, starts_max, RUNNING_MAX - SHARE);
 }
 
 static void start_waiting(struct second_try *second_try)
@@ -263,7 +353,7 @@ static void end_rests(struct second_try *second_try)
             drop(first);
         } else {
             queue_remove(&first->link);
-            queue_push(&second_try->judged.waiting, &first->link);
+            enqueue(first);
         }
     }
 }
@@ -341,7 +431,9 @@ int second_try_open(struct vips *vips, struct second_try **ret_second_try, struc
     }
     second_try->vips = vips;
     queue_init(&second_try->asked.waiting);
+    queue_init(&second_try->asked.surplus);
     queue_init(&second_try->judged.waiting);
+    queue_init(&second_try->judged.surplus);
     queue_init(&second_try->resting);
     uv_timer_init(vips->loop, &second_try->timer);
     second_try->timer.data = second_try;

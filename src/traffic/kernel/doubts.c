@@ -61,7 +61,7 @@ static const char family_rules[] =
     "set open_$ { type ~ . inet_service; flags dynamic, timeout; timeout 1h; size 65536; }\n"
 
     /* A client's refusals are hidden for 1.5 s, which covers its first two SYNs. So it gets the third
-     * one, whatever the daemon does. */
+     * one, unless the daemon has just diverted a target: the client may have met a further one. */
     "set hiding_$ { type ~ . ~ . inet_service; flags dynamic, timeout; timeout 1500ms;"
     " size 65536; }\n"
     "set hidden_$ { type ~ . ~ . inet_service; flags dynamic, timeout; timeout 5s; size 65536; }\n"
@@ -96,6 +96,7 @@ static const char family_rules[] =
     "chain doubts_refusal {\n"
     OF_TCP "add @doubted_$ { " WAY " }\n"
     OF_TCP CLIENT " @hiding_$ goto doubts_hide\n"
+    OF_TCP CLIENT " @hidden_$ " LISTEN " @excused_$ goto doubts_hide\n"
     OF_TCP CLIENT " @hidden_$ delete @open_$ { " PORT " } accept\n"
     OF_TCP "add @hidden_$ { " CLIENT " } add @hiding_$ { " CLIENT " } goto doubts_hide\n"
     "}\n";

@@ -139,6 +139,11 @@ const struct set_layout set_layouts[SET_ID_MAX] = {
                         "type ~ . classid;" FORMER,
                         {FIELD_ADDRESS, FIELD_POOL},
                         {FIELD_NONE}},
+    /* A client's third SYN comes up to 2 s after its second. */
+    [SET_EXCUSED] = {"excused",
+                     "type ~; flags timeout; timeout 2500ms;",
+                     {FIELD_ADDRESS},
+                     {FIELD_NONE}},
 };
 
 void elements_add(struct elements *elements, const struct element *element)

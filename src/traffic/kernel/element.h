@@ -60,12 +60,15 @@ enum set_id {
     SET_FORMER_HOSTS,
     SET_FORMER_DEVICES,
     SET_FORMER_OWN,
+
+    /* This one expires, too, but is in the table inet: addresses that have just diverted a target. */
+    SET_EXCUSED,
     SET_ID_MAX
 };
 
 static inline bool set_is_direct(enum set_id set)
 {
-    return set >= SET_DIRECT_HELD;
+    return set >= SET_DIRECT_HELD && set < SET_EXCUSED;
 }
 
 static inline bool set_is_former(enum set_id set)

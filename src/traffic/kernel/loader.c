@@ -5,6 +5,7 @@
 #include "traffic/kernel/service_elements.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/sets.h"
+#include "traffic/net/diversion.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -57,7 +58,7 @@ struct load {
     struct elements added;
     bool postpones;
     struct elements postponed; /* Taken from ADDED. */
-    struct elements former;    /* What DELETED leaves behind. */
+    struct elements former;    /* What DELETED leaves behind. It expires. */
 };
 
 static bool is_direct(const struct service *service)
@@ -349,6 +350,9 @@ static int add_difference(struct load *load, const struct load_change *change,
     elements_subtract(&load->new, &load->old, &load->added);
     if (is_direct(service)) {
         direct_add_former(&load->deleted, n_deleted, &load->new, &load->former);
+    } else if (change->is_held && diversion_grows(change->old_service, service)) {
+        elements_add(&load->former,
+                     &(struct element){.address = change->address, .set = SET_EXCUSED});
     }
     if (load->postpones) {
         postpone(load, n_added, is_direct(service) && elements_count(&load->old) == 0);

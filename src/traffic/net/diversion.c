@@ -79,6 +79,21 @@ bool diversion_is_active(const struct service *service)
     return false;
 }
 
+bool diversion_grows(const struct service *before, const struct service *after)
+{
+    for (size_t i = 0; before != NULL && after != NULL && i < after->n_ports; i++) {
+        const size_t n_before = i < before->n_ports ? before->ports[i].n_targets : 0;
+
+        for (size_t j = 0; j < after->ports[i].n_targets; j++) {
+            if (after->ports[i].targets[j].is_diverted &&
+                (j >= n_before || !before->ports[i].targets[j].is_diverted)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* Diverted targets count, because their refusals may still be on the way. */
 bool diversion_helps(const struct service *service, const struct service_port *in_use)
 {

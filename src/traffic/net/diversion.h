@@ -16,6 +16,9 @@ void diversion_apply(struct service *service);
 /* True: a target of SERVICE is diverted. */
 bool diversion_is_active(const struct service *service);
 
+/* True: AFTER diverts a target that BEFORE doesn't, judged by their places. False if one is NULL. */
+bool diversion_grows(const struct service *before, const struct service *after);
+
 /* IN_USE is a result of service_port_in_use(). True: a client that one of its targets fails may be
  * served by another. */
 bool diversion_helps(const struct service *service, const struct service_port *in_use);
