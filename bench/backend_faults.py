@@ -27,7 +27,9 @@ SHARE_S = 3
 # A fair random choice among three misses one of these less than once in a thousand runs.
 SHARE_MIN = 0.18
 GAP_MAX = 50
-DIVERTED = re.compile("Found a problem.*gets no new clients")  # In the log of lbtrafficd.
+# In the log of lbtrafficd.
+DIVERTED = re.compile("Found a problem.*gets no new clients")
+TAKEN_OUT = "A target is offline"
 
 Fault = Callable[[Backend], contextlib.AbstractContextManager[None]]
 DEATHS: dict[str, Fault] = {"stops": Backend.stopped, "loses its cable": Backend.unplugged,
@@ -223,7 +225,7 @@ def measure_steady(directory: str, build: str, seconds: int) -> str:
             site.client.spawn("busy", "sh", "-c", "while :; do :; done")
         outcomes = site.run([stay(pool, seconds) for pool in pools])
         log = "".join(node.traffic.log.read_text() for node in site.nodes)
-        taken_out = [log.count("A target is offline"),
+        taken_out = [log.count(TAKEN_OUT),
                      site.proxy.log("haproxy").read_text().count(" is DOWN")]
     diverted = len(DIVERTED.findall(log))
     answers = [([each.backend for each in pool.clients], [each.host.name for each in pool.backends])

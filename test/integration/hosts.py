@@ -34,14 +34,14 @@ def lbctl(server, line, code=0, path=None):
     return result.stdout, result.stderr
 
 
-def await_timeout(server, line, cause, path):
+def await_timeout(server, line, message, path=None):
     """On a slow machine the second may end before the command has asked anybody."""
     def attempt():
         errors = lbctl(server, f"{line} --timeout 1", 4, path)[1]
-        if f"Error: Not drained after 1 s. {cause}" not in errors:
+        if f"Error: {message}" not in errors:
             raise Failure(errors)
         return True
-    wait_for(cause, attempt)
+    wait_for(message, attempt)
 
 
 def backend(name, address, port="8080", **fields):
@@ -323,8 +323,8 @@ def test_waiting_ends_with_the_last_report(server):
 
 def test_a_disabled_host_is_not_called_drained(server):
     transact(server, [balancer("203.0.113.1", backend("a", H4, state="off"), backend("b", H5))])
-    failure = lbctl(server, f"host disable {H4} --wait --timeout 1", 4)[1]
-    assert "Error: Disabled, but not confirmed after 1 s. No lbtrafficd holds" in failure, failure
+    await_timeout(server, f"host disable {H4} --wait",
+                  "Disabled, but not confirmed after 1 s. No lbtrafficd holds")
     with holding(server):
         report(server, "203.0.113.1", drained=["a"])
         equal(lbctl(server, f"host disable {H4} --wait --timeout {LIMIT_S}")[0],
@@ -346,8 +346,8 @@ def test_enabling_waits_for_the_checks(server):
                               text=True, stdout=subprocess.PIPE) as waiter:
             equal(waiter.stdout.readline(), f"Host {H4}: nothing to change\n")
             report(server, "203.0.113.1", [target(H4, "online"), *others], drained=["c"])
-            assert "1 of the host's targets is still" in lbctl(
-                server, f"host enable {H4} --wait --timeout 1", 4)[1]
+            await_timeout(server, f"host enable {H4} --wait",
+                          "After 1 s, 1 of the host's targets is still")
             equal(waiter.poll(), None)
             report(server, "203.0.113.1", [
                 target(H4, "online"), target(H4, "offline", 8081, other_role=True), *others])
@@ -364,10 +364,11 @@ def test_info_tells_roles_and_omits_a_count_of_0(server):
             "/addresses/": {"backends": {"a": figures, "b": figures}}}) as path:
         report(server, "203.0.113.1",
                [target(H4, "online"), target(H5, "offline", other_role=True)])
-        info = " ".join(lbctl(server, "lb info lan 203.0.113.1", path=path)[0].split())
+        line = f"lb info lan 203.0.113.1 --timeout {LIMIT_S}"
+        info = " ".join(lbctl(server, line, path=path)[0].split())
         assert "drain | 1 | online |" in info and "active | 1 | other role |" in info, info
         assert f"a ({H4}): draining - tcp" in info, info
-        rows = json.loads(lbctl(server, "lb info lan 203.0.113.1 -f json", path=path)[0])
+        rows = json.loads(lbctl(server, f"{line} -f json", path=path)[0])
         equal([row["health"] for row in rows["backends"]], ["online"] * 2)
 
 
@@ -450,7 +451,7 @@ def test_each_live_member_behind_bgp_counts(server):
 
     def wait(line, cause, path):
         if cause:
-            await_timeout(server, line, cause, path)
+            await_timeout(server, line, f"Not drained after 1 s. {cause}", path)
         else:
             lbctl(server, f"{line} --timeout {LIMIT_S}", path=path)
 
@@ -491,7 +492,7 @@ def test_lists_without_a_majority_show_what_the_members_know(server):
                 "/n2/connections/": {"connections": [["203.0.113.1", H5, 7, 7]]},
                 "/n2/addresses/": {"backends": {
                     "c": {"health": "degraded", "open_connections": 3}}}}) as path:
-            return lbctl(server, f"{line} {option}", path=path)
+            return lbctl(server, f"{line} {option} --timeout {LIMIT_S}", path=path)
 
     transact(server, [balancer("203.0.113.1", backend("a", H4), backend("b", H5),
                                backend("c", "10.0.0.6", state="drain"),
@@ -507,7 +508,7 @@ def test_lists_without_a_majority_show_what_the_members_know(server):
               ('n2 (for none),"1 online, 1 offline"\n', ""))
         equal(listed(f"host list {H5} -f csv -c Ho", status), ("offline,7\n", ""))
         assert "draining (3 open)" in listed("lb list lan -c b", status)[0]
-        info = " ".join(listed("lb info lan 203.0.113.1", status, "--timeout 60")[0].split())
+        info = " ".join(listed("lb info lan 203.0.113.1", status, "")[0].split())
         assert "; n2 stands in" in info and "drain | 1 | degraded | 3 |" in info, info
         untold = [members[0], {**stand_in, "health_unknown": True}]
         for partial in {**status, "offline_targets": 101}, {**status, "members": untold}, 403:

@@ -1,5 +1,7 @@
 """The benchmark of the data plane notices wrong answers and moves, so that no figure hides them."""
-from backend_faults import Outcome, longest_gap, lowest_share
+import pathlib
+
+from backend_faults import DIVERTED, TAKEN_OUT, Outcome, longest_gap, lowest_share
 from balancers import SUBNET, Lan, backends
 from lab import running_lab
 from pools import Client
@@ -43,6 +45,14 @@ def test_a_backend_without_clients_is_noticed():
     assert (lowest_share(names * 200, names), longest_gap(names * 200, names)) == (1 / 3, 2)
     answers = names * 150 + ["b1", "b2"] * 75
     assert (lowest_share(answers, names), longest_gap(answers, names)) == (1 / 6, 150)
+
+
+def test_the_daemon_still_has_the_words_that_are_counted_in_its_log():
+    """Otherwise the benchmark would count 0, which is its goal."""
+    folder = pathlib.Path(__file__).resolve().parents[2] / "src/traffic"
+    source = "".join(path.read_text() for path in folder.rglob("*.c"))
+    for words in TAKEN_OUT, *DIVERTED.pattern.split(".*"):
+        assert f'"{words}"' in source, words
 
 
 def test_wrong_answers_are_noticed(keep):

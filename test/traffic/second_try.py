@@ -17,6 +17,7 @@ from fixture import FAMILIES, await_text, backend, running_site
 from lab import LIMIT_S, Failure, wait_for
 from peers import (UDP, Connections, Server, ask, await_outcomes, connect, exchange, outcome,
                    send_segment, start_thread)
+from servers import frozen
 
 HOURLY = {"healthcheck": "true", "healthcheck.interval": "3600"}
 METRICS_PORT = 9181
@@ -274,12 +275,8 @@ def test_the_kernel_alone_lets_the_third_refusal_pass(site):
     mac = json.loads(site.node.run("ip", "-json", "link", "show", "eth0"))[0]["address"]
     for host in site.client, *site.backends:  # A frozen daemon answers no neighbour.
         host.ip(f"neighbour replace {address} lladdr {mac} dev eth0")
-    site.node.traffic.send(signal.SIGSTOP)
-    try:
-        with stopped(site, *site.backends):
-            assert count_repetitions(site.client, address) in (1, 2)
-    finally:
-        site.node.traffic.send(signal.SIGCONT)
+    with frozen(site.node.traffic.running_process().pid), stopped(site, *site.backends):
+        assert count_repetitions(site.client, address) in (1, 2)
 
 
 def test_a_third_refusal_stays_hidden_after_a_new_diversion(site):

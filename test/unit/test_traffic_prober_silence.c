@@ -116,9 +116,12 @@ static void a_slow_target_goes_offline_at_the_whole_timeout(void **state)
     const struct check_settings settings = LAN_SETTINGS(1500, PATH("/"));
     struct check *check =
         add_known(wire_ip(peers[0]), IPPROTO_TCP, PORT_MUTE, &settings, CHECK_ONLINE);
+    uint64_t start_ms;
 
     (void)state;
+    start_ms = uv_now(&node.loop);
     WIRE_WAIT(check->status == CHECK_OFFLINE);
+    assert_true(uv_now(&node.loop) - start_ms >= settings.timeout_ms);
     assert_string_equal(check->reason, "Timed out: expected an HTTP status, got nothing");
     assert_false(check->subscriber.is_slow);
 }
