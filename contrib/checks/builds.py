@@ -23,6 +23,11 @@ OPTIONS = {
     "asan": [*CLANG, "--enable-sanitize=address,undefined"],
     "tsan": [*CLANG, "--enable-sanitize=thread"],
 }
+# With a sanitizer, clang needs three times as long to optimize a file. Tests spend little time in
+# these folders, so CI doesn't optimize them.
+COLD_FOLDERS = ("src/cluster", "src/ctl/commands", "src/daemon", "test/golden", "test/integration",
+                "test/unit")
+SIMULATIONS = "test/simulation/"
 
 
 class Archive:
@@ -50,9 +55,14 @@ class Archive:
 
 
 class Build:
-    """A build of KIND (gcc, asan or tsan). ROOT is a command that runs another one in Debian 13."""
+    """A build of KIND (gcc, asan or tsan). ROOT is a command that runs another one in Debian 13.
 
-    def __init__(self, archive: Archive, kind: str, root: Sequence[Argument] = ()) -> None:
+    IS_BRIEF saves time: see COLD_FOLDERS, and LBSTATE_BRIEF in test/README.md.
+    """
+
+    def __init__(self, archive: Archive, kind: str, root: Sequence[Argument] = (),
+                 is_brief: bool = False) -> None:
+        self.is_brief = is_brief
         self.run = archive.run
         self.source = archive.source
         self.kind = kind
@@ -88,14 +98,22 @@ class Build:
         try:
             if self.configure():
                 self.tests = self.run.plan.in_order(filter(self.is_wanted, self.variable("TESTS")))
-                programs = sorted(set(self.tests) & set(self.variable("test_programs")))
                 self.is_built = self.run.prepare(
-                    f"{self.name}-build",
-                    self.make_command(N_CPUS, "check", "TESTS=",
-                                      f"test_programs={' '.join(programs)}"), self.folder)
+                    f"{self.name}-build", self.make_command(N_CPUS, *self.make_arguments()),
+                    self.folder)
             return self.is_built
         finally:
             self.has_ended.set()
+
+    def make_arguments(self) -> list[str]:
+        """Automake has expanded test_programs and test_tools, so overriding them has no effect."""
+        simulates = any(test.startswith(SIMULATIONS) for test in self.tests)
+        programs = sorted(set(self.tests) & set(self.variable("test_programs")))
+        tools = [tool for tool in self.variable("test_tools")
+                 if simulates or not tool.startswith(SIMULATIONS)]
+        cold = COLD_FOLDERS if self.is_brief and self.kind != "gcc" else ()
+        return [*(f"--eval={folder}/%.o: private CFLAGS += -O0" for folder in cold), "check",
+                "TESTS=", "check_LIBRARIES=", f"check_PROGRAMS={' '.join(programs + tools)}"]
 
     def make_command(self, n_jobs: int, *arguments: str) -> list[Argument]:
         return [*self.root, "make", f"-j{n_jobs}", *arguments]
@@ -117,8 +135,9 @@ class Build:
             return
         name = f"{self.name}-{label}-tests"
         command = self.make_command(n_jobs, "-k", "check-TESTS", f"TESTS={' '.join(tests)}",
-                                    "test_programs=", f"TEST_SUITE_LOG={label}.log",
-                                    f"TEST_LIMIT={TEST_LIMIT_S}")
+                                    "check_PROGRAMS=", "check_LIBRARIES=",
+                                    f"TEST_SUITE_LOG={label}.log", f"TEST_LIMIT={TEST_LIMIT_S}",
+                                    f"LBSTATE_BRIEF={'yes' if self.is_brief else ''}")
         status, output = self.run.execute(name, command, self.folder, env, len(tests))
         found = [self.read_result(test) for test in tests]
         n_failed = sum(result.n_failed for result in found)

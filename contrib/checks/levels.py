@@ -96,6 +96,13 @@ class Checks:
             "check_LIBRARIES=", "check_LTLIBRARIES=",
             f"DISTCHECK_CONFIGURE_FLAGS=--enable-werror {ONCE} CFLAGS=-O0"], self.archive.dist)
 
+    def install(self, build: Build) -> None:
+        """The part of distcheck that needs no further build."""
+        self.run.check("install", ["sh", "-ec", """
+            make install DESTDIR="$0"
+            make uninstall DESTDIR="$0"
+            ! find "$0" ! -type d | grep .""", self.run.work / "installed"], build.folder)
+
     def change_engines(self, cowsql: Build, dqlite: Build) -> None:
         if dqlite.root and cowsql.is_built:
             dqlite.test("engines", 1, ["test/upgrade/engines.py"],
@@ -118,7 +125,8 @@ class Checks:
             self.test([build], fillers=[lambda: self.lint(build, build), self.distcheck])
 
     def ci_build(self, kind: str, root: Sequence[Argument] = ()) -> Build:
-        return Build(self.archive, kind, root).choose(functools.partial(self.plan.runs_in_ci, kind))
+        build = Build(self.archive, kind, root, is_brief=True)
+        return build.choose(functools.partial(self.plan.runs_in_ci, kind))
 
     def begin_ci(self) -> None:
         self.shared["gcc"] = self.ci_build("gcc")
@@ -129,7 +137,8 @@ class Checks:
         if gcc.is_built:
             self.test([gcc, asan, tsan], early=[lambda: self.build_previous_release(gcc)],
                       late=[lambda: self.change_engines(gcc, asan)],
-                      fillers=[self.distcheck, lambda: self.lint(gcc, asan, "--changed")])
+                      fillers=[lambda: self.install(gcc),
+                               lambda: self.lint(gcc, asan, "--changed")])
         return gcc
 
     def torture(self) -> None:

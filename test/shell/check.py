@@ -148,6 +148,21 @@ def test_queue_that_ends_early_leaves_no_other_waiting(tmp_path):
     assert was_released
 
 
+def test_a_build_makes_only_the_programs_of_its_tests(tmp_path):
+    """It asks the Makefile of this build folder."""
+    run = Run(tmp_path, small_plan(), True)
+    build = Build(Archive(run, TOP), "asan", is_brief=True)
+    run.stop()
+    build.folder, build.tests = pathlib.Path.cwd(), ["test/unit/test_base"]
+    programs = subprocess.check_output(
+        ["make", "--silent", "--eval", "print: ; @echo $(check_PROGRAMS)", "print",
+         *(each for each in build.make_arguments() if each != "check")],
+        env=os.environ | {"MAKEFLAGS": ""}, text=True).split()
+    assert [each for each in programs if each.startswith(("test/unit/", "test/simulation/"))] == [
+        "test/unit/test_base"]
+    assert "test/torture/torture" in programs
+
+
 def packages(*groups):
     return set(subprocess.check_output([TOP / "contrib/setup", *groups, "--print"],
                                        text=True).split())

@@ -8,11 +8,12 @@ fail() {
     exit 1
 }
 
-# expect FAULT RULE
+# expect FAULT RULE SEED: the search begins at SEED. It is short while that is the seed of the last
+# finding, which the log has.
 expect() {
     local finding seed
 
-    finding=$("$folder/with-$1" --seeds 20000 | grep '^seed ') || fail "$1 breaks no rule"
+    finding=$("$folder/with-$1" --seed "$3" --seeds 20000 | grep '^seed ') || fail "$1 breaks no rule"
     echo "$1: $finding"
     [[ $finding == *": $2: "* ]] || fail "$1 should break the rule '$2'"
     IFS=' :' read -r _ seed _ <<<"$finding"
@@ -20,6 +21,6 @@ expect() {
     "$folder/simulate" --seed "$seed" >/dev/null || fail "seed $seed fails without the fault, too"
 }
 
-expect silent-restart "unknown holder"
-expect old-finding "needless move"
-expect empty-server "not served"
+expect silent-restart "unknown holder" 885
+expect old-finding "needless move" 3287
+expect empty-server "not served" 6
