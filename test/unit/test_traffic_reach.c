@@ -313,6 +313,21 @@ static void another_role_makes_no_node_unfit(void **state)
     assert_int_equal(after(1), FINDING_UNFIT);
 }
 
+/* Behind BGP another node probes, too. Here port 80 leads to A and to B. */
+static void a_port_is_down_only_if_one_node_fails_all_its_targets(void **state)
+{
+    (void)state;
+    ports[0].n_targets = 2;
+    service.n_ports = 1;
+    renew_record();
+    health_start_probes(facts.health, facts.prober);
+    probe("", DOWN);
+    store(DOWN, "");
+    assert_int_equal(after(0), NONE);
+    probe(DOWN, DOWN);
+    assert_int_equal(after(0), FINDING_UNFIT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -327,6 +342,7 @@ int main(void)
         TEST(a_later_port_without_any_way_back_decides),
         TEST(another_node_outwaits_a_holder_with_a_stretched_interval),
         TEST(another_role_makes_no_node_unfit),
+        TEST(a_port_is_down_only_if_one_node_fails_all_its_targets),
     };
 
     log_configure(LOG_LEVEL_ERROR, LOG_TARGET_STDERR, LOG_FORMAT_TEXT);

@@ -28,7 +28,8 @@ struct port_state {
     const struct service_port *port; /* NULL: the default target of a forward. */
     size_t n_active;
     size_t n_cut;         /* The kernel has no working route. */
-    size_t n_down;        /* Offline for another reason than the source. */
+    size_t n_down;        /* Offline here for another reason than the source. */
+    size_t n_holder_down; /* The same in the store, if another node is the holder. */
     size_t n_stored_down; /* Offline in the store, and not online here. */
     size_t n_stored_up;   /* Not offline in the store. */
     size_t n_failing;     /* Cut, or down with a last probe of this holder that has failed. */
@@ -77,8 +78,9 @@ static void add_checked(struct port_state *state, const struct reach *reach,
                         const struct health *health, const struct target *target, enum way way)
 {
     enum probe_outcome outcome = health_get_outcome(health, target->check);
-    bool is_offline = service_target_is_offline(health->service, target) ||
-                      (!reach->was_held && health_is_stored_offline(health, target->check));
+    bool fails_here = service_target_is_offline(health->service, target);
+    bool fails_holder = !reach->was_held && health_is_stored_offline(health, target->check);
+    bool is_offline = fails_here || fails_holder;
     bool lacks_way_back = health_lacks_way_back(health, target->check);
     size_t n_cut = state->n_cut;
     bool is_cut;
@@ -88,7 +90,8 @@ static void add_checked(struct port_state *state, const struct reach *reach,
     is_cut = state->n_cut > n_cut;
     state->n_usable += !is_offline;
     state->n_other_role += !is_cut && service_target_has_other_role(health->service, target);
-    state->n_down += is_offline && !lacks_way_back;
+    state->n_down += fails_here && !lacks_way_back;
+    state->n_holder_down += fails_holder && !lacks_way_back;
     state->n_stored_down += health_is_stored_offline(health, target->check) && !lacks_way_back &&
                             health->service->checks[target->check].status != CHECK_ONLINE;
     state->n_stored_up += !health_is_stored_offline(health, target->check);
@@ -112,7 +115,7 @@ static void add_port(struct summary *summary, const struct port_state *state, bo
 {
     /* If all targets answer with another role, no node could reach a better one. */
     bool has_fault = state->n_other_role < state->n_active;
-    bool is_down = has_fault && state->n_down == state->n_active;
+    bool is_down = has_fault && MAX(state->n_down, state->n_holder_down) == state->n_active;
 
     if (state->n_active == 0) {
         return;
