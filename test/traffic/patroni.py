@@ -62,10 +62,23 @@ class Cluster:
         return self.site.client.run(PROGRAMS / "psql", "-XAtc", sql, "-h", address, "-p", port,
                                     "-U", "lab", "postgres", env={"PGCONNECT_TIMEOUT": "5"}).strip()
 
+    def command(self, *arguments):
+        return ("patronictl", "-c", self.data[self.site.backends[0]].parent / "patroni.yml",
+                *arguments)
+
     def control(self, *arguments):
-        host = self.site.backends[0]
-        return wait_for(f"patronictl {arguments}", lambda: [host.run(
-            "patronictl", "-c", self.data[host].parent / "patroni.yml", *arguments)])[0]
+        return wait_for(f"patronictl {arguments}",
+                        lambda: [self.site.backends[0].run(*self.command(*arguments))])[0]
+
+    def switch_over(self, host):
+        """patronictl also succeeds if Patroni refuses a candidate that hasn't caught up yet."""
+        def attempt():
+            if self.query(host.ipv4, 5432, "SELECT pg_is_in_recovery()") == "f":
+                return True
+            self.site.backends[0].attempt(*self.command("switchover", "--force", "--candidate",
+                                                        host.name))
+            return False
+        wait_for(f"{host} to be the primary", attempt, 1)
 
     def await_servers(self, address, port, *hosts):
         await_answers(lambda: self.query(address, port, "SELECT inet_server_addr()"),
@@ -113,7 +126,7 @@ def test_recipe(site):
             assert "Traceback" not in host.log("patroni").read_text()[start:], host
 
         print("After a switchover")
-        cluster.control("switchover", "--force", "--candidate", "b2")
+        cluster.switch_over(b2)
         await_roles(site, address, *replica, *primary)
         cluster.await_servers(address, PRIMARY, b2)
         cluster.await_servers(address, REPLICAS, b1)
