@@ -92,6 +92,7 @@ void handle_traffic_member_backends_get(struct api_call *call);
 void handle_traffic_member_connections_get(struct api_call *call);
 void handle_traffic_member_check_post(struct api_call *call);
 void handle_traffic_member_visit_post(struct api_call *call);
+void handle_traffic_partner_served_get(struct api_call *call);
 void handle_traffic_partners_get(struct api_call *call);
 void handle_traffic_partner_flows_get(struct api_call *call);
 

@@ -8,10 +8,11 @@
 #define RPC_CONNECTIONS "connections"
 #define RPC_FLOWS       "flows"  /* Only another lbtrafficd asks this. */
 #define RPC_HEALTH      "health" /* Only an lbstated asks this. */
+#define RPC_SERVED      "served" /* Only another lbtrafficd asks this. */
 #define RPC_VISIT       "visit"
 
 #define RPCS_MAX        32    /* Open ones, at one lbstated or lbtrafficd. */
-#define FLOW_RPCS_MAX   32    /* Those for flows count apart. */
+#define FLOW_RPCS_MAX   32    /* Those of other lbtrafficd count apart. */
 #define HEALTH_RPCS_MAX 16    /* So do those for health. */
 #define RPC_POLL_MS     20000 /* lbstated ends a poll without RPCs after this time. */
 #define RPC_RETRY_MS    250   /* lbtrafficd's pause after a poll has failed. */

@@ -85,9 +85,10 @@ enum finding_topic {
     FINDING_OFFER,
     FINDING_CONNECTIONS,
     FINDING_GATEWAY,
+    FINDING_SELF_TEST,
 };
 
-#define FINDING_TOPICS (FINDING_GATEWAY + 1)
+#define FINDING_TOPICS (FINDING_SELF_TEST + 1)
 
 enum finding_severity {
     FINDING_WARNING,  /* Clients are served, as far as the node knows. */
@@ -101,7 +102,7 @@ struct lease_finding {
     /* "": it concerns all addresses. */
     const char *address; //db: max=64
     enum finding_topic
-        topic; //db: values=link,conflict,passage,backends,port,translation,record,offer,connections,gateway
+        topic; //db: values=link,conflict,passage,backends,port,translation,record,offer,connections,gateway,self_test
     enum finding_severity severity; //db: values=warning,unserved,unfit
     const char *cause;              //db: max=400
     const char *remedy;             //db: max=400

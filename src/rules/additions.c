@@ -4,6 +4,7 @@
 #include "rules/config_key.h"
 #include "rules/failover.h"
 #include "rules/mode.h"
+#include "rules/self_test.h"
 
 #include <string.h>
 
@@ -42,6 +43,7 @@ static const struct addition additions[] = {
     {.name = WITHDRAW_KEY},
     {.name = "healthcheck.role"},
     {.name = "healthcheck.second_try"},
+    {.name = SELF_TEST_KEY},
     {0},
 };
 

@@ -4,6 +4,7 @@
 #include "rules/check.h"
 #include "rules/frontend.h"
 #include "rules/record_size.h"
+#include "rules/self_test.h"
 #include "rules/ties.h"
 
 #define PORT_KEY "healthcheck.port"
@@ -12,6 +13,7 @@ static const struct config_rule rules[] = {
     /* The first row counts. A node never takes the address before its first success. */
     {.key = "healthcheck.initial", .words = "offline"},
     CHECK_RULES,
+    {.key = SELF_TEST_KEY, .check = config_check_bool},
     /* frontend_check_config() checks these. */
     {.key = TIES_PREFER_KEY},
     {.key = TIES_WITH_KEY},

@@ -10,6 +10,7 @@
 #include "rules/mode.h"
 #include "rules/port.h"
 #include "rules/record_size.h"
+#include "rules/self_test.h"
 #include "rules/source.h"
 #include "rules/text.h"
 #include "rules/ties.h"
@@ -18,6 +19,7 @@
 
 static const struct config_rule rules[] = {
     CHECK_RULES,
+    {.key = SELF_TEST_KEY, .check = config_check_bool},
     {.key = "traffic.affinity", .check = config_check_bool},
     {.key = "traffic.close_offline", .check = config_check_bool},
     {.key = MODE_KEY, .words = MODE_WORDS},

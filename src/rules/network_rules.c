@@ -3,6 +3,7 @@
 #include "rules/config_address.h"
 #include "rules/failover.h"
 #include "rules/mode.h"
+#include "rules/self_test.h"
 #include "rules/source.h"
 #include "rules/tenant.h"
 
@@ -39,6 +40,7 @@ static const struct config_rule lan_rules[] = {
     {.key = ANNOUNCE_KEY, .words = ANNOUNCE_WORDS},
     {.key = WITHDRAW_KEY, .check = config_check_bool},
     {.key = SOURCE_KEY, .words = SOURCE_WORDS},
+    {.key = SELF_TEST_KEY, .check = config_check_bool},
     {.key = TENANT_TARGETS_KEY, .check = tenant_check_targets_key},
     {.key = FAILOVER_KEY,
      .check = config_check_range,
@@ -90,6 +92,7 @@ static const struct config_rule ovn_rules[] = {
     {.key = ANNOUNCE_KEY, .words = ANNOUNCE_WORDS},
     {.key = WITHDRAW_KEY, .check = config_check_bool},
     {.key = SOURCE_KEY, .words = SOURCE_WORDS},
+    {.key = SELF_TEST_KEY, .check = config_check_bool},
     {.key = TENANT_TARGETS_KEY, .check = tenant_check_targets_key},
     {.key = "volatile.network.ipv4.address", .check = config_check_address_v4},
     {.key = "volatile.network.ipv6.address", .check = config_check_address_v6},

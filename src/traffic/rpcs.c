@@ -175,7 +175,7 @@ static void write_offer(struct json_writer *w, const struct vip *vip,
 static void on_counted(void *data, const struct counts *counts, const char *failure)
 {
     struct rpc *rpc = data;
-    const struct vips *vips = rpc->rpcs->vips;
+    const struct vips *vips = rpc->rpcs->sources.vips;
     const struct catalog_record *record;
     const struct vip *vip;
     struct tally *tallies;
@@ -213,12 +213,13 @@ static void on_hosts_counted(void *data, const struct counts *counts, const char
 {
     struct rpc *rpc = data;
 
-    if (rpc->rpcs->vips == NULL) {
+    if (rpc->rpcs->sources.vips == NULL) {
         free_rpc(rpc);
     } else if (failure != NULL) {
         refuse(rpc, failure);
     } else {
-        host_counts_write(&rpc->writer, rpc->rpcs->vips, counts, rpc->project, &rpc->address);
+        host_counts_write(&rpc->writer, rpc->rpcs->sources.vips, counts, rpc->project,
+                          &rpc->address);
         finish(rpc);
     }
 }
@@ -227,7 +228,7 @@ static void on_flows_written(void *data)
 {
     struct rpc *rpc = data;
 
-    if (rpc->rpcs->vips == NULL) {
+    if (rpc->rpcs->sources.vips == NULL) {
         free_rpc(rpc);
     } else {
         finish(rpc);
@@ -247,7 +248,9 @@ static void start_check(struct rpc *rpc, enum ondemand_check_kind kind)
 {
     struct rpcs *rpcs = rpc->rpcs;
     const struct ondemand_check_options options = {.loop = rpcs->timer.loop,
-                                                   .vips = rpcs->vips,
+                                                   .vips = rpcs->sources.vips,
+                                                   .tries = rpcs->sources.tries,
+                                                   .witness = rpcs->sources.witness,
                                                    .kind = kind,
                                                    .address = rpc->address,
                                                    .writer = &rpc->writer,
@@ -292,20 +295,23 @@ static void begin(struct rpcs *rpcs, const json_t *item)
             .writer = &rpc->writer,
             .data = rpc,
             .done = on_flows_written};
-        conn_sync_ask(rpcs->conn_sync, &rpc->flows);
+        conn_sync_ask(rpcs->sources.conn_sync, &rpc->flows);
     } else if (strcmp(question, RPC_HEALTH) == 0) {
-        reports_write_unstored(rpcs->vips, &rpc->writer);
+        reports_write_unstored(rpcs->sources.vips, &rpc->writer);
         finish(rpc);
     } else if (!ip_parse(text_of(item, "address"), &rpc->address)) {
         refuse(rpc, "The inquiry has no address");
     } else if (strcmp(question, RPC_BACKENDS) == 0) {
         rpc->reading = (struct counters_request){.data = rpc, .done = on_counted};
-        counters_read(rpcs->counters, &rpc->reading);
+        counters_read(rpcs->sources.counters, &rpc->reading);
     } else if (strcmp(question, RPC_CONNECTIONS) == 0) {
         rpc->project =
             text_of(item, "project")[0] != '\0' ? xstrdup(text_of(item, "project")) : NULL;
         rpc->reading = (struct counters_request){.data = rpc, .done = on_hosts_counted};
-        counters_read(rpcs->counters, &rpc->reading);
+        counters_read(rpcs->sources.counters, &rpc->reading);
+    } else if (strcmp(question, RPC_SERVED) == 0) {
+        witness_write(rpcs->sources.witness, &rpc->address, &rpc->writer);
+        finish(rpc);
     } else if (strcmp(question, RPC_CHECK) == 0) {
         start_check(rpc, ONDEMAND_CHECK_CHECK);
     } else if (strcmp(question, RPC_VISIT) == 0) {
@@ -338,8 +344,8 @@ static void on_polled(void *data, const json_t *metadata)
     uv_timer_start(&rpcs->timer, start_poll, json_is_array(metadata) ? 0 : RPC_RETRY_MS, 0);
 }
 
-int rpcs_open(struct rpcs *rpcs, uv_loop_t *loop, const char *socket, const struct vips *vips,
-              struct counters *counters, struct conn_sync *conn_sync, struct error *error)
+int rpcs_open(struct rpcs *rpcs, uv_loop_t *loop, const char *socket,
+              const struct rpc_sources *sources, struct error *error)
 {
     /* The lease already logs that lbstated is away. */
     const struct caller_options poll = {.loop = loop,
@@ -359,7 +365,7 @@ int rpcs_open(struct rpcs *rpcs, uv_loop_t *loop, const char *socket, const stru
                                           .done = on_answer_sent};
     int rv;
 
-    *rpcs = (struct rpcs){.vips = vips, .counters = counters, .conn_sync = conn_sync};
+    *rpcs = (struct rpcs){.sources = *sources};
     queue_init(&rpcs->examined);
     queue_init(&rpcs->answered);
     uv_timer_init(loop, &rpcs->timer);
@@ -386,10 +392,10 @@ static void free_all(struct queue *queue)
 
 void rpcs_close(struct rpcs *rpcs)
 {
-    if (rpcs->vips == NULL) {
+    if (rpcs->sources.vips == NULL) {
         return;
     }
-    rpcs->vips = NULL;
+    rpcs->sources.vips = NULL;
     free_all(&rpcs->examined);
     free_all(&rpcs->answered);
     caller_close(&rpcs->answer);

@@ -6,13 +6,22 @@
 #include "traffic/decisions/vips.h"
 #include "traffic/kernel/counters.h"
 #include "traffic/net/caller.h"
+#include "traffic/selftest/tries.h"
+#include "traffic/selftest/witness.h"
 #include "traffic/sync/conn_sync.h"
+
+/* What the answers come from. */
+struct rpc_sources {
+    const struct vips *vips;
+    struct counters *counters;
+    struct conn_sync *conn_sync;
+    struct tries *tries;
+    const struct witness *witness;
+};
 
 /* Private. */
 struct rpcs {
-    const struct vips *vips; /* NULL: it is closed. */
-    struct counters *counters;
-    struct conn_sync *conn_sync;
+    struct rpc_sources sources; /* Without VIPS, it is closed. */
     struct caller poll;
     struct caller answer;
     uv_timer_t timer; /* Starts the next poll. */
@@ -22,11 +31,10 @@ struct rpcs {
     size_t n_open;
 };
 
-/* All arguments are borrowed. RPCS must be closed after an error, too. ERROR_IO,
+/* SOCKET and each source are borrowed. RPCS must be closed after an error, too. ERROR_IO,
  * ERROR_NO_MEMORY. */
 MUST_CHECK int rpcs_open(struct rpcs *rpcs, uv_loop_t *loop, const char *socket,
-                         const struct vips *vips, struct counters *counters,
-                         struct conn_sync *conn_sync, struct error *error);
+                         const struct rpc_sources *sources, struct error *error);
 
 /* Comes before vips_close(). RPCS may be zeroed. It must live until the loop has ended. */
 void rpcs_close(struct rpcs *rpcs);

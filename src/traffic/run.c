@@ -10,6 +10,7 @@
 #include "traffic/near_targets.h"
 #include "traffic/notifier.h"
 #include "traffic/rpcs.h"
+#include "traffic/selftest/self_test.h"
 #include "traffic/sync/sync_peers.h"
 
 #include <signal.h>
@@ -30,6 +31,9 @@ struct run {
     struct counters counters;
     struct conn_sync *conn_sync;
     struct sync_peers peers;
+    struct tries *tries;
+    struct witness witness;
+    struct self_test *self_test;
     struct rpcs rpcs;
     struct floods *floods;
     struct metrics metrics;
@@ -110,6 +114,14 @@ static int share_flows(struct run *run, const char *socket, struct error *error)
     return sync_peers_open(&run->peers, &run->loop, socket, &run->vips, run->conn_sync, error);
 }
 
+static int answer_questions(struct run *run, const char *socket, struct error *error)
+{
+    const struct rpc_sources sources = {&run->vips, &run->counters, run->conn_sync, run->tries,
+                                        &run->witness};
+
+    return rpcs_open(&run->rpcs, &run->loop, socket, &sources, error);
+}
+
 static int start(struct run *run, const char *socket, int metrics_fd, struct error *error)
 {
     int rv = vips_open(&run->vips, &run->loop, error);
@@ -118,9 +130,8 @@ static int start(struct run *run, const char *socket, int metrics_fd, struct err
     rv = rv != ERROR_NONE ? rv : floods_open(&run->loop, &run->floods, error);
     rv = rv != ERROR_NONE ? rv : catch_signals(run, error);
     rv = rv != ERROR_NONE ? rv : session_open(&run->session, &run->loop, socket, &run->vips, error);
-    rv = rv != ERROR_NONE ? rv
-                          : rpcs_open(&run->rpcs, &run->loop, socket, &run->vips, &run->counters,
-                                      run->conn_sync, error);
+    rv = rv != ERROR_NONE ? rv : witness_open(&run->witness, &run->loop, socket, &run->vips, error);
+    rv = rv != ERROR_NONE ? rv : answer_questions(run, socket, error);
     if (metrics_fd >= 0 && rv != ERROR_NONE) {
         close(metrics_fd);
     } else if (metrics_fd >= 0) {
@@ -175,6 +186,7 @@ static void serve(struct run *run)
     }
     near_targets_start(&run->near_targets, &run->loop, &run->vips);
     gateway_check_start(&run->gateway_check, &run->loop, &run->vips);
+    run->self_test = self_test_open(&run->loop, &run->vips, run->tries, &run->witness);
     run->prepare.data = run;
     uv_prepare_start(&run->prepare, on_prepare);
     log_event(LOG_LEVEL_INFO, "daemon", "Serving",
@@ -191,6 +203,9 @@ static void finish(struct run *run)
     gateway_check_stop(&run->gateway_check);
     metrics_stop(&run->metrics);
     rpcs_close(&run->rpcs);
+    self_test_close(run->self_test);
+    witness_close(&run->witness);
+    tries_close(run->tries);
     sync_peers_close(&run->peers);
     run->counters.add_open = NULL;
     conn_sync_close(run->conn_sync);
@@ -235,6 +250,7 @@ int traffic_run(const struct traffic_options *options, int metrics_fd,
         return error_errno(error, ERROR_IO, -rv, "Failed making the loop");
     }
     counters_init(&run.counters, &run.loop);
+    run.tries = tries_open(&run.loop);
     uv_prepare_init(&run.loop, &run.prepare);
     uv_timer_init(&run.loop, &run.watchdog);
     xalloc_set_end(on_no_memory, &run);

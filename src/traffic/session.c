@@ -87,6 +87,10 @@ static void on_lease_done(void *data, const json_t *metadata)
     uint64_t member_id = (uint64_t)json_integer_value(json_object_get(metadata, "member_id"));
 
     own_copy_note_lease(&session->own_copy, metadata == NULL && session->lease.status != 0);
+    /* A node that has started without a leader may have sent what an older one doesn't know. */
+    if (session->lease.status == 400) {
+        vips_set_level(session->vips, LEASE_LEVEL_MIN);
+    }
     if (member_id == 0) {
         return;
     }

@@ -202,6 +202,18 @@ def await_text(what, read, *words):
 
 
 @contextlib.contextmanager
+def dropping(site, *matches):
+    """The switch drops the frames that fit one of MATCHES. No node can see such a rule."""
+    rules = "".join(f"{match} drop;" for match in matches)
+    site.lab.switch.run("nft", "-f", "-", stdin="table bridge dropping { chain c {"
+                        f" type filter hook forward priority 0; {rules} }}; }}")
+    try:
+        yield
+    finally:
+        site.lab.switch.run("nft", "delete table bridge dropping")
+
+
+@contextlib.contextmanager
 def running_site(n_nodes, **links):
     with running_lab() as lab:
         yield Site(lab, n_nodes, **links)

@@ -6,7 +6,8 @@ import signal
 
 import pytest
 
-from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, backend, health, running_site
+from fixture import (CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, backend, dropping, health,
+                     running_site)
 from lab import Failure, wait_for
 from peers import UDP, Connections, Server, ask, connect
 
@@ -336,20 +337,13 @@ def test_one_members_own_fault_is_a_warning(site):
 
     def scenario():
         visitor = others(site, address)[1]
-        visitor.run("nft", "add table inet wall; "
-                    "add chain inet wall out { type filter hook output priority 0; }; "
-                    f"add rule inet wall out ip daddr {address} tcp dport 80 "
-                    "reject with tcp reset; "
-                    f"add rule inet wall out ip daddr {address} udp dport 80 reject")
-        try:
+        with dropping(site, f"ip saddr {visitor.ipv4} ip daddr {address} th dport 80"):
             await_check(site.node, address, 0, rf"warning +connection tcp/80 \({visitor.name}\)")
-        finally:
-            visitor.run("nft", "delete table inet wall")
     address = site.serve(site.backends[:1])
     site.unless_moved(scenario)
 
 
-def test_members_without_a_route_are_no_clients(site):
+def test_members_need_no_route_to_be_clients(site):
     grow(site)
 
     def scenario():
@@ -357,9 +351,8 @@ def test_members_without_a_route_are_no_clients(site):
         for node in visitors:
             node.ip(f"route add throw {address}")
         try:
-            await_check(site.node, address, 0, "Clients are served, as far as could be tested",
-                        *(rf"unknown +connection \({node.name}\): It has no route"
-                          for node in visitors))
+            await_check(site.node, address, 0,
+                        *(rf"ok +connection tcp/80 \({node.name}\)" for node in visitors))
         finally:
             for node in visitors:
                 node.ip(f"route delete throw {address}")

@@ -51,15 +51,36 @@ struct counted_place {
     } key;
 };
 
+static void make_key(const struct traffic_problem *problem, const struct traffic_place *place,
+                     struct counted_key *key)
+{
+    memset(key, 0, sizeof *key);
+    key->problem = problem;
+    snprintf(key->address, sizeof key->address, "%s", place->address);
+}
+
+bool search_has_error(const struct problem_search *search, const struct traffic_place *place)
+{
+    const struct problem_list *errors = &search->request->problems.lists[PROBLEM_ERROR];
+
+    for (size_t i = 0; i < errors->n_listed; i++) {
+        struct counted_key key;
+
+        make_key(errors->listed[i], place, &key);
+        if (hash_table_find(&search->counted, &key, sizeof key) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void search_add_place(struct problem_search *search, struct traffic_problem *problem,
                       const struct traffic_place *place)
 {
     struct counted_place *counted;
     struct counted_key key;
 
-    memset(&key, 0, sizeof key);
-    key.problem = problem;
-    snprintf(key.address, sizeof key.address, "%s", place->address);
+    make_key(problem, place, &key);
     if (problem == NULL || hash_table_find(&search->counted, &key, sizeof key) != NULL) {
         return;
     }

@@ -25,6 +25,7 @@ struct search_node {
     int64_t n_held;                /* Of those, the ones that aren't stranded, */
     int64_t n_refused;             /* and the refused ones. */
     bool is_explained;             /* A problem says why it doesn't answer for some. */
+    bool fails_all;                /* An error concerns all its addresses. */
 
     /* All zero unless it doesn't serve all its addresses itself. */
     const struct search_node *stand_in; /* The one with the most of them. */
@@ -83,5 +84,8 @@ struct traffic_problem *search_add(struct problem_search *search, enum problem_s
 /* Gives PROBLEM, which may be NULL, the address of PLACE, unless it has that one. */
 void search_add_place(struct problem_search *search, struct traffic_problem *problem,
                       const struct traffic_place *place);
+
+/* True: an error has the address of PLACE. */
+bool search_has_error(const struct problem_search *search, const struct traffic_place *place);
 
 #endif

@@ -3,6 +3,7 @@
 #include "api/traffic/problem_cluster.h"
 #include "api/traffic/problem_evacuation.h"
 #include "api/traffic/problem_offers.h"
+#include "api/traffic/problem_self_tests.h"
 #include "api/traffic/problem_ties.h"
 #include "records/traffic_records.h"
 #include "store/schema.h"
@@ -166,6 +167,7 @@ static void add_for_all(struct problem_search *search, enum problem_severity sev
     } else {
         add_holdings(search, search_add(search, severity, topic, node, cause, remedy), node, false);
         node->is_explained = true;
+        node->fails_all = true;
     }
 }
 
@@ -433,6 +435,9 @@ static void check_findings(struct problem_search *search, struct search_node *no
         const struct traffic_holding *holding = search_find_named(search, finding->address);
         const struct routed_address *routed = search_find_routed(search, finding->address);
 
+        if (finding->topic == FINDING_SELF_TEST) {
+            continue;
+        }
         if (finding->address[0] == '\0') {
             add_for_all(search,
                         finding->severity != FINDING_WARNING ? PROBLEM_ERROR : PROBLEM_WARNING,
@@ -715,6 +720,7 @@ int problems_find(struct store_request *request, struct store_tx *tx, struct err
         }
         check_stored_ports(&search);
         problem_offers_check(&search);
+        problem_self_tests_check(&search);
     } else {
         check_empty_server(&search);
     }

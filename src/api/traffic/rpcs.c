@@ -298,15 +298,16 @@ static void submit(struct api_call *call, uint64_t member_id, const struct rpc *
     size_t max = call->caller == CALLER_READER || call->http->peer.kind == HTTP_PEER_REMOTE
                      ? READERS_RPCS_MAX
                      : RPCS_MAX;
-    bool is_for_flows = strcmp(wanted->question, RPC_FLOWS) == 0;
-    size_t *n_open = is_for_flows ? &rpcs->n_flows_open : &rpcs->n_open;
+    bool is_of_partner =
+        strcmp(wanted->question, RPC_FLOWS) == 0 || strcmp(wanted->question, RPC_SERVED) == 0;
+    size_t *n_open = is_of_partner ? &rpcs->n_flows_open : &rpcs->n_open;
     struct rpc *rpc;
 
     if (member_id == 0) {
         respond_unanswered(call, "It isn't a member of the cluster", "See `lbctl status`");
         return;
     }
-    if (*n_open >= (is_for_flows ? FLOW_RPCS_MAX : max)) {
+    if (*n_open >= (is_of_partner ? FLOW_RPCS_MAX : max)) {
         api_fail(call, ERROR_UNAVAILABLE, "%zu inquiries are open already; try again", *n_open);
         return;
     }
@@ -486,6 +487,14 @@ static bool parse_number(const char *text, int64_t *ret_number)
     return text[0] != '\0' && text[strspn(text, "0123456789")] == '\0' && errno == 0;
 }
 
+/* A relayed RPC is never relayed again. */
+static void ask_partner(struct api_call *call, int64_t member_id, const struct rpc *rpc)
+{
+    submit(call,
+           call->caller == CALLER_MEMBER ? cluster_own_id(call->api->cluster) : (uint64_t)member_id,
+           rpc);
+}
+
 void handle_traffic_partner_flows_get(struct api_call *call)
 {
     struct rpc rpc = {.question = RPC_FLOWS};
@@ -499,9 +508,25 @@ void handle_traffic_partner_flows_get(struct api_call *call)
         api_fail(call, ERROR_INVALID, "The member's id and the cursor must be numbers below 2^63");
         return;
     }
-    submit(call,
-           call->caller == CALLER_MEMBER ? cluster_own_id(call->api->cluster) : (uint64_t)member_id,
-           &rpc);
+    ask_partner(call, member_id, &rpc);
+}
+
+void handle_traffic_partner_served_get(struct api_call *call)
+{
+    struct rpc rpc = {.question = RPC_SERVED};
+    struct ip address;
+    int64_t member_id;
+
+    call->http->is_routine = true;
+    if (get_rpcs(call) == NULL) {
+        return;
+    }
+    if (!parse_number(call->params[0], &member_id) || !ip_parse(call->params[1], &address)) {
+        api_fail(call, ERROR_INVALID, "The path must have a member's id and a listen address");
+        return;
+    }
+    ip_format(&address, rpc.address);
+    ask_partner(call, member_id, &rpc);
 }
 
 void handle_traffic_partners_get(struct api_call *call)

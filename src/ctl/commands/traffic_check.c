@@ -219,6 +219,27 @@ static bool has_visitor_reached(const struct check *check)
     return has_reached;
 }
 
+/* True: a member has just served real clients at the port of STEP, which has a self-test. The status
+ * only warns then, too. */
+static bool has_real_clients(const struct check *check, const struct step *step)
+{
+    const char *space = strrchr(step->subject, ' ');
+    const char *port = space == NULL ? step->subject : space + 1;
+
+    for (size_t i = 0; i < check->n_questions && strcmp(step->name, "connection") == 0; i++) {
+        const json_t *served = json_object_get(check->questions[i].answer, "served");
+
+        for (size_t k = 0; k < json_array_size(served); k++) {
+            const char *text = json_string_value(json_array_get(served, k));
+
+            if (text != NULL && strcmp(text, port) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static void add_answer(struct check *check, const struct traffic_question *question)
 {
     const json_t *steps = json_object_get(question->answer, "steps");
@@ -242,6 +263,9 @@ static void add_answer(struct check *check, const struct traffic_question *quest
         if (is_excused && has_result(item, "failed")) {
             step.result = "warning";
             step.remedy = "Another member gets through, so check this member's link and firewall";
+        } else if (has_result(item, "failed") && has_real_clients(check, &step)) {
+            step.result = "warning";
+            step.remedy = "Real clients are served, so see what singles this member out";
         }
         add(check, step);
     }

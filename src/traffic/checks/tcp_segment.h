@@ -18,14 +18,14 @@ struct tcp_segment {
     uint8_t flags;    /* TH_SYN and so on. */
     const char *data; /* Borrowed. */
     size_t size;
+    uint16_t mark; /* Only for writing; see ip_packet.h. */
     bool is_probe; /* Only for writing. It gets the TTL of a probe, so no node balances it. */
 };
 
 /* Returns the size of the packet. */
 size_t tcp_segment_write(const struct tcp_segment *segment, uint8_t out[TCP_SEGMENT_SIZE_MAX]);
 
-/* False: PACKET is something else, a fragment, or cut off. The checksum isn't verified, because a
- * packet from a virtual machine has none yet. */
-bool tcp_segment_parse(const uint8_t *packet, size_t size, struct tcp_segment *ret_segment);
+/* False: DATA is something else, a fragment, or cut off. The checksum isn't verified. */
+bool tcp_segment_parse(const uint8_t *data, size_t size, struct tcp_segment *ret_segment);
 
 #endif

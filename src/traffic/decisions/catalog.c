@@ -7,6 +7,7 @@
 #include "rules/config_key.h"
 #include "rules/failover.h"
 #include "rules/mode.h"
+#include "rules/self_test.h"
 #include "rules/text.h"
 #include "rules/ties.h"
 
@@ -29,6 +30,7 @@ struct network {
     bool is_bgp;
     bool is_whole;
     bool withdraws;
+    bool lacks_self_test;
     struct buffer uplink; /* The key of its uplink, if it is a served OVN network; else empty. */
     struct buffer routes; /* Of struct route. */
     char parent[ROUTE_PARENT_SIZE];
@@ -47,6 +49,7 @@ struct entry {
     struct catalog_record record;
     enum lbstate_kind kind;
     bool inherits_withdrawal; /* It is a load balancer without the key. */
+    bool inherits_self_test; /* It lacks the key. */
     struct network *network;
     struct queue in_network;
     struct listing *listing;
@@ -323,6 +326,7 @@ static void read_network(struct network *network, const struct lbstate_network *
     struct route route = {0};
 
     network->type = record->type;
+    network->lacks_self_test = config_is_false(get(record, SELF_TEST_KEY));
     network->source = source_read(get(record, SOURCE_KEY), "").source;
     network->failover_ms = read_failover_ms(get(record, FAILOVER_KEY));
     network->is_whole = announce_is_whole(get(record, ANNOUNCE_KEY));
@@ -368,6 +372,9 @@ static void follow_network(struct catalog *catalog, struct entry *entry)
     if (entry->record.own_check != NULL &&
         check_settings_set_defaults(entry->record.own_check, is_lan)) {
         entry->record.version = ++catalog->last_version;
+    }
+    if (entry->inherits_self_test) {
+        entry->record.has_self_test = !entry->network->lacks_self_test;
     }
     if (service == NULL) {
         return;
@@ -502,12 +509,16 @@ static void read_withdrawal(struct entry *entry, const struct lbstate_load_balan
     entry->record.withdraws = config_is_true(value);
 }
 
-static struct ip read_with(const struct lbstate_pair *config, size_t n_config)
+/* Reads the keys that don't depend on the kind of the record. */
+static void read_keys(struct entry *entry, const struct lbstate_pair *config, size_t n_config)
 {
-    struct ip with;
+    const char *self_test = service_config_get(config, n_config, SELF_TEST_KEY);
 
-    return ip_parse(service_config_get(config, n_config, TIES_WITH_KEY), &with) ? with
-                                                                                : (struct ip){0};
+    if (!ip_parse(service_config_get(config, n_config, TIES_WITH_KEY), &entry->record.with)) {
+        entry->record.with = (struct ip){0};
+    }
+    entry->inherits_self_test = self_test[0] == '\0';
+    entry->record.has_self_test = !config_is_false(self_test);
 }
 
 /* ERROR_INVALID. */
@@ -557,16 +568,16 @@ static void read_record(struct catalog *catalog, struct entry *entry,
     record->is_floating = change->kind == LBSTATE_KIND_ADDRESS;
     if (record->is_floating) {
         record->revision = change->record.address->revision;
-        record->with = read_with(change->record.address->config, change->record.address->n_config);
+        read_keys(entry, change->record.address->config, change->record.address->n_config);
         rv = read_own_check(record, change->record.address, &error);
     } else if (change->kind == LBSTATE_KIND_FORWARD) {
         record->revision = change->record.forward->revision;
-        record->with = read_with(change->record.forward->config, change->record.forward->n_config);
+        read_keys(entry, change->record.forward->config, change->record.forward->n_config);
         rv = service_from_forward(change->record.forward, &record->service, &error);
     } else {
         record->revision = change->record.load_balancer->revision;
-        record->with =
-            read_with(change->record.load_balancer->config, change->record.load_balancer->n_config);
+        read_keys(entry, change->record.load_balancer->config,
+                  change->record.load_balancer->n_config);
         read_backends(record, change->record.load_balancer);
         read_withdrawal(entry, change->record.load_balancer);
         rv = service_from_load_balancer(change->record.load_balancer, &record->service, &error);

@@ -648,7 +648,7 @@ struct shared_ports *host_path_get_ports(struct host_path *host_path)
     return &host_path->ports;
 }
 
-bool host_path_lacks_route(const struct host_path *host_path, const struct ip *address)
+struct route_lookup *host_path_get_routes(const struct host_path *host_path)
 {
-    return route_lookup_find(host_path->route_lookup, address).kind == HOP_NONE;
+    return host_path->route_lookup;
 }

@@ -13,8 +13,8 @@
 
 #include <uv.h>
 
-struct ip;
 struct host_path;
+struct route_lookup;
 struct vip;
 struct vips;
 
@@ -47,7 +47,7 @@ bool host_path_catch_up(const struct vip *vip, uint64_t since_us);
 /* Returns the open ports that the diagnosis learns and uses. HOST_PATH owns them. */
 struct shared_ports *host_path_get_ports(struct host_path *host_path);
 
-/* True: this host's own packets have no route to ADDRESS. */
-bool host_path_lacks_route(const struct host_path *host_path, const struct ip *address);
+/* Returns the routes, which are about a second old. HOST_PATH owns them. */
+struct route_lookup *host_path_get_routes(const struct host_path *host_path);
 
 #endif

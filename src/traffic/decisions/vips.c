@@ -412,6 +412,7 @@ void vips_set_level(struct vips *vips, int64_t level)
 {
     bool reports_causes = level >= LEASE_LEVEL;
 
+    vips->has_old_members = !reports_causes;
     if (reports_causes != vips->reports_causes) {
         vips->reports_causes = reports_causes;
         mark_all(vips);

@@ -6,6 +6,7 @@
 #include "traffic/kernel/doubts.h"
 #include "traffic/kernel/rule_text.h"
 #include "traffic/kernel/ruleset.h"
+#include "traffic/kernel/served.h"
 #include "traffic/kernel/slots.h"
 #include "traffic/net/socket_marks.h"
 
@@ -73,6 +74,7 @@ static const char flow_chains[] =
     /* As in doubts.h. Only the client's acknowledgement shows that the target has accepted. */
     DOUBTS_PROVEN_SET("proven", "classid")
     DOUBTS_DOUBTED_SET("classid")
+    SERVED_SET
 
     /* A client may use its port again, so a SYN ends what the maps know. */
     "chain first_$ {\n"
@@ -90,6 +92,7 @@ static const char flow_chains[] =
     "    " WAY " @proven_$ goto send_$\n"
     "    add @proven_$ { " WAY " }\n"
     "    delete @doubted_$ { " WAY " }\n"
+    "    update @served_$ { $ daddr . meta l4proto . tcp dport }\n"
     "    goto send_$\n"
     "}\n"
 
@@ -110,7 +113,9 @@ static const char flow_chains[] =
     "    goto send_$\n"
     "}\n"
 
+    /* A try ends with a reset where a client would acknowledge. */
     "chain last_$ {\n"
+    "    %" FIND("opening") " delete @doubted_$ { " WAY " }\n"
     "   " END_KEPT " goto close_$\n"
     "   " FIND("flows") " goto close_$\n"
     "   " FIND("closing") " goto close_$\n"
@@ -131,11 +136,13 @@ static const char target_chains[] =
     "}\n"
 
     "chain unserved_$ {\n"
+    "    % goto refuse_$\n"
     "    tcp flags & (syn | ack) == syn $ daddr @refused_$\n"
     "    goto refuse_$\n"
     "}\n"
 
     "chain count_$ {\n"
+    "    % return\n"
     "    $ daddr @connections_$\n"
     "    $ daddr . meta priority . tcp dport @sent_ports_$ return\n"
     "    $ daddr . meta priority @sent_hosts_$\n"

@@ -3,6 +3,7 @@
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/kernel/rule_text.h"
 #include "traffic/kernel/ruleset.h"
+#include "traffic/net/try_mark.h"
 
 #include <endian.h>
 #include <linux/netfilter.h>
@@ -89,7 +90,7 @@ static const char family_rules[] =
     "}\n"
 
     "chain doubts_hide {\n"
-    OF_TCP "tcp flags & rst == rst " LISTEN " @second_tries_$\n"
+    OF_TCP "tcp flags & rst == rst tcp dport != " TRY_PORTS_TEXT " " LISTEN " @second_tries_$\n"
     "}\n"
 
     /* A statement that finds its set full ends the rule, and then the refusal passes. */

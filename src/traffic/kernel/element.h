@@ -35,6 +35,7 @@ enum set_id {
     SET_SPARED,         /* and the addresses that have such a pool. */
     SET_PARENTS,        /* No rule uses it. It tells the next run on which interface to answer. */
     SET_FLOATING,       /* The checked ports of floating addresses, for trace.h. */
+    SET_TRIED,          /* The checked UDP ports, whose answers may be for a try. */
     SET_PASSED,         /* Addresses with direct return. */
 
     /* The table for direct return has the others. Those that have a namesake above are like it. A

@@ -1,6 +1,7 @@
 #include "traffic/kernel/flows.h"
 
 #include "traffic/kernel/nfnetlink.h"
+#include "traffic/net/try_mark.h"
 
 #include <arpa/inet.h>
 #include <libnetfilter_conntrack/libnetfilter_conntrack.h>
@@ -31,6 +32,8 @@ static struct ip get_address(const struct nf_conntrack *entry, enum nf_conntrack
 static struct flow get_flow(const struct nf_conntrack *entry)
 {
     uint8_t state = nfct_get_attr_u8(entry, ATTR_TCP_STATE);
+    uint16_t client_port = ntohs(nfct_get_attr_u16(entry, ATTR_ORIG_PORT_SRC));
+    bool is_try = try_has_port(client_port) && state < TCP_CONNTRACK_ESTABLISHED;
 
     return (struct flow){
         .protocol = nfct_get_attr_u8(entry, ATTR_L4PROTO),
@@ -40,13 +43,14 @@ static struct flow get_flow(const struct nf_conntrack *entry)
         .is_translated = (nfct_get_attr_u32(entry, ATTR_STATUS) & IPS_DST_NAT) != 0,
         .target = get_address(entry, ATTR_REPL_IPV4_SRC, ATTR_REPL_IPV6_SRC),
         .target_port = ntohs(nfct_get_attr_u16(entry, ATTR_REPL_PORT_SRC)),
-        .is_open = state != TCP_CONNTRACK_TIME_WAIT && state != TCP_CONNTRACK_CLOSE,
+        .is_open = !is_try && state != TCP_CONNTRACK_TIME_WAIT && state != TCP_CONNTRACK_CLOSE,
         .is_opening = state == TCP_CONNTRACK_SYN_SENT,
-        .client_port = ntohs(nfct_get_attr_u16(entry, ATTR_ORIG_PORT_SRC)),
+        .client_port = client_port,
         .source = get_address(entry, ATTR_REPL_IPV4_DST, ATTR_REPL_IPV6_DST),
         .source_port = ntohs(nfct_get_attr_u16(entry, ATTR_REPL_PORT_DST)),
         .awaits_client = state == TCP_CONNTRACK_SYN_RECV,
         .is_unanswered = (nfct_get_attr_u32(entry, ATTR_STATUS) & IPS_SEEN_REPLY) == 0,
+        .is_try = is_try,
         .left_s = nfct_get_attr_u32(entry, ATTR_TIMEOUT),
     };
 }

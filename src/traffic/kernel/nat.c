@@ -115,6 +115,13 @@ static void add_port(const struct service *service, const struct service_port *p
     uint32_t pool = add_pool(service, port, port->protocol, max_slots, out);
 
     nat_add_range(service, port, pool, false, out);
+    if (port->protocol == IPPROTO_UDP && !port->continues &&
+        service_port_is_checked(service, port)) {
+        elements_add(out, &(struct element){.address = service->address,
+                                            .set = SET_TRIED,
+                                            .protocol = port->protocol,
+                                            .port = port->first});
+    }
     if (diversion_leaves_some(service, port)) {
         add_spare(service, port, pool, max_slots, out);
     }

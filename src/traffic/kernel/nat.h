@@ -47,13 +47,14 @@ struct flow {
     bool is_translated;
     struct ip target;
     uint16_t target_port;
-    bool is_open;    /* False: a TCP connection that is closed or in TIME_WAIT. */
+    bool is_open;    /* False: a try, or a TCP connection that is closed or in TIME_WAIT. */
     bool is_opening; /* A TCP connection whose SYN has no answer. */
     uint16_t client_port;
     struct ip source; /* As the target sees it. */
     uint16_t source_port;
     bool awaits_client; /* A TCP connection whose client hasn't completed the handshake. */
     bool is_unanswered;
+    bool is_try;     /* It has a port of try_mark.h, and is no established TCP connection. */
     uint32_t left_s; /* Until it expires. */
 };
 

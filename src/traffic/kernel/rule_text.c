@@ -3,10 +3,13 @@
 #include "traffic/kernel/element.h"
 #include "traffic/kernel/nat.h"
 #include "traffic/kernel/slots.h"
+#include "traffic/net/try_mark.h"
+
+#define IS_TRY TRY_MARK_TEXT " th sport " TRY_PORTS_TEXT
 
 const struct rule_family rule_families[2] = {
-    {4, "ip", "ipv4_addr", "icmp", "icmp type 3 icmp code 4"},
-    {6, "ip6", "ipv6_addr", "icmpv6", "icmpv6 type 2"},
+    {4, "ip", "ipv4_addr", "icmp", "icmp type 3 icmp code 4", "ip id " IS_TRY},
+    {6, "ip6", "ipv6_addr", "icmpv6", "icmpv6 type 2", "ip6 flowlabel " IS_TRY},
 };
 
 void rule_text_expand(struct buffer *text, const struct rule_family *family, const char *template)
@@ -20,6 +23,8 @@ void rule_text_expand(struct buffer *text, const struct rule_family *family, con
             buffer_printf(text, "%d", family->number);
         } else if (*c == '^') {
             buffer_append_string(text, family->too_big);
+        } else if (*c == '%') {
+            buffer_append_string(text, family->is_try);
         } else {
             buffer_append_char(text, *c);
         }

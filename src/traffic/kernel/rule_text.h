@@ -10,12 +10,14 @@ struct rule_family {
     const char *type;
     const char *icmp;
     const char *too_big;
+    const char *is_try;
 };
 
 /* IPv4, then IPv6. */
 extern const struct rule_family rule_families[2];
 
-/* In TEMPLATE, $ is the protocol, # its version, ~ the type of an address, and ^ matches "packet too big". */
+/* In TEMPLATE, $ is the protocol, # its version, ~ the type of an address, ^ matches "packet too big",
+ * and % a request of a try (try_mark.h). */
 void rule_text_expand(struct buffer *text, const struct rule_family *family, const char *template);
 
 /* Declares the sets of element.h that are in the table for direct return, or in the other one. */

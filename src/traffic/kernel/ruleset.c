@@ -6,11 +6,13 @@
 #include "traffic/kernel/nat.h"
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/kernel/rule_text.h"
+#include "traffic/kernel/served.h"
 #include "traffic/kernel/sets.h"
 #include "traffic/kernel/slots.h"
 #include "traffic/kernel/too_big.h"
 #include "traffic/kernel/trace.h"
 #include "traffic/kernel/transit.h"
+#include "traffic/net/try_mark.h"
 
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
@@ -69,7 +71,13 @@ static const char family_chains[] =
     "    accept\n"
     "}\n"
 
+    "chain count_refused_$ {\n"
+    "    % return\n"
+    "    $ daddr @refused_$\n"
+    "}\n"
+
     "chain count_$ {\n"
+    "    % return\n"
     "    ct original $ daddr @connections_$\n"
     "    ct original $ daddr . meta l4proto . $ daddr . th dport @sent_ports_$ return\n"
     "    ct original $ daddr . $ daddr @sent_hosts_$\n"
@@ -186,12 +194,23 @@ static const char shared_chains[] =
     "    reject\n"
     "}\n"
 
+    /* The daemon has read the answer to its try. The kernel would ask by ARP for the listen address,
+     * to send a reset or an error. */
+    "chain screen_try {\n"
+    "    tcp flags & (syn | ack) == syn | ack ct state invalid drop\n"
+    "    ip saddr . meta l4proto . th sport @tried_ip drop\n"
+    "    ip6 saddr . meta l4proto . th sport @tried_ip6 drop\n"
+    "    meta l4proto udp ip saddr . meta l4proto . th sport @floating_ip drop\n"
+    "    meta l4proto udp ip6 saddr . meta l4proto . th sport @floating_ip6 drop\n"
+    "}\n"
+
     /* Translation has given each packet of a known flow another destination. An invalid segment
      * may belong to such a flow, so it must cause no reset, neither here nor at the client.
      *
      * A reply is a backend's answer to another holder: this table may have outlived its daemon. */
     "chain screen {\n"
     "    ct direction reply accept\n"
+    "    th dport " TRY_PORTS_TEXT " fib daddr type local jump screen_try\n"
     "    ip daddr @held_ip goto refuse\n"
     "    ip6 daddr @held_ip6 goto refuse\n"
     "    ct state invalid ip saddr . tcp sport @direct_ip drop\n"
@@ -301,13 +320,13 @@ static void write_family(struct buffer *text, const struct rule_family *family)
     rule_text_expand(text, family, "chain pick_$ {\n    $ daddr @spared_$ jump doubts_repeat_$\n");
     rule_text_dispatch(text, family, 0);
     buffer_printf(text, "    meta priority & %x:0 != 0:0", NAT_GUARDED << (NAT_PICKER_SHIFT - 16));
-    rule_text_expand(text, family, " goto guard_$\n    $ daddr @refused_$\n}\n");
+    rule_text_expand(text, family, " goto guard_$\n    goto count_refused_$\n}\n");
 
     write_admission(text, family);
     rule_text_expand(text, family,
                      "chain guard_$ {\n    jump admit_$\n    jump trace_admitted_$\n");
     rule_text_dispatch(text, family, NAT_GUARDED);
-    rule_text_expand(text, family, "    $ daddr @refused_$\n}\n");
+    rule_text_expand(text, family, "    goto count_refused_$\n}\n");
 
     rule_text_expand(text, family, "chain translate_$ {\n");
     buffer_printf(text, "    %s type echo-request redirect\n", family->icmp);
@@ -339,6 +358,7 @@ static void write_table(struct buffer *text, const struct bridges *bridges,
     buffer_append_string(text, shared_chains);
     transit_write_rules(text);
     doubts_write_rules(text);
+    served_write_rules(text);
     trace_write_rules(text, extras.has_floating);
     if (extras.has_bgp) {
         buffer_append_string(text, shield_hook);

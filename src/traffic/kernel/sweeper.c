@@ -340,7 +340,7 @@ static bool keeps_flow(void *data, const struct flow *flow)
         return !flow->is_translated || !is_own_address(sweeper, &flow->client);
     }
     if (nat_diverts_flow(shared_service_get(item->shared), flow)) {
-        item->n_diverted++;
+        item->n_diverted += !flow->is_try;
         return false;
     }
     if (!(item->is_lost && !is_own_address(sweeper, &flow->client)) &&

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/kernel/ruleset.h"
+#include "traffic/net/try_mark.h"
 
 #include <endian.h>
 #include <linux/netfilter.h>
@@ -32,7 +33,8 @@ static const char *const stage_names[TRACE_STAGES] = {"arrived",  "astray",    "
  * first packet that could be told there. The others come last, or next to tracking.
  *
  * A flow is assured after TCP's handshake, and after two seconds of UDP in both directions. The
- * node's own clients are left out, because they take another way. They only get the second try. */
+ * node's own clients are left out, because they take another way. They only get the second try.
+ * So do the tries of other members, which must move no address. */
 static const char chains[] =
     "chain trace_entry {\n"
     "    type filter hook prerouting priority -390; policy accept;\n"
@@ -41,6 +43,7 @@ static const char chains[] =
 
     "chain trace_tracked {\n"
     "    type filter hook prerouting priority -199; policy accept;\n"
+    "    meta length <= 100 tcp flags & (syn | rst | ack) == ack jump served_request\n"
     "    ct status assured accept\n"
     "    ct status dnat ct direction reply goto trace_answer\n"
     "    meta l4proto udp ct status & confirmed == 0 goto trace_arrival\n"
@@ -49,6 +52,7 @@ static const char chains[] =
     /* Only IPv4 has rp_filter. Its usual client costs one lookup of a route. */
     "chain trace_arrival {\n"
     "    meta iiftype loopback accept\n"
+    "    th sport " TRY_PORTS_TEXT " accept\n"
     "    ip daddr @held_ip fib saddr . iif oif exists"
     " update @trace_arrived_ip { ip daddr . meta l4proto . th dport } accept\n"
     "    ip6 daddr @held_ip6 fib saddr oif exists"
@@ -193,11 +197,28 @@ static void write_rule(struct buffer *text, const char *stage, const struct fami
                   names_target ? "reply" : "original", ip, names_target ? "saddr" : "daddr");
 }
 
+static void skip_tries(struct buffer *text, const struct family *family, const char *protocol)
+{
+    buffer_printf(
+        text, "    %s version %d ct protocol %s ct original proto-src " TRY_PORTS_TEXT " return\n",
+        family->protocol, family->number, protocol);
+}
+
 /* The kernel's time for listing a set grows with the square of its size. So the TCP targets that quick
  * probes judge share one element, which has the listen address in the place of the target. */
-static void write_stage(struct buffer *text, const char *stage)
+static void write_stage(struct buffer *text, enum trace_stage number)
 {
+    const char *stage = stage_names[number];
+
     buffer_printf(text, "chain trace_%s {\n", stage);
+    for (size_t i = 0; i < N_FAMILIES; i++) {
+        skip_tries(text, &families[i], "tcp");
+        skip_tries(text, &families[i], "udp");
+    }
+    if (number == TRACE_DELIVERED) {
+        buffer_append_string(text, "    ip saddr @held_ip jump served_answer\n"
+                                   "    ip6 saddr @held_ip6 jump served_answer\n");
+    }
     for (size_t i = 0; i < N_FAMILIES; i++) {
         write_rule(text, stage, &families[i], "tcp", "unchecked", true);
         write_rule(text, stage, &families[i], "tcp", "held", false);
@@ -212,12 +233,13 @@ static void write_verdict(struct buffer *text, const char *stage)
     for (size_t i = 0; i < N_FAMILIES; i++) {
         const char *ip = families[i].protocol;
 
-        buffer_printf(text,
-                      "chain trace_%s_%s {\n"
-                      "    meta iiftype != loopback meta l4proto { tcp, udp }"
-                      " update @trace_%s_%s { %s daddr . meta l4proto . th dport }\n"
-                      "}\n",
-                      stage, ip, stage, ip, ip);
+        buffer_printf(
+            text,
+            "chain trace_%s_%s {\n"
+            "    meta iiftype != loopback meta l4proto { tcp, udp } th sport != " TRY_PORTS_TEXT
+            " update @trace_%s_%s { %s daddr . meta l4proto . th dport }\n"
+            "}\n",
+            stage, ip, stage, ip, ip);
     }
 }
 
@@ -240,12 +262,16 @@ static void write_floating_stage(struct buffer *text, enum trace_stage stage)
     const char *name = stage_names[stage];
     char end = stage == TRACE_PASSED ? 'd' : 's';
 
-    buffer_printf(text, "chain trace_floating_%s {\n", name);
+    buffer_printf(text, "chain trace_floating_%s {\n    th %cport " TRY_PORTS_TEXT " return\n",
+                  name, stage == TRACE_PASSED ? 's' : 'd');
     for (size_t i = 0; i < N_FAMILIES; i++) {
         const char *ip = families[i].protocol;
         char key[80];
 
         snprintf(key, sizeof(key), "%s %caddr . meta l4proto . th %cport", ip, end, end);
+        if (stage == TRACE_DELIVERED) {
+            buffer_printf(text, "    %s @floating_%s jump served_answer\n", key, ip);
+        }
         buffer_printf(text, "    %s @floating_%s update @trace_%s_%s { %s . %s %caddr } accept\n",
                       key, ip, name, ip, key, ip, end);
         if (stage == TRACE_PASSED) {
@@ -275,7 +301,7 @@ void trace_write_rules(struct buffer *text, bool has_floating)
                           TRACE_MEMORY_MS, COLLECTION_MS, SET_SIZE);
         }
         if (stage >= TRACE_PASSED) {
-            write_stage(text, stage_names[stage]);
+            write_stage(text, stage);
         } else if (stage >= TRACE_ADMITTED) {
             write_verdict(text, stage_names[stage]);
         }

@@ -202,7 +202,7 @@ bool link_get_silence(const struct link *link, const struct pinged *pinged,
 /* Returns when the member has last answered (monotonic). 0: never, or the member isn't observed. */
 uint64_t link_get_heard_us(const struct link *link, uint64_t member_id);
 
-/* Asks the link who has ADDRESS. LOOKUP's callback follows within 0.3 s, never from this call, and
+/* Asks the link who has ADDRESS. LOOKUP's callback follows within 0.3 s of the request, never from this call, and
  * not after link_cancel_lookup() or link_close(). */
 void link_look_up(struct link *link, struct lookup *lookup, const struct ip *address,
                   const char *parent);

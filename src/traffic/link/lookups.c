@@ -23,6 +23,7 @@ void lookups_add(struct queue *lookups, struct lookup *lookup, const struct inte
     *lookup = (struct lookup){.data = lookup->data,
                               .done = lookup->done,
                               .only_locates = lookup->only_locates,
+                              .is_routine = lookup->is_routine,
                               .place.address = *address};
     place_set_parent(&lookup->place, parent);
     locate(lookup, interfaces);
@@ -57,11 +58,21 @@ void lookups_hear(struct queue *lookups, const struct received_frame *received)
         struct lookup *lookup = queue_object(i, struct lookup, link);
 
         if (received->frame.kind == FRAME_CLAIM && !received->frame.is_by_proxy &&
-            !mac_equal(&received->frame.sender, &lookup->proxy) &&
+            !received->frame.is_private && !mac_equal(&received->frame.sender, &lookup->proxy) &&
             place_has_frame(&lookup->place, received)) {
             note_mac(lookup, &received->frame.sender);
         }
     }
+}
+
+/* False: the turn doesn't count. */
+static bool ask(const struct lookup *lookup, const struct outlet *outlet)
+{
+    struct frame frame = place_make_frame(&lookup->place, FRAME_REQUEST);
+
+    return (lookup->is_routine && lookup->n_turns > 0) ||
+           outlet->send(outlet->data, lookup->place.interface, &frame, lookup->is_routine) ||
+           !lookup->is_routine;
 }
 
 /* A callback may add and cancel lookups, so the lookups of this turn wait in a queue of their
@@ -76,13 +87,10 @@ void lookups_turn(struct queue *lookups, const struct outlet *outlet)
     while ((link = queue_pop(&waiting)) != NULL) {
         struct lookup *lookup = queue_object(link, struct lookup, link);
 
-        if (lookup->n_turns++ == N_TURNS || lookup->only_locates ||
-            lookup->place.interface == NULL) {
+        if (lookup->n_turns == N_TURNS || lookup->only_locates || lookup->place.interface == NULL) {
             lookup->done(lookup);
         } else {
-            struct frame frame = place_make_frame(&lookup->place, FRAME_REQUEST);
-
-            outlet->send(outlet->data, lookup->place.interface, &frame, false);
+            lookup->n_turns += ask(lookup, outlet);
             queue_push(lookups, link);
         }
     }

@@ -8,11 +8,12 @@
 
 #define LOOKUP_MACS_MAX 4
 
-/* Belongs to the caller, who sets the first three members. */
+/* Belongs to the caller, who sets the first four members. */
 struct lookup {
     void *data;
     void (*done)(struct lookup *lookup);
     bool only_locates; /* The lookup finds the interface, and asks nobody. */
+    bool is_routine;   /* It asks once, and waits until the pace allows that. */
 
     /* The result. */
     char interface[INTERFACE_NAME_SIZE];       /* "": the address has no working interface. */

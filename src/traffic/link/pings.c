@@ -166,6 +166,8 @@ bool pings_get_silence(const struct pings *pings, const struct pinged *pinged,
         .is_private = pinged->way == WAY_PRIVATE,
         .speaker = pinged->speaker,
         .line = get_line(pings, pinged),
+        .has_mac = pinged->has_mac,
+        .mac = pinged->mac,
     };
     return true;
 }

@@ -40,6 +40,9 @@ struct silence {
     bool is_private; /* The last answer was private, and came after the last loss of the carrier. */
     struct speaker speaker; /* Only if IS_PRIVATE. */
     struct line line;
+
+    bool has_mac;
+    struct mac mac; /* Only if HAS_MAC: from which the daemon has last answered. */
 };
 
 /* The caller has set the public members of PINGS. */

@@ -726,3 +726,14 @@ int service_from_forward(const struct lbstate_forward *record, struct service **
     builder_close(&b);
     return rv;
 }
+
+size_t service_port_count_usable(const struct service *service, const struct service_port *port)
+{
+    const struct service_port in_use = service_port_in_use(service, port);
+    size_t n = 0;
+
+    for (size_t i = 0; i < in_use.n_targets; i++) {
+        n += service_target_is_usable(service, &in_use.targets[i]);
+    }
+    return n;
+}

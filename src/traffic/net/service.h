@@ -227,6 +227,9 @@ static inline enum check_doubt service_target_doubt(const struct service *servic
 struct service_port service_port_in_use(const struct service *service,
                                         const struct service_port *port);
 
+/* Returns how many targets of PORT are in use and usable. */
+size_t service_port_count_usable(const struct service *service, const struct service_port *port);
+
 /* IN_USE is a result of service_port_in_use(). True: it has the backups. */
 static inline bool service_port_has_backups(const struct service_port *in_use)
 {

@@ -3,11 +3,9 @@
 #include "base/clock.h"
 #include "traffic/checks/probe_once.h"
 #include "traffic/decisions/host_path.h"
-#include "traffic/net/probe_target.h"
 #include "traffic/ondemand/steps.h"
 
 #include <stdlib.h>
-#include <unistd.h>
 
 /* The kernel needs 3 s to give up on a host that doesn't answer ARP. */
 #define PROBE_MS 3400
@@ -24,6 +22,7 @@ struct ondemand_check {
     struct ondemand_check_options options;
     struct ondemand_probes probes;
     struct lookup lookup;
+    struct visit visit;
     uv_timer_t timer; /* Runs until the findings are up to date. */
     int64_t revision; /* Of the record at the start. */
     uint64_t started_us;
@@ -33,17 +32,38 @@ struct ondemand_check {
     bool stood_in;
     bool is_floating;
     bool is_routed;   /* Each member balances the address, so a visit is a check, too. */
-    size_t n_pending; /* Attempts, the lookup and the timer. */
+    bool is_visitor;  /* It was asked for a visit. */
+    size_t n_pending; /* Attempts, the visit, the lookup and the timer. */
     size_t n_attempts;
     struct attempt attempts[ONDEMAND_PROBES_MAX];
 };
+
+static void write_steps(const struct ondemand_check *e)
+{
+    struct json_writer *w = e->options.writer;
+    const struct vips *vips = e->options.vips;
+    const struct ip *address = &e->options.address;
+
+    if (e->options.kind == ONDEMAND_CHECK_CHECK && e->is_floating) {
+        steps_write_floating_holder(w, vips, address, &e->lookup, &e->probes);
+    } else if (e->options.kind == ONDEMAND_CHECK_CHECK) {
+        steps_write_holder(w, vips, address, &e->lookup);
+        steps_write_targets(w, &e->probes);
+    } else if (e->visit.has_begun) {
+        steps_write_heard(w, &e->lookup);
+        steps_write_floating_standby(w, vips, address, &e->probes);
+    }
+    if (e->is_visitor) {
+        steps_write_connections(w, vips, address, &e->visit);
+    }
+}
 
 static void write_answer(const struct ondemand_check *e)
 {
     struct json_writer *w = e->options.writer;
 
     if (e->options.kind == ONDEMAND_CHECK_VISIT) {
-        json_write_bool_member(w, "reached", ondemand_probes_have_answer(&e->probes));
+        json_write_bool_member(w, "reached", visit_has_reached(&e->visit));
         json_write_bool_member(w, "stands_in", e->stood_in);
     } else {
         json_write_integer_member(w, "revision", e->revision);
@@ -52,20 +72,10 @@ static void write_answer(const struct ondemand_check *e)
     if (e->is_routed) {
         json_write_bool_member(w, "reached", e->announced);
     }
+    witness_write(e->options.witness, &e->options.address, w);
     json_write_key(w, "steps");
     json_write_array_begin(w);
-    if (e->is_floating && e->options.kind == ONDEMAND_CHECK_VISIT) {
-        steps_write_floating_visit(w, e->options.vips, &e->options.address, &e->lookup, &e->probes);
-    } else if (e->is_floating) {
-        steps_write_floating_holder(w, e->options.vips, &e->options.address, &e->lookup,
-                                    &e->probes);
-    } else if (e->options.kind == ONDEMAND_CHECK_VISIT) {
-        steps_write_visit(w, &e->lookup, &e->probes,
-                          host_path_lacks_route(e->options.vips->host_path, &e->options.address));
-    } else {
-        steps_write_holder(w, e->options.vips, &e->options.address, &e->lookup);
-        steps_write_targets(w, &e->probes);
-    }
+    write_steps(e);
     json_write_array_end(w);
 }
 
@@ -86,6 +96,11 @@ static void on_looked_up(struct lookup *lookup)
 
     e->is_looked_up = true;
     release(e);
+}
+
+static void on_visited(void *data)
+{
+    release(data);
 }
 
 /* The link needs about a second to tell whether a machine that has answered is only a proxy. */
@@ -119,95 +134,49 @@ static void on_probed(void *data, enum probe_outcome outcome, struct probe_reaso
 }
 
 /* SERVICE is NULL unless PROBE has one of its targets. */
-static int start_attempts(struct ondemand_check *e, struct ondemand_probe *probe,
-                          const struct service *service, const struct check_settings *settings,
-                          struct error *error)
+static int start_attempt(struct ondemand_check *e, struct ondemand_probe *probe,
+                         const struct service *service, const struct check_settings *settings,
+                         struct error *error)
 {
+    struct attempt *attempt = &e->attempts[e->n_attempts];
     struct probe_once_options options = {.address = probe->address,
                                          .protocol = probe->protocol,
                                          .port = probe->port,
                                          .settings = settings,
                                          .timeout_ms = PROBE_MS,
+                                         .data = attempt,
                                          .done = on_probed};
-    int rv = ERROR_NONE;
 
     if (service != NULL) {
         options.source = service->source == SOURCE_LISTEN ? &service->address : NULL;
         options.destination = service->is_direct ? &service->address : NULL;
     }
-    for (unsigned i = 0; i < probe->n_attempts && rv == ERROR_NONE; i++) {
-        struct attempt *attempt = &e->attempts[e->n_attempts++];
-
-        *attempt = (struct attempt){.ondemand_check = e, .probe = probe};
-        options.data = attempt;
-        rv = probe_once_start(e->options.vips->prober, &options, &attempt->once, error);
-        e->n_pending++;
-    }
-    return rv;
+    *attempt = (struct attempt){.ondemand_check = e, .probe = probe};
+    e->n_attempts++;
+    e->n_pending++;
+    return probe_once_start(e->options.vips->prober, &options, &attempt->once, error);
 }
 
-/* Returns the service to probe. NULL: the probes would say nothing about clients. */
-static const struct service *choose_service(const struct ondemand_check *e, const struct vip *vip,
-                                            const struct catalog_record *record)
-{
-    const struct finding *link;
-
-    if (vip == NULL || record == NULL || vip->health == NULL) {
-        return NULL;
-    }
-    if (e->options.kind == ONDEMAND_CHECK_CHECK) {
-        return vip_is_answered(vip) || (e->is_routed && vip->is_held) ? vip_service(vip, record)
-                                                                      : NULL;
-    }
-    link = vip->findings.topics[FINDING_LINK];
-    return vip->is_held || !lookup_has_link(&e->lookup) ||
-                   (link != NULL && link->severity == FINDING_UNFIT)
-               ? NULL
-               : vip_service(vip, record);
-}
-
-/* Returns the source that this node has as a client of ADDRESS. It sends nothing. The family is 0 after
- * a failure, which a probe then meets and names. */
-static struct ip find_own_source(const struct ip *address)
-{
-    union socket_address name = probe_target_to_socket(&(struct probe_target){*address, 1});
-    socklen_t size = sizeof name;
-    int fd = socket(name.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    bool is_found =
-        fd >= 0 && connect(fd, &name.any, size) == 0 && getsockname(fd, &name.any, &size) == 0;
-
-    if (fd >= 0) {
-        close(fd);
-    }
-    return is_found ? probe_target_from_socket(&name).address : (struct ip){0};
-}
-
-static int prepare_visit(struct ondemand_probes *probes, const struct service *service,
-                         struct error *error)
-{
-    const struct ip source = find_own_source(&service->address);
-
-    if (source.family != 0 && !allow_has(&service->allowed, &source)) {
-        probes->denied = source;
-        return ERROR_NONE;
-    }
-    return ondemand_probes_prepare_visit(probes, service, error);
-}
-
-static int probe_service(struct ondemand_check *e, const struct service *service,
+/* Its probes would say nothing about clients unless the node serves the address. */
+static int probe_targets(struct ondemand_check *e, const struct vip *vip,
                          const struct catalog_record *record, struct error *error)
 {
-    bool is_check = e->options.kind == ONDEMAND_CHECK_CHECK;
-    int rv = is_check
-                 ? ondemand_probes_prepare_targets(&e->probes, service, record->backends, error)
-                 : prepare_visit(&e->probes, service, error);
+    const struct service *service = vip_service(vip, record);
+    int rv;
 
+    if (service == NULL || vip->health == NULL ||
+        !(vip_is_answered(vip) || (e->is_routed && vip->is_held))) {
+        return ERROR_NONE;
+    }
+    rv = ondemand_probes_prepare_targets(&e->probes, service, record->backends, error);
     for (size_t i = 0; i < e->probes.n && rv == ERROR_NONE; i++) {
         struct ondemand_probe *probe = &e->probes.all[i];
 
-        rv = start_attempts(
-            e, probe, is_check ? service : NULL,
-            probe->check == NULL ? NULL : &service->settings[probe->check->settings], error);
+        if (probe->is_probed) {
+            rv = start_attempt(
+                e, probe, service,
+                probe->check == NULL ? NULL : &service->settings[probe->check->settings], error);
+        }
     }
     return rv;
 }
@@ -217,26 +186,42 @@ static int probe_floating(struct ondemand_check *e, const struct vip *vip,
                           const struct catalog_record *record, struct error *error)
 {
     const struct own_service *service = &vip->floating->service;
-    bool visits = e->options.kind == ONDEMAND_CHECK_VISIT && !vip_is_answered(vip) &&
-                  !host_path_lacks_route(e->options.vips->host_path, &vip->address);
-    const struct ip *own = &service->check.address;
+    const struct ip *own = service->has_socket ? &vip->address : &service->check.address;
     struct check_settings settings;
     int rv;
 
-    if (record->own_check == NULL || own->family == 0) {
+    if (record->own_check == NULL || service->check.address.family == 0 ||
+        (service->has_socket && !vip->floating->is_added)) {
         return ERROR_NONE;
-    }
-    if (service->has_socket) {
-        own = vip->floating->is_added ? &vip->address : NULL;
     }
     settings = *record->own_check;
     settings.port = 0;
-    rv = ondemand_probes_prepare_floating(&e->probes, &service->check, own,
-                                          visits ? &vip->address : NULL, error);
-    for (size_t i = 0; i < e->probes.n && rv == ERROR_NONE; i++) {
-        rv = start_attempts(e, &e->probes.all[i], NULL, &settings, error);
+    rv = ondemand_probes_prepare_floating(&e->probes, &service->check, own, error);
+    return rv != ERROR_NONE ? rv : start_attempt(e, e->probes.all, NULL, &settings, error);
+}
+
+static bool can_visit(const struct ondemand_check *e, const struct vip *vip)
+{
+    const struct finding *link = vip->findings.topics[FINDING_LINK];
+
+    if (vip->health == NULL && vip->floating == NULL) {
+        return false;
     }
-    return rv;
+    return e->is_routed || (!vip->is_held && !vip_is_answered(vip) && lookup_has_link(&e->lookup) &&
+                            (link == NULL || link->severity != FINDING_UNFIT));
+}
+
+static int start_probes(struct ondemand_check *e, const struct vip *vip,
+                        const struct catalog_record *record, struct error *error)
+{
+    if (e->is_visitor && can_visit(e, vip)) {
+        e->n_pending += visit_start(&e->visit, e->options.tries, vip, record);
+    }
+    if (record->is_floating) {
+        return vip->floating == NULL ? ERROR_NONE : probe_floating(e, vip, record, error);
+    }
+    return e->options.kind == ONDEMAND_CHECK_CHECK ? probe_targets(e, vip, record, error)
+                                                   : ERROR_NONE;
 }
 
 int ondemand_check_start(const struct ondemand_check_options *options,
@@ -247,7 +232,6 @@ int ondemand_check_start(const struct ondemand_check_options *options,
     const struct route *route;
     const struct catalog_record *record = catalog_find(&vips->catalog, &options->address, &route);
     struct ondemand_check *e = calloc(1, sizeof *e);
-    const struct service *service;
     const char *remedy;
     int rv = ERROR_NONE;
 
@@ -258,6 +242,9 @@ int ondemand_check_start(const struct ondemand_check_options *options,
     e->revision = record == NULL ? 0 : record->revision;
     e->is_routed = vip != NULL && vip->advertisement.is_routed;
     e->announced = e->is_routed && advertisement_get_obstacle(vip, &remedy) == NULL;
+    e->is_visitor = options->kind == ONDEMAND_CHECK_VISIT;
+    e->visit.data = e;
+    e->visit.done = on_visited;
     e->options.kind = e->is_routed ? ONDEMAND_CHECK_CHECK : options->kind;
     e->was_ready = vip != NULL && vip_attracts(vip);
     e->stood_in = vip != NULL && vip_stands_in(vip) && vip_is_answered(vip);
@@ -273,11 +260,8 @@ int ondemand_check_start(const struct ondemand_check_options *options,
     e->lookup = (struct lookup){.data = e, .done = on_looked_up, .only_locates = e->is_routed};
     link_look_up(vips->link, &e->lookup, &options->address,
                  route == NULL ? NULL : route_parent(routes_resolve(&vips->routes, route)));
-    service = choose_service(e, vip, record);
-    if (service != NULL) {
-        rv = probe_service(e, service, record, error);
-    } else if (record != NULL && record->is_floating && vip != NULL && vip->floating != NULL) {
-        rv = probe_floating(e, vip, record, error);
+    if (vip != NULL && record != NULL) {
+        rv = start_probes(e, vip, record, error);
     }
     if (rv != ERROR_NONE) {
         ondemand_check_cancel(e);
@@ -299,6 +283,7 @@ void ondemand_check_cancel(struct ondemand_check *ondemand_check)
             probe_once_cancel(ondemand_check->attempts[i].once);
         }
     }
+    visit_cancel(&ondemand_check->visit);
     link_cancel_lookup(&ondemand_check->lookup);
     ondemand_probes_close(&ondemand_check->probes);
     uv_close((uv_handle_t *)&ondemand_check->timer, on_closed);

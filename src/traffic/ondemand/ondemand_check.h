@@ -3,7 +3,8 @@
 #ifndef LBSTATE_TRAFFIC_ONDEMAND_CHECK_H
 #define LBSTATE_TRAFFIC_ONDEMAND_CHECK_H
 
-#include "traffic/decisions/vips.h"
+#include "traffic/selftest/tries.h"
+#include "traffic/selftest/witness.h"
 
 struct ondemand_check;
 
@@ -15,6 +16,8 @@ enum ondemand_check_kind {
 struct ondemand_check_options {
     uv_loop_t *loop;
     const struct vips *vips;
+    struct tries *tries;
+    const struct witness *witness;
     enum ondemand_check_kind kind;
     struct ip address;
     struct json_writer *writer; /* Gets the members of the answer, just before DONE. */

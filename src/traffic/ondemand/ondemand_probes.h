@@ -5,18 +5,14 @@
 #include "traffic/checks/prober.h"
 #include "traffic/decisions/catalog.h"
 
-#define ONDEMAND_PROBES_MAX 256 /* Also the most attempts of all probes together. */
+#define ONDEMAND_PROBES_MAX 256
 
-/* Of a visit, and the attempts for each. */
-#define ONDEMAND_PROBES_PORTS_MAX    16
-#define ONDEMAND_PROBES_ATTEMPTS_MAX (ONDEMAND_PROBES_MAX / ONDEMAND_PROBES_PORTS_MAX)
-
-/* A target, or a listen port. */
+/* A target, or the service behind a floating address. */
 struct ondemand_probe {
     struct ip address;
     uint8_t protocol;
     uint16_t port;
-    unsigned n_attempts; /* 0: it gets no connections, and isn't probed. */
+    bool is_probed; /* False: it gets no connections. */
 
     /* Only for a target. */
     size_t backend;
@@ -34,18 +30,17 @@ struct ondemand_probe {
     bool asks_role;
     bool has_payload; /* It has healthcheck.send. */
 
-    unsigned n_outcomes[PROBE_NO_WAY_BACK + 1];
-    char reason[PROBE_REASON_SIZE]; /* Of the last attempt that had one. */
-    enum probe_cause cause;         /* Of REASON. */
-    uint64_t duration_ms;           /* Of the last attempt. */
+    enum probe_outcome outcome;
+    char reason[PROBE_REASON_SIZE];
+    enum probe_cause cause; /* Of REASON. */
+    uint64_t duration_ms;
 };
 
 /* Zeroed: nothing was prepared. */
 struct ondemand_probes {
     struct ondemand_probe *all;
     size_t n;
-    bool has_more;    /* Some targets or ports have no probe. */
-    struct ip denied; /* For a visit: this node's address, if the service doesn't allow it. */
+    bool has_more; /* Some targets have no probe. */
 
     /* Of the service. */
     enum service_source source;
@@ -65,22 +60,12 @@ MUST_CHECK int ondemand_probes_prepare_targets(struct ondemand_probes *probes,
                                                const struct catalog_backend *backends,
                                                struct error *error);
 
-/* Prepares a probe for each listen port that has a usable target. TCP gets enough attempts to meet
- * most targets. ERROR_NO_MEMORY. */
-MUST_CHECK int ondemand_probes_prepare_visit(struct ondemand_probes *probes,
-                                             const struct service *service, struct error *error);
-
-/* Prepares the check of a floating address: a probe of OWN, which IS_CHECKED, and one of VISITED.
- * Either may be NULL. ERROR_NO_MEMORY. */
+/* Prepares the check of a floating address: a probe of the address OWN. ERROR_NO_MEMORY. */
 MUST_CHECK int ondemand_probes_prepare_floating(struct ondemand_probes *probes,
                                                 const struct service_check *check,
-                                                const struct ip *own, const struct ip *visited,
-                                                struct error *error);
+                                                const struct ip *own, struct error *error);
 
 void ondemand_probe_note(struct ondemand_probe *probe, enum probe_outcome outcome,
                          struct probe_reason reason, uint64_t duration_ms);
-
-/* True: an attempt of a visit was answered at the listen address. */
-bool ondemand_probes_have_answer(const struct ondemand_probes *probes);
 
 #endif

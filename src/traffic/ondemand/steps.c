@@ -1,6 +1,7 @@
 #include "traffic/ondemand/steps.h"
 
 #include "traffic/decisions/host_path.h"
+#include "traffic/selftest/misgiving.h"
 
 #include <netinet/in.h>
 #include <stdarg.h>
@@ -270,7 +271,7 @@ static void write_failure(const struct step *step, const struct ondemand_probe *
 /* Nothing needs to listen on the port, so a refusal shows the way there and back. */
 static void write_default(const struct step *step, const struct ondemand_probe *probe)
 {
-    if (probe->n_outcomes[PROBE_ANSWERED] > 0 || probe->cause == CAUSE_REFUSED) {
+    if (probe->outcome == PROBE_ANSWERED || probe->cause == CAUSE_REFUSED) {
         say(step, OK, NULL, "The host answers; which of its ports are open isn't tested");
     } else if (probe->cause == CAUSE_NO_ROUTE ||
                (probe->cause == CAUSE_UNREACHABLE && probe->duration_ms > REJECTION_MS)) {
@@ -285,22 +286,20 @@ static void write_default(const struct step *step, const struct ondemand_probe *
 static void write_target(const struct step *step, const struct ondemand_probes *probes,
                          const struct ondemand_probe *probe)
 {
-    const unsigned *n = probe->n_outcomes;
-
     if (probe->is_default) {
         write_default(step, probe);
     } else if (probe->state != TARGET_ACTIVE) {
         say(step, OK, NULL, "It is drained or disabled, and gets no new connections");
     } else if (probe->asks_role && probe->cause == CAUSE_ANSWER && probe->is_offline) {
         say(step, OK, NULL, "It has another role, and gets no connections: %s", probe->reason);
-    } else if (n[PROBE_DOWN] + n[PROBE_NO_WAY_BACK] > 0) {
+    } else if (probe->outcome == PROBE_DOWN || probe->outcome == PROBE_NO_WAY_BACK) {
         write_failure(step, probe);
     } else if (probe->is_offline) {
         say(step, WARNING, "See `lbctl lb info` for the reason",
             "It is offline, and gets no connections until its health checks pass");
-    } else if (n[PROBE_UNKNOWN] > 0) {
+    } else if (probe->outcome == PROBE_UNKNOWN) {
         say(step, UNKNOWN, "Try again", "It couldn't be probed: %s", probe->reason);
-    } else if (n[PROBE_SILENT] > 0) {
+    } else if (probe->outcome == PROBE_SILENT) {
         say(step, UNKNOWN, NULL, "%s datagram got neither an answer nor an error",
             probe->has_payload ? "The" : "An empty");
     } else {
@@ -372,7 +371,7 @@ void steps_write_targets(struct json_writer *w, const struct ondemand_probes *pr
 
 /* -- A visit --------------------------------------------------------------- */
 
-static void write_heard(struct json_writer *w, const struct lookup *lookup, bool has_reached)
+void steps_write_heard(struct json_writer *w, const struct lookup *lookup)
 {
     const struct step step = {w, "link", NULL};
     char macs[MACS_SIZE];
@@ -384,95 +383,101 @@ static void write_heard(struct json_writer *w, const struct lookup *lookup, bool
         say(&step, WARNING,
             "Unless they are routers with proxy ARP, take the address from the others",
             "It hears the address at several machines: %s", macs);
-    } else if (has_reached) {
-        say(&step, UNKNOWN, NULL, "It heard no answer for the address in time");
     } else {
         say(&step, FAILED, "Check the holder's lbtrafficd, the cables and the switch",
             "It hears no answer for the address on %s", lookup->interface);
     }
 }
 
-static void write_connection(const struct step *step, const struct ondemand_probes *probes,
-                             const struct ondemand_probe *probe)
+/* SERVICE is NULL for a floating address, whose service needn't listen for clients at the checked
+ * port. */
+static void write_connection(const struct step *step, const struct visited_port *visited,
+                             const struct service *service)
 {
-    const unsigned *n = probe->n_outcomes;
+    const struct try_tally *tally = &visited->series.tally;
+    enum try_outcome outcome = tally->result.outcome;
+    char what[160];
 
-    if (n[PROBE_DOWN] > 0) {
-        say(step, FAILED,
-            probes->is_direct
-                ? "If no other step fails, see the backends' rp_filter, firewalls and routes to "
-                  "this member; the script of `lbctl lb setup` warns of some faults"
-            : probes->source == SOURCE_CLIENT
-                ? "If no other step fails, route the backends' answers to this member through the "
-                  "holder, or change traffic.source"
-                : "If no other step fails, see the holder's firewall and `ip rule`, and the "
-                  "backends' firewalls",
-            "%u of %u connections to the listen address failed: %s", n[PROBE_DOWN],
-            probe->n_attempts, probe->reason);
-    } else if (n[PROBE_ANSWERED] > 0) {
-        say(step, OK, NULL, "%u of %u connections to the listen address were answered",
-            n[PROBE_ANSWERED], probe->n_attempts);
-    } else if (n[PROBE_SILENT] > 0) {
-        say(step, UNKNOWN, NULL, "An empty datagram got neither an answer nor an error");
+    if (visited->error.code != ERROR_NONE) {
+        say(step, UNKNOWN, "Try again", "It couldn't connect: %s", visited->error.message);
+    } else if (tally->n_failed > 0 && (visited->needs_answer || outcome != TRY_SILENT)) {
+        misgiving_describe(tally, what, sizeof what);
+        say(step, FAILED, misgiving_advise(&tally->result, service),
+            "%u of %u connections to the listen address failed: %s", tally->n_failed,
+            tally->n_tries, what);
+    } else if (outcome == TRY_REFUSED) {
+        say(step, WARNING, "If clients use that port, see the service and its firewall", "%s",
+            service == NULL ? "The holder refuses the port of the health check"
+                            : "The first port of the range is refused");
+    } else if (outcome == TRY_WRONG_SOURCE) {
+        say(step, WARNING,
+            "If this subnet has clients, route the backends' answers to them through the holder, "
+            "or change traffic.source",
+            "A backend in its subnet answers it directly, and a client there would drop that");
+    } else if (tally->n_answered > 0 && service == NULL) {
+        say(step, OK, NULL, "The service answers at the floating address");
+    } else if (tally->n_answered > 0) {
+        say(step, OK, NULL, "%u of %u connections to the listen address were answered%s",
+            tally->n_answered, tally->n_tries,
+            outcome == TRY_RETURNED ? ", and the others came back to this member" : "");
+    } else if (outcome == TRY_RETURNED) {
+        say(step, OK, NULL, "Its connections to the listen address come back to this member");
     } else {
-        say(step, UNKNOWN, "Try again", "It couldn't connect: %s", probe->reason);
+        say(step, UNKNOWN, NULL, "An empty datagram got neither an answer nor an error");
     }
 }
 
-void steps_write_visit(struct json_writer *w, const struct lookup *lookup,
-                       const struct ondemand_probes *probes, bool lacks_route)
+/* False: VISIT has no obstacle. */
+static bool say_obstacle(const struct step *step, const struct visit *visit)
 {
-    const struct step all = {w, "connection", NULL};
+    char address[IP_TEXT_SIZE];
 
-    if (probes->denied.family != 0) {
-        char address[IP_TEXT_SIZE];
-
-        ip_format(&probes->denied, address);
-        say(&all, UNKNOWN, NULL, "It can't be a client: " ALLOW_KEY " doesn't have its address %s",
+    if (!visit->has_begun || visit->obstacle == TRY_NO_LINK) {
+        say(step, UNKNOWN, "See `lbctl status`",
+            "It can't be a client: it lacks the record or a working link, hasn't heard the holder, "
+            "or has the address");
+    } else if (visit->obstacle == TRY_NO_ROUTER) {
+        say(step, UNKNOWN, "See `lbctl status`", "It can't be a client: it reaches no router");
+    } else if (visit->obstacle == TRY_NO_SOURCE) {
+        say(step, UNKNOWN, NULL, "It can't be a client: it has no address of that family there");
+    } else if (visit->obstacle == TRY_DENIED) {
+        ip_format(&visit->source, address);
+        say(step, UNKNOWN, NULL, "It can't be a client: " ALLOW_KEY " doesn't have its address %s",
             address);
+    }
+    return !visit->has_begun || visit->obstacle != TRY_POSSIBLE;
+}
+
+void steps_write_connections(struct json_writer *w, const struct vips *vips,
+                             const struct ip *address, const struct visit *visit)
+{
+    const struct catalog_record *record = catalog_find(&vips->catalog, address, NULL);
+    const struct service *service = record == NULL ? NULL : record->service;
+    const struct step all = {w, "connection", NULL};
+    char prefix[IP_TEXT_SIZE] = "";
+
+    if (say_obstacle(&all, visit)) {
         return;
     }
-    if (probes->all == NULL) {
-        say(&all, UNKNOWN, "See `lbctl status`",
-            "It can't be a client: it lacks the record or a working link, or holds the address");
-        return;
+    if (service == NULL) {
+        ip_format(address, prefix);
     }
-    write_heard(w, lookup, ondemand_probes_have_answer(probes));
-    if (lacks_route && !ondemand_probes_have_answer(probes)) {
-        say(&all, UNKNOWN, NULL, "It has no route to the listen address, so it can't be a client");
-        return;
-    }
-    for (size_t i = 0; i < probes->n; i++) {
-        const struct ondemand_probe *probe = &probes->all[i];
+    for (size_t i = 0; i < visit->n_ports; i++) {
+        const struct visited_port *visited = &visit->ports[i];
         char subject[SUBJECT_SIZE];
 
-        snprintf(subject, sizeof subject, "%s/%u", protocol_name(probe->protocol), probe->port);
-        write_connection(&(struct step){w, "connection", subject}, probes, probe);
+        snprintf(subject, sizeof subject, "%s%s%s/%u", prefix, service == NULL ? " " : "",
+                 protocol_name(visited->port.protocol), visited->port.number);
+        write_connection(&(struct step){w, "connection", subject}, visited, service);
     }
-    if (probes->has_more) {
-        say(&all, UNKNOWN, NULL, "Only the first %d ports are tried", ONDEMAND_PROBES_PORTS_MAX);
+    if (visit->has_more) {
+        say(&all, UNKNOWN, NULL, "Only the first %d ports are tried", TRY_PLAN_PORTS_MAX);
+    } else if (visit->n_ports == 0 && service == NULL) {
+        say(&all, UNKNOWN, NULL, "It tries no port: that takes a health check");
     }
 }
 
 /* -- A floating address ---------------------------------------------------- */
-
-/* NULL: there is no such probe. */
-static const struct ondemand_probe *find_probe(const struct ondemand_probes *probes, bool is_own,
-                                               char subject[SUBJECT_SIZE])
-{
-    for (size_t i = 0; i < probes->n; i++) {
-        const struct ondemand_probe *probe = &probes->all[i];
-        char address[IP_TEXT_SIZE];
-
-        if (probe->is_checked == is_own) {
-            ip_format(&probe->address, address);
-            snprintf(subject, SUBJECT_SIZE, "%s %s/%u", address, protocol_name(probe->protocol),
-                     probe->port);
-            return probe;
-        }
-    }
-    return NULL;
-}
 
 /* A failure concerns clients only on the holder. */
 static void write_service(struct json_writer *w, const struct vip *vip,
@@ -480,9 +485,16 @@ static void write_service(struct json_writer *w, const struct vip *vip,
 {
     const struct own_service *service = &vip->floating->service;
     char subject[SUBJECT_SIZE];
-    const struct ondemand_probe *probe = find_probe(probes, true, subject);
+    const struct ondemand_probe *probe = probes->n == 0 ? NULL : probes->all;
     const struct step step = {w, "service", probe == NULL ? NULL : subject};
 
+    if (probe != NULL) {
+        char address[IP_TEXT_SIZE];
+
+        ip_format(&probe->address, address);
+        snprintf(subject, sizeof subject, "%s %s/%u", address, protocol_name(probe->protocol),
+                 probe->port);
+    }
     if (probe == NULL && service->has_socket) {
         say(&step, OK, NULL, "It listens at the floating address");
     } else if (probe == NULL && is_holder) {
@@ -494,11 +506,11 @@ static void write_service(struct json_writer *w, const struct vip *vip,
             is_holder ? own_service_remedy(service, probe->cause) : NULL,
             "It has another role%s: %s",
             is_holder ? "" : ", so this member doesn't take the address", probe->reason);
-    } else if (probe->n_outcomes[PROBE_DOWN] > 0) {
+    } else if (probe->outcome == PROBE_DOWN) {
         say(&step, is_holder ? FAILED : WARNING, own_service_remedy(service, probe->cause),
             "It fails the health check%s: %s",
             is_holder ? "" : ", so this member can't take the address", probe->reason);
-    } else if (probe->n_outcomes[PROBE_UNKNOWN] > 0) {
+    } else if (probe->outcome == PROBE_UNKNOWN) {
         say(&step, UNKNOWN, "Try again", "It couldn't be probed: %s", probe->reason);
     } else if (own_service_status(service) != CHECK_ONLINE) {
         say(&step, WARNING, "Wait for healthcheck.success_count",
@@ -536,42 +548,12 @@ void steps_write_floating_holder(struct json_writer *w, const struct vips *vips,
     }
 }
 
-/* The service needn't listen for clients at the checked port. */
-static void write_floating_connection(struct json_writer *w, const struct ondemand_probes *probes)
-{
-    char subject[SUBJECT_SIZE];
-    const struct ondemand_probe *probe = find_probe(probes, false, subject);
-    const struct step step = {w, "connection", probe == NULL ? NULL : subject};
-
-    if (probe == NULL) {
-        say(&step, UNKNOWN, NULL, "It tries no port: that takes a health check, and a route");
-    } else if (probe->cause == CAUSE_REFUSED) {
-        say(&step, WARNING, "If clients use that port, see the holder's service and firewall",
-            "The holder refuses the port of the health check");
-    } else if (probe->n_outcomes[PROBE_DOWN] > 0) {
-        say(&step, FAILED, "If no other step fails, let the holder's firewall admit that port",
-            "The health check fails at the floating address: %s", probe->reason);
-    } else if (probe->n_outcomes[PROBE_ANSWERED] > 0) {
-        say(&step, OK, NULL, "The service answers at the floating address");
-    } else if (probe->n_outcomes[PROBE_SILENT] > 0) {
-        say(&step, UNKNOWN, NULL, "The datagram got neither an answer nor an error");
-    } else {
-        say(&step, UNKNOWN, "Try again", "It couldn't connect: %s", probe->reason);
-    }
-}
-
-void steps_write_floating_visit(struct json_writer *w, const struct vips *vips,
-                                const struct ip *address, const struct lookup *lookup,
-                                const struct ondemand_probes *probes)
+void steps_write_floating_standby(struct json_writer *w, const struct vips *vips,
+                                  const struct ip *address, const struct ondemand_probes *probes)
 {
     const struct vip *vip = vips_find(vips, address);
 
-    if (vip == NULL || vip->floating == NULL || vip_is_answered(vip) || !lookup_has_link(lookup)) {
-        say(&(struct step){w, "connection", NULL}, UNKNOWN, "See `lbctl status`",
-            "It can't be a client: it lacks a working link, or has the address");
-        return;
+    if (vip != NULL && vip->floating != NULL) {
+        write_service(w, vip, probes, false);
     }
-    write_heard(w, lookup, ondemand_probes_have_answer(probes));
-    write_service(w, vip, probes, false);
-    write_floating_connection(w, probes);
 }

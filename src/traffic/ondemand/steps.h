@@ -5,6 +5,7 @@
 
 #include "traffic/decisions/vips.h"
 #include "traffic/ondemand/ondemand_probes.h"
+#include "traffic/ondemand/visit.h"
 
 /* The holder's link, rules and forwarding. */
 void steps_write_holder(struct json_writer *w, const struct vips *vips, const struct ip *address,
@@ -13,16 +14,17 @@ void steps_write_holder(struct json_writer *w, const struct vips *vips, const st
 /* The way from the holder to each target. */
 void steps_write_targets(struct json_writer *w, const struct ondemand_probes *probes);
 
-/* The link and the listen ports, as another member finds them. */
-void steps_write_visit(struct json_writer *w, const struct lookup *lookup,
-                       const struct ondemand_probes *probes, bool lacks_route);
+/* The link, and the listen ports, as another member finds them. */
+void steps_write_heard(struct json_writer *w, const struct lookup *lookup);
+void steps_write_connections(struct json_writer *w, const struct vips *vips,
+                             const struct ip *address, const struct visit *visit);
 
-/* All steps of a floating address, for its holder and for another member. PROBES may be zeroed. */
+/* All steps of the holder of a floating address, and the service of another member. PROBES may be
+ * zeroed. */
 void steps_write_floating_holder(struct json_writer *w, const struct vips *vips,
                                  const struct ip *address, const struct lookup *lookup,
                                  const struct ondemand_probes *probes);
-void steps_write_floating_visit(struct json_writer *w, const struct vips *vips,
-                                const struct ip *address, const struct lookup *lookup,
-                                const struct ondemand_probes *probes);
+void steps_write_floating_standby(struct json_writer *w, const struct vips *vips,
+                                  const struct ip *address, const struct ondemand_probes *probes);
 
 #endif

@@ -1,0 +1,70 @@
+#include "api/traffic/problem_self_tests.h"
+
+#include <string.h>
+
+/* NULL: the holder is no member. */
+static const struct search_node *find_holder(const struct problem_search *search,
+                                             const struct traffic_holding *holding)
+{
+    for (size_t i = 0; i < search->n_nodes; i++) {
+        if (search->nodes[i].stored->id == holding->member_id) {
+            return &search->nodes[i];
+        }
+    }
+    return NULL;
+}
+
+/* Behind BGP each member tests, and knows only of its own clients and the holder's. */
+static bool is_excused_elsewhere(const struct problem_search *search, const char *address)
+{
+    for (size_t i = 0; i < search->n_nodes; i++) {
+        const struct search_node *node = &search->nodes[i];
+
+        for (size_t j = 0; node->is_running && j < node->body->n_findings; j++) {
+            const struct lease_finding *finding = &node->body->findings[j];
+
+            if (finding->topic == FINDING_SELF_TEST && finding->severity == FINDING_WARNING &&
+                strcmp(finding->address, address) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static void add_finding(struct problem_search *search, const struct search_node *tester,
+                        const struct lease_finding *finding)
+{
+    const struct routed_address *routed = search_find_routed(search, finding->address);
+    const struct traffic_holding *holding =
+        routed != NULL ? &routed->holding : search_find_named(search, finding->address);
+    const struct search_node *holder = holding == NULL ? NULL : find_holder(search, holding);
+    bool fails = finding->severity != FINDING_WARNING;
+
+    if (holding == NULL || search_has_error(search, &holding->place) ||
+        (routed == NULL && holder != NULL && holder->fails_all) ||
+        (routed != NULL && fails && is_excused_elsewhere(search, finding->address))) {
+        return;
+    }
+    search_add_place(search,
+                     search_add(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING,
+                                finding_topic_name(FINDING_SELF_TEST),
+                                routed == NULL ? holder : NULL,
+                                search_say(search, "The self-test fails on %s. %s", tester->name,
+                                           finding->cause),
+                                finding->remedy),
+                     &holding->place);
+}
+
+void problem_self_tests_check(struct problem_search *search)
+{
+    for (size_t i = 0; i < search->n_nodes; i++) {
+        const struct search_node *node = &search->nodes[i];
+
+        for (size_t j = 0; node->is_running && j < node->body->n_findings; j++) {
+            if (node->body->findings[j].topic == FINDING_SELF_TEST) {
+                add_finding(search, node, &node->body->findings[j]);
+            }
+        }
+    }
+}

@@ -1,0 +1,69 @@
+#include "traffic/kernel/served.h"
+
+#include "traffic/kernel/nfnetlink.h"
+#include "traffic/kernel/rule_text.h"
+#include "traffic/kernel/ruleset.h"
+
+#include <assert.h>
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <stdalign.h>
+#include <string.h>
+
+static_assert(SERVED_MEMORY_MS == 8000, "SERVED_SET has this number");
+
+// clang-format off
+
+static const char family_rules[] =
+    SERVED_SET
+
+    /* The clients that were sent a SYN-ACK. */
+    "set greeted_$ { type ~ . inet_service . ~ . inet_service; flags dynamic, timeout; timeout 2s;"
+    " size 65536; }\n"
+
+    "chain served_answer {\n"
+    "    meta l4proto tcp add @greeted_$ { $ saddr . tcp sport . $ daddr . tcp dport }\n"
+    "    meta l4proto udp update @served_$ { $ saddr . meta l4proto . th sport }\n"
+    "}\n"
+
+    "chain served_request {\n"
+    "    $ daddr . tcp dport . $ saddr . tcp sport @greeted_$"
+    " update @served_$ { $ daddr . meta l4proto . th dport }\n"
+    "}\n";
+
+// clang-format on
+
+void served_write_rules(struct buffer *text)
+{
+    rule_text_expand(text, &rule_families[0], family_rules);
+    rule_text_expand(text, &rule_families[1], family_rules);
+}
+
+int served_find(struct mnl_socket *socket, bool is_direct, const struct ip *address,
+                uint8_t protocol, uint16_t port, struct error *error)
+{
+    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
+    struct nlmsghdr *request =
+        nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETSETELEM,
+                        is_direct ? NFPROTO_NETDEV : NFPROTO_INET, NLM_F_ACK);
+    size_t size = address->family == 4 ? 4 : 16;
+    uint8_t key[16 + 8] = {0}; /* Each field is padded to four bytes. */
+    struct nlattr *nests[3];
+
+    memcpy(key, address->bytes, size);
+    key[size] = protocol;
+    key[size + 4] = (uint8_t)(port >> 8);
+    key[size + 5] = (uint8_t)port;
+    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
+    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_SET,
+                      address->family == 4 ? "served_ip" : "served_ip6");
+    nests[0] = mnl_attr_nest_start(request, NFTA_SET_ELEM_LIST_ELEMENTS);
+    nests[1] = mnl_attr_nest_start(request, NFTA_LIST_ELEM);
+    nests[2] = mnl_attr_nest_start(request, NFTA_SET_ELEM_KEY);
+    mnl_attr_put(request, NFTA_DATA_VALUE, size + 8, key);
+    for (size_t i = 3; i-- > 0;) {
+        mnl_attr_nest_end(request, nests[i]);
+    }
+    return nfnetlink_request(socket, request, NULL, NULL, error);
+}

@@ -1,0 +1,33 @@
+/* served.h - the ports at which real clients have just been served. A TCP client counts once it has
+ * acknowledged the SYN-ACK, so an answer that is lost behind this node proves nothing. For UDP an answer
+ * that leaves is enough. Tries (try_mark.h) and the node's own clients don't count. */
+#ifndef LBSTATE_TRAFFIC_SERVED_H
+#define LBSTATE_TRAFFIC_SERVED_H
+
+#include "base/buffer.h"
+#include "base/error.h"
+#include "rules/ip.h"
+
+struct mnl_socket;
+
+#define SERVED_MEMORY_MS 8000
+
+/* The declaration of the set, for both tables. */
+#define SERVED_SET                                                                                 \
+    "set served_$ { type ~ . inet_proto . inet_service; flags dynamic, timeout; timeout 8s;"       \
+    " gc-interval 8s; size 65536; }\n"
+
+/* Appends the sets and chains, for the body of the table inet. trace.c leads packets to these chains,
+ * which return:
+ *
+ *     served_answer   takes a SYN-ACK or a datagram on its way from a listen address to a client
+ *     served_request  takes a TCP segment with ACK, before its translation */
+void served_write_rules(struct buffer *text);
+
+/* Looks for one port in the table inet, or in that for direct return. This waits for no transaction, so it
+ * may run on the loop. ERROR_NOT_FOUND: no client was served there. It has the other errors of
+ * nfnetlink.h, too. */
+MUST_CHECK int served_find(struct mnl_socket *socket, bool is_direct, const struct ip *address,
+                           uint8_t protocol, uint16_t port, struct error *error);
+
+#endif

@@ -1,0 +1,100 @@
+#include "traffic/ondemand/visit.h"
+
+#include "base/clock.h"
+#include "traffic/decisions/own_service.h"
+#include "traffic/selftest/misgiving.h"
+
+#include <sys/param.h>
+
+/* With so many tries for each, one of a few equal targets is missed in 1 of 100 visits or less. */
+#define TRIES_PER_TARGET 4
+
+static void on_series_done(void *data)
+{
+    struct visit *visit = data;
+
+    if (--visit->n_open == 0) {
+        visit->done(visit->data);
+    }
+}
+
+static size_t count_tries(const struct service *service, const struct service_port *port)
+{
+    size_t n = service_port_count_usable(service, port);
+    size_t n_least = service->is_bgp ? MISGIVING_SERIES : 1;
+
+    if (n == 0 || port->continues) {
+        return 0;
+    }
+    if (n == 1 || port->protocol != IPPROTO_TCP || service->has_affinity) {
+        return n_least;
+    }
+    return MIN(MAX(n * TRIES_PER_TARGET, n_least), TRY_SERIES_MAX);
+}
+
+/* A port that the self-test tries, too, is judged by the same rules. */
+static void add_port(struct visit *visit, struct tries *tries, const struct vip *vip,
+                     const struct try_plan *plan, struct try_port port, size_t n_tries)
+{
+    const struct try_port *planned = try_plan_find(plan, port.protocol, port.number);
+    struct visited_port *visited = &visit->ports[visit->n_ports++];
+    /* Each visit takes other source ports. */
+    unsigned turn = (unsigned)clock_monotonic_us();
+
+    visited->port = planned != NULL ? *planned : port;
+    visited->needs_answer = planned != NULL || port.protocol == IPPROTO_TCP;
+    visited->series = (struct try_series){.data = visit, .done = on_series_done};
+    visit->n_open += try_series_start(&visited->series, tries, vip, &visited->port,
+                                      (unsigned)n_tries, turn, &visited->error) == ERROR_NONE;
+}
+
+bool visit_start(struct visit *visit, struct tries *tries, const struct vip *vip,
+                 const struct catalog_record *record)
+{
+    const struct service *service = vip_service(vip, record);
+    struct try_plan plan;
+    struct try_way way;
+
+    visit->has_begun = true;
+    visit->obstacle = try_ways_find(vip, 0, &way);
+    visit->source = way.source;
+    if (visit->obstacle != TRY_POSSIBLE) {
+        return false;
+    }
+    try_plan_make(record, service, &plan);
+    if (record->own_check != NULL) {
+        const struct try_port port = {.protocol = own_service_protocol(record),
+                                      .number = record->own_check->port,
+                                      .may_refuse = true};
+
+        add_port(visit, tries, vip, &plan, port, 1);
+    }
+    for (size_t i = 0; service != NULL && i < service->n_ports && !visit->has_more; i++) {
+        const struct service_port *port = &service->ports[i];
+        size_t n_tries = count_tries(service, port);
+
+        visit->has_more = n_tries > 0 && visit->n_ports == TRY_PLAN_PORTS_MAX;
+        if (n_tries > 0 && !visit->has_more) {
+            add_port(visit, tries, vip, &plan,
+                     (struct try_port){.protocol = port->protocol, .number = port->first}, n_tries);
+        }
+    }
+    return visit->n_open > 0;
+}
+
+void visit_cancel(struct visit *visit)
+{
+    for (size_t i = 0; i < visit->n_ports; i++) {
+        try_series_cancel(&visit->ports[i].series);
+    }
+}
+
+bool visit_has_reached(const struct visit *visit)
+{
+    for (size_t i = 0; i < visit->n_ports; i++) {
+        if (visit->ports[i].series.tally.n_answered > 0) {
+            return true;
+        }
+    }
+    return false;
+}

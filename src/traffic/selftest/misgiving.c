@@ -1,0 +1,73 @@
+#include "traffic/selftest/misgiving.h"
+
+#include <stdio.h>
+
+unsigned misgiving_count_tries(enum misgiving misgiving)
+{
+    return misgiving == MISGIVING_NONE || misgiving == MISGIVING_TOTAL ? 1 : MISGIVING_SERIES;
+}
+
+enum misgiving misgiving_advance(enum misgiving misgiving, const struct try_tally *tally)
+{
+    if (tally->n_failed == 0) {
+        return misgiving == MISGIVING_PARTIAL ? MISGIVING_FADING : MISGIVING_NONE;
+    }
+    /* A link that loses a tenth of its packets fails one try in 150. */
+    if (!misgiving_is_fault(misgiving) && tally->n_failed == 1) {
+        return MISGIVING_RAISED;
+    }
+    return tally->n_failed == tally->n_tries ? MISGIVING_TOTAL : MISGIVING_PARTIAL;
+}
+
+void misgiving_describe(const struct try_tally *tally, char *out, size_t size)
+{
+    const struct try_result *result = &tally->result;
+    const struct ip *router = &tally->router;
+    char sender[IP_TEXT_SIZE] = "";
+    char through[IP_TEXT_SIZE + sizeof " through the router "] = "";
+
+    if (router->family != 0) {
+        ip_format(router, sender);
+        snprintf(through, sizeof through, " through the router %s", sender);
+    }
+    if (result->sender.family != 0) {
+        ip_format(&result->sender, sender);
+    }
+    switch (result->outcome) {
+    case TRY_REFUSED:
+        snprintf(out, size, "they are refused");
+        break;
+    case TRY_UNREACHABLE:
+        snprintf(out, size, "%s reports that the destination is unreachable", sender);
+        break;
+    case TRY_WRONG_SOURCE:
+        snprintf(out, size, "the answers come from %s, and clients drop those of another source",
+                 sender);
+        break;
+    default:
+        snprintf(out, size, "no answer comes%s", through);
+    }
+}
+
+const char *misgiving_advise(const struct try_result *result, const struct service *service)
+{
+    if (service == NULL) {
+        return result->outcome == TRY_WRONG_SOURCE
+                   ? "Let the service answer from the address that was asked; for Unbound set "
+                     "`interface-automatic: yes`"
+                   : "See the switch, and the holder's firewall and `ip rule`";
+    }
+    if (service->is_bgp && (result->outcome == TRY_SILENT || result->outcome == TRY_UNREACHABLE)) {
+        return "See the router's route to the address, and the filters of the router and of BIRD "
+               "or "
+               "FRR; doc/bgp.md has the commands";
+    }
+    if (service->is_direct) {
+        return "See the backends' rp_filter, firewalls and routes to the members; the script of "
+               "`lbctl lb setup` warns of some faults";
+    }
+    return service->source == SOURCE_CLIENT
+               ? "Route the backends' answers to the members through the holder, or change "
+                 "traffic.source"
+               : "See the switch, the holder's firewall and `ip rule`, and the backends' firewalls";
+}

@@ -1,0 +1,557 @@
+#include "traffic/selftest/self_test.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/xalloc.h"
+#include "rules/self_test.h"
+#include "traffic/selftest/misgiving.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#define TICK_MS 200
+
+#define ROUND_US (2 * 1000 * 1000) /* At least. */
+
+/* In each tick: 25 addresses and 100 tries a second for the rounds, and as many tries for series. */
+#define ADDRESSES_PER_TICK 5
+#define TRIES_PER_TICK     20
+
+/* A backend has no entry for a listen address from which no health check comes. So it asks by ARP,
+ * and the holder answers. Such an address takes the place of so many others: one comes in a second. */
+#define NEIGHBOUR_COST 25
+
+#define SERIES_PAUSE_US (1000 * 1000)
+#define MISGIVINGS_MAX  FINDINGS_SENT_MAX
+
+/* One address after the other is looked up, and one without an answer again and again. */
+#define LOOKUP_PAUSE_US    (2 * 1000 * 1000)
+#define LOOKUP_REPEAT_US   (800 * 1000)
+#define LOOKUPS_MISSED_MAX 6
+
+/* The holder counts as silent after so long. The status then has another problem for it. */
+#define HEARD_MS 1000
+
+/* The fault of a port, or of the answers on the link. */
+struct fault {
+    bool is_set;
+    bool is_excused; /* Real clients are served. */
+    bool is_asking;
+    struct witness_question question;
+    char cause[FINDING_TEXT_MAX];
+    const char *advice;
+};
+
+/* It exists while the port has a try or a misgiving. */
+struct port_test {
+    struct queue link;
+    struct self_test *test;
+    struct ip address;
+    uint8_t protocol;
+    uint16_t number;
+    char text[TRY_PORT_TEXT_SIZE];
+    enum misgiving misgiving;
+    unsigned turn;
+    uint64_t due_us; /* Of the next series. */
+    struct try_series series;
+    struct fault fault;
+};
+
+struct link_test {
+    struct ip address;
+    size_t next; /* In the addresses of the round. */
+    unsigned n_missed;
+    uint64_t due_us;
+    bool is_looking;
+    struct lookup lookup;
+    struct fault fault;
+};
+
+struct self_test {
+    uv_timer_t timer;
+    struct vips *vips;
+    struct tries *tries;
+    struct witness *witness;
+
+    struct buffer addresses; /* Of the round. */
+    size_t next;
+    unsigned n_rounds;
+    uint64_t next_round_us;
+    bool lacks_neighbours; /* See NEIGHBOUR_COST. */
+
+    /* What is left of this tick's share. The next tick pays a debt. */
+    int address_credit;
+    int round_credit;
+    int series_credit;
+
+    struct queue ports; /* Those that have waited longest for a series come first. */
+    size_t n_misgivings;
+    struct link_test link;
+    bool has_logged;
+};
+
+/* An address that this node tests. */
+struct subject {
+    struct vip *vip;
+    const struct catalog_record *record;
+    struct try_plan plan;
+};
+
+/* On a link, the first in the line of stand-ins tests. Behind BGP there is no line, and all do. */
+static bool is_tester(const struct vip *vip)
+{
+    const struct liveness_group *group = vip->monitored.group;
+    struct silence silence;
+
+    if (vip->advertisement.is_routed) {
+        return !vip->is_assigned;
+    }
+    return vip->state == VIP_BACKUP && group != NULL &&
+           link_get_silence(vip->vips->link, group->pinged, &silence) &&
+           silence.daemon_ms < HEARD_MS && silence.line.n_before == 0;
+}
+
+/* False: this node doesn't test ADDRESS. */
+static bool find_subject(const struct self_test *test, const struct ip *address,
+                         struct subject *ret_subject)
+{
+    const struct vips *vips = test->vips;
+    struct vip *vip = vips_find(vips, address);
+    const struct catalog_record *record;
+
+    if (vip == NULL || vips->member_id == 0 || vips->has_old_members || !is_tester(vip)) {
+        return false;
+    }
+    record = catalog_find(&vips->catalog, address, NULL);
+    if (record == NULL || !record->has_self_test || record->holder == 0) {
+        return false;
+    }
+    ret_subject->vip = vip;
+    ret_subject->record = record;
+    try_plan_make(record, vip_service(vip, record), &ret_subject->plan);
+    return ret_subject->plan.n_ports > 0;
+}
+
+static bool has_listen_source(const struct subject *subject)
+{
+    const struct service *service = subject->record->service;
+
+    return service != NULL && !service->is_direct && service->source == SOURCE_LISTEN;
+}
+
+static struct port_test *next_port(const struct self_test *test, const struct port_test *port)
+{
+    struct queue *link = port == NULL ? test->ports.next : port->link.next;
+
+    return link == &test->ports ? NULL : queue_object(link, struct port_test, link);
+}
+
+/* -- Findings -------------------------------------------------------------- */
+
+static const struct fault *find_worst(const struct self_test *test, const struct ip *address)
+{
+    const struct fault *worst =
+        test->link.fault.is_set && ip_compare(&test->link.address, address) == 0 ? &test->link.fault
+                                                                                 : NULL;
+    const char *worst_port = "";
+
+    /* The order of the ports changes, and must not change the finding. */
+    for (struct port_test *port = next_port(test, NULL); port != NULL;
+         port = next_port(test, port)) {
+        if (port->fault.is_set && ip_compare(&port->address, address) == 0 &&
+            (worst == NULL ||
+             (worst->is_excused != port->fault.is_excused ? worst->is_excused
+                                                          : strcmp(port->text, worst_port) < 0))) {
+            worst = &port->fault;
+            worst_port = port->text;
+        }
+    }
+    return worst;
+}
+
+static void publish(struct self_test *test, const struct ip *address)
+{
+    struct findings *findings = &test->vips->findings;
+    struct vip *vip = vips_find(test->vips, address);
+    const struct fault *fault = find_worst(test, address);
+    char cause[FINDING_TEXT_MAX + 64];
+    char remedy[FINDING_TEXT_MAX];
+
+    if (vip == NULL) {
+        return;
+    }
+    if (fault == NULL) {
+        findings_clear(findings, &vip->findings, FINDING_SELF_TEST);
+        return;
+    }
+    snprintf(cause, sizeof cause, "%s%s", fault->cause,
+             fault->is_excused ? ". Real clients are served meanwhile" : "");
+    snprintf(remedy, sizeof remedy,
+             "Run `lbctl %s check`. %s. If members can't be clients here, set " SELF_TEST_KEY
+             "=false",
+             vip->floating != NULL ? "address" : "lb", fault->advice);
+    findings_set(findings, &vip->findings, FINDING_SELF_TEST,
+                 fault->is_excused ? FINDING_WARNING : FINDING_UNSERVED, cause, remedy);
+}
+
+static void end_fault(struct self_test *test, struct fault *fault, const struct ip *address)
+{
+    if (fault->is_asking) {
+        witness_cancel(test->witness, &fault->question);
+        fault->is_asking = false;
+    }
+    if (fault->is_set) {
+        fault->is_set = false;
+        publish(test, address);
+    }
+}
+
+static void take_testimony(struct self_test *test, struct fault *fault, bool is_served)
+{
+    fault->is_asking = false;
+    fault->is_set = true;
+    fault->is_excused = is_served;
+    publish(test, &fault->question.address);
+}
+
+/* The finding follows the answer. The caller has set the DATA, DONE and PORT of the question. */
+static void ask_witness(struct self_test *test, struct fault *fault, const struct subject *subject)
+{
+    const struct liveness_group *group = subject->vip->monitored.group;
+
+    if (!fault->is_asking) {
+        fault->is_asking = true;
+        fault->question.address = subject->vip->address;
+        fault->question.member_id = group != NULL && liveness_is_member(group->key.member_id)
+                                        ? group->key.member_id
+                                        : subject->record->holder;
+        witness_ask(test->witness, &fault->question);
+    }
+}
+
+/* -- Ports ----------------------------------------------------------------- */
+
+static void set_misgiving(struct port_test *port, enum misgiving misgiving)
+{
+    port->test->n_misgivings -= port->misgiving != MISGIVING_NONE;
+    port->misgiving = misgiving;
+    port->test->n_misgivings += port->misgiving != MISGIVING_NONE;
+}
+
+static void end_port(struct port_test *port)
+{
+    try_series_cancel(&port->series);
+    end_fault(port->test, &port->fault, &port->address);
+    set_misgiving(port, MISGIVING_NONE);
+    queue_remove(&port->link);
+    free(port);
+}
+
+/* NULL: this node no longer tests PORT. */
+static const struct try_port *find_planned(const struct port_test *port,
+                                           struct subject *ret_subject)
+{
+    return find_subject(port->test, &port->address, ret_subject)
+               ? try_plan_find(&ret_subject->plan, port->protocol, port->number)
+               : NULL;
+}
+
+static void on_port_testimony(void *data, bool is_served)
+{
+    struct port_test *port = data;
+
+    take_testimony(port->test, &port->fault, is_served);
+}
+
+static void blame_port(struct port_test *port, const struct subject *subject)
+{
+    const struct try_tally *tally = &port->series.tally;
+    char what[160];
+
+    misgiving_describe(tally, what, sizeof what);
+    snprintf(port->fault.cause, sizeof port->fault.cause, "%s to %s fail: %s",
+             port->misgiving == MISGIVING_TOTAL ? "Its connections" : "Some of its connections",
+             port->text, what);
+    port->fault.advice = misgiving_advise(&tally->result, subject->record->service);
+    ask_witness(port->test, &port->fault, subject);
+}
+
+static void on_series_done(void *data)
+{
+    struct port_test *port = data;
+    struct self_test *test = port->test;
+    const struct try_tally *tally = &port->series.tally;
+    enum misgiving next = misgiving_advance(port->misgiving, tally);
+    struct subject subject;
+
+    if (next == MISGIVING_NONE || find_planned(port, &subject) == NULL ||
+        (port->misgiving == MISGIVING_NONE && test->n_misgivings == MISGIVINGS_MAX)) {
+        end_port(port);
+        return;
+    }
+    if (port->misgiving != MISGIVING_NONE) {
+        port->due_us = clock_monotonic_us() + SERIES_PAUSE_US;
+    }
+    set_misgiving(port, next);
+    queue_remove(&port->link);
+    queue_push(&test->ports, &port->link);
+    if (misgiving_is_fault(next) && tally->n_failed > 0) {
+        blame_port(port, &subject);
+    }
+}
+
+/* Ends PORT if it can't be tried. Returns the number of tries. */
+static int begin_series(struct port_test *port, const struct subject *subject,
+                        const struct try_port *planned)
+{
+    struct self_test *test = port->test;
+    unsigned n = misgiving_count_tries(port->misgiving);
+    struct error error;
+    int rv =
+        try_series_start(&port->series, test->tries, subject->vip, planned, n, port->turn, &error);
+
+    port->turn += n;
+    if (rv != ERROR_NONE && rv != ERROR_UNAVAILABLE && !test->has_logged) {
+        log_event(LOG_LEVEL_WARNING, "traffic", "Can't run the self-test",
+                  LOG_TEXT("error", error.message));
+        test->has_logged = true;
+    }
+    if (rv != ERROR_NONE) {
+        end_port(port);
+        return 0;
+    }
+    return (int)n;
+}
+
+static void follow_misgivings(struct self_test *test, uint64_t now_us)
+{
+    for (struct port_test *port = next_port(test, NULL), *next; port != NULL; port = next) {
+        struct subject subject;
+        const struct try_port *planned;
+
+        next = next_port(test, port);
+        if (port->misgiving == MISGIVING_NONE) {
+            continue;
+        }
+        planned = find_planned(port, &subject);
+        if (planned == NULL) {
+            end_port(port);
+        } else if (port->series.n_open == 0 && now_us >= port->due_us && test->series_credit > 0) {
+            test->series_credit -= begin_series(port, &subject, planned);
+        }
+    }
+}
+
+static bool is_under_test(const struct self_test *test, const struct ip *address,
+                          const struct try_port *planned)
+{
+    for (struct port_test *port = next_port(test, NULL); port != NULL;
+         port = next_port(test, port)) {
+        if (port->number == planned->number && port->protocol == planned->protocol &&
+            ip_compare(&port->address, address) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A series follows no sooner than a try can end, so that a short refusal is no fault. */
+static void try_address(struct self_test *test, const struct subject *subject, uint64_t now_us)
+{
+    for (size_t i = 0; i < subject->plan.n_ports; i++) {
+        const struct try_port *planned = &subject->plan.ports[i];
+        struct port_test *port;
+
+        if (is_under_test(test, &subject->vip->address, planned)) {
+            continue;
+        }
+        port = xcalloc(1, sizeof *port);
+        *port = (struct port_test){
+            .test = test,
+            .address = subject->vip->address,
+            .protocol = planned->protocol,
+            .number = planned->number,
+            .turn = test->n_rounds,
+            .due_us = now_us + TRY_LIMIT_MS * UINT64_C(1000),
+            .series = {.data = port, .done = on_series_done},
+            .fault.question = {.port = port->text, .data = port, .done = on_port_testimony}};
+        try_port_format(port->protocol, port->number, port->text);
+        queue_push(&test->ports, &port->link);
+        test->round_credit -= begin_series(port, subject, planned);
+    }
+}
+
+/* -- Rounds ---------------------------------------------------------------- */
+
+static size_t count_addresses(const struct self_test *test)
+{
+    return test->addresses.size / sizeof(struct ip);
+}
+
+static const struct ip *get_address(const struct self_test *test, size_t i)
+{
+    return (const struct ip *)(const void *)test->addresses.data + i;
+}
+
+static void begin_round(struct self_test *test, uint64_t now_us)
+{
+    size_t n_listen_sources = 0;
+
+    buffer_reset(&test->addresses);
+    for (const struct vip *vip = vips_next(test->vips, NULL); vip != NULL;
+         vip = vips_next(test->vips, vip)) {
+        struct subject subject;
+
+        if (is_tester(vip) && find_subject(test, &vip->address, &subject)) {
+            buffer_append(&test->addresses, &vip->address, sizeof vip->address);
+            n_listen_sources += has_listen_source(&subject);
+        }
+    }
+    xalloc_check_buffer(&test->addresses);
+    test->lacks_neighbours = n_listen_sources > PROBER_SOURCES_MAX;
+    test->next = 0;
+    test->n_rounds++;
+    test->next_round_us = now_us + ROUND_US - TICK_MS * 1000 / 2;
+}
+
+static void continue_round(struct self_test *test, uint64_t now_us)
+{
+    if (test->next == count_addresses(test) && now_us >= test->next_round_us) {
+        begin_round(test, now_us);
+    }
+    while (test->next < count_addresses(test) && test->address_credit > 0 &&
+           test->round_credit > 0) {
+        struct subject subject;
+
+        if (find_subject(test, get_address(test, test->next++), &subject)) {
+            test->address_credit -=
+                test->lacks_neighbours && has_listen_source(&subject) ? NEIGHBOUR_COST : 1;
+            try_address(test, &subject, now_us);
+        }
+    }
+}
+
+/* -- The link -------------------------------------------------------------- */
+
+static void on_link_testimony(void *data, bool is_served)
+{
+    struct self_test *test = data;
+
+    take_testimony(test, &test->link.fault, is_served);
+}
+
+static void end_link_fault(struct self_test *test)
+{
+    test->link.n_missed = 0;
+    end_fault(test, &test->link.fault, &test->link.address);
+}
+
+static void on_looked_up(struct lookup *lookup)
+{
+    struct self_test *test = lookup->data;
+    struct link_test *link = &test->link;
+    struct subject subject;
+
+    link->is_looking = false;
+    if (lookup->n_macs > 0 || !lookup_has_link(lookup) ||
+        !find_subject(test, &link->address, &subject)) {
+        end_link_fault(test);
+        return;
+    }
+    link->due_us = clock_monotonic_us() + LOOKUP_REPEAT_US;
+    link->n_missed = MIN(link->n_missed + 1, LOOKUPS_MISSED_MAX);
+    if (link->n_missed == LOOKUPS_MISSED_MAX) {
+        snprintf(link->fault.cause, sizeof link->fault.cause,
+                 "It gets no answer to %s for the address on %s, although the holder is there",
+                 link->address.family == 4 ? "ARP" : "neighbour discovery", lookup->interface);
+        link->fault.advice = "Let the switch or hypervisor pass that for further addresses of the "
+                             "holder's port";
+        ask_witness(test, &link->fault, &subject);
+    }
+}
+
+/* Tries go to the MAC address that answers pings, so they don't show whether a client learns it. */
+static void test_link(struct self_test *test, uint64_t now_us)
+{
+    struct link_test *link = &test->link;
+    struct subject subject;
+
+    if (link->n_missed > 0 && !find_subject(test, &link->address, &subject)) {
+        end_link_fault(test);
+    }
+    if (link->is_looking || now_us < link->due_us) {
+        return;
+    }
+    link->due_us = now_us + LOOKUP_PAUSE_US;
+    for (size_t i = 0; i < count_addresses(test) && link->n_missed == 0; i++) {
+        const struct vip *vip;
+
+        link->address = *get_address(test, link->next++ % count_addresses(test));
+        vip = vips_find(test->vips, &link->address);
+        if (vip != NULL && !vip->advertisement.is_routed) {
+            break;
+        }
+    }
+    if (find_subject(test, &link->address, &subject) && !subject.vip->advertisement.is_routed) {
+        link->is_looking = true;
+        link->lookup = (struct lookup){.data = test, .done = on_looked_up, .is_routine = true};
+        link_look_up(test->vips->link, &link->lookup, &link->address,
+                     route_parent(&subject.vip->monitored.facts.route));
+    }
+}
+
+/* -- Interface ------------------------------------------------------------- */
+
+static void on_tick(uv_timer_t *timer)
+{
+    struct self_test *test = timer->data;
+    uint64_t now_us = clock_monotonic_us();
+
+    test->address_credit = MIN(test->address_credit, 0) + ADDRESSES_PER_TICK;
+    test->round_credit = MIN(test->round_credit, 0) + TRIES_PER_TICK;
+    test->series_credit = MIN(test->series_credit, 0) + TRIES_PER_TICK;
+    follow_misgivings(test, now_us);
+    continue_round(test, now_us);
+    test_link(test, now_us);
+}
+
+struct self_test *self_test_open(uv_loop_t *loop, struct vips *vips, struct tries *tries,
+                                 struct witness *witness)
+{
+    struct self_test *test = xcalloc(1, sizeof *test);
+
+    test->vips = vips;
+    test->tries = tries;
+    test->witness = witness;
+    test->link.fault.question = (struct witness_question){.data = test, .done = on_link_testimony};
+    queue_init(&test->ports);
+    uv_timer_init(loop, &test->timer);
+    test->timer.data = test;
+    uv_timer_start(&test->timer, on_tick, TICK_MS, TICK_MS);
+    return test;
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    free(handle->data);
+}
+
+void self_test_close(struct self_test *test)
+{
+    if (test == NULL) {
+        return;
+    }
+    for (struct port_test *port = next_port(test, NULL), *next; port != NULL; port = next) {
+        next = next_port(test, port);
+        end_port(port);
+    }
+    assert(test->n_misgivings == 0);
+    end_link_fault(test);
+    if (test->link.is_looking) {
+        link_cancel_lookup(&test->link.lookup);
+    }
+    buffer_close(&test->addresses);
+    uv_close((uv_handle_t *)&test->timer, on_closed);
+}

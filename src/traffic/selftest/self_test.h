@@ -1,0 +1,20 @@
+/* self_test.h - regularly tries the checked addresses of other holders as a client would, and sets the
+ * findings of the topic `self_test` (doc/self-test.md). They move no address. On the loop.
+ *
+ * A *round* gives each port one try. A port whose try fails gets series of tries until one passes. */
+#ifndef LBSTATE_TRAFFIC_SELF_TEST_H
+#define LBSTATE_TRAFFIC_SELF_TEST_H
+
+#include "traffic/selftest/tries.h"
+#include "traffic/selftest/witness.h"
+
+struct self_test;
+
+/* All arguments must outlive the self-test. */
+struct self_test *self_test_open(uv_loop_t *loop, struct vips *vips, struct tries *tries,
+                                 struct witness *witness);
+
+/* TEST may be NULL. The loop must run afterwards. */
+void self_test_close(struct self_test *test);
+
+#endif

@@ -1,0 +1,143 @@
+#include "traffic/selftest/try_packet.h"
+
+#include "traffic/checks/tcp_segment.h"
+#include "traffic/net/try_mark.h"
+
+#include <assert.h>
+#include <netinet/icmp6.h>
+#include <netinet/tcp.h>
+
+#define HOPS 64
+
+#define UDP_SIZE        8 /* An ICMP error quotes at least so much, and has a header of that size. */
+#define UDP_CHECKSUM_AT 6
+#define TCP_FLAGS_AT    13
+#define FRAGMENT_SIZE   8 /* IPv6's extension header. */
+
+static_assert(TRY_PACKET_SIZE_MAX >= TCP_SEGMENT_SIZE_MAX, "a segment is written in place");
+
+static size_t write_segment(const struct try_ends *ends, uint8_t flags, uint32_t sequence,
+                            uint8_t *out)
+{
+    const struct tcp_segment segment = {
+        .from = ends->from, .to = ends->to, .sequence = sequence, .flags = flags, .mark = TRY_MARK};
+
+    return tcp_segment_write(&segment, out);
+}
+
+size_t try_packet_write_request(const struct try_ends *ends, const char *payload, size_t size,
+                                uint8_t out[TRY_PACKET_SIZE_MAX])
+{
+    const struct ip_packet packet = {.from = ends->from.address,
+                                     .to = ends->to.address,
+                                     .protocol = IPPROTO_UDP,
+                                     .hops = HOPS,
+                                     .mark = TRY_MARK,
+                                     .size = UDP_SIZE + size};
+    uint8_t *udp = out + ip_packet_header_size(packet.to.family);
+
+    if (ends->protocol == IPPROTO_TCP) {
+        return write_segment(ends, TH_SYN, ends->sequence, out);
+    }
+    assert(size <= TRY_PAYLOAD_MAX);
+    memset(udp, 0, packet.size + 1);
+    ip_packet_put_16(udp, ends->from.port);
+    ip_packet_put_16(udp + 2, ends->to.port);
+    ip_packet_put_16(udp + 4, packet.size);
+    if (size > 0) {
+        memcpy(udp + UDP_SIZE, payload, size);
+    }
+    return ip_packet_finish(&packet, UDP_CHECKSUM_AT, out);
+}
+
+size_t try_packet_write_reset(const struct try_ends *ends, uint8_t out[TRY_PACKET_SIZE_MAX])
+{
+    assert(ends->protocol == IPPROTO_TCP);
+    return write_segment(ends, TH_RST, ends->sequence + 1, out);
+}
+
+static bool is_end(const struct probe_target *end, const struct ip *address, const uint8_t *port)
+{
+    return ip_packet_get_16(port) == end->port && ip_compare(address, &end->address) == 0;
+}
+
+/* NAT may have changed the destination of a SYN, which its sequence number identifies anyway. */
+static bool is_request(const struct try_ends *ends, const struct ip_packet *packet)
+{
+    if (packet->protocol != ends->protocol || packet->size < UDP_SIZE ||
+        !is_end(&ends->from, &packet->from, packet->payload)) {
+        return false;
+    }
+    return ends->protocol == IPPROTO_TCP ? ip_packet_get_32(packet->payload + 4) == ends->sequence
+                                         : is_end(&ends->to, &packet->to, packet->payload + 2);
+}
+
+static enum try_outcome judge_error(const struct try_ends *ends, const struct ip_packet *packet)
+{
+    bool is_ipv4 = packet->to.family == 4;
+    uint8_t type = packet->payload[0];
+    uint8_t code = packet->payload[1];
+    struct ip_packet quote;
+
+    if (!ip_packet_parse(packet->payload + UDP_SIZE, packet->size - UDP_SIZE, &quote) ||
+        !is_request(ends, &quote)) {
+        return TRY_SILENT;
+    }
+    if (type == (is_ipv4 ? ICMP_DEST_UNREACH : ICMP6_DST_UNREACH)) {
+        return code == (is_ipv4 ? ICMP_PORT_UNREACH : ICMP6_DST_UNREACH_NOPORT) ? TRY_REFUSED
+                                                                                : TRY_UNREACHABLE;
+    }
+    return type == (is_ipv4 ? ICMP_TIME_EXCEEDED : ICMP6_TIME_EXCEEDED) ? TRY_UNREACHABLE
+                                                                        : TRY_SILENT;
+}
+
+static enum try_outcome judge_segment(const struct try_ends *ends, const struct ip_packet *packet)
+{
+    uint8_t flags = packet->size > TCP_FLAGS_AT ? packet->payload[TCP_FLAGS_AT] : 0;
+
+    if ((flags & TH_ACK) == 0 || (flags & (TH_SYN | TH_RST)) == 0 ||
+        ip_packet_get_32(packet->payload + 8) != ends->sequence + 1) {
+        return TRY_SILENT;
+    }
+    if ((flags & TH_RST) != 0) {
+        return TRY_REFUSED;
+    }
+    return is_end(&ends->to, &packet->from, packet->payload) ? TRY_ANSWERED : TRY_WRONG_SOURCE;
+}
+
+static enum try_outcome judge(const struct try_ends *ends, const struct ip_packet *packet)
+{
+    if (packet->size < UDP_SIZE) {
+        return TRY_SILENT;
+    }
+    if (packet->protocol == (packet->to.family == 4 ? IPPROTO_ICMP : IPPROTO_ICMPV6)) {
+        return judge_error(ends, packet);
+    }
+    if (is_request(ends, packet)) {
+        return TRY_RETURNED;
+    }
+    if (packet->protocol != ends->protocol ||
+        !is_end(&ends->from, &packet->to, packet->payload + 2)) {
+        return TRY_SILENT;
+    }
+    if (ends->protocol == IPPROTO_TCP) {
+        return judge_segment(ends, packet);
+    }
+    return is_end(&ends->to, &packet->from, packet->payload) ? TRY_ANSWERED : TRY_WRONG_SOURCE;
+}
+
+struct try_result try_packet_judge(const struct try_ends *ends, const struct ip_packet *packet)
+{
+    struct ip_packet inner = *packet;
+    enum try_outcome outcome;
+
+    /* The first fragment of a large answer is enough. */
+    if (inner.to.family == 6 && inner.protocol == IPPROTO_FRAGMENT && inner.size >= FRAGMENT_SIZE &&
+        ip_packet_get_16(inner.payload + 2) >> 3 == 0) {
+        inner.protocol = inner.payload[0];
+        inner.payload += FRAGMENT_SIZE;
+        inner.size -= FRAGMENT_SIZE;
+    }
+    outcome = judge(ends, &inner);
+    return (struct try_result){outcome, outcome == TRY_SILENT ? (struct ip){0} : packet->from};
+}

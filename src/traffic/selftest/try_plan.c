@@ -1,0 +1,76 @@
+#include "traffic/selftest/try_plan.h"
+
+#include "traffic/checks/exchange.h"
+#include "traffic/decisions/own_service.h"
+
+#include <stdio.h>
+
+static void add(struct try_plan *plan, struct try_port port)
+{
+    uint8_t protocol = check_settings_resolve(&port.check, port.protocol);
+
+    if (port.protocol == IPPROTO_TCP ||
+        (protocol == IPPROTO_UDP && exchange_needs_response(&port.check))) {
+        plan->ports[plan->n_ports++] = port;
+    }
+}
+
+/* NULL: no target of PORT is usable. */
+static const struct target *find_usable(const struct service *service,
+                                        const struct service_port *port)
+{
+    for (size_t i = 0; i < port->n_targets; i++) {
+        if (service_target_is_usable(service, &port->targets[i])) {
+            return &port->targets[i];
+        }
+    }
+    return NULL;
+}
+
+static void add_listen_port(struct try_plan *plan, const struct service *service, size_t index)
+{
+    const struct service_port *port = &service->ports[index];
+    bool is_range =
+        port->first != port->last || (index + 1 < service->n_ports && port[1].continues);
+    const struct target *target = port->continues ? NULL : find_usable(service, port);
+    const struct service_check *check = target == NULL ? NULL : service_check_of(service, target);
+
+    if (check != NULL && (port->protocol == IPPROTO_TCP || !check->is_elsewhere)) {
+        add(plan, (struct try_port){.protocol = port->protocol,
+                                    .number = port->first,
+                                    .may_refuse = is_range && check->is_elsewhere,
+                                    .check = service->settings[check->settings]});
+    }
+}
+
+void try_plan_make(const struct catalog_record *record, const struct service *service,
+                   struct try_plan *ret_plan)
+{
+    ret_plan->n_ports = 0;
+    if (record->is_floating && record->own_check != NULL) {
+        add(ret_plan, (struct try_port){.protocol = own_service_protocol(record),
+                                        .number = record->own_check->port,
+                                        .may_refuse = true,
+                                        .check = *record->own_check});
+    }
+    for (size_t i = 0; service != NULL && service->n_checks > 0 && i < service->n_ports &&
+                       ret_plan->n_ports < TRY_PLAN_PORTS_MAX;
+         i++) {
+        add_listen_port(ret_plan, service, i);
+    }
+}
+
+const struct try_port *try_plan_find(const struct try_plan *plan, uint8_t protocol, uint16_t number)
+{
+    for (size_t i = 0; i < plan->n_ports; i++) {
+        if (plan->ports[i].protocol == protocol && plan->ports[i].number == number) {
+            return &plan->ports[i];
+        }
+    }
+    return NULL;
+}
+
+void try_port_format(uint8_t protocol, uint16_t number, char out[TRY_PORT_TEXT_SIZE])
+{
+    snprintf(out, TRY_PORT_TEXT_SIZE, "%s/%u", protocol == IPPROTO_TCP ? "tcp" : "udp", number);
+}

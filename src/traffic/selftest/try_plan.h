@@ -1,0 +1,48 @@
+/* try_plan.h - which ports of a record the self-test tries, and what each outcome means there. Pure
+ * functions. */
+#ifndef LBSTATE_TRAFFIC_TRY_PLAN_H
+#define LBSTATE_TRAFFIC_TRY_PLAN_H
+
+#include "traffic/decisions/catalog.h"
+#include "traffic/selftest/try_packet.h"
+
+#define TRY_PLAN_PORTS_MAX 16
+
+#define TRY_PORT_TEXT_SIZE sizeof "tcp/65535"
+
+struct try_port {
+    uint8_t protocol;
+    uint16_t number;
+    /* It may rightly be closed: no check looks at this first port of a range, or it is the checked port
+     * of a floating address, which needn't be meant for clients. */
+    bool may_refuse;
+    struct check_settings
+        check; /* For UDP; borrows the record's texts. Zeroed: an empty datagram. */
+};
+
+struct try_plan {
+    struct try_port ports[TRY_PLAN_PORTS_MAX];
+    size_t n_ports;
+};
+
+/* Lists the first checked ports of RECORD that have a usable target; of a range, its first port. UDP
+ * needs a check of that very port which expects an answer. SERVICE is that of RECORD with the statuses
+ * of its checks, and NULL if it has none. */
+void try_plan_make(const struct catalog_record *record, const struct service *service,
+                   struct try_plan *ret_plan);
+
+/* NULL: PLAN lacks that port. */
+const struct try_port *try_plan_find(const struct try_plan *plan, uint8_t protocol,
+                                     uint16_t number);
+
+/* True: clients that meet OUTCOME at a port fail. */
+static inline bool try_outcome_fails(enum try_outcome outcome, bool may_refuse)
+{
+    return outcome != TRY_ANSWERED && outcome != TRY_RETURNED &&
+           (outcome != TRY_REFUSED || !may_refuse);
+}
+
+/* Writes a text such as "tcp/80". */
+void try_port_format(uint8_t protocol, uint16_t number, char out[TRY_PORT_TEXT_SIZE]);
+
+#endif

@@ -1,0 +1,72 @@
+#include "traffic/selftest/try_series.h"
+
+#include <assert.h>
+
+static void on_result(void *data, const struct try_result *result)
+{
+    struct try_slot *slot = data;
+    struct try_series *series = slot->series;
+    struct try_tally *tally = &series->tally;
+    const struct vip *vip = vips_find(series->vips, &series->address);
+    bool fails = try_outcome_fails(result->outcome, series->may_refuse) &&
+                 (vip == NULL || !try_ways_is_shortcut(vip, &slot->way, result));
+
+    slot->trial = NULL;
+    if (result->outcome != TRY_ANSWERED &&
+        (tally->n_failed == 0 || (fails && tally->result.outcome == TRY_SILENT))) {
+        tally->result = *result;
+        tally->router = slot->way.router;
+    }
+    tally->n_answered += result->outcome == TRY_ANSWERED;
+    tally->n_failed += fails;
+    if (--series->n_open == 0) {
+        series->done(series->data);
+    }
+}
+
+static int start_one(struct try_slot *slot, struct tries *tries, const struct vip *vip,
+                     const struct try_port *port, unsigned turn, struct error *error)
+{
+    struct try_options options = {.to = {vip->address, port->number},
+                                  .protocol = port->protocol,
+                                  .check = port->check.type == CHECK_DEFAULT ? NULL : &port->check,
+                                  .turn = turn,
+                                  .data = slot,
+                                  .done = on_result};
+
+    if (try_ways_find(vip, turn, &slot->way) != TRY_POSSIBLE) {
+        return error_set(error, ERROR_UNAVAILABLE, "The node can't be a client");
+    }
+    options.way = slot->way;
+    return tries_start(tries, &options, &slot->trial, error);
+}
+
+int try_series_start(struct try_series *series, struct tries *tries, const struct vip *vip,
+                     const struct try_port *port, unsigned n, unsigned turn, struct error *error)
+{
+    assert(series->n_open == 0 && n > 0 && n <= TRY_SERIES_MAX);
+    *series = (struct try_series){.data = series->data,
+                                  .done = series->done,
+                                  .address = vip->address,
+                                  .tally.n_tries = n,
+                                  .n_open = n,
+                                  .vips = vip->vips,
+                                  .may_refuse = port->may_refuse};
+    for (unsigned i = 0; i < n; i++) {
+        series->slots[i].series = series;
+        if (start_one(&series->slots[i], tries, vip, port, turn + i, error) != ERROR_NONE) {
+            try_series_cancel(series);
+            return (int)error->code;
+        }
+    }
+    return ERROR_NONE;
+}
+
+void try_series_cancel(struct try_series *series)
+{
+    for (size_t i = 0; i < TRY_SERIES_MAX; i++) {
+        tries_cancel(series->slots[i].trial);
+        series->slots[i].trial = NULL;
+    }
+    series->n_open = 0;
+}

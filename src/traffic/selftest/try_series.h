@@ -1,0 +1,49 @@
+/* try_series.h - several tries of one port at once. On the loop. */
+#ifndef LBSTATE_TRAFFIC_TRY_SERIES_H
+#define LBSTATE_TRAFFIC_TRY_SERIES_H
+
+#include "traffic/selftest/try_plan.h"
+#include "traffic/selftest/try_ways.h"
+
+#define TRY_SERIES_MAX 16
+
+struct try_tally {
+    unsigned n_tries;
+    unsigned n_answered;
+    unsigned n_failed;
+    /* That of a failed try, or else of one that wasn't answered. One with a sender comes first. */
+    struct try_result result;
+    struct ip router; /* Which that try has taken, as in struct try_way. */
+};
+
+/* Embedded in its owner, who zeroes it and sets the first two members. */
+struct try_series {
+    void *data;
+    void (*done)(void *data); /* It may free the series, or start it again. */
+
+    /* Read-only. */
+    struct ip address;
+    struct try_tally tally;
+    unsigned n_open;
+
+    /* Private. */
+    const struct vips *vips;
+    bool may_refuse;
+    struct try_slot {
+        struct try_series *series;
+        struct trial *trial;
+        struct try_way way;
+    } slots[TRY_SERIES_MAX];
+};
+
+/* Begins N tries of PORT at VIP, with the turns from TURN on. SERIES must have none open. After an error
+ * it has none, and DONE isn't called. ERROR_UNAVAILABLE: the node can't be a client now. The other errors
+ * are those of tries_start(). */
+MUST_CHECK int try_series_start(struct try_series *series, struct tries *tries,
+                                const struct vip *vip, const struct try_port *port, unsigned n,
+                                unsigned turn, struct error *error);
+
+/* Ends the open tries, if there are any. DONE isn't called. */
+void try_series_cancel(struct try_series *series);
+
+#endif

@@ -1,0 +1,90 @@
+#include "traffic/selftest/try_socket.h"
+
+#include "traffic/net/try_mark.h"
+#include "traffic/selftest/try_packet.h"
+
+#include <linux/filter.h>
+#include <linux/if_ether.h>
+#include <linux/if_packet.h>
+#include <netinet/icmp6.h>
+#include <netinet/tcp.h>
+#include <unistd.h>
+
+/* The numbers of the instructions to which others jump. */
+enum { ERROR = 12, SEGMENT = 15, PORT = 17, MARK = 20, PASS = 22, DROP = 23 };
+
+/* The instruction with the number AT compares with VALUE, and goes to YES or NO. */
+#define JUMP(AT, TEST, VALUE, YES, NO)                                                             \
+    [AT] = BPF_JUMP(BPF_JMP | (TEST) | BPF_K, VALUE, (YES) - (AT)-1, (NO) - (AT)-1)
+
+static uint16_t get_ether_type(int family)
+{
+    return htons(family == 4 ? ETH_P_IP : ETH_P_IPV6);
+}
+
+/* Of TCP only SYNs and resets pass, so that a client with such a port costs nothing. The register X
+ * has the size of the headers before the ports. False: see errno. */
+static bool attach_filter(int fd, bool is_ipv4)
+{
+    struct sock_filter code[] = {
+        BPF_STMT(BPF_LD | BPF_B | BPF_ABS, (uint32_t)(SKF_AD_OFF + SKF_AD_PKTTYPE)),
+        JUMP(1, BPF_JEQ, PACKET_HOST, 2, DROP),
+        BPF_STMT(is_ipv4 ? BPF_LDX | BPF_B | BPF_MSH : BPF_LDX | BPF_IMM, is_ipv4 ? 0 : 40),
+        BPF_STMT(BPF_LD | BPF_B | BPF_ABS, is_ipv4 ? 9 : 6),
+        JUMP(4, BPF_JEQ, IPPROTO_TCP, SEGMENT, 5),
+        JUMP(5, BPF_JEQ, IPPROTO_UDP, PORT, 6),
+        JUMP(6, BPF_JEQ, is_ipv4 ? IPPROTO_ICMP : IPPROTO_ICMPV6, ERROR, 7),
+        JUMP(7, BPF_JEQ, IPPROTO_FRAGMENT, 8, DROP),
+        BPF_STMT(BPF_LDX | BPF_IMM, 48),
+        BPF_STMT(BPF_LD | BPF_H | BPF_ABS, 42),
+        JUMP(10, BPF_JSET, 0xfff8, DROP, 11), /* A later fragment. */
+        BPF_STMT(BPF_JMP | BPF_JA, PORT - 12),
+        [ERROR] = BPF_STMT(BPF_LD | BPF_B | BPF_IND, 0),
+        JUMP(13, BPF_JEQ, is_ipv4 ? ICMP_DEST_UNREACH : ICMP6_DST_UNREACH, PASS, 14),
+        JUMP(14, BPF_JEQ, is_ipv4 ? ICMP_TIME_EXCEEDED : ICMP6_TIME_EXCEEDED, PASS, DROP),
+        [SEGMENT] = BPF_STMT(BPF_LD | BPF_B | BPF_IND, 13),
+        JUMP(16, BPF_JSET, TH_SYN | TH_RST, PORT, DROP),
+        [PORT] = BPF_STMT(BPF_LD | BPF_H | BPF_IND, 2),
+        JUMP(18, BPF_JGE, TRY_PORT_FIRST, 19, MARK),
+        JUMP(19, BPF_JGE, TRY_PORT_FIRST + TRY_PORTS, MARK, PASS),
+        [MARK] = BPF_STMT(BPF_LD | BPF_H | BPF_ABS, is_ipv4 ? 4 : 2),
+        JUMP(21, BPF_JEQ, TRY_MARK, PASS, DROP),
+        [PASS] = BPF_STMT(BPF_RET | BPF_K, TRY_PACKET_READ_SIZE),
+        [DROP] = BPF_STMT(BPF_RET | BPF_K, 0),
+    };
+    const struct sock_fprog program = {.len = sizeof code / sizeof *code, .filter = code};
+
+    return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0;
+}
+
+int try_socket_open(int family, int *ret_fd, struct error *error)
+{
+    const struct sockaddr_ll address = {.sll_family = AF_PACKET,
+                                        .sll_protocol = get_ether_type(family)};
+    /* Without a protocol it receives nothing, until it has its filter and is bound. */
+    int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+    if (fd < 0 || !attach_filter(fd, family == 4) || !probe_socket_enlarge(fd) ||
+        bind(fd, (const struct sockaddr *)&address, sizeof address) != 0) {
+        int rv = error_errno(error, ERROR_IO, errno, "Failed opening a packet socket");
+
+        if (fd >= 0) {
+            close(fd);
+        }
+        return rv;
+    }
+    *ret_fd = fd;
+    return ERROR_NONE;
+}
+
+void try_socket_send(int fd, uint32_t interface, const struct mac *receiver, const uint8_t *packet,
+                     size_t size)
+{
+    struct sockaddr_ll address = {.sll_family = AF_PACKET,
+                                  .sll_protocol = get_ether_type(packet[0] >> 4),
+                                  .sll_ifindex = (int)interface,
+                                  .sll_halen = MAC_SIZE};
+
+    memcpy(address.sll_addr, receiver->bytes, MAC_SIZE);
+    (void)sendto(fd, packet, size, 0, (struct sockaddr *)&address, sizeof address);
+}

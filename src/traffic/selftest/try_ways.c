@@ -1,0 +1,86 @@
+#include "traffic/selftest/try_ways.h"
+
+#include "traffic/net/route_lookup.h"
+
+#include <string.h>
+
+static const struct service *get_service(const struct vip *vip)
+{
+    return vip->health == NULL ? NULL : vip->health->service;
+}
+
+static bool is_loopback(const struct ip *ip)
+{
+    static const uint8_t ipv6[16] = {[15] = 1};
+
+    return ip->family == 4 ? ip->bytes[0] == 127 : memcmp(ip->bytes, ipv6, sizeof ipv6) == 0;
+}
+
+static enum try_obstacle check_source(const struct vip *vip, const struct ip *source)
+{
+    const struct service *service = get_service(vip);
+
+    if (source->family != vip->address.family || is_loopback(source)) {
+        return TRY_NO_SOURCE;
+    }
+    return service == NULL || allow_has(&service->allowed, source) ? TRY_POSSIBLE : TRY_DENIED;
+}
+
+static enum try_obstacle find_router(const struct vip *vip, unsigned turn, struct try_way *way)
+{
+    const struct uplinks *uplinks = vip->vips->advertisements.uplinks;
+    struct uplink_router routers[UPLINK_ROUTERS_MAX];
+    size_t n = uplinks == NULL || uplinks_lack_peering(uplinks)
+                   ? 0
+                   : uplinks_get_routers(uplinks, vip->address.family, routers);
+    enum try_obstacle obstacle = TRY_NO_ROUTER;
+
+    for (size_t i = 0; i < n && obstacle != TRY_POSSIBLE; i++) {
+        const struct uplink_router *router = &routers[(turn + i) % n];
+
+        *way = (struct try_way){
+            .interface = router->interface, .source = router->source, .router = router->next_hop};
+        obstacle = route_lookup_find_neighbour(host_path_get_routes(vip->vips->host_path),
+                                               way->interface, &way->router, way->receiver.bytes)
+                       ? check_source(vip, &way->source)
+                       : TRY_NO_ROUTER;
+    }
+    return obstacle;
+}
+
+static enum try_obstacle find_holder(const struct vip *vip, struct try_way *way)
+{
+    const struct liveness_group *group = vip->monitored.group;
+    const struct link *link = vip->vips->link;
+    struct silence silence;
+
+    if (group == NULL || !link_get_silence(link, group->pinged, &silence) || !silence.has_mac) {
+        return TRY_NO_LINK;
+    }
+    way->interface = (uint32_t)group->key.interface;
+    way->receiver = silence.mac;
+    way->source = link_find_own_address(link, &vip->address, vip->monitored.facts.route.parent);
+    return check_source(vip, &way->source);
+}
+
+enum try_obstacle try_ways_find(const struct vip *vip, unsigned turn, struct try_way *ret_way)
+{
+    *ret_way = (struct try_way){0};
+    return vip->advertisement.is_routed ? find_router(vip, turn, ret_way)
+                                        : find_holder(vip, ret_way);
+}
+
+bool try_ways_is_shortcut(const struct vip *vip, const struct try_way *way,
+                          const struct try_result *result)
+{
+    const struct service *service = get_service(vip);
+    struct hop hop;
+
+    if (result->outcome != TRY_WRONG_SOURCE || service == NULL || service->is_direct ||
+        service->source != SOURCE_CLIENT) {
+        return false;
+    }
+    hop = route_lookup_find(host_path_get_routes(vip->vips->host_path), &result->sender);
+    return hop.kind == HOP_LOCAL || (hop.kind == HOP_INTERFACE && hop.gateway.family == 0 &&
+                                     hop.interface.index == way->interface);
+}

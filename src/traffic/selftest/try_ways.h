@@ -1,0 +1,25 @@
+/* try_ways.h - whether and how this node can be a client of a listen address. On the loop. */
+#ifndef LBSTATE_TRAFFIC_TRY_WAYS_H
+#define LBSTATE_TRAFFIC_TRY_WAYS_H
+
+#include "traffic/decisions/vips.h"
+#include "traffic/selftest/tries.h"
+
+enum try_obstacle {
+    TRY_POSSIBLE,
+    TRY_NO_LINK,   /* The node has no working interface, or knows no machine with the address. */
+    TRY_NO_ROUTER, /* Behind BGP: it has no session, or the router's MAC address is unknown. */
+    TRY_NO_SOURCE, /* It has no address of the family there. */
+    TRY_DENIED,    /* traffic.allow lacks its address, which is the SOURCE of the way. */
+};
+
+/* Finds the way to the address of VIP. On a link it leads to the machine that answers this node's pings.
+ * Behind BGP, TURN chooses among the routers. */
+enum try_obstacle try_ways_find(const struct vip *vip, unsigned turn, struct try_way *ret_way);
+
+/* True: RESULT only shows that a backend with traffic.source=client shares a subnet with this node,
+ * and so answers it directly. Clients from elsewhere are answered through the holder. */
+bool try_ways_is_shortcut(const struct vip *vip, const struct try_way *way,
+                          const struct try_result *result);
+
+#endif

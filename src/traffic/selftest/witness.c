@@ -1,0 +1,164 @@
+#include "traffic/selftest/witness.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "traffic/kernel/nfnetlink.h"
+#include "traffic/kernel/served.h"
+#include "traffic/selftest/try_plan.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define TIMEOUT_MS 1000
+
+struct served_ports {
+    char texts[TRY_PLAN_PORTS_MAX][TRY_PORT_TEXT_SIZE];
+    size_t n;
+};
+
+static struct served_ports read_served(const struct witness *witness, const struct ip *address)
+{
+    const struct catalog_record *record = catalog_find(&witness->vips->catalog, address, NULL);
+    const struct vip *vip = vips_find(witness->vips, address);
+    struct served_ports served = {.n = 0};
+    struct try_plan plan = {.n_ports = 0};
+
+    if (record != NULL && vip != NULL) {
+        try_plan_make(record, vip_service(vip, record), &plan);
+    }
+    for (size_t i = 0; i < plan.n_ports; i++) {
+        const struct try_port *port = &plan.ports[i];
+        struct error error;
+        int rv = served_find(witness->socket, vip->is_direct, address, port->protocol, port->number,
+                             &error);
+
+        if (rv == ERROR_NONE) {
+            try_port_format(port->protocol, port->number, served.texts[served.n++]);
+        } else if (rv != ERROR_NOT_FOUND) {
+            log_event(LOG_LEVEL_DEBUG, "traffic", "Can't find out whether clients are served",
+                      LOG_TEXT("error", error.message));
+        }
+    }
+    return served;
+}
+
+static bool matches(const struct witness_question *question, const char *port)
+{
+    return port != NULL && (question->port == NULL || strcmp(question->port, port) == 0);
+}
+
+/* The other questions would wait as long in vain. */
+static void give_up(struct witness *witness)
+{
+    struct queue *link;
+
+    while ((link = queue_pop(&witness->waiting)) != NULL) {
+        struct witness_question *question = queue_object(link, struct witness_question, link);
+
+        question->done(question->data, false);
+    }
+}
+
+static void send_next(struct witness *witness)
+{
+    struct witness_question *question;
+    char address[IP_TEXT_SIZE];
+    struct error error;
+
+    if (witness->caller.is_busy || queue_empty(&witness->waiting)) {
+        return;
+    }
+    question = queue_object(witness->waiting.next, struct witness_question, link);
+    ip_format(&question->address, address);
+    snprintf(witness->path, sizeof witness->path,
+             "/internal/traffic/partners/%" PRIu64 "/served/%s", question->member_id, address);
+    if (caller_send(&witness->caller, &error) != ERROR_NONE) {
+        give_up(witness);
+        return;
+    }
+    queue_remove(&question->link);
+    witness->asked = question;
+}
+
+static void on_answer(void *data, const json_t *metadata)
+{
+    struct witness *witness = data;
+    struct witness_question *question = witness->asked;
+    const json_t *ports = json_object_get(metadata, "served");
+    bool is_served = false;
+
+    witness->asked = NULL;
+    for (size_t i = 0; question != NULL && i < json_array_size(ports); i++) {
+        is_served |= matches(question, json_string_value(json_array_get(ports, i)));
+    }
+    if (question != NULL) {
+        question->done(question->data, is_served);
+    }
+    if (metadata == NULL) {
+        give_up(witness);
+    }
+    send_next(witness);
+}
+
+int witness_open(struct witness *witness, uv_loop_t *loop, const char *socket,
+                 const struct vips *vips, struct error *error)
+{
+    /* The lease already logs that lbstated is away. */
+    const struct caller_options options = {.loop = loop,
+                                           .socket = socket,
+                                           .method = "GET",
+                                           .path = witness->path,
+                                           .timeout_ms = TIMEOUT_MS,
+                                           .quiet_until_us = CLOCK_NEVER_US,
+                                           .data = witness,
+                                           .done = on_answer};
+    int rv;
+
+    *witness = (struct witness){.vips = vips};
+    queue_init(&witness->waiting);
+    rv = nfnetlink_open(&witness->socket, error);
+    return rv != ERROR_NONE ? rv : caller_open(&witness->caller, &options, error);
+}
+
+void witness_close(struct witness *witness)
+{
+    caller_close(&witness->caller);
+    nfnetlink_close(witness->socket);
+    witness->socket = NULL;
+}
+
+/* Behind BGP this node may serve clients, too. */
+void witness_ask(struct witness *witness, struct witness_question *question)
+{
+    const struct served_ports own = read_served(witness, &question->address);
+
+    queue_init(&question->link);
+    for (size_t i = 0; i < own.n; i++) {
+        if (matches(question, own.texts[i])) {
+            question->done(question->data, true);
+            return;
+        }
+    }
+    queue_push(&witness->waiting, &question->link);
+    send_next(witness);
+}
+
+void witness_cancel(struct witness *witness, struct witness_question *question)
+{
+    queue_remove(&question->link);
+    if (witness->asked == question) {
+        witness->asked = NULL;
+    }
+}
+
+void witness_write(const struct witness *witness, const struct ip *address, struct json_writer *w)
+{
+    const struct served_ports served = read_served(witness, address);
+
+    json_write_key(w, "served");
+    json_write_array_begin(w);
+    for (size_t i = 0; i < served.n; i++) {
+        json_write_string(w, served.texts[i]);
+    }
+    json_write_array_end(w);
+}

@@ -1,0 +1,50 @@
+/* witness.h - finds out whether real clients of a port are served, for the self-test. It reads this
+ * node's kernel, and asks the holder by an RPC, which needs no leader. On the loop. */
+#ifndef LBSTATE_TRAFFIC_WITNESS_H
+#define LBSTATE_TRAFFIC_WITNESS_H
+
+#include "traffic/decisions/vips.h"
+#include "traffic/net/caller.h"
+
+struct mnl_socket;
+
+/* Belongs to the asker, who sets all but LINK. */
+struct witness_question {
+    struct ip address;
+    uint64_t member_id; /* Who is asked. */
+    const char *port;   /* Such as "tcp/80"; borrowed. NULL: any. */
+    void *data;
+    /* Called once, maybe before witness_ask() returns. False also if the member doesn't answer. */
+    void (*done)(void *data, bool is_served);
+
+    struct queue link;
+};
+
+/* Private. */
+struct witness {
+    const struct vips *vips;
+    struct mnl_socket *socket;
+    struct caller caller;
+    char path[64 + IP_TEXT_SIZE];
+    struct queue waiting;
+    struct witness_question *asked; /* NULL: none, or it was cancelled. */
+};
+
+/* VIPS and SOCKET, which is lbstated's, are borrowed. WITNESS must be closed after an error, too, and
+ * must live until the loop has ended. The errors are those of caller_open() and nfnetlink_open(). */
+MUST_CHECK int witness_open(struct witness *witness, uv_loop_t *loop, const char *socket,
+                            const struct vips *vips, struct error *error);
+
+/* All questions must have ended. WITNESS may be zeroed. */
+void witness_close(struct witness *witness);
+
+void witness_ask(struct witness *witness, struct witness_question *question);
+
+/* Ends a question whose DONE wasn't called yet. */
+void witness_cancel(struct witness *witness, struct witness_question *question);
+
+/* Writes the member "served": the ports of ADDRESS that have a self-test, and whose clients this node
+ * has served within SERVED_MEMORY_MS. */
+void witness_write(const struct witness *witness, const struct ip *address, struct json_writer *w);
+
+#endif

@@ -1,0 +1,280 @@
+"""The self-test on a pair. The switch causes faults that no node can explain."""
+import contextlib
+import json
+import re
+import signal
+import threading
+
+import pytest
+
+import direct_lab
+from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, backend, dropping, running_site
+from lab import Failure, wait_for
+from peers import UDP, Server, ask, await_answer, outcome, start_thread
+
+# A check that only connects may reach a server if the machine is slow. These come once.
+HOURLY = {"healthcheck": "true", "healthcheck.interval": "3600"}
+OF_TRIES = "th sport 61000-61063"
+SYN = "tcp flags == syn"
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(2))
+    site.add_network()
+    site.lab.await_serving()
+    return site
+
+
+def create(site, hosts, family="ipv4", config=None, listen_port="80"):
+    """Creates a checked load balancer for TCP alone."""
+    address = site.free_address(family)
+    site.write("POST", "networks/lan/load-balancers", {
+        "listen_address": address, "config": HOURLY | (config or {}),
+        **direct_lab.targets([backend(host, family) for host in hosts], listen_port)})
+    return address
+
+
+def to(address):
+    return f"{'ip6' if ':' in address else 'ip'} daddr {address}"
+
+
+def origin(address):
+    return to(address).replace("daddr", "saddr")
+
+
+def attempt_lbctl(node, *arguments):
+    return node.attempt(node.lab.build / "lbctl", "--socket", node.socket, *arguments)
+
+
+def await_problems(node, expected, severity="error"):
+    """EXPECTED maps each address with a problem of the self-test to words of its cause."""
+    def attempt():
+        result = attempt_lbctl(node, "status", "--check", "--format", "json")
+        problems = json.loads(result.stdout or '{"problems": []}')["problems"]
+        found = {place["listen_address"]: problem for problem in problems
+                 if problem["topic"] == "self_test" for place in problem["places"]}
+        if (result.returncode != (bool(expected) and severity == "error") or
+                found.keys() != expected.keys() or
+                not all(words in found[address]["cause"] and found[address]["severity"] == severity
+                        for address, words in expected.items())):
+            raise Failure(result.stdout + result.stderr)
+        return [found]
+    return wait_for(f"the problems {expected}", attempt, COMMAND_PAUSE_S)[0]
+
+
+def await_check(node, address, code, pattern, kind="lb"):
+    def attempt():
+        result = attempt_lbctl(node, kind, "check", "lan", address)
+        if result.returncode != code or not re.search(pattern, result.stdout):
+            raise Failure(result.stdout + result.stderr)
+        return True
+    wait_for(f"the exit code {code} and {pattern}", attempt, COMMAND_PAUSE_S)
+
+
+@contextlib.contextmanager
+def counting(site, **matches):
+    """Gives a function that returns how many frames on the switch have fit each of MATCHES."""
+    def read():
+        text = site.lab.switch.run("nft", "list table bridge counting")
+        return dict(zip(matches, map(int, re.findall(r"packets (\d+)", text))))
+
+    rules = "".join(f"{match} counter;" for match in matches.values())
+    site.lab.switch.run("nft", "-f", "-", stdin="table bridge counting { chain c {"
+                        f" type filter hook prerouting priority 0; {rules} }}; }}")
+    try:
+        yield read
+    finally:
+        site.lab.switch.run("nft", "delete table bridge counting")
+
+
+@contextlib.contextmanager
+def clients(site, targets):
+    """Real clients keep coming to each address and port of TARGETS."""
+    done = threading.Event()
+
+    def knock(address, port):
+        while not done.wait(0.3):
+            outcome(ask, site.client, address, port, timeout_s=0.3)
+    threads = [start_thread(knock, *target) for target in targets.items()]
+    try:
+        yield
+    finally:
+        done.set()
+        for thread in threads:
+            thread.join()
+
+
+@contextlib.contextmanager
+def all_kinds(site):
+    """Gives the port of each address: with NAT, with direct return, and floating."""
+    with contextlib.ExitStack() as stack:
+        ports = {}
+        for node in site.nodes:
+            stack.enter_context(Server(node, 443))
+        for family in FAMILIES:
+            floating = site.free_address(family)
+            site.write("POST", "networks/lan/addresses", {
+                "listen_address": floating, "config": HOURLY | {"healthcheck.port": "443"}})
+            ports |= {create(site, site.backends, family): 80, floating: 443,
+                      direct_lab.create(site, site.backends, family, HOURLY): direct_lab.PORT}
+        for address, port in ports.items():
+            await_answer(site.client, address, port)
+        yield ports
+
+
+def test_an_unknown_fault_fails_the_status_unless_clients_are_served(site):
+    def scenario():
+        causes = {address: f"Its connections to tcp/{port} fail: no answer comes"
+                  for address, port in ports.items()}
+        with clients(site, ports):
+            with dropping(site, *(f"{to(address)} {OF_TRIES}" for address in ports)):
+                await_problems(site.node, dict.fromkeys(ports, "Real clients are served"),
+                               "warning")
+                await_check(site.node, nat, 0, r"warning +connection tcp/80")
+            # The holder sees the SYNs of these clients, and that their answers leave.
+            with dropping(site, "tcp dport 61000-61063", *(
+                    f"{to(own)} tcp flags == (syn | ack)"
+                    for own in (site.client.ipv4, site.client.ipv6))):
+                found = await_problems(site.node, causes)
+                await_check(site.node, nat, 1, r"failed +connection tcp/80")
+        assert found[nat]["member"] == site.holder(nat).name
+        assert found[nat]["remedy"].startswith("Run `lbctl lb check`")
+        await_problems(site.node, {})
+
+    with all_kinds(site) as ports:
+        nat = next(iter(ports))
+        site.unless_moved(scenario)
+
+
+def test_tries_reach_no_server_and_are_not_counted(site):
+    b1, b2, _ = site.backends
+    with b1.make_socket("::") as listener, Server(b2, 9000):
+        listener.bind(("::", 9000))
+        listener.listen()
+        listener.setblocking(False)
+        addresses = [site.create([b1], family, "9000", "9000", HOURLY | {
+            "healthcheck.port": "8080"}) for family in FAMILIES]
+        addresses.append(site.create([b1], config=HOURLY | {"healthcheck.expect": "b1",
+                                                            "healthcheck.send": r"?\n"}))
+        addresses += [direct_lab.create(site, [b1], family, HOURLY) for family in FAMILIES]
+        resets = {f"reset{i}": f"{to(address)} {OF_TRIES} tcp flags == rst"
+                  for i, address in enumerate(addresses)}
+        with counting(site, **resets, answers=f"{origin(addresses[2])} udp dport 61000-61063",
+                      empty=f"{to(addresses[0])} udp dport 9000") as read:
+            wait_for("two tries of each", lambda: min(
+                n for name, n in read().items() if name != "empty") >= 2, COMMAND_PAUSE_S)
+            assert read()["empty"] == 0
+        with pytest.raises(BlockingIOError):
+            listener.accept()
+    for address in addresses:
+        def read_figures():
+            row, = json.loads(site.node.lbctl("lb", "info", "lan", address, "-f", "json"))[
+                "backends"]
+            return row["total_connections"] is not None and row
+        row = wait_for("the figures", read_figures, COMMAND_PAUSE_S)
+        assert (row["open_connections"], row["total_connections"]) == (0, 0), address
+        for node in site.nodes:
+            assert node.run("ip", "neighbour", "show", address) == ""
+    await_problems(site.node, {})
+
+
+def test_a_share_of_the_clients_and_a_lost_majority(site):
+    """The checks are on another port, and pass. Without the second try nothing else notices b1."""
+    b1 = site.backends[0]
+    with contextlib.ExitStack() as stack:
+        for host in site.backends:
+            stack.enter_context(Server(host, 8008))
+        address = create(site, site.backends, config={"healthcheck.port": "8008",
+                                                      "healthcheck.second_try": "false"})
+        await_text("the health", lambda: str(
+            site.node.records("health").get(address, {"targets": []})["targets"]), "online")
+        holder = site.holder(address)
+        tester, = set(site.nodes) - {holder}
+        holder.store.stop(signal.SIGKILL)
+        stack.callback(site.lab.await_serving)
+        stack.callback(holder.store.start)
+        with dropping(site, f"{to(b1.ipv4)} tcp dport 8080"):
+            await_problems(tester, {address: "Some of its connections to tcp/80 fail"})
+        await_problems(tester, {})
+
+
+def test_a_known_cause_explains_the_failure(site):
+    address = create(site, site.backends[:1])
+    await_answer(site.client, address, 80)
+    for node in site.nodes:
+        node.run("nft", "add table inet wall; add chain inet wall c "
+                 "{ type filter hook forward priority 0; policy drop; }")
+    try:
+        def has_finding():
+            return any(finding["topic"] == "self_test" for node in site.nodes for finding in
+                       node.request("GET", "/internal/traffic/lease")["lease"]["findings"])
+        wait_for("a failed self-test", has_finding, COMMAND_PAUSE_S)
+        status = await_text("the status", lambda: site.node.lbctl("status"), "Error: ", "wall")
+        assert "self-test" not in status
+    finally:
+        for node in site.nodes:
+            node.run("nft", "delete table inet wall")
+    await_problems(site.node, {})
+
+
+def test_keys_and_allowed_clients(site):
+    site.node.lbctl("network", "set", "lan", "traffic.self_test=false")
+    off = [create(site, site.backends[:1]), create(site, site.backends[:1], config={
+        "traffic.self_test": "true", "traffic.allow": f"{site.client.ipv4}/32"}),
+        create(site, site.backends[:1], config={"traffic.self_test": "true",
+                                                "healthcheck": "false"})]
+    on = create(site, site.backends[:1], config={"traffic.self_test": "true"})
+    with counting(site, on=f"{to(on)} {SYN}", first=f"{to(off[0])} {SYN}",
+                  off=f"ip daddr {{ {', '.join(off)} }} {SYN}") as read:
+        wait_for("three rounds", lambda: read()["on"] >= 3, COMMAND_PAUSE_S)
+        assert read()["off"] == 0
+        site.node.lbctl("network", "unset", "lan", "traffic.self_test")
+        wait_for("a try", lambda: read()["first"] > 0, COMMAND_PAUSE_S)
+    result = attempt_lbctl(site.node, "lb", "set", "lan", on, "traffic.self_test=often")
+    assert result.returncode == 1 and "traffic.self_test" in result.stderr
+
+
+def test_a_switch_that_drops_arp_for_the_address(site):
+    address = create(site, site.backends[:1])
+    await_answer(site.client, address, 80)
+    with dropping(site, f"arp operation reply arp saddr ip {address}"):
+        await_problems(site.node, {address: "It gets no answer to ARP for the address on eth0"})
+    await_problems(site.node, {})
+
+
+def test_answers_from_another_address_are_named(site):
+    """A socket on 0.0.0.0 answers from the node's own address."""
+    address = site.free_address()
+    with Server(site.nodes[0], 53), Server(site.nodes[1], 53):
+        site.write("POST", "networks/lan/addresses", {"listen_address": address, "config": {
+            **CHECKED, "healthcheck.port": "53", "healthcheck.type": "udp",
+            "healthcheck.send": "?", "healthcheck.expect": " 53 "}})
+        words = wait_for("a holder", lambda: f"answers come from {site.holder(address).ipv4},")
+        await_problems(site.node, {address: words})
+        assert outcome(ask, site.client, address, 53, UDP, timeout_s=0.2) == "silent"
+        await_check(site.node, address, 1, f"failed +connection .*{words}", "address")
+
+
+def test_set_ups_in_which_a_member_is_no_ordinary_client(site):
+    """A backend on the tester drops its own address, and one beside it answers it directly."""
+    b1 = site.backends[0]
+    with contextlib.ExitStack() as stack:
+        for node in site.nodes:
+            stack.enter_context(Server(node, direct_lab.PORT))
+        addresses = [direct_lab.create(site, site.nodes, family, HOURLY) for family in FAMILIES]
+        kept = [create(site, hosts, config={"traffic.source": "client"})
+                for hosts in ([b1], site.nodes)]
+        ranged = site.free_address()
+        site.write("POST", "networks/lan/load-balancers", {
+            "listen_address": ranged, "config": HOURLY | {"healthcheck.port": "8080"},
+            **direct_lab.targets([backend(b1, target_port="")], "7000-7010")})
+        tries = {f"try{i}": f"{to(address)} {OF_TRIES} {SYN}"
+                 for i, address in enumerate([*addresses, *kept, ranged])}
+        with counting(site, **tries) as read:
+            def has_seen_rounds():
+                for node in site.nodes:
+                    assert "self_test" not in str(node.request("GET", "/internal/traffic/lease"))
+                return min(read().values()) >= 5
+            wait_for("five rounds", has_seen_rounds, COMMAND_PAUSE_S)
+        await_check(site.node, kept[0], 0, "warning +connection .* answers it directly")
