@@ -284,6 +284,28 @@ def test_nodes_refuse_a_stored_route_that_contains_members(site):
     site.write("DELETE", "networks/near")
 
 
+def test_a_route_that_the_router_lacks_fails_the_status(site):
+    """The nodes offer each address, and have their sessions. The router prefers its own routes."""
+    b1, router = site.backends[0], site.router.host
+    nat = site.create([b1], config=CHECKED)
+    direct = serve_direct(site, [b1], "ipv6")
+    await_holder_preferred(site, nat, *site.nodes)
+    await_text("lb check", lambda: site.node.lbctl("lb", "check", "lan", nat),
+               "8 of 8 connections to the listen address were answered")
+    routes = (f"blackhole {nat} metric 1", f"unreachable {direct} metric 1")
+    router.ip(*(f"route add {route}" for route in routes))
+    try:
+        await_status(site.node, "unserved",
+                     f"tcp/80 fail: no answer comes through the router {router.ipv4}",
+                     "reports that the destination is unreachable")
+        result = site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket, "lb",
+                                   "check", "lan", nat)
+        assert result.returncode == 1 and "router's route" in result.stdout, result.stdout
+    finally:
+        router.ip(*(f"route delete {route}" for route in routes))
+    await_status(site.node, "served")
+
+
 def test_status_knows_when_nothing_is_announced(site):
     b1 = site.backends[0]
     address = site.serve([b1])
