@@ -36,6 +36,7 @@ EXTRA_DIST += \
 	doc/recovery.md \
 	doc/remote.md \
 	doc/rights.md \
+	doc/self-test.md \
 	doc/traffic.md \
 	doc/troubleshooting.md \
 	doc/upgrade.md \

@@ -80,7 +80,8 @@ BRIDGE = ROUTES | address_keys("10.20.{n}", "fd20:{n}") | keys(
     ("ipv6.ovn.ranges", ("fd20:{n}::100-fd20:{n}::200",)), ("raw.dnsmasq", TEXT))
 
 SOURCE = keys(("traffic.source", ("listen", "node", "client")))
-SERVED = SOURCE | keys(("traffic.failover_ms", ("100", "800")), ("traffic.withdraw", BOOL),
+SERVED = SOURCE | keys(("traffic.failover_ms", ("100", "800")),
+                       ("traffic.withdraw traffic.self_test", BOOL),
                        ("traffic.announce", ("arp", "arp", "bgp")))
 
 TARGETS = keys(("traffic.targets", ("0.0.0.0/0,::/0", "10.0.0.0/8, fd00::/8")))
@@ -133,7 +134,7 @@ CHECK = keys(
 
 LOAD_BALANCER = FRONTEND | CHECK | keys(
     ("traffic.affinity traffic.close_offline traffic.preserve_source traffic.withdraw", BOOL),
-    ("traffic.mode", ("nat", "nat", "direct")))
+    ("traffic.self_test", BOOL), ("traffic.mode", ("nat", "nat", "direct")))
 
 FORWARD = FRONTEND | keys(("target_address", ("10.10.{n}.9", "fd10:{n}::9")),
                           ("traffic.preserve_source", BOOL))

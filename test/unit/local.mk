@@ -233,6 +233,8 @@ test_unit_test_traffic_prober_sources_SOURCES = test/unit/test_traffic_prober_so
 	$(prober_fixture_sources)
 test_unit_test_traffic_prober_sources_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_prober_sources_OBJECTS): $(client_header)
+test_unit_test_traffic_tries_LDADD = $(traffic_test_libraries)
+$(test_unit_test_traffic_tries_OBJECTS): $(client_header)
 test_unit_test_traffic_service_LDADD = $(traffic_test_libraries)
 test_unit_test_traffic_forwarding_SOURCES = test/unit/test_traffic_forwarding.c \
 	test/unit/forwarding_fixture.c test/unit/forwarding_fixture.h

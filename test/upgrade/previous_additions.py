@@ -15,6 +15,7 @@ WITH_ADDITIONS = [
     ("PATCH", "/1.0/networks/lan", LONG),
     ("PATCH", "/2.0/networks/lan", LONG),
     ("PATCH", "/2.0/networks/lan", {"config": {"traffic.withdraw": "true"}}),
+    ("PATCH", "/2.0/networks/lan", {"config": {"traffic.self_test": "false"}}),
     ("PUT", "/1.0/networks/lan", {"config": LAN["config"] | LONG["config"]}),
     *(("POST", "/2.0/transactions", {"operations": [
         {"op": op, "kind": "network", "record": {"name": op, "type": "lan", **LONG}}]})

@@ -54,6 +54,7 @@
     "  traffic.affinity              true or false\n"                                              \
     "  traffic.allow                 subnets of the clients that are served\n"                     \
     "  traffic.withdraw              true: BGP withdraws it without a usable backend\n"            \
+    "  traffic.self_test             false: no other member tries it as a client\n"                \
     "  traffic.close_offline         true: an offline backend loses its connections\n"             \
     "  traffic.source                what backends see: listen, node or client\n"                  \
     "  traffic.preserve_source       true is the same as traffic.source=client\n"                  \
@@ -83,6 +84,7 @@
     "  healthcheck.success_count     good probes until a service passes\n"                         \
     "  healthcheck.failure_count     failed probes until it fails\n"                               \
     "  healthcheck.type              tcp, http, https, udp or dns\n" KEYS_OF_PROBES                \
+    "  traffic.self_test             false: no other member tries it as a client\n"                \
     "  traffic.with                  another address; both have one holder\n"                      \
     "  traffic.prefer                members that should hold it, in order\n"                      \
     "  user.*                        for your own use"
@@ -95,6 +97,7 @@
     "  traffic.source                the default of its records\n"                                 \
     "  traffic.announce              arp, bgp or bgp-routes\n"                                     \
     "  traffic.withdraw              the default of its load balancers\n"                          \
+    "  traffic.self_test             the default of its records\n"                                 \
     "  traffic.failover_ms           milliseconds, 100 to 10000\n"                                 \
     "  traffic.targets               the subnets of its backends\n"                                \
     "Keys of an uplink (physical) are the first two, and:\n"                                       \
@@ -109,6 +112,7 @@
     "  traffic.source                the default of its records\n"                                 \
     "  traffic.announce              arp, bgp or bgp-routes\n"                                     \
     "  traffic.withdraw              the default of its load balancers\n"                          \
+    "  traffic.self_test             the default of its records\n"                                 \
     "  traffic.failover_ms           milliseconds, 100 to 10000\n"                                 \
     "  traffic.targets               the subnets of its backends\n"                                \
     "The ipv4 keys also exist for ipv6. user.* is for your own use. lbctl(1) lists\n"              \

@@ -278,6 +278,16 @@ static void blame_port(struct port_test *port, const struct subject *subject)
     ask_witness(port->test, &port->fault, subject);
 }
 
+/* Only this shows that a session over the other family carries that of the address, too. */
+static void note_delivery(const struct self_test *test, const struct try_series *series)
+{
+    struct uplinks *uplinks = test->vips->advertisements.uplinks;
+
+    if (uplinks != NULL && series->is_routed && series->tally.n_failed == 0) {
+        uplinks_note_delivery(uplinks, series->address.family);
+    }
+}
+
 static void on_series_done(void *data)
 {
     struct port_test *port = data;
@@ -286,6 +296,7 @@ static void on_series_done(void *data)
     enum misgiving next = misgiving_advance(port->misgiving, tally);
     struct subject subject;
 
+    note_delivery(test, &port->series);
     if (next == MISGIVING_NONE || find_planned(port, &subject) == NULL ||
         (port->misgiving == MISGIVING_NONE && test->n_misgivings == MISGIVINGS_MAX)) {
         end_port(port);

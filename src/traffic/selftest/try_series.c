@@ -48,6 +48,7 @@ int try_series_start(struct try_series *series, struct tries *tries, const struc
     *series = (struct try_series){.data = series->data,
                                   .done = series->done,
                                   .address = vip->address,
+                                  .is_routed = vip->advertisement.is_routed,
                                   .tally.n_tries = n,
                                   .n_open = n,
                                   .vips = vip->vips,

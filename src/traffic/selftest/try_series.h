@@ -23,6 +23,7 @@ struct try_series {
 
     /* Read-only. */
     struct ip address;
+    bool is_routed; /* The tries go to routers. */
     struct try_tally tally;
     unsigned n_open;
 
