@@ -4,6 +4,7 @@ import json
 import re
 import signal
 import threading
+import time
 
 import pytest
 
@@ -233,6 +234,35 @@ def test_keys_and_allowed_clients(site):
         wait_for("a try", lambda: read()["first"] > 0, COMMAND_PAUSE_S)
     result = attempt_lbctl(site.node, "lb", "set", "lan", on, "traffic.self_test=often")
     assert result.returncode == 1 and "traffic.self_test" in result.stderr
+
+
+@pytest.mark.parametrize("source, rate", [("node", 25), ("listen", 1)])
+def test_the_rate_is_limited(site, source, rate):
+    """Each node tests 260 addresses. Without a limit, it would try each in every round of 2 s."""
+    site.write("POST", "networks", {"name": source, "type": "lan", "config": {
+        "parent": "eth0", "ipv4.routes": "198.18.0.0/22", "traffic.source": source}})
+    addresses = [f"198.18.{i // 200}.{i % 200 + 1}" for i in range(520)]
+    site.backends[0].ip("route replace 198.18.0.0/22 dev eth0")
+
+    def transact(make):
+        site.write("POST", "transactions", {"operations": [
+            {"kind": "load-balancer", "network": source, **make(address)}
+            for address in addresses]})
+
+    transact(lambda address: {"op": "create", "record": {
+        "listen_address": address, "config": HOURLY,
+        **direct_lab.targets([backend(site.backends[0])], "80")}})
+    try:
+        def is_slow_enough():
+            start = time.monotonic()
+            with counting(site, tries=f"ip daddr 198.18.0.0/22 {OF_TRIES} {SYN}") as read:
+                wait_for("tries", lambda: read()["tries"] >= 6 * rate, COMMAND_PAUSE_S)
+                return read()["tries"] <= 2 * rate * (time.monotonic() - start + 1)
+        # The first round may have begun before all addresses had a holder.
+        wait_for(f"{rate} tries a second from each node", is_slow_enough)
+    finally:
+        transact(lambda address: {"op": "delete", "name": address})
+        site.write("DELETE", f"networks/{source}")
 
 
 def test_a_switch_that_drops_arp_for_the_address(site):
