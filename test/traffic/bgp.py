@@ -6,7 +6,7 @@ import signal
 import pytest
 
 import direct_lab
-from bgp_lab import ROUTES, RoutedSite, await_offers, await_status
+from bgp_lab import ROUTES, RoutedSite, await_offers, await_status, read_status
 from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, backend
 from lab import Failure, running_lab, wait_for
 from peers import ATTEMPT_S, Server, ask, connect, exchange
@@ -268,6 +268,26 @@ def test_standby_cannot_vouch_for_an_unchecked_address(site):
                 node.store.start()
     assert wait_for("a lone standby", stop_all_but_a_standby)["unknown_addresses"] == 1
     await_status(site.node, "served")
+
+
+def test_self_test_decides_on_a_family_without_a_session(site):
+    b1, router = site.backends[0], site.router
+    address = site.serve([b1], "ipv6", config=CHECKED)
+    unchecked = site.serve([b1], "ipv6")
+    router.bird.ask('disable "*_ipv6"')
+    try:
+        await_status(site.node, "unserved", "no BGP session over IPv6, and the self-test",
+                     "no BGP session over IPv6, so the router may lack the address")
+        await_text("lb check", lambda: site.node.attempt(
+            site.lab.build / "lbctl", "--socket", site.node.socket, "lb", "check", "lan",
+            unchecked).stdout, "no BGP session over IPv6")
+
+        # To the nodes, this looks like a session over IPv4 that carries both families.
+        router.host.ip(f"route add {address} via {site.node.ipv6} metric 1")
+        wait_for("no problem", lambda: read_status(site.node)["problems"] == [], COMMAND_PAUSE_S)
+        router.host.ip(f"route delete {address} metric 1")
+    finally:
+        router.bird.ask('enable "*_ipv6"')
 
 
 def test_nodes_refuse_a_stored_route_that_contains_members(site):

@@ -8,7 +8,7 @@ import pytest
 
 import direct_lab
 from bgp_lab import ROUTES, RoutedSite, await_status
-from fixture import CHECKED, FAMILIES, await_text
+from fixture import CHECKED, FAMILIES
 from lab import TWO_CAPABILITIES, Failure, running_lab, wait_for
 from peers import ATTEMPT_S, UDP, Server, ask, await_outcomes, outcome, read_answer
 from routing import Bird
@@ -244,15 +244,6 @@ def test_node_is_the_gateway_behind_whole_routes(site):
         direct_lab.serve(site, [b1], family)
         b1.ip(f"route delete {client}")
     node.lbctl("network", "set", "lan", "traffic.announce=bgp")
-
-
-def test_status_warns_of_a_family_without_a_session(site):
-    address = site.serve(site.backends[:1], "ipv6")
-    site.speakers[0].ask("disable", "uplink6")
-    await_status(site.node, "served", "no BGP session over IPv6")
-    await_text("lb check", lambda: site.node.lbctl("lb", "check", "lan", address),
-               "no BGP session over IPv6")
-    site.speakers[0].ask("enable", "uplink6")
 
 
 def test_frozen_routing_daemon_has_no_session(site):

@@ -1,5 +1,6 @@
 #include "api/traffic/problem_offers.h"
 
+#include "api/traffic/problem_self_tests.h"
 #include "rules/offer.h"
 
 #include <string.h>
@@ -244,29 +245,36 @@ static struct traffic_problem *explain_out_of_sight(struct problem_search *searc
                       "Run `lbctl status` on that member, or test the address from a client");
 }
 
-/* A session over the other family may carry the address, too, and no node can tell. So this is a warning
- * that ends when a self-test has passed. Beside a member that has both sessions, it stays. */
+/* A session over the other family may carry the address, too, and no node can tell. So the self-test
+ * decides, and until then this is a warning. Beside a member that has both sessions, the warning stays. */
 static void check_sessions(struct problem_search *search, const struct offerers *offerers,
                            const struct traffic_place *place)
 {
-    static const char *const causes[] = {
-        "There is no BGP session over IPv4, so the router may lack the address",
-        "There is no BGP session over IPv6, so the router may lack the address"};
+    static const char *const causes[2][2] = {
+        {"There is no BGP session over IPv4, so the router may lack the address",
+         "There is no BGP session over IPv6, so the router may lack the address"},
+        {"There is no BGP session over IPv4, and the self-test through the router fails",
+         "There is no BGP session over IPv6, and the self-test through the router fails"}};
     bool has[SESSIONS_PROVEN + 1] = {false};
+    bool fails;
 
     for (size_t i = 0; i < search->n_nodes; i++) {
         if (offerers->routes[i] != NULL && offerers->routes[i]->fault[0] == '\0') {
             has[offerers->routes[i]->sessions] = true;
         }
     }
-    for (size_t i = 0; i < search->n_nodes && (has[SESSIONS_OWN] || !has[SESSIONS_PROVEN]); i++) {
+    if (!has[SESSIONS_OWN] && has[SESSIONS_PROVEN]) {
+        return;
+    }
+    fails = !has[SESSIONS_OWN] && problem_self_tests_fail(search, place->address);
+    for (size_t i = 0; i < search->n_nodes; i++) {
         if (offerers->ranks[i] != OFFER_NONE && offerers->routes[i]->sessions != SESSIONS_OWN) {
             search_add_place(
                 search,
-                search_add(search, PROBLEM_WARNING, TOPIC, &search->nodes[i],
-                           causes[offerers->address.family == 6],
+                search_add(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING, TOPIC,
+                           &search->nodes[i], causes[fails][offerers->address.family == 6],
                            "Repair that session. If one session carries both families, a passed "
-                           "self-test ends this warning; see doc/bgp.md"),
+                           "self-test ends this problem; see doc/bgp.md"),
                 place);
         }
     }

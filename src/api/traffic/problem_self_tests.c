@@ -14,8 +14,7 @@ static const struct search_node *find_holder(const struct problem_search *search
     return NULL;
 }
 
-/* Behind BGP each member tests, and knows only of its own clients and the holder's. */
-static bool is_excused_elsewhere(const struct problem_search *search, const char *address)
+static bool has_finding(const struct problem_search *search, const char *address, bool is_warning)
 {
     for (size_t i = 0; i < search->n_nodes; i++) {
         const struct search_node *node = &search->nodes[i];
@@ -23,13 +22,25 @@ static bool is_excused_elsewhere(const struct problem_search *search, const char
         for (size_t j = 0; node->is_running && j < node->body->n_findings; j++) {
             const struct lease_finding *finding = &node->body->findings[j];
 
-            if (finding->topic == FINDING_SELF_TEST && finding->severity == FINDING_WARNING &&
+            if (finding->topic == FINDING_SELF_TEST &&
+                (finding->severity == FINDING_WARNING) == is_warning &&
                 strcmp(finding->address, address) == 0) {
                 return true;
             }
         }
     }
     return false;
+}
+
+/* Behind BGP each member tests, and knows only of its own clients and the holder's. */
+static bool is_excused_elsewhere(const struct problem_search *search, const char *address)
+{
+    return has_finding(search, address, true);
+}
+
+bool problem_self_tests_fail(const struct problem_search *search, const char *address)
+{
+    return has_finding(search, address, false) && !is_excused_elsewhere(search, address);
 }
 
 static void add_finding(struct problem_search *search, const struct search_node *tester,

@@ -4,6 +4,9 @@
 
 #include "api/traffic/problem_search.h"
 
+/* True: the self-test of ADDRESS, which is behind BGP, fails, and no member has served clients meanwhile. */
+bool problem_self_tests_fail(const struct problem_search *search, const char *address);
+
 /* Must follow the search for all other errors. */
 void problem_self_tests_check(struct problem_search *search);
 

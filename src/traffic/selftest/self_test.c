@@ -283,7 +283,7 @@ static void note_delivery(const struct self_test *test, const struct try_series 
 {
     struct uplinks *uplinks = test->vips->advertisements.uplinks;
 
-    if (uplinks != NULL && series->is_routed && series->tally.n_failed == 0) {
+    if (uplinks != NULL && series->is_routed && series->tally.n_answered > 0) {
         uplinks_note_delivery(uplinks, series->address.family);
     }
 }
