@@ -16,7 +16,8 @@ traffic-patroni: lbstated$(EXEEXT) lbtrafficd$(EXEEXT) lbctl$(EXEEXT)
 	PYTHONDONTWRITEBYTECODE=1 PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 $(PYTEST) $(top_srcdir)/test/traffic/patroni.py
 .PHONY: traffic-patroni
 
+# make traffic-kernels CODENAMES=bookworm CASES=vlan
 EXTRA_DIST += test/traffic/kernels/run
 traffic-kernels: lbstated$(EXEEXT) lbtrafficd$(EXEEXT) lbctl$(EXEEXT)
-	$(top_srcdir)/test/traffic/kernels/run $(CODENAMES)
+	CASES='$(CASES)' $(top_srcdir)/test/traffic/kernels/run $(CODENAMES)
 .PHONY: traffic-kernels

@@ -1,0 +1,183 @@
+# shellcheck shell=sh
+# The case plain of guest.sh: one node, a client and two backends on a bridge.
+
+addresses= # Of the load balancers so far.
+
+# -- The LAN -------------------------------------------------------------------
+
+# plug_in HOST NUMBER
+plug_in() {
+    ip link add "$1" up master switch type veth peer name eth0 address "02:00:00:00:00:$2" netns "$1"
+    on "$1" ip -batch - <<END
+link set lo up
+link set eth0 up
+address add 192.0.2.$2/24 dev eth0
+address add 2001:db8::$2/64 dev eth0 nodad
+END
+}
+
+start_traffic() {
+    nsenter -n/run/netns/node lbtrafficd --socket "$LBSTATE_SOCKET" 2>>/tmp/lbtrafficd.log \
+        3>&- 4<&- &
+    traffic=$!
+}
+
+set_up() {
+    ip link add switch up type bridge
+    for pair in node:11 client:20 b1:31 b2:32; do
+        ip netns add "${pair%:*}"
+        plug_in "${pair%:*}" "${pair#*:}"
+    done
+    start_server b1
+    start_server b2
+    on node sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1
+    on node lbtrafficd --check
+    on node lbstated --socket "$LBSTATE_SOCKET" --state-dir /run/lbstate 2>/tmp/lbstated.log &
+    await lbctl network create lan --type lan ipv4.routes=192.0.2.128/25 \
+        ipv6.routes=2001:db8::100/120
+    start_traffic
+}
+
+# -- The steps -----------------------------------------------------------------
+
+# try MODE ADDRESS PREFIX SOURCE: the backends' addresses begin with PREFIX, and they see SOURCE.
+try() {
+    mode=$1 address=$2 prefix=$3 source=$4
+    addresses="$addresses $address"
+    say "$mode, $address"
+    lbctl lb create lan "$address" --port tcp:80 --backend "${prefix}31" "traffic.mode=$mode" \
+        healthcheck=true healthcheck.interval=8 healthcheck.timeout=8 \
+        healthcheck.failure_count=1 >/dev/null
+    [ "$mode" != direct ] || prepare_backends
+    await reaches b1
+    open_connection
+    check_connection b1
+    on b1 ss -Htn "sport = :80" | grep -q "$source]:[0-9]* *$" || fail "b1 does not see $source"
+
+    lbctl lb backend add lan "$address" "${prefix}32" >/dev/null
+    await reaches "b1 b2"
+    lbctl lb backend drain lan "$address" "${prefix}31" >/dev/null
+    await reaches b2
+    check_connection b1
+    if lbctl lb backend wait lan "$address" "${prefix}31" --timeout 3 >/tmp/wait.log 2>&1; then
+        fail "backend wait misses the open connection"
+    fi
+
+    kill -KILL "$traffic"
+    wait "$traffic" 2>/dev/null || true
+    check_connection b1
+    start_traffic
+    await lbctl lb check lan "$address"
+    check_connection b1
+    exec 3>&- 4<&-
+    await lbctl lb backend wait lan "$address" "${prefix}31" --timeout 5
+
+    lbctl lb backend enable lan "$address" "${prefix}31" >/dev/null
+    kill "$(cat /run/b2.pid)"
+    await reaches b1
+    start_server b2
+    await reaches "b1 b2"
+    await lbctl status --check
+    # Each probe starts a process in a backend, which is slow under emulation.
+    lbctl lb set lan "$address" healthcheck=false
+}
+
+# The checks probe once an hour. The guest is slow, so this only asks that b2 is diverted, and back.
+divert() {
+    for address in $addresses; do
+        lbctl lb set lan "$address" healthcheck=true healthcheck.interval=3600 \
+            healthcheck.failure_count=3
+        await is_online
+    done
+    say "a backend stops before its checks notice"
+    kill "$(cat /run/b2.pid)"
+    for address in $addresses; do
+        await is_diverted
+    done
+    on node nft list set inet lbstate second_tries_ip | grep -q 'packets [1-9]' ||
+        fail "no refusal was hidden"
+    start_server b2
+    await_all
+    for address in $addresses; do
+        lbctl lb set lan "$address" healthcheck=false
+    done
+}
+
+is_online() {
+    [ "$(lbctl lb info lan "$address" | grep -c 'tcp/80: online')" -eq 2 ]
+}
+
+is_diverted() {
+    reaches b1 && lbctl status | grep -A 3 'gets no new clients' | grep -q "$address"
+}
+
+await_all() {
+    for address in $addresses; do
+        await reaches "b1 b2"
+    done
+    await lbctl status --check
+}
+
+# Linux 6.1 deletes an ingress chain with its interface, and later kernels keep it.
+replace_interface() {
+    say "the node gets a new interface"
+    ip link delete node
+    plug_in node 11
+    await_all
+}
+
+use_bridge() {
+    say "the node's addresses move to a bridge"
+    on node ip -batch - <<END
+address flush dev eth0
+link add br0 address 02:00:00:00:00:11 up type bridge
+link set eth0 master br0
+address add 192.0.2.11/24 dev br0
+address add 2001:db8::11/64 dev br0 nodad
+END
+    await_all
+    if grep -i 'rules for bridges' /tmp/lbtrafficd.log; then
+        fail "the kernel refuses the rules for bridges"
+    fi
+}
+
+is_offered() {
+    on node ip address show dev lbstate0 | grep -q " $1/"
+}
+
+misses_session() {
+    lbctl status | grep -q 'No routing daemon'
+}
+
+# The client stands in for a router, with static routes and a silent connection to the port of BGP.
+offer() {
+    say "the node offers the addresses for BGP"
+    lbctl network set lan traffic.announce=bgp parent=br0
+    await misses_session
+    on client nc -l -p 179 -e sleep 86400 &
+    until on node nc 192.0.2.20 179 -e sleep 86400; do sleep 1; done &
+    for address in $addresses; do
+        await is_offered "$address"
+        case $address in
+        *:*) on client ip route add "$address" via 2001:db8::11 ;;
+        *) on client ip route add "$address" via 192.0.2.11 ;;
+        esac
+    done
+    await_all
+    kill -KILL "$traffic"
+    await offers_nothing
+}
+
+offers_nothing() {
+    [ -z "$(on node ip -oneline address show dev lbstate0 dynamic)" ]
+}
+
+set_up
+try direct 192.0.2.130 192.0.2. 192.0.2.20
+try direct 2001:db8::102 2001:db8:: 2001:db8::20
+try nat 192.0.2.129 192.0.2. 192.0.2.129
+try nat 2001:db8::101 2001:db8:: 2001:db8::101
+divert
+replace_interface
+use_bridge
+offer
