@@ -293,8 +293,9 @@ def test_a_gateway_that_drops_the_answers_is_named(site):
     b1.ip(f"route delete {site.far.ipv4}", f"route delete {site.far.ipv6}")
 
 
-def send_syn(host, address, ttl):
+def send_syn(host, address, ttl, window=0):
     client = host.make_socket(address)
+    client.setsockopt(socket.SOL_TCP, socket.TCP_WINDOW_CLAMP, window)
     client.setsockopt(*((socket.IPPROTO_IPV6, socket.IPV6_UNICAST_HOPS) if ":" in address else
                         (socket.SOL_IP, socket.IP_TTL)), ttl)
     client.setblocking(False)
@@ -311,6 +312,21 @@ def test_a_packet_needs_hops_left(site):
         with send_syn(site.client, address, 3) as client:
             client.settimeout(LIMIT_S)
             assert exchange(client).backend == "near"
+
+
+def test_neither_table_serves_a_probe_that_has_come_back(site):
+    """The node's own clients pass the table inet. A large MSS keeps their window as it is."""
+    for family in FAMILIES:
+        address = serve(site, [site.near], family, config=UNCHECKED)
+        for host in site.client, site.node:
+            host.ip(f"route add {address} dev eth0 advmss 9000")
+            with send_syn(host, address, 207, 8191) as first, \
+                    send_syn(host, address, 192, 8191) as last:
+                for ttl, window in (64, 8191), (255, 8191), (207, 8192):
+                    with send_syn(host, address, ttl, window) as client:
+                        client.settimeout(LIMIT_S)
+                        assert exchange(client).backend == "near"
+                assert not select.select([], [first, last], [], 0)[1]
 
 
 def test_a_route_may_name_the_link_of_a_backend(site):
