@@ -1,5 +1,6 @@
 """The self-test on a pair. The switch causes faults that no node can explain."""
 import contextlib
+import itertools
 import json
 import re
 import signal
@@ -11,7 +12,7 @@ import pytest
 import direct_lab
 from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, backend, dropping, running_site
 from lab import Failure, wait_for
-from peers import UDP, Server, ask, await_answer, outcome, start_thread
+from peers import TCP, UDP, Server, ask, await_answer, outcome, send_segment, start_thread
 
 # A check that only connects may reach a server if the machine is slow. These come once.
 HOURLY = {"healthcheck": "true", "healthcheck.interval": "3600"}
@@ -90,13 +91,13 @@ def counting(site, **matches):
 
 
 @contextlib.contextmanager
-def clients(site, targets):
+def clients(site, targets, kind=TCP):
     """Real clients keep coming to each address and port of TARGETS."""
     done = threading.Event()
 
     def knock(address, port):
         while not done.wait(0.3):
-            outcome(ask, site.client, address, port, timeout_s=0.3)
+            outcome(ask, site.client, address, port, kind, timeout_s=0.3)
     threads = [start_thread(knock, *target) for target in targets.items()]
     try:
         yield
@@ -177,6 +178,33 @@ def test_tries_reach_no_server_and_are_not_counted(site):
         assert (row["open_connections"], row["total_connections"]) == (0, 0), address
         for node in site.nodes:
             assert node.run("ip", "neighbour", "show", address) == ""
+    await_problems(site.node, {})
+
+
+def test_a_try_lets_no_client_skip_the_traces(site):
+    """Such a client would seem lost. Only the holder's own clients aren't traced."""
+    address = create(site, site.backends[:1])
+    ports = itertools.cycle(range(61000, 61064))
+
+    def scenario():
+        def has_own_proof():
+            for _ in range(5):
+                send_segment(site.client, (site.client.ipv4, next(ports)), (address, 80), 1, 0, 2)
+            assert address not in holder.run("nft", "list set inet lbstate proven_ip")
+            return address in holder.run("nft", "list set inet lbstate proven_own_ip")
+        holder = wait_for("a holder", lambda: site.holder(address))
+        wait_for("a proof", has_own_proof)
+    site.unless_moved(scenario)
+
+
+def test_answers_of_udp_that_leave_excuse_only_if_no_try_arrives(site):
+    address = site.serve(site.backends[:1], config=HOURLY | {"healthcheck.expect": "b1",
+                                                             "healthcheck.send": r"?\n"})
+    with clients(site, {address: 80}, UDP):
+        with dropping(site, f"{to(address)} udp sport 61000-61063"):
+            await_problems(site.node, {address: "udp/80 fail"}, "warning")
+        with dropping(site, f"{origin(address)} udp sport 80"):
+            await_problems(site.node, {address: "udp/80 fail"})
     await_problems(site.node, {})
 
 
@@ -295,6 +323,9 @@ def test_set_ups_in_which_a_member_is_no_ordinary_client(site):
         addresses = [direct_lab.create(site, site.nodes, family, HOURLY) for family in FAMILIES]
         kept = [create(site, hosts, config={"traffic.source": "client"})
                 for hosts in ([b1], site.nodes)]
+        kept += [site.create([b1], config=HOURLY | {
+            "traffic.source": "client", "healthcheck.expect": "b1", "healthcheck.send": r"?\n"})
+            for _ in range(3)]
         ranged = site.free_address()
         site.write("POST", "networks/lan/load-balancers", {
             "listen_address": ranged, "config": HOURLY | {"healthcheck.port": "8080"},

@@ -102,6 +102,21 @@ static void a_full_lease_has_the_own_addresses(void **state)
     assert_true(lease_is_unfit(&lease, &last->address));
 }
 
+static void warnings_displace_no_failed_self_test(void **state)
+{
+    struct lease lease;
+
+    (void)state;
+    for (size_t i = 1; i < N_ADDRESSES; i++) {
+        findings_assign(&findings, &addresses[i], true);
+        findings_set(&findings, &addresses[i], FINDING_PASSAGE, FINDING_WARNING, "Slow", "Wait");
+    }
+    findings_set(&findings, &addresses[0], FINDING_SELF_TEST, FINDING_UNSERVED, "Silent", "Look");
+    lease = send_lease();
+    assert_int_equal(lease.body.n_findings, FINDINGS_SENT_MAX);
+    assert_string_equal(lease.body.findings[0].cause, "Silent");
+}
+
 static void a_long_text_is_cut_between_characters(void **state)
 {
     char text[FINDING_TEXT_MAX + 2] = {0};
@@ -121,6 +136,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(only_a_change_is_news, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_full_lease_has_the_own_addresses, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(warnings_displace_no_failed_self_test, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_long_text_is_cut_between_characters, set_up, tear_down),
     };
 

@@ -98,7 +98,7 @@ static void test_datagrams(void **state)
     (void)state;
     for (size_t i = 0; i < 2; i++) {
         const struct try_ends ends = ends_of(&families[i], IPPROTO_UDP);
-        struct try_ends back = {ends.to, ends.from, IPPROTO_UDP, 0};
+        struct try_ends back;
         uint8_t data[TRY_PACKET_SIZE_MAX];
         size_t size = try_packet_write_request(&ends, payload, 3, data);
         size_t addresses_size = i == 0 ? 8 : 32;
@@ -113,7 +113,12 @@ static void test_datagrams(void **state)
             rest);
         assert_int_equal(ip_packet_get_16(rest), 0);
         assert_int_equal(judge(&ends, data, size), TRY_RETURNED);
+        back = ends;
+        back.to = end_of(families[i].other, 8080);
+        assert_int_equal(judge(&ends, data, try_packet_write_request(&back, NULL, 0, data)),
+                         TRY_RETURNED);
 
+        back = (struct try_ends){ends.to, ends.from, IPPROTO_UDP, 0};
         size = try_packet_write_request(&back, payload, sizeof payload, data);
         assert_int_equal(size, ip_packet_header_size(ends.to.address.family) + 8 + sizeof payload);
         assert_int_equal(judge(&ends, data, TRY_PACKET_READ_SIZE), TRY_ANSWERED);
@@ -162,14 +167,14 @@ static void test_errors(void **state)
 
 /* Each digit of FAILURES is the number of failed tries in one series. Returns a letter for each
  * state that follows. */
-static const char *advance(const char *failures)
+static const char *advance(const char *failures, size_t n_misgivings)
 {
     static char states[16];
     enum misgiving misgiving = MISGIVING_NONE;
     size_t n = 0;
 
     for (; failures[n] != '\0'; n++) {
-        const struct try_tally tally = {.n_tries = misgiving_count_tries(misgiving),
+        const struct try_tally tally = {.n_tries = misgiving_count_tries(misgiving, n_misgivings),
                                         .n_failed = (unsigned)(failures[n] - '0')};
 
         assert_true(tally.n_failed <= tally.n_tries);
@@ -183,11 +188,12 @@ static const char *advance(const char *failures)
 static void test_a_fault_takes_a_series(void **state)
 {
     (void)state;
-    assert_string_equal(advance("010"), "-r-");
-    assert_string_equal(advance("11110"), "rrrr-");
-    assert_string_equal(advance("18110"), "rTTT-");
-    assert_string_equal(advance("12101800"), "rPPFPT--");
-    assert_string_equal(advance("1300"), "rPF-");
+    assert_string_equal(advance("010", 1), "-r-");
+    assert_string_equal(advance("11110", 1), "rrrr-");
+    assert_string_equal(advance("18110", 1), "rTTT-");
+    assert_string_equal(advance("12101800", 1), "rPPFPT--");
+    assert_string_equal(advance("1300", MISGIVINGS_CROWDED), "rPF-");
+    assert_string_equal(advance("1301410", MISGIVINGS_CROWDED + 1), "rP-rTT-");
 }
 
 int main(void)

@@ -219,20 +219,22 @@ static bool has_visitor_reached(const struct check *check)
     return has_reached;
 }
 
-/* True: a member has just served real clients at the port of STEP, which has a self-test. The status
- * only warns then, too. */
+/* True: a member has just served real clients at the port of STEP, which has a self-test; for the link,
+ * at any. The status only warns then, too. */
 static bool has_real_clients(const struct check *check, const struct step *step)
 {
     const char *space = strrchr(step->subject, ' ');
     const char *port = space == NULL ? step->subject : space + 1;
+    bool is_link = strcmp(step->name, "link") == 0;
 
-    for (size_t i = 0; i < check->n_questions && strcmp(step->name, "connection") == 0; i++) {
+    for (size_t i = 0; i < check->n_questions && (is_link || strcmp(step->name, "connection") == 0);
+         i++) {
         const json_t *served = json_object_get(check->questions[i].answer, "served");
 
         for (size_t k = 0; k < json_array_size(served); k++) {
             const char *text = json_string_value(json_array_get(served, k));
 
-            if (text != NULL && strcmp(text, port) == 0) {
+            if (is_link || (text != NULL && strcmp(text, port) == 0)) {
                 return true;
             }
         }
@@ -244,9 +246,11 @@ static void add_answer(struct check *check, const struct traffic_question *quest
 {
     const json_t *steps = json_object_get(question->answer, "steps");
     bool is_holder = question == &check->questions[0];
-    /* A member that reaches nothing, while another one does, has a fault of its own. */
-    bool is_excused =
-        !is_holder && !member_flag(question->answer, "reached") && has_visitor_reached(check);
+    /* A member that reaches nothing, while another one does, has a fault of its own. If that lasts, it
+     * fails the status, and so it does here. */
+    bool is_excused = !is_holder && !member_flag(question->answer, "reached") &&
+                      !member_flag(question->answer, "self_test_fails") &&
+                      has_visitor_reached(check);
 
     if (steps == NULL) {
         add(check, (struct step){is_holder ? "holder" : "connection", question->member,
@@ -263,7 +267,7 @@ static void add_answer(struct check *check, const struct traffic_question *quest
         if (is_excused && has_result(item, "failed")) {
             step.result = "warning";
             step.remedy = "Another member gets through, so check this member's link and firewall";
-        } else if (has_result(item, "failed") && has_real_clients(check, &step)) {
+        } else if (!is_holder && has_result(item, "failed") && has_real_clients(check, &step)) {
             step.result = "warning";
             step.remedy = "Real clients are served, so see what singles this member out";
         }

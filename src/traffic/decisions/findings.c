@@ -195,8 +195,8 @@ void findings_write(struct findings *findings, struct json_writer *w)
         {&findings->queues[true][FINDING_UNFIT], true},
         {&findings->queues[true][FINDING_UNSERVED], false},
         {&findings->queues[false][FINDING_UNFIT], true},
-        {&findings->queues[true][FINDING_WARNING], false},
         {&findings->queues[false][FINDING_UNSERVED], false},
+        {&findings->queues[true][FINDING_WARNING], false},
         {&findings->queues[false][FINDING_WARNING], false},
     };
     bool omits_unfit = false;

@@ -3,6 +3,7 @@
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/kernel/rule_text.h"
 #include "traffic/kernel/ruleset.h"
+#include "traffic/net/try_mark.h"
 
 #include <assert.h>
 #include <linux/netfilter.h>
@@ -22,9 +23,13 @@ static const char family_rules[] =
     "set greeted_$ { type ~ . inet_service . ~ . inet_service; flags dynamic, timeout; timeout 2s;"
     " size 65536; }\n"
 
+    /* The UDP ports from which the answer to a try has left. If that is lost, the others may be. */
+    "set echoed_$ { type ~ . inet_service; flags dynamic, timeout; timeout 4s; size 65536; }\n"
+
     "chain served_answer {\n"
-    "    meta l4proto tcp add @greeted_$ { $ saddr . tcp sport . $ daddr . tcp dport }\n"
-    "    meta l4proto udp update @served_$ { $ saddr . meta l4proto . th sport }\n"
+    "    udp dport " TRY_PORTS_TEXT " update @echoed_$ { $ saddr . udp sport } return\n"
+    "    tcp dport != " TRY_PORTS_TEXT " add @greeted_$ { $ saddr . tcp sport . $ daddr . tcp dport }\n"
+    "    $ saddr . udp sport != @echoed_$ update @served_$ { $ saddr . meta l4proto . th sport }\n"
     "}\n"
 
     "chain served_request {\n"

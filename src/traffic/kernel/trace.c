@@ -106,7 +106,9 @@ static const char chains[] =
     "    goto doubts_request\n"
     "}\n"
 
+    /* A try isn't traced, so it must not let a client skip the traces. */
     "chain trace_acceptance {\n"
+    "    tcp dport " TRY_PORTS_TEXT " goto doubts_answer_own\n"
     "    jump doubts_skip\n"
     "    jump trace_delivered\n"
     "    goto doubts_answer\n"
@@ -211,13 +213,13 @@ static void write_stage(struct buffer *text, enum trace_stage number)
     const char *stage = stage_names[number];
 
     buffer_printf(text, "chain trace_%s {\n", stage);
-    for (size_t i = 0; i < N_FAMILIES; i++) {
-        skip_tries(text, &families[i], "tcp");
-        skip_tries(text, &families[i], "udp");
-    }
     if (number == TRACE_DELIVERED) {
         buffer_append_string(text, "    ip saddr @held_ip jump served_answer\n"
                                    "    ip6 saddr @held_ip6 jump served_answer\n");
+    }
+    for (size_t i = 0; i < N_FAMILIES; i++) {
+        skip_tries(text, &families[i], "tcp");
+        skip_tries(text, &families[i], "udp");
     }
     for (size_t i = 0; i < N_FAMILIES; i++) {
         write_rule(text, stage, &families[i], "tcp", "unchecked", true);
@@ -262,16 +264,19 @@ static void write_floating_stage(struct buffer *text, enum trace_stage stage)
     const char *name = stage_names[stage];
     char end = stage == TRACE_PASSED ? 'd' : 's';
 
-    buffer_printf(text, "chain trace_floating_%s {\n    th %cport " TRY_PORTS_TEXT " return\n",
-                  name, stage == TRACE_PASSED ? 's' : 'd');
+    buffer_printf(text, "chain trace_floating_%s {\n", name);
+    if (stage == TRACE_DELIVERED) {
+        buffer_append_string(
+            text, "    ip saddr . meta l4proto . th sport @floating_ip jump served_answer\n"
+                  "    ip6 saddr . meta l4proto . th sport @floating_ip6 jump served_answer\n");
+    }
+    buffer_printf(text, "    th %cport " TRY_PORTS_TEXT " return\n",
+                  stage == TRACE_PASSED ? 's' : 'd');
     for (size_t i = 0; i < N_FAMILIES; i++) {
         const char *ip = families[i].protocol;
         char key[80];
 
         snprintf(key, sizeof(key), "%s %caddr . meta l4proto . th %cport", ip, end, end);
-        if (stage == TRACE_DELIVERED) {
-            buffer_printf(text, "    %s @floating_%s jump served_answer\n", key, ip);
-        }
         buffer_printf(text, "    %s @floating_%s update @trace_%s_%s { %s . %s %caddr } accept\n",
                       key, ip, name, ip, key, ip, end);
         if (stage == TRACE_PASSED) {

@@ -58,6 +58,14 @@ static void write_steps(const struct ondemand_check *e)
     }
 }
 
+static bool fails_self_test(const struct ondemand_check *e)
+{
+    const struct vip *vip = vips_find(e->options.vips, &e->options.address);
+    const struct finding *finding = vip == NULL ? NULL : vip->findings.topics[FINDING_SELF_TEST];
+
+    return finding != NULL && finding->severity != FINDING_WARNING;
+}
+
 static void write_answer(const struct ondemand_check *e)
 {
     struct json_writer *w = e->options.writer;
@@ -72,6 +80,7 @@ static void write_answer(const struct ondemand_check *e)
     if (e->is_routed) {
         json_write_bool_member(w, "reached", e->announced);
     }
+    json_write_bool_member(w, "self_test_fails", fails_self_test(e));
     witness_write(e->options.witness, &e->options.address, w);
     json_write_key(w, "steps");
     json_write_array_begin(w);

@@ -390,9 +390,9 @@ void steps_write_heard(struct json_writer *w, const struct lookup *lookup)
 }
 
 /* SERVICE is NULL for a floating address, whose service needn't listen for clients at the checked
- * port. */
+ * port. FAILURE is the result of failed tries. */
 static void write_connection(const struct step *step, const struct visited_port *visited,
-                             const struct service *service)
+                             const struct service *service, const char *failure)
 {
     const struct try_tally *tally = &visited->series.tally;
     enum try_outcome outcome = tally->result.outcome;
@@ -402,7 +402,7 @@ static void write_connection(const struct step *step, const struct visited_port 
         say(step, UNKNOWN, "Try again", "It couldn't connect: %s", visited->error.message);
     } else if (tally->n_failed > 0 && (visited->needs_answer || outcome != TRY_SILENT)) {
         misgiving_describe(tally, what, sizeof what);
-        say(step, FAILED, misgiving_advise(&tally->result, service),
+        say(step, failure, misgiving_advise(&tally->result, service),
             "%u of %u connections to the listen address failed: %s", tally->n_failed,
             tally->n_tries, what);
     } else if (outcome == TRY_REFUSED) {
@@ -454,6 +454,8 @@ void steps_write_connections(struct json_writer *w, const struct vips *vips,
     const struct catalog_record *record = catalog_find(&vips->catalog, address, NULL);
     const struct service *service = record == NULL ? NULL : record->service;
     const struct step all = {w, "connection", NULL};
+    /* The key says that members are no ordinary clients. */
+    const char *failure = record == NULL || record->has_self_test ? FAILED : WARNING;
     char prefix[IP_TEXT_SIZE] = "";
 
     if (say_obstacle(&all, visit)) {
@@ -468,7 +470,7 @@ void steps_write_connections(struct json_writer *w, const struct vips *vips,
 
         snprintf(subject, sizeof subject, "%s%s%s/%u", prefix, service == NULL ? " " : "",
                  protocol_name(visited->port.protocol), visited->port.number);
-        write_connection(&(struct step){w, "connection", subject}, visited, service);
+        write_connection(&(struct step){w, "connection", subject}, visited, service, failure);
     }
     if (visit->has_more) {
         say(&all, UNKNOWN, NULL, "Only the first %d ports are tried", TRY_PLAN_PORTS_MAX);

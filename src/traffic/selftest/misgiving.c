@@ -2,15 +2,20 @@
 
 #include <stdio.h>
 
-unsigned misgiving_count_tries(enum misgiving misgiving)
+unsigned misgiving_count_tries(enum misgiving misgiving, size_t n_misgivings)
 {
-    return misgiving == MISGIVING_NONE || misgiving == MISGIVING_TOTAL ? 1 : MISGIVING_SERIES;
+    if (misgiving == MISGIVING_NONE || misgiving == MISGIVING_TOTAL) {
+        return 1;
+    }
+    return n_misgivings > MISGIVINGS_CROWDED ? MISGIVING_SERIES / 2 : MISGIVING_SERIES;
 }
 
 enum misgiving misgiving_advance(enum misgiving misgiving, const struct try_tally *tally)
 {
     if (tally->n_failed == 0) {
-        return misgiving == MISGIVING_PARTIAL ? MISGIVING_FADING : MISGIVING_NONE;
+        return misgiving == MISGIVING_PARTIAL && tally->n_tries == MISGIVING_SERIES
+                   ? MISGIVING_FADING
+                   : MISGIVING_NONE;
     }
     /* A link that loses a tenth of its packets fails one try in 150. */
     if (!misgiving_is_fault(misgiving) && tally->n_failed == 1) {

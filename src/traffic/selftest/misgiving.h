@@ -21,8 +21,12 @@ static inline bool misgiving_is_fault(enum misgiving misgiving)
     return misgiving >= MISGIVING_TOTAL;
 }
 
+/* Beyond so many misgivings of a node, series are half as large, and no fault fades. Otherwise the last
+ * fault would outlast its repair by most of a minute. */
+#define MISGIVINGS_CROWDED 50
+
 /* Returns how many tries the next series needs. */
-unsigned misgiving_count_tries(enum misgiving misgiving);
+unsigned misgiving_count_tries(enum misgiving misgiving, size_t n_misgivings);
 
 /* Returns what follows from a series. */
 enum misgiving misgiving_advance(enum misgiving misgiving, const struct try_tally *tally);

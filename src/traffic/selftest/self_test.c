@@ -99,7 +99,8 @@ struct subject {
     struct try_plan plan;
 };
 
-/* On a link, the first in the line of stand-ins tests. Behind BGP there is no line, and all do. */
+/* On a link, the first two in the line of stand-ins test, because one may be unable to. Behind BGP there
+ * is no line, and all do. */
 static bool is_tester(const struct vip *vip)
 {
     const struct liveness_group *group = vip->monitored.group;
@@ -110,7 +111,7 @@ static bool is_tester(const struct vip *vip)
     }
     return vip->state == VIP_BACKUP && group != NULL &&
            link_get_silence(vip->vips->link, group->pinged, &silence) &&
-           silence.daemon_ms < HEARD_MS && silence.line.n_before == 0;
+           silence.daemon_ms < HEARD_MS && silence.line.n_before < 2;
 }
 
 /* False: this node doesn't test ADDRESS. */
@@ -278,6 +279,23 @@ static void blame_port(struct port_test *port, const struct subject *subject)
     ask_witness(port->test, &port->fault, subject);
 }
 
+/* A port whose clients are served gives way to one that may fail them. False: there is no room for a
+ * further misgiving. */
+static bool make_room(struct self_test *test)
+{
+    if (test->n_misgivings < MISGIVINGS_MAX) {
+        return true;
+    }
+    for (struct port_test *port = next_port(test, NULL); port != NULL;
+         port = next_port(test, port)) {
+        if (port->fault.is_set && port->fault.is_excused) {
+            end_port(port);
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Only this shows that a session over the other family carries that of the address, too. */
 static void note_delivery(const struct self_test *test, const struct try_series *series)
 {
@@ -298,7 +316,7 @@ static void on_series_done(void *data)
 
     note_delivery(test, &port->series);
     if (next == MISGIVING_NONE || find_planned(port, &subject) == NULL ||
-        (port->misgiving == MISGIVING_NONE && test->n_misgivings == MISGIVINGS_MAX)) {
+        (port->misgiving == MISGIVING_NONE && !make_room(test))) {
         end_port(port);
         return;
     }
@@ -318,7 +336,7 @@ static int begin_series(struct port_test *port, const struct subject *subject,
                         const struct try_port *planned)
 {
     struct self_test *test = port->test;
-    unsigned n = misgiving_count_tries(port->misgiving);
+    unsigned n = misgiving_count_tries(port->misgiving, test->n_misgivings);
     struct error error;
     int rv =
         try_series_start(&port->series, test->tries, subject->vip, planned, n, port->turn, &error);

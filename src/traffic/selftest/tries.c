@@ -72,22 +72,24 @@ static void end(struct trial *trial)
  * port. So it counts only if no try expects it, and only if nothing better follows. */
 static void take_packet(struct tries *tries, const struct ip_packet *packet)
 {
-    struct trial *misled = NULL;
-
     for (struct queue *i = tries->open.next; i != &tries->open; i = i->next) {
         struct trial *trial = queue_object(i, struct trial, link);
         struct try_result result = try_packet_judge(&trial->ends, packet);
 
-        if (result.outcome == TRY_WRONG_SOURCE && trial->ends.protocol == IPPROTO_UDP) {
-            misled = trial;
-        } else if (result.outcome != TRY_SILENT) {
+        if (result.outcome != TRY_SILENT &&
+            (result.outcome != TRY_WRONG_SOURCE || trial->ends.protocol == IPPROTO_TCP)) {
             trial->result = trial->is_decided ? trial->result : result;
             trial->is_decided = true;
             return;
         }
     }
-    if (misled != NULL && !misled->is_decided) {
-        misled->result = (struct try_result){TRY_WRONG_SOURCE, packet->from};
+    for (struct queue *i = tries->open.next; i != &tries->open; i = i->next) {
+        struct trial *trial = queue_object(i, struct trial, link);
+        struct try_result result = try_packet_judge(&trial->ends, packet);
+
+        if (result.outcome == TRY_WRONG_SOURCE && !trial->is_decided) {
+            trial->result = result;
+        }
     }
 }
 
@@ -180,24 +182,34 @@ void tries_close(struct tries *tries)
     }
 }
 
-/* Returns 0 if all ports are in use. */
+/* Only its port tells to which try a datagram from another address belongs. So UDP shares a port only
+ * if it must. Returns 0 if all are in use for that destination. */
 static uint32_t choose_port(const struct tries *tries, const struct try_options *options)
 {
-    bool is_used[TRY_PORTS] = {false};
+    bool is_taken[TRY_PORTS] = {false};
+    bool is_shared[TRY_PORTS] = {false};
+    uint32_t shared = 0;
 
     for (const struct queue *i = tries->open.next; i != &tries->open; i = i->next) {
         const struct try_ends *ends = &queue_object(i, struct trial, link)->ends;
+        uint32_t index = ends->from.port - TRY_PORT_FIRST;
 
-        is_used[ends->from.port - TRY_PORT_FIRST] |=
-            ends->protocol == options->protocol &&
-            memcmp(&ends->to, &options->to, sizeof ends->to) == 0;
-    }
-    for (unsigned i = 0; i < TRY_PORTS; i++) {
-        if (!is_used[(options->turn + i) % TRY_PORTS]) {
-            return TRY_PORT_FIRST + (options->turn + i) % TRY_PORTS;
+        if (ends->protocol == options->protocol) {
+            is_taken[index] |= memcmp(&ends->to, &options->to, sizeof ends->to) == 0;
+            is_shared[index] |= ends->protocol == IPPROTO_UDP;
         }
     }
-    return 0;
+    for (unsigned i = 0; i < TRY_PORTS; i++) {
+        uint32_t index = (options->turn + i) % TRY_PORTS;
+
+        if (!is_taken[index] && !is_shared[index]) {
+            return TRY_PORT_FIRST + index;
+        }
+        if (!is_taken[index] && shared == 0) {
+            shared = TRY_PORT_FIRST + index;
+        }
+    }
+    return shared;
 }
 
 static int write_payload(struct trial *trial, const struct check_settings *check,

@@ -72,6 +72,12 @@ static bool is_request(const struct try_ends *ends, const struct ip_packet *pack
                                          : is_end(&ends->to, &packet->to, packet->payload + 2);
 }
 
+static bool is_translated_datagram(const struct try_ends *ends, const struct ip_packet *packet)
+{
+    return ends->protocol == IPPROTO_UDP && packet->protocol == IPPROTO_UDP &&
+           packet->mark == TRY_MARK && is_end(&ends->from, &packet->from, packet->payload);
+}
+
 static enum try_outcome judge_error(const struct try_ends *ends, const struct ip_packet *packet)
 {
     bool is_ipv4 = packet->to.family == 4;
@@ -113,7 +119,7 @@ static enum try_outcome judge(const struct try_ends *ends, const struct ip_packe
     if (packet->protocol == (packet->to.family == 4 ? IPPROTO_ICMP : IPPROTO_ICMPV6)) {
         return judge_error(ends, packet);
     }
-    if (is_request(ends, packet)) {
+    if (is_request(ends, packet) || is_translated_datagram(ends, packet)) {
         return TRY_RETURNED;
     }
     if (packet->protocol != ends->protocol ||
