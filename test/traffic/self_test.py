@@ -338,4 +338,4 @@ def test_set_ups_in_which_a_member_is_no_ordinary_client(site):
                     assert "self_test" not in str(node.request("GET", "/internal/traffic/lease"))
                 return min(read().values()) >= 5
             wait_for("five rounds", has_seen_rounds, COMMAND_PAUSE_S)
-        await_check(site.node, kept[0], 0, "warning +connection .* answers it directly")
+        await_check(site.node, kept[0], 0, "warning +connection .* answer it directly")

@@ -409,11 +409,13 @@ static void write_connection(const struct step *step, const struct visited_port 
         say(step, WARNING, "If clients use that port, see the service and its firewall", "%s",
             service == NULL ? "The holder refuses the port of the health check"
                             : "The first port of the range is refused");
-    } else if (outcome == TRY_WRONG_SOURCE) {
+    } else if (visited->series.has_shortcut && tally->n_answered < tally->n_tries &&
+               outcome != TRY_RETURNED && (visited->needs_answer || outcome != TRY_SILENT)) {
         say(step, WARNING,
             "If this subnet has clients, route the backends' answers to them through the holder, "
             "or change traffic.source",
-            "A backend in its subnet answers it directly, and a client there would drop that");
+            "It gets no answer from the listen address. A backend in its subnet may answer it "
+            "directly");
     } else if (tally->n_answered > 0 && service == NULL) {
         say(step, OK, NULL, "The service answers at the floating address");
     } else if (tally->n_answered > 0) {

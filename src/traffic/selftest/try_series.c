@@ -7,9 +7,10 @@ static void on_result(void *data, const struct try_result *result)
     struct try_slot *slot = data;
     struct try_series *series = slot->series;
     struct try_tally *tally = &series->tally;
-    const struct vip *vip = vips_find(series->vips, &series->address);
-    bool fails = try_outcome_fails(result->outcome, series->may_refuse) &&
-                 (vip == NULL || !try_ways_is_shortcut(vip, &slot->way, result));
+    /* The holder may have changed the port, and then a direct answer isn't even seen. */
+    bool is_bypassed = series->has_shortcut &&
+                       (result->outcome == TRY_WRONG_SOURCE || result->outcome == TRY_SILENT);
+    bool fails = !is_bypassed && try_outcome_fails(result->outcome, series->may_refuse);
 
     slot->trial = NULL;
     if (result->outcome != TRY_ANSWERED &&
@@ -51,7 +52,6 @@ int try_series_start(struct try_series *series, struct tries *tries, const struc
                                   .is_routed = vip->advertisement.is_routed,
                                   .tally.n_tries = n,
                                   .n_open = n,
-                                  .vips = vip->vips,
                                   .may_refuse = port->may_refuse};
     for (unsigned i = 0; i < n; i++) {
         series->slots[i].series = series;
@@ -60,6 +60,7 @@ int try_series_start(struct try_series *series, struct tries *tries, const struc
             return (int)error->code;
         }
     }
+    series->has_shortcut = try_ways_have_shortcut(vip, &series->slots[0].way);
     return ERROR_NONE;
 }
 

@@ -23,12 +23,12 @@ struct try_series {
 
     /* Read-only. */
     struct ip address;
-    bool is_routed; /* The tries go to routers. */
+    bool is_routed;    /* The tries go to routers. */
+    bool has_shortcut; /* See try_ways_have_shortcut(). */
     struct try_tally tally;
     unsigned n_open;
 
     /* Private. */
-    const struct vips *vips;
     bool may_refuse;
     struct try_slot {
         struct try_series *series;

@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#define TARGETS_MAX 32 /* Whose routes are looked up. */
+
 static const struct service *get_service(const struct vip *vip)
 {
     return vip->health == NULL ? NULL : vip->health->service;
@@ -70,17 +72,27 @@ enum try_obstacle try_ways_find(const struct vip *vip, unsigned turn, struct try
                                         : find_holder(vip, ret_way);
 }
 
-bool try_ways_is_shortcut(const struct vip *vip, const struct try_way *way,
-                          const struct try_result *result)
+static bool is_beside(const struct vip *vip, const struct try_way *way, const struct ip *target)
 {
-    const struct service *service = get_service(vip);
-    struct hop hop;
+    struct hop hop = route_lookup_find(host_path_get_routes(vip->vips->host_path), target);
 
-    if (result->outcome != TRY_WRONG_SOURCE || service == NULL || service->is_direct ||
-        service->source != SOURCE_CLIENT) {
-        return false;
-    }
-    hop = route_lookup_find(host_path_get_routes(vip->vips->host_path), &result->sender);
     return hop.kind == HOP_LOCAL || (hop.kind == HOP_INTERFACE && hop.gateway.family == 0 &&
                                      hop.interface.index == way->interface);
+}
+
+bool try_ways_have_shortcut(const struct vip *vip, const struct try_way *way)
+{
+    const struct service *service = get_service(vip);
+
+    if (service == NULL || service->is_direct || service->source != SOURCE_CLIENT) {
+        return false;
+    }
+    for (size_t i = 0, n = 0; i < service->n_ports; i++) {
+        for (size_t k = 0; k < service->ports[i].n_targets && n < TARGETS_MAX; k++, n++) {
+            if (is_beside(vip, way, &service->ports[i].targets[k].address)) {
+                return true;
+            }
+        }
+    }
+    return false;
 }

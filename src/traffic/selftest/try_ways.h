@@ -17,9 +17,8 @@ enum try_obstacle {
  * Behind BGP, TURN chooses among the routers. */
 enum try_obstacle try_ways_find(const struct vip *vip, unsigned turn, struct try_way *ret_way);
 
-/* True: RESULT only shows that a backend with traffic.source=client shares a subnet with this node,
- * and so answers it directly. Clients from elsewhere are answered through the holder. */
-bool try_ways_is_shortcut(const struct vip *vip, const struct try_way *way,
-                          const struct try_result *result);
+/* True: a backend with traffic.source=client shares a subnet with the source of WAY. It may answer this
+ * node directly, and clients from elsewhere through the holder. */
+bool try_ways_have_shortcut(const struct vip *vip, const struct try_way *way);
 
 #endif
