@@ -104,10 +104,10 @@ class Bird(Speaker):
 
 
 class Frr(Speaker):
-    """It has the example for a node."""
+    """Without CONFIG, it has the example for a node."""
 
-    def __init__(self, host: Host, bfd_ms: int = PATIENT_BFD_MS) -> None:
-        super().__init__(host, "frr", read_example("frr.conf", bfd_ms))
+    def __init__(self, host: Host, bfd_ms: int = PATIENT_BFD_MS, config: str = "") -> None:
+        super().__init__(host, "frr", config or read_example("frr.conf", bfd_ms))
 
     def command(self) -> list[str]:
         return ["unshare", "--mount", "--pid", "--kill-child", "sh", "-ec",

@@ -1,6 +1,7 @@
 """Servers and clients on the hosts of a lab.
 
 A server answers each line or datagram with its host's name, its port and the client's address.
+After the line "PAD N", that answer begins with N spaces.
 """
 import collections
 import contextlib
@@ -90,7 +91,8 @@ class Server:
                     status = self.statuses.get(line.split()[1].decode(), 404)
                     connection.sendall(b"HTTP/1.0 %d X\r\n\r\n" % status + self.answer(peer))
                     break
-                connection.sendall(self.answer(peer))
+                padding = b" " * int(line[4:]) if line.startswith(b"PAD ") else b""
+                connection.sendall(padding + self.answer(peer))
         self.connections.discard(connection)
 
     def push(self):

@@ -5,6 +5,7 @@ import itertools
 import threading
 import time
 
+from clients import LOSSY_TIMEOUT_S
 from peers import connect, exchange, start_thread
 from promises import REFUSAL_S, SECOND_TRY_S
 from stalls import ENOUGH_S
@@ -15,10 +16,18 @@ AFTER_S = 1.5  # and go on for so long after it.
 PATIENCE_S = 30
 ACCEPTED, REFUSED = "accepted", "Connection refused"
 
-# HOLDER is a name. Each client must be served, or else refused.
-Demand = collections.namedtuple("Demand", "record holder is_served")
+# Each client must be served, or else refused.
+Demand = collections.namedtuple("Demand", "record is_served")
 # OUTCOME is the backend that has answered, ACCEPTED, or an error. SECONDS is the time to connect.
 Visit = collections.namedtuple("Visit", "client outcome seconds")
+
+
+def is_settled(network, record, holder):
+    """Whether traffic.prefer keeps the address on HOLDER. A move ends connections."""
+    able = network.able_nodes(record)
+    return holder in able and all(
+        next((name for name in each.preferred if name in able), holder) == holder
+        for each in network.group(record))
 
 
 def find_demands(network, facts, attempts):
@@ -30,14 +39,14 @@ def find_demands(network, facts, attempts):
         nodes = network.layout.nodes
         holder = nodes[0] if len(nodes) == 1 else network.holders.get(record.address)
         if not (record.has_second_try and own and all(each.answer for each in own) and
-                holder in network.able_nodes(record)):
+                is_settled(network, record, holder)):
             continue
         # A backend that has just returned may still be offline, so only an answer shows its use.
         serving = {each.answer.backend for each in own}
         if serving & network.model.takers(holder, network.group(record), record, facts):
-            demands.append(Demand(record, holder, True))
+            demands.append(Demand(record, True))
         elif network.model.only_refuses(holder, record, facts):
-            demands.append(Demand(record, holder, False))
+            demands.append(Demand(record, False))
     return demands
 
 
@@ -100,6 +109,7 @@ class Dying:
         record, network = demand.record, self.network
         wanted = {ACCEPTED, *(record.active if demand.is_served else [REFUSED])}
         limit_s = (SECOND_TRY_S if demand.is_served else REFUSAL_S) + judge.margin_s
+        limit_s += 0 if network.model.works("lossy") else LOSSY_TIMEOUT_S
         longest_s = max(each.seconds for each in visits)
         outcomes = collections.Counter(each.outcome for each in visits)
         text = (f"the patient clients of {record.address} got {dict(outcomes)}, and waited for up "
@@ -108,11 +118,9 @@ class Dying:
         is_right = set(outcomes) <= wanted
         if is_right and longest_s <= limit_s:
             return None
-        has_returned = (network.holders.get(record.address, demand.holder) != demand.holder and
-                        any(each.preferred for each in network.group(record)))
         is_stalled = judge.stalls.longest(self.start).counted_s >= ENOUGH_S or (
             is_right and longest_s - limit_s <= judge.stalls.total_s(self.start))
-        if (judge.limits.use("meets_planned_move", has_returned) or
-                judge.limits.use("stall_delays_second_try", is_stalled)):
+        if is_stalled:
+            judge.allowances.add("second try")
             return None
         return f"{text}; each must {'get another backend' if demand.is_served else 'be refused'}"

@@ -16,6 +16,7 @@ from layout import draw_edit, draw_keys, draw_record
 from peers import Server, start_thread
 
 MAX_RECORDS = 5
+LOST_PERCENT = 10
 
 # FACTS get broken. NEEDS are facts that must not be broken yet. WRITES: it needs a majority.
 Plan = collections.namedtuple("Plan", "text facts needs writes", defaults=((), (), False))
@@ -30,7 +31,8 @@ def kind(function):
 
 def fitting(names, layout):
     """Returns those of NAMES that can occur in LAYOUT."""
-    unfit = {"address-in-use", "intruder"} if layout.is_bgp else {"dead-speaker"}
+    unfit = {"address-in-use", "intruder"} if layout.is_bgp else {
+        "dead-speaker", "speaker-restart", "dead-router", "route-filter"}
     if not layout.has_direct:
         unfit.add("bare-backend")
     return [name for name in names if name not in unfit]
@@ -60,11 +62,17 @@ def draw_sound_record(network, rng):
     return keyed if network.model.is_sound(keyed) else record
 
 
-def lose_port(network, host, link, how):
-    yield Plan(f"{host} on {link}", [("port", host, link)])
-    getattr(network.interface(host, link), how)()
+def lose_ports(network, text, ports, how):
+    yield Plan(text, [("port", *port) for port in ports])
+    for port in ports:
+        getattr(network.interface(*port), how)()
     yield
-    network.interface(host, link).plug_in()
+    for port in ports:
+        network.interface(*port).plug_in()
+
+
+def lose_port(network, host, link, how):
+    return lose_ports(network, f"{host} on {link}", [(host, link)], how)
 
 
 @kind
@@ -77,6 +85,74 @@ def cable(network, rng):
 def dead_port(network, rng):
     return lose_port(network, pick_node(network, rng).name, rng.choice(network.layout.links),
                      "cut_off")
+
+
+@kind
+def dead_switch(network, rng):
+    """Of an uplink, or of the management link."""
+    if links := [link for link in network.layout.links if link in ("left", "right", "management")]:
+        link = rng.choice(links)
+        ports = [(name, link) for name, host in network.hosts.items()
+                 if network.links[link] in host.interfaces]
+        yield from lose_ports(network, f"of {link}", ports, "pull_cable")
+
+
+@kind
+def dead_router(network, rng):
+    name = rng.choice(network.layout.routers)
+    ports = [(name, label) for label, link in network.links.items()
+             if link in network.hosts[name].interfaces]
+    return lose_ports(network, name, ports, "cut_off")
+
+
+@kind
+def lost_packets(network, rng):
+    """A repetition has the size of the lost frame, and passes. Otherwise chance would make a health
+    check fail twice in a row, and the record says that its backend is then offline."""
+    if rng.random() < 0.5:
+        name, link = pick_node(network, rng).name, rng.choice(network.layout.links)
+    else:
+        name = rng.choice(pick_record(network, rng).backends)
+        link = network.layout.backends[name]
+    way, match = rng.choice((("from", "iifname"), ("to", "oifname")))
+    yield Plan(f"{way} {name} on {link}", [("lossy",)])
+    key = "ether saddr . ether daddr . meta length"
+    with network.filtering_frames(
+            "loss", f'{match} "{network.interface(name, link).port}" numgen random mod 100 < '
+            f"{LOST_PERCENT} {key} != @lost add @lost {{ {key} }} drop",
+            f"set lost {{ typeof {key}; flags dynamic, timeout; timeout 4s; }}"):
+        yield
+
+
+def pick_tested_record(network, rng):
+    """No detector knows a filter in the network, so only the self-test can find it."""
+    records = [record for record in network.records.values() if record.allows_self_test]
+    return rng.choice(records) if records and len(network.layout.nodes) > 1 else None
+
+
+@kind
+def route_filter(network, rng):
+    if record := pick_tested_record(network, rng):
+        yield Plan(f"rejects {record.address}",
+                   [("edited", record.number), ("route", record.number)])
+        network.speakers.update_filters()
+        yield
+        network.speakers.update_filters()
+
+
+@kind
+def port_filter(network, rng):
+    if record := pick_tested_record(network, rng):
+        yield Plan(f"drops port {record.listen_port} of {record.address}",
+                   [("edited", record.number), ("listen", record.number)])
+        links = {link for _, link in network.layout.uplinks} or {"front"}
+        ports = ", ".join(f'"{network.interface(name, link).port}"'
+                          for name in network.layout.nodes for link in links)
+        with network.filtering_frames(
+                f"port{record.number}",
+                f"oifname {{ {ports} }} {'ip' if record.family == 'ipv4' else 'ip6'} daddr "
+                f"{record.address} meta l4proto {{ tcp, udp }} th dport {record.listen_port} drop"):
+            yield
 
 
 @kind
@@ -174,9 +250,10 @@ def forwarding_off(network, rng):
 
 @kind
 def flush(network, rng):
-    name = pick_node(network, rng).name
-    yield Plan(f"the ruleset of {name}")
-    network.load_firewall(name, flush=True)
+    names = rng.choice(([pick_node(network, rng).name], network.layout.nodes))
+    yield Plan(f"the ruleset of {', '.join(names)}")
+    for name in names:
+        network.load_firewall(name, flush=True)
 
 
 def pick_daemon(network, rng):
@@ -224,7 +301,7 @@ def restart(network, rng):
 @kind
 def dead_speaker(network, rng):
     name = pick_node(network, rng).name
-    speaker = network.speakers[name]
+    speaker = network.find_speaker(name)
     yield Plan(f"{speaker.label} of {name}", [("speaker", name)])
     speaker.kill()
     yield
@@ -232,10 +309,19 @@ def dead_speaker(network, rng):
 
 
 @kind
+def speaker_restart(network, rng):
+    name = pick_node(network, rng).name
+    speaker = network.find_speaker(name)
+    yield Plan(f"{speaker.label} of {name}", needs=[("speaker", name)])
+    speaker.kill()
+    speaker.start()
+
+
+@kind
 def reboot(network, rng):
     node = pick_node(network, rng)
     is_clean = rng.random() < 0.5
-    speaker = network.speakers.get(node.name)
+    speaker = network.find_speaker(node.name)
     yield Plan(f"{node} after a {'shutdown' if is_clean else 'power cut'}",
                [("lbstated", node.name), ("lbtrafficd", node.name), ("speaker", node.name),
                 *(("port", node.name, link) for link in network.layout.links)])

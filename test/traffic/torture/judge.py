@@ -5,13 +5,15 @@ import re
 import time
 
 import clients
+from knowledge import Knowledge
 from lab import LIMIT_S, Failure
-from limits import Limits
 from stalls import ENOUGH_S
 
 ROUND_S = 0.5
 MIN_ROUNDS = 3
 MAX_RETURNS = 1  # Of an address to a node that it has left since the fault.
+MAX_CONTRADICTION_S = 20
+ALLOWANCES = ("recovery", "contradiction", "circle", "second try")  # What a stall may explain.
 
 
 class Violation(Exception):
@@ -22,40 +24,55 @@ def is_served(attempt):
     return attempt.answer is not None and attempt.answer.backend != "stranger"
 
 
-def is_as_configured(network, attempt):
-    record, answer = attempt.record, attempt.answer
+def is_as_configured(network, record, attempt):
+    answer = attempt.answer
     sources = {"listen": [record.address], "client": [getattr(attempt.client, record.family)],
-               "node": [getattr(interface, record.family) for node in network.lab.nodes
-                        for interface in node.interfaces.values()]}[record.seen_source]
+               "node": network.list_node_addresses(record.family)}[record.seen_source]
     in_use = {name for node in network.layout.nodes for name in network.model.in_use(node, record)}
     return answer.source in sources and answer.backend in (
         in_use if answer.backend in record.backups else record.active)
+
+
+def find_failing(network, attempts):
+    return [record for record in network.records.values() if not all(
+        is_served(each) for each in attempts
+        if each.record is record and each.client is not network.outsider)]
 
 
 def describe_failure(record, able):
     return f"clients of {record.address} fail, although {' or '.join(able)} could serve them"
 
 
-def judge_service(network, record, attempts, able):
-    """Returns the complaints about a record that the leader could give to the nodes ABLE."""
+def judge_service(network, record, attempts, able, old_versions):
+    """Returns the complaints about a record that the leader could give to the nodes ABLE.
+
+    A client may also reach a node that has one of OLD_VERSIONS, and gets what that one says.
+    """
+    def is_owed(attempt):
+        return all(attempt.protocol in old.protocols and old.listen_port == record.listen_port and
+                   network.model.could_serve(name, old) for name, old in old_versions.items())
+
     complaints = []
+    versions = [record, *old_versions.values()]
     own = [each for each in attempts if each.client is not network.outsider]
-    if any(is_served(each) for each in attempts if each.client is network.outsider):
+    if all(each.is_guarded for each in versions) and any(
+            is_served(each) for each in attempts if each.client is network.outsider):
         complaints.append(f"{record.address} serves a client that it doesn't allow")
     if len({network.holders.get(each.address) for each in network.group(record)}) > 1:
         complaints.append(f"{record.address} hasn't the holder of those that it is tied to")
-    if not all(map(is_served, own)):
+    if not all(map(is_served, filter(is_owed, own))):
         complaints.append(describe_failure(record, able))
-    elif wrong := [each for each in own if not is_as_configured(network, each)]:
+    elif wrong := [each for each in filter(is_served, own) if not any(
+            is_as_configured(network, version, each) for version in versions)]:
         complaints.append(f"{record.address} doesn't follow its record: {wrong[0].answer}")
     return complaints
 
 
-def find_complaints(network, attempts, check, limits):
-    """CHECK is the ended `lbctl status --check`, or None if there is nobody to ask."""
+def judge_traffic(network, knowledge, attempts):
+    """Returns the complaints by rules 2, 3 and 5."""
     model = network.model
     complaints = []
-    failing = []
+    failing = find_failing(network, attempts)
     floating = {record.address for record in network.records.values() if record.is_floating}
     for address, nodes in network.find_floating().items():
         # Without a majority, a node may not know yet that the record is gone.
@@ -63,24 +80,45 @@ def find_complaints(network, attempts, check, limits):
             complaints.append(f"{address} is on the interface of {' and '.join(nodes)}")
     for record in network.records.values():
         everybody = [each for each in attempts if each.record is record]
-        own = [each for each in everybody if each.client is not network.outsider]
-        if not all(map(is_served, own)):
-            failing.append(record)
-        able = network.able_nodes(record)
-        if able and (found := judge_service(network, record, everybody, able)):
-            if not limits.use("has_stale_announcer", limits.has_stale_announcer(record)):
-                complaints += found
-        if record in failing and (stand_ins := model.able_stand_ins(network.group(record))):
-            if not limits.use("lacks_records", limits.lacks_records(stand_ins)):
-                complaints.append(describe_failure(record, stand_ins))
-        if not model.works("first", record.number) and any(map(is_served, own)):
+        group = network.group(record)
+        if able := network.able_nodes(record):
+            complaints += judge_service(network, record, everybody, able,
+                                        knowledge.find_old_versions(record))
+        if record in failing and (stand_ins := model.able_stand_ins(group)) and all(
+                knowledge.has_record(name, each) for name in stand_ins for each in group):
+            complaints.append(describe_failure(record, stand_ins))
+        if not model.works("first", record.number) and any(
+                is_served(each) for each in everybody if each.client is not network.outsider):
             complaints.append(f"{record.address} was taken from its owner")
-    if check and check.returncode == 0:
-        if missed := [record.address for record in failing if not limits.excuse(record)]:
-            complaints.append(f"status --check passes, but clients of {', '.join(missed)} fail")
-    elif check and not failing and not limits.use("hears_no_holder", limits.hears_no_holder()):
-        complaints.append("status --check fails, but all clients are served")
     return complaints
+
+
+def is_warned_of(network, record, attempts, check):
+    """While some clients of a port are served, a failing self-test is only a warning."""
+    served = {each.protocol for each in attempts
+              if each.record is record and each.client is not network.outsider and is_served(each)}
+    return served == set(record.protocols) and bool(re.search(
+        rf"^  Warning: .*\b{re.escape(record.address)}\b.*The self-test fails", check.stdout,
+        re.MULTILINE))
+
+
+def judge_status(knowledge, attempts, check, asked):
+    """Returns the complaint by rule 1, or None. The node ASKED has run CHECK."""
+    def is_missed(record):
+        return not knowledge.leaves_no_trace(record) or (
+            knowledge.has_self_test(record) and not is_warned_of(network, record, attempts, check))
+
+    network = knowledge.network
+    failing = find_failing(network, attempts)
+    if check.returncode == 0:
+        missed = ", ".join(record.address for record in filter(is_missed, failing))
+        return f"status --check passes on {asked}, but clients of {missed} fail" if missed else None
+    problems = re.findall(r"^  ((?:Error|Unknown): .*)", check.stdout, re.MULTILINE)
+    is_unknown = {each.partition(":")[0] for each in problems} == {"Unknown"}
+    if failing or (is_unknown and knowledge.may_say_unknown(asked)):
+        return None
+    return (f"status --check fails on {asked}, but all clients are served "
+            f"({(problems or [check.stderr.strip()])[0]})")
 
 
 class Judge:
@@ -92,24 +130,54 @@ class Judge:
         self.turns = itertools.count()
         self.attempts = []  # Of the last round, like CHECK.
         self.check = None
-        self.limits = Limits(network)
+        self.knowledge = Knowledge(network)
+        self.contradicted = {}  # For each member whose last status was wrong, since when.
+        self.contradiction_s = 0  # The longest of this step.
+        self.last_complaints = []  # Of this step.
+        self.is_unnoticeable = False  # Clients fail, and the last status rightly passed.
+        self.allowances = set()  # The ALLOWANCES that this step has needed.
 
-    def look(self):
+    def look(self, began):
         """Returns the complaints of one round."""
         network = self.network
         for daemon in network.lab.daemons:
             if daemon.process and daemon.process.poll() is not None:
                 raise Violation(f"{daemon.log.stem} has ended with {daemon.process.returncode}")
         self.attempts = clients.try_all(network)
+        complaints = judge_traffic(network, self.knowledge, self.attempts)
         self.check = None
+        self.is_unnoticeable = False
         if nodes := network.asked_nodes():
-            node = self.limits.asked = nodes[next(self.turns) % len(nodes)]
+            node = nodes[next(self.turns) % len(nodes)]
             self.check = node.attempt(network.lab.build / "lbctl", "--socket", node.socket,
                                       "status", "--check")
             # A failed check may be right, so it must not hide a crash or a sanitizer's report.
             if self.check.returncode < 0 or re.search("Sanitizer|runtime error", self.check.stderr):
                 raise Violation(f"lbctl has crashed: {self.check}")
-        return find_complaints(network, self.attempts, self.check, self.limits)
+            if complaint := judge_status(self.knowledge, self.attempts, self.check, node.name):
+                self.note_contradiction(node.name, began, complaint)
+                complaints.append(complaint)
+            else:
+                self.contradicted.pop(node.name, None)
+                self.is_unnoticeable = self.check.returncode == 0 and bool(
+                    find_failing(network, self.attempts))
+        return complaints
+
+    def note_contradiction(self, name, began, complaint):
+        """Rule 8. Each member has its own time, so the right status of another one ends none."""
+        since = self.contradicted.setdefault(name, began)
+        self.contradiction_s = max(self.contradiction_s, began - since)
+        if (late_s := began - since - MAX_CONTRADICTION_S) <= 0:
+            return
+        if not self.is_stalled(since, late_s, began - MAX_CONTRADICTION_S):
+            raise Violation(f"for {began - since:.1f} s, {complaint}")
+        self.allowances.add("contradiction")
+
+    def is_stalled(self, start, late_s, last_start):
+        """Short stalls since START add up. A long one is a fault of its own, and the time begins
+        anew, so one since LAST_START explains any delay."""
+        return (late_s <= self.stalls.total_s(start) or
+                self.stalls.longest(last_start).counted_s >= ENOUGH_S)
 
     def find_moves(self):
         """Returns the address, the old and the new holder of each move since the last call."""
@@ -135,18 +203,16 @@ class Judge:
         late_s = began - self.promised_until - self.margin_s
         if late_s <= 0:
             return
-        # A long stall is a fault of its own, and the recovery begins anew. Short ones add up.
-        held_s = self.stalls.total_s(start)
-        stall = self.stalls.longest(began - promise_s - self.margin_s)
-        is_excused = late_s <= held_s or stall.counted_s >= ENOUGH_S
-        if not is_excused or began - start > LIMIT_S:
+        last_start = began - promise_s - self.margin_s
+        held_s, stall = self.stalls.total_s(start), self.stalls.longest(last_start)
+        if not self.is_stalled(start, late_s, last_start) or began - start > LIMIT_S:
             raise Violation(
                 f"after {began - start:.1f} s, " + "; ".join(complaints) + ". The manual promises "
                 f"{self.promised_until - start:.1f} s, the margin is {self.margin_s} s, and stalls "
                 f"add {held_s:.1f} s; at most, {stall}")
-        if "stall_delays_recovery" not in self.limits.used:
+        if "recovery" not in self.allowances:
             print(f"         late, but stalls add {held_s:.1f} s, and {stall}", flush=True)
-        self.limits.use("stall_delays_recovery")
+        self.allowances.add("recovery")
 
     def await_agreement(self, promise_s, hold_s):
         """Returns the seconds until the first of the rounds without a complaint that last HOLD_S.
@@ -155,27 +221,32 @@ class Judge:
         """
         start = time.time()  # The clock of the stalls.
         self.promised_until = max(self.promised_until, start + promise_s)
+        self.contradicted.clear()
+        self.contradiction_s = 0
+        self.last_complaints = []
         agreed = []  # When these rounds began.
         left = collections.defaultdict(list)  # For each address, the nodes that it has left.
         since = collections.defaultdict(lambda: start)  # A stall explains only one circle.
         while len(agreed) < MIN_ROUNDS or agreed[-1] - agreed[0] < hold_s:
             began = time.time()
-            complaints = self.look()
+            complaints = self.look(began)
             for address, old, new in self.find_moves():
                 left[address].append(old)
                 path = [*left[address], new]
                 if len(path) - len(set(path)) > MAX_RETURNS:
                     stall = self.stalls.longest(since[address])
-                    if not self.limits.use("stall_explains_circle", stall.counted_s >= ENOUGH_S):
+                    if stall.counted_s < ENOUGH_S:
                         raise Violation(f"{address} moves in circles: {', '.join(path)}")
                     print(f"         {address} moves in circles, but {stall}", flush=True)
+                    self.allowances.add("circle")
                     del left[address]
                     since[address] = began
             if complaints:
                 self.check_in_time(start, began, promise_s, complaints)
+                self.last_complaints = complaints
                 agreed.clear()
             else:
                 agreed.append(began)
             time.sleep(max(began + ROUND_S - time.time(), 0.1))
-        self.limits.end_step()
+        self.knowledge.end_step()
         return agreed[0] - start

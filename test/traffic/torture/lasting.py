@@ -1,35 +1,54 @@
 """Connections to direct load balancers that stay open from step to step."""
 import collections
+import contextlib
+import threading
 import time
 
-from peers import connect, exchange
+from peers import connect, exchange, start_thread
 
 N_CONNECTIONS = 6  # That each record gets in a step.
 SHARING_S = 1.5  # The nodes tell each other of new flows.
+BUSY_PERIOD_S = 0.05
 
-Connection = collections.namedtuple("Connection", "number client backend socket")
+Connection = collections.namedtuple("Connection", "number client backend socket is_busy")
 
 
 class Lasting:
     def __init__(self, network):
         self.network = network
         self.connections = []
+        self.lock = threading.Lock()  # No socket is closed while the thread sends.
+        self.is_over = threading.Event()
         network.lab.cleanup.callback(self.keep, lambda _: False)
+        network.lab.cleanup.callback(start_thread(self.keep_busy).join)
+        network.lab.cleanup.callback(self.is_over.set)
 
     def keep(self, is_kept):
-        for each in self.connections:
-            if not is_kept(each):
-                each.socket.close()
-        self.connections = [each for each in self.connections if each.socket.fileno() != -1]
+        with self.lock:
+            for each in self.connections:
+                if not is_kept(each):
+                    each.socket.close()
+            self.connections = [each for each in self.connections if each.socket.fileno() != -1]
+
+    def keep_busy(self):
+        """Half of the connections send all the time, so they meet each state of a change. They
+        send a line without an end, which needs no answer. One that is reset stays broken."""
+        while not self.is_over.wait(BUSY_PERIOD_S):
+            with self.lock:
+                for each in self.connections:
+                    if each.is_busy:
+                        with contextlib.suppress(OSError):
+                            each.socket.send(b"?")
 
     def must_survive(self, connection):
         record = self.network.records.get(connection.number)
         if not record or not record.is_direct or record.closes_offline:
             return False
+        able = self.network.able_nodes(record)
         return (connection.backend in record.backends and
                 (connection.backend, "off") not in record.resting and
-                any(self.network.model.reaches(node, record, connection.backend)
-                    for node in self.network.able_nodes(record)))
+                bool(able) and
+                all(self.network.model.reaches(node, record, connection.backend) for node in able))
 
     def check(self):
         """Returns a complaint for each connection that is lost although it must survive."""
@@ -55,13 +74,13 @@ class Lasting:
             for i in range(N_CONNECTIONS):
                 client = network.clients[i % len(network.clients)]
                 try:
-                    socket = connect(client, record.address, record.listen_port)
+                    opened = connect(client, record.address, record.listen_port)
                 except OSError:  # New connections have their own rule.
                     break
                 try:
-                    self.connections.append(
-                        Connection(record.number, client, exchange(socket).backend, socket))
+                    self.connections.append(Connection(
+                        record.number, client, exchange(opened).backend, opened, i % 2 == 0))
                 except OSError:
-                    socket.close()
+                    opened.close()
         if records:
             time.sleep(SHARING_S)

@@ -8,13 +8,24 @@ CHECKS = ("plain", "expect", "https")
 SETUPS = ("arp", "arp-direct", "bgp", "bgp-direct")
 DIRECT_SHARE = 0.8  # Of the load balancers, in a set-up that has direct ones.
 RESPONSE_S = 3  # The timeout of a check that waits for a response.
+RESTART_S = 6  # For so long a router keeps the routes of a node in a graceful restart.
+# Each pair of a router and a link has sessions with all nodes.
+UPLINKS = {"shared": (("r1", "front"),),
+           "one-uplink": (("r1", "left"),),
+           "two-uplinks": (("r1", "left"), ("r1", "right")),
+           "two-routers": (("r1", "left"), ("r2", "left")),
+           "two-of-each": (("r1", "left"), ("r2", "right"))}
 CHECKED = {"healthcheck": "true", "healthcheck.interval": "1", "healthcheck.timeout": "1",
            "healthcheck.failure_count": "2", "healthcheck.success_count": "1"}
 
 
 @dataclasses.dataclass(frozen=True)
 class Layout:
-    """The link "front" has the listen addresses, and "outside" is behind a router."""
+    """With ARP, the link "front" has the listen addresses. "outside" is behind a router.
+
+    If the uplinks of BGP are links of their own, "transit" joins their routers to the router
+    "core". That one is the gateway of "outside" and "front", and the nodes learn their routes.
+    """
 
     nodes: tuple
     links: tuple  # Of each node.
@@ -32,10 +43,28 @@ class Layout:
     failover_ms: str  # The network's key; "" is the default.
     has_direct: bool = False
     speakers: tuple = ()  # "bird" or "frr" for each node. Then all clients are outside.
+    uplinks: tuple = ()  # A value of UPLINKS, with BGP.
+    is_unnumbered: bool = False  # The uplinks have only link-local addresses.
+    is_graceful: bool = False  # The nodes announce graceful restart.
+    has_bfd: bool = True  # The routers, towards the nodes.
+    mtu: int = 0  # Of the last hop to the clients outside, if it is smaller than the links'.
 
     @property
     def is_bgp(self):
         return bool(self.speakers)
+
+    @property
+    def routers(self):
+        return tuple(dict(self.uplinks))
+
+    @property
+    def has_core(self):
+        return "left" in self.links
+
+    @property
+    def has_management(self):
+        """That link has the nodes' default routes, and leads to no client."""
+        return "management" in self.links
 
     def __str__(self):
         return "\n".join(f"  {name}: {value}" for name, value in vars(self).items())
@@ -101,6 +130,15 @@ class Record:
                 "tcp" in self.protocols and not self.forbids_second_try)
 
     @property
+    def admits_nodes(self):
+        return not self.is_guarded or self.number % 3 != 0
+
+    @property
+    def allows_self_test(self):
+        return (self.is_checked and self.admits_nodes and
+                ("tcp" in self.protocols or self.check == "expect"))
+
+    @property
     def listen_port(self):
         keeps_port = self.is_whole_address or self.is_floating or self.is_direct
         return self.target_port if keeps_port else 80
@@ -118,6 +156,7 @@ class Record:
         backends = [f"{name} ({states[name]})" if name in states else name
                     for name in self.backends]
         keys = "".join(f", {name} {value}" for name in KEYS if (value := getattr(self, name)))
+        keys += ", admits no node" * (not self.admits_nodes)
         keys += ", no second try" * (self.is_checked and self.forbids_second_try)
         return (f"{'direct ' * self.is_direct}{self.kind} {self.address} "
                 f"{'+'.join(self.protocols)}, "
@@ -129,7 +168,7 @@ def some(rng, items, share):
     return tuple(item for item in items if rng.random() < share)
 
 
-def draw_layout(rng, sources, checks, kinds, setups):
+def draw_layout(rng, sources, checks, kinds, setups, uplinks):
     size = rng.random()
     nodes = ("n1", "n2", "n3")[:1 if size < 0.2 else 2 if size < 0.4 else 3]
     links = ("front", *some(rng, ["back"], 0.6), *some(rng, ["cluster"], 0.5))
@@ -152,13 +191,27 @@ def draw_layout(rng, sources, checks, kinds, setups):
     setup = rng.choice(setups)
     if setup.endswith("direct"):  # Each backend answers the clients itself.
         layout = dataclasses.replace(layout, has_direct=True, back_gateway="back" in links)
-    if setup.startswith("arp"):
-        return layout
-    # With NAT, the answers to a client's address would have to find the node that has its flow.
+    if setup.startswith("bgp"):
+        layout = draw_bgp(rng, layout, UPLINKS[rng.choice(uplinks)])
+    if layout.has_outside and rng.random() < 0.5:
+        layout = dataclasses.replace(layout, mtu=rng.choice((1280, 1400)))
+    if layout.has_outside and rng.random() < 0.35:
+        layout = dataclasses.replace(layout, links=(*layout.links, "management"),
+                                     cluster_link=rng.choice((layout.cluster_link, "management")))
+    return layout
+
+
+def draw_bgp(rng, layout, uplinks):
+    own_links = sorted({link for _, link in uplinks} - {"front"})
     return dataclasses.replace(
-        layout, has_outside=True,
-        speakers=tuple(rng.choice(("bird", "bird", "frr")) for _ in nodes),
-        sources=tuple(each for each in sources if each != "client") or ("node",),
+        layout, has_outside=True, uplinks=uplinks, links=(*layout.links, *own_links),
+        speakers=tuple(rng.choice(("bird", "bird", "frr")) for _ in layout.nodes),
+        is_unnumbered=bool(own_links) and rng.random() < 0.5,
+        is_graceful=rng.random() < 0.35, has_bfd=rng.random() < 0.65,
+        # The strict filter suits no host whose packets come and go on different links.
+        rp_filter=2 if own_links and layout.rp_filter == 1 else layout.rp_filter,
+        # With NAT, the answers to a client's address would have to find the node with its flow.
+        sources=tuple(each for each in layout.sources if each != "client") or ("node",),
         kinds=tuple(kind for kind in layout.kinds if kind != "address") or ("load-balancer",))
 
 

@@ -3,6 +3,7 @@
 What is broken is a set of facts:
 
     ("port", HOST, LINK)          no frame passes
+    ("lossy",)                    a port loses some frames
     ("lbstated", NODE)            the daemon doesn't run; also "lbtrafficd", and "speaker" for BGP
     ("forwarding", NODE)          it is off
     ("firewall", NODE)            it drops all forwarded packets
@@ -13,6 +14,8 @@ What is broken is a set of facts:
     ("closed", NUMBER, NODE)      it drops the clients of a floating address, but not its own check
     ("bare", NUMBER, BACKEND)     it lacks the listen address, which direct return needs
     ("owner", NUMBER)             another machine has the listen address
+    ("route", NUMBER)             the routers reject the route to it
+    ("listen", NUMBER)            the switch drops packets for its listen port
 
 An answer of "no" demands nothing of lbstate: clients may be served all the same.
 """
@@ -37,9 +40,27 @@ class Model:
                   if self.works("port", node, self.layout.cluster_link)]
         return joined if 2 * len(joined) > len(self.layout.nodes) else []
 
+    def find_ways_in(self, node):
+        """Returns the links on which clients can reach NODE, once for each router."""
+        if not self.layout.is_bgp:
+            return ["front"] * self.works("port", node, "front")
+        return [link for router, link in self.layout.uplinks
+                if self.works("port", node, link) and self.works("port", router, link)]
+
+    def has_way_out(self, node):
+        """A dead speaker leaves the routes that it has learned, also those that fail later."""
+        n_ways = len(self.find_ways_in(node))
+        return n_ways > 0 and (self.works("speaker", node) or n_ways == len(self.layout.uplinks))
+
+    def is_blocked(self, record):
+        return not (self.works("route", record.number) and self.works("listen", record.number))
+
     def has_way_back(self, node, record, backend):
         link = self.layout.backends.get(backend)
         if record.is_direct:  # It must also share a link with the nodes.
+            if (self.layout.has_core and backend in self.layout.nodes and
+                    self.works("port", backend, link)):
+                return self.has_way_out(backend)
             return link == "front" or (link == "back" and self.layout.back_gateway and
                                        self.works("gateway"))
         if record.seen_source == "node" or backend == node or record.is_floating:
@@ -52,8 +73,9 @@ class Model:
 
     def is_wired(self, node, backend):
         link = self.layout.backends[backend]
-        return (self.works("port", backend, link) and
-                self.works("port", node, "front" if link == "outside" else link))
+        if link != "outside":
+            return self.works("port", backend, link) and self.works("port", node, link)
+        return self.works("port", backend, link) and bool(self.find_ways_in(node))
 
     def passes(self, record, backend):
         return all(self.works(part, record.number, backend) for part in ("server", "silent"))
@@ -78,7 +100,7 @@ class Model:
         return [name for name in record.active if name in record.backups]
 
     def is_present(self, node):
-        return (self.works("port", node, "front") and self.works("lbtrafficd", node) and
+        return (bool(self.find_ways_in(node)) and self.works("lbtrafficd", node) and
                 self.works("speaker", node))
 
     def could_serve(self, node, record):
@@ -91,7 +113,7 @@ class Model:
             return False
         return (self.is_present(node) and
                 all(self.works(part, node) for part in ("forwarding", "firewall", "evacuated")) and
-                self.works("owner", record.number) and
+                self.works("owner", record.number) and not self.is_blocked(record) and
                 any(reached) and (record.is_checked or all(reached)))
 
     def able_nodes(self, group):
@@ -114,8 +136,8 @@ class Model:
     def after_deaths(self, facts):
         """Returns the model with FACTS broken, too, if each of them is the death of a backend."""
         def is_death(part, *where):
-            return part in ("server", "silent") or (part == "port" and
-                                                    where[0] not in self.layout.nodes)
+            return part in ("server", "silent") or (
+                part == "port" and where[0] in self.layout.backends.keys() - self.layout.nodes)
 
         if facts and all(is_death(*fact) for fact in facts):
             return Model(self.layout, {*self.broken, *facts})

@@ -1,5 +1,6 @@
 """Builds a layout in the lab, and keeps its records, servers and firewalls as the model says."""
 import collections
+import contextlib
 import dataclasses
 import ipaddress
 import itertools
@@ -13,8 +14,9 @@ from lab import Failure, has_bridge_netfilter, wait_for
 from layout import CHECKED, RESPONSE_S
 from model import Model
 from peers import Server
-from routing import PATIENT_BFD_MS, Bird, Frr, Router, read_example
+from routing import Frr
 from servers import make_certificate
+from speakers import FAMILIES, Speakers, host_prefix, loopback
 
 PUBLISHED_OFFSET = 1000  # From a published port to the one of its server.
 BGP_CONFIG = {"traffic.announce": "bgp", "ipv4.routes": "203.0.113.0/24",
@@ -30,7 +32,8 @@ class Network:
         self.families = {}  # Of all records so far, by their numbers.
         self.servers = {}  # By the record's number and the backend.
         self.accepted = set()  # Pairs of a listen address and a backend that has it.
-        self.speakers = {}  # By the node's name.
+        self.speakers = None  # With BGP.
+        self.edge = None  # The gateway of "outside".
         self.holders = {}  # The last known name for each address.
         self.missed_move = set()  # The dead ports of backends during which an address has moved.
         self.last_majority = layout.nodes
@@ -39,10 +42,18 @@ class Network:
         self.links = {"front": lab.lan}
         for name in layout.links[1:] + ("outside",) * layout.has_outside:
             self.links[name] = lab.add_link(name)
+        if layout.has_core:
+            self.links["transit"] = lab.add_link("transit")
         self.hosts = {}
         self.add_nodes()
         self.add_hosts()
         self.add_routers()
+        if layout.mtu:
+            self.narrow_last_hop()
+        if layout.is_unnumbered:
+            self.unnumber_uplinks()
+        if layout.is_bgp:
+            self.speakers = Speakers(self)
         self.certificate = make_certificate(lab.switch, "backend", "DNS:backend.example")
         self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         self.tls.load_cert_chain(self.certificate, f"{self.certificate}.key")
@@ -51,7 +62,8 @@ class Network:
             for device in ("all", *(each.device for each in host.interfaces.values())):
                 host.sysctl(f"net.ipv4.conf.{device}.rp_filter",
                             layout.rp_filter if host in lab.nodes else 0)
-                if host in lab.nodes:  # As the package does.
+                # The package sets it on nodes. A router returns a self-test on the same link.
+                if host in lab.nodes or host.name in layout.routers:
                     host.sysctl(f"net.ipv4.conf.{device}.send_redirects", 0)
         lab.cleanup.callback(self.close_servers)
         for node in lab.nodes:
@@ -89,28 +101,74 @@ class Network:
         if self.layout.has_outside:
             self.clients.append(self.add_host("remote", 102, "outside"))
 
-    def add_routers(self):
-        def add(name, number, other, sides):
-            hosts = list(self.hosts.values())
-            if name == "router" and self.layout.is_bgp:
-                router = Router(self.lab, self.lab.nodes, self.links[other]).host
-            else:
-                router = self.lab.add_router(name, number, self.lab.lan, self.links[other])
-            self.hosts[name] = router
-            for host, link in itertools.product(hosts, [self.links[side] for side in sides]):
-                if link in host.interfaces and (link is self.lab.lan or host not in self.lab.nodes):
-                    host.route(router.on(link))
-            return router
+    def add_router(self, name, number, *links):
+        router = self.lab.add_router(name, number, *(self.links[link] for link in links))
+        for family in FAMILIES:
+            router.sysctl(f"net.{family}.fib_multipath_hash_policy", 1)
+        self.hosts[name] = router
+        return router
 
-        router = self.layout.has_outside and add("router", 1, "outside", ["front", "outside"])
-        if self.layout.back_gateway:
-            gateway = add("gateway", 2, "back", ["back"])
-            if router:
-                gateway.route(router.on(self.lab.lan))
-        for node, speaker in zip(self.lab.nodes, self.layout.speakers):
-            config = "log stderr all;\n" + read_example("bird.conf", PATIENT_BFD_MS).replace(
-                "eth0", node.on(self.lab.lan).device)
-            self.speakers[node.name] = Frr(node) if speaker == "frr" else Bird(node, config=config)
+    def add_routers(self):
+        layout, lan, nodes = self.layout, self.lab.lan, self.lab.nodes
+        others = [host for host in self.hosts.values() if host not in nodes]
+
+        def serve(router, *links):
+            for host, link in itertools.product(others, map(self.links.get, links)):
+                if link in host.interfaces:
+                    host.route(router.on(link))
+
+        if layout.back_gateway:
+            serve(gateway := self.add_router("gateway", 2, "front", "back"), "back")
+            others.append(gateway)
+        if not layout.has_outside:
+            return
+        if layout.has_core:
+            self.edge = self.add_router("core", 1, "front", "outside", "transit")
+            for name, number in zip(layout.routers, (254, 253)):
+                self.add_router(name, number, "transit",
+                                *(link for router, link in layout.uplinks if router == name)
+                                ).route(self.edge.on(self.links["transit"]))
+        else:
+            self.edge = self.add_router(*(("r1", 254) if layout.is_bgp else ("router", 1)),
+                                        "front", "outside")
+            for node in nodes:
+                node.route(self.edge.on(lan),
+                           self.links["outside"] if layout.has_management else None)
+        serve(self.edge, "front", "outside")
+        if layout.has_management:
+            warden = self.add_host("warden", 1, "management")
+            for node in nodes:
+                node.route(warden.on(self.links["management"]))
+        for client in self.clients:  # Else a veth shows the routers a hash that changes.
+            client.sysctl("net.core.txrehash", 0)
+
+    def narrow_last_hop(self):
+        """Only the router knows the smaller MTU, as with a tunnel. The hosts soon forget it."""
+        outside = self.links["outside"]
+        self.edge.ip(*(f"route add {host_prefix(getattr(client, family))} "
+                       f"dev {self.edge.on(outside).device} mtu lock {self.layout.mtu}"
+                       for client in self.clients if outside in client.interfaces
+                       for family in FAMILIES))
+        for host, family in itertools.product(self.hosts.values(), FAMILIES):
+            # A user namespace lacks the setting of IPv6. There only first downloads meet the MTU.
+            with contextlib.suppress(FileNotFoundError):
+                host.sysctl(f"net.{family}.route.mtu_expires", 2)
+
+    def unnumber_uplinks(self):
+        for router, link in self.layout.uplinks:
+            self.hosts[router].ip(*self.interface(router, link).address_commands("delete"))
+        for node in self.lab.nodes:
+            for link in {link for _, link in self.layout.uplinks}:
+                node.ip(*self.interface(node.name, link).address_commands("delete"))
+            node.ip(*(f"address add {host_prefix(loopback(node, family))} dev lo"
+                      for family in FAMILIES))
+
+    def list_node_addresses(self, family):
+        return [address for node in self.lab.nodes for address in (
+            loopback(node, family), *(getattr(each, family) for each in node.interfaces.values()))]
+
+    def find_speaker(self, name):
+        return self.speakers and self.speakers.of_nodes.get(name)
 
     def interface(self, host, link):
         return self.hosts[host].on(self.links[link])
@@ -152,6 +210,7 @@ class Network:
         # The subnets leave out the outsider, who is next to the first client.
         allowed = [f"{getattr(host, record.family)}/{30 if record.family == 'ipv4' else 126}"
                    for host in self.clients]
+        allowed += self.list_node_addresses(record.family) * record.admits_nodes
         keys = {"traffic.close_offline": record.closes_offline and "true",
                 "traffic.allow": record.is_guarded and ",".join(
                     str(ipaddress.ip_network(subnet, strict=False)) for subnet in allowed),
@@ -274,8 +333,8 @@ class Network:
     def update_accepted(self):
         """Each server of a direct record has the listen address on lo, and hides it from ARP."""
         def command(verb, address, name):
-            prefix = f"{address}/{128 if ':' in address else 32}"
-            if isinstance(self.speakers.get(name), Frr):  # An address would hide the offer from it.
+            prefix = host_prefix(address)
+            if isinstance(self.find_speaker(name), Frr):  # An address would hide the offer from it.
                 return f"route {verb} local {prefix} dev lo"
             return f"address {verb} {prefix} dev lo"
 
@@ -327,6 +386,15 @@ class Network:
             "table inet host {\n" + chain("filter", "forward", 0, forward) +
             chain("filter", "input", 0, silent) + chain("nat", "prerouting", -100, published) +
             chain("nat", "output", -100, published) + "}\n"))
+
+    @contextlib.contextmanager
+    def filtering_frames(self, name, rule, declarations=""):
+        """The switch has RULE meanwhile. No host can read it."""
+        self.lab.switch.run("nft", "-f", "-", stdin=(
+            f"table bridge {name} {{\n{declarations}\nchain forward {{\n"
+            f"type filter hook forward priority 0\n{rule}\n}}\n}}\n"))
+        yield
+        self.lab.switch.run("nft", "delete", "table", "bridge", name)
 
     def clear_kernel(self, name):
         """Takes from a node what a reboot takes: rules, neighbours and flows."""

@@ -1,6 +1,8 @@
 """The seconds in which the manual promises a recovery, for the facts of model.py."""
-from layout import CHECKED, RESPONSE_S
-from routing import PATIENT_BFD_MS
+import re
+
+from layout import CHECKED, RESPONSE_S, RESTART_S
+from routing import EXAMPLES, PATIENT_BFD_MS
 
 # doc/failover.md
 MOVE_S = 1
@@ -23,8 +25,10 @@ EXPIRY_S = 8
 NOTICE_S = 9
 # doc/troubleshooting.md
 GIVEN_UP_S = 4
+SELF_TEST_S = 15
 # doc/bgp.md, with the lab's BFD and the timers of contrib/bgp
 BFD_S = 3 * PATIENT_BFD_MS / 1000
+HOLD_S = int(re.search(r"^ *hold time (\d+);", (EXAMPLES / "bird.conf").read_text(), re.M)[1])
 SESSION_S = 10
 
 # The manual has no figure for a change of a record or a restart. A new address may have to pass
@@ -32,16 +36,25 @@ SESSION_S = 10
 CHANGE_S = CHECK_S + MOVE_S
 
 
+def until_withdrawn(layout):
+    return (BFD_S if layout.has_bfd else HOLD_S) + RESTART_S * layout.is_graceful
+
+
 def after_loss(layout, fact):
     part, *where = fact
+    if part == "port" and where[0] in layout.routers:
+        return until_withdrawn(layout)
     if part == "port" and where[0] in layout.nodes:
-        if where[1] == "front":
-            # Behind BGP, the leader prefers a standby once the lease has expired.
-            return NO_STORE_S + MOVE_S if layout.is_bgp else MOVE_S
+        if where[1] in (link for _, link in layout.uplinks):
+            # The leader prefers a standby once the lease has expired.
+            return max(NO_STORE_S + MOVE_S, until_withdrawn(layout))
+        if where[1] == "front" and not layout.is_bgp:
+            return MOVE_S
         if where[1] == layout.cluster_link:
             return NO_STORE_S + MOVE_S
         return max(DEAD_BACK_LINK_S, CHECK_S + MOVE_S)
-    return {"lbstated": NO_STORE_S + MOVE_S, "lbtrafficd": STOPPED_S + MOVE_S, "speaker": BFD_S,
+    return {"lbstated": NO_STORE_S + MOVE_S, "lbtrafficd": STOPPED_S + MOVE_S,
+            "speaker": BFD_S + RESTART_S * layout.is_graceful,
             "firewall": NOTICE_S + MOVE_S, "forwarding": NOTICE_S + MOVE_S,
             "closed": NOTICE_S + MOVE_S, "evacuated": MOVE_S}.get(part, CHANGE_S)
 
@@ -53,7 +66,7 @@ def after_repair(layout, fact):
         fact[0], CHANGE_S)
 
 
-def find_promise(network, before):
+def find_promise(network, knowledge, before):
     """Returns the seconds for the step that has led from the broken facts BEFORE to the present."""
     def longest(find, facts):
         return max((find(network.layout, fact) for fact in facts), default=0)
@@ -70,6 +83,9 @@ def find_promise(network, before):
     seconds += longest(after_loss, now & before)
     if not all(map(network.able_nodes, records)):  # The status must find out.
         seconds = max(seconds, NOTICE_S)
+    if any(knowledge.has_self_test(record) and knowledge.leaves_no_trace(record)
+           for record in records):
+        seconds = max(seconds, SELF_TEST_S)
     if any(fact[0] == "lbtrafficd" for fact in now - before) and any(
             record.is_floating for record in records):
         seconds = max(seconds, EXPIRY_S)

@@ -17,11 +17,10 @@ sys.path[1:1] = [str(TOP / "test/traffic"), str(TOP / "contrib/lab")]
 import clients  # noqa: E402
 import faults  # noqa: E402
 from dying import Dying, find_demands  # noqa: E402
-from judge import Judge, Violation  # noqa: E402
+from judge import ALLOWANCES, Judge, Violation  # noqa: E402
 from lab import Failure, running_lab  # noqa: E402
 from lasting import Lasting  # noqa: E402
-from layout import CHECKS, KINDS, SETUPS, SOURCES, draw_layout  # noqa: E402
-from limits import EXCUSES  # noqa: E402
+from layout import CHECKS, KINDS, SETUPS, SOURCES, UPLINKS, draw_layout  # noqa: E402
 from network import Network  # noqa: E402
 from promises import find_promise  # noqa: E402
 from stalls import Stalls  # noqa: E402
@@ -33,7 +32,8 @@ DYING = "dying-backend"
 DYING_SHARE = 0.25  # Of the faults. Few records suit that kind, so it is tried first.
 
 Fault = collections.namedtuple("Fault", "kind plan rest")
-Recovery = collections.namedtuple("Recovery", "seconds promised_s kind excuses")
+Recovery = collections.namedtuple(
+    "Recovery", "seconds promised_s kind contradiction_s is_unnoticeable allowances")
 
 
 class Trial:
@@ -44,11 +44,11 @@ class Trial:
         self.index = index
         self.recoveries = recoveries
         self.layout = draw_layout(self.random("layout"), options.sources, options.checks,
-                                  options.kinds, options.setups)
+                                  options.kinds, options.setups, options.uplinks)
         self.faults = []
         self.steps = []
         self.dying = None  # The patient clients of this step.
-        # At the end of the last step. Before the first, these daemons didn't run.
+        # At the end of the last step, or for a moment in this one. At first, these didn't run.
         self.broken = set(itertools.product(("lbtrafficd", "speaker"), self.layout.nodes))
 
     def random(self, purpose):
@@ -115,8 +115,8 @@ class Trial:
             self.note(kind, plan.text)
             self.network.lab.cleanup.callback(rest.close)
             model.broken |= set(plan.facts)
-            if plan.writes:
-                self.judge.limits.note_write()
+            # A speaker that restarts needs the time for its sessions.
+            self.broken |= set(plan.needs) & {("speaker", name) for name in self.layout.nodes}
             with Dying(self.network, demands) as self.dying:
                 next(rest, None)
             if plan.facts:
@@ -133,13 +133,11 @@ class Trial:
         self.note(f"end of {fault.kind}", fault.plan.text)
         self.faults.remove(fault)
         model.broken -= set(fault.plan.facts)
-        if fault.plan.writes:
-            self.judge.limits.note_write()
         next(fault.rest, None)
         return f"end of {fault.kind}"
 
     def settle(self, kind, hold_s):
-        promise_s = find_promise(self.network, self.broken)
+        promise_s = find_promise(self.network, self.judge.knowledge, self.broken)
         self.broken = set(self.network.model.broken)
         self.network.missed_move &= self.broken
         delay_s = self.judge.await_agreement(promise_s, hold_s)
@@ -147,22 +145,23 @@ class Trial:
         print(f"         agreed after {delay_s:.1f} s of {promise_s:.0f} s; status --check "
               f"{'has nobody to ask' if not check else 'fails' if check.returncode else 'passes'}",
               flush=True)
+        judge = self.judge
+        if judge.last_complaints:
+            print(f"         until then, {'; '.join(judge.last_complaints)}")
+        if judge.is_unnoticeable:
+            print("         clients fail without a trace, and no self-test fails the status")
         self.check_dying()
-        self.check_lasting(kind)
-        used = self.judge.limits.used
-        self.recoveries.append(Recovery(delay_s, promise_s, kind, set(used)))
-        used.clear()
+        self.check_lasting()
+        self.recoveries.append(Recovery(delay_s, promise_s, kind, judge.contradiction_s,
+                                        judge.is_unnoticeable, set(judge.allowances)))
+        judge.allowances.clear()
 
     def check_dying(self):
         dying, self.dying = self.dying, None
         if dying and (complaints := dying.check(self.judge)):
             raise Violation("; ".join(complaints))
 
-    def check_lasting(self, kind):
-        """Two faults may take all copies of a flow, and so may one if there is only one node."""
-        if len(self.faults) > 1 or (len(self.layout.nodes) == 1 and kind in ("flush", "reboot")):
-            self.judge.limits.use("may_lose_flows", bool(self.lasting.connections))
-            self.lasting.keep(lambda _: False)
+    def check_lasting(self):
         if complaints := self.lasting.check():
             raise Violation("; ".join(complaints))
         if self.lasting.connections:
@@ -215,6 +214,7 @@ def parse_options():
     parser.add_argument("--network", type=int, help="runs only this network, with all its steps")
     add_list_option(parser, "--faults", faults.kinds, "kinds")
     add_list_option(parser, "--setups", SETUPS, "ways to announce and to pass packets")
+    add_list_option(parser, "--uplinks", UPLINKS, "ways to the routers of BGP")
     add_list_option(parser, "--kinds", KINDS, "kinds of records")
     add_list_option(parser, "--sources", SOURCES, "values of traffic.source")
     add_list_option(parser, "--checks", CHECKS, "kinds of health checks")
@@ -232,9 +232,13 @@ def print_summary(recoveries):
               f"{longest.seconds:7.1f} {longest.promised_s:8.0f}")
     if longest := max(recoveries, key=lambda each: each.seconds, default=None):
         print(f"The longest recovery took {longest.seconds:.1f} s, after {longest.kind}.")
-    print(f"{'excuse':28} steps of {len(recoveries)}")
-    for excuse in EXCUSES:
-        print(f"{excuse:28} {sum(excuse in each.excuses for each in recoveries):5}")
+        longest = max(recoveries, key=lambda each: each.contradiction_s)
+        print(f"The longest contradiction of status and clients took "
+              f"{longest.contradiction_s:.1f} s, after {longest.kind}.")
+    print(f"In {sum(each.is_unnoticeable for each in recoveries)} of {len(recoveries)} steps, "
+          "clients failed without a trace, and no self-test failed the status.")
+    print("Steps in which a stall explained a late result:", ", ".join(
+        f"{name} {sum(name in each.allowances for each in recoveries)}" for name in ALLOWANCES))
 
 
 def main():

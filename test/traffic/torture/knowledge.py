@@ -1,0 +1,105 @@
+"""What the members can know at all. Rules 1 and 2 are worded in these terms."""
+
+
+class Knowledge:
+    def __init__(self, network):
+        self.network = network
+        self.stored = {}  # For each node, the records as its lbstated has last got them.
+        self.loaded = {}  # The same for each process of lbtrafficd.
+        self.assigned = set()  # The versions of records that have had an able holder.
+        self.informed = set()  # The processes of lbtrafficd that have heard the clients' link.
+
+    def end_step(self):
+        network, model = self.network, self.network.model
+        self.stored |= {name: dict(network.records) for name in model.majority()}
+        self.assigned |= set(filter(network.able_nodes, network.records.values()))
+        for node in network.lab.nodes:
+            if model.works("lbtrafficd", node.name):
+                if model.works("lbstated", node.name):
+                    self.loaded[node.traffic.process] = self.stored[node.name]
+                if model.works("port", node.name, "front"):
+                    self.informed.add(node.traffic.process)
+
+    def find_version(self, name, record):
+        """Returns RECORD as the lbtrafficd of a node has it, or None."""
+        if name in self.network.model.majority():
+            return record
+        return self.loaded.get(self.network.hosts[name].traffic.process, {}).get(record.number)
+
+    def has_record(self, name, record):
+        """A stand-in needs the present version, and a holder to stand in for."""
+        return record in self.assigned and self.find_version(name, record) == record
+
+    def find_old_versions(self, record):
+        """Returns those that nodes announce by BGP, by their names. They have lost the store."""
+        model = self.network.model
+        return {name: version for name in model.layout.nodes
+                if model.layout.is_bgp and model.is_present(name) and
+                (version := self.find_version(name, record)) not in (None, record)}
+
+    def may_say_unknown(self, asked):
+        """Without a majority, a member hears of other holders by its lbtrafficd on their link.
+        Behind BGP it has only its own health checks of a record with NAT."""
+        model = self.network.model
+        return not model.majority() and (not model.is_present(asked) or any(
+            record.is_routed and not record.is_direct and not record.is_checked
+            for record in self.network.records.values()))
+
+    def has_self_test(self, record):
+        """Whether a member can act as a client of RECORD, and report that."""
+        network, model = self.network, self.network.model
+        present = set(filter(model.is_present, model.layout.nodes))
+        testers = present & {node.name for node in network.asked_nodes()}
+        holder = network.holders.get(record.address)
+        if holder not in present:  # Any other may stand in.
+            holder = min(testers, default=None)
+        return record.allows_self_test and bool(testers - {holder})
+
+    def leaves_no_trace(self, record):
+        """Whether all that passes the nodes would also pass them in a working network."""
+        return (self.gets_no_packets(record) or self.misses_no_datagram(record) or
+                self.sees_no_answers(record) or self.closes_own_port(record))
+
+    def gets_no_packets(self, record):
+        """The network drops them. Or the only running lbtrafficd has started behind a dead port,
+        and knows no machine there to ask."""
+        network, model = self.network, self.network.model
+        running = [node for node in network.lab.nodes if model.works("lbtrafficd", node.name)]
+        expected = {backend for each in network.records.values() for backend in each.active
+                    if model.layout.backends.get(backend) == "front"}
+        return model.is_blocked(record) or (
+            len(running) == 1 and not model.works("port", running[0].name, "front") and
+            not model.layout.has_outside and expected <= {running[0].name} and
+            running[0].traffic.process not in self.informed)
+
+    def misses_no_datagram(self, record):
+        """UDP needs no answer, so silence alone proves nothing."""
+        def is_silent(node, backend):
+            # With the client's address, Network.route_answers() gives ICMP errors no way back.
+            shows_fault = record.is_checked or (
+                model.reaches(node, record, backend) if record.source == "client"
+                else model.is_wired(node, backend))
+            return not (model.has_way_back(node, record, backend) and shows_fault)
+
+        model = self.network.model
+        return record.protocols == ("udp",) and any(
+            is_silent(node, backend) for backend in record.active
+            for node in model.layout.nodes if model.find_ways_in(node))
+
+    def sees_no_answers(self, record):
+        """With direct return they pass no node. A health check goes only as far as the backend."""
+        model = self.network.model
+        nodes = [node for node in model.layout.nodes if model.find_ways_in(node)]
+        return record.is_direct and any(
+            not model.has_way_back(node, record, backend) or
+            not (record.is_checked or model.reaches(node, record, backend))
+            for node in nodes for backend in model.in_use(node, record))
+
+    def closes_own_port(self, record):
+        """The holder is a forward's default target, whose firewall may close a port on purpose."""
+        network, target = self.network, record.backends[0]
+        # A single node has no name in the records, and a stand-in isn't in them.
+        may_hold = target in network.layout.nodes and (
+            network.holders.get(record.address, target) == target or not network.model.majority())
+        return (record.is_whole_address and may_hold and
+                not network.model.works("silent", record.number, target))
