@@ -200,8 +200,6 @@ static const char shared_chains[] =
     "    tcp flags & (syn | ack) == syn | ack ct state invalid drop\n"
     "    ip saddr . meta l4proto . th sport @tried_ip drop\n"
     "    ip6 saddr . meta l4proto . th sport @tried_ip6 drop\n"
-    "    meta l4proto udp ip saddr . meta l4proto . th sport @floating_ip drop\n"
-    "    meta l4proto udp ip6 saddr . meta l4proto . th sport @floating_ip6 drop\n"
     "}\n"
 
     /* Translation has given each packet of a known flow another destination. An invalid segment
@@ -274,6 +272,12 @@ static const char shared_chains[] =
     "    meta priority & ffff:0 == fffd:0 goto question\n"
     "    ct status dnat accept\n"
     "    meta nfproto @" RULESET_ALIVE_SET " goto screen\n"
+    "}\n";
+
+static const char floating_tries[] =
+    "chain screen_try {\n"
+    "    meta l4proto udp ip saddr . meta l4proto . th sport @floating_ip drop\n"
+    "    meta l4proto udp ip6 saddr . meta l4proto . th sport @floating_ip6 drop\n"
     "}\n";
 
 static void write_picker(struct buffer *text, const struct rule_family *family, unsigned number)
@@ -360,6 +364,9 @@ static void write_table(struct buffer *text, const struct bridges *bridges,
     doubts_write_rules(text);
     served_write_rules(text);
     trace_write_rules(text, extras.has_floating);
+    if (extras.has_floating) {
+        buffer_append_string(text, floating_tries);
+    }
     if (extras.has_bgp) {
         buffer_append_string(text, shield_hook);
     }
