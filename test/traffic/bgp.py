@@ -193,6 +193,12 @@ def test_node_with_frr_is_a_backend_behind_whole_routes(site):
             site.router.await_next_hops(address)
             direct_lab.await_backends(site.client, address, n2)
             await_offers(n1, address, {"n1", "n2", "n3"})
+
+        # FRR doesn't import the route of the node's own clients, so it can't announce that.
+        await_text("the routes", lambda: n2.run("ip", "route"), "src 169.254.76.1")
+        known = json.loads(site.speakers[1].ask("show ip route json"))[ROUTES["ipv4.routes"]]
+        assert {(route["protocol"], route["metric"]) for route in known} <= {
+            ("connected", 27747), ("kernel", 27747)}, known
         wait_for("the evacuation", lambda: n2.lbctl("cluster", "evacuate", "n2") or True)
         for route in ROUTES.values():
             site.router.await_next_hops(route, n1, n3)

@@ -235,6 +235,29 @@ def test_routes_are_offered_whole(site):
     await_announced({f"{address}/{128 if ':' in address else 32}" for address in rest})
 
 
+def test_narrower_routes_win_over_a_whole_route(site):
+    """With any rule, the kernel searches the table `local` before `main`."""
+    node, b1 = site.node, site.backends[0]
+    narrower = {"ipv4": ("198.18.250.0/24", "198.18.250.1"),
+                "ipv6": ("2001:db8:ff:0:5::/80", "2001:db8:ff:0:5::1")}
+    addresses = {family: site.serve([b1], family) for family in FAMILIES}
+    node.lbctl("network", "set", "lan", "traffic.announce=bgp-routes")
+    for family, (route, inside) in narrower.items():
+        gateway, option = getattr(b1, family), f"-{family[-1]}"
+        site.router.await_next_hops(ROUTES[f"{family}.routes"], node)
+        node.run("ip", option, "rule", "add", "fwmark", "7", "table", "7")
+        node.ip(f"route add {route} via {gateway}")
+        try:
+            await_outcomes(node, addresses[family], 80, {"b1"})
+            assert f" via {gateway} " in node.run("ip", "route", "get", inside)
+        finally:
+            node.ip(f"route delete {route}")
+            node.run("ip", option, "rule", "delete", "fwmark", "7")
+    node.lbctl("network", "set", "lan", "traffic.announce=bgp")
+    wait_for("no whole route", lambda: ROUTES["ipv4.routes"] not in node.run(
+        "ip", "route", "show", "table", "all"))
+
+
 def test_node_is_the_gateway_behind_whole_routes(site):
     node, b1 = site.node, site.backends[0]
     node.lbctl("network", "set", "lan", "traffic.announce=bgp-routes")

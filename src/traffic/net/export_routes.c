@@ -1,4 +1,4 @@
-/* All routes here are in the table `local`, which routing daemons ignore. */
+/* The routes for single addresses are in the table `local`, which routing daemons ignore. */
 #include "traffic/net/export_routes.h"
 
 #include "traffic/net/rtnetlink.h"
@@ -6,8 +6,8 @@
 #include <errno.h>
 #include <string.h>
 
-/* Above that of the local route which a backend of direct return has. */
-#define METRIC 27747
+/* Above that of the local route which a backend of direct return has, and below that of an offer. */
+#define METRIC 27746
 
 /* It outlasts the offer, also while the daemon restarts. */
 #define LIFETIME_S 8
@@ -92,7 +92,11 @@ static bool add_source(struct request *request)
 
 /* The route that gives the node's own clients their SOURCE, which is NULL for a deletion. IPv6 chooses an
  * offered address as the source only if that is the destination. Its route expires, and each addition
- * renews it. An IPv4 route goes with the bridge's last IPv4 address. */
+ * renews it.
+ *
+ * An IPv4 route covers the whole route, and goes with the bridge's last IPv4 address. It is in the table
+ * `main`, because with any `ip rule` the table `local` overrides narrower routes. Routing daemons take
+ * it for the kernel's route of the offered address, and import neither from the table. */
 static void begin_own_route(struct request *request, const struct ip_subnet *offered,
                             const struct ip *source)
 {
@@ -102,7 +106,11 @@ static void begin_own_route(struct request *request, const struct ip_subnet *off
         begin(request, source != NULL ? RTM_NEWROUTE : RTM_DELROUTE, is_ipv4 ? offered : &host);
 
     route->rtm_type = RTN_UNICAST;
-    route->rtm_scope = is_ipv4 ? RT_SCOPE_LINK : RT_SCOPE_UNIVERSE;
+    if (is_ipv4) {
+        route->rtm_table = RT_TABLE_MAIN;
+        route->rtm_protocol = RTPROT_KERNEL;
+        route->rtm_scope = RT_SCOPE_LINK;
+    }
     mnl_attr_put_u32(&request->buffer.header, RTA_PRIORITY, METRIC);
     if (source != NULL) {
         put_address(request, RTA_PREFSRC, source);
