@@ -1,13 +1,17 @@
 """The lbtrafficd of the previous release and this one take over from each other."""
+import json
+
 import pytest
 
 import direct_lab
+from bgp_lab import RoutedSite
 from fixture import CHECKED, FAMILIES, await_text, running_site
 from holders import await_recorded, gather
-from lab import wait_for
+from lab import running_lab, wait_for
 from peers import TCP, UDP, Connections, Server, ask, await_answer, connect, exchange
 from recipe_files import await_roles
 from releases import build_release, restart, table_handle
+from routing import Bird
 
 
 @pytest.fixture(scope="module")
@@ -20,6 +24,25 @@ def shared_site(released, keep):
     site = keep(running_site(1))
     site.add_network()
     return site
+
+
+def test_old_node_is_a_backend_that_admits_only_clients(released, keep_for_test):
+    """It comes first, so that the shared site doesn't run beside its own."""
+    def get_results():
+        result = new.attempt(site.lab.build / "lbctl", "--socket", new.socket, "lb", "check", "lan",
+                             address, "--format", "json")
+        return [step["result"] for step in json.loads(result.stdout or "{}").get("steps", [])
+                if step["member"] == new.name and step["subject"].startswith(f"{old.name} at ")]
+
+    site = RoutedSite(keep_for_test(running_lab()), 2, [Bird, Bird])
+    new, old = site.nodes
+    restart(old, released)
+    with Server(old, direct_lab.PORT):
+        address = direct_lab.create(site, [old], config={"traffic.allow": site.client.ipv4})
+        await_text("the old rules", lambda: old.run("nft", "list", "table", "netdev", "lbstate"),
+                   new.mac, f"{address} . {site.client.ipv4}")
+        wait_for("a probe of the new node to pass", lambda: get_results() == ["ok"])
+        site.router.await_next_hops(address, new, old)
 
 
 def test_takes_over_table_and_flows(site, released):

@@ -80,14 +80,13 @@ static void a_damaged_segment_is_refused_or_stays_in_its_packet(void **state)
 {
     (void)state;
     for (int family = 4; family <= 6; family += 2) {
-        const struct tcp_segment sent = {{{family, {1, 2, 3, 4}}, 50000},
-                                         {{family, {5, 6, 7, 8}}, 80},
-                                         0xfffffffe,
-                                         7,
-                                         TH_ACK,
-                                         "odd",
-                                         3,
-                                         false};
+        const struct tcp_segment sent = {.from = {{family, {1, 2, 3, 4}}, 50000},
+                                         .to = {{family, {5, 6, 7, 8}}, 80},
+                                         .sequence = 0xfffffffe,
+                                         .acknowledged = 7,
+                                         .flags = TH_ACK,
+                                         .data = "odd",
+                                         .size = 3};
         uint8_t packet[TCP_SEGMENT_SIZE_MAX];
         size_t size = tcp_segment_write(&sent, packet);
         struct tcp_segment got;

@@ -18,7 +18,7 @@ size_t tcp_segment_write(const struct tcp_segment *segment, uint8_t out[TCP_SEGM
     const struct ip_packet packet = {.from = segment->from.address,
                                      .to = segment->to.address,
                                      .protocol = IPPROTO_TCP,
-                                     .hops = segment->is_probe ? RULESET_PROBE_HOPS : CLIENT_HOPS,
+                                     .hops = segment->hops != 0 ? segment->hops : CLIENT_HOPS,
                                      .mark = segment->mark,
                                      .size = header_size + segment->size};
     uint8_t *tcp = out + ip_packet_header_size(packet.to.family);
@@ -64,6 +64,7 @@ bool tcp_segment_parse(const uint8_t *data, size_t size, struct tcp_segment *ret
                                         .acknowledged = ip_packet_get_32(tcp + 8),
                                         .flags = tcp[13],
                                         .data = (const char *)tcp + header_size,
-                                        .size = packet.size - header_size};
+                                        .size = packet.size - header_size,
+                                        .hops = packet.hops};
     return true;
 }

@@ -19,7 +19,7 @@ struct tcp_segment {
     const char *data; /* Borrowed. */
     size_t size;
     uint16_t mark; /* Only for writing; see ip_packet.h. */
-    bool is_probe; /* Only for writing. It gets the TTL of a probe, so no node balances it. */
+    uint8_t hops;  /* The TTL. For writing, 0 stands for that of a client. */
 };
 
 /* Returns the size of the packet. */
