@@ -322,6 +322,37 @@ def test_addresses_of_neighbours_are_not_taken(site):
     site.write("DELETE", "networks/near")
 
 
+def test_addresses_of_neighbours_without_a_session_are_given_up(site):
+    """The node has the addresses before its routing daemon calls them, as after a reboot."""
+    node, bird = site.node, site.speakers[0]
+    site.write("POST", "networks", {"name": "far", "type": "lan", "config": {
+        "ipv4.routes": "198.19.0.0/24", "ipv6.routes": "2001:db8:fe::/64",
+        "traffic.announce": "bgp"}})
+    peers = {site.create(site.backends[:1], family, address=address, network="far")
+             for family, address in zip(FAMILIES, ("198.19.0.1", "2001:db8:fe::1"))}
+    for peer in peers:
+        site.await_backends(peer, site.backends[0])
+    example = bird.config.read_text()
+    bird.config.write_text(example + "".join(
+        f"protocol bgp {{ local as 65001; neighbor {peer} as 65001; connect delay time 1;"
+        " ipv4 { import none; export none; }; }" for peer in peers))
+    try:
+        bird.ask("configure")
+        await_status(node, "unserved", "It is the address of a BGP neighbour")
+        wait_for("no offer", lambda: offers(node) == set())
+    finally:
+        bird.config.write_text(example)
+        bird.ask("configure")
+
+    # A routing daemon pauses between its attempts.
+    site.write("PATCH", "networks/far", {"config": {"traffic.announce": "bgp-routes"}})
+    await_status(node, "unserved", *(f"cut the node off from the BGP neighbour {peer}"
+                                     for peer in peers))
+    for peer in peers:
+        site.write("DELETE", f"networks/far/load-balancers/{peer}")
+    site.write("DELETE", "networks/far")
+
+
 def test_route_in_a_subnet_of_the_node_is_a_warning(site):
     site.write("POST", "networks", {"name": "near", "type": "lan", "config": {
         "ipv4.routes": "192.0.2.128/26", "traffic.announce": "bgp"}})

@@ -11,24 +11,42 @@
 #include <sys/param.h>
 
 #define BGP_PORT 179
+#define DSCP_CS6 48
 
 /* The shortest OPEN and a KEEPALIVE, which accepts the other end's OPEN (RFC 4271). */
 #define GREETING_SIZE (29 + 19)
 
-#define STATE_ESTABLISHED 1 /* netinet/tcp.h has it, but a struct tcp_info without the bytes. */
+/* netinet/tcp.h has these, but a struct tcp_info without the bytes. */
+#define STATE_ESTABLISHED 1
+#define STATE_SYN_SENT    2
 
-static bool has_greeted(const struct nlmsghdr *message)
+/* Copies up to SIZE bytes of the attribute with TYPE, if MESSAGE has one. */
+static void read_attribute(const struct nlmsghdr *message, uint16_t type, void *out, size_t size)
 {
     const char *end = mnl_nlmsg_get_payload_tail(message);
-    struct tcp_info info = {0};
 
     for (const struct nlattr *at =
              mnl_nlmsg_get_payload_offset(message, sizeof(struct inet_diag_msg));
          mnl_attr_ok(at, (int)(end - (const char *)at)); at = mnl_attr_next(at)) {
-        if (mnl_attr_get_type(at) == INET_DIAG_INFO) {
-            memcpy(&info, mnl_attr_get_payload(at), MIN(sizeof info, mnl_attr_get_payload_len(at)));
+        if (mnl_attr_get_type(at) == type) {
+            memcpy(out, mnl_attr_get_payload(at), MIN(size, mnl_attr_get_payload_len(at)));
         }
     }
+}
+
+static bool is_network_control(const struct nlmsghdr *message, int family)
+{
+    uint8_t class = 0;
+
+    read_attribute(message, family == 4 ? INET_DIAG_TOS : INET_DIAG_TCLASS, &class, sizeof class);
+    return class >> 2 == DSCP_CS6;
+}
+
+static bool has_greeted(const struct nlmsghdr *message)
+{
+    struct tcp_info info = {0};
+
+    read_attribute(message, INET_DIAG_INFO, &info, sizeof info);
     return info.tcpi_bytes_acked >= GREETING_SIZE && info.tcpi_bytes_received >= GREETING_SIZE;
 }
 
@@ -49,6 +67,10 @@ static void add(struct peerings *peerings, const struct nlmsghdr *message)
     if (peerings->n < PEERINGS_MAX && has_greeted(message)) {
         peerings->all[peerings->n++] = peering;
     }
+    if (peerings->n_called < PEERINGS_MAX && socket->idiag_state == STATE_SYN_SENT &&
+        is_network_control(message, peering.peer.family)) {
+        peerings->called[peerings->n_called++] = peering.peer;
+    }
 }
 
 /* mnl_cb_run() would ignore the error that ends the dump of a kernel without tcp_diag. */
@@ -62,8 +84,9 @@ static bool dump(struct mnl_socket *socket, uint8_t family, bool is_local_port,
 
     request->sdiag_family = family;
     request->sdiag_protocol = IPPROTO_TCP;
-    request->idiag_ext = 1U << (INET_DIAG_INFO - 1);
-    request->idiag_states = 1U << STATE_ESTABLISHED;
+    request->idiag_ext =
+        1U << (INET_DIAG_INFO - 1) | 1U << (INET_DIAG_TOS - 1) | 1U << (INET_DIAG_TCLASS - 1);
+    request->idiag_states = 1U << STATE_ESTABLISHED | (is_local_port ? 0 : 1U << STATE_SYN_SENT);
     *(is_local_port ? &request->id.idiag_sport : &request->id.idiag_dport) = htons(BGP_PORT);
     if (mnl_socket_sendto(socket, &buffer, buffer.header.nlmsg_len) < 0) {
         return false;
@@ -87,6 +110,7 @@ bool peerings_list(struct peerings *ret_peerings)
     bool is_known = socket != NULL;
 
     ret_peerings->n = 0;
+    ret_peerings->n_called = 0;
     for (unsigned i = 0; is_known && i < 4; i++) {
         is_known = dump(socket, i < 2 ? AF_INET : AF_INET6, i % 2 == 1, ret_peerings);
     }

@@ -15,10 +15,13 @@ struct peering {
 struct peerings {
     struct peering all[PEERINGS_MAX]; /* In no order. Further ones are left out. */
     size_t n;
+    struct ip called[PEERINGS_MAX]; /* The peers to which a routing daemon is still connecting. */
+    size_t n_called;
 };
 
 /* Lists the connections from or to the port of BGP on which both ends have opened a session. The kernel
- * also completes connections for a frozen daemon; those don't count. It walks the kernel's table of
+ * also completes connections for a frozen daemon; those don't count. A socket that connects is a routing
+ * daemon's if it has the traffic class CS6, as those of BIRD and FRR do. It walks the kernel's table of
  * connections, which may take milliseconds. False: the kernel doesn't tell. */
 MUST_CHECK bool peerings_list(struct peerings *ret_peerings);
 

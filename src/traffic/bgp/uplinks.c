@@ -16,6 +16,9 @@
 /* A restart of the routing daemon moves no address, as one of lbtrafficd doesn't. */
 #define RESTART_US (FAILOVER_STOPPING_MS * UINT64_C(1000))
 
+/* Longer than routing daemons pause between their attempts: BIRD by default up to five minutes. */
+#define PEER_MEMORY_US (600 * UINT64_C(1000000))
+
 static_assert(PEERINGS_MAX <= UPLINK_ROUTERS_MAX, "Each session may have a router");
 
 /* It has no padding, so that lists can be compared as bytes. */
@@ -23,6 +26,11 @@ struct router {
     uint32_t interface;
     struct ip next_hop;
     struct ip peer;
+};
+
+struct peer {
+    struct ip address; /* The family 0: the place is free. */
+    uint64_t seen_us;
 };
 
 struct family {
@@ -40,6 +48,7 @@ struct uplinks {
     struct route_lookup *route_lookup;
     struct router routers[PEERINGS_MAX]; /* In the order of their bytes. */
     size_t n_routers;
+    struct peer peers[PEERINGS_MAX]; /* Also those without a session. */
     struct family families[2];
     bool have_frr;
 };
@@ -87,7 +96,45 @@ static int compare_routers(const void *a, const void *b)
     return memcmp(a, b, sizeof(struct router));
 }
 
-/* This and the next two return true after a change. */
+/* This and the next four return true after a change. */
+static bool note_peer(struct uplinks *uplinks, const struct ip *address, uint64_t now_us)
+{
+    struct peer *oldest = &uplinks->peers[0];
+
+    if (route_lookup_find(uplinks->route_lookup, address).kind == HOP_LOCAL) {
+        return false;
+    }
+    for (struct peer *peer = uplinks->peers; peer < uplinks->peers + PEERINGS_MAX; peer++) {
+        if (ip_compare(&peer->address, address) == 0) {
+            peer->seen_us = now_us;
+            return false;
+        }
+        oldest = peer->seen_us < oldest->seen_us ? peer : oldest;
+    }
+    *oldest = (struct peer){*address, now_us};
+    return true;
+}
+
+static bool find_peers(struct uplinks *uplinks, const struct peerings *peerings)
+{
+    uint64_t now_us = clock_monotonic_us();
+    bool has_changed = false;
+
+    for (size_t i = 0; i < peerings->n; i++) {
+        has_changed |= note_peer(uplinks, &peerings->all[i].peer, now_us);
+    }
+    for (size_t i = 0; i < peerings->n_called; i++) {
+        has_changed |= note_peer(uplinks, &peerings->called[i], now_us);
+    }
+    for (struct peer *peer = uplinks->peers; peer < uplinks->peers + PEERINGS_MAX; peer++) {
+        if (peer->address.family != 0 && now_us - peer->seen_us >= PEER_MEMORY_US) {
+            *peer = (struct peer){0};
+            has_changed = true;
+        }
+    }
+    return has_changed;
+}
+
 static bool find_routers(struct uplinks *uplinks, const struct peerings *peerings)
 {
     struct router routers[PEERINGS_MAX];
@@ -149,6 +196,7 @@ static bool look(struct uplinks *uplinks)
 
     route_lookup_refresh(uplinks->route_lookup);
     has_changed = is_known && find_routers(uplinks, &peerings);
+    has_changed |= is_known && find_peers(uplinks, &peerings);
     for (int family = 4; family <= 6; family += 2) {
         has_changed |= find_gateway(uplinks, family);
         has_changed |= judge_family(uplinks, is_known ? &peerings : NULL, family);
@@ -290,6 +338,13 @@ bool uplinks_have_delivered(const struct uplinks *uplinks, int family)
 const struct ip *uplinks_find_neighbour(const struct uplinks *uplinks,
                                         const struct ip_subnet *subnet)
 {
+    for (size_t i = 0; i < PEERINGS_MAX; i++) {
+        const struct ip *peer = &uplinks->peers[i].address;
+
+        if (peer->family != 0 && ip_subnet_contains(subnet, peer)) {
+            return peer;
+        }
+    }
     for (size_t i = 0; i < uplinks->n_routers; i++) {
         const struct router *router = &uplinks->routers[i];
 

@@ -60,7 +60,8 @@ void uplinks_note_delivery(struct uplinks *uplinks, int family);
 /* True: that has happened since uplinks_lack_family() became true. */
 bool uplinks_have_delivered(const struct uplinks *uplinks, int family);
 
-/* Returns a router or a peer whose address is in SUBNET, or NULL. It is valid until the loop goes on. */
+/* Returns a router or a peer whose address is in SUBNET, or NULL. A peer also counts for ten minutes after
+ * its session, or after an attempt to connect to it. The result is valid until the loop goes on. */
 const struct ip *uplinks_find_neighbour(const struct uplinks *uplinks,
                                         const struct ip_subnet *subnet);
 

@@ -166,6 +166,14 @@ static const char shield_hook[] =
     "    meta nfproto ipv6 fib daddr type anycast drop\n"
     "}\n";
 
+/* A routing daemon that calls a held address has it as its neighbour. A refusal or a backend would end
+ * the attempt before peerings.h can see it. */
+static const char neighbour_hook[] = "chain neighbour_output {\n"
+                                     "    type nat hook output priority -111; policy accept;\n"
+                                     "    tcp dport 179 ip dscp cs6 ip daddr @held_ip drop\n"
+                                     "    tcp dport 179 ip6 dscp cs6 ip6 daddr @held_ip6 drop\n"
+                                     "}\n";
+
 static const char shared_chains[] =
     "set " RULESET_DETOURS_SET
     " { type classid; flags dynamic, timeout; timeout 2s; size 65536; }\n"
@@ -369,6 +377,7 @@ static void write_table(struct buffer *text, const struct bridges *bridges,
     }
     if (extras.has_bgp) {
         buffer_append_string(text, shield_hook);
+        buffer_append_string(text, neighbour_hook);
     }
     if (extras.has_mute) {
         mute_write_rules(text, 6);
