@@ -2,7 +2,6 @@
 import contextlib
 import json
 import os
-import pathlib
 import re
 import signal
 import time
@@ -12,7 +11,7 @@ import pytest
 
 from direct_health import HASTY, LACKS_ADDRESS, await_reasons, create, get_reasons, targets_of
 from direct_lab import PORT, await_backends, prepare
-from fixture import COMMAND_PAUSE_S, FAMILIES, await_text, running_site
+from fixture import COMMAND_PAUSE_S, FAMILIES, await_text, blocks, running_site
 from holders import translates
 from lab import Failure, wait_for
 from peers import UDP, Server, await_answer, await_outcomes
@@ -20,8 +19,6 @@ from peers import UDP, Server, await_answer, await_outcomes
 TAKES_ADDRESS = "It takes the listen address on the link; it needs arp_ignore"
 REMINDER_S = 30  # A holder announces its address so often without a cause.
 N_FIRST_ANNOUNCEMENTS = 4  # Of a new holder.
-
-MANUAL = pathlib.Path(__file__).parents[2] / "doc/direct.md"
 
 CLOSED = """table inet closed {
     chain input {
@@ -39,12 +36,29 @@ def shared_site(keep):
     return site
 
 
-def translate_by_the_manual(host, address):
-    table = re.search(r"^    table inet direct .*?^    }", MANUAL.read_text(), re.M | re.S)[0]
+def run_unit(host, unit, key):
+    for command in re.findall(rf"^{key}=-?(/.*)", unit.read_text(), re.M):
+        host.run(*command.split())
+
+
+def translate_by_the_manual(host, address, folder):
+    """FOLDER takes the place of /etc. The test does what systemd would do with the unit."""
+    script, = ("\n".join(block) for block in blocks("doc/direct.md", "Backends")
+               if "table inet direct {" in block)
     if ":" in address:
-        table = table.replace(" ip ", " ip6 ").replace("192.0.2.4", host.ipv6)
-    host.run("nft", "-f", "-", stdin=re.sub(r"192\.0\.2\.(80|4)\b", lambda found: (
-        address if found[1] == "80" else host.ipv4), table))
+        script = script.replace(" ip ", " ip6 ").replace("192.0.2.4", host.ipv6)
+    script = re.sub(r"192\.0\.2\.(80|4)\b",
+                    lambda found: address if found[1] == "80" else host.ipv4, script)
+    unit = folder / "systemd/system/lbstate-direct.service"
+    unit.parent.mkdir(parents=True, exist_ok=True)
+    said = host.run("sh", "-e", stdin='systemctl() { echo "$@"; }\n' +
+                    script.replace("/etc/", f"{folder}/"))
+    assert said == f"enable --now {unit.name}\n"
+    host.run("nft", "add", "table", "ip", "docker")
+    for key in "ExecStart", "ExecStop", "ExecStart", "ExecReload":
+        run_unit(host, unit, key)
+    assert "table ip docker" in host.run("nft", "list", "tables")
+    assert host.run("nft", "list", "table", "inet", "direct").count("dnat") == 2
 
 
 def forget_settings(*hosts):
@@ -158,7 +172,7 @@ def test_a_backend_that_answers_arp_loses_without_a_majority_too(keep_for_test):
     await_winner([node for node in site.nodes if node is not holder])
 
 
-def test_setup_is_enough_for_a_backend(site):
+def test_setup_is_enough_for_a_backend(site, tmp_path):
     b1, b2, _ = site.backends
     for family in FAMILIES:
         address = create(site, [b1, b2], site.free_address(family), **HASTY)
@@ -176,7 +190,7 @@ def test_setup_is_enough_for_a_backend(site):
         await_backends(site.client, address, b1)
         await_problem(site, "warning", f"The backend {getattr(b2, family)} isn't ready")
 
-        translate_by_the_manual(b2, address)
+        translate_by_the_manual(b2, address, tmp_path)
         await_reasons(site, address, "online", "online")
         await_backends(site.client, address, b1, b2)
         await_backends(b2, address, b2)
@@ -208,10 +222,6 @@ def test_setup_is_enough_for_a_backend(site):
 
 def test_a_permanent_setup_outlasts_a_reboot(site, tmp_path):
     """TMP_PATH takes the place of the folder for units, and has a mock of systemctl."""
-    def run_unit(unit, key):
-        for command in re.findall(rf"^{key}=-?(/.*)", unit.read_text(), re.M):
-            b1.run(*command.split())
-
     b1 = site.backends[0]
     (tmp_path / "systemctl").write_text(f'#!/bin/sh\necho "$@" >{tmp_path}/said\n')
     (tmp_path / "systemctl").chmod(0o755)
@@ -225,10 +235,10 @@ def test_a_permanent_setup_outlasts_a_reboot(site, tmp_path):
         assert (tmp_path / "said").read_text() == f"--quiet enable --now {unit.name}\n"
         await_backends(site.client, address, b1)
 
-        run_unit(unit, "ExecStop")
+        run_unit(b1, unit, "ExecStop")
         forget_settings(b1)
         assert f" {address}/" not in b1.run("ip", "address")
-        run_unit(unit, "ExecStart")
+        run_unit(b1, unit, "ExecStart")
         await_backends(site.client, address, b1)
         if family == "ipv4":
             assert b1.run("cat", "/proc/sys/net/ipv4/conf/all/arp_ignore").strip() == "1"
