@@ -19,6 +19,7 @@ from peers import (ATTEMPT_S, Connections, Server, ask, await_answer, connect, e
 
 PAUSE_S = 0.2
 PATIENCE_S = 2.5
+RESTORING_S = 10  # The lifetime of the element in the set `restoring`.
 TCP_REPAIR = 19  # Such a socket closes without a packet.
 ROUTED = {"ipv4": "203.0.113.80", "ipv6": "2001:db8:113::80"}
 
@@ -366,6 +367,15 @@ def test_busy_connections_end_too(site):
             thread.join()
 
 
+def ends_restoring_early(node):
+    """False: the element may have expired by itself, as it does on a very slow machine."""
+    started = time.monotonic()
+    node.run("nft", "flush", "ruleset")
+    wait_for("an empty set", lambda: "elements" not in node.run(
+        "nft", "list", "set", "netdev", "lbstate", "restoring"))
+    return time.monotonic() - started < RESTORING_S - 1
+
+
 def test_busy_connections_outlive_a_flush(site):
     """The hash would move half of them, and the rules know the removed b1 only from lbtrafficd."""
     b1, b2, b3 = site.backends
@@ -384,9 +394,7 @@ def test_busy_connections_outlive_a_flush(site):
             is_over.set()
             thread.join()
         held.check()
-        for node in site.nodes:
-            wait_for("the end of the restoring", lambda: "elements" not in node.run(
-                "nft", "list", "set", "netdev", "lbstate", "restoring"))
+        wait_for("lbtrafficd to end the restoring", lambda: ends_restoring_early(site.node))
     await_shared(site.nodes, 0)
 
 
