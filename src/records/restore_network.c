@@ -134,11 +134,17 @@ static int check_dependents(const struct restore *restore, struct error *error)
                                                                      &restore->network, error);
 }
 
+/* Release 0.3.0 has stored such routes, and the nodes refuse to offer them. */
+static int check_whole_routes(const struct restore *restore, struct error *error)
+{
+    return whole_routes_check_network(restore->tx, restore->current, &restore->network, error);
+}
+
 static int warn(const struct restore *restore, struct warnings *warnings, struct error *error)
 {
     static int (*const checks[])(const struct restore *restore, struct error *error) = {
-        check_rules,   check_project,   check_name,     check_limit,
-        check_subnets, check_addresses, check_overlaps, check_dependents,
+        check_rules,     check_project,  check_name,       check_limit,        check_subnets,
+        check_addresses, check_overlaps, check_dependents, check_whole_routes,
     };
     int rv = ERROR_NONE;
 
@@ -224,9 +230,6 @@ static int put(struct restore *restore, struct warnings *warnings, struct error 
 
     if (rv == ERROR_NONE) {
         rv = find_uplink(restore, error);
-    }
-    if (rv == ERROR_NONE) {
-        rv = whole_routes_check_network(tx, restore->current, network, error);
     }
     if (rv == ERROR_NONE && warnings != NULL) {
         rv = warn(restore, warnings, error);

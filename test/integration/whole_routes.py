@@ -51,10 +51,9 @@ def test_each_way_to_a_route_with_a_member_is_refused(server, harmful):
     refused(409, "config.traffic.announce", server, *change("a", WHOLE))
     expect(200, server, *change("a", {"ipv4.routes": HARMLESS, **WHOLE}))
     refused(409, "config.ipv4.routes", server, *change("a", {"ipv4.routes": harmful}))
-    for verb in "apply", "restore":
-        for name in "a", "new":
-            expect(409, server, "POST", "/2.0/transactions",
-                   {"operations": [op(verb, "network", record=lan(name, harmful, **WHOLE))]})
+    for name in "a", "new":
+        expect(409, server, "POST", "/2.0/transactions",
+               {"operations": [op("apply", "network", record=lan(name, harmful, **WHOLE))]})
     equal(get(server, f"{NETWORKS}/a")["config"]["ipv4.routes"], HARMLESS)
 
 
@@ -76,6 +75,17 @@ def test_a_stored_route_with_a_member_can_be_edited_and_deleted(server, harmful)
     expect(200, server, *change("old", {"user.note": "a", "ipv6.routes": "2001:db8:e::/64"}))
     equal(get(server, f"{NETWORKS}/old")["config"]["traffic.announce"], "bgp-routes")
     expect(204, server, "DELETE", f"{NETWORKS}/old")
+
+
+def test_a_backup_with_such_a_route_is_restored_with_a_warning(server, harmful):
+    for route, words in (harmful, "contains cluster member"), ("0.0.0.0/0", "the default route"):
+        record = lan("old", route, **WHOLE)
+        operations = [op("restore", "network", record=record)]
+        plan, = transact(server, operations, dry_run=True, explain=True)["results"]
+        assert [words in warning for warning in plan.get("warnings", [])] == [True], plan
+        transact(server, operations)
+        equal(get(server, f"{NETWORKS}/old")["config"], record["config"])
+        expect(204, server, "DELETE", f"{NETWORKS}/old")
 
 
 def test_lbtrafficd_learns_the_addresses_of_the_members(server):

@@ -318,6 +318,10 @@ def test_addresses_of_neighbours_are_not_taken(site):
     site.write("PATCH", "networks/near", {"config": {"ipv4.routes": "192.0.2.0/25"}})
     await_status(node, "unserved", "would cover the subnet of the interface eth0")
     wait_for("no other offer", lambda: offers(node) == {far})
+    site.write("POST", "transactions", {"operations": [{
+        "op": "restore", "kind": "network", "record": {"name": "near", "type": "lan", "config": {
+            "ipv4.routes": "0.0.0.0/0", "traffic.announce": "bgp-routes"}}}]})
+    await_status(node, "unserved", "0.0.0.0/0 would be a default route")
     site.write("DELETE", "networks/near/load-balancers/192.0.2.100")
     site.write("DELETE", "networks/near")
 

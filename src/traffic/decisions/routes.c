@@ -131,6 +131,10 @@ static int check_whole_route(const struct check *check, const struct ip_subnet *
     char text[IP_TEXT_SIZE];
 
     ip_subnet_format(route, text);
+    if (route->prefix == 0) {
+        return error_set(error, ERROR_CONFLICT, "With bgp-routes, %s would be a default route",
+                         text);
+    }
     for (size_t i = 0; i < sizeof lifelines / sizeof lifelines[0]; i++) {
         if (lifelines[i].address != NULL) {
             ip_format(lifelines[i].address, address);
