@@ -10,7 +10,7 @@ import pytest
 import direct_lab
 from bgp_lab import ROUTES, await_status
 from fixture import CHECKED, FAMILIES, await_text, backend
-from lab import running_lab
+from lab import running_lab, wait_for
 from peers import Server, await_outcomes
 from routing import PATIENT_BFD_MS, Bird, read_example
 
@@ -31,6 +31,14 @@ protocol bgp {device} from uplink {{
     neighbor {peer} as 65000; interface "{device}";
     ipv4 {{ extended next hop on; import none; export filter offers; }};
     ipv6 {{ import none; export filter offers; }};
+}}
+"""
+START = "router id 10.254.0.{}; protocol device {{}}"
+NUMBERED = """
+protocol bgp {{
+    local {0} as 65001; neighbor {1} as 65001;
+    error wait time 1, 2; connect delay time 1; connect retry time 2;
+    ipv4 {{ import none; export none; }};
 }}
 """
 
@@ -77,6 +85,69 @@ def await_served(*uplinks):
     for uplink in uplinks:
         for address in ADDRESSES.values():
             await_outcomes(uplink.client, address, 80, {"b1"})
+
+
+def test_link_to_a_route_reflector_is_no_uplink(keep_for_test):
+    """It comes first, so that the shared network doesn't run beside its own."""
+    def await_offer(*words):
+        await_text("lb check", lambda: node.attempt(
+            lab.build / "lbctl", "--socket", node.socket, "lb", "check", "lan",
+            ADDRESSES["ipv4"]).stdout, *words)
+
+    def use_sessions(*pairs):
+        """Each of PAIRS has the node's address and the peer's."""
+        birds[0].config.write_text(START.format(1) + "".join(
+            NUMBERED.format(*pair) for pair in pairs))
+        birds[0].ask("configure")
+        wait_for("the sessions", lambda: birds[0].ask("show protocols").count("Established") ==
+                 len(pairs))
+
+    def await_withdrawal_without_cable():
+        await_offer("offers the address as preferred")
+        front.pull_cable()
+        await_status(node, "unserved", "No member announces the address", "eth0 has no carrier")
+        front.plug_in()
+
+    lab = keep_for_test(running_lab())
+    management = lab.add_link("management")
+    node, = lab.add_cluster(1, links=[lab.lan, management])
+    front, back = node.on(lab.lan), node.on(management)
+    router, reflector = lab.add_host("router", 254), lab.add_host("reflector", 253, management)
+    node.route(router.on(lab.lan))
+    Server(reflector, 8080)
+    reflector.ip("address add 10.9.9.9/32 dev lo")
+    node.ip(f"route add 10.9.9.9 via {reflector.ipv4}")
+    far, near = (back.ipv4, "10.9.9.9"), (back.ipv4, reflector.ipv4)
+    usual = node.ipv4, router.ipv4
+    birds = [Bird(node, config=START.format(1) + NUMBERED.format(*far)),
+             Bird(reflector, config=START.format(2) + NUMBERED.format(*reversed(far))),
+             Bird(router, config=START.format(3) + NUMBERED.format(*reversed(usual)))]
+    node.request("POST", "/2.0/networks", {"name": "lan", "type": "lan",
+                                           "config": {**ROUTES, "traffic.announce": "bgp"}})
+    node.request("POST", "/2.0/networks/lan/load-balancers", {
+        "listen_address": ADDRESSES["ipv4"], **direct_lab.targets([backend(reflector)], "80")})
+    await_withdrawal_without_cable()
+    node.lbctl("network", "set", "lan", "parent=eth0")
+    await_withdrawal_without_cable()
+
+    print("The reflector is on the management link itself.")
+    birds[1].config.write_text(START.format(2) + NUMBERED.format(*reversed(near)))
+    birds[1].ask("configure")
+    use_sessions(near)
+    node.traffic.stop()
+    node.traffic.start()
+    await_withdrawal_without_cable()
+
+    print("Both links have a neighbour, so they are two uplinks.")
+    use_sessions(near, usual)
+    node.traffic.stop()
+    node.traffic.start()
+    await_offer("offers the address as preferred")
+    use_sessions(near)
+    front.pull_cable()
+    await_text("the node's link", lambda: node.run("ip", "link", "show", "eth0"), "NO-CARRIER")
+    await_offer("offers the address as preferred")
+    await_status(node, "served")
 
 
 def test_one_session_carries_both_families(net):

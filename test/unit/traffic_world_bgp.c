@@ -90,10 +90,12 @@ const char *uplinks_guess_name(const struct uplinks *uplinks, int family)
     return "eth0";
 }
 
-const char *uplinks_get_name(const struct uplinks *uplinks, int family, size_t number)
+const char *uplinks_get_name(const struct uplinks *uplinks, int family, const char *parent,
+                             size_t number)
 {
     (void)uplinks;
     (void)family;
+    (void)parent;
     (void)number;
     return NULL;
 }

@@ -8,6 +8,7 @@
 #include "traffic/net/route_lookup.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -48,6 +49,8 @@ struct uplinks {
     struct route_lookup *route_lookup;
     struct router routers[PEERINGS_MAX]; /* In the order of their bytes. */
     size_t n_routers;
+    char peered[PEERINGS_MAX][IF_NAMESIZE]; /* The interfaces that have had a peer on their link. */
+    size_t n_peered;
     struct peer peers[PEERINGS_MAX]; /* Also those without a session. */
     struct family families[2];
     bool have_frr;
@@ -89,6 +92,31 @@ static struct router find_router(struct uplinks *uplinks, const struct peering *
         router.next_hop = hop.gateway.family != 0 ? hop.gateway : peering->peer;
     }
     return router;
+}
+
+static bool is_on_link(const struct router *router)
+{
+    return ip_compare(&router->next_hop, &router->peer) == 0;
+}
+
+static bool has_peered(const struct uplinks *uplinks, const char *name)
+{
+    for (size_t i = 0; i < uplinks->n_peered; i++) {
+        if (strcmp(uplinks->peered[i], name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void note_peered(struct uplinks *uplinks, const struct router *router)
+{
+    const struct interface *interface = find_interface(uplinks, router);
+
+    if (interface != NULL && is_on_link(router) && uplinks->n_peered < PEERINGS_MAX &&
+        !has_peered(uplinks, interface->name)) {
+        snprintf(uplinks->peered[uplinks->n_peered++], IF_NAMESIZE, "%s", interface->name);
+    }
 }
 
 static int compare_routers(const void *a, const void *b)
@@ -145,6 +173,7 @@ static bool find_routers(struct uplinks *uplinks, const struct peerings *peering
     }
     for (size_t i = 0; i < peerings->n; i++) {
         routers[i] = find_router(uplinks, &peerings->all[i]);
+        note_peered(uplinks, &routers[i]);
     }
     qsort(routers, peerings->n, sizeof *routers, compare_routers);
     if (peerings->n == uplinks->n_routers && memcmp(routers, uplinks->routers, size) == 0) {
@@ -159,12 +188,12 @@ static bool find_gateway(struct uplinks *uplinks, int family)
 {
     const struct hop hop = route_lookup_find_default(uplinks->route_lookup, family);
     struct router *gateway = &uplinks->families[family == 6].gateway;
-    uint32_t before = gateway->interface;
+    const struct router before = *gateway;
 
     if (hop.kind == HOP_INTERFACE) {
         *gateway = (struct router){.interface = hop.interface.index, .next_hop = hop.gateway};
     }
-    return gateway->interface != before;
+    return compare_routers(gateway, &before) != 0;
 }
 
 /* PEERINGS is NULL if they are unknown. */
@@ -253,8 +282,28 @@ void uplinks_close(struct uplinks *uplinks)
     }
 }
 
+/* A peer may be a route reflector, which a management link leads to, or which is on that link. See
+ * uplinks.h. */
+static bool brings_clients(const struct uplinks *uplinks, const struct router *router, int family,
+                           const char *parent)
+{
+    const struct interface *interface = find_interface(uplinks, router);
+    const struct ip *gateway = &uplinks->families[router->peer.family == 6].gateway.next_hop;
+    const char *usual = parent[0] != '\0' ? parent : uplinks_guess_name(uplinks, family);
+
+    if (interface == NULL) {
+        return false;
+    }
+    if (usual[0] == '\0' || strcmp(interface->name, usual) == 0) {
+        return true;
+    }
+    return is_on_link(router) &&
+           (parent[0] == '\0' || has_peered(uplinks, parent) || is_link_local(&router->peer) ||
+            ip_compare(&router->peer, gateway) == 0);
+}
+
 /* Writes the routers of FAMILY that have or had a session, and returns their number. */
-static size_t select_routers(const struct uplinks *uplinks, int family,
+static size_t select_routers(const struct uplinks *uplinks, int family, const char *parent,
                              const struct router *out[PEERINGS_MAX])
 {
     size_t n = 0;
@@ -264,7 +313,7 @@ static size_t select_routers(const struct uplinks *uplinks, int family,
             const struct router *router = &uplinks->routers[i];
 
             if ((pass == 1 || carries(&router->peer, family)) &&
-                find_interface(uplinks, router) != NULL) {
+                brings_clients(uplinks, router, family, parent)) {
                 out[n++] = router;
             }
         }
@@ -272,11 +321,11 @@ static size_t select_routers(const struct uplinks *uplinks, int family,
     return n;
 }
 
-size_t uplinks_get_routers(const struct uplinks *uplinks, int family,
+size_t uplinks_get_routers(const struct uplinks *uplinks, int family, const char *parent,
                            struct uplink_router out[UPLINK_ROUTERS_MAX])
 {
     const struct router *routers[PEERINGS_MAX];
-    size_t n_routers = select_routers(uplinks, family, routers);
+    size_t n_routers = select_routers(uplinks, family, parent, routers);
     size_t n = 0;
 
     if (n_routers == 0) {
@@ -298,11 +347,12 @@ size_t uplinks_get_routers(const struct uplinks *uplinks, int family,
     return n;
 }
 
-const char *uplinks_get_name(const struct uplinks *uplinks, int family, size_t number)
+const char *uplinks_get_name(const struct uplinks *uplinks, int family, const char *parent,
+                             size_t number)
 {
     const struct router *routers[PEERINGS_MAX];
 
-    return number < select_routers(uplinks, family, routers)
+    return number < select_routers(uplinks, family, parent, routers)
                ? find_interface(uplinks, routers[number])->name
                : NULL;
 }

@@ -4,7 +4,12 @@
  * A *router* is the next hop towards the peer of a BGP session. Those of a FAMILY, which is 4 or 6, have
  * a session over it, or one between link-local addresses, which carries both. Without such a session,
  * the routers of the other family count. The routers of the last sessions outlast them, because a router
- * keeps its routes through a graceful restart. */
+ * keeps its routes through a graceful restart.
+ *
+ * A session may lead to a route reflector, from which no client comes. So a router counts only on the usual
+ * interface, or if it is the peer itself. The usual interface is PARENT, that of a network, or for "" the
+ * result of uplinks_guess_name(). Beside a PARENT, a peer also needs a sign that it is a router: it has a
+ * link-local address, it is the default gateway, or PARENT has had a peer on its link, too. */
 #ifndef LBSTATE_TRAFFIC_UPLINKS_H
 #define LBSTATE_TRAFFIC_UPLINKS_H
 
@@ -33,15 +38,16 @@ MUST_CHECK int uplinks_open(uv_loop_t *loop, const struct interfaces *interfaces
 void uplinks_close(struct uplinks *uplinks);
 
 /* Writes the routers of FAMILY whose interfaces have a carrier now, in a stable order, and returns their
- * number. Until there is a session, that is the gateway of the default route. There are none if the node
+ * number. Without any router, that is the gateway of the default route. There are none if the node
  * has no address of FAMILY. It makes no system call. */
-size_t uplinks_get_routers(const struct uplinks *uplinks, int family,
+size_t uplinks_get_routers(const struct uplinks *uplinks, int family, const char *parent,
                            struct uplink_router out[UPLINK_ROUTERS_MAX]);
 
 /* Returns the interface of the router with the NUMBER, from 0, among those of FAMILY that have or had a
  * session. It may lack a carrier, and may come more than once. NULL: there are no more. The text is valid
  * until the loop goes on. */
-const char *uplinks_get_name(const struct uplinks *uplinks, int family, size_t number);
+const char *uplinks_get_name(const struct uplinks *uplinks, int family, const char *parent,
+                             size_t number);
 
 /* Returns the last interface that had the default route of FAMILY, or else the only one with an address
  * of it. "": there is none. The text is valid until the loop goes on. */

@@ -62,7 +62,7 @@ static void log_route(const struct checked_route *checked)
 }
 
 /* Returns the interface with the NUMBER, from 0, among those on which the clients of ROUTE may arrive: its
- * parent, and those with a BGP session. NULL: there are no more. */
+ * parent, and those with a router. NULL: there are no more. */
 static const char *get_uplink(const struct uplinks *uplinks, const struct route *route,
                               size_t number)
 {
@@ -70,9 +70,10 @@ static const char *get_uplink(const struct uplinks *uplinks, const struct route 
     const char *name;
 
     if (route->parent[0] != '\0') {
-        return number == 0 ? route->parent : uplinks_get_name(uplinks, family, number - 1);
+        return number == 0 ? route->parent
+                           : uplinks_get_name(uplinks, family, route->parent, number - 1);
     }
-    name = uplinks_get_name(uplinks, family, number);
+    name = uplinks_get_name(uplinks, family, "", number);
     if (name == NULL && number == 0) {
         name = uplinks_guess_name(uplinks, family);
     }

@@ -32,11 +32,14 @@ static enum try_obstacle find_router(const struct vip *vip, unsigned turn, struc
 {
     const struct uplinks *uplinks = vip->vips->advertisements.uplinks;
     struct uplink_router routers[UPLINK_ROUTERS_MAX];
-    size_t n = uplinks == NULL || uplinks_lack_peering(uplinks)
-                   ? 0
-                   : uplinks_get_routers(uplinks, vip->address.family, routers);
     enum try_obstacle obstacle = TRY_NO_ROUTER;
+    const struct route *route = NULL;
+    size_t n = 0;
 
+    if (uplinks != NULL && !uplinks_lack_peering(uplinks) &&
+        catalog_find(&vip->vips->catalog, &vip->address, &route) != NULL && route != NULL) {
+        n = uplinks_get_routers(uplinks, vip->address.family, route->parent, routers);
+    }
     for (size_t i = 0; i < n && obstacle != TRY_POSSIBLE; i++) {
         const struct uplink_router *router = &routers[(turn + i) % n];
 

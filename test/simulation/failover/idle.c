@@ -28,7 +28,7 @@ void forwarding_note_loss(struct forwarding *forwarding, const struct ip *addres
 
 void offers_apply(struct offers *offers) {}
 const char *offers_get_failure(const struct offers *offers, int family) { return NULL; }
-const char *uplinks_get_name(const struct uplinks *uplinks, int family,
+const char *uplinks_get_name(const struct uplinks *uplinks, int family, const char *parent,
                              size_t number) { return NULL; }
 bool uplinks_have_frr(const struct uplinks *uplinks) { return false; }
 bool uplinks_lack_family(const struct uplinks *uplinks, int family) { return false; }
