@@ -120,7 +120,8 @@ enum offer_rank {
 enum offer_sessions {
     SESSIONS_OWN,    /* Over the same, or the node doesn't say. */
     SESSIONS_OTHER,  /* Only over the other one. Such a session may carry both families. */
-    SESSIONS_PROVEN, /* The same, and a self-test has got through the router meanwhile. */
+    SESSIONS_LOST,   /* The same, but this run of lbtrafficd has seen one over the same family. */
+    SESSIONS_PROVEN, /* One of these two, and a self-test or a client has got through meanwhile. */
 };
 
 /* A route of a network with traffic.announce=bgp. */
@@ -132,7 +133,7 @@ struct lease_offer_route {
     /* It is offered as a whole, with RANK. */
     bool is_whole;
     enum offer_rank rank;         //db: values=none,standby,preferred
-    enum offer_sessions sessions; //db: values=own,other,proven
+    enum offer_sessions sessions; //db: values=own,other,lost,proven
 };
 
 struct lease_offer {

@@ -283,7 +283,7 @@ def test_self_test_decides_on_a_family_without_a_session(site):
     router.bird.ask('disable "*_ipv6"')
     try:
         await_status(site.node, "unserved", "no BGP session over IPv6, and the self-test",
-                     "no BGP session over IPv6, so the router may lack the address")
+                     "no BGP session over IPv6 any more")
         await_text("lb check", lambda: site.node.attempt(
             site.lab.build / "lbctl", "--socket", site.node.socket, "lb", "check", "lan",
             unchecked).stdout, "no BGP session over IPv6")

@@ -7,8 +7,8 @@ import time
 import pytest
 
 import direct_lab
-from bgp_lab import ROUTES, RoutedSite, await_status
-from fixture import CHECKED, FAMILIES
+from bgp_lab import ROUTES, RoutedSite, await_status, read_status
+from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text
 from lab import TWO_CAPABILITIES, Failure, running_lab, wait_for
 from peers import ATTEMPT_S, UDP, Server, ask, await_outcomes, outcome, read_answer
 from routing import Bird
@@ -267,6 +267,43 @@ def test_node_is_the_gateway_behind_whole_routes(site):
         direct_lab.serve(site, [b1], family)
         b1.ip(f"route delete {client}")
     node.lbctl("network", "set", "lan", "traffic.announce=bgp")
+
+
+def test_family_without_a_session_is_judged_without_a_self_test(site):
+    node, b1, router = site.node, site.backends[0], site.router.host
+
+    def check():
+        return node.attempt(site.lab.build / "lbctl", "--socket", node.socket, "lb", "check", "lan",
+                            nat)
+
+    def await_proof(address, port):
+        """To the node, the route looks like a session over IPv4 that carries both families."""
+        def attempt():
+            await_outcomes(site.client, address, port, {"b1"})
+            return read_status(node)["problems"] == []
+        router.ip(f"route add {address} via {node.ipv6} metric 1")
+        try:
+            wait_for("no problem", attempt, COMMAND_PAUSE_S)
+        finally:
+            router.ip(f"route delete {address} metric 1")
+        await_text("lb check", lambda: check().stdout, "offers the address as preferred")
+
+    nat, direct = site.serve([b1], "ipv6"), direct_lab.serve(site, [b1], "ipv6")
+    site.speakers[0].ask("disable", "uplink6")
+    try:
+        await_status(node, "unserved", "no BGP session over IPv6 any more")
+        wait_for("lb check to fail", lambda: (result := check()).returncode == 1 and
+                 "no BGP session over IPv6" in result.stdout)
+        await_proof(nat, 80)
+
+        # The next run has never seen such a session.
+        node.traffic.stop()
+        node.run("nft", "flush", "ruleset")
+        node.traffic.start()
+        await_status(node, "served", "no BGP session over IPv6, so the router may lack the address")
+        await_proof(direct, direct_lab.PORT)
+    finally:
+        site.speakers[0].ask("enable", "uplink6")
 
 
 def test_frozen_routing_daemon_has_no_session(site):

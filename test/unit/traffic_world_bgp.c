@@ -112,18 +112,11 @@ bool uplinks_have_frr(const struct uplinks *uplinks)
     return false;
 }
 
-bool uplinks_lack_family(const struct uplinks *uplinks, int family)
+enum offer_sessions uplinks_get_sessions(const struct uplinks *uplinks, int family)
 {
     (void)uplinks;
     (void)family;
-    return false;
-}
-
-bool uplinks_have_delivered(const struct uplinks *uplinks, int family)
-{
-    (void)uplinks;
-    (void)family;
-    return false;
+    return SESSIONS_OWN;
 }
 
 static const struct ip *find_in(const struct ip_subnet *subnet, const struct ip *address)

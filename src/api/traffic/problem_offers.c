@@ -245,35 +245,47 @@ static struct traffic_problem *explain_out_of_sight(struct problem_search *searc
                       "Run `lbctl status` on that member, or test the address from a client");
 }
 
-/* A session over the other family may carry the address, too, and no node can tell. So the self-test
- * decides, and until then this is a warning. Beside a member that has both sessions, the warning stays. */
+/* A session over the other family may carry the address, too, and no node can tell. So this is a warning
+ * until a self-test or a client has got through. It is an error if the self-test fails, or if a member
+ * has lost such a session. Beside a member that offers the address over one, the warning stays. */
 static void check_sessions(struct problem_search *search, const struct offerers *offerers,
                            const struct traffic_place *place)
 {
-    static const char *const causes[2][2] = {
-        {"There is no BGP session over IPv4, so the router may lack the address",
-         "There is no BGP session over IPv6, so the router may lack the address"},
-        {"There is no BGP session over IPv4, and the self-test through the router fails",
-         "There is no BGP session over IPv6, and the self-test through the router fails"}};
+    enum { DOUBTED, LOST, FAILING } verdict = DOUBTED;
+    static const char *const causes[][2] = {
+        [DOUBTED] = {"There is no BGP session over IPv4, so the router may lack the address",
+                     "There is no BGP session over IPv6, so the router may lack the address"},
+        [LOST] = {"There is no BGP session over IPv4 any more, and no client gets through",
+                  "There is no BGP session over IPv6 any more, and no client gets through"},
+        [FAILING] = {
+            "There is no BGP session over IPv4, and the self-test through the router fails",
+            "There is no BGP session over IPv6, and the self-test through the router fails"}};
     bool has[SESSIONS_PROVEN + 1] = {false};
-    bool fails;
 
     for (size_t i = 0; i < search->n_nodes; i++) {
-        if (offerers->routes[i] != NULL && offerers->routes[i]->fault[0] == '\0') {
-            has[offerers->routes[i]->sessions] = true;
+        const struct lease_offer_route *route = offerers->routes[i];
+
+        if (route != NULL && route->fault[0] == '\0') {
+            has[route->sessions] |=
+                offerers->ranks[i] != OFFER_NONE || route->sessions == SESSIONS_PROVEN;
         }
     }
     if (!has[SESSIONS_OWN] && has[SESSIONS_PROVEN]) {
         return;
     }
-    fails = !has[SESSIONS_OWN] && problem_self_tests_fail(search, place->address);
+    if (!has[SESSIONS_OWN] && problem_self_tests_fail(search, place->address)) {
+        verdict = FAILING;
+    } else if (!has[SESSIONS_OWN] && has[SESSIONS_LOST]) {
+        verdict = LOST;
+    }
     for (size_t i = 0; i < search->n_nodes; i++) {
         if (offerers->ranks[i] != OFFER_NONE && offerers->routes[i]->sessions != SESSIONS_OWN) {
             search_add_place(
                 search,
-                search_add(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING, TOPIC,
-                           &search->nodes[i], causes[fails][offerers->address.family == 6],
-                           "Repair that session. If one session carries both families, a passed "
+                search_add(search, verdict == DOUBTED ? PROBLEM_WARNING : PROBLEM_ERROR, TOPIC,
+                           &search->nodes[i], causes[verdict][offerers->address.family == 6],
+                           "Repair that session. If one session carries both families, a client or "
+                           "a passed "
                            "self-test ends this problem; see doc/bgp.md"),
                 place);
         }

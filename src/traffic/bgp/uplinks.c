@@ -20,6 +20,11 @@
 /* Longer than routing daemons pause between their attempts: BIRD by default up to five minutes. */
 #define PEER_MEMORY_US (600 * UINT64_C(1000000))
 
+/* A router may keep the routes of a lost session for so long: FRR by default through a graceful restart.
+ * Meanwhile a delivery proves something only for a short time. */
+#define STALE_ROUTES_US (360 * UINT64_C(1000000))
+#define SHORT_PROOF_US  (20 * UINT64_C(1000000))
+
 static_assert(PEERINGS_MAX <= UPLINK_ROUTERS_MAX, "Each session may have a router");
 
 /* It has no padding, so that lists can be compared as bytes. */
@@ -38,7 +43,8 @@ struct family {
     struct router gateway;   /* Of the last default route, which may have come from a router. */
     uint64_t lacks_after_us; /* Unless a session is seen until then. */
     bool lacks_peering;
-    bool has_delivered;
+    bool has_had_peering;
+    uint64_t proven_until_us; /* By a delivery without a session. */
 };
 
 struct uplinks {
@@ -209,9 +215,10 @@ static bool judge_family(struct uplinks *uplinks, const struct peerings *peering
     }
     if (has_peering) {
         state->lacks_after_us = now_us + RESTART_US;
+        state->has_had_peering |= peerings != NULL;
+        state->proven_until_us = 0;
     }
     state->lacks_peering = now_us >= state->lacks_after_us;
-    state->has_delivered &= state->lacks_peering;
     return state->lacks_peering != lacked;
 }
 
@@ -367,22 +374,39 @@ const char *uplinks_guess_name(const struct uplinks *uplinks, int family)
 
 bool uplinks_lack_peering(const struct uplinks *uplinks)
 {
-    return uplinks_lack_family(uplinks, 4) && uplinks_lack_family(uplinks, 6);
+    return uplinks->families[0].lacks_peering && uplinks->families[1].lacks_peering;
 }
 
-bool uplinks_lack_family(const struct uplinks *uplinks, int family)
+enum offer_sessions uplinks_get_sessions(const struct uplinks *uplinks, int family)
 {
-    return uplinks->families[family == 6].lacks_peering;
+    const struct family *state = &uplinks->families[family == 6];
+
+    if (!state->lacks_peering) {
+        return SESSIONS_OWN;
+    }
+    if (clock_monotonic_us() < state->proven_until_us) {
+        return SESSIONS_PROVEN;
+    }
+    return state->has_had_peering ? SESSIONS_LOST : SESSIONS_OTHER;
+}
+
+bool uplinks_await_delivery(const struct uplinks *uplinks, int family)
+{
+    const struct family *state = &uplinks->families[family == 6];
+
+    return state->lacks_peering && !uplinks_lack_peering(uplinks) &&
+           state->proven_until_us != CLOCK_NEVER_US;
 }
 
 void uplinks_note_delivery(struct uplinks *uplinks, int family)
 {
-    uplinks->families[family == 6].has_delivered = uplinks_lack_family(uplinks, family);
-}
+    struct family *state = &uplinks->families[family == 6];
+    uint64_t now_us = clock_monotonic_us();
+    bool may_be_stale = state->has_had_peering && now_us < state->lacks_after_us + STALE_ROUTES_US;
 
-bool uplinks_have_delivered(const struct uplinks *uplinks, int family)
-{
-    return uplinks->families[family == 6].has_delivered;
+    if (uplinks_await_delivery(uplinks, family)) {
+        state->proven_until_us = may_be_stale ? now_us + SHORT_PROOF_US : CLOCK_NEVER_US;
+    }
 }
 
 const struct ip *uplinks_find_neighbour(const struct uplinks *uplinks,

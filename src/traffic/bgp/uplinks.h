@@ -14,6 +14,7 @@
 #define LBSTATE_TRAFFIC_UPLINKS_H
 
 #include "base/error.h"
+#include "rules/offer.h"
 #include "traffic/net/interfaces.h"
 
 #include <uv.h>
@@ -57,14 +58,15 @@ const char *uplinks_guess_name(const struct uplinks *uplinks, int family);
  * uplinks_open(). False also if the kernel doesn't tell. */
 bool uplinks_lack_peering(const struct uplinks *uplinks);
 
-/* The same for the sessions that are known to carry FAMILY. One over the other family may do so, too. */
-bool uplinks_lack_family(const struct uplinks *uplinks, int family);
+/* Tells whether a session carries FAMILY, with the same delay. One over the other family may do so, too.
+ * The start and the end of SESSIONS_PROVEN cause no ON_CHANGED. */
+enum offer_sessions uplinks_get_sessions(const struct uplinks *uplinks, int family);
 
-/* To be called when a router has delivered a packet for a listen address of FAMILY. */
+/* True: only a delivery can show that a session carries FAMILY, and none has shown it for good. */
+bool uplinks_await_delivery(const struct uplinks *uplinks, int family);
+
+/* To be called when a router has just delivered a packet for a listen address of FAMILY. */
 void uplinks_note_delivery(struct uplinks *uplinks, int family);
-
-/* True: that has happened since uplinks_lack_family() became true. */
-bool uplinks_have_delivered(const struct uplinks *uplinks, int family);
 
 /* Returns a router or a peer whose address is in SUBNET, or NULL. A peer also counts for ten minutes after
  * its session, or after an attempt to connect to it. The result is valid until the loop goes on. */

@@ -423,9 +423,12 @@ struct route_writer {
 
 static void write_sessions(struct json_writer *w, const struct uplinks *uplinks, int family)
 {
-    if (uplinks_lack_family(uplinks, family)) {
-        json_write_member(w, "sessions",
-                          uplinks_have_delivered(uplinks, family) ? "proven" : "other");
+    static const char *const names[] = {
+        [SESSIONS_OTHER] = "other", [SESSIONS_LOST] = "lost", [SESSIONS_PROVEN] = "proven"};
+    enum offer_sessions sessions = uplinks_get_sessions(uplinks, family);
+
+    if (sessions != SESSIONS_OWN) {
+        json_write_member(w, "sessions", names[sessions]);
     }
 }
 

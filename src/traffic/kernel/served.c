@@ -6,6 +6,7 @@
 #include "traffic/net/try_mark.h"
 
 #include <assert.h>
+#include <endian.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
@@ -71,4 +72,57 @@ int served_find(struct mnl_socket *socket, bool is_direct, const struct ip *addr
         mnl_attr_nest_end(request, nests[i]);
     }
     return nfnetlink_request(socket, request, NULL, NULL, error);
+}
+
+struct reader {
+    int family;
+    unsigned age_ms;
+    void (*visit)(void *data, const struct ip *address);
+    void *data;
+};
+
+static void read_elements(void *data, const struct nlmsghdr *message)
+{
+    const struct nlattr *list = nfnetlink_find(message, NFTA_SET_ELEM_LIST_ELEMENTS);
+    const struct nlattr *item = NULL;
+    const struct reader *reader = data;
+    struct ip address = {.family = reader->family};
+    size_t size = reader->family == 4 ? 4 : 16;
+
+    while ((item = nfnetlink_next(list, item)) != NULL) {
+        const struct nlattr *left = nfnetlink_find_nested(item, NFTA_SET_ELEM_EXPIRATION);
+        const struct nlattr *key =
+            nfnetlink_find_nested(nfnetlink_find_nested(item, NFTA_SET_ELEM_KEY), NFTA_DATA_VALUE);
+
+        if (left != NULL && key != NULL && mnl_attr_get_payload_len(key) == size + 8 &&
+            be64toh(mnl_attr_get_u64(left)) + reader->age_ms >= SERVED_MEMORY_MS) {
+            memcpy(address.bytes, mnl_attr_get_payload(key), size);
+            reader->visit(reader->data, &address);
+        }
+    }
+}
+
+int served_visit(struct mnl_socket *socket, int family, unsigned age_ms,
+                 void (*visit)(void *data, const struct ip *address), void *data,
+                 struct error *error)
+{
+    static const uint8_t tables[] = {NFPROTO_INET, NFPROTO_NETDEV};
+    struct reader reader = {family, age_ms, visit, data};
+
+    for (size_t i = 0; i < sizeof tables; i++) {
+        alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
+        struct nlmsghdr *request = nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETSETELEM,
+                                                   tables[i], NLM_F_DUMP);
+        int rv;
+
+        mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
+        mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_SET,
+                          family == 4 ? "served_ip" : "served_ip6");
+        rv = nfnetlink_request(socket, request, read_elements, &reader, error);
+        if (rv != ERROR_NONE && rv != ERROR_NOT_FOUND) {
+            return rv;
+        }
+        error_clear(error);
+    }
+    return ERROR_NONE;
 }

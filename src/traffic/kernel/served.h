@@ -30,4 +30,10 @@ void served_write_rules(struct buffer *text);
 MUST_CHECK int served_find(struct mnl_socket *socket, bool is_direct, const struct ip *address,
                            uint8_t protocol, uint16_t port, struct error *error);
 
+/* Calls VISIT for each port of FAMILY at which a client was served within AGE_MS, in both tables. This may
+ * run on the loop, too, but takes longer with each such port. Errors of nfnetlink.h; a table may be missing. */
+MUST_CHECK int served_visit(struct mnl_socket *socket, int family, unsigned age_ms,
+                            void (*visit)(void *data, const struct ip *address), void *data,
+                            struct error *error);
+
 #endif

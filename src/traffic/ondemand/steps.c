@@ -83,12 +83,17 @@ static void write_offer(const struct step *step, const struct vip *vip)
 {
     const char *remedy;
     const char *obstacle = advertisement_get_obstacle(vip, &remedy);
+    enum offer_sessions sessions =
+        obstacle != NULL
+            ? SESSIONS_OWN
+            : uplinks_get_sessions(vip->vips->advertisements.uplinks, vip->address.family);
 
     if (obstacle != NULL) {
         say(step, vip->vips->is_evacuated && !vip->is_assigned ? WARNING : FAILED, remedy,
             "It doesn't announce the address: %s", obstacle);
-    } else if (uplinks_lack_family(vip->vips->advertisements.uplinks, vip->address.family)) {
-        say(step, WARNING, "Unless the other session carries both families, repair this one",
+    } else if (sessions == SESSIONS_OTHER || sessions == SESSIONS_LOST) {
+        say(step, sessions == SESSIONS_LOST ? FAILED : WARNING,
+            "Unless the other session carries both families, repair this one",
             "It offers the address, but has no BGP session over IPv%d", vip->address.family);
     } else {
         say(step, OK, NULL, "It offers the address as %s, and has a BGP session",

@@ -31,6 +31,10 @@
 #define LOOKUP_REPEAT_US   (800 * 1000)
 #define LOOKUPS_MISSED_MAX 6
 
+/* A client counts for less time than a lost session goes unreported, so it has come without that. */
+#define CLIENTS_PAUSE_US (2 * 1000 * 1000)
+#define CLIENT_AGE_MS    3000
+
 /* The holder counts as silent after so long. The status then has another problem for it. */
 #define HEARD_MS 1000
 
@@ -89,6 +93,7 @@ struct self_test {
     struct queue ports; /* Those that have waited longest for a series come first. */
     size_t n_misgivings;
     struct link_test link;
+    uint64_t clients_due_us;
     bool has_logged;
 };
 
@@ -296,7 +301,7 @@ static bool make_room(struct self_test *test)
     return false;
 }
 
-/* Only this shows that a session over the other family carries that of the address, too. */
+/* This shows that a session over the other family carries that of the address, too. */
 static void note_delivery(const struct self_test *test, const struct try_series *series)
 {
     struct uplinks *uplinks = test->vips->advertisements.uplinks;
@@ -531,6 +536,25 @@ static void test_link(struct self_test *test, uint64_t now_us)
     }
 }
 
+/* -- Real clients ---------------------------------------------------------- */
+
+/* They prove the same as note_delivery(), also where no address has a self-test. */
+static void look_for_clients(struct self_test *test, uint64_t now_us)
+{
+    struct uplinks *uplinks = test->vips->advertisements.uplinks;
+
+    if (uplinks == NULL || now_us < test->clients_due_us) {
+        return;
+    }
+    test->clients_due_us = now_us + CLIENTS_PAUSE_US;
+    for (int family = 4; family <= 6; family += 2) {
+        if (uplinks_await_delivery(uplinks, family) &&
+            witness_has_routed_client(test->witness, family, CLIENT_AGE_MS)) {
+            uplinks_note_delivery(uplinks, family);
+        }
+    }
+}
+
 /* -- Interface ------------------------------------------------------------- */
 
 static void on_tick(uv_timer_t *timer)
@@ -544,6 +568,7 @@ static void on_tick(uv_timer_t *timer)
     follow_misgivings(test, now_us);
     continue_round(test, now_us);
     test_link(test, now_us);
+    look_for_clients(test, now_us);
 }
 
 struct self_test *self_test_open(uv_loop_t *loop, struct vips *vips, struct tries *tries,

@@ -151,6 +151,41 @@ void witness_cancel(struct witness *witness, struct witness_question *question)
     }
 }
 
+struct search {
+    const struct vips *vips;
+    bool is_found;
+};
+
+static void note_routed(void *data, const struct ip *address)
+{
+    struct search *search = data;
+    const struct vip *vip = vips_find(search->vips, address);
+
+    search->is_found |= vip != NULL && vip->advertisement.is_routed;
+}
+
+static void note_family(void *data, const struct route *route, const char *fault)
+{
+    bool *has_routes = data;
+
+    has_routes[route->subnet.address.family == 6] |= fault == NULL;
+}
+
+bool witness_has_routed_client(const struct witness *witness, int family, unsigned age_ms)
+{
+    struct search search = {.vips = witness->vips};
+    bool has_routes[2] = {false};
+    struct error error;
+
+    routes_visit_bgp(&witness->vips->routes, note_family, has_routes);
+    if (has_routes[family == 6] &&
+        served_visit(witness->socket, family, age_ms, note_routed, &search, &error) != ERROR_NONE) {
+        log_event(LOG_LEVEL_DEBUG, "traffic", "Can't find out whether clients are served",
+                  LOG_TEXT("error", error.message));
+    }
+    return search.is_found;
+}
+
 void witness_write(const struct witness *witness, const struct ip *address, struct json_writer *w)
 {
     const struct served_ports served = read_served(witness, address);

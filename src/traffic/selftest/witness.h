@@ -43,6 +43,9 @@ void witness_ask(struct witness *witness, struct witness_question *question);
 /* Ends a question whose DONE wasn't called yet. */
 void witness_cancel(struct witness *witness, struct witness_question *question);
 
+/* True: this node has served a client of an address of FAMILY behind BGP within AGE_MS. */
+bool witness_has_routed_client(const struct witness *witness, int family, unsigned age_ms);
+
 /* Writes the member "served": the ports of ADDRESS that have a self-test, and whose clients this node
  * has served within SERVED_MEMORY_MS. */
 void witness_write(const struct witness *witness, const struct ip *address, struct json_writer *w);

@@ -31,8 +31,8 @@ const char *offers_get_failure(const struct offers *offers, int family) { return
 const char *uplinks_get_name(const struct uplinks *uplinks, int family, const char *parent,
                              size_t number) { return NULL; }
 bool uplinks_have_frr(const struct uplinks *uplinks) { return false; }
-bool uplinks_lack_family(const struct uplinks *uplinks, int family) { return false; }
-bool uplinks_have_delivered(const struct uplinks *uplinks, int family) { return false; }
+enum offer_sessions uplinks_get_sessions(const struct uplinks *uplinks,
+                                         int family) { return SESSIONS_OWN; }
 const struct ip *uplinks_find_neighbour(const struct uplinks *uplinks,
                                         const struct ip_subnet *subnet) { return NULL; }
 void uplinks_close(struct uplinks *uplinks) {}
