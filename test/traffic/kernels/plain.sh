@@ -149,13 +149,17 @@ misses_session() {
     lbctl status | grep -q 'No routing daemon'
 }
 
-# The client stands in for a router, with static routes and a silent connection to the port of BGP.
+# The client stands in for a router, with static routes. A connection to the port of BGP counts as a
+# session once both ends have sent as much as a greeting.
 offer() {
+    greet='printf %064d 0 && exec sleep 86400'
     say "the node offers the addresses for BGP"
     lbctl network set lan traffic.announce=bgp parent=br0
     await misses_session
-    on client nc -l -p 179 -e sleep 86400 &
-    until on node nc 192.0.2.20 179 -e sleep 86400; do sleep 1; done &
+    on client nc -ll -p 179 -e sh -c "$greet" &
+    for router in 192.0.2.20 2001:db8::20; do
+        until on node nc $router 179 -e sh -c "$greet"; do sleep 1; done &
+    done
     for address in $addresses; do
         await is_offered "$address"
         case $address in
