@@ -285,8 +285,7 @@ static void check_sessions(struct problem_search *search, const struct offerers 
                 search_add(search, verdict == DOUBTED ? PROBLEM_WARNING : PROBLEM_ERROR, TOPIC,
                            &search->nodes[i], causes[verdict][offerers->address.family == 6],
                            "Repair that session. If one session carries both families, a client or "
-                           "a passed "
-                           "self-test ends this problem; see doc/bgp.md"),
+                           "a passed self-test ends this problem; see doc/bgp.md"),
                 place);
         }
     }
