@@ -119,6 +119,14 @@ void cluster_own_pin(const struct cluster *c, uint8_t ret_pin[PIN_SIZE])
     memcpy(ret_pin, directory_by_id(c->directory, c->own_id)->pin, PIN_SIZE);
 }
 
+/* The members' addresses have no host names. */
+void cluster_recall(struct cluster *c, const char *address, struct address_list *ret_addresses)
+{
+    (void)c;
+    ret_addresses->n_items = 1;
+    snprintf(ret_addresses->items[0], sizeof ret_addresses->items[0], "%s", address);
+}
+
 void cluster_get_status(struct cluster *c, uint64_t member_id, struct cluster_status *ret_status)
 {
     *ret_status = member_id <= FAKE_MEMBERS_MAX ? c->statuses[member_id]
