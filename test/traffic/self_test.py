@@ -228,6 +228,20 @@ def test_a_share_of_the_clients_and_a_lost_majority(site):
         await_problems(tester, {})
 
 
+def test_clients_that_fail_beside_served_ones_excuse_nothing(site):
+    """The answers of b1 reach only the holder, whose probes therefore pass."""
+    address = direct_lab.serve(site, site.backends[:2], config=HOURLY)
+
+    def scenario():
+        lost = (f"ether saddr {site.backends[0].mac} {origin(address)}"
+                f" ip daddr != {site.holder(address).ipv4}")
+        with clients(site, {address: direct_lab.PORT}), dropping(site, lost):
+            await_problems(site.node, {address: "Some of its connections"})
+            await_check(site.node, address, 1, "failed +connection")
+        await_problems(site.node, {})
+    site.unless_moved(scenario)
+
+
 def test_a_known_cause_explains_the_failure(site):
     address = create(site, site.backends[:1])
     await_answer(site.client, address, 80)

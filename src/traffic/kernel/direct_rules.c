@@ -74,7 +74,23 @@ static const char flow_chains[] =
     /* As in doubts.h. Only the client's acknowledgement shows that the target has accepted. */
     DOUBTS_PROVEN_SET("proven", "classid")
     DOUBTS_DOUBTED_SET("classid")
-    SERVED_SET
+    SERVED_SET("served")
+
+    /* The targets that have completed no real client's handshake since its SYN, the same for only a
+     * second, and the ports at which a further client has then met such a target. */
+    "set asked_$ { type ~ . inet_service . classid; flags dynamic, timeout; timeout 8s;"
+    " size 65536; }\n"
+    "set just_asked_$ { type ~ . inet_service . classid; flags dynamic, timeout; timeout 1s;"
+    " size 65536; }\n"
+    SERVED_SET("failing")
+
+    "chain unproven_$ {\n"
+    "    $ daddr . tcp dport @retried_$ add @doubted_$ { " WAY " }\n"
+    "    % return\n"
+    "    " WAY " != @asked_$ update @just_asked_$ { " WAY " } add @asked_$ { " WAY " }\n"
+    "    " WAY " != @just_asked_$ " WAY " @asked_$"
+    " update @failing_$ { $ daddr . meta l4proto . tcp dport }\n"
+    "}\n"
 
     /* A client may use its port again, so a SYN ends what the maps know. */
     "chain first_$ {\n"
@@ -83,7 +99,7 @@ static const char flow_chains[] =
     "    jump choose_$\n"
     "   " UPDATE("opening") "\n"
     "    jump count_$\n"
-    "    " WAY " != @proven_$ $ daddr . tcp dport @retried_$ add @doubted_$ { " WAY " }\n"
+    "    " WAY " != @proven_$ jump unproven_$\n"
     "    goto send_$\n"
     "}\n"
 
@@ -92,6 +108,7 @@ static const char flow_chains[] =
     "    " WAY " @proven_$ goto send_$\n"
     "    add @proven_$ { " WAY " }\n"
     "    delete @doubted_$ { " WAY " }\n"
+    "    delete @asked_$ { " WAY " }\n"
     "    update @served_$ { $ daddr . meta l4proto . tcp dport }\n"
     "    goto send_$\n"
     "}\n"

@@ -11,6 +11,7 @@
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <stdalign.h>
+#include <stdio.h>
 #include <string.h>
 
 static_assert(SERVED_MEMORY_MS == 8000, "SERVED_SET has this number");
@@ -18,7 +19,7 @@ static_assert(SERVED_MEMORY_MS == 8000, "SERVED_SET has this number");
 // clang-format off
 
 static const char family_rules[] =
-    SERVED_SET
+    SERVED_SET("served")
 
     /* The clients that were sent a SYN-ACK. */
     "set greeted_$ { type ~ . inet_service . ~ . inet_service; flags dynamic, timeout; timeout 2s;"
@@ -46,8 +47,8 @@ void served_write_rules(struct buffer *text)
     rule_text_expand(text, &rule_families[1], family_rules);
 }
 
-int served_find(struct mnl_socket *socket, bool is_direct, const struct ip *address,
-                uint8_t protocol, uint16_t port, struct error *error)
+static int find_in(struct mnl_socket *socket, bool is_direct, const char *set,
+                   const struct ip *address, uint8_t protocol, uint16_t port, struct error *error)
 {
     alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
     struct nlmsghdr *request =
@@ -56,14 +57,15 @@ int served_find(struct mnl_socket *socket, bool is_direct, const struct ip *addr
     size_t size = address->family == 4 ? 4 : 16;
     uint8_t key[16 + 8] = {0}; /* Each field is padded to four bytes. */
     struct nlattr *nests[3];
+    char name[32];
 
+    snprintf(name, sizeof name, "%s_%s", set, rule_families[address->family == 6].protocol);
     memcpy(key, address->bytes, size);
     key[size] = protocol;
     key[size + 4] = (uint8_t)(port >> 8);
     key[size + 5] = (uint8_t)port;
     mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
-    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_SET,
-                      address->family == 4 ? "served_ip" : "served_ip6");
+    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_SET, name);
     nests[0] = mnl_attr_nest_start(request, NFTA_SET_ELEM_LIST_ELEMENTS);
     nests[1] = mnl_attr_nest_start(request, NFTA_LIST_ELEM);
     nests[2] = mnl_attr_nest_start(request, NFTA_SET_ELEM_KEY);
@@ -125,4 +127,18 @@ int served_visit(struct mnl_socket *socket, int family, unsigned age_ms,
         error_clear(error);
     }
     return ERROR_NONE;
+}
+
+int served_find(struct mnl_socket *socket, bool is_direct, const struct ip *address,
+                uint8_t protocol, uint16_t port, struct error *error)
+{
+    int rv = is_direct ? find_in(socket, true, "failing", address, protocol, port, error)
+                       : ERROR_NOT_FOUND;
+
+    if (rv == ERROR_NONE) {
+        return error_set(error, ERROR_NOT_FOUND, "A target fails its clients");
+    }
+    return rv != ERROR_NOT_FOUND
+               ? rv
+               : find_in(socket, is_direct, "served", address, protocol, port, error);
 }

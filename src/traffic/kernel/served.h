@@ -12,9 +12,9 @@ struct mnl_socket;
 
 #define SERVED_MEMORY_MS 8000
 
-/* The declaration of the set, for both tables. */
-#define SERVED_SET                                                                                 \
-    "set served_$ { type ~ . inet_proto . inet_service; flags dynamic, timeout; timeout 8s;"       \
+/* The declaration of a set of ports, for both tables. */
+#define SERVED_SET(NAME)                                                                           \
+    "set " NAME "_$ { type ~ . inet_proto . inet_service; flags dynamic, timeout; timeout 8s;"     \
     " gc-interval 8s; size 65536; }\n"
 
 /* Appends the sets and chains, for the body of the table inet. trace.c leads packets to these chains,
@@ -25,7 +25,8 @@ struct mnl_socket;
 void served_write_rules(struct buffer *text);
 
 /* Looks for one port in the table inet, or in that for direct return. This waits for no transaction, so it
- * may run on the loop. ERROR_NOT_FOUND: no client was served there. It has the other errors of
+ * may run on the loop. ERROR_NOT_FOUND: no client was served there, or under direct return one target has
+ * left its clients waiting. It has the other errors of
  * nfnetlink.h, too. */
 MUST_CHECK int served_find(struct mnl_socket *socket, bool is_direct, const struct ip *address,
                            uint8_t protocol, uint16_t port, struct error *error);

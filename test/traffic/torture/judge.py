@@ -93,20 +93,10 @@ def judge_traffic(network, knowledge, attempts):
     return complaints
 
 
-def is_warned_of(network, record, attempts, check):
-    """While some clients of a port are served, a failing self-test is only a warning."""
-    served = {each.protocol for each in attempts
-              if each.record is record and each.client is not network.outsider and is_served(each)}
-    return served == set(record.protocols) and bool(re.search(
-        rf"^  Warning: .*\b{re.escape(record.address)}\b.*The self-test fails", check.stdout,
-        re.MULTILINE))
-
-
 def judge_status(knowledge, attempts, check, asked):
     """Returns the complaint by rule 1, or None. The node ASKED has run CHECK."""
     def is_missed(record):
-        return not knowledge.leaves_no_trace(record) or (
-            knowledge.has_self_test(record) and not is_warned_of(network, record, attempts, check))
+        return not knowledge.leaves_no_trace(record) or knowledge.has_self_test(record)
 
     network = knowledge.network
     failing = find_failing(network, attempts)
