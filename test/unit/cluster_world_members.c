@@ -242,6 +242,13 @@ void tunnel_get_metrics(struct tunnel *tunnel, struct tunnel_metrics *ret_metric
     *ret_metrics = (struct tunnel_metrics){0};
 }
 
+void tunnel_recall(struct tunnel *tunnel, const char *address, struct address_list *ret_addresses)
+{
+    (void)tunnel;
+    (void)address;
+    ret_addresses->n_items = 0;
+}
+
 void tunnel_get_status(struct tunnel *tunnel, uint64_t member_id, struct tunnel_status *ret_status)
 {
     const struct world_peer *peer = &world->peers[member_id];
