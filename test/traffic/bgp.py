@@ -7,9 +7,9 @@ import pytest
 
 import direct_lab
 from bgp_lab import ROUTES, RoutedSite, await_offers, await_status, read_status
-from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, backend
+from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, backend, dropping
 from lab import Failure, running_lab, wait_for
-from peers import ATTEMPT_S, Server, ask, connect, exchange
+from peers import ATTEMPT_S, Server, ask, connect, exchange, outcome
 from routing import Bird, Frr
 
 PREFERRED, STANDBY = 0, 100  # The MEDs of the examples.
@@ -329,6 +329,22 @@ def test_a_route_that_the_router_lacks_fails_the_status(site):
         assert result.returncode == 1 and "router's route" in result.stdout, result.stdout
     finally:
         router.ip(*(f"route delete {route}" for route in routes))
+    await_status(site.node, "served")
+
+
+def test_served_clients_excuse_no_dead_way_to_one_node(site):
+    """The session of n3 stays, so the router goes on sending it a third of the clients."""
+    address = serve_direct(site, site.backends[:1], "ipv4")
+
+    def has_failed():
+        served = [outcome(ask, site.client, address, direct_lab.PORT, timeout_s=0.2)
+                  for _ in range(6)]
+        status = read_status(site.node)
+        return "b1" in served and status["verdict"] == "unserved" and all(
+            problem["severity"] == "error" for problem in status["problems"])
+
+    with dropping(site, f"ether daddr {site.nodes[2].mac} ip daddr {address}"):
+        wait_for("an error beside served clients", has_failed)
     await_status(site.node, "served")
 
 

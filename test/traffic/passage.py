@@ -6,6 +6,7 @@ import contextlib
 import json
 import signal
 import threading
+import time
 
 import pytest
 
@@ -291,13 +292,20 @@ def test_missing_default_route_is_named(site):
         for address, source in addresses.items():
             knock(client, address, source=source)
 
-    with repeating(knock_all):
-        await_findings(node, {
-            address: ["error: The node has no route back", f"default route for IPv{version}"]
-            for address, version in zip(addresses, (4, 6))})
-        assert not passes_check(node)
+    def ends_without_clients():
+        """A loss is forgotten after 30 s anyway."""
+        for option in ("-4", "-6"):
+            node.attempt("ip", option, "route", "delete", "default")
+        with repeating(knock_all):
+            await_findings(node, {
+                address: ["error: The node has no route back", f"default route for IPv{version}"]
+                for address, version in zip(addresses, (4, 6))})
+            assert not passes_check(node)
+        start = time.monotonic()
         node.route(client.on(site.front))
         await_findings(node, {})
+        return time.monotonic() - start < 20
+    wait_for("the end of the finding by the route", ends_without_clients)
 
 
 def test_large_record_is_judged(site):

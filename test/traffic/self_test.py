@@ -131,7 +131,7 @@ def test_an_unknown_fault_fails_the_status_unless_clients_are_served(site):
                   for address, port in ports.items()}
         with clients(site, ports):
             with dropping(site, *(f"{to(address)} {OF_TRIES}" for address in ports)):
-                await_problems(site.node, dict.fromkeys(ports, "Real clients are served"),
+                await_problems(site.node, dict.fromkeys(ports, "Real clients were served"),
                                "warning")
                 await_check(site.node, nat, 0, r"warning +connection tcp/80")
             # The holder sees the SYNs of these clients, and that their answers leave.
@@ -179,6 +179,33 @@ def test_tries_reach_no_server_and_are_not_counted(site):
         for node in site.nodes:
             assert node.run("ip", "neighbour", "show", address) == ""
     await_problems(site.node, {})
+
+
+def test_a_member_that_never_gets_through_stays_excused(site):
+    """The refusals are quick, so the member asks for real clients once a second."""
+    b1 = site.backends[0]
+    b1.run("nft", "add table inet wall; add chain inet wall c { type filter hook input priority 0;"
+           f" }}; add rule inet wall c {OF_TRIES} tcp dport 8080 counter reject with tcp reset")
+
+    def await_tries(n):
+        def count():
+            return int(re.search(r"packets (\d+)", b1.run("nft", "list table inet wall"))[1])
+        end = count() + n
+        wait_for(f"{n} tries", lambda: count() >= end, COMMAND_PAUSE_S)
+
+    def scenario():
+        with clients(site, {address: 80}):
+            await_problems(site.node, {address: "they are refused"}, "warning")
+            await_tries(12)
+        await_tries(12)
+        await_problems(site.node, {address: "they are refused"}, "warning")
+        await_check(site.node, address, 0, "warning +connection")
+
+    address = create(site, [b1])
+    try:
+        site.unless_moved(scenario)
+    finally:
+        b1.run("nft", "delete table inet wall")
 
 
 def test_a_try_lets_no_client_skip_the_traces(site):
@@ -305,6 +332,15 @@ def test_the_rate_is_limited(site, source, rate):
     finally:
         transact(lambda address: {"op": "delete", "name": address})
         site.write("DELETE", f"networks/{source}")
+
+
+def test_a_floating_address_leaves_the_holders_own_backend_alone(site):
+    with Server(site.nodes[0], direct_lab.PORT), Server(site.nodes[1], direct_lab.PORT):
+        address, floating = direct_lab.serve(site, site.nodes, config=CHECKED), site.free_address()
+        site.write("POST", "networks/lan/addresses", {"listen_address": floating,
+                                                      "config": {"traffic.with": address}})
+        await_answer(site.client, floating, direct_lab.PORT)
+        await_check(site.node, address, 0, r"(?s)ok +backend n1 .*ok +backend n2 ")
 
 
 def test_a_switch_that_drops_arp_for_the_address(site):

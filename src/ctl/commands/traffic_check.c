@@ -246,10 +246,10 @@ static void add_answer(struct check *check, const struct traffic_question *quest
 {
     const json_t *steps = json_object_get(question->answer, "steps");
     bool is_holder = question == &check->questions[0];
+    bool fails_status = member_flag(question->answer, "self_test_fails");
     /* A member that reaches nothing, while another one does, has a fault of its own. If that lasts, it
      * fails the status, and so it does here. */
-    bool is_excused = !is_holder && !member_flag(question->answer, "reached") &&
-                      !member_flag(question->answer, "self_test_fails") &&
+    bool is_excused = !is_holder && !member_flag(question->answer, "reached") && !fails_status &&
                       has_visitor_reached(check);
 
     if (steps == NULL) {
@@ -266,8 +266,14 @@ static void add_answer(struct check *check, const struct traffic_question *quest
 
         if (is_excused && has_result(item, "failed")) {
             step.result = "warning";
-            step.remedy = "Another member gets through, so check this member's link and firewall";
-        } else if (!is_holder && has_result(item, "failed") && has_real_clients(check, &step)) {
+            /* Behind BGP the other steps know their cause. */
+            if (json_object_get(question->answer, "ready") == NULL ||
+                strcmp(step.name, "connection") == 0) {
+                step.remedy =
+                    "Another member gets through, so check this member's link and firewall";
+            }
+        } else if (!is_holder && !fails_status && has_result(item, "failed") &&
+                   has_real_clients(check, &step)) {
             step.result = "warning";
             step.remedy = "Real clients are served, so see what singles this member out";
         }

@@ -54,6 +54,7 @@ struct host_path {
     struct host_readings *readings;
     uv_timer_t slice_timer;
     uint64_t routes_epoch;
+    bool has_default_route[2]; /* By family. */
 
     struct crowding crowding;
     struct backoff crowding_backoff;
@@ -490,6 +491,25 @@ static void take_tracking(struct host_path *host_path, const struct tracking_sam
     }
 }
 
+/* Clients without a way back have one when a default route comes. Other changes of the routes may be too
+ * frequent for a loss to become certain. */
+static void follow_default_route(struct host_path *host_path, int family)
+{
+    bool had = host_path->has_default_route[family == 6];
+    bool has = route_lookup_find_default(host_path->route_lookup, family).kind == HOP_INTERFACE;
+
+    host_path->has_default_route[family == 6] = has;
+    for (struct queue *i = host_path->all.next; has && !had && i != &host_path->all; i = i->next) {
+        struct host_path_vip *entry = queue_object(i, struct host_path_vip, in_all);
+
+        for (size_t k = 0; entry->losses != NULL && k <= get_service(entry)->n_ports; k++) {
+            if (entry->losses[k].kind == LOSS_UNROUTED && entry->vip->address.family == family) {
+                entry->losses[k] = (struct loss){0};
+            }
+        }
+    }
+}
+
 static void take_reading(void *data, const struct host_reading *reading)
 {
     struct host_path *host_path = data;
@@ -503,6 +523,10 @@ static void take_reading(void *data, const struct host_reading *reading)
     /* After a change of the firewall, some traces are from before the change. */
     if (!has_changed) {
         take_traces(host_path, &reading->traces);
+    }
+    if (route_changes != 0) {
+        follow_default_route(host_path, 4);
+        follow_default_route(host_path, 6);
     }
     for (link = host_path->all.next; (has_changed || route_changes != 0) && link != &host_path->all;
          link = link->next) {

@@ -8,9 +8,9 @@
 #include <string.h>
 #include <unistd.h>
 
-/* The high bits of a packet's priority, beside those of ruleset.h. The low ones have the seconds. Only a
- * process with capabilities can set such a priority. */
-#define VOUCH 0xfffbU
+/* The high bits of a packet's priority, beside those of socket_marks.h, direct_rules.h and bridges.c. The
+ * low ones have the seconds. Only a process with capabilities can set such a priority. */
+#define VOUCH 0xfffaU
 
 #define LOOPBACK_INDEX 1
 #define DISCARD_PORT   9
@@ -24,7 +24,7 @@ static const struct {
     {"ipv4_addr", "arp daddr ip", "arp saddr ip",
      "chain mute_input {\n"
      "    type filter hook input priority -310; policy accept;\n"
-     "    iiftype loopback meta priority & ffff:0 == fffb:0 goto vouch\n"
+     "    iiftype loopback meta priority & ffff:0 == fffa:0 goto vouch\n"
      "}\n"
      "chain mute_output {\n"
      "    type filter hook output priority -310; policy accept;\n"
@@ -34,7 +34,7 @@ static const struct {
     {"ipv6_addr", "ip6 daddr", "ip6 saddr",
      "chain mute_output {\n"
      "    type filter hook output priority -310; policy accept;\n"
-     "    meta priority & ffff:0 == fffb:0 goto vouch\n"
+     "    meta priority & ffff:0 == fffa:0 goto vouch\n"
      "    icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } goto mute\n"
      "}\n"},
 };

@@ -461,8 +461,12 @@ void steps_write_connections(struct json_writer *w, const struct vips *vips,
     const struct catalog_record *record = catalog_find(&vips->catalog, address, NULL);
     const struct service *service = record == NULL ? NULL : record->service;
     const struct step all = {w, "connection", NULL};
-    /* The key says that members are no ordinary clients. */
-    const char *failure = record == NULL || record->has_self_test ? FAILED : WARNING;
+    const struct vip *vip = vips_find(vips, address);
+    const struct finding *finding = vip == NULL ? NULL : vip->findings.topics[FINDING_SELF_TEST];
+    /* Either says that this member is no ordinary client. */
+    bool is_excused = (record != NULL && !record->has_self_test) ||
+                      (finding != NULL && finding->severity == FINDING_WARNING);
+    const char *failure = is_excused ? WARNING : FAILED;
     char prefix[IP_TEXT_SIZE] = "";
 
     if (say_obstacle(&all, visit)) {

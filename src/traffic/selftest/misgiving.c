@@ -63,13 +63,15 @@ const char *misgiving_advise(const struct try_result *result, const struct servi
                    : "See the switch, and the holder's firewall and `ip rule`";
     }
     if (service->is_bgp && (result->outcome == TRY_SILENT || result->outcome == TRY_UNREACHABLE)) {
-        return "See the router's route to the address, and the filters of the router and of BIRD "
-               "or "
-               "FRR; doc/bgp.md has the commands";
+        return "See the router's route to the address, the filters of the router and of BIRD or "
+               "FRR, "
+               "and the way to each of its next hops; doc/bgp.md has the commands";
     }
     if (service->is_direct) {
-        return "See the backends' rp_filter, firewalls and routes to the members; the script of "
-               "`lbctl lb setup` warns of some faults";
+        return "See the switch, the backends' rp_filter, firewalls and routes to the members, and "
+               "a "
+               "stateful firewall on those routes; the script of `lbctl lb setup` warns of some "
+               "faults";
     }
     return service->source == SOURCE_CLIENT
                ? "Route the backends' answers to the members through the holder, or change "

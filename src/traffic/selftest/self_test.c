@@ -35,6 +35,10 @@
 #define CLIENTS_PAUSE_US (2 * 1000 * 1000)
 #define CLIENT_AGE_MS    3000
 
+/* A node that has never got through, while real clients were served so often, is no ordinary client. Its
+ * excuse outlasts those clients. */
+#define LASTING_EXCUSES 16
+
 /* The holder counts as silent after so long. The status then has another problem for it. */
 #define HEARD_MS 1000
 
@@ -42,6 +46,9 @@
 struct fault {
     bool is_set;
     bool is_excused; /* Real clients are served. */
+    bool
+        is_inexcusable; /* The router spreads the tries, and real clients, over good and bad ways. */
+    unsigned n_excuses;
     bool is_asking;
     struct witness_question question;
     char cause[FINDING_TEXT_MAX];
@@ -137,7 +144,8 @@ static bool find_subject(const struct self_test *test, const struct ip *address,
     ret_subject->vip = vip;
     ret_subject->record = record;
     try_plan_make(record, vip_service(vip, record), &ret_subject->plan);
-    return ret_subject->plan.n_ports > 0;
+    return ret_subject->plan.n_ports > 0 &&
+           (record->is_floating ? !vip->advertisement.is_routed : vip->health != NULL);
 }
 
 static bool has_listen_source(const struct subject *subject)
@@ -193,7 +201,7 @@ static void publish(struct self_test *test, const struct ip *address)
         return;
     }
     snprintf(cause, sizeof cause, "%s%s", fault->cause,
-             fault->is_excused ? ". Real clients are served meanwhile" : "");
+             fault->is_excused ? ". Real clients were served meanwhile" : "");
     snprintf(remedy, sizeof remedy,
              "Run `lbctl %s check`. %s. If members can't be clients here, set " SELF_TEST_KEY
              "=false",
@@ -210,15 +218,21 @@ static void end_fault(struct self_test *test, struct fault *fault, const struct 
     }
     if (fault->is_set) {
         fault->is_set = false;
+        fault->n_excuses = 0;
         publish(test, address);
     }
 }
 
 static void take_testimony(struct self_test *test, struct fault *fault, bool is_served)
 {
+    const struct vip *vip = vips_find(test->vips, &fault->question.address);
+
     fault->is_asking = false;
     fault->is_set = true;
-    fault->is_excused = is_served;
+    fault->n_excuses = MIN(fault->n_excuses + is_served, LASTING_EXCUSES);
+    fault->is_excused =
+        !fault->is_inexcusable &&
+        (is_served || (fault->n_excuses == LASTING_EXCUSES && vip != NULL && !vip->was_reached));
     publish(test, &fault->question.address);
 }
 
@@ -271,6 +285,17 @@ static void on_port_testimony(void *data, bool is_served)
     take_testimony(port->test, &port->fault, is_served);
 }
 
+/* True: no backend fails this node's own probes, so none is known to single it out. */
+static bool admits_this_node(const struct service *service)
+{
+    for (size_t i = 0; service->source == SOURCE_CLIENT && i < service->n_checks; i++) {
+        if (service->checks[i].status == CHECK_OFFLINE && !service->checks[i].has_other_role) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void blame_port(struct port_test *port, const struct subject *subject)
 {
     const struct try_tally *tally = &port->series.tally;
@@ -281,6 +306,8 @@ static void blame_port(struct port_test *port, const struct subject *subject)
              port->misgiving == MISGIVING_TOTAL ? "Its connections" : "Some of its connections",
              port->text, what);
     port->fault.advice = misgiving_advise(&tally->result, subject->record->service);
+    port->fault.is_inexcusable |=
+        try_series_is_split(&port->series) && admits_this_node(subject->vip->health->service);
     ask_witness(port->test, &port->fault, subject);
 }
 
@@ -317,9 +344,13 @@ static void on_series_done(void *data)
     struct self_test *test = port->test;
     const struct try_tally *tally = &port->series.tally;
     enum misgiving next = misgiving_advance(port->misgiving, tally);
+    struct vip *vip = vips_find(test->vips, &port->address);
     struct subject subject;
 
     note_delivery(test, &port->series);
+    if (vip != NULL) {
+        vip->was_reached |= tally->n_answered > 0;
+    }
     if (next == MISGIVING_NONE || find_planned(port, &subject) == NULL ||
         (port->misgiving == MISGIVING_NONE && !make_room(test))) {
         end_port(port);

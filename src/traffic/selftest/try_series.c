@@ -13,6 +13,7 @@ static void on_result(void *data, const struct try_result *result)
     bool fails = !is_bypassed && try_outcome_fails(result->outcome, series->may_refuse);
 
     slot->trial = NULL;
+    slot->is_answered = result->outcome == TRY_ANSWERED || result->outcome == TRY_RETURNED;
     if (result->outcome != TRY_ANSWERED &&
         (tally->n_failed == 0 || (fails && tally->result.outcome == TRY_SILENT))) {
         tally->result = *result;
@@ -62,6 +63,18 @@ int try_series_start(struct try_series *series, struct tries *tries, const struc
     }
     series->has_shortcut = try_ways_have_shortcut(vip, &series->slots[0].way);
     return ERROR_NONE;
+}
+
+bool try_series_is_split(const struct try_series *series)
+{
+    for (size_t i = 0; series->is_routed && series->tally.n_failed > 0 && i < series->tally.n_tries;
+         i++) {
+        if (series->slots[i].is_answered &&
+            ip_compare(&series->slots[i].way.router, &series->tally.router) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void try_series_cancel(struct try_series *series)

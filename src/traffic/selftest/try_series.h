@@ -34,6 +34,7 @@ struct try_series {
         struct try_series *series;
         struct trial *trial;
         struct try_way way;
+        bool is_answered;
     } slots[TRY_SERIES_MAX];
 };
 
@@ -43,6 +44,9 @@ struct try_series {
 MUST_CHECK int try_series_start(struct try_series *series, struct tries *tries,
                                 const struct vip *vip, const struct try_port *port, unsigned n,
                                 unsigned turn, struct error *error);
+
+/* True: of the tries that took one router, some have failed and some were answered. */
+bool try_series_is_split(const struct try_series *series);
 
 /* Ends the open tries, if there are any. DONE isn't called. */
 void try_series_cancel(struct try_series *series);
