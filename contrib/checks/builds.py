@@ -90,8 +90,8 @@ class Build:
 
     def variable(self, name: str) -> list[str]:
         return subprocess.check_output(
-            ["make", "--silent", "--eval", f"print: ; @echo $({name})", "print"], cwd=self.folder,
-            text=True).split()
+            ["make", "--silent", "--no-print-directory", "--eval", f"print: ; @echo $({name})",
+             "print"], cwd=self.folder, text=True).split()
 
     def make(self) -> bool:
         """Builds the programs, and only those tests that will run."""

@@ -136,6 +136,8 @@ LOAD_BALANCER = FRONTEND | CHECK | keys(
     ("traffic.affinity traffic.close_offline traffic.preserve_source traffic.withdraw", BOOL),
     ("traffic.self_test", BOOL), ("traffic.mode", ("nat", "nat", "direct")))
 
+FLOATING = CHECK | TIES | keys(("traffic.self_test", BOOL))
+
 FORWARD = FRONTEND | keys(("target_address", ("10.10.{n}.9", "fd10:{n}::9")),
                           ("traffic.preserve_source", BOOL))
 
@@ -163,7 +165,7 @@ KEYS = {
     "lan": LAN | USER,
     "load-balancer": LOAD_BALANCER | USER | {"tcp.80.healthcheck.port": NUMBER},
     "forward": FORWARD | USER,
-    "address": CHECK | TIES | USER,
+    "address": FLOATING | USER,
 }
 
 # A record can't be without these.
@@ -172,7 +174,7 @@ REQUIRED = {("physical", "parent"), ("ovn", "network")}
 # The keys that stand for each `struct config_rule` table of src/rules.
 TABLES = {
     "cluster_member.c:config_rules": MEMBER_KEYS,
-    "floating.c:rules": CHECK | TIES,
+    "floating.c:rules": FLOATING,
     "forward_validate.c:config_rules": FORWARD,
     "load_balancer_validate.c:rules": LOAD_BALANCER,
     "network_rules.c:bgp_peer_rules": BGP_PEER,
