@@ -91,7 +91,7 @@ class Build:
     def variable(self, name: str) -> list[str]:
         return subprocess.check_output(
             ["make", "--silent", "--no-print-directory", "--eval", f"print: ; @echo $({name})",
-             "print"], cwd=self.folder, text=True).split()
+             "print"], cwd=self.folder, env=os.environ | {"MAKEFLAGS": ""}, text=True).split()
 
     def make(self) -> bool:
         """Builds the programs, and only those tests that will run."""

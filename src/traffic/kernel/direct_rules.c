@@ -130,9 +130,14 @@ static const char flow_chains[] =
     "    goto send_$\n"
     "}\n"
 
-    /* A try ends with a reset where a client would acknowledge. */
+    /* A try ends with a reset where a client would acknowledge. In one rule with the mark, nft would
+     * list the flow's fields with types, and couldn't load that again. */
+    "chain tried_$ {\n"
+    "   " FIND("opening") " delete @doubted_$ { " WAY " }\n"
+    "}\n"
+
     "chain last_$ {\n"
-    "    %" FIND("opening") " delete @doubted_$ { " WAY " }\n"
+    "    % jump tried_$\n"
     "   " END_KEPT " goto close_$\n"
     "   " FIND("flows") " goto close_$\n"
     "   " FIND("closing") " goto close_$\n"
