@@ -49,7 +49,7 @@ struct entry {
     struct catalog_record record;
     enum lbstate_kind kind;
     bool inherits_withdrawal; /* It is a load balancer without the key. */
-    bool inherits_self_test; /* It lacks the key. */
+    bool inherits_self_test;  /* It lacks the key. */
     struct network *network;
     struct queue in_network;
     struct listing *listing;
