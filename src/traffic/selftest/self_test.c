@@ -628,12 +628,12 @@ void self_test_close(struct self_test *test)
     if (test == NULL) {
         return;
     }
+    end_link_fault(test);
     for (struct port_test *port = next_port(test, NULL), *next; port != NULL; port = next) {
         next = next_port(test, port);
         end_port(port);
     }
     assert(test->n_misgivings == 0);
-    end_link_fault(test);
     if (test->link.is_looking) {
         link_cancel_lookup(&test->link.lookup);
     }
