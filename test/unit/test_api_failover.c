@@ -6,6 +6,7 @@
 #include "test/lib/fake_cluster.h"
 #include "test/lib/simulated_clock.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -277,7 +278,8 @@ static void a_late_refusal_leaves_the_outcome_unknown(void **state)
     struct api_cluster *cluster = *state;
     struct client_call call;
 
-    proxy_set_fault(cluster->members[3].proxy, PROXY_HOLD, "BEGIN IMMEDIATE", 0);
+    /* Each time: a store assumes at its start that it leads, and that attempt may still be under way. */
+    proxy_set_faults(cluster->members[3].proxy, PROXY_HOLD, "BEGIN IMMEDIATE", 0, UINT_MAX);
     begin_in_doubt_near_the_end(cluster, &call);
     api_cluster_lead(cluster, 3);
     member_cut(&cluster->members[1]);
