@@ -268,7 +268,9 @@ def test_other_losses_have_their_own_causes(site):
             half: [f"error: The backend {node.ipv6} has accepted none", "healthcheck=true"],
             whole: [f"error: The backend {b2.ipv4} has accepted none", "TCP port 80"],
             detour: ["error: The strict rp_filter of eth0 drops the backends' answers"],
-            astray: ["error: The strict rp_filter of eth0 drops the clients'"]})
+            astray: ["error: The strict rp_filter of eth0 drops the clients'"],
+            flooded: ["warning: The node has no default route for IPv4", "are forged"]})
+        client.ip("address delete 203.0.113.1/32 dev lo")
         node.sysctl("net.ipv4.conf.eth0.rp_filter", 2)
         b2.route(node.on(site.back))
         with Server(b1, 81), Server(node, 8080), Server(b2, 80):
@@ -306,6 +308,20 @@ def test_missing_default_route_is_named(site):
         await_findings(node, {})
         return time.monotonic() - start < 20
     wait_for("the end of the finding by the route", ends_without_clients)
+
+    def knock_beside_served_clients():
+        knock_all()
+        for address in addresses:
+            await_answer(client, address, 80)
+
+    with repeating(knock_beside_served_clients):
+        for option in ("-4", "-6"):
+            node.run("ip", option, "route", "delete", "default")
+        await_findings(node, {
+            address: [f"error: The node has lost its default route for IPv{version}"]
+            for address, version in zip(addresses, (4, 6))})
+        node.route(client.on(site.front))
+        await_findings(node, {})
 
 
 def test_large_record_is_judged(site):

@@ -53,6 +53,32 @@ static void udp_needs_no_answer(void **state)
     expect(IPPROTO_UDP, SAMPLES(REFUSED, PASSED, PASSED, PASSED), LOSS_NONE, 0);
 }
 
+/* SAMPLES end with 0, and are a second apart. */
+static bool are_stranded(const unsigned *samples, uint64_t later_us)
+{
+    struct stranded stranded = {0};
+    uint64_t now_us = MINUTE_US;
+
+    for (size_t i = 0; samples[i] != 0; i++) {
+        now_us += SECOND_US;
+        stranded_add_sample(&stranded, samples[i], now_us);
+        stranded_add_sample(&stranded, samples[i], now_us); /* A second port. */
+    }
+    return stranded_is_certain(&stranded, now_us + later_us);
+}
+
+static void served_clients_dont_hide_those_without_a_route(void **state)
+{
+    const unsigned both = UNROUTED | DELIVERED;
+
+    (void)state;
+    assert_false(are_stranded(SAMPLES(both, both, DELIVERED), 0));
+    assert_true(are_stranded(SAMPLES(both, both, DELIVERED, both), STRANDED_MEMORY_US));
+    assert_false(are_stranded(SAMPLES(both, both, both), STRANDED_MEMORY_US + 1));
+    /* Policy routing serves them. */
+    assert_false(are_stranded(SAMPLES(both, both, both & ~ARRIVED, both), 0));
+}
+
 static void old_failures_dont_count(void **state)
 {
     struct loss loss = {0};
@@ -242,6 +268,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_last_stage_names_the_loss),
         cmocka_unit_test(udp_needs_no_answer),
+        cmocka_unit_test(served_clients_dont_hide_those_without_a_route),
         cmocka_unit_test(old_failures_dont_count),
         cmocka_unit_test(few_targets_are_suspected_at_a_time),
         cmocka_unit_test(only_lately_served_ports_are_known),

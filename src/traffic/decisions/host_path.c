@@ -36,6 +36,7 @@ struct host_path_vip {
 
     struct loss *losses; /* One for each port index. NULL: no client has come. */
     uint64_t losses_epoch;
+    struct stranded stranded;
     struct address_ports ports;
     struct suspect *suspects; /* SUSPECTS_MAX of them. NULL: no target has failed a client. */
 
@@ -55,6 +56,7 @@ struct host_path {
     uv_timer_t slice_timer;
     uint64_t routes_epoch;
     bool has_default_route[2]; /* By family. */
+    bool has_lost_default_route[2];
 
     struct crowding crowding;
     struct backoff crowding_backoff;
@@ -110,6 +112,7 @@ static void forget_losses(struct host_path_vip *entry)
 {
     free(entry->losses);
     entry->losses = NULL;
+    entry->stranded = (struct stranded){0};
     forget_suspects(entry);
 }
 
@@ -200,6 +203,20 @@ static bool name_suspect(struct host_path_vip *entry, uint64_t now_us,
     return false;
 }
 
+/* With a default route, the node lacks a route only where somebody wants that. */
+static bool name_stranded(const struct host_path *host_path, const struct host_path_vip *entry,
+                          uint64_t now_us, struct obstacle *ret_obstacle)
+{
+    int family = entry->vip->address.family;
+
+    if (host_path->has_default_route[family == 6] ||
+        !stranded_is_certain(&entry->stranded, now_us)) {
+        return false;
+    }
+    obstacles_name_stranded(family, host_path->has_lost_default_route[family == 6], ret_obstacle);
+    return true;
+}
+
 /* IS_FOUND: OBSTACLE is set. It stays unless a doubted target is worse. Returns true if it is set now. */
 static bool name_doubted(const struct host_path_vip *entry, bool is_found,
                          struct obstacle *obstacle)
@@ -275,6 +292,7 @@ static void examine(struct host_path *host_path, struct host_path_vip *entry)
         if (!is_found || obstacle.severity == FINDING_WARNING) {
             is_found |= name_suspect(entry, now_us, &obstacle);
         }
+        is_found = is_found || name_stranded(host_path, entry, now_us, &obstacle);
         waits = is_found;
         is_found = name_doubted(entry, is_found, &obstacle);
     }
@@ -326,7 +344,11 @@ static void add_sample(struct host_path *host_path, struct host_path_vip *entry,
     if (entry->vip->floating != NULL && loss->kind >= LOSS_SILENCE) {
         own_service_hurry(&entry->vip->floating->service);
     }
-    if (is_news || loss->n_samples >= LOSS_SAMPLES) {
+    if (protocol == IPPROTO_TCP) {
+        stranded_add_sample(&entry->stranded, stages, host_path->readings->started_us);
+    }
+    if (is_news || loss->n_samples >= LOSS_SAMPLES ||
+        stranded_is_certain(&entry->stranded, host_path->readings->started_us)) {
         mark(host_path, entry);
     }
 }
@@ -499,6 +521,7 @@ static void follow_default_route(struct host_path *host_path, int family)
     bool has = route_lookup_find_default(host_path->route_lookup, family).kind == HOP_INTERFACE;
 
     host_path->has_default_route[family == 6] = has;
+    host_path->has_lost_default_route[family == 6] |= had && !has;
     for (struct queue *i = host_path->all.next; has && !had && i != &host_path->all; i = i->next) {
         struct host_path_vip *entry = queue_object(i, struct host_path_vip, in_all);
 
@@ -557,6 +580,8 @@ int host_path_open(uv_loop_t *loop, struct vips *vips, struct host_path **ret_ho
     queue_init(&host_path->all);
     queue_init(&host_path->stale);
     queue_init(&host_path->waiting);
+    follow_default_route(host_path, 4);
+    follow_default_route(host_path, 6);
     shared_ports_init(&host_path->ports, on_first_port);
     uv_timer_init(loop, &host_path->slice_timer);
     host_path->slice_timer.data = host_path;

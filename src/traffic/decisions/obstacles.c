@@ -431,6 +431,15 @@ static bool name_unrouted(const struct path *path, const struct loss *loss,
     return true;
 }
 
+void obstacles_name_stranded(int family, bool had_route, struct obstacle *ret_obstacle)
+{
+    *ret_obstacle = (struct obstacle){.severity = had_route ? FINDING_UNSERVED : FINDING_WARNING};
+    SAY(ret_obstacle->cause,
+        "The node has %s default route for IPv%d, and can't answer some clients",
+        had_route ? "lost its" : "no", family);
+    SAY(ret_obstacle->remedy, "Unless their addresses are forged, give each node a route to them");
+}
+
 bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
                        const struct loss *loss, struct obstacle *ret_obstacle)
 {

@@ -44,6 +44,10 @@ bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *lo
 bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
                        const struct loss *loss, struct obstacle *ret_obstacle);
 
+/* Names the missing default route, for which clients are certainly stranded. Their sources may be forged,
+ * so it is an error only if the node has HAD_ROUTE. */
+void obstacles_name_stranded(int family, bool had_route, struct obstacle *ret_obstacle);
+
 /* Names a target whose loss is certain. False: the target gets no connections. */
 bool obstacles_name_suspect(const struct service *service, const struct suspect *suspect,
                             struct obstacle *ret_obstacle);

@@ -73,6 +73,26 @@ bool loss_add_sample(struct loss *loss, uint8_t protocol, unsigned stages, uint6
     return false;
 }
 
+void stranded_add_sample(struct stranded *stranded, unsigned stages, uint64_t now_us)
+{
+    if (!has(stages, TRACE_UNROUTED)) {
+        return;
+    }
+    /* If only such clients have come and are served, policy routing has a way to them. */
+    if (has(stages, TRACE_DELIVERED) && !has(stages, TRACE_ARRIVED)) {
+        *stranded = (struct stranded){0};
+    } else if (now_us != stranded->last_us) {
+        stranded->n_samples =
+            now_us - stranded->last_us > STRANDED_MEMORY_US ? 1 : stranded->n_samples + 1;
+        stranded->last_us = now_us;
+    }
+}
+
+bool stranded_is_certain(const struct stranded *stranded, uint64_t now_us)
+{
+    return stranded->n_samples >= LOSS_SAMPLES && now_us - stranded->last_us <= STRANDED_MEMORY_US;
+}
+
 static bool is_same_port(const struct known_port *a, const struct known_port *b)
 {
     return a->protocol == b->protocol && a->number == b->number;

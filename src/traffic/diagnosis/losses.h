@@ -34,6 +34,21 @@ struct loss {
  * the sample shows that the port works. */
 bool loss_add_sample(struct loss *loss, uint8_t protocol, unsigned stages, uint64_t now_us);
 
+/* A client repeats its SYN within this time. */
+#define STRANDED_MEMORY_US UINT64_C(10000000)
+
+/* The TCP clients of an address to which the node has no route. Unlike a loss, they count while other
+ * clients are served. A zeroed one has seen none. */
+struct stranded {
+    unsigned n_samples;
+    uint64_t last_us;
+};
+
+/* STAGES are those of one TCP port. */
+void stranded_add_sample(struct stranded *stranded, unsigned stages, uint64_t now_us);
+
+bool stranded_is_certain(const struct stranded *stranded, uint64_t now_us);
+
 #define SUSPECTS_MAX 8
 
 /* A target that fails its clients, while others of the port may serve theirs. */
