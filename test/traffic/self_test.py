@@ -181,6 +181,23 @@ def test_tries_reach_no_server_and_are_not_counted(site):
     await_problems(site.node, {})
 
 
+def test_a_try_for_an_address_that_the_node_lacks_causes_no_arp(site):
+    """Such tries come while a holder loads many new addresses. Here the switch misdirects them."""
+    lacking = {create(site, site.backends[:1], family): site.free_address(family)
+               for family in FAMILIES}
+    rules = "".join(f"{to(address)} {OF_TRIES} {to(other).replace('daddr', 'daddr set')};"
+                    for address, other in lacking.items())
+    site.lab.switch.run("nft", "-f", "-", stdin="table bridge misdirecting { chain c {"
+                        f" type filter hook prerouting priority -1; {rules} }}; }}")
+    try:
+        with counting(site, **{other: f"{to(other)} {SYN}" for other in lacking.values()}) as read:
+            wait_for("two tries", lambda: min(read().values()) >= 2, COMMAND_PAUSE_S)
+    finally:
+        site.lab.switch.run("nft", "delete table bridge misdirecting")
+    for node, other in itertools.product(site.nodes, lacking.values()):
+        assert node.run("ip", "neighbour", "show", other) == ""
+
+
 def test_a_member_that_never_gets_through_stays_excused(site):
     """The refusals are quick, so the member asks for real clients once a second."""
     b1 = site.backends[0]
@@ -206,6 +223,57 @@ def test_a_member_that_never_gets_through_stays_excused(site):
         site.unless_moved(scenario)
     finally:
         b1.run("nft", "delete table inet wall")
+
+
+def test_a_stateful_router_that_sees_only_the_answers(site):
+    """No real client comes. Only the answers to the tester pass the router, so the probes work."""
+    b1 = site.backends[0]
+    router = site.lab.add_router("router", 254, site.front)
+    router.run("nft", "add table inet wall; add chain inet wall c { type filter hook forward"
+               " priority 0; }; add rule inet wall c ct state invalid drop")
+    b1.sysctl("net.ipv4.conf.all.accept_redirects", 0)
+    b1.sysctl("net.ipv4.conf.eth0.accept_redirects", 0)
+    address = direct_lab.serve(site, [b1], config=HOURLY)
+
+    def scenario():
+        tester, = set(site.nodes) - {site.holder(address)}
+        with contextlib.ExitStack() as stack:
+            for host, route in ((tester, "default"), (b1, tester.ipv4)):
+                host.ip(f"route add {route} via {router.ipv4}")
+                stack.callback(host.ip, f"route delete {route}")
+            words = f"no answer comes, except through the router {router.ipv4}"
+            await_problems(site.node, {address: words}, "warning")
+            await_check(site.node, address, 0, f"warning +connection .*{words}")
+            with dropping(site, f"ether saddr {router.mac} {to(address)}"):
+                await_problems(site.node, {address: "fail: no answer comes"})
+        await_problems(site.node, {})
+    site.unless_moved(scenario)
+
+
+def test_tries_have_no_affinity(site):
+    hosts, config = site.backends[:2], HOURLY | {"traffic.affinity": "true"}
+    direct = [direct_lab.create(site, hosts, family, config) for family in FAMILIES]
+    for family in FAMILIES:
+        create(site, hosts, family, config)
+    matches = [match for host in hosts for match in (
+        to(host.ipv4), to(host.ipv6), *(f"ether daddr {host.mac} {to(each)}" for each in direct))]
+
+    def scenario():
+        with counting(site, **{f"way{i}": f"{match} {OF_TRIES} {SYN}"
+                               for i, match in enumerate(matches)}) as read:
+            wait_for("tries of each backend", lambda: min(read().values()) > 0, COMMAND_PAUSE_S)
+    site.unless_moved(scenario)
+
+
+def test_a_drain_ends_while_tries_come(site):
+    """The answers to the tries are lost, so one is always open."""
+    addresses = [create(site, site.backends[:2]),
+                 direct_lab.create(site, site.backends[:2], config=HOURLY)]
+    with dropping(site, "tcp dport 61000-61063"):
+        await_problems(site.node, dict.fromkeys(addresses, "no answer comes"))
+        for address in addresses:
+            site.node.lbctl("lb", "backend", "drain", "lan", address, "b1")
+            site.node.lbctl("lb", "backend", "wait", "lan", address, "b1", "--timeout", "100")
 
 
 def test_a_try_lets_no_client_skip_the_traces(site):

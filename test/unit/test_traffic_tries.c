@@ -196,6 +196,31 @@ static void test_a_fault_takes_a_series(void **state)
     assert_string_equal(advance("1301410", MISGIVINGS_CROWDED + 1), "rP-rTT-");
 }
 
+static void test_only_the_first_ports_are_tried(void **state)
+{
+    struct check_settings settings = {0};
+    struct service_check check = {0};
+    struct target target = {.state = TARGET_ACTIVE};
+    struct service_port ports[TRY_PLAN_PORTS_MAX + 1];
+    const struct service service = {.ports = ports,
+                                    .n_ports = TRY_PLAN_PORTS_MAX + 1,
+                                    .checks = &check,
+                                    .n_checks = 1,
+                                    .settings = &settings};
+    struct try_plan plan;
+
+    (void)state;
+    for (uint16_t i = 0; i <= TRY_PLAN_PORTS_MAX; i++) {
+        ports[i] =
+            (struct service_port){.protocol = IPPROTO_TCP, .targets = &target, .n_targets = 1};
+        ports[i].first = ports[i].last = (uint16_t)(80 + i);
+    }
+    try_plan_make(&(struct catalog_record){0}, &service, &plan);
+    assert_int_equal(plan.n_ports, 16);
+    assert_non_null(try_plan_find(&plan, IPPROTO_TCP, 95));
+    assert_null(try_plan_find(&plan, IPPROTO_TCP, 96));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -203,6 +228,7 @@ int main(void)
         cmocka_unit_test(test_datagrams),
         cmocka_unit_test(test_errors),
         cmocka_unit_test(test_a_fault_takes_a_series),
+        cmocka_unit_test(test_only_the_first_ports_are_tried),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

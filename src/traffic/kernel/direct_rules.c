@@ -316,6 +316,11 @@ static void write_picker(struct buffer *text, const struct rule_family *family, 
     buffer_append_string(text, "chain ");
     rule_text_picker(text, family, number);
     buffer_append_string(text, " {\n");
+    if (picker.is_by_client) { /* Tries have no affinity, so that a few members try all targets. */
+        expand(text, family, "    meta l4proto tcp % meta priority set $ daddr . meta priority .");
+        buffer_printf(text, " jhash tcp sport mod %u seed 1 map @slots_%s return\n", picker.n_slots,
+                      family->protocol);
+    }
     for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
         buffer_printf(text, "    %s", rules[i][0]);
         expand(text, family, " meta priority set $ daddr . meta priority . jhash ");

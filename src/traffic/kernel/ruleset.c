@@ -71,6 +71,12 @@ static const char family_chains[] =
     "    accept\n"
     "}\n"
 
+    /* A try may come before this node holds the address. Routing it back to the link would cause ARP
+     * for each address, and redirects. */
+    "chain screen_early_$ {\n"
+    "    % fib daddr . iif oif exists drop\n"
+    "}\n"
+
     "chain count_refused_$ {\n"
     "    % return\n"
     "    $ daddr @refused_$\n"
@@ -272,7 +278,14 @@ static const char shared_chains[] =
     "chain screen_prerouting {\n"
     "    type filter hook prerouting priority -90; policy accept;\n"
     "    ct status dnat accept\n"
+    "    th sport " TRY_PORTS_TEXT " jump screen_early\n"
     "    goto screen\n"
+    "}\n"
+
+    /* A router or a translation has lowered the TTL of a try that is only passing through. */
+    "chain screen_early {\n"
+    "    ip ttl " TRY_HOPS_TEXT " ip daddr != @held_ip goto screen_early_ip\n"
+    "    ip6 hoplimit " TRY_HOPS_TEXT " ip6 daddr != @held_ip6 goto screen_early_ip6\n"
     "}\n"
 
     "chain screen_output {\n"
@@ -288,19 +301,18 @@ static const char floating_tries[] =
     "    meta l4proto udp ip6 saddr . meta l4proto . th sport @floating_ip6 drop\n"
     "}\n";
 
-static void write_picker(struct buffer *text, const struct rule_family *family, unsigned number)
+/* Each rule begins with the template MATCH. */
+static void write_lookups(struct buffer *text, const struct rule_family *family, const char *match,
+                          struct picker picker)
 {
     /* nft 1.0.6 can't load a map to `th dport` twice, so each protocol has its own. */
     static const char *const lookups[][2] = {
         {"meta l4proto tcp ", "tcp_targets"}, {"meta l4proto udp ", "udp_targets"}, {"", "hosts"}};
-    struct picker picker = picker_get(number);
     const char *ip = family->protocol;
 
-    buffer_append_string(text, "chain ");
-    rule_text_picker(text, family, number);
-    buffer_append_string(text, " {\n");
     for (size_t i = 0; i < sizeof(lookups) / sizeof(lookups[0]); i++) {
-        buffer_printf(text, "    %sdnat %s to %s daddr . meta priority . ", lookups[i][0], ip, ip);
+        rule_text_expand(text, family, match);
+        buffer_printf(text, "%sdnat %s to %s daddr . meta priority . ", lookups[i][0], ip, ip);
         if (picker.is_by_client) {
             /* Without a seed, each kernel would choose its own. */
             buffer_printf(text, "jhash %s saddr mod %u seed 1", ip, picker.n_slots);
@@ -309,6 +321,20 @@ static void write_picker(struct buffer *text, const struct rule_family *family, 
         }
         buffer_printf(text, " map @%s_%s\n", lookups[i][1], ip);
     }
+}
+
+/* Tries have no affinity, so that a few members try all targets. */
+static void write_picker(struct buffer *text, const struct rule_family *family, unsigned number)
+{
+    struct picker picker = picker_get(number);
+
+    buffer_append_string(text, "chain ");
+    rule_text_picker(text, family, number);
+    buffer_append_string(text, " {\n");
+    if (picker.is_by_client) {
+        write_lookups(text, family, "    % ", (struct picker){.n_slots = picker.n_slots});
+    }
+    write_lookups(text, family, "    ", picker);
     buffer_append_string(text, "}\n");
 }
 

@@ -13,10 +13,12 @@
 #define TRY_PORT_FIRST 61000
 #define TRY_PORTS      64
 #define TRY_MARK       27746
+#define TRY_HOPS       64
 
 /* The same for nft. */
 #define TRY_PORTS_TEXT "61000-61063"
 #define TRY_MARK_TEXT  "27746"
+#define TRY_HOPS_TEXT  "64"
 
 static inline bool try_has_port(uint32_t port)
 {

@@ -407,7 +407,7 @@ static void write_connection(const struct step *step, const struct visited_port 
         say(step, UNKNOWN, "Try again", "It couldn't connect: %s", visited->error.message);
     } else if (tally->n_failed > 0 && (visited->needs_answer || outcome != TRY_SILENT)) {
         misgiving_describe(tally, what, sizeof what);
-        say(step, failure, misgiving_advise(&tally->result, service),
+        say(step, tally->gateway.family != 0 ? WARNING : failure, misgiving_advise(tally, service),
             "%u of %u connections to the listen address failed: %s", tally->n_failed,
             tally->n_tries, what);
     } else if (outcome == TRY_REFUSED) {

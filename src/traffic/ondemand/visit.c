@@ -26,7 +26,7 @@ static size_t count_tries(const struct service *service, const struct service_po
     if (n == 0 || port->continues) {
         return 0;
     }
-    if (n == 1 || port->protocol != IPPROTO_TCP || service->has_affinity) {
+    if (n == 1 || port->protocol != IPPROTO_TCP) {
         return n_least;
     }
     return MIN(MAX(n * TRIES_PER_TARGET, n_least), TRY_SERIES_MAX);
@@ -43,7 +43,8 @@ static void add_port(struct visit *visit, struct tries *tries, const struct vip 
 
     visited->port = planned != NULL ? *planned : port;
     visited->needs_answer = planned != NULL || port.protocol == IPPROTO_TCP;
-    visited->series = (struct try_series){.data = visit, .done = on_series_done};
+    visited->series =
+        (struct try_series){.data = visit, .done = on_series_done, .wants_detour = true};
     visit->n_open += try_series_start(&visited->series, tries, vip, &visited->port,
                                       (unsigned)n_tries, turn, &visited->error) == ERROR_NONE;
 }

@@ -38,6 +38,11 @@ void misgiving_describe(const struct try_tally *tally, char *out, size_t size)
     if (result->sender.family != 0) {
         ip_format(&result->sender, sender);
     }
+    if (tally->gateway.family != 0) {
+        ip_format(&tally->gateway, sender);
+        snprintf(out, size, "no answer comes, except through the router %s", sender);
+        return;
+    }
     switch (result->outcome) {
     case TRY_REFUSED:
         snprintf(out, size, "they are refused");
@@ -54,8 +59,15 @@ void misgiving_describe(const struct try_tally *tally, char *out, size_t size)
     }
 }
 
-const char *misgiving_advise(const struct try_result *result, const struct service *service)
+const char *misgiving_advise(const struct try_tally *tally, const struct service *service)
 {
+    const struct try_result *result = &tally->result;
+
+    if (tally->gateway.family != 0) {
+        return "Clients on this link fail, too. If there are any, let the router pass answers "
+               "whose "
+               "request it hasn't seen, or route the answers around it";
+    }
     if (service == NULL) {
         return result->outcome == TRY_WRONG_SOURCE
                    ? "Let the service answer from the address that was asked; for Unbound set "

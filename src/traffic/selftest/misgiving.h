@@ -34,8 +34,8 @@ enum misgiving misgiving_advance(enum misgiving misgiving, const struct try_tall
 /* Writes what a client meets, such as "they are refused". TALLY has a failed try. */
 void misgiving_describe(const struct try_tally *tally, char *out, size_t size);
 
-/* Returns the next step after RESULT, for a record without a known cause. SERVICE is NULL for a floating
+/* Returns the next step after TALLY, for a record without a known cause. SERVICE is NULL for a floating
  * address. */
-const char *misgiving_advise(const struct try_result *result, const struct service *service);
+const char *misgiving_advise(const struct try_tally *tally, const struct service *service);
 
 #endif

@@ -45,7 +45,7 @@
 /* The fault of a port, or of the answers on the link. */
 struct fault {
     bool is_set;
-    bool is_excused; /* Real clients are served. */
+    const char *excuse; /* Follows the cause, and makes it a warning. NULL: clients fail. */
     bool
         is_inexcusable; /* The router spreads the tries, and real clients, over good and bad ways. */
     unsigned n_excuses;
@@ -164,6 +164,11 @@ static struct port_test *next_port(const struct self_test *test, const struct po
 
 /* -- Findings -------------------------------------------------------------- */
 
+static bool is_excused(const struct fault *fault)
+{
+    return fault->excuse != NULL;
+}
+
 static const struct fault *find_worst(const struct self_test *test, const struct ip *address)
 {
     const struct fault *worst =
@@ -175,9 +180,9 @@ static const struct fault *find_worst(const struct self_test *test, const struct
     for (struct port_test *port = next_port(test, NULL); port != NULL;
          port = next_port(test, port)) {
         if (port->fault.is_set && ip_compare(&port->address, address) == 0 &&
-            (worst == NULL ||
-             (worst->is_excused != port->fault.is_excused ? worst->is_excused
-                                                          : strcmp(port->text, worst_port) < 0))) {
+            (worst == NULL || (is_excused(worst) != is_excused(&port->fault)
+                                   ? is_excused(worst)
+                                   : strcmp(port->text, worst_port) < 0))) {
             worst = &port->fault;
             worst_port = port->text;
         }
@@ -200,22 +205,26 @@ static void publish(struct self_test *test, const struct ip *address)
         findings_clear(findings, &vip->findings, FINDING_SELF_TEST);
         return;
     }
-    snprintf(cause, sizeof cause, "%s%s", fault->cause,
-             fault->is_excused ? ". Real clients were served meanwhile" : "");
+    snprintf(cause, sizeof cause, "%s%s", fault->cause, is_excused(fault) ? fault->excuse : "");
     snprintf(remedy, sizeof remedy,
              "Run `lbctl %s check`. %s. If members can't be clients here, set " SELF_TEST_KEY
              "=false",
              vip->floating != NULL ? "address" : "lb", fault->advice);
     findings_set(findings, &vip->findings, FINDING_SELF_TEST,
-                 fault->is_excused ? FINDING_WARNING : FINDING_UNSERVED, cause, remedy);
+                 is_excused(fault) ? FINDING_WARNING : FINDING_UNSERVED, cause, remedy);
 }
 
-static void end_fault(struct self_test *test, struct fault *fault, const struct ip *address)
+static void cancel_question(struct self_test *test, struct fault *fault)
 {
     if (fault->is_asking) {
         witness_cancel(test->witness, &fault->question);
         fault->is_asking = false;
     }
+}
+
+static void end_fault(struct self_test *test, struct fault *fault, const struct ip *address)
+{
+    cancel_question(test, fault);
     if (fault->is_set) {
         fault->is_set = false;
         fault->n_excuses = 0;
@@ -230,9 +239,9 @@ static void take_testimony(struct self_test *test, struct fault *fault, bool is_
     fault->is_asking = false;
     fault->is_set = true;
     fault->n_excuses = MIN(fault->n_excuses + is_served, LASTING_EXCUSES);
-    fault->is_excused =
-        !fault->is_inexcusable &&
-        (is_served || (fault->n_excuses == LASTING_EXCUSES && vip != NULL && !vip->was_reached));
+    is_served |= fault->n_excuses == LASTING_EXCUSES && vip != NULL && !vip->was_reached;
+    fault->excuse =
+        is_served && !fault->is_inexcusable ? ". Real clients were served meanwhile" : NULL;
     publish(test, &fault->question.address);
 }
 
@@ -305,7 +314,14 @@ static void blame_port(struct port_test *port, const struct subject *subject)
     snprintf(port->fault.cause, sizeof port->fault.cause, "%s to %s fail: %s",
              port->misgiving == MISGIVING_TOTAL ? "Its connections" : "Some of its connections",
              port->text, what);
-    port->fault.advice = misgiving_advise(&tally->result, subject->record->service);
+    port->fault.advice = misgiving_advise(tally, subject->record->service);
+    if (tally->gateway.family != 0) {
+        cancel_question(port->test, &port->fault);
+        port->fault.is_set = true;
+        port->fault.excuse = ". So routed clients get through";
+        publish(port->test, &port->address);
+        return;
+    }
     port->fault.is_inexcusable |=
         try_series_is_split(&port->series) && admits_this_node(subject->vip->health->service);
     ask_witness(port->test, &port->fault, subject);
@@ -320,7 +336,7 @@ static bool make_room(struct self_test *test)
     }
     for (struct port_test *port = next_port(test, NULL); port != NULL;
          port = next_port(test, port)) {
-        if (port->fault.is_set && port->fault.is_excused) {
+        if (port->fault.is_set && is_excused(&port->fault)) {
             end_port(port);
             return true;
         }
@@ -349,7 +365,7 @@ static void on_series_done(void *data)
 
     note_delivery(test, &port->series);
     if (vip != NULL) {
-        vip->was_reached |= tally->n_answered > 0;
+        vip->was_reached |= tally->n_answered > 0 || tally->gateway.family != 0;
     }
     if (next == MISGIVING_NONE || find_planned(port, &subject) == NULL ||
         (port->misgiving == MISGIVING_NONE && !make_room(test))) {
@@ -374,9 +390,11 @@ static int begin_series(struct port_test *port, const struct subject *subject,
     struct self_test *test = port->test;
     unsigned n = misgiving_count_tries(port->misgiving, test->n_misgivings);
     struct error error;
-    int rv =
-        try_series_start(&port->series, test->tries, subject->vip, planned, n, port->turn, &error);
+    int rv;
 
+    port->series.wants_detour = port->misgiving != MISGIVING_NONE;
+    rv = try_series_start(&port->series, test->tries, subject->vip, planned, n, port->turn, &error);
+    n += port->series.has_detour;
     port->turn += n;
     if (rv != ERROR_NONE && rv != ERROR_UNAVAILABLE && !test->has_logged) {
         log_event(LOG_LEVEL_WARNING, "traffic", "Can't run the self-test",

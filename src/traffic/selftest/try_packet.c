@@ -7,8 +7,6 @@
 #include <netinet/icmp6.h>
 #include <netinet/tcp.h>
 
-#define HOPS 64
-
 #define UDP_SIZE        8 /* An ICMP error quotes at least so much, and has a header of that size. */
 #define UDP_CHECKSUM_AT 6
 #define TCP_FLAGS_AT    13
@@ -19,8 +17,12 @@ static_assert(TRY_PACKET_SIZE_MAX >= TCP_SEGMENT_SIZE_MAX, "a segment is written
 static size_t write_segment(const struct try_ends *ends, uint8_t flags, uint32_t sequence,
                             uint8_t *out)
 {
-    const struct tcp_segment segment = {
-        .from = ends->from, .to = ends->to, .sequence = sequence, .flags = flags, .mark = TRY_MARK};
+    const struct tcp_segment segment = {.from = ends->from,
+                                        .to = ends->to,
+                                        .sequence = sequence,
+                                        .flags = flags,
+                                        .hops = TRY_HOPS,
+                                        .mark = TRY_MARK};
 
     return tcp_segment_write(&segment, out);
 }
@@ -31,7 +33,7 @@ size_t try_packet_write_request(const struct try_ends *ends, const char *payload
     const struct ip_packet packet = {.from = ends->from.address,
                                      .to = ends->to.address,
                                      .protocol = IPPROTO_UDP,
-                                     .hops = HOPS,
+                                     .hops = TRY_HOPS,
                                      .mark = TRY_MARK,
                                      .size = UDP_SIZE + size};
     uint8_t *udp = out + ip_packet_header_size(packet.to.family);

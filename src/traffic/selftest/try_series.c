@@ -2,6 +2,27 @@
 
 #include <assert.h>
 
+static void on_detour_result(void *data, const struct try_result *result)
+{
+    struct try_slot *slot = data;
+
+    slot->trial = NULL;
+    slot->is_answered = result->outcome == TRY_ANSWERED;
+}
+
+/* Silent tries take the longest time, so the detour has had its chance where it counts. */
+static void finish(struct try_series *series)
+{
+    struct try_tally *tally = &series->tally;
+
+    if (series->detour.is_answered && tally->n_failed == tally->n_tries &&
+        tally->result.outcome == TRY_SILENT) {
+        tally->gateway = series->detour.way.router;
+    }
+    try_series_cancel(series);
+    series->done(series->data);
+}
+
 static void on_result(void *data, const struct try_result *result)
 {
     struct try_slot *slot = data;
@@ -22,44 +43,60 @@ static void on_result(void *data, const struct try_result *result)
     tally->n_answered += result->outcome == TRY_ANSWERED;
     tally->n_failed += fails;
     if (--series->n_open == 0) {
-        series->done(series->data);
+        finish(series);
     }
 }
 
-static int start_one(struct try_slot *slot, struct tries *tries, const struct vip *vip,
-                     const struct try_port *port, unsigned turn, struct error *error)
+/* SLOT has its way. */
+static int start_one(struct try_slot *slot, struct tries *tries, const struct try_port *port,
+                     unsigned turn, struct error *error)
 {
-    struct try_options options = {.to = {vip->address, port->number},
-                                  .protocol = port->protocol,
-                                  .check = port->check.type == CHECK_DEFAULT ? NULL : &port->check,
-                                  .turn = turn,
-                                  .data = slot,
-                                  .done = on_result};
+    struct try_series *series = slot->series;
+    const struct try_options options = {
+        .way = slot->way,
+        .to = {series->address, port->number},
+        .protocol = port->protocol,
+        .check = port->check.type == CHECK_DEFAULT ? NULL : &port->check,
+        .turn = turn,
+        .data = slot,
+        .done = slot == &series->detour ? on_detour_result : on_result};
 
-    if (try_ways_find(vip, turn, &slot->way) != TRY_POSSIBLE) {
-        return error_set(error, ERROR_UNAVAILABLE, "The node can't be a client");
-    }
-    options.way = slot->way;
     return tries_start(tries, &options, &slot->trial, error);
 }
 
 int try_series_start(struct try_series *series, struct tries *tries, const struct vip *vip,
                      const struct try_port *port, unsigned n, unsigned turn, struct error *error)
 {
+    int rv = ERROR_NONE;
+
     assert(series->n_open == 0 && n > 0 && n <= TRY_SERIES_MAX);
     *series = (struct try_series){.data = series->data,
                                   .done = series->done,
+                                  .wants_detour = series->wants_detour,
                                   .address = vip->address,
                                   .is_routed = vip->advertisement.is_routed,
                                   .tally.n_tries = n,
                                   .n_open = n,
-                                  .may_refuse = port->may_refuse};
-    for (unsigned i = 0; i < n; i++) {
-        series->slots[i].series = series;
-        if (start_one(&series->slots[i], tries, vip, port, turn + i, error) != ERROR_NONE) {
-            try_series_cancel(series);
-            return (int)error->code;
-        }
+                                  .may_refuse = port->may_refuse,
+                                  .detour.series = series};
+    for (unsigned i = 0; i < n && rv == ERROR_NONE; i++) {
+        struct try_slot *slot = &series->slots[i];
+
+        slot->series = series;
+        rv = try_ways_find(vip, turn + i, &slot->way) == TRY_POSSIBLE
+                 ? start_one(slot, tries, port, turn + i, error)
+                 : error_set(error, ERROR_UNAVAILABLE, "The node can't be a client");
+    }
+    /* Each search has the kernel ask for the gateway, so its MAC address is known before it is needed. */
+    series->has_detour = rv == ERROR_NONE &&
+                         try_ways_find_detour(vip, &series->slots[0].way, &series->detour.way) &&
+                         series->wants_detour;
+    if (series->has_detour) {
+        rv = start_one(&series->detour, tries, port, turn + n, error);
+    }
+    if (rv != ERROR_NONE) {
+        try_series_cancel(series);
+        return rv;
     }
     series->has_shortcut = try_ways_have_shortcut(vip, &series->slots[0].way);
     return ERROR_NONE;
@@ -83,5 +120,7 @@ void try_series_cancel(struct try_series *series)
         tries_cancel(series->slots[i].trial);
         series->slots[i].trial = NULL;
     }
+    tries_cancel(series->detour.trial);
+    series->detour.trial = NULL;
     series->n_open = 0;
 }

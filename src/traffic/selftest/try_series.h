@@ -14,17 +14,22 @@ struct try_tally {
     /* That of a failed try, or else of one that wasn't answered. One with a sender comes first. */
     struct try_result result;
     struct ip router; /* Which that try has taken, as in struct try_way. */
+    /* All tries were silent, but one through this gateway was answered. So the way of routed clients
+     * works, as with a stateful router that must see both directions. The family 0: that isn't so. */
+    struct ip gateway;
 };
 
-/* Embedded in its owner, who zeroes it and sets the first two members. */
+/* Embedded in its owner, who zeroes it and sets the first three members. */
 struct try_series {
     void *data;
     void (*done)(void *data); /* It may free the series, or start it again. */
+    bool wants_detour;        /* One further try goes through the gateway, if it can. */
 
     /* Read-only. */
     struct ip address;
     bool is_routed;    /* The tries go to routers. */
     bool has_shortcut; /* See try_ways_have_shortcut(). */
+    bool has_detour;
     struct try_tally tally;
     unsigned n_open;
 
@@ -35,7 +40,7 @@ struct try_series {
         struct trial *trial;
         struct try_way way;
         bool is_answered;
-    } slots[TRY_SERIES_MAX];
+    } slots[TRY_SERIES_MAX], detour;
 };
 
 /* Begins N tries of PORT at VIP, with the turns from TURN on. SERIES must have none open. After an error

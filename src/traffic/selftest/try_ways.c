@@ -75,6 +75,20 @@ enum try_obstacle try_ways_find(const struct vip *vip, unsigned turn, struct try
                                         : find_holder(vip, ret_way);
 }
 
+bool try_ways_find_detour(const struct vip *vip, const struct try_way *way,
+                          struct try_way *ret_detour)
+{
+    struct route_lookup *routes = host_path_get_routes(vip->vips->host_path);
+    struct hop hop = route_lookup_find_default(routes, vip->address.family);
+
+    *ret_detour = *way;
+    ret_detour->router = hop.gateway;
+    return way->router.family == 0 && hop.gateway.family != 0 &&
+           hop.interface.index == way->interface &&
+           route_lookup_find_neighbour(routes, way->interface, &hop.gateway,
+                                       ret_detour->receiver.bytes);
+}
+
 static bool is_beside(const struct vip *vip, const struct try_way *way, const struct ip *target)
 {
     struct hop hop = route_lookup_find(host_path_get_routes(vip->vips->host_path), target);

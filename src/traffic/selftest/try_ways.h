@@ -17,6 +17,11 @@ enum try_obstacle {
  * Behind BGP, TURN chooses among the routers. */
 enum try_obstacle try_ways_find(const struct vip *vip, unsigned turn, struct try_way *ret_way);
 
+/* Finds a second way for a WAY on the link: through the default gateway, which routes the try back to that
+ * link. False: there is no gateway on it, or its MAC address isn't known yet. */
+bool try_ways_find_detour(const struct vip *vip, const struct try_way *way,
+                          struct try_way *ret_detour);
+
 /* True: a backend with traffic.source=client shares a subnet with the source of WAY. It may answer this
  * node directly, and clients from elsewhere through the holder. */
 bool try_ways_have_shortcut(const struct vip *vip, const struct try_way *way);
