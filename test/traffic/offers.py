@@ -8,9 +8,10 @@ import pytest
 
 import direct_lab
 from bgp_lab import ROUTES, RoutedSite, await_status, read_status
-from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text
+from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, backend
 from lab import TWO_CAPABILITIES, Failure, running_lab, wait_for
-from peers import ATTEMPT_S, UDP, Server, ask, await_outcomes, outcome, read_answer
+from peers import (ATTEMPT_S, UDP, Server, ask, await_outcomes, connect, exchange, outcome,
+                   read_answer)
 from routing import Bird
 
 LIFETIME_S = 3
@@ -256,6 +257,39 @@ def test_narrower_routes_win_over_a_whole_route(site):
     node.lbctl("network", "set", "lan", "traffic.announce=bgp")
     wait_for("no whole route", lambda: ROUTES["ipv4.routes"] not in node.run(
         "ip", "route", "show", "table", "all"))
+
+
+def test_own_clients_count_as_the_listen_address(site):
+    node, (b1, b2, _) = site.node, site.backends
+
+    def set_keys(address, *keys):
+        node.lbctl("lb", "set", "lan", address, *keys)
+
+    def check_admission(address, family):
+        set_keys(address, f"traffic.allow={ROUTES[f'{family}.routes']}")
+        await_outcomes(site.client, address, 80, {"refused"})
+        await_outcomes(node, address, 80, {"b1"})
+        with connect(node, address, 80) as client:
+            exchange(client)
+            # Only a sweep of the flows finds b2 drained.
+            site.set_backends(address, backend(b1, family), backend(b2, family, state="drain"))
+            wait_for("a sweep", lambda: node.records("health").get(address, {}).get("drained"))
+            assert exchange(client).backend == "b1"
+        set_keys(address, f"traffic.allow={getattr(site.client, family)}")
+        await_outcomes(node, address, 80, {"refused"})
+
+    ipv4, ipv6 = (site.serve([b1], family) for family in FAMILIES)
+    check_admission(ipv6, "ipv6")
+    set_keys(ipv4, f"traffic.allow={ipv4}")
+    await_outcomes(node, ipv4, 80, {"refused"})  # The source of a single offer is another.
+    node.lbctl("network", "set", "lan", "traffic.announce=bgp-routes")
+    try:
+        check_admission(ipv4, "ipv4")
+        set_keys(ipv4, f"traffic.allow={ipv4}", "traffic.source=client")
+        await_outcomes(node, ipv4, 80, {"b1"})
+        assert ask(node, ipv4, 80).source == ipv4
+    finally:
+        node.lbctl("network", "set", "lan", "traffic.announce=bgp")
 
 
 def test_node_is_the_gateway_behind_whole_routes(site):

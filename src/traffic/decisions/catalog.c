@@ -365,6 +365,7 @@ static void follow_network(struct catalog *catalog, struct entry *entry)
     bool is_lan = entry->network->type == LBSTATE_NETWORK_TYPE_LAN;
     struct service *service = entry->record.service;
     enum service_source source;
+    bool lends_address;
 
     if (entry->inherits_withdrawal) {
         entry->record.withdraws = entry->network->withdraws;
@@ -382,8 +383,10 @@ static void follow_network(struct catalog *catalog, struct entry *entry)
     source = source_resolve(service->source_keys, entry->network->source);
     /* Answers to the listen address would go to the router's choice, which may be another node. */
     source = source == SOURCE_LISTEN && entry->network->is_bgp ? SOURCE_NODE : source;
+    lends_address =
+        entry->network->is_whole || (entry->network->is_bgp && service->address.family == 6);
     if (source == service->source && service->is_bgp == entry->network->is_bgp &&
-        !has_other_defaults(service, is_lan)) {
+        service->lends_address == lends_address && !has_other_defaults(service, is_lan)) {
         return;
     }
     service = service_copy(service);
@@ -392,6 +395,7 @@ static void follow_network(struct catalog *catalog, struct entry *entry)
     }
     service->source = source;
     service->is_bgp = entry->network->is_bgp;
+    service->lends_address = lends_address;
     service_release(entry->record.service);
     entry->record.service = service;
     entry->record.version = ++catalog->last_version;

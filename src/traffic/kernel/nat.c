@@ -2,6 +2,7 @@
 
 #include "traffic/kernel/slots.h"
 #include "traffic/net/diversion.h"
+#include "traffic/net/export_routes.h"
 
 #include <assert.h>
 #include <netinet/in.h>
@@ -170,10 +171,19 @@ static void add_guarded_default(const struct service *service, struct elements *
     elements_add(out, &element);
 }
 
+bool nat_admits_own_clients(const struct service *service)
+{
+    return service->lends_address && service->allowed.n_subnets > 0 &&
+           allow_has(&service->allowed, &service->address);
+}
+
 static void add_guard(const struct service *service, struct elements *out)
 {
     add_address(service, SET_DENIED, NULL, out);
     nat_add_allowed(service, SET_ALLOWED, out);
+    if (nat_admits_own_clients(service)) {
+        add_address(service, SET_ALLOWED, &service->address, out);
+    }
     if (service->has_default) {
         add_guarded_default(service, out);
     }
@@ -182,6 +192,9 @@ static void add_guard(const struct service *service, struct elements *out)
 static void add_kept_source(const struct service *service, struct elements *out)
 {
     add_address(service, SET_KEEPS_SOURCE, NULL, out);
+    if (service->lends_address && service->address.family == 4) {
+        add_address(service, SET_HAIRPINS, &export_routes_source, out);
+    }
     if (service->has_default) {
         add_address(service, SET_HAIRPINS, &service->default_target, out);
     }
@@ -413,7 +426,8 @@ static bool has_former_source(const struct service *service, const struct flow *
         return is_listen || (is_client && flow->protocol == IPPROTO_UDP &&
                              flow->source_port == flow->client_port);
     default:
-        return is_listen && ip_compare(&flow->client, &flow->target) != 0;
+        return is_listen && ip_compare(&flow->client, &flow->target) != 0 &&
+               !(service->lends_address && ip_compare(&flow->client, &export_routes_source) == 0);
     }
 }
 
@@ -446,7 +460,7 @@ bool nat_keeps_flow(const struct service *service, const struct flow *flow, bool
          * return it is one of a backend on this node. */
         return service == NULL || service->is_direct;
     }
-    if (service != NULL && !allow_has(&service->allowed, &flow->client)) {
+    if (service != NULL && !flow->is_admitted && !allow_has(&service->allowed, &flow->client)) {
         return false;
     }
     if (service != NULL && flow->is_unanswered && has_former_source(service, flow)) {

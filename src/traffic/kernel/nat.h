@@ -33,6 +33,9 @@ void nat_add_range(const struct service *service, const struct service_port *por
                    bool is_direct, struct elements *out);
 void nat_add_allowed(const struct service *service, enum set_id set, struct elements *out);
 
+/* True: SERVICE has allowed subnets, and admits the node's own clients whatever their source is. */
+bool nat_admits_own_clients(const struct service *service);
+
 /* Returns the element that counts the connections of TARGET, which belongs to PORT. It depends on
  * nothing else, so the count survives other changes. All ranges of ports of a host share one. */
 struct element nat_counter(const struct service *service, const struct service_port *port,
@@ -54,8 +57,9 @@ struct flow {
     uint16_t source_port;
     bool awaits_client; /* A TCP connection whose client hasn't completed the handshake. */
     bool is_unanswered;
-    bool is_try;     /* It has a port of try_mark.h, and is no established TCP connection. */
-    uint32_t left_s; /* Until it expires. */
+    bool is_try;      /* It has a port of try_mark.h, and is no established TCP connection. */
+    uint32_t left_s;  /* Until it expires. */
+    bool is_admitted; /* By nat_admits_own_clients(). Only the sweeper knows that. */
 };
 
 /* True: the client of FLOW waits for a diverted target, or for one that diversion_leaves(). Without the

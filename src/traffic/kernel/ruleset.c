@@ -12,6 +12,7 @@
 #include "traffic/kernel/too_big.h"
 #include "traffic/kernel/trace.h"
 #include "traffic/kernel/transit.h"
+#include "traffic/net/export_routes.h"
 #include "traffic/net/try_mark.h"
 
 #include <linux/netfilter.h>
@@ -61,6 +62,14 @@ static const char translate_rules[] =
     "    meta priority set $ daddr . meta l4proto . @th,16,8 map @intervals_$ goto pick_$\n"
     "    dnat $ to $ daddr map @defaults_$\n"
     "    meta priority set $ daddr map @guarded_defaults_$ goto guard_$\n";
+
+/* Every node has this source, so no backend has a way back to it but its gateway. The rule comes before
+ * the others of its chain. */
+static const char own_source_rule[] =
+    "chain keep_source_ip {\n"
+    "    ip saddr " EXPORT_ROUTES_SOURCE_TEXT
+    " ct original ip daddr . ip saddr . ip saddr @hairpins_ip goto from_listen_ip\n"
+    "}\n";
 
 static const char family_chains[] =
     /* Targets that answer clients directly. The packets themselves fill this set. */
@@ -339,12 +348,14 @@ static void write_picker(struct buffer *text, const struct rule_family *family, 
 }
 
 /* The chain returns only for an allowed client. Any other packet stays as it is, so that the chain
- * screen refuses it. */
+ * screen refuses it. An element without a prefix length stands for nat_admits_own_clients(). */
 static void write_admission(struct buffer *text, const struct rule_family *family)
 {
     rule_text_expand(text, family, "chain admit_$ {\n");
     rule_text_allowed(text, family);
     rule_text_expand(text, family,
+                     "    $ daddr . $ daddr . numgen random mod 1 @allowed_$"
+                     " fib saddr type local return\n"
                      "    jump trace_denied_$\n    $ daddr @denied_$\n    accept\n}\n");
 }
 
@@ -375,6 +386,9 @@ static void write_family(struct buffer *text, const struct rule_family *family)
     rule_text_expand(text, family, " $ daddr @passed_$ drop\n");
     rule_text_expand(text, family, translate_rules);
     buffer_append_string(text, "}\n");
+    if (family->number == 4) {
+        buffer_append_string(text, own_source_rule);
+    }
     rule_text_expand(text, family, family_chains);
     rule_text_expand(text, family, apart_chains);
 }

@@ -5,6 +5,7 @@
 #include "traffic/kernel/flows.h"
 #include "traffic/kernel/resets.h"
 #include "traffic/net/diversion.h"
+#include "traffic/net/export_routes.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -295,7 +296,17 @@ static bool is_own_address(const struct sweeper *sweeper, const struct ip *ip)
             return true;
         }
     }
-    return false;
+    return ip_compare(ip, &export_routes_source) == 0; /* With whole routes no interface has it. */
+}
+
+static bool service_keeps_flow(const struct sweeper *sweeper, const struct item *item,
+                               struct flow flow)
+{
+    const struct service *service = shared_service_get(item->shared);
+
+    flow.is_admitted =
+        service != NULL && nat_admits_own_clients(service) && is_own_address(sweeper, &flow.client);
+    return nat_keeps_flow(service, &flow, item->is_busy);
 }
 
 /* True: conntrackd has copied FLOW from a holder that gave it its own address as the source. The
@@ -344,8 +355,7 @@ static bool keeps_flow(void *data, const struct flow *flow)
         return false;
     }
     if (!(item->is_lost && !is_own_address(sweeper, &flow->client)) &&
-        !is_from_other_node(sweeper, item, flow) &&
-        nat_keeps_flow(shared_service_get(item->shared), flow, item->is_busy)) {
+        !is_from_other_node(sweeper, item, flow) && service_keeps_flow(sweeper, item, *flow)) {
         return true;
     }
     if (flow->protocol == IPPROTO_TCP && flow->is_translated && flow->is_open &&

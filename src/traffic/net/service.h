@@ -92,6 +92,9 @@ struct service {
     bool is_direct; /* Direct return. All ports are TCP, none changes, and SOURCE is the client. */
     bool has_own_target; /* A port's target is this node. The owner of the service sets it. */
     bool is_bgp;         /* Its network has traffic.announce=bgp. The catalog sets it. */
+    /* The node's own clients count as coming from the listen address, although it isn't local
+     * (export_routes.h). That holds behind BGP, for IPv6 and for whole routes. The catalog sets it. */
+    bool lends_address;
     bool has_affinity;   /* A client's address alone chooses the target. */
     bool closes_offline; /* Ends the flows of offline targets, and of backups that aren't in use. */
     bool has_default;    /* A forward sends all other packets to DEFAULT_TARGET. */
