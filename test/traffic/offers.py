@@ -366,6 +366,17 @@ def test_address_without_backends_is_withdrawn_on_request(site):
         site.await_backends(withdrawn, b1)
 
 
+def test_withdrawal_waits_for_a_drain(site):
+    node, b1 = site.node, site.backends[0]
+    address = site.serve([b1], config={"traffic.withdraw": "true"})
+    with connect(site.client, address, 80) as client:
+        exchange(client)
+        site.set_backends(address, backend(b1, state="drain"))
+        await_status(node, "unserved", "all are drained or disabled")
+        assert address in offers(node) and exchange(client).backend == "b1"
+    site.router.await_next_hops(address)
+
+
 def test_addresses_of_neighbours_are_not_taken(site):
     node, router, b2 = site.node, site.router.host, site.backends[1]
     site.write("POST", "networks", {"name": "near", "type": "lan", "config": {

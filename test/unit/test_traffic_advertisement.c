@@ -131,25 +131,71 @@ static void test_an_address_without_backends_is_withdrawn_only_on_request(void *
 {
     (void)state;
     start_as(MINE);
-    put_lb("", "disabled", "drain");
+    put_lb("", "off", "drain");
     expect_rank(OFFER_PREFERRED);
-    put_lb("'traffic.withdraw':'true'", "disabled", "drain");
+    put_lb("'traffic.withdraw':'true'", "off", "off");
     expect_rank(OFFER_NONE);
-    put_lb("'traffic.withdraw':'true'", "disabled", "active");
+    put_lb("'traffic.withdraw':'true'", "off", "active");
     finish_commit(NULL, NULL);
     expect_rank(OFFER_PREFERRED);
+}
+
+#define WITHDRAWS "'traffic.withdraw':'true'"
+
+static void end_drain(size_t backend)
+{
+    const struct ip address = world_ip(VIP);
+
+    world.forwarding.on_drained(&vips, &address, world.last_tag, backend);
+}
+
+static void test_a_withdrawal_waits_for_the_last_drain(void **state)
+{
+    (void)state;
+    start_as(MINE);
+    put_lb(WITHDRAWS, "drain", "drain");
+    expect_rank(OFFER_PREFERRED);
+    end_drain(0);
+    expect_rank(OFFER_PREFERRED);
+    end_drain(1);
+    expect_rank(OFFER_NONE);
+    put_lb(WITHDRAWS, "off", "drain");
+    expect_rank(OFFER_NONE);
+}
+
+static void test_a_withdrawal_waits_for_no_offline_backend(void **state)
+{
+    (void)state;
+    start_as(MINE);
+    put_lb(WITHDRAWS ",'healthcheck':'true'", "off", "drain");
+    expect_rank(OFFER_PREFERRED);
+    world_probe("10.0.0.2", CHECK_OFFLINE, "Timed out");
+    expect_rank(OFFER_NONE);
+}
+
+static void test_a_whole_route_with_nat_outlasts_a_drain(void **state)
+{
+    (void)state;
+    start_as(MINE);
+    network("lan", WHOLE_LAN);
+    put_lb(WITHDRAWS, "off", "drain");
+    expect_rank(OFFER_PREFERRED);
+    end_drain(1);
+    expect_rank(OFFER_PREFERRED);
+    put_lb(WITHDRAWS, "off", "off");
+    expect_rank(OFFER_NONE);
 }
 
 static void test_the_network_has_the_default_of_withdrawal(void **state)
 {
     (void)state;
     start_as(THEIRS);
-    put_lb("", "disabled", "disabled");
+    put_lb("", "off", "off");
     network("lan", "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28','traffic.announce':'bgp',"
                    "'traffic.withdraw':'true'}");
     deliver(NULL);
     expect_rank(OFFER_NONE);
-    put_lb("'traffic.withdraw':'false'", "disabled", "disabled");
+    put_lb("'traffic.withdraw':'false'", "off", "off");
     expect_rank(OFFER_STANDBY);
 }
 
@@ -241,6 +287,9 @@ int main(void)
         TEST(test_a_standby_that_serves_some_ports_offers_until_it_is_evacuated),
         TEST(test_a_leaving_standby_withdraws),
         TEST(test_an_address_without_backends_is_withdrawn_only_on_request),
+        TEST(test_a_withdrawal_waits_for_the_last_drain),
+        TEST(test_a_withdrawal_waits_for_no_offline_backend),
+        TEST(test_a_whole_route_with_nat_outlasts_a_drain),
         TEST(test_the_network_has_the_default_of_withdrawal),
         TEST(test_a_route_is_withdrawn_with_its_last_address),
         TEST(test_no_lifeline_is_taken),

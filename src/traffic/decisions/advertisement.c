@@ -132,6 +132,37 @@ static bool report_dissent(struct vip *vip, const struct catalog_record *record)
     return true;
 }
 
+/* True: a withdrawal may end connections of a draining backend. A node that makes no offer has none, so
+ * the holder's finding is enough for it. With NAT behind a whole route, a node without connections would
+ * still make the router spread those of the others anew, and it can't see these. */
+static bool awaits_drain(const struct vip *vip, const struct catalog_record *record)
+{
+    const struct service *service = vip->health->service;
+    bool is_blind = record->is_whole && !service->is_direct;
+    bool trusts_store = vip->advertisement.rank == OFFER_NONE;
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t k = 0; k < service->ports[i].n_targets; k++) {
+            const struct target *target = &service->ports[i].targets[k];
+
+            if (target->state == TARGET_DRAIN && !service_target_is_offline(service, target) &&
+                (is_blind ||
+                 !health_is_drained(vip->health, record, target->backend, trusts_store))) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* After each change of the record, a drained backend counts as draining for a moment. That must not
+ * attract the clients of another site. */
+static bool is_withdrawn(const struct vip *vip, const struct catalog_record *record)
+{
+    return record->withdraws && open_ports_are_none(vip->health->service) &&
+           (vip->advertisement.is_withdrawn || !awaits_drain(vip, record));
+}
+
 static bool report_withdrawal(struct vip *vip, const struct catalog_record *record)
 {
     if (!vip->advertisement.is_withdrawn) {
@@ -285,8 +316,7 @@ void advertisement_update(struct vip *vip, const struct catalog_record *record,
     if (record == NULL && !advertisement->is_routed) {
         return;
     }
-    advertisement->is_withdrawn = record != NULL && can_serve && record->withdraws &&
-                                  open_ports_are_none(vip->health->service);
+    advertisement->is_withdrawn = record != NULL && can_serve && is_withdrawn(vip, record);
     if (record != NULL && can_serve) {
         /* An adopted offer stays as it is until the node knows better. */
         rank = vips->member_id == 0 ? advertisement->rank : choose_rank(vip, record);

@@ -500,6 +500,12 @@ static bool is_drained(const struct health *health, const struct catalog_record 
            (health->is_drained[backend] || is_stored_as_drained(record, backend));
 }
 
+bool health_is_drained(const struct health *health, const struct catalog_record *record,
+                       size_t backend, bool trusts_store)
+{
+    return trusts_store ? is_drained(health, record, backend) : health->is_drained[backend];
+}
+
 static bool drained_differs(const struct health *health, const struct catalog_record *record)
 {
     size_t n = 0;

@@ -98,6 +98,11 @@ uint32_t health_get_connect_ms(const struct health *health, size_t check);
 
 void health_set_drained(struct health *health, size_t backend);
 
+/* BACKEND isn't active. True: this node has found no connection of it; with NAT it sees only its own.
+ * With TRUSTS_STORE, the finding of a holder counts, too. */
+bool health_is_drained(const struct health *health, const struct catalog_record *record,
+                       size_t backend, bool trusts_store);
+
 /* Only WITH_CAUSES has a report "cause" and "other_role", which release 0.3.0 refuses. */
 
 /* True: a report would change the statuses, the reasons or the drained backends in the store. */
