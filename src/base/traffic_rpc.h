@@ -18,4 +18,7 @@
 #define RPC_RETRY_MS    250   /* lbtrafficd's pause after a poll has failed. */
 #define RPC_ANSWER_MS   5500  /* From the delivery of an RPC to its answer. */
 
+/* The subject of the step in which a member has no BGP session over the family of the address. */
+#define RPC_SESSION_SUBJECT "session"
+
 #endif

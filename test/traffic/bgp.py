@@ -296,6 +296,32 @@ def test_self_test_decides_on_a_family_without_a_session(site):
         router.bird.ask('enable "*_ipv6"')
 
 
+def test_own_connection_of_lb_check_proves_the_other_session(site):
+    """The address has no self-test, and no client comes while it lacks its sessions."""
+    router = site.router
+    address = site.create(site.backends[:1], "ipv6")
+    await_holder_preferred(site, address, *site.nodes)
+
+    def is_clean():
+        report = json.loads(site.node.attempt(
+            site.lab.build / "lbctl", "--socket", site.node.socket, "lb", "check", "lan", address,
+            "--format", "json").stdout)
+        if report["result"] != "ok":
+            raise Failure(str(report))
+        return True
+
+    router.bird.ask('disable "*_ipv6"')
+    try:
+        wait_for("three members without a session", lambda: site.node.attempt(
+            site.lab.build / "lbctl", "--socket", site.node.socket, "lb", "check", "lan",
+            address).stdout.count("no BGP session over IPv6") == 3)
+        router.host.ip(f"route add {address} via {site.node.ipv6} metric 1")
+        wait_for("a clean check", is_clean, COMMAND_PAUSE_S)
+        router.host.ip(f"route delete {address} metric 1")
+    finally:
+        router.bird.ask('enable "*_ipv6"')
+
+
 def test_nodes_refuse_a_stored_route_that_contains_members(site):
     site.write("POST", "networks", {"name": "near", "type": "lan", "config": {
         "ipv4.routes": "192.0.2.8/29", "traffic.announce": "bgp"}})

@@ -242,6 +242,23 @@ static bool has_real_clients(const struct check *check, const struct step *step)
     return false;
 }
 
+/* True: the router has delivered the family of the address, although no member that offers it has a BGP
+ * session over that family. So the other sessions carry it. The status judges in the same way. */
+static bool are_sessions_proven(const struct check *check)
+{
+    bool is_proven = false;
+
+    for (size_t i = 0; i < check->n_questions; i++) {
+        const json_t *answer = check->questions[i].answer;
+
+        if (member_flag(answer, "reached") && json_object_get(answer, "sessions") == NULL) {
+            return false;
+        }
+        is_proven |= member_is(answer, "sessions", "proven");
+    }
+    return is_proven;
+}
+
 static void add_answer(struct check *check, const struct traffic_question *question)
 {
     const json_t *steps = json_object_get(question->answer, "steps");
@@ -264,7 +281,12 @@ static void add_answer(struct check *check, const struct traffic_question *quest
                             member_text(item, "subject"), member_text(item, "result"),
                             member_text(item, "detail"),  member_text(item, "remedy")};
 
-        if (is_excused && has_result(item, "failed")) {
+        if (strcmp(step.name, "link") == 0 && strcmp(step.subject, RPC_SESSION_SUBJECT) == 0 &&
+            are_sessions_proven(check)) {
+            step.result = "ok";
+            step.detail = "It offers the address, and one BGP session carries both families";
+            step.remedy = "";
+        } else if (is_excused && has_result(item, "failed")) {
             step.result = "warning";
             /* Behind BGP the other steps know their cause. */
             if (json_object_get(question->answer, "ready") == NULL ||

@@ -451,7 +451,7 @@ struct route_writer {
     size_t n;
 };
 
-static void write_sessions(struct json_writer *w, const struct uplinks *uplinks, int family)
+void advertisement_write_sessions(struct json_writer *w, const struct uplinks *uplinks, int family)
 {
     static const char *const names[] = {
         [SESSIONS_OTHER] = "other", [SESSIONS_LOST] = "lost", [SESSIONS_PROVEN] = "proven"};
@@ -484,8 +484,8 @@ static void write_route(void *data, const struct route *route, const char *fault
         json_write_member(writer->w, "rank", offer_rank_name(aggregate->rank));
     }
     if (fault == NULL && writer->vips->reports_causes) {
-        write_sessions(writer->w, writer->vips->advertisements.uplinks,
-                       route->subnet.address.family);
+        advertisement_write_sessions(writer->w, writer->vips->advertisements.uplinks,
+                                     route->subnet.address.family);
     }
     if (fault != NULL) {
         json_write_member(writer->w, "fault", fault);

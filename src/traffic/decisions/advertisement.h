@@ -65,6 +65,9 @@ void advertisement_follow_holder(struct vip *vip, const struct catalog_record *r
  * texts are valid until the loop goes on. */
 const char *advertisement_get_obstacle(const struct vip *vip, const char **ret_remedy);
 
+/* Writes the member "sessions", unless a session has FAMILY itself. */
+void advertisement_write_sessions(struct json_writer *w, const struct uplinks *uplinks, int family);
+
 /* Writes the members of a lease that describe the offers. Without a network with BGP there are none. */
 void advertisement_write(const struct vips *vips, struct json_writer *w);
 

@@ -68,6 +68,7 @@ static bool fails_self_test(const struct ondemand_check *e)
 
 static void write_answer(const struct ondemand_check *e)
 {
+    const struct uplinks *uplinks = e->options.vips->advertisements.uplinks;
     struct json_writer *w = e->options.writer;
 
     if (e->options.kind == ONDEMAND_CHECK_VISIT) {
@@ -79,6 +80,9 @@ static void write_answer(const struct ondemand_check *e)
     }
     if (e->is_routed) {
         json_write_bool_member(w, "reached", e->announced);
+    }
+    if (e->is_routed && uplinks != NULL) {
+        advertisement_write_sessions(w, uplinks, e->options.address.family);
     }
     json_write_bool_member(w, "self_test_fails", fails_self_test(e));
     witness_write(e->options.witness, &e->options.address, w);
@@ -107,9 +111,16 @@ static void on_looked_up(struct lookup *lookup)
     release(e);
 }
 
+/* As a self-test does, the visit shows that a session carries the family of the address. */
 static void on_visited(void *data)
 {
-    release(data);
+    struct ondemand_check *e = data;
+    struct uplinks *uplinks = e->options.vips->advertisements.uplinks;
+
+    if (e->is_routed && uplinks != NULL && visit_has_reached(&e->visit)) {
+        uplinks_note_delivery(uplinks, e->options.address.family);
+    }
+    release(e);
 }
 
 /* The link needs about a second to tell whether a machine that has answered is only a proxy. */

@@ -1,5 +1,6 @@
 #include "traffic/ondemand/steps.h"
 
+#include "base/traffic_rpc.h"
 #include "traffic/decisions/host_path.h"
 #include "traffic/selftest/misgiving.h"
 
@@ -92,7 +93,8 @@ static void write_offer(const struct step *step, const struct vip *vip)
         say(step, vip->vips->is_evacuated && !vip->is_assigned ? WARNING : FAILED, remedy,
             "It doesn't announce the address: %s", obstacle);
     } else if (sessions == SESSIONS_OTHER || sessions == SESSIONS_LOST) {
-        say(step, sessions == SESSIONS_LOST ? FAILED : WARNING,
+        say(&(struct step){step->w, step->name, RPC_SESSION_SUBJECT},
+            sessions == SESSIONS_LOST ? FAILED : WARNING,
             "Unless the other session carries both families, repair this one",
             "It offers the address, but has no BGP session over IPv%d", vip->address.family);
     } else {
