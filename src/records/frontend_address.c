@@ -1,7 +1,7 @@
 #include "records/frontend_address.h"
 
-#include "entity/network.mapper.h"
 #include "records/external_address.h"
+#include "records/lookup.h"
 #include "records/served.h"
 #include "records/uplink.h"
 #include "rules/mode.h"
@@ -27,23 +27,6 @@ static int overlap_host(const struct frontend_address *address, struct error *er
     return overlap(address->kind, host, error);
 }
 
-static int load_network(struct store_tx *tx, int64_t id, struct arena *arena,
-                        struct network *ret_network, struct error *error)
-{
-    struct network_selector selector = network_by_id(id);
-    struct network_list list;
-    int rv = network_get_many(tx->db, &selector, 1, arena, &list, error);
-
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    if (list.n_objects != 1) {
-        return error_set(error, ERROR_CORRUPT, "A record refers to a network that doesn't exist");
-    }
-    *ret_network = list.objects[0];
-    return ERROR_NONE;
-}
-
 /* As overlap(), and names the network HOLDER_ID, whose address or subnet is HELD. No list of load
  * balancers or forwards would show it. */
 static int overlap_network(struct store_tx *tx, enum record_kind kind, const char *text,
@@ -51,7 +34,7 @@ static int overlap_network(struct store_tx *tx, enum record_kind kind, const cha
 {
     struct network holder = {0};
     struct error plain;
-    int rv = load_network(tx, holder_id, tx->arena, &holder, error);
+    int rv = store_follow_network(tx, holder_id, tx->arena, &holder, error);
 
     if (rv != ERROR_NONE) {
         return rv;
@@ -103,10 +86,11 @@ static int load_uplink(struct store_tx *tx, const struct frontend_address *addre
         return ERROR_NONE;
     }
     if (cache == NULL) {
-        return load_network(tx, network->uplink_id.value, tx->arena, ret_uplink, error);
+        return store_follow_network(tx, network->uplink_id.value, tx->arena, ret_uplink, error);
     }
     if (!cache->has_uplink) {
-        rv = load_network(tx, network->uplink_id.value, &cache->arena, &cache->uplink, error);
+        rv = store_follow_network(tx, network->uplink_id.value, &cache->arena, &cache->uplink,
+                                  error);
         cache->has_uplink = rv == ERROR_NONE;
     }
     *ret_uplink = cache->uplink;

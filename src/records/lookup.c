@@ -109,3 +109,20 @@ int store_load_network(struct store_tx *tx, const struct store_projects *project
     }
     return store_check_network_allowed(projects, network, error);
 }
+
+int store_follow_network(struct store_tx *tx, int64_t id, struct arena *arena,
+                         struct network *ret_network, struct error *error)
+{
+    struct network_selector selector = network_by_id(id);
+    struct network_list list;
+    int rv = network_get_many(tx->db, &selector, 1, arena, &list, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    if (list.n_objects != 1) {
+        return error_set(error, ERROR_CORRUPT, "A record refers to a network that doesn't exist");
+    }
+    *ret_network = list.objects[0];
+    return ERROR_NONE;
+}

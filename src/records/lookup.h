@@ -49,4 +49,9 @@ MUST_CHECK int store_load_network(struct store_tx *tx, const struct store_projec
                                   const char *network, struct network *ret_network,
                                   struct error *error);
 
+/* Reads the network with ID, to which another record refers, into ARENA, whatever the client's rights.
+ * ERROR_CORRUPT: there is none. */
+MUST_CHECK int store_follow_network(struct store_tx *tx, int64_t id, struct arena *arena,
+                                    struct network *ret_network, struct error *error);
+
 #endif

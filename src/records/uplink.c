@@ -1,6 +1,5 @@
 #include "records/uplink.h"
 
-#include "entity/network.mapper.h"
 #include "entity/network_external_subnet.mapper.h"
 #include "records/external_address.h"
 #include "records/lookup.h"
@@ -349,25 +348,20 @@ int store_uplink_choose_addresses(struct store_tx *tx, const struct network *cur
 static int overlap(struct store_tx *tx, const char *wanted, const char *held, int64_t holder_id,
                    struct error *error)
 {
-    struct network_selector selector = network_by_id(holder_id);
-    struct network_list list;
-    int rv = network_get_many(tx->db, &selector, 1, tx->arena, &list, error);
+    struct network holder;
+    int rv = store_follow_network(tx, holder_id, tx->arena, &holder, error);
 
     if (rv != ERROR_NONE) {
         return rv;
     }
-    if (list.n_objects != 1) {
-        return error_set(error, ERROR_CORRUPT,
-                         "Address \"%s\" belongs to a network that doesn't exist", held);
-    }
-    if (!rights_have_project(tx->rights, list.objects[0].project_name)) {
+    if (!rights_have_project(tx->rights, holder.project_name)) {
         return error_set(error, ERROR_CONFLICT,
                          "External subnet \"%s\" overlaps with another network or NIC", wanted);
     }
     return error_set(error, ERROR_CONFLICT,
                      "External subnet \"%s\" overlaps with another network or NIC: \"%s\" of "
                      "network \"%s\" in project \"%s\"",
-                     wanted, held, list.objects[0].name, list.objects[0].project_name);
+                     wanted, held, holder.name, holder.project_name);
 }
 
 static int overlap_address(struct store_tx *tx, int64_t uplink_id, const char *address,

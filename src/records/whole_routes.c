@@ -1,7 +1,7 @@
 #include "records/whole_routes.h"
 
 #include "base/buffer.h"
-#include "entity/network.mapper.h"
+#include "records/lookup.h"
 #include "records/served.h"
 #include "rules/mode.h"
 #include "rules/network.h"
@@ -27,46 +27,30 @@ static const struct db_stmt select_users = {.name = "whole_routes.get_users",
                                             .n_params = 1,
                                             .n_columns = 1};
 
-/* *RET_NETWORK is in tx->arena. */
-static int load(struct store_tx *tx, int64_t id, const struct network **ret_network,
-                struct error *error)
-{
-    struct network_selector selector = network_by_id(id);
-    struct network_list list;
-    int rv = network_get_many(tx->db, &selector, 1, tx->arena, &list, error);
-
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    if (list.n_objects != 1) {
-        return error_set(error, ERROR_CORRUPT, "A network refers to an uplink that doesn't exist");
-    }
-    *ret_network = list.objects;
-    return ERROR_NONE;
-}
-
 static int find_pool_of_uplink(struct store_tx *tx, const struct network *uplink,
-                               const struct network **ret_pool, struct error *error)
+                               struct network *ret_pool, struct error *error)
 {
     const struct db_value id = db_integer(uplink->id);
     struct db_rows rows;
     int rv = db_query(tx->db, &select_users, &id, tx->arena, &rows, error);
 
-    for (size_t i = 0; rv == ERROR_NONE && *ret_pool == NULL && i < rows.n_rows; i++) {
-        const struct network *user = NULL;
+    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
+        struct network user;
 
-        rv = load(tx, rows.values[i].integer, &user, error);
-        *ret_pool = user != NULL && network_is_served(user) ? uplink : NULL;
+        rv = store_follow_network(tx, rows.values[i].integer, tx->arena, &user, error);
+        if (rv == ERROR_NONE && network_is_served(&user)) {
+            *ret_pool = *uplink;
+            break;
+        }
     }
     return rv;
 }
 
 /* *RET_POOL gets the network whose routes are offered as a whole because of NETWORK: that itself, or its
- * uplink. NULL: there is none. */
-static int find_pool(struct store_tx *tx, const struct network *network,
-                     const struct network **ret_pool, struct error *error)
+ * uplink. It stays as it is if there is none. */
+static int find_pool(struct store_tx *tx, const struct network *network, struct network *ret_pool,
+                     struct error *error)
 {
-    *ret_pool = NULL;
     if (network_type_is_uplink(network->type)) {
         return find_pool_of_uplink(tx, network, ret_pool, error);
     }
@@ -75,16 +59,16 @@ static int find_pool(struct store_tx *tx, const struct network *network,
         return ERROR_NONE;
     }
     if (network->uplink_id.set) {
-        return load(tx, network->uplink_id.value, ret_pool, error);
+        return store_follow_network(tx, network->uplink_id.value, tx->arena, ret_pool, error);
     }
-    *ret_pool = network;
+    *ret_pool = *network;
     return ERROR_NONE;
 }
 
-/* Appends a struct ip_subnet to ROUTES for each route of POOL, which may be NULL. */
+/* Appends a struct ip_subnet to ROUTES for each route of POOL, which may be zeroed. */
 static int list_routes(const struct network *pool, struct buffer *routes, struct error *error)
 {
-    for (size_t i = 0; pool != NULL && i < N_ROUTE_KEYS; i++) {
+    for (size_t i = 0; i < N_ROUTE_KEYS; i++) {
         struct text_list list;
         struct ip_subnet route;
         const char *element;
@@ -105,10 +89,10 @@ static int list_routes(const struct network *pool, struct buffer *routes, struct
 static int read_routes(struct store_tx *tx, const struct network *network, struct buffer *routes,
                        struct error *error)
 {
-    const struct network *pool = NULL;
+    struct network pool = {0};
     int rv = network == NULL ? ERROR_NONE : find_pool(tx, network, &pool, error);
 
-    return rv != ERROR_NONE ? rv : list_routes(pool, routes, error);
+    return rv != ERROR_NONE ? rv : list_routes(&pool, routes, error);
 }
 
 /* Returns the one of ROUTES that contains SUBNET, or NULL. */
@@ -180,20 +164,20 @@ static int check_address(struct store_tx *tx, int64_t id, const struct ip *addre
                          struct error *error)
 {
     const struct ip_subnet host = {*address, address->family == 4 ? 32 : 128};
-    const struct network *network = NULL;
     const struct ip_subnet *route;
+    struct network network;
     struct buffer routes = {0};
     char text[IP_TEXT_SIZE];
-    int rv = load(tx, id, &network, error);
+    int rv = store_follow_network(tx, id, tx->arena, &network, error);
 
-    rv = rv != ERROR_NONE ? rv : read_routes(tx, network, &routes, error);
-    route = rv != ERROR_NONE || network == NULL ? NULL : find_route(&routes, &host);
+    rv = rv != ERROR_NONE ? rv : read_routes(tx, &network, &routes, error);
+    route = rv != ERROR_NONE ? NULL : find_route(&routes, &host);
     if (route != NULL) {
         ip_subnet_format(route, text);
         rv = error_set(error, ERROR_CONFLICT,
                        "It is in the route %s, which network \"%s\" in project \"%s\" takes as a "
                        "whole with " WHOLE,
-                       text, network->name, network->project_name);
+                       text, network.name, network.project_name);
     }
     buffer_close(&routes);
     return rv;
