@@ -71,6 +71,7 @@ def test_holder_of_nat_is_preferred_and_standbys_serve(site):
     for node in site.nodes[:2]:  # A router without BFD would wait so long for a dead node.
         session = site.router.bird.ask("show protocols all", f"{node.name}_ipv4")
         assert re.search(r"Hold timer: +[\d.]+/9\n", session), session
+        assert "AF preserved: ipv4" not in session, session  # It would then keep the routes.
     await_text("the status", lambda: site.node.lbctl("status"), "offered by n1", " (standby)")
     await_text("lb info", lambda: site.node.lbctl("lb", "info", "lan", addresses[0]),
                ": preferred\n", ": standby\n")

@@ -129,6 +129,7 @@ class Speakers:
         lines = [f"router bgp {NODES_AS}", f" bgp router-id {node.ipv4}",
                  *(line for line in common.splitlines() if not line.startswith(" neighbor "))]
         if layout.is_graceful:
+            lines.remove(" bgp graceful-restart-disable")
             lines += [f" bgp graceful-restart {words}" for words in (
                 "", "preserve-fw-state", f"restart-time {RESTART_S}", "select-defer-time 2")]
         for peer, address, _ in sessions:
