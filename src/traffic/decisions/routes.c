@@ -263,10 +263,9 @@ void routes_find_bridges(const struct routes *routes, const struct link *link,
 }
 
 /* An interface without a carrier keeps its hook, so that no packet misses the hook later. */
-void routes_find_entrances(const struct routes *routes, const struct link *link,
-                           const struct uplinks *uplinks, struct entrances *out)
+void routes_find_parents(const struct routes *routes, const struct link *link,
+                         const struct uplinks *uplinks, struct entrances *out)
 {
-    const struct interface *interface = NULL;
     const char *name;
 
     for (const struct checked_route *i = next(routes, NULL); i != NULL; i = next(routes, i)) {
@@ -274,6 +273,14 @@ void routes_find_entrances(const struct routes *routes, const struct link *link,
             entrances_add(out, link_locate(link, &i->route.subnet, name));
         }
     }
+}
+
+void routes_find_entrances(const struct routes *routes, const struct link *link,
+                           const struct uplinks *uplinks, struct entrances *out)
+{
+    const struct interface *interface = NULL;
+
+    routes_find_parents(routes, link, uplinks, out);
     while ((interface = link_next_interface(link, interface)) != NULL) {
         if (entrances_may_be_uplink(interface)) {
             entrances_add(out, interface);

@@ -46,6 +46,10 @@ const char *routes_failure(const struct routes *routes);
 void routes_find_bridges(const struct routes *routes, const struct link *link,
                          const struct uplinks *uplinks, struct bridges *out);
 
+/* Adds the interfaces of the routes to OUT. */
+void routes_find_parents(const struct routes *routes, const struct link *link,
+                         const struct uplinks *uplinks, struct entrances *out);
+
 /* Adds the interfaces on which clients may arrive to OUT. */
 void routes_find_entrances(const struct routes *routes, const struct link *link,
                            const struct uplinks *uplinks, struct entrances *out);

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "traffic/decisions/bonds.h"
 #include "traffic/decisions/dsr_backends.h"
 #include "traffic/decisions/target_places.h"
 #include "traffic/decisions/vip_update.h"
@@ -266,6 +267,7 @@ static int follow_uplinks(struct vips *vips, struct error *error)
 static int check_routes(struct vips *vips, struct error *error)
 {
     struct bridges bridges = {0};
+    struct entrances parents = {0};
     struct entrances entrances = {0};
     bool has_changed;
     int rv = follow_uplinks(vips, error);
@@ -278,6 +280,8 @@ static int check_routes(struct vips *vips, struct error *error)
     link_excuse_forwarding(vips->link, vips->n_direct > 0);
     has_changed = routes_check(&vips->routes, &vips->catalog, vips->link,
                                vips->advertisements.uplinks, vips->lifelines);
+    routes_find_parents(&vips->routes, vips->link, vips->advertisements.uplinks, &parents);
+    bonds_check(&vips->findings, &vips->bond_findings, vips->link, &parents);
     routes_find_bridges(&vips->routes, vips->link, vips->advertisements.uplinks, &bridges);
     routes_find_entrances(&vips->routes, vips->link, vips->advertisements.uplinks, &entrances);
     for (const struct vip *i = vips_next(vips, NULL); i != NULL; i = vips_next(vips, i)) {
@@ -467,6 +471,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
                           .loop = loop,
                           .needs_commit = true};
     findings_init(&vips->findings);
+    findings_assign(&vips->findings, &vips->bond_findings, true);
     vips->findings.on_unfit = on_unfit;
     queue_init(&vips->advertisements.exceptions);
     floats_init(&vips->floats);
@@ -527,6 +532,7 @@ void vips_close(struct vips *vips)
     hash_table_close(&vips->table);
     aggregates_close(&vips->advertisements.aggregates);
     findings_forget(&vips->findings, &vips->findings.all);
+    findings_forget(&vips->findings, &vips->bond_findings);
     liveness_close(&vips->liveness);
     routes_close(&vips->routes);
     catalog_close(&vips->catalog);

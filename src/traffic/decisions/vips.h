@@ -116,6 +116,8 @@ struct vips {
 
     /* For reports.h. */
     struct findings findings;
+    /* Of bonds.h. It has no address, and so concerns all. */
+    struct address_findings bond_findings;
     bool has_news;        /* The next lease differs from the last. */
     struct queue refused; /* The VIPs that have a refusal. */
     struct queue reports; /* The VIPs whose health differs from the stored health. */

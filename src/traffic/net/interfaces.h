@@ -14,8 +14,11 @@ struct interface {
     char name[INTERFACE_NAME_SIZE];
     struct mac mac;
     uint32_t mtu;
+    int master;    /* The index of its bridge, bond or VRF. 0: it has none. */
+    int vlan_base; /* For a VLAN, the index of the interface below it. 0: none in this namespace. */
     bool is_ethernet; /* It uses ARP and neighbour discovery. */
     bool is_bridge;
+    bool is_bond;
     bool is_loopback;
     bool is_port; /* Of a bridge or bond, which takes its frames. */
     bool is_up;

@@ -91,6 +91,8 @@ static int add_interface(const struct nlmsghdr *message, void *data)
 {
     struct inventory *inventory = data;
     const struct ifinfomsg *header = mnl_nlmsg_get_payload(message);
+    const char *kind =
+        get_kind(attribute_of(message, sizeof *header, IFLA_LINKINFO), IFLA_INFO_KIND);
     struct interface *interface =
         extend(inventory->interfaces, inventory->n_interfaces, sizeof *interface);
 
@@ -105,9 +107,15 @@ static int add_interface(const struct nlmsghdr *message, void *data)
     interface->is_ethernet =
         header->ifi_type == ARPHRD_ETHER && (header->ifi_flags & IFF_NOARP) == 0 &&
         get_value(attribute_of(message, sizeof *header, IFLA_ADDRESS), &interface->mac, MAC_SIZE);
-    interface->is_bridge =
-        strcmp(get_kind(attribute_of(message, sizeof *header, IFLA_LINKINFO), IFLA_INFO_KIND),
-               "bridge") == 0;
+    interface->is_bridge = strcmp(kind, "bridge") == 0;
+    interface->is_bond = strcmp(kind, "bond") == 0;
+    get_value(attribute_of(message, sizeof *header, IFLA_MASTER), &interface->master,
+              sizeof interface->master);
+    if (strcmp(kind, "vlan") == 0 &&
+        attribute_of(message, sizeof *header, IFLA_LINK_NETNSID) == NULL) {
+        get_value(attribute_of(message, sizeof *header, IFLA_LINK), &interface->vlan_base,
+                  sizeof interface->vlan_base);
+    }
     interface->is_port = is_port(attribute_of(message, sizeof *header, IFLA_LINKINFO));
     interface->is_loopback = (header->ifi_flags & IFF_LOOPBACK) != 0;
     interface->is_up = (header->ifi_flags & IFF_UP) != 0;

@@ -265,6 +265,7 @@ pull() {
         check_status
         sleep 1
     done
+    await status_has "$1.* link eth$2 of the bond bond0 has no carrier"
     check_connection "$backend"
     cmp -s /tmp/calls.log /run/calls || fail "addresses have moved"
     if [ "$layout" != lacp ]; then
@@ -339,6 +340,10 @@ status_has() {
     lbctl status | grep -q "$1"
 }
 
+status_lacks() {
+    lbctl status >/tmp/status.log && ! grep -q "$1" /tmp/status.log
+}
+
 build_network
 start_cluster
 serve
@@ -356,6 +361,7 @@ bond-follow | lacp) pull n1 0 ;; # Otherwise they look to lbtrafficd like the ca
     lose_backend
     ip link set n1-0 up
     sleep 1
+    await status_lacks 'n1.* of the bond'
     pull n1 1
     fail_over n1 n2
     ;;
