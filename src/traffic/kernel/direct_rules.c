@@ -263,17 +263,24 @@ static const char arrival_chains[] =
     "}\n";
 
 /* The type in the frame itself leaves out those with a VLAN tag. They come again on their own
- * interface. Each lbtrafficd sends the others a hello several times a second (segments.h). */
+ * interface. Only a tag with the VLAN 0 doesn't: it gives just a priority, and the kernel removes it after
+ * this hook. Each lbtrafficd sends the others a hello several times a second (segments.h). */
 static const char shared_chains[] =
     "set " RULESET_ALIVE_SET " { type inet_proto; flags timeout; timeout 15s; }\n"
     "set " DIRECT_RULES_RESTORING_SET
     " { type inet_proto; flags timeout; timeout 10s; elements = { 6 }; }\n"
     "set nodes { type ether_addr; flags dynamic, timeout; timeout 1d; size 4096; }\n"
 
+    "chain arrive_prioritized {\n"
+    "    @ll,128,16 0x0800 goto arrive_ip\n"
+    "    @ll,128,16 0x86dd goto arrive_ip6\n"
+    "}\n"
+
     "chain arrive {\n"
     "    meta pkttype host @ll,96,16 0x0800 goto arrive_ip\n"
     "    meta pkttype host @ll,96,16 0x86dd goto arrive_ip6\n"
     "    meta protocol 0x88b5 update @nodes { ether saddr }\n"
+    "    meta pkttype host @ll,96,32 & 0xffff0fff == 0x81000000 goto arrive_prioritized\n"
     "}\n";
 
 // clang-format on
