@@ -1,5 +1,6 @@
 /* The two functions of forwarding.h that work without the module: the check and the clean-up. */
 #include "traffic/firewall_check.h"
+#include "traffic/kernel/barriers.h"
 #include "traffic/kernel/flows.h"
 #include "traffic/kernel/forwarding.h"
 #include "traffic/kernel/ruleset.h"
@@ -166,5 +167,6 @@ int forwarding_clean_up(struct error *error)
     }
     elements_close(&services);
     nfnetlink_close(socket);
-    return code != ERROR_NONE ? code : remove_floating_addresses(error);
+    code = code != ERROR_NONE ? code : remove_floating_addresses(error);
+    return code != ERROR_NONE ? code : barriers_clean_up(error);
 }

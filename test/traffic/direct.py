@@ -5,6 +5,7 @@ the link of the listen addresses, and FAR a client behind the router.
 """
 import collections
 import contextlib
+import ipaddress
 import re
 import select
 import signal
@@ -394,6 +395,31 @@ def test_a_tagged_frame_is_left_to_its_vlan(site):
     assert after == 1
 
 
+def test_a_frame_with_only_a_priority_is_served(site):
+    """Its tag has the VLAN 0. Nobody answers: TCP's checksum is wrong."""
+    head = bytes.fromhex((site.node.mac + site.client.mac).replace(":", "") + "8100a000")
+    segment = struct.pack("!HHIIBBHHH", 701, PORT, 0, 0, 5 << 4, SYN, 512, 0, 0)
+    for family, kind in zip(FAMILIES, (0x0800, 0x86dd)):
+        address = serve(site, [site.near], family, config=UNCHECKED)
+        await_direct(site.client, address)
+        ends = b"".join(ipaddress.ip_address(each).packed
+                        for each in (getattr(site.client, family), address))
+        header = bytes.fromhex("60000000 00140640")
+        if family == "ipv4":
+            header = bytes.fromhex("45000028 00000000 4006")
+            header += (-int.from_bytes(header + ends, "big") % 0xffff).to_bytes(2, "big")
+        with site.client.entered():
+            sender = socket.socket(socket.AF_PACKET, socket.SOCK_RAW)
+        with site.near.entered():
+            receiver = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(kind))
+        with sender, receiver:
+            sender.sendto(head + kind.to_bytes(2, "big") + header + ends + segment, ("eth0", 0))
+            receiver.settimeout(LIMIT_S)
+            while not (frame := receiver.recv(2000)).endswith(segment[:16] + frame[-4:]):
+                pass
+            assert frame.endswith(ends + segment)
+
+
 def test_a_restart_keeps_the_flows(site):
     b1, b2, _ = site.backends
     addresses = [serve(site, [b1], family, config=UNCHECKED) for family in FAMILIES]
@@ -478,6 +504,71 @@ def test_the_holder_is_a_backend(site):
                 set_backends(site, address, direct_backend(site.near, family))
                 await_backends(site.client, address, site.near)
                 connections.check()
+
+
+def list_barriers(node):
+    return set(re.findall(r"dst (\S+)/", node.run("ip", "xfrm", "policy")))
+
+
+def try_port_22(site, addresses):
+    return {outcome(ask, site.client, address, 22, timeout_s=ATTEMPT_S) for address in addresses}
+
+
+def flush_unnoticed(site, addresses):
+    """The rules stay away while lbtrafficd is frozen. False: the machine was too slow."""
+    node = site.node
+    for address in addresses:
+        await_backends(site.client, address, node, site.near)
+    wait_for("the barriers", lambda: list_barriers(node) >= set(addresses))
+    with Connections(site.client, addresses, PORT, 40) as connections:
+        node.traffic.send(signal.SIGSTOP)
+        try:
+            node.run("nft", "flush", "ruleset")
+            for client in connections.clients:
+                client.send(b"?\n")
+            outcomes = try_port_22(site, addresses)
+            is_in_time = list_barriers(node) >= set(addresses)
+        finally:
+            node.traffic.send(signal.SIGCONT)
+        if is_in_time:
+            assert outcomes == {"silent"}
+            connections.check_pushed()
+        return is_in_time
+
+
+def test_a_holder_that_is_a_backend_is_silent_without_its_rules(site):
+    node = site.node
+    with Server(node, PORT), Server(node, 22):
+        addresses = [serve(site, [node, site.near], family, config=UNCHECKED)
+                     for family in FAMILIES]
+        for address in addresses:
+            site.client.ip(f"neighbour replace {address} lladdr {node.mac} dev eth0")
+        wait_for("a flush", lambda: flush_unnoticed(site, addresses))
+        for address in addresses:  # These are translated.
+            wait_for("an echo", lambda: site.client.run("ping", "-c1", "-W1", address))
+            await_backends(node, address, node, site.near)
+
+        print("Barriers go with the daemon, with a clean-up, and with their record.")
+        node.traffic.stop()
+        assert list_barriers(node) == set()
+        node.traffic.start()
+        wait_for("the barriers", lambda: list_barriers(node) >= set(addresses))
+        node.traffic.stop(signal.SIGKILL)
+        node.ip("xfrm policy add dst 198.18.7.7/32 dir in action block")
+        node.run(site.lab.build / "lbtrafficd", "--cleanup")
+        assert list_barriers(node) == {"198.18.7.7"}
+        node.ip("xfrm policy flush")
+        node.traffic.start()
+        wait_for("the barriers", lambda: list_barriers(node) >= set(addresses))
+        site.delete(deleted := addresses.pop())
+        wait_for("one barrier less", lambda: deleted not in list_barriers(node))
+
+        print("Without the daemon nobody brings the rules back, so the backend must serve again.")
+        node.traffic.stop(signal.SIGKILL)
+        node.run("nft", "flush", "ruleset")
+        await_answer(site.client, addresses[0], PORT)
+        node.traffic.start()
+        await_backends(site.client, addresses[0], node, site.near)
 
 
 @pytest.mark.parametrize("netfilter", [(False,), (True, False)], ids=["plain", "br_netfilter"])

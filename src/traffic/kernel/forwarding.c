@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/queue.h"
 #include "base/xalloc.h"
+#include "traffic/kernel/barriers.h"
 #include "traffic/kernel/loader.h"
 #include "traffic/kernel/mute.h"
 #include "traffic/kernel/nat.h"
@@ -91,6 +92,7 @@ struct forwarding {
     bool has_failed;
     bool is_running;
     struct job job;
+    struct barriers barriers; /* While a job runs, the thread owns them. */
 
     bool is_closing;
     unsigned n_open; /* Handles, the sweeper, and requests that the close waits for. */
@@ -166,6 +168,7 @@ static void destroy(struct forwarding *forwarding)
         remove_frontend(forwarding, frontend);
     }
     hash_table_close(&forwarding->frontends);
+    barriers_close(&forwarding->barriers);
     loader_close(forwarding->loader);
     mute_close(&forwarding->mute);
     free(forwarding);
@@ -496,6 +499,10 @@ static void run_job(uv_work_t *work)
                : loader_change(forwarding->loader, job->changes, job->n_changes, &job->error);
     if (code == ERROR_NONE && job->keeps_alive) {
         code = loader_keep_alive(forwarding->loader, &job->error);
+    }
+    if (code == ERROR_NONE) {
+        barriers_follow(&forwarding->barriers, job->changes, job->n_changes,
+                        job->rebuilds || job->keeps_alive);
     }
     assert(code == (int)job->error.code);
 }

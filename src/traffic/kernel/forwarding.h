@@ -55,7 +55,7 @@ MUST_CHECK int forwarding_open(const struct forwarding_options *options,
  * that within RULESET_ALIVE_S, because another machine has one of the addresses. */
 void forwarding_doubt_adopted(struct forwarding *forwarding);
 
-/* Leaves the rules in the kernel. No callback follows, except CLOSED. */
+/* Leaves the rules in the kernel, but no barriers (barriers.h). No callback follows, except CLOSED. */
 void forwarding_close(struct forwarding *forwarding, void (*closed)(void *data), void *data);
 
 /* These note a change for the next commit. SERVICE is copied. A new service isn't held. Only held
@@ -110,7 +110,7 @@ void forwarding_unobserve(struct forwarding *forwarding);
  * number, without what only direct return needs. Changes nothing. */
 unsigned forwarding_check_host(struct buffer *report);
 
-/* Deletes the offers, the table and the flows that it has translated. */
+/* Deletes the offers, the table, the flows that it has translated, and the barriers. */
 MUST_CHECK int forwarding_clean_up(struct error *error);
 
 #endif

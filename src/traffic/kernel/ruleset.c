@@ -1,5 +1,6 @@
 #include "traffic/kernel/ruleset.h"
 
+#include "traffic/kernel/barriers.h"
 #include "traffic/kernel/direct_rules.h"
 #include "traffic/kernel/doubts.h"
 #include "traffic/kernel/mute.h"
@@ -424,6 +425,7 @@ static void write_table(struct buffer *text, const struct bridges *bridges,
     }
     if (extras.has_own_targets) {
         buffer_append_string(text, apart_hooks);
+        barriers_write_rules(text);
     }
     if (bridges != NULL) {
         bridges_write_chains(bridges, text);

@@ -118,6 +118,37 @@ await_all() {
     await lbctl status --check
 }
 
+has_barrier() {
+    on node ip xfrm policy | grep -q "dst $address/"
+}
+
+# The frozen daemon can't bring the rules back. False: the barrier has expired meanwhile.
+flush_unnoticed() {
+    kill -STOP "$traffic"
+    on node nft flush ruleset
+    answer=$(echo | on client timeout 2 nc "$address" 80) || true
+    has_barrier || answer=late
+    kill -CONT "$traffic"
+    [ "$answer" != late ]
+}
+
+# be_backend ADDRESS/PREFIX OWN_ADDRESS
+be_backend() {
+    address=${1%/*}
+    say "the node is a backend of $address, and loses its rules"
+    on node ip address add "$1" dev lo
+    on client ip neighbour replace "$address" lladdr 02:00:00:00:00:11 dev eth0
+    lbctl -q lb create lan "$address" --port tcp:80 --backend "$2" traffic.mode=direct \
+        healthcheck=false
+    await has_barrier
+    await reaches node
+    await flush_unnoticed
+    [ -z "$answer" ] || fail "the node answers at the listen address without its rules"
+    await reaches node
+    lbctl -q lb delete lan "$address"
+    on node ip address delete "$1" dev lo
+}
+
 # Linux 6.1 deletes an ingress chain with its interface, and later kernels keep it.
 replace_interface() {
     say "the node gets a new interface"
@@ -182,6 +213,9 @@ try direct 2001:db8::102 2001:db8:: 2001:db8::20
 try nat 192.0.2.129 192.0.2. 192.0.2.129
 try nat 2001:db8::101 2001:db8:: 2001:db8::101
 divert
+start_server node
+be_backend 192.0.2.131/32 192.0.2.11
+be_backend 2001:db8::103/128 2001:db8::11
 replace_interface
 use_bridge
 offer

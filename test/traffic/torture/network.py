@@ -397,10 +397,10 @@ class Network:
         self.lab.switch.run("nft", "delete", "table", "bridge", name)
 
     def clear_kernel(self, name):
-        """Takes from a node what a reboot takes: rules, neighbours and flows."""
+        """Takes from a node what a reboot takes: rules, barriers, neighbours and flows."""
         node = self.hosts[name]
         self.load_firewall(name, flush=True)
-        node.ip("neighbour flush all")
+        node.ip("neighbour flush all", "xfrm policy flush")
         netlink_netfilter, delete_flows, request_with_ack = 12, 0x102, 5
         with node.entered(), socket.socket(socket.AF_NETLINK, socket.SOCK_RAW,
                                            netlink_netfilter) as netlink:
