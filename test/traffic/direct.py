@@ -536,6 +536,16 @@ def flush_unnoticed(site, addresses):
         return is_in_time
 
 
+def lifts_barrier(site):
+    """A barrier expires 15 s after its last renewal, which comes every few seconds."""
+    address = serve(site, [site.node], config=UNCHECKED)
+    wait_for("the barrier", lambda: address in list_barriers(site.node))
+    start = time.monotonic()
+    site.delete(address)
+    wait_for("its end", lambda: address not in list_barriers(site.node))
+    return time.monotonic() - start < 5
+
+
 def test_a_holder_that_is_a_backend_is_silent_without_its_rules(site):
     node = site.node
     with Server(node, PORT), Server(node, 22):
@@ -559,9 +569,7 @@ def test_a_holder_that_is_a_backend_is_silent_without_its_rules(site):
         assert list_barriers(node) == {"198.18.7.7"}
         node.ip("xfrm policy flush")
         node.traffic.start()
-        wait_for("the barriers", lambda: list_barriers(node) >= set(addresses))
-        site.delete(deleted := addresses.pop())
-        wait_for("one barrier less", lambda: deleted not in list_barriers(node))
+        wait_for("a barrier that goes before it expires", lambda: lifts_barrier(site))
 
         print("Without the daemon nobody brings the rules back, so the backend must serve again.")
         node.traffic.stop(signal.SIGKILL)

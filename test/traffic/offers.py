@@ -360,7 +360,7 @@ def test_address_without_backends_is_withdrawn_on_request(site):
                            for keys in ({}, {"traffic.withdraw": "true"}))
     site.router.await_next_hops(withdrawn)
     await_status(node, "unserved", "No member announces the address: No port has a usable "
-                                   "backend, so traffic.withdraw has withdrawn the address")
+                                   "backend, so traffic.withdraw has withdrawn the node's offer")
     site.router.await_next_hops(kept, node)
     with Server(b1, 8081):
         site.await_backends(withdrawn, b1)

@@ -226,7 +226,7 @@ def test_a_member_that_never_gets_through_stays_excused(site):
 
 
 def test_a_stateful_router_that_sees_only_the_answers(site):
-    """No real client comes. Only the answers to the tester pass the router, so the probes work."""
+    """The answers to the holder don't pass the router, so the probes work."""
     b1 = site.backends[0]
     router = site.lab.add_router("router", 254, site.front)
     router.run("nft", "add table inet wall; add chain inet wall c { type filter hook forward"
@@ -244,8 +244,11 @@ def test_a_stateful_router_that_sees_only_the_answers(site):
             words = f"no answer comes, except through the router {router.ipv4}"
             await_problems(site.node, {address: words}, "warning")
             await_check(site.node, address, 0, f"warning +connection .*{words}")
-            with dropping(site, f"ether saddr {router.mac} {to(address)}"):
-                await_problems(site.node, {address: "fail: no answer comes"})
+            b1.ip(f"route add {site.client.ipv4} via {router.ipv4}")
+            stack.callback(b1.ip, f"route delete {site.client.ipv4}")
+            with clients(site, {address: direct_lab.PORT}):
+                await_problems(site.node, {address: words})
+                await_check(site.node, address, 1, f"failed +connection .*{words}")
         await_problems(site.node, {})
     site.unless_moved(scenario)
 

@@ -172,7 +172,7 @@ static bool report_withdrawal(struct vip *vip, const struct catalog_record *reco
                  record->is_whole ? "No port has a usable backend. " WITHDRAW_KEY " withdraws the "
                                     "route while that holds for all its addresses"
                                   : "No port has a usable backend, so " WITHDRAW_KEY
-                                    " has withdrawn the address",
+                                    " has withdrawn the node's offer",
                  "Repair or enable a backend; `lbctl lb info` shows their state and health");
     return true;
 }

@@ -203,20 +203,6 @@ static bool name_suspect(struct host_path_vip *entry, uint64_t now_us,
     return false;
 }
 
-/* With a default route, the node lacks a route only where somebody wants that. */
-static bool name_stranded(const struct host_path *host_path, const struct host_path_vip *entry,
-                          uint64_t now_us, struct obstacle *ret_obstacle)
-{
-    int family = entry->vip->address.family;
-
-    if (host_path->has_default_route[family == 6] ||
-        !stranded_is_certain(&entry->stranded, now_us)) {
-        return false;
-    }
-    obstacles_name_stranded(family, host_path->has_lost_default_route[family == 6], ret_obstacle);
-    return true;
-}
-
 /* IS_FOUND: OBSTACLE is set. It stays unless a doubted target is worse. Returns true if it is set now. */
 static bool name_doubted(const struct host_path_vip *entry, bool is_found,
                          struct obstacle *obstacle)
@@ -229,6 +215,24 @@ static bool name_doubted(const struct host_path_vip *entry, bool is_found,
         return true;
     }
     return is_found;
+}
+
+/* The same for clients without a route. A node with a default route lacks one only on purpose. */
+static bool name_stranded(const struct host_path *host_path, const struct host_path_vip *entry,
+                          uint64_t now_us, bool is_found, struct obstacle *obstacle)
+{
+    int family = entry->vip->address.family;
+    struct obstacle stranded;
+
+    if (host_path->has_default_route[family == 6] ||
+        !stranded_is_certain(&entry->stranded, now_us)) {
+        return is_found;
+    }
+    obstacles_name_stranded(family, host_path->has_lost_default_route[family == 6], &stranded);
+    if (!is_found || stranded.severity > obstacle->severity) {
+        *obstacle = stranded;
+    }
+    return true;
 }
 
 /* An earlier loss counts while its cause may still be there. */
@@ -292,7 +296,7 @@ static void examine(struct host_path *host_path, struct host_path_vip *entry)
         if (!is_found || obstacle.severity == FINDING_WARNING) {
             is_found |= name_suspect(entry, now_us, &obstacle);
         }
-        is_found = is_found || name_stranded(host_path, entry, now_us, &obstacle);
+        is_found = name_stranded(host_path, entry, now_us, is_found, &obstacle);
         waits = is_found;
         is_found = name_doubted(entry, is_found, &obstacle);
     }
@@ -525,6 +529,7 @@ static void follow_default_route(struct host_path *host_path, int family)
     for (struct queue *i = host_path->all.next; has && !had && i != &host_path->all; i = i->next) {
         struct host_path_vip *entry = queue_object(i, struct host_path_vip, in_all);
 
+        entry->stranded = (struct stranded){0};
         for (size_t k = 0; entry->losses != NULL && k <= get_service(entry)->n_ports; k++) {
             if (entry->losses[k].kind == LOSS_UNROUTED && entry->vip->address.family == family) {
                 entry->losses[k] = (struct loss){0};

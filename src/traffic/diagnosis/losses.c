@@ -5,6 +5,9 @@
 
 #define NEAR_PERCENT 95
 
+/* One sample may have the answer to another client, who has arrived in the previous one. */
+#define STRANDED_REFUTATIONS 2
+
 #define BACKOFF_US        UINT64_C(600000000)
 #define BACKOFF_DOUBLINGS 4
 #define HOPEFUL_FAULTS    3
@@ -75,13 +78,14 @@ bool loss_add_sample(struct loss *loss, uint8_t protocol, unsigned stages, uint6
 
 void stranded_add_sample(struct stranded *stranded, unsigned stages, uint64_t now_us)
 {
-    if (!has(stages, TRACE_UNROUTED)) {
+    if (!has(stages, TRACE_UNROUTED) || stranded->n_served == STRANDED_REFUTATIONS) {
         return;
     }
     /* If only such clients have come and are served, policy routing has a way to them. */
     if (has(stages, TRACE_DELIVERED) && !has(stages, TRACE_ARRIVED)) {
-        *stranded = (struct stranded){0};
+        *stranded = (struct stranded){.n_served = stranded->n_served + 1};
     } else if (now_us != stranded->last_us) {
+        stranded->n_served = 0;
         stranded->n_samples =
             now_us - stranded->last_us > STRANDED_MEMORY_US ? 1 : stranded->n_samples + 1;
         stranded->last_us = now_us;

@@ -41,6 +41,7 @@ bool loss_add_sample(struct loss *loss, uint8_t protocol, unsigned stages, uint6
  * clients are served. A zeroed one has seen none. */
 struct stranded {
     unsigned n_samples;
+    unsigned n_served; /* Samples in a row that show a way to them. Enough of those are final. */
     uint64_t last_us;
 };
 

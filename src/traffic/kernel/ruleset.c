@@ -292,8 +292,10 @@ static const char shared_chains[] =
     "    goto screen\n"
     "}\n"
 
-    /* A router or a translation has lowered the TTL of a try that is only passing through. */
+    /* A router or a translation has lowered the TTL of a try that is only passing through. With
+     * br_netfilter, a try for a guest comes here unchanged. */
     "chain screen_early {\n"
+    "    meta iifkind \"bridge\" return\n"
     "    ip ttl " TRY_HOPS_TEXT " ip daddr != @held_ip goto screen_early_ip\n"
     "    ip6 hoplimit " TRY_HOPS_TEXT " ip6 daddr != @held_ip6 goto screen_early_ip6\n"
     "}\n"

@@ -130,15 +130,18 @@ int served_visit(struct mnl_socket *socket, int family, unsigned age_ms,
 }
 
 int served_find(struct mnl_socket *socket, bool is_direct, const struct ip *address,
-                uint8_t protocol, uint16_t port, struct error *error)
+                uint8_t protocol, uint16_t port, enum clients *ret_clients, struct error *error)
 {
     int rv = is_direct ? find_in(socket, true, "failing", address, protocol, port, error)
                        : ERROR_NOT_FOUND;
 
-    if (rv == ERROR_NONE) {
-        return error_set(error, ERROR_NOT_FOUND, "A target fails its clients");
+    *ret_clients = CLIENTS_FAILING;
+    if (rv == ERROR_NOT_FOUND) {
+        *ret_clients = CLIENTS_SERVED;
+        rv = find_in(socket, is_direct, "served", address, protocol, port, error);
     }
-    return rv != ERROR_NOT_FOUND
-               ? rv
-               : find_in(socket, is_direct, "served", address, protocol, port, error);
+    if (rv != ERROR_NONE) {
+        *ret_clients = CLIENTS_UNKNOWN;
+    }
+    return rv == ERROR_NOT_FOUND ? ERROR_NONE : rv;
 }

@@ -24,12 +24,18 @@ struct mnl_socket;
  *     served_request  takes a TCP segment with ACK, before its translation */
 void served_write_rules(struct buffer *text);
 
+/* What real clients have met at a port. */
+enum clients {
+    CLIENTS_UNKNOWN,
+    CLIENTS_SERVED,
+    CLIENTS_FAILING, /* Only under direct return: a target has left them waiting. */
+};
+
 /* Looks for one port in the table inet, or in that for direct return. This waits for no transaction, so it
- * may run on the loop. ERROR_NOT_FOUND: no client was served there, or under direct return one target has
- * left its clients waiting. It has the other errors of
- * nfnetlink.h, too. */
+ * may run on the loop. Errors of nfnetlink.h, but not ERROR_NOT_FOUND. */
 MUST_CHECK int served_find(struct mnl_socket *socket, bool is_direct, const struct ip *address,
-                           uint8_t protocol, uint16_t port, struct error *error);
+                           uint8_t protocol, uint16_t port, enum clients *ret_clients,
+                           struct error *error);
 
 /* Calls VISIT for each port of FAMILY at which a client was served within AGE_MS, in both tables. This may
  * run on the loop, too, but takes longer with each such port. Errors of nfnetlink.h; a table may be missing. */

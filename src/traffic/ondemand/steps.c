@@ -409,7 +409,7 @@ static void write_connection(const struct step *step, const struct visited_port 
         say(step, UNKNOWN, "Try again", "It couldn't connect: %s", visited->error.message);
     } else if (tally->n_failed > 0 && (visited->needs_answer || outcome != TRY_SILENT)) {
         misgiving_describe(tally, what, sizeof what);
-        say(step, tally->gateway.family != 0 ? WARNING : failure, misgiving_advise(tally, service),
+        say(step, failure, misgiving_advise(tally, service),
             "%u of %u connections to the listen address failed: %s", tally->n_failed,
             tally->n_tries, what);
     } else if (outcome == TRY_REFUSED) {
@@ -468,7 +468,6 @@ void steps_write_connections(struct json_writer *w, const struct vips *vips,
     /* Either says that this member is no ordinary client. */
     bool is_excused = (record != NULL && !record->has_self_test) ||
                       (finding != NULL && finding->severity == FINDING_WARNING);
-    const char *failure = is_excused ? WARNING : FAILED;
     char prefix[IP_TEXT_SIZE] = "";
 
     if (say_obstacle(&all, visit)) {
@@ -479,11 +478,14 @@ void steps_write_connections(struct json_writer *w, const struct vips *vips,
     }
     for (size_t i = 0; i < visit->n_ports; i++) {
         const struct visited_port *visited = &visit->ports[i];
+        /* The self-test also knows whether real clients fail. */
+        bool has_detour = finding == NULL && visited->series.tally.gateway.family != 0;
         char subject[SUBJECT_SIZE];
 
         snprintf(subject, sizeof subject, "%s%s%s/%u", prefix, service == NULL ? " " : "",
                  protocol_name(visited->port.protocol), visited->port.number);
-        write_connection(&(struct step){w, "connection", subject}, visited, service, failure);
+        write_connection(&(struct step){w, "connection", subject}, visited, service,
+                         is_excused || has_detour ? WARNING : FAILED);
     }
     if (visit->has_more) {
         say(&all, UNKNOWN, NULL, "Only the first %d ports are tried", TRY_PLAN_PORTS_MAX);

@@ -48,6 +48,7 @@ struct fault {
     const char *excuse; /* Follows the cause, and makes it a warning. NULL: clients fail. */
     bool
         is_inexcusable; /* The router spreads the tries, and real clients, over good and bad ways. */
+    bool has_detour;    /* A try through the gateway was answered. */
     unsigned n_excuses;
     bool is_asking;
     struct witness_question question;
@@ -214,17 +215,12 @@ static void publish(struct self_test *test, const struct ip *address)
                  is_excused(fault) ? FINDING_WARNING : FINDING_UNSERVED, cause, remedy);
 }
 
-static void cancel_question(struct self_test *test, struct fault *fault)
+static void end_fault(struct self_test *test, struct fault *fault, const struct ip *address)
 {
     if (fault->is_asking) {
         witness_cancel(test->witness, &fault->question);
         fault->is_asking = false;
     }
-}
-
-static void end_fault(struct self_test *test, struct fault *fault, const struct ip *address)
-{
-    cancel_question(test, fault);
     if (fault->is_set) {
         fault->is_set = false;
         fault->n_excuses = 0;
@@ -232,17 +228,29 @@ static void end_fault(struct self_test *test, struct fault *fault, const struct 
     }
 }
 
-static void take_testimony(struct self_test *test, struct fault *fault, bool is_served)
+static const char *find_excuse(const struct fault *fault, const struct vip *vip,
+                               enum clients clients)
 {
-    const struct vip *vip = vips_find(test->vips, &fault->question.address);
+    bool is_lasting = fault->n_excuses == LASTING_EXCUSES && vip != NULL && !vip->was_reached;
+
+    if (fault->is_inexcusable || clients == CLIENTS_FAILING) {
+        return NULL;
+    }
+    if (clients == CLIENTS_SERVED || is_lasting) {
+        return ". Real clients were served meanwhile";
+    }
+    return fault->has_detour ? ". So routed clients get through" : NULL;
+}
+
+static void take_testimony(struct self_test *test, struct fault *fault, enum clients clients)
+{
+    const struct ip *address = &fault->question.address;
 
     fault->is_asking = false;
     fault->is_set = true;
-    fault->n_excuses = MIN(fault->n_excuses + is_served, LASTING_EXCUSES);
-    is_served |= fault->n_excuses == LASTING_EXCUSES && vip != NULL && !vip->was_reached;
-    fault->excuse =
-        is_served && !fault->is_inexcusable ? ". Real clients were served meanwhile" : NULL;
-    publish(test, &fault->question.address);
+    fault->n_excuses = MIN(fault->n_excuses + (clients == CLIENTS_SERVED), LASTING_EXCUSES);
+    fault->excuse = find_excuse(fault, vips_find(test->vips, address), clients);
+    publish(test, address);
 }
 
 /* The finding follows the answer. The caller has set the DATA, DONE and PORT of the question. */
@@ -287,11 +295,11 @@ static const struct try_port *find_planned(const struct port_test *port,
                : NULL;
 }
 
-static void on_port_testimony(void *data, bool is_served)
+static void on_port_testimony(void *data, enum clients clients)
 {
     struct port_test *port = data;
 
-    take_testimony(port->test, &port->fault, is_served);
+    take_testimony(port->test, &port->fault, clients);
 }
 
 /* True: no backend fails this node's own probes, so none is known to single it out. */
@@ -315,13 +323,7 @@ static void blame_port(struct port_test *port, const struct subject *subject)
              port->misgiving == MISGIVING_TOTAL ? "Its connections" : "Some of its connections",
              port->text, what);
     port->fault.advice = misgiving_advise(tally, subject->record->service);
-    if (tally->gateway.family != 0) {
-        cancel_question(port->test, &port->fault);
-        port->fault.is_set = true;
-        port->fault.excuse = ". So routed clients get through";
-        publish(port->test, &port->address);
-        return;
-    }
+    port->fault.has_detour = tally->gateway.family != 0;
     port->fault.is_inexcusable |=
         try_series_is_split(&port->series) && admits_this_node(subject->vip->health->service);
     ask_witness(port->test, &port->fault, subject);
@@ -518,11 +520,11 @@ static void continue_round(struct self_test *test, uint64_t now_us)
 
 /* -- The link -------------------------------------------------------------- */
 
-static void on_link_testimony(void *data, bool is_served)
+static void on_link_testimony(void *data, enum clients clients)
 {
     struct self_test *test = data;
 
-    take_testimony(test, &test->link.fault, is_served);
+    take_testimony(test, &test->link.fault, clients);
 }
 
 static void end_link_fault(struct self_test *test)

@@ -3,7 +3,6 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "traffic/kernel/nfnetlink.h"
-#include "traffic/kernel/served.h"
 #include "traffic/selftest/try_plan.h"
 
 #include <inttypes.h>
@@ -11,8 +10,12 @@
 
 #define TIMEOUT_MS 1000
 
+/* The members of an answer. */
+static const char *const keys[] = {[CLIENTS_SERVED] = "served", [CLIENTS_FAILING] = "failing"};
+
 struct served_ports {
     char texts[TRY_PLAN_PORTS_MAX][TRY_PORT_TEXT_SIZE];
+    enum clients clients[TRY_PLAN_PORTS_MAX];
     size_t n;
 };
 
@@ -26,15 +29,13 @@ static struct served_ports read_served(const struct witness *witness, const stru
     if (record != NULL && vip != NULL) {
         try_plan_make(record, vip_service(vip, record), &plan);
     }
-    for (size_t i = 0; i < plan.n_ports; i++) {
-        const struct try_port *port = &plan.ports[i];
+    for (; served.n < plan.n_ports; served.n++) {
+        const struct try_port *port = &plan.ports[served.n];
         struct error error;
-        int rv = served_find(witness->socket, vip->is_direct, address, port->protocol, port->number,
-                             &error);
 
-        if (rv == ERROR_NONE) {
-            try_port_format(port->protocol, port->number, served.texts[served.n++]);
-        } else if (rv != ERROR_NOT_FOUND) {
+        try_port_format(port->protocol, port->number, served.texts[served.n]);
+        if (served_find(witness->socket, vip->is_direct, address, port->protocol, port->number,
+                        &served.clients[served.n], &error) != ERROR_NONE) {
             log_event(LOG_LEVEL_DEBUG, "traffic", "Can't find out whether clients are served",
                       LOG_TEXT("error", error.message));
         }
@@ -55,7 +56,7 @@ static void give_up(struct witness *witness)
     while ((link = queue_pop(&witness->waiting)) != NULL) {
         struct witness_question *question = queue_object(link, struct witness_question, link);
 
-        question->done(question->data, false);
+        question->done(question->data, CLIENTS_UNKNOWN);
     }
 }
 
@@ -80,19 +81,30 @@ static void send_next(struct witness *witness)
     witness->asked = question;
 }
 
+static bool lists(const json_t *answer, enum clients clients,
+                  const struct witness_question *question)
+{
+    const json_t *ports = json_object_get(answer, keys[clients]);
+
+    for (size_t i = 0; i < json_array_size(ports); i++) {
+        if (matches(question, json_string_value(json_array_get(ports, i)))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void on_answer(void *data, const json_t *metadata)
 {
     struct witness *witness = data;
     struct witness_question *question = witness->asked;
-    const json_t *ports = json_object_get(metadata, "served");
-    bool is_served = false;
 
     witness->asked = NULL;
-    for (size_t i = 0; question != NULL && i < json_array_size(ports); i++) {
-        is_served |= matches(question, json_string_value(json_array_get(ports, i)));
-    }
     if (question != NULL) {
-        question->done(question->data, is_served);
+        question->done(question->data, lists(metadata, CLIENTS_SERVED, question) ? CLIENTS_SERVED
+                                       : lists(metadata, CLIENTS_FAILING, question)
+                                           ? CLIENTS_FAILING
+                                           : CLIENTS_UNKNOWN);
     }
     if (metadata == NULL) {
         give_up(witness);
@@ -134,8 +146,8 @@ void witness_ask(struct witness *witness, struct witness_question *question)
 
     queue_init(&question->link);
     for (size_t i = 0; i < own.n; i++) {
-        if (matches(question, own.texts[i])) {
-            question->done(question->data, true);
+        if (own.clients[i] == CLIENTS_SERVED && matches(question, own.texts[i])) {
+            question->done(question->data, CLIENTS_SERVED);
             return;
         }
     }
@@ -190,10 +202,14 @@ void witness_write(const struct witness *witness, const struct ip *address, stru
 {
     const struct served_ports served = read_served(witness, address);
 
-    json_write_key(w, "served");
-    json_write_array_begin(w);
-    for (size_t i = 0; i < served.n; i++) {
-        json_write_string(w, served.texts[i]);
+    for (enum clients clients = CLIENTS_SERVED; clients <= CLIENTS_FAILING; clients++) {
+        json_write_key(w, keys[clients]);
+        json_write_array_begin(w);
+        for (size_t i = 0; i < served.n; i++) {
+            if (served.clients[i] == clients) {
+                json_write_string(w, served.texts[i]);
+            }
+        }
+        json_write_array_end(w);
     }
-    json_write_array_end(w);
 }

@@ -4,9 +4,8 @@
 #define LBSTATE_TRAFFIC_WITNESS_H
 
 #include "traffic/decisions/vips.h"
+#include "traffic/kernel/served.h"
 #include "traffic/net/caller.h"
-
-struct mnl_socket;
 
 /* Belongs to the asker, who sets all but LINK. */
 struct witness_question {
@@ -14,8 +13,8 @@ struct witness_question {
     uint64_t member_id; /* Who is asked. */
     const char *port;   /* Such as "tcp/80"; borrowed. NULL: any. */
     void *data;
-    /* Called once, maybe before witness_ask() returns. False also if the member doesn't answer. */
-    void (*done)(void *data, bool is_served);
+    /* Called once, maybe before witness_ask() returns. CLIENTS_UNKNOWN also if the member doesn't answer. */
+    void (*done)(void *data, enum clients clients);
 
     struct queue link;
 };
@@ -47,7 +46,7 @@ void witness_cancel(struct witness *witness, struct witness_question *question);
 bool witness_has_routed_client(const struct witness *witness, int family, unsigned age_ms);
 
 /* Writes the member "served": the ports of ADDRESS that have a self-test, and whose clients this node
- * has served within SERVED_MEMORY_MS. */
+ * has served within SERVED_MEMORY_MS. "failing" has those with CLIENTS_FAILING instead. */
 void witness_write(const struct witness *witness, const struct ip *address, struct json_writer *w);
 
 #endif
