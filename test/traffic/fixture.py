@@ -54,7 +54,7 @@ class Site:
         self.keys = itertools.count()
 
     def write(self, method, target, body=None):
-        """Repeats a write through /2.0 while there is no leader."""
+        """Repeats a write through /2.0 while there is no leader, or its outcome is unknown."""
         headers = {"Idempotency-Key": f"write-{next(self.keys)}"}
 
         def attempt():
@@ -62,7 +62,7 @@ class Site:
             try:
                 return [node.request(method, f"/2.0/{target}", body, headers)]
             except Failure as failure:
-                assert ": 503 " in str(failure) or ": 504 " in str(failure), failure
+                assert re.search(": 50[34] |couldn.*t be determined", str(failure)), failure
                 raise
         return wait_for(f"{method} {target}", attempt)[0]
 

@@ -16,6 +16,8 @@ from peers import TCP, UDP, Server, ask, await_answer, outcome, send_segment, st
 
 # A check that only connects may reach a server if the machine is slow. These come once.
 HOURLY = {"healthcheck": "true", "healthcheck.interval": "3600"}
+# One lost datagram would fail this check for the whole hour.
+EXPECTING = CHECKED | {"healthcheck.send": r"?\n", "healthcheck.expect": "b1"}
 OF_TRIES = "th sport 61000-61063"
 SYN = "tcp flags == syn"
 
@@ -157,16 +159,23 @@ def test_tries_reach_no_server_and_are_not_counted(site):
         listener.setblocking(False)
         addresses = [site.create([b1], family, "9000", "9000", HOURLY | {
             "healthcheck.port": "8080"}) for family in FAMILIES]
-        addresses.append(site.create([b1], config=HOURLY | {"healthcheck.expect": "b1",
-                                                            "healthcheck.send": r"?\n"}))
+        addresses.append(site.create([b1], config=EXPECTING))
         addresses += [direct_lab.create(site, [b1], family, HOURLY) for family in FAMILIES]
         resets = {f"reset{i}": f"{to(address)} {OF_TRIES} tcp flags == rst"
                   for i, address in enumerate(addresses)}
-        with counting(site, **resets, answers=f"{origin(addresses[2])} udp dport 61000-61063",
-                      empty=f"{to(addresses[0])} udp dport 9000") as read:
-            wait_for("two tries of each", lambda: min(
-                n for name, n in read().items() if name != "empty") >= 2, COMMAND_PAUSE_S)
-            assert read()["empty"] == 0
+
+        def tries_cause_no_arp():
+            """A node that has stood in during a stall rightly routes late packets on."""
+            for node in site.nodes:
+                node.ip(*(f"neighbour flush to {address} nud all" for address in addresses))
+            with counting(site, **resets, answers=f"{origin(addresses[2])} udp dport 61000-61063",
+                          empty=f"{to(addresses[0])} udp dport 9000") as read:
+                wait_for("two tries of each", lambda: min(
+                    n for name, n in read().items() if name != "empty") >= 2, COMMAND_PAUSE_S)
+                assert read()["empty"] == 0
+            return not any(node.run("ip", "neighbour", "show", address)
+                           for node in site.nodes for address in addresses)
+        wait_for("tries without ARP", tries_cause_no_arp)
         with pytest.raises(BlockingIOError):
             listener.accept()
     for address in addresses:
@@ -176,8 +185,6 @@ def test_tries_reach_no_server_and_are_not_counted(site):
             return row["total_connections"] is not None and row
         row = wait_for("the figures", read_figures, COMMAND_PAUSE_S)
         assert (row["open_connections"], row["total_connections"]) == (0, 0), address
-        for node in site.nodes:
-            assert node.run("ip", "neighbour", "show", address) == ""
     await_problems(site.node, {})
 
 
@@ -296,8 +303,7 @@ def test_a_try_lets_no_client_skip_the_traces(site):
 
 
 def test_answers_of_udp_that_leave_excuse_only_if_no_try_arrives(site):
-    address = site.serve(site.backends[:1], config=HOURLY | {"healthcheck.expect": "b1",
-                                                             "healthcheck.send": r"?\n"})
+    address = site.serve(site.backends[:1], config=EXPECTING)
     with clients(site, {address: 80}, UDP):
         with dropping(site, f"{to(address)} udp sport 61000-61063"):
             await_problems(site.node, {address: "udp/80 fail"}, "warning")
@@ -444,9 +450,8 @@ def test_set_ups_in_which_a_member_is_no_ordinary_client(site):
         addresses = [direct_lab.create(site, site.nodes, family, HOURLY) for family in FAMILIES]
         kept = [create(site, hosts, config={"traffic.source": "client"})
                 for hosts in ([b1], site.nodes)]
-        kept += [site.create([b1], config=HOURLY | {
-            "traffic.source": "client", "healthcheck.expect": "b1", "healthcheck.send": r"?\n"})
-            for _ in range(3)]
+        kept += [site.create([b1], config=EXPECTING | {"traffic.source": "client"})
+                 for _ in range(3)]
         ranged = site.free_address()
         site.write("POST", "networks/lan/load-balancers", {
             "listen_address": ranged, "config": HOURLY | {"healthcheck.port": "8080"},
