@@ -171,6 +171,19 @@ def test_all_fit_nodes_announce_direct_return(site):
         site.router.await_next_hops(address, *site.nodes)
 
 
+def test_a_node_that_misses_one_backend_gives_way(site):
+    """The open connections of that backend would hang there. The store has the holder's view."""
+    b1, b2, _ = site.backends
+    address = serve_direct(site, [b1, b2], "ipv4")
+    holder = site.holder(address)
+    for node in (holder, next(node for node in site.nodes if node is not holder)):
+        reject(node, b1)
+        site.router.await_next_hops(address, *set(site.nodes) - {node})
+        await_text("the warning", lambda: site.node.lbctl("status"), "this node's health check")
+        admit(b1)
+        site.router.await_next_hops(address, *site.nodes)
+
+
 def test_node_with_frr_is_a_backend_behind_whole_routes(site):
     n1, n2, n3 = site.nodes
     addresses = [site.free_address(family) for family in FAMILIES]

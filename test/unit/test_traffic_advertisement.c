@@ -275,6 +275,95 @@ static void test_a_backend_in_a_whole_route_is_named(void **state)
     assert_non_null(strstr(finding->cause, "The backend 192.0.2.90 is in a route"));
 }
 
+#define DIRECT                                                                                     \
+    "'config':{'traffic.mode':'direct','healthcheck.interval':'3','healthcheck.timeout':'9'},"     \
+    "'backends':[{'name':'a','target_address':'10.0.0.1'},"                                        \
+    "{'name':'b','target_address':'10.0.0.2'}],"                                                   \
+    "'ports':[{'protocol':'tcp','listen_port':'80','target_backend':['a','b']}]"
+
+static void miss_a_direct_backend(const char *keys)
+{
+    world.target_link = 2;
+    start_as(MINE);
+    network("lan", keys);
+    put("load-balancer", DIRECT);
+    deliver(NULL);
+    finish_commit(NULL, NULL);
+    world_probe("10.0.0.1", CHECK_ONLINE, "");
+    world_probe("10.0.0.2", CHECK_OFFLINE, "Timed out");
+    expect_rank(OFFER_PREFERRED);
+}
+
+/* Another node says TEXT in each second from FIRST_S to LAST_S, and RANK holds meanwhile. */
+static void hear(const char *text, uint64_t first_s, uint64_t last_s, enum offer_rank rank)
+{
+    json_t *told = json_loads(text, JSON_DECODE_ANY, NULL);
+
+    assert_non_null(told);
+    for (uint64_t s = first_s; s <= last_s; s++) {
+        shortfalls_compare(&vips, told, s * 1000000);
+        expect_rank(rank);
+    }
+    json_decref(told);
+}
+
+static void test_a_node_gives_way_to_one_that_misses_fewer_backends(void **state)
+{
+    (void)state;
+    miss_a_direct_backend(LAN);
+    hear("{}", 10, 13, OFFER_PREFERRED);
+    hear("{}", 14, 15, OFFER_STANDBY);
+    hear("null", 16, 20, OFFER_STANDBY);
+    hear("null", 21, 21, OFFER_PREFERRED);
+    hear("{}", 22, 25, OFFER_PREFERRED);
+    hear("{}", 26, 26, OFFER_STANDBY);
+    world_probe("10.0.0.2", CHECK_ONLINE, "");
+    expect_rank(OFFER_PREFERRED);
+}
+
+static void test_a_dead_backend_or_a_weak_node_changes_no_offer(void **state)
+{
+    (void)state;
+    miss_a_direct_backend(WHOLE_LAN);
+    hear("{}", 10, 12, OFFER_PREFERRED); /* The other node notices it later. */
+    hear("{\"" VIP "\":1}", 13, 30, OFFER_PREFERRED);
+    hear("{\"" VIP "\":-1}", 31, 40, OFFER_PREFERRED);
+    hear("{\"192.0.2.80/28\":-1}", 41, 50, OFFER_PREFERRED);
+    hear("{}", 51, 54, OFFER_PREFERRED);
+    hear("{}", 55, 55, OFFER_STANDBY);
+}
+
+static void expect_told(const char *text)
+{
+    struct buffer told = {0};
+    struct json_writer w;
+
+    expect(NULL);
+    json_writer_init(&w, &told, false);
+    json_write_object_begin(&w);
+    shortfalls_write(&vips, &w);
+    json_write_object_end(&w);
+    buffer_append(&told, "", 1);
+    assert_string_equal(told.data, text);
+    buffer_close(&told);
+}
+
+static void test_a_node_tells_what_it_misses(void **state)
+{
+    (void)state;
+    miss_a_direct_backend(LAN);
+    expect_told("{\"shortfalls\":{\"" VIP "\":1}}");
+    set_unfit(true);
+    expect_told("{\"shortfalls\":{\"" VIP "\":-1}}");
+    network("lan", WHOLE_LAN);
+    deliver(NULL);
+    expect_told("{\"shortfalls\":{\"192.0.2.80/28\":-1}}");
+    set_unfit(false);
+    world_probe("10.0.0.1", CHECK_ONLINE, "");
+    world_probe("10.0.0.2", CHECK_ONLINE, "");
+    expect_told("{\"shortfalls\":{}}");
+}
+
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
 
 int main(void)
@@ -292,6 +381,9 @@ int main(void)
         TEST(test_a_whole_route_with_nat_outlasts_a_drain),
         TEST(test_the_network_has_the_default_of_withdrawal),
         TEST(test_a_route_is_withdrawn_with_its_last_address),
+        TEST(test_a_node_gives_way_to_one_that_misses_fewer_backends),
+        TEST(test_a_dead_backend_or_a_weak_node_changes_no_offer),
+        TEST(test_a_node_tells_what_it_misses),
         TEST(test_no_lifeline_is_taken),
         TEST(test_a_backend_in_a_whole_route_is_named),
         TEST(test_no_whole_route_covers_a_lifeline),

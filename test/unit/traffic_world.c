@@ -655,7 +655,7 @@ uint32_t target_routes_find_link(struct target_routes *target_routes, const stru
 {
     (void)target_routes;
     (void)target;
-    return 0;
+    return world.target_link;
 }
 
 bool target_routes_has_mac(struct target_routes *target_routes, const struct ip *target,

@@ -33,8 +33,9 @@ struct traffic_world {
     bool lacks_ipv4;                /* The interface. */
     const char *listener;           /* The address of the only socket; "*": all. */
     struct link_report report;
-    bool has_bgp;     /* Otherwise an offer is an error. */
-    struct ip member; /* The family 0 in these three: none. */
+    bool has_bgp;         /* Otherwise an offer is an error. */
+    uint32_t target_link; /* The index of the targets' interface; 0: they are on no link. */
+    struct ip member;     /* The family 0 in these three: none. */
     struct ip gateway;
     struct ip bgp_neighbour;
 

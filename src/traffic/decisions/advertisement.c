@@ -109,6 +109,30 @@ static enum offer_rank choose_rank(const struct vip *vip, const struct catalog_r
     return fitness == FITNESS_FULL ? get_usual_rank(vip, record) : OFFER_STANDBY;
 }
 
+/* Returns RANK, or a lower one while another node reaches more backends. RECORD may be NULL. */
+static enum offer_rank give_way(struct vip *vip, const struct catalog_record *record,
+                                enum offer_rank rank)
+{
+    const struct advertisements *all = &vip->vips->advertisements;
+
+    shortfall_update(
+        vip, record != NULL && record->service != NULL && !vip->advertisement.is_withdrawn &&
+                 (!is_willing(vip->vips) || all->is_stale || rank != get_usual_rank(vip, record)));
+    return vip->advertisement.shortfall.is_behind ? MIN(rank, OFFER_STANDBY) : rank;
+}
+
+static bool report_shortfall(struct vip *vip)
+{
+    if (!vip->advertisement.shortfall.is_behind || vip->advertisement.rank != OFFER_STANDBY) {
+        return false;
+    }
+    findings_set(&vip->vips->findings, &vip->findings, FINDING_OFFER, FINDING_WARNING,
+                 "More backends fail this node's health checks than another member's, so this "
+                 "node is only a standby",
+                 "Check the node's link and routes to them; `lbctl lb info` names them");
+    return true;
+}
+
 /* The store has only the holder's results. */
 static bool report_dissent(struct vip *vip, const struct catalog_record *record)
 {
@@ -324,6 +348,7 @@ void advertisement_update(struct vip *vip, const struct catalog_record *record,
                      (vips->member_id == 0 || vip->commit != 0 || vip->awaits_flows);
         rank = is_pending ? OFFER_NONE : rank;
     }
+    rank = give_way(vip, record, rank);
     is_exception = record != NULL && (!record->is_whole || record->service == NULL) &&
                    has_interface && rank != get_usual_rank(vip, record);
     if (is_exception == queue_empty(&advertisement->in_exceptions)) {
@@ -341,8 +366,9 @@ void advertisement_update(struct vip *vip, const struct catalog_record *record,
         findings_set(&vips->findings, &vip->findings, FINDING_OFFER, FINDING_UNFIT,
                      "FRR can't follow the offer of the address, because it is on the node's lo",
                      "Take it from there, and run `ip route add local ADDRESS dev lo` instead");
-    } else if (!report_dissent(vip, record) && !report_withdrawal(vip, record) &&
-               !report_covered_target(vip, record, route) && !report_subnet(vip, record)) {
+    } else if (!report_dissent(vip, record) && !report_shortfall(vip) &&
+               !report_withdrawal(vip, record) && !report_covered_target(vip, record, route) &&
+               !report_subnet(vip, record)) {
         findings_clear(&vips->findings, &vip->findings, FINDING_OFFER);
     }
     note_holder(vip, record);
@@ -353,6 +379,7 @@ void advertisement_forget(struct vip *vip)
 {
     aggregates_leave(&vip->vips->advertisements.aggregates, &vip->advertisement.in_aggregate);
     queue_remove(&vip->advertisement.in_exceptions);
+    shortfall_forget(vip);
 }
 
 static bool judge_records(struct vips *vips)

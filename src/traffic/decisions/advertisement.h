@@ -8,6 +8,7 @@
 #include "traffic/bgp/uplinks.h"
 #include "traffic/decisions/aggregates.h"
 #include "traffic/decisions/catalog.h"
+#include "traffic/decisions/shortfalls.h"
 
 struct vip;
 struct vips;
@@ -16,6 +17,7 @@ struct vips;
 struct advertisement {
     bool is_routed;       /* The network has BGP, so the link knows nothing of the address. */
     enum offer_rank rank; /* The address' rank if addresses are offered singly. */
+    struct shortfall shortfall;
 
     /* Private. */
     uint64_t n_reports; /* Of the record, when the probes last started or were compared. */
@@ -32,6 +34,7 @@ struct advertisements {
     struct uplinks *uplinks; /* NULL: no network has BGP. */
     size_t n_offered;
     struct aggregates aggregates;
+    struct queue shortfalls; /* The VIPs that are weak, or have a doubtful target. */
 
     /* Private. */
     size_t n_logged; /* N_OFFERED as the log has last said it. */

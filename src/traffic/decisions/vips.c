@@ -474,6 +474,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
     findings_assign(&vips->findings, &vips->bond_findings, true);
     vips->findings.on_unfit = on_unfit;
     queue_init(&vips->advertisements.exceptions);
+    queue_init(&vips->advertisements.shortfalls);
     floats_init(&vips->floats);
     queue_init(&vips->refused);
     queue_init(&vips->reports);

@@ -249,6 +249,9 @@ static void finish_questions(struct conn_sync *conn_sync, struct queue *question
         if (conn_sync->vips != NULL && mtu_relay_is_needed(conn_sync->vips)) {
             write_too_big(conn_sync, question->writer);
         }
+        if (conn_sync->vips != NULL) {
+            shortfalls_write(conn_sync->vips, question->writer);
+        }
         question->done(question->data);
     }
 }
