@@ -11,6 +11,7 @@ from peers import TCP, UDP, Answer
 N_ATTEMPTS = 4
 TIMEOUT_S = 0.5
 LOSSY_TIMEOUT_S = 5  # A client may lose its ARP request, its SYN and the SYN-ACK.
+RELAY_S = 2  # Behind BGP an error about the MTU may come late, through another node.
 DOWNLOAD_SIZE = 20000  # Of a client's first attempt by TCP, so that it meets a small MTU.
 
 # ANSWER is None if the attempt has failed, and ERROR then says how.
@@ -53,6 +54,13 @@ def await_answers(selector, attempts):
             selector.unregister(key.fileobj)
 
 
+def may_await_relay(network, key):
+    record, _, protocol = key.data.plan
+    return (network.layout.has_whole_routes and network.layout.mtu and not record.is_direct and
+            protocol == "tcp" and key.data.request.startswith(b"PAD") and
+            key.events == selectors.EVENT_READ)
+
+
 def try_all(network):
     """Returns the attempts. They run side by side, so a round takes little more than TIMEOUT_S.
 
@@ -76,6 +84,9 @@ def try_all(network):
             request = b"PAD %d\n" % DOWNLOAD_SIZE if i < n_first and protocol == "tcp" else b"?\n"
             selector.register(client, selectors.EVENT_WRITE, Pending(plan, request, bytearray()))
         await_answers(selector, attempts)
+        for _ in range(int(RELAY_S / TIMEOUT_S)):
+            if any(may_await_relay(network, key) for key in selector.get_map().values()):
+                await_answers(selector, attempts)
         for _ in range(0 if network.model.works("lossy") else int(LOSSY_TIMEOUT_S / TIMEOUT_S)):
             waiting = [key for key in selector.get_map().values()
                        if key.data.plan[1] is not network.outsider]

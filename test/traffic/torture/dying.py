@@ -43,9 +43,11 @@ def find_demands(network, facts, attempts):
             continue
         # A backend that has just returned may still be offline, so only an answer shows its use.
         serving = {each.answer.backend for each in own}
-        if serving & network.model.takers(holder, network.group(record), record, facts):
+        users = network.able_nodes(record) if network.layout.has_whole_routes else [holder]
+        if all(serving & network.model.takers(node, network.companions(record), record, facts)
+               for node in users):
             demands.append(Demand(record, True))
-        elif network.model.only_refuses(holder, record, facts):
+        elif all(network.model.only_refuses(node, record, facts) for node in users):
             demands.append(Demand(record, False))
     return demands
 

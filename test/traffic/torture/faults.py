@@ -133,8 +133,8 @@ def pick_tested_record(network, rng):
 @kind
 def route_filter(network, rng):
     if record := pick_tested_record(network, rng):
-        yield Plan(f"rejects {record.address}",
-                   [("edited", record.number), ("route", record.number)])
+        route = network.layout.route_of(record)
+        yield Plan(f"rejects {route}", [("edited", record.number), ("route", route)])
         network.speakers.update_filters()
         yield
         network.speakers.update_filters()

@@ -39,8 +39,10 @@ def find_failing(network, attempts):
         if each.record is record and each.client is not network.outsider)]
 
 
-def describe_failure(record, able):
-    return f"clients of {record.address} fail, although {' or '.join(able)} could serve them"
+def describe_failure(record, able, attempts):
+    errors = {f"{each.protocol}: {each.error}" for each in attempts if each.error}
+    return (f"clients of {record.address} fail ({', '.join(sorted(errors))}), although "
+            f"{' or '.join(able)} could serve them")
 
 
 def judge_service(network, record, attempts, able, old_versions):
@@ -61,7 +63,7 @@ def judge_service(network, record, attempts, able, old_versions):
     if len({network.holders.get(each.address) for each in network.group(record)}) > 1:
         complaints.append(f"{record.address} hasn't the holder of those that it is tied to")
     if not all(map(is_served, filter(is_owed, own))):
-        complaints.append(describe_failure(record, able))
+        complaints.append(describe_failure(record, able, own))
     elif wrong := [each for each in filter(is_served, own) if not any(
             is_as_configured(network, version, each) for version in versions)]:
         complaints.append(f"{record.address} doesn't follow its record: {wrong[0].answer}")
@@ -80,13 +82,13 @@ def judge_traffic(network, knowledge, attempts):
             complaints.append(f"{address} is on the interface of {' and '.join(nodes)}")
     for record in network.records.values():
         everybody = [each for each in attempts if each.record is record]
-        group = network.group(record)
-        if able := network.able_nodes(record):
+        group = network.companions(record)
+        if (able := network.able_nodes(record)) and not knowledge.is_taken_unknown(record):
             complaints += judge_service(network, record, everybody, able,
                                         knowledge.find_old_versions(record))
         if record in failing and (stand_ins := model.able_stand_ins(group)) and all(
                 knowledge.has_record(name, each) for name in stand_ins for each in group):
-            complaints.append(describe_failure(record, stand_ins))
+            complaints.append(describe_failure(record, stand_ins, everybody))
         if not model.works("first", record.number) and any(
                 is_served(each) for each in everybody if each.client is not network.outsider):
             complaints.append(f"{record.address} was taken from its owner")

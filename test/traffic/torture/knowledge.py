@@ -37,6 +37,13 @@ class Knowledge:
                 if model.layout.is_bgp and model.is_present(name) and
                 (version := self.find_version(name, record)) not in (None, record)}
 
+    def is_taken_unknown(self, record):
+        """Whether a node that has lost the store offers the whole route, and lacks RECORD."""
+        model = self.network.model
+        return model.layout.has_whole_routes and any(
+            model.is_present(name) and not self.find_version(name, record)
+            for name in model.layout.nodes)
+
     def may_say_unknown(self, asked):
         """Without a majority, a member hears of other holders by its lbtrafficd on their link.
         Behind BGP it has only its own health checks of a record with NAT."""
@@ -58,7 +65,13 @@ class Knowledge:
     def leaves_no_trace(self, record):
         """Whether all that passes the nodes would also pass them in a working network."""
         return (self.gets_no_packets(record) or self.misses_no_datagram(record) or
-                self.sees_no_answers(record) or self.closes_own_port(record))
+                self.sees_no_answers(record) or self.closes_own_port(record) or
+                self.meets_old_records(record))
+
+    def meets_old_records(self, record):
+        """A node without the store keeps its share of a whole route, and can report nothing."""
+        return self.is_taken_unknown(record) or (
+            self.network.layout.has_whole_routes and bool(self.find_old_versions(record)))
 
     def gets_no_packets(self, record):
         """The network drops them. Or the only running lbtrafficd has started behind a dead port,

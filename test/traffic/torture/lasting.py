@@ -41,14 +41,18 @@ class Lasting:
                             each.socket.send(b"?")
 
     def must_survive(self, connection):
-        record = self.network.records.get(connection.number)
-        if not record or not record.is_direct or record.closes_offline:
+        network, model, backend = self.network, self.network.model, connection.backend
+        record = network.records.get(connection.number)
+        if not record or not record.is_direct or backend not in record.enabled:
             return False
-        able = self.network.able_nodes(record)
-        return (connection.backend in record.backends and
-                (connection.backend, "off") not in record.resting and
-                bool(able) and
-                all(self.network.model.reaches(node, record, connection.backend) for node in able))
+        # The key asks each node to end the connections of a backend that it doesn't use.
+        if record.closes_offline and (backend in record.backups or not all(
+                model.reaches(node, record, backend) for node in network.layout.nodes)):
+            return False
+        nodes = network.able_nodes(record) or model.able_stand_ins(network.companions(record))
+        if nodes and record.is_routed and record.is_checked and model.majority():
+            nodes = model.reach_most(nodes, record)
+        return bool(nodes) and all(model.reaches(node, record, backend) for node in nodes)
 
     def check(self):
         """Returns a complaint for each connection that is lost although it must survive."""

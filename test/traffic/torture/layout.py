@@ -5,7 +5,8 @@ SOURCES = ("listen", "node", "client")
 KEYS = ("backups", "closes_offline", "is_guarded", "tied_to", "preferred")
 KINDS = {"load-balancer": 3, "forward": 1, "address": 1}  # With their shares.
 CHECKS = ("plain", "expect", "https")
-SETUPS = ("arp", "arp-direct", "bgp", "bgp-direct")
+SETUPS = ("arp", "arp-direct", "bgp", "bgp-direct", "bgp-routes", "bgp-routes-direct")
+BGP_ROUTES = {"ipv4": "203.0.113.0/24", "ipv6": "2001:db8:ffff::/120"}
 DIRECT_SHARE = 0.8  # Of the load balancers, in a set-up that has direct ones.
 RESPONSE_S = 3  # The timeout of a check that waits for a response.
 RESTART_S = 6  # For so long a router keeps the routes of a node in a graceful restart.
@@ -43,6 +44,7 @@ class Layout:
     failover_ms: str  # The network's key; "" is the default.
     has_direct: bool = False
     speakers: tuple = ()  # "bird" or "frr" for each node. Then all clients are outside.
+    has_whole_routes: bool = False  # traffic.announce=bgp-routes
     uplinks: tuple = ()  # A value of UPLINKS, with BGP.
     is_unnumbered: bool = False  # The uplinks have only link-local addresses.
     is_graceful: bool = False  # The nodes announce graceful restart.
@@ -65,6 +67,12 @@ class Layout:
     def has_management(self):
         """That link has the nodes' default routes, and leads to no client."""
         return "management" in self.links
+
+    def route_of(self, record):
+        """Returns the prefix by which BGP would announce RECORD."""
+        if self.has_whole_routes:
+            return BGP_ROUTES[record.family]
+        return f"{record.address}/{32 if record.family == 'ipv4' else 128}"
 
     def __str__(self):
         return "\n".join(f"  {name}: {value}" for name, value in vars(self).items())
@@ -151,6 +159,10 @@ class Record:
     def active(self):
         return [name for name in self.backends if name not in dict(self.resting)]
 
+    @property
+    def enabled(self):
+        return [name for name in self.backends if (name, "off") not in self.resting]
+
     def __str__(self):
         states = dict.fromkeys(self.heavy, "weight 2") | dict(self.resting)
         backends = [f"{name} ({states[name]})" if name in states else name
@@ -193,6 +205,7 @@ def draw_layout(rng, sources, checks, kinds, setups, uplinks):
         layout = dataclasses.replace(layout, has_direct=True, back_gateway="back" in links)
     if setup.startswith("bgp"):
         layout = draw_bgp(rng, layout, UPLINKS[rng.choice(uplinks)])
+        layout = dataclasses.replace(layout, has_whole_routes=setup.startswith("bgp-routes"))
     if layout.has_outside and rng.random() < 0.5:
         layout = dataclasses.replace(layout, mtu=rng.choice((1280, 1400)))
     if layout.has_outside and rng.random() < 0.35:

@@ -14,8 +14,8 @@ What is broken is a set of facts:
     ("closed", NUMBER, NODE)      it drops the clients of a floating address, but not its own check
     ("bare", NUMBER, BACKEND)     it lacks the listen address, which direct return needs
     ("owner", NUMBER)             another machine has the listen address
-    ("route", NUMBER)             the routers reject the route to it
     ("listen", NUMBER)            the switch drops packets for its listen port
+    ("route", PREFIX)             the routers reject it
 
 An answer of "no" demands nothing of lbstate: clients may be served all the same.
 """
@@ -53,7 +53,8 @@ class Model:
         return n_ways > 0 and (self.works("speaker", node) or n_ways == len(self.layout.uplinks))
 
     def is_blocked(self, record):
-        return not (self.works("route", record.number) and self.works("listen", record.number))
+        return not (self.works("route", self.layout.route_of(record)) and
+                    self.works("listen", record.number))
 
     def has_way_back(self, node, record, backend):
         link = self.layout.backends.get(backend)
@@ -133,6 +134,17 @@ class Model:
             return []
         return present
 
+    def reach_most(self, able, record):
+        """Returns the nodes that reach the most backends of RECORD, and so get its clients by BGP.
+
+        Beside those that are ABLE, a node that has lost the backends' link may reach itself.
+        """
+        counts = {node: 1 for node in self.layout.nodes if node in record.enabled and
+                  self.is_present(node) and not self.is_wired(node, node)}
+        counts |= {node: sum(self.reaches(node, record, name) for name in record.enabled)
+                   for node in able}
+        return [node for node, count in counts.items() if count == max(counts.values())]
+
     def after_deaths(self, facts):
         """Returns the model with FACTS broken, too, if each of them is the death of a backend."""
         def is_death(part, *where):
@@ -152,17 +164,16 @@ class Model:
     def takers(self, node, group, record, facts):
         """The backends to which NODE must give the clients of those that die by FACTS.
 
-        Backups wait for the health checks, and so does the silence of over half of the backends.
+        Backups wait for the health checks.
         """
         after = self.after_deaths(facts)
         if not after or node not in after.able_nodes(group):
             return set()
         in_use = self.in_use(node, record)
         dead = {name for name in in_use if not after.reaches(node, record, name)}
-        silent = [name for name in dead if not after.refuses(node, record, name)]
         if not any(self.reaches(node, record, name) for name in dead):
             return set()
-        return set(in_use) - dead if 2 * len(silent) <= len(in_use) else set()
+        return set(in_use) - dead
 
     def only_refuses(self, node, record, facts):
         """Whether all backends, also the backups, have closed their ports after FACTS."""

@@ -11,7 +11,7 @@ import struct
 
 from fixture import ROUTES
 from lab import Failure, has_bridge_netfilter, wait_for
-from layout import CHECKED, RESPONSE_S
+from layout import BGP_ROUTES, CHECKED, RESPONSE_S
 from model import Model
 from peers import Server
 from routing import Frr
@@ -19,8 +19,6 @@ from servers import make_certificate
 from speakers import FAMILIES, Speakers, host_prefix, loopback
 
 PUBLISHED_OFFSET = 1000  # From a published port to the one of its server.
-BGP_CONFIG = {"traffic.announce": "bgp", "ipv4.routes": "203.0.113.0/24",
-              "ipv6.routes": "2001:db8:ffff::/120"}
 
 
 class Network:
@@ -69,9 +67,11 @@ class Network:
         for node in lab.nodes:
             self.load_firewall(node.name)
             node.traffic.start()
+        bgp_config = {f"{family}.routes": route for family, route in BGP_ROUTES.items()} | {
+            "traffic.announce": "bgp-routes" if layout.has_whole_routes else "bgp"}
         self.write("POST", "networks", {
             "name": "lan", "type": "lan",
-            "config": (BGP_CONFIG if layout.is_bgp else ROUTES) |
+            "config": (bgp_config if layout.is_bgp else ROUTES) |
             {"traffic.failover_ms": layout.failover_ms}})
 
     def add_nodes(self):
@@ -190,8 +190,18 @@ class Network:
                 numbers |= {other.number, other.tied_to}
         return [other for other in self.records.values() if other.number in numbers]
 
+    def companions(self, record):
+        """Returns the records that a node must be able to serve to get the clients of RECORD.
+
+        A router knows a whole route only as one. A record that no node could serve doesn't count.
+        """
+        route = self.layout.route_of(record)
+        return self.group(record) + [
+            other for other in self.records.values()
+            if self.layout.route_of(other) == route and self.model.able_nodes([other])]
+
     def able_nodes(self, record):
-        return self.model.able_nodes(self.group(record))
+        return self.model.able_nodes(self.companions(record))
 
     def find_floating(self):
         """Returns the nodes on the clients' link that have each floating address, also a former."""

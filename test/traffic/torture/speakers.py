@@ -154,16 +154,15 @@ class Speakers:
     def begin_router(self, host, own_as, rejected=()):
         return ROUTER.format(
             id=f"10.254.0.{host.number}", bfd_ms=PATIENT_BFD_MS, own_as=own_as,
-            rejections="".join(f"if net = {host_prefix(address)} then reject; "
-                               for address in rejected)) + "".join(map(bird_kernel, FAMILIES))
+            rejections="".join(f"if net = {prefix} then reject; " for prefix in rejected)
+        ) + "".join(map(bird_kernel, FAMILIES))
 
     def configure_router(self, name):
         network, layout = self.network, self.layout
         router = network.hosts[name]
         links = [link for other, link in layout.uplinks if other == name]
         text = self.begin_router(router, ROUTERS_AS, [
-            record.address for record in network.records.values()
-            if not network.model.works("route", record.number)])
+            fact[1] for fact in network.model.broken if fact[0] == "route"])
         if layout.has_core:
             devices = ", ".join(f'"{network.interface(name, link).device}"' for link in links)
             text += f"protocol direct {{ interface {devices}; check link on; ipv4; ipv6; }}\n"
