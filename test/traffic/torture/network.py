@@ -229,14 +229,14 @@ class Network:
         return {key: value for key, value in keys.items() if value}
 
     def write(self, method, target, body=None):
-        """Repeats a write while there is no leader."""
+        """Repeats a write while there is no leader, or while its outcome is unknown."""
         headers = {"Idempotency-Key": f"write-{next(self.keys)}"}
 
         def attempt():
             try:
                 return [self.asked_nodes()[0].request(method, f"/2.0/{target}", body, headers)]
             except Failure as failure:
-                assert ": 503 " in str(failure) or ": 504 " in str(failure), failure
+                assert re.search(r": 50[34] |: 500 .*be determined in time", str(failure)), failure
                 raise
         wait_for(f"{method} {target}", attempt, pause_s=0.2)
 
