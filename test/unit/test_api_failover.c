@@ -232,7 +232,7 @@ static void refuse_in_doubt(struct http_request *request, void *data)
     static const struct http_header headers[] = {{"Lbstate-Not-Leader", "1"},
                                                  {"Lbstate-Outcome", "unknown"}};
 
-    (void)data;
+    *(bool *)data = true;
     http_respond(request, 421, headers, 2, "", 0);
 }
 
@@ -247,11 +247,14 @@ static void doubt_of_the_former_leader_is_passed_on(void **state)
     struct api_cluster *cluster = *state;
     struct member *first = &cluster->members[1];
     struct http_server *real = first->api.http;
+    const uint64_t start_us = clock_monotonic_us();
+    bool has_refused = false;
     char path[120];
     const struct http_server_options options = {.loop = &cluster->loop,
                                                 .path = path,
                                                 .limits = HTTP_LIMITS_DEFAULT,
-                                                .handler = refuse_in_doubt};
+                                                .handler = refuse_in_doubt,
+                                                .data = &has_refused};
     struct client_call call;
     struct error error;
     bool stopped = false;
@@ -259,8 +262,12 @@ static void doubt_of_the_former_leader_is_passed_on(void **state)
     snprintf(path, sizeof path, "%s/former", cluster->dir);
     assert_int_equal(http_server_start(&options, &first->api.http, &error), ERROR_NONE);
     client_call_init(&call, cluster, 2, "POST", "/1.0/projects", create_p1);
-    client_call_header(&call, "Lbstate-Timeout-Ms", "500");
+    client_call_header(&call, "Lbstate-Timeout-Ms", "30000");
     client_call_submit(&call);
+    while (!has_refused) {
+        api_cluster_turn(cluster);
+    }
+    simulated_clock_skip_to(start_us + 29500 * UINT64_C(1000));
     client_call_await(&call);
     http_server_stop(first->api.http, 0, set_flag, &stopped);
     while (!stopped) {
