@@ -12,6 +12,7 @@ import pytest
 import direct_lab
 from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, backend, dropping, running_site
 from lab import Failure, wait_for
+from needs import require_bridge_netfilter
 from peers import TCP, UDP, Server, ask, await_answer, outcome, send_segment, start_thread
 
 # A check that only connects may reach a server if the machine is slow. These come once.
@@ -465,3 +466,23 @@ def test_set_ups_in_which_a_member_is_no_ordinary_client(site):
                 return min(read().values()) >= 5
             wait_for("five rounds", has_seen_rounds, COMMAND_PAUSE_S)
         await_check(site.node, kept[0], 0, "warning +connection .* answer it directly")
+
+
+def test_testers_on_a_bridge_with_br_netfilter(site):
+    """It comes last, because the bridges stay."""
+    require_bridge_netfilter()
+    for node in site.nodes:
+        node.on(site.front).put_on_bridge(netfilter=True)
+    addresses = [site.create(site.backends[:1], family, config=EXPECTING) for family in FAMILIES]
+    addresses.append(direct_lab.create(site, site.backends[:1], config=HOURLY))
+
+    def tries_pass_without_arp():
+        for node in site.nodes:
+            node.ip(*(f"neighbour flush to {address} nud all" for address in addresses))
+        for address in addresses:
+            await_check(site.node, address, 0, r"ok +connection tcp/")
+        await_check(site.node, addresses[0], 0, r"ok +connection udp/")
+        return not any(node.run("ip", "neighbour", "show", address)
+                       for node in site.nodes for address in addresses)
+    wait_for("tries without ARP", tries_pass_without_arp)
+    await_problems(site.node, {})

@@ -2,6 +2,7 @@
 
 #include "traffic/kernel/direct_rules.h"
 #include "traffic/kernel/rule_text.h"
+#include "traffic/net/try_mark.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -51,6 +52,13 @@ static const char chains[] =
     "    ct status ! dnat accept\n"
     "    meta priority none goto hide\n"
     "    ct status ! confirmed ct label " BEGAN_IN_BRIDGE " goto hide\n"
+    "}\n"
+
+    /* br_netfilter calls the hook prerouting before the daemon can read the answer to its try. */
+    "chain bridges_input {\n"
+    "    type filter hook input priority -190; policy accept;\n"
+    "    th dport " TRY_PORTS_TEXT " ct status ! dnat ct direction original goto screen_try\n"
+    "    tcp dport " TRY_PORTS_TEXT " ct state invalid goto screen_try\n"
     "}\n";
 // clang-format on
 
@@ -98,6 +106,11 @@ void bridges_write_exceptions(const struct bridges *bridges, struct buffer *text
             write_match(bridges, text);
             rule_text_expand(text, &rule_families[k], rules[i][1]);
         }
+    }
+    if (bridges->n > 0) {
+        buffer_append_string(text, "chain screen_answer {\n");
+        write_match(bridges, text);
+        buffer_append_string(text, "return\n}\n");
     }
 }
 

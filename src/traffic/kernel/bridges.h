@@ -25,8 +25,8 @@ struct bridges {
 /* Adds INTERFACE if it is a bridge, the list has room, and nft can quote its name. It may be NULL. */
 void bridges_add(struct bridges *bridges, const struct interface *interface);
 
-/* Appends the rules that leave the packets for direct return alone while they are in BRIDGES. They must
- * come before all other rules of the table. */
+/* Appends the rules that leave the packets for direct return and the answers to tries alone while they are in
+ * BRIDGES. They must come before all other rules of the table. */
 void bridges_write_exceptions(const struct bridges *bridges, struct buffer *text);
 
 /* Appends the chains for BRIDGES to the body of the table; nothing if there are none. */

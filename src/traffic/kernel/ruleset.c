@@ -226,13 +226,18 @@ static const char shared_chains[] =
     "    ip6 saddr . meta l4proto . th sport @tried_ip6 drop\n"
     "}\n"
 
+    /* bridges.h puts an exception before this rule. */
+    "chain screen_answer {\n"
+    "    goto screen_try\n"
+    "}\n"
+
     /* Translation has given each packet of a known flow another destination. An invalid segment
      * may belong to such a flow, so it must cause no reset, neither here nor at the client.
      *
      * A reply is a backend's answer to another holder: this table may have outlived its daemon. */
     "chain screen {\n"
     "    ct direction reply accept\n"
-    "    th dport " TRY_PORTS_TEXT " fib daddr type local jump screen_try\n"
+    "    th dport " TRY_PORTS_TEXT " fib daddr type local jump screen_answer\n"
     "    ip daddr @held_ip goto refuse\n"
     "    ip6 daddr @held_ip6 goto refuse\n"
     "    ct state invalid ip saddr . tcp sport @direct_ip drop\n"
