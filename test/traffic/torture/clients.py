@@ -54,10 +54,12 @@ def await_answers(selector, attempts):
             selector.unregister(key.fileobj)
 
 
+def needs_relay(network, record):
+    return network.layout.has_whole_routes and network.layout.mtu and not record.is_direct
+
+
 def may_await_relay(network, key):
-    record, _, protocol = key.data.plan
-    return (network.layout.has_whole_routes and network.layout.mtu and not record.is_direct and
-            protocol == "tcp" and key.data.request.startswith(b"PAD") and
+    return (needs_relay(network, key.data.plan[0]) and key.data.request.startswith(b"PAD") and
             key.events == selectors.EVENT_READ)
 
 
@@ -81,7 +83,9 @@ def try_all(network):
                 host.make_socket(record.address, TCP if protocol == "tcp" else UDP))
             client.setblocking(False)
             client.connect_ex((record.address, record.listen_port))  # advance() meets any error.
-            request = b"PAD %d\n" % DOWNLOAD_SIZE if i < n_first and protocol == "tcp" else b"?\n"
+            downloads = i < n_first and protocol == "tcp" and (
+                not needs_relay(network, record) or network.model.can_relay())
+            request = b"PAD %d\n" % DOWNLOAD_SIZE if downloads else b"?\n"
             selector.register(client, selectors.EVENT_WRITE, Pending(plan, request, bytearray()))
         await_answers(selector, attempts)
         for _ in range(int(RELAY_S / TIMEOUT_S)):
