@@ -1,6 +1,8 @@
 /* At which rank a node offers an address behind BGP. test/traffic/bgp.py has real routers. */
+#include "base/clock.h"
 #include "base/log.h"
 #include "test/lib/cmocka_all.h"
+#include "test/lib/simulated_clock.h"
 #include "test/unit/traffic_watch.h"
 
 #include <stdio.h>
@@ -111,6 +113,25 @@ static void test_a_standby_that_serves_some_ports_offers_until_it_is_evacuated(v
     expect_rank(OFFER_STANDBY);
     vips_set_evacuated(&vips, true);
     expect_rank(OFFER_NONE);
+}
+
+/* The holder reports the death of a backend later than this node finds it, or never. */
+static void test_a_whole_route_waits_for_the_holders_report(void **state)
+{
+    (void)state;
+    start_as(THEIRS);
+    network("lan", WHOLE_LAN);
+    put("load-balancer", TWO_PORTS);
+    put("health", "'targets':[" ONLINE("10.0.0.1", "80") "," ONLINE("10.0.0.2", "81") "]");
+    deliver(NULL);
+    finish_commit(NULL, NULL);
+    world_probe("10.0.0.1", CHECK_ONLINE, "");
+    world_probe("10.0.0.2", CHECK_OFFLINE, "Timed out");
+    expect_rank(OFFER_PREFERRED);
+    simulated_clock_skip_to(clock_monotonic_us() + 11000000);
+    expect_rank(OFFER_STANDBY);
+    world_probe("10.0.0.2", CHECK_ONLINE, "");
+    expect_rank(OFFER_PREFERRED);
 }
 
 static void put_lb(const char *config, const char *state_of_a, const char *state_of_b)
@@ -374,6 +395,7 @@ int main(void)
         TEST(test_an_evacuated_standby_withdraws),
         TEST(test_an_evacuated_holder_of_nat_keeps_its_rank),
         TEST(test_a_standby_that_serves_some_ports_offers_until_it_is_evacuated),
+        TEST(test_a_whole_route_waits_for_the_holders_report),
         TEST(test_a_leaving_standby_withdraws),
         TEST(test_an_address_without_backends_is_withdrawn_only_on_request),
         TEST(test_a_withdrawal_waits_for_the_last_drain),

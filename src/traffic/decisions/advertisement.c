@@ -14,6 +14,10 @@
 /* Longer than an election, and than a restart of lbstated. */
 #define STALE_AFTER_US UINT64_C(10000000)
 
+/* A holder's report follows another node's result within the interval of the check, and this time. */
+#define REPORT_MS       1000
+#define PATIENCE_MAX_MS 11000
+
 enum fitness {
     FITNESS_DOWN, /* No backend passes its checks, although the store has some online. */
     FITNESS_NONE,
@@ -58,22 +62,68 @@ static bool has_online_target(const struct service *service)
     return false;
 }
 
-/* A port that is down everywhere is no reason to turn clients to another node. A confirmed holder
- * is about to report its own ports that are down, and the leader then moves the address if a move
- * helps. A finding for all addresses is a fault of connection tracking, which direct return doesn't
- * need. */
-static enum fitness judge(const struct vip *vip, const struct catalog_record *record)
+/* Returns a check that fails only here while a port is down, or NULL. A port that is down everywhere is
+ * no reason to turn clients to another node. A confirmed holder is about to report its own ports that
+ * are down, and the leader then moves the address if a move helps. */
+static const struct service_check *find_own_failure(const struct vip *vip,
+                                                    const struct catalog_record *record)
 {
     const struct finding *port = vip->findings.topics[FINDING_PORT];
+
+    return port == NULL || port->severity == FINDING_WARNING ||
+                   (vip->is_assigned && link_is_confirmed(vip->vips->link))
+               ? NULL
+               : health_find_dissent(vip->health, record, CHECK_OFFLINE);
+}
+
+static struct vip *get_patient(const struct queue *link)
+{
+    return queue_object(link, struct vip, advertisement.in_patient);
+}
+
+/* The holder may just not have noticed the same death yet. A lower rank of a whole route would meanwhile
+ * reset the NAT connections of all its addresses. RECORD is NULL unless the node serves it. */
+static void update_patience(struct vip *vip, const struct catalog_record *record)
+{
+    struct advertisement *own = &vip->advertisement;
+    struct vips *vips = vip->vips;
+    struct queue *all = &vips->advertisements.patient;
+    const struct service_check *check =
+        record != NULL && record->is_whole ? find_own_failure(vip, record) : NULL;
+
+    if (check == NULL) {
+        own->patience_end_us = 0;
+        queue_remove(&own->in_patient);
+    } else if (own->patience_end_us == 0 && own->rank == get_usual_rank(vip, record) &&
+               vips->n_direct < vips->table.n_entries) {
+        uint32_t interval_ms = vip->health->service->settings[check->settings].interval_ms;
+        struct queue *later = all;
+
+        own->patience_end_us =
+            clock_monotonic_us() + MIN(interval_ms + REPORT_MS, PATIENCE_MAX_MS) * UINT64_C(1000);
+        while (later->previous != all &&
+               get_patient(later->previous)->advertisement.patience_end_us > own->patience_end_us) {
+            later = later->previous;
+        }
+        queue_push(later, &own->in_patient);
+    }
+}
+
+static bool lacks_port(const struct vip *vip, const struct catalog_record *record)
+{
+    return find_own_failure(vip, record) != NULL && queue_empty(&vip->advertisement.in_patient);
+}
+
+/* A finding for all addresses is a fault of connection tracking, which direct return doesn't need. */
+static enum fitness judge(const struct vip *vip, const struct catalog_record *record)
+{
     const struct vips *vips = vip->vips;
 
     if (is_unfit(&vip->findings) ||
         (is_unfit(&vips->findings.all) && !record->service->is_direct) || vip->reach.is_cut) {
         return FITNESS_NONE;
     }
-    if (port == NULL || port->severity == FINDING_WARNING ||
-        health_find_dissent(vip->health, record, CHECK_OFFLINE) == NULL ||
-        (vip->is_assigned && link_is_confirmed(vips->link))) {
+    if (!lacks_port(vip, record)) {
         return FITNESS_FULL;
     }
     return has_online_target(vip->health->service) ? FITNESS_PARTIAL : FITNESS_DOWN;
@@ -297,7 +347,10 @@ static enum aggregate_share judge_share(const struct vip *vip, const struct cata
     if (rank == OFFER_NONE) {
         return is_pending ? SHARE_PENDING : SHARE_NONE;
     }
-    return is_willing(vip->vips) && rank == get_usual_rank(vip, record) ? SHARE_FULL : SHARE_WEAK;
+    /* With NAT, the usual rank of a standby is also that of one that lacks a port. */
+    return is_willing(vip->vips) && rank == get_usual_rank(vip, record) && !lacks_port(vip, record)
+               ? SHARE_FULL
+               : SHARE_WEAK;
 }
 
 /* A record that no node can serve doesn't count. */
@@ -341,6 +394,7 @@ void advertisement_update(struct vip *vip, const struct catalog_record *record,
         return;
     }
     advertisement->is_withdrawn = record != NULL && can_serve && is_withdrawn(vip, record);
+    update_patience(vip, can_serve ? record : NULL);
     if (record != NULL && can_serve) {
         /* An adopted offer stays as it is until the node knows better. */
         rank = vips->member_id == 0 ? advertisement->rank : choose_rank(vip, record);
@@ -379,6 +433,7 @@ void advertisement_forget(struct vip *vip)
 {
     aggregates_leave(&vip->vips->advertisements.aggregates, &vip->advertisement.in_aggregate);
     queue_remove(&vip->advertisement.in_exceptions);
+    queue_remove(&vip->advertisement.in_patient);
     shortfall_forget(vip);
 }
 
@@ -398,6 +453,10 @@ bool advertisement_review(struct vips *vips)
 {
     struct advertisements *all = &vips->advertisements;
 
+    while (!queue_empty(&all->patient) &&
+           get_patient(all->patient.next)->advertisement.patience_end_us <= clock_monotonic_us()) {
+        vips_mark(get_patient(queue_pop(&all->patient)));
+    }
     if (all->n_offered != all->n_logged) {
         log_event(LOG_LEVEL_INFO, "traffic", "Offering addresses",
                   LOG_INTEGER("addresses", all->n_offered), LOG_INTEGER("before", all->n_logged));

@@ -26,6 +26,9 @@ struct advertisement {
     bool is_withdrawn;                    /* By traffic.withdraw. */
     struct aggregate_member in_aggregate; /* Only with bgp-routes. */
     struct queue in_exceptions;
+    uint64_t
+        patience_end_us; /* Until then a port that is down only here lowers no rank. 0: none is. */
+    struct queue in_patient;
 };
 
 /* Embedded in struct vips. */
@@ -41,6 +44,7 @@ struct advertisements {
     bool is_stale;
     uint64_t loaded_us;      /* When the records came. 0: not yet. */
     struct queue exceptions; /* The VIPs whose ranks aren't the usual ones. */
+    struct queue patient;    /* Those whose PATIENCE_END_US is to come, in its order. */
 };
 
 /* Sets the rank of VIP from its findings, which must be up to date. RECORD is NULL unless its
@@ -52,8 +56,8 @@ void advertisement_update(struct vip *vip, const struct catalog_record *record,
 /* For a VIP that is about to be freed. */
 void advertisement_forget(struct vip *vip);
 
-/* Decides whether the records are stale. To be called after the marked VIPs were updated, and
- * several times a second. True: all VIPs with BGP must be updated again. */
+/* Marks the VIPs whose patience has ended, and decides whether the records are stale. To be called after the
+ * marked VIPs were updated, and several times a second. True: all VIPs with BGP must be updated again. */
 bool advertisement_review(struct vips *vips);
 
 /* Returns the rank of the offer that leads to VIP. */

@@ -353,8 +353,8 @@ int vips_settle(struct vips *vips, struct error *error)
     update_marked(vips);
     if (advertisement_review(vips)) {
         mark_routed(vips);
-        update_marked(vips);
     }
+    update_marked(vips);
     vip_failover_take(vips);
     update_marked(vips);
     floats_settle(vips);
@@ -475,6 +475,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
     vips->findings.on_unfit = on_unfit;
     queue_init(&vips->advertisements.exceptions);
     queue_init(&vips->advertisements.shortfalls);
+    queue_init(&vips->advertisements.patient);
     floats_init(&vips->floats);
     queue_init(&vips->refused);
     queue_init(&vips->reports);

@@ -30,6 +30,7 @@ SELF_TEST_S = 15
 BFD_S = 3 * PATIENT_BFD_MS / 1000
 HOLD_S = int(re.search(r"^ *hold time (\d+);", (EXAMPLES / "bird.conf").read_text(), re.M)[1])
 SESSION_S = 10
+PATIENCE_S = int(CHECKED["healthcheck.interval"]) + 1
 
 # The manual has no figure for a change of a record or a restart. A new address may have to pass
 # its checks and to find a holder.
@@ -77,6 +78,8 @@ def find_promise(network, knowledge, before):
     if any(fact[0] == "port" for fact in now - before) and any(
             record.is_checked and record.check != "plain" for record in records):
         seconds = max(seconds, CHANGE_S + LONGER_CHECK_S)
+    if network.layout.has_whole_routes and any(fact[0] == "port" for fact in now - before):
+        seconds += PATIENCE_S
     if network.missed_move & (before - now):
         seconds += REMINDER_S
     # An address may first go to a node whose own fault shows only then.
