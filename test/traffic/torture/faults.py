@@ -113,7 +113,7 @@ def lost_packets(network, rng):
         name, link = pick_node(network, rng).name, rng.choice(network.layout.links)
     else:
         name = rng.choice(pick_record(network, rng).backends)
-        link = network.layout.backends[name]
+        link = network.layout.backends.get(name, "front")  # A floating address has the nodes.
     way, match = rng.choice((("from", "iifname"), ("to", "oifname")))
     yield Plan(f"{way} {name} on {link}", [("lossy",)])
     key = "ether saddr . ether daddr . meta length"
