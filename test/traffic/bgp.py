@@ -179,7 +179,8 @@ def test_a_node_that_misses_one_backend_gives_way(site):
     for node in (holder, next(node for node in site.nodes if node is not holder)):
         reject(node, b1)
         site.router.await_next_hops(address, *set(site.nodes) - {node})
-        await_text("the warning", lambda: site.node.lbctl("status"), "this node's health check")
+        await_text("the warning", lambda: site.node.lbctl("status"),
+                   "only a standby" if node is holder else "this node's health check")
         admit(b1)
         site.router.await_next_hops(address, *site.nodes)
 

@@ -569,6 +569,7 @@ def test_a_holder_that_is_a_backend_is_silent_without_its_rules(site):
         assert list_barriers(node) == {"198.18.7.7"}
         node.ip("xfrm policy flush")
         node.traffic.start()
+        wait_for("the barriers", lambda: list_barriers(node) >= set(addresses))
         wait_for("a barrier that goes before it expires", lambda: lifts_barrier(site))
 
         print("Without the daemon nobody brings the rules back, so the backend must serve again.")

@@ -354,6 +354,17 @@ static void test_a_dead_backend_or_a_weak_node_changes_no_offer(void **state)
     hear("{}", 55, 55, OFFER_STANDBY);
 }
 
+static void test_a_node_with_nat_keeps_its_whole_route(void **state)
+{
+    (void)state;
+    miss_a_direct_backend(WHOLE_LAN);
+    vips.n_routed_nat++;
+    hear("{}", 1, 20, OFFER_PREFERRED);
+    vips.n_routed_nat--;
+    vips_mark(vips_next(&vips, NULL));
+    expect_rank(OFFER_STANDBY);
+}
+
 static void expect_told(const char *text)
 {
     struct buffer told = {0};
@@ -405,6 +416,7 @@ int main(void)
         TEST(test_a_route_is_withdrawn_with_its_last_address),
         TEST(test_a_node_gives_way_to_one_that_misses_fewer_backends),
         TEST(test_a_dead_backend_or_a_weak_node_changes_no_offer),
+        TEST(test_a_node_with_nat_keeps_its_whole_route),
         TEST(test_a_node_tells_what_it_misses),
         TEST(test_no_lifeline_is_taken),
         TEST(test_a_backend_in_a_whole_route_is_named),

@@ -76,7 +76,8 @@ static void served_clients_dont_hide_those_without_a_route(void **state)
     assert_true(are_stranded(SAMPLES(both, both, DELIVERED, both), STRANDED_MEMORY_US));
     assert_false(are_stranded(SAMPLES(both, both, both), STRANDED_MEMORY_US + 1));
     /* Policy routing serves them. */
-    assert_false(are_stranded(SAMPLES(both & ~ARRIVED, both, both, both), 0));
+    assert_false(are_stranded(SAMPLES(both & ~ARRIVED, both & ~ARRIVED, both, both, both), 0));
+    assert_true(are_stranded(SAMPLES(both & ~ARRIVED, both, both, both), 0));
 }
 
 static void old_failures_dont_count(void **state)

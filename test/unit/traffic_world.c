@@ -544,6 +544,12 @@ bool prober_takes_source(const struct prober *prober, const struct ip *address)
     return true;
 }
 
+uint32_t prober_get_interval_ms(const struct prober *prober, const struct check_settings *settings)
+{
+    (void)prober;
+    return settings->interval_ms;
+}
+
 void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
                 const struct service_check *check, const struct check_settings *settings)
 {

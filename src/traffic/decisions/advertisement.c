@@ -76,13 +76,18 @@ static const struct service_check *find_own_failure(const struct vip *vip,
                : health_find_dissent(vip->health, record, CHECK_OFFLINE);
 }
 
+/* True: a lower rank would make the router spread connections of NAT anew, and so reset them. */
+static bool shares_rank_with_nat(const struct vip *vip, const struct catalog_record *record)
+{
+    return record != NULL && record->is_whole && vip->vips->n_routed_nat > 0;
+}
+
 static struct vip *get_patient(const struct queue *link)
 {
     return queue_object(link, struct vip, advertisement.in_patient);
 }
 
-/* The holder may just not have noticed the same death yet. A lower rank of a whole route would meanwhile
- * reset the NAT connections of all its addresses. RECORD is NULL unless the node serves it. */
+/* The holder may just not have noticed the same death yet. RECORD is NULL unless the node serves it. */
 static void update_patience(struct vip *vip, const struct catalog_record *record)
 {
     struct advertisement *own = &vip->advertisement;
@@ -94,9 +99,12 @@ static void update_patience(struct vip *vip, const struct catalog_record *record
     if (check == NULL) {
         own->patience_end_us = 0;
         queue_remove(&own->in_patient);
-    } else if (own->patience_end_us == 0 && own->rank == get_usual_rank(vip, record) &&
-               vips->n_direct < vips->table.n_entries) {
-        uint32_t interval_ms = vip->health->service->settings[check->settings].interval_ms;
+    } else if (own->patience_end_us == 0 &&
+               (own->rank != get_usual_rank(vip, record) || !shares_rank_with_nat(vip, record))) {
+        own->patience_end_us = clock_monotonic_us();
+    } else if (own->patience_end_us == 0) {
+        uint32_t interval_ms =
+            prober_get_interval_ms(vips->prober, &vip->health->service->settings[check->settings]);
         struct queue *later = all;
 
         own->patience_end_us =
@@ -165,10 +173,13 @@ static enum offer_rank give_way(struct vip *vip, const struct catalog_record *re
 {
     const struct advertisements *all = &vip->vips->advertisements;
 
-    shortfall_update(
-        vip, record != NULL && record->service != NULL && !vip->advertisement.is_withdrawn &&
-                 (!is_willing(vip->vips) || all->is_stale || rank != get_usual_rank(vip, record)));
-    return vip->advertisement.shortfall.is_behind ? MIN(rank, OFFER_STANDBY) : rank;
+    shortfall_update(vip, record != NULL && record->service != NULL &&
+                              !vip->advertisement.is_withdrawn &&
+                              (!is_willing(vip->vips) || all->is_stale ||
+                               rank != get_usual_rank(vip, record) || lacks_port(vip, record)));
+    return vip->advertisement.shortfall.is_behind && !shares_rank_with_nat(vip, record)
+               ? MIN(rank, OFFER_STANDBY)
+               : rank;
 }
 
 static bool report_shortfall(struct vip *vip)

@@ -20,9 +20,10 @@
 /* and after this one a node is no longer behind. One lost probe of the better node is shorter. */
 #define HOLD_US UINT64_C(6000000)
 
-static void count_target(struct shortfall *shortfall, const struct health *health,
-                         const struct target *target)
+static void count_target(struct vip *vip, const struct target *target)
 {
+    struct shortfall *shortfall = &vip->advertisement.shortfall;
+    const struct health *health = vip->health;
     const struct service_check *check = service_check_of(health->service, target);
     const struct check_settings *settings = &health->service->settings[check->settings];
     enum probe_outcome outcome = health_get_outcome(health, target->check);
@@ -31,20 +32,21 @@ static void count_target(struct shortfall *shortfall, const struct health *healt
     shortfall->n_offline += check->status == CHECK_OFFLINE;
     if (check->status == CHECK_OFFLINE && outcome != PROBE_ANSWERED) {
         shortfall->n_failing++;
-        shortfall->patience_ms = MAX(shortfall->patience_ms, settings->interval_ms + DELAY_MS);
+        shortfall->patience_ms = MAX(
+            shortfall->patience_ms, prober_get_interval_ms(vip->vips->prober, settings) + DELAY_MS);
     }
 }
 
-static void count_targets(struct shortfall *shortfall, const struct health *health)
+static void count_targets(struct vip *vip)
 {
-    const struct service *service = health->service;
+    const struct service *service = vip->health->service;
 
     for (size_t i = 0; i < service->n_ports; i++) {
         for (size_t k = 0; k < service->ports[i].n_targets; k++) {
             const struct target *target = &service->ports[i].targets[k];
 
             if (target->state != TARGET_OFF && service_check_of(service, target) != NULL) {
-                count_target(shortfall, health, target);
+                count_target(vip, target);
             }
         }
     }
@@ -61,7 +63,7 @@ void shortfall_update(struct vip *vip, bool is_weak)
     shortfall->n_failing = 0;
     shortfall->patience_ms = 0;
     if (health != NULL && health->service->is_bgp && health->service->is_direct) {
-        count_targets(shortfall, health);
+        count_targets(vip);
     }
     if (shortfall->n_offline == 0) {
         shortfall->is_behind = false;

@@ -78,13 +78,14 @@ bool loss_add_sample(struct loss *loss, uint8_t protocol, unsigned stages, uint6
 
 void stranded_add_sample(struct stranded *stranded, unsigned stages, uint64_t now_us)
 {
-    if (!has(stages, TRACE_UNROUTED) || stranded->n_served == STRANDED_REFUTATIONS) {
+    if (!has(stages, TRACE_UNROUTED) || stranded->n_served == STRANDED_REFUTATIONS ||
+        now_us == stranded->last_us) {
         return;
     }
     /* If only such clients have come and are served, policy routing has a way to them. */
     if (has(stages, TRACE_DELIVERED) && !has(stages, TRACE_ARRIVED)) {
-        *stranded = (struct stranded){.n_served = stranded->n_served + 1};
-    } else if (now_us != stranded->last_us) {
+        *stranded = (struct stranded){.n_served = stranded->n_served + 1, .last_us = now_us};
+    } else {
         stranded->n_served = 0;
         stranded->n_samples =
             now_us - stranded->last_us > STRANDED_MEMORY_US ? 1 : stranded->n_samples + 1;

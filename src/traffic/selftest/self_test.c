@@ -233,13 +233,14 @@ static const char *find_excuse(const struct fault *fault, const struct vip *vip,
 {
     bool is_lasting = fault->n_excuses == LASTING_EXCUSES && vip != NULL && !vip->was_reached;
 
-    if (fault->is_inexcusable || clients == CLIENTS_FAILING) {
+    if (fault->is_inexcusable) {
         return NULL;
     }
     if (clients == CLIENTS_SERVED || is_lasting) {
         return ". Real clients were served meanwhile";
     }
-    return fault->has_detour ? ". So routed clients get through" : NULL;
+    return fault->has_detour && clients != CLIENTS_FAILING ? ". So routed clients get through"
+                                                           : NULL;
 }
 
 static void take_testimony(struct self_test *test, struct fault *fault, enum clients clients)

@@ -50,7 +50,10 @@ class Lasting:
                 model.reaches(node, record, backend) for node in network.layout.nodes)):
             return False
         nodes = network.able_nodes(record) or model.able_stand_ins(network.companions(record))
-        if nodes and record.is_routed and record.is_checked and model.majority():
+        shares_route = network.layout.has_whole_routes and not all(
+            each.is_direct for each in network.records.values())
+        if (nodes and record.is_routed and record.is_checked and model.majority() and
+                not shares_route):
             nodes = model.reach_most(nodes, record)
         return bool(nodes) and all(model.reaches(node, record, backend) for node in nodes)
 
