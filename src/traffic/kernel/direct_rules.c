@@ -271,7 +271,9 @@ static const char shared_chains[] =
     " { type inet_proto; flags timeout; timeout 10s; elements = { 6 }; }\n"
     "set nodes { type ether_addr; flags dynamic, timeout; timeout 1d; size 4096; }\n"
 
-    "chain arrive_prioritized {\n"
+    /* In one rule with the tag's type, nft 1.1 would list the VLAN in a form that it can't load. */
+    "chain arrive_tagged {\n"
+    "    @ll,116,12 != 0 accept\n"
     "    @ll,128,16 0x0800 goto arrive_ip\n"
     "    @ll,128,16 0x86dd goto arrive_ip6\n"
     "}\n"
@@ -280,7 +282,7 @@ static const char shared_chains[] =
     "    meta pkttype host @ll,96,16 0x0800 goto arrive_ip\n"
     "    meta pkttype host @ll,96,16 0x86dd goto arrive_ip6\n"
     "    meta protocol 0x88b5 update @nodes { ether saddr }\n"
-    "    meta pkttype host @ll,96,32 & 0xffff0fff == 0x81000000 goto arrive_prioritized\n"
+    "    meta pkttype host @ll,96,16 0x8100 goto arrive_tagged\n"
     "}\n";
 
 // clang-format on
