@@ -122,6 +122,25 @@ def test_second_machine_takes_over_and_keeps_the_addresses(site):
     wait_for("a quick move, and none back", scenario)
 
 
+def test_holder_without_lbstated_tells_of_a_recovery_on_the_link(site):
+    """The store keeps the backend as offline. A new lbstated has no lease of the holder."""
+    b1 = site.backends[0]
+    with Server(b1, 9000):
+        address = site.serve([b1], target_port="9000", config=CHECKED)
+        holder, other = gather(site, [address])
+    await_text("the stored health", lambda: str(other.records("health")), "offline")
+    holder.store.stop(signal.SIGKILL)
+    try:
+        other.store.stop()
+        other.store.start()
+        await_check(other, False, "all are offline")
+        with Server(b1, 9000):
+            await_check(other, True, "answers on the link, but sends no report")
+    finally:
+        holder.store.start()
+    site.lab.await_serving()
+
+
 def test_node_that_was_cut_off_itself_takes_nothing_away(site):
     def scenario():
         holder, other = gather(site, addresses)

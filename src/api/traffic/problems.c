@@ -616,7 +616,7 @@ static void on_closed_port(void *data, const struct traffic_holding *holding,
 }
 
 /* A holder names its ports without a backend in its findings. The records are searched only for
- * holders whose lease is missing. */
+ * holders whose lease is missing, unless their newer word on the link is that no clients fail. */
 static void check_stored_ports(struct problem_search *search)
 {
     struct traffic_closed_search closed = {.data = search, .found = on_closed_port};
@@ -625,7 +625,8 @@ static void check_stored_ports(struct problem_search *search)
     for (size_t i = 0; i < search->n_nodes; i++) {
         const struct search_node *node = &search->nodes[i];
 
-        if (node->stored->n_held > 0 && !node->is_idle && node->body == NULL) {
+        if (node->stored->n_held > 0 && !node->is_idle && node->body == NULL &&
+            (node->says_failing || !node->says_serving)) {
             ids = search_say(search, "%s%s%" PRId64, ids == NULL ? "" : ids, ids == NULL ? "" : ",",
                              node->stored->id);
         }
