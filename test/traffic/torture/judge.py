@@ -107,7 +107,9 @@ def judge_status(knowledge, attempts, check, asked):
         return f"status --check passes on {asked}, but clients of {missed} fail" if missed else None
     problems = re.findall(r"^  ((?:Error|Unknown): .*)", check.stdout, re.MULTILINE)
     is_unknown = {each.partition(":")[0] for each in problems} == {"Unknown"}
-    if failing or (is_unknown and knowledge.may_say_unknown(asked)):
+    is_own = all(f" on {asked}: " in each for each in problems)
+    if failing or (is_unknown and knowledge.may_say_unknown(asked)) or (
+            problems and is_own and knowledge.sees_only_itself(asked)):
         return None
     return (f"status --check fails on {asked}, but all clients are served "
             f"({(problems or [check.stderr.strip()])[0]})")
