@@ -468,6 +468,19 @@ def test_set_ups_in_which_a_member_is_no_ordinary_client(site):
         await_check(site.node, kept[0], 0, "warning +connection .* answer it directly")
 
 
+def test_silence_fails_once_a_backend_has_answered_the_tester_directly(site):
+    b1 = site.backends[0]
+    address = create(site, [b1], config={"traffic.source": "client"})
+
+    def scenario():
+        with counting(site, answers=f"{origin(b1.ipv4)} tcp dport 61000-61063") as read:
+            wait_for("two answers", lambda: read()["answers"] >= 2, COMMAND_PAUSE_S)
+        with dropping(site, f"{to(address)} {OF_TRIES}"):
+            await_problems(site.node, {address: "no answer comes"})
+        await_problems(site.node, {})
+    site.unless_moved(scenario)
+
+
 def test_testers_on_a_bridge_with_br_netfilter(site):
     """It comes last, because the bridges stay."""
     require_bridge_netfilter()

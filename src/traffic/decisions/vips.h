@@ -37,6 +37,7 @@ struct vip {
     bool was_cut_off;  /* The VIP is direct, and had no interface at the last update. */
     bool awaits_flows; /* See vips_doubt_flows(). */
     bool was_reached;  /* By a try of this node's self-test. */
+    bool was_heard;    /* Such a try has got any answer, maybe from another address. */
     struct health *health; /* NULL: the kernel has no rules for the address. */
     struct vip_failover failover;
     struct vip_tie tie;

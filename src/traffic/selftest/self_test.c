@@ -369,6 +369,7 @@ static void on_series_done(void *data)
     note_delivery(test, &port->series);
     if (vip != NULL) {
         vip->was_reached |= tally->n_answered > 0 || tally->gateway.family != 0;
+        vip->was_heard |= tally->n_silent < tally->n_tries;
     }
     if (next == MISGIVING_NONE || find_planned(port, &subject) == NULL ||
         (port->misgiving == MISGIVING_NONE && !make_room(test))) {

@@ -182,8 +182,9 @@ void tries_close(struct tries *tries)
     }
 }
 
-/* Only its port tells to which try a datagram from another address belongs. So UDP shares a port only
- * if it must. Returns 0 if all are in use for that destination. */
+/* Only its port tells to which try a datagram from another address belongs. And a holder changes a port
+ * that two tries have towards one backend. So a port is shared only if it must be. Returns 0 if all are in
+ * use for that destination. */
 static uint32_t choose_port(const struct tries *tries, const struct try_options *options)
 {
     bool is_taken[TRY_PORTS] = {false};
@@ -196,7 +197,7 @@ static uint32_t choose_port(const struct tries *tries, const struct try_options 
 
         if (ends->protocol == options->protocol) {
             is_taken[index] |= memcmp(&ends->to, &options->to, sizeof ends->to) == 0;
-            is_shared[index] |= ends->protocol == IPPROTO_UDP;
+            is_shared[index] = true;
         }
     }
     for (unsigned i = 0; i < TRY_PORTS; i++) {

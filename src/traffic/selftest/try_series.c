@@ -15,6 +15,9 @@ static void finish(struct try_series *series)
 {
     struct try_tally *tally = &series->tally;
 
+    if (series->expects_answer && tally->n_silent == tally->n_tries) {
+        tally->n_failed = tally->n_tries;
+    }
     if (series->detour.is_answered && tally->n_failed == tally->n_tries &&
         tally->result.outcome == TRY_SILENT) {
         tally->gateway = series->detour.way.router;
@@ -42,6 +45,7 @@ static void on_result(void *data, const struct try_result *result)
     }
     tally->n_answered += result->outcome == TRY_ANSWERED;
     tally->n_failed += fails;
+    tally->n_silent += result->outcome == TRY_SILENT;
     if (--series->n_open == 0) {
         finish(series);
     }
@@ -70,15 +74,18 @@ int try_series_start(struct try_series *series, struct tries *tries, const struc
     int rv = ERROR_NONE;
 
     assert(series->n_open == 0 && n > 0 && n <= TRY_SERIES_MAX);
-    *series = (struct try_series){.data = series->data,
-                                  .done = series->done,
-                                  .wants_detour = series->wants_detour,
-                                  .address = vip->address,
-                                  .is_routed = vip->advertisement.is_routed,
-                                  .tally.n_tries = n,
-                                  .n_open = n,
-                                  .may_refuse = port->may_refuse,
-                                  .detour.series = series};
+    *series = (struct try_series){
+        .data = series->data,
+        .done = series->done,
+        .wants_detour = series->wants_detour,
+        .address = vip->address,
+        .is_routed = vip->advertisement.is_routed,
+        .tally.n_tries = n,
+        .n_open = n,
+        .may_refuse = port->may_refuse,
+        /* Flows of UDP outlast their tries, so the holder may change the port of each. */
+        .expects_answer = port->protocol == IPPROTO_TCP && vip->was_heard,
+        .detour.series = series};
     for (unsigned i = 0; i < n && rv == ERROR_NONE; i++) {
         struct try_slot *slot = &series->slots[i];
 

@@ -10,6 +10,7 @@
 struct try_tally {
     unsigned n_tries;
     unsigned n_answered;
+    unsigned n_silent;
     unsigned n_failed;
     /* That of a failed try, or else of one that wasn't answered. One with a sender comes first. */
     struct try_result result;
@@ -35,6 +36,7 @@ struct try_series {
 
     /* Private. */
     bool may_refuse;
+    bool expects_answer; /* In spite of a shortcut, at least one try must get some answer. */
     struct try_slot {
         struct try_series *series;
         struct trial *trial;
