@@ -114,13 +114,17 @@ static size_t find(const struct barriers *barriers, const struct ip *address)
 
 static int collect(const struct nlmsghdr *message, void *data)
 {
-    const struct xfrm_userpolicy_info *policy = mnl_nlmsg_get_payload(message);
+    struct xfrm_userpolicy_info policy; /* The messages of a dump aren't aligned for it. */
 
-    if (mnl_nlmsg_get_payload_len(message) >= sizeof *policy && policy->dir == XFRM_POLICY_IN &&
-        policy->action == XFRM_POLICY_BLOCK && policy->priority == PRIORITY) {
-        struct ip address = {.family = policy->sel.family == AF_INET ? 4 : 6};
+    if (mnl_nlmsg_get_payload_len(message) < sizeof policy) {
+        return MNL_CB_OK;
+    }
+    memcpy(&policy, mnl_nlmsg_get_payload(message), sizeof policy);
+    if (policy.dir == XFRM_POLICY_IN && policy.action == XFRM_POLICY_BLOCK &&
+        policy.priority == PRIORITY) {
+        struct ip address = {.family = policy.sel.family == AF_INET ? 4 : 6};
 
-        memcpy(address.bytes, &policy->sel.daddr, address.family == 4 ? 4 : 16);
+        memcpy(address.bytes, &policy.sel.daddr, address.family == 4 ? 4 : 16);
         buffer_append(data, &address, sizeof address);
     }
     return MNL_CB_OK;

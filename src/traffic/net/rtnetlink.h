@@ -8,7 +8,8 @@
 
 union rtnetlink_buffer {
     struct nlmsghdr header;
-    char bytes[32768]; /* The most that the kernel puts into one part of a dump. */
+    uint64_t alignment; /* Some requests have members of this type. */
+    char bytes[32768];  /* The most that the kernel puts into one part of a dump. */
 };
 
 /* Begins a request in BUFFER, and returns its zeroed header of HEADER_SIZE bytes. */
