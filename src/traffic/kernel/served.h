@@ -21,7 +21,7 @@ struct mnl_socket;
  * which return:
  *
  *     served_answer   takes a SYN-ACK or a datagram on its way from a listen address to a client
- *     served_request  takes a TCP segment with ACK, before its translation */
+ *     served_request  takes a client's TCP segment with only ACK, before its translation */
 void served_write_rules(struct buffer *text);
 
 /* What real clients have met at a port. */

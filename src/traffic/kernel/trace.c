@@ -29,6 +29,9 @@ static const char *const stage_names[TRACE_STAGES] = {"arrived",  "astray",    "
     "    icmp type destination-unreachable icmp code != frag-needed goto " CHAIN "\n"              \
     "    icmpv6 type destination-unreachable goto " CHAIN "\n"
 
+/* A client that puts data into the last segment of its handshake acknowledges the answer. */
+#define IS_BARE_ACK "meta length <= 100 tcp flags & (fin | syn | rst | psh | ack) == ack"
+
 /* The rules before tracking come first, so that they see what the table `raw` drops. UDP has no
  * first packet that could be told there. The others come last, or next to tracking.
  *
@@ -43,7 +46,7 @@ static const char chains[] =
 
     "chain trace_tracked {\n"
     "    type filter hook prerouting priority -199; policy accept;\n"
-    "    meta length <= 100 tcp flags & (syn | rst | ack) == ack jump served_request\n"
+    "    " IS_BARE_ACK " ct direction original jump served_request\n"
     "    ct status assured accept\n"
     "    ct status dnat ct direction reply goto trace_answer\n"
     "    meta l4proto udp ct status & confirmed == 0 goto trace_arrival\n"
@@ -139,6 +142,10 @@ static const char floating_chains[] =
     "chain trace_arrival {\n"
     "    ip daddr . meta l4proto . th dport @floating_ip goto trace_floating_arrival\n"
     "    ip6 daddr . meta l4proto . th dport @floating_ip6 goto trace_floating_arrival\n"
+    "}\n"
+
+    "chain trace_tracked {\n"
+    "    ct state invalid,untracked " IS_BARE_ACK " goto served_request\n"
     "}\n"
 
     "chain trace_floating_arrival {\n"
