@@ -4,6 +4,7 @@ EXTRA_DIST += bench/README.md bench/balancers.py bench/baseline.py bench/cells.p
 	bench/growth.py bench/lab.py bench/report.py bench/results bench/run bench/stalls.py \
 	bench/systems.py bench/traffic.py bench/traffic_baseline.py bench/traffic_failover.py \
 	bench/checks.py bench/https.py bench/direct.py bench/direct_costs.py bench/farms.py \
+	bench/direct_baseline.py \
 	bench/direct_failover.py bench/routing.py bench/cluster.py bench/member.py \
 	bench/processes.py bench/waiting.py bench/backend_costs.py bench/backend_faults.py \
 	bench/pools.py bench/self_tests.py

@@ -1,0 +1,65 @@
+"""Direct return beside that of an earlier commit: the part direct-baseline."""
+import os
+import time
+
+from balancers import FEW, RECORDS, listen_address, new_lab
+from direct import Many
+from report import markdown
+from traffic import CHANGE_PERIOD, LoneNode, await_all
+from traffic_baseline import RATE_TURNS, as_build, in_turns, make_row
+
+CHANGES = 400
+
+
+def compare_clusters(clusters: list[Many], size: int, turns: int) -> list[list[str]]:
+    for cluster in clusters:
+        cluster.serve(size)
+        await_all(cluster)
+    leaders = {cluster: cluster.leader() for cluster in clusters}
+    n_changes = dict.fromkeys(clusters, 0)
+
+    def change(cluster: Many) -> float:
+        """Gives a load balancer its other backends, and in the next turn its first ones again."""
+        pair, is_second = divmod(n_changes[cluster], 2)
+        changed, group = 1 + pair * 2 * size // CHANGES, 1 - is_second
+        n_changes[cluster] += 1
+        time.sleep(0.02)
+        leaders[cluster].request("PUT", f"{RECORDS}/{listen_address(changed)}",
+                                 cluster.record(changed, group))
+        return 1000 * cluster.await_answer(changed, group, CHANGE_PERIOD)
+
+    return [make_row("three nodes: a change to the first connection", "ms",
+                     *in_turns(clusters, CHANGES, change)),
+            make_row(f"three nodes: new connections to {FEW} of them", "/s",
+                     *in_turns(clusters, turns, lambda cluster: cluster.rate(FEW, 1)))]
+
+
+def compare_starts(nodes: list[LoneNode], turns: int) -> list[list[str]]:
+    """The machine's table of neighbours has room for one LAN, so each turn ends by clearing it."""
+    figures: dict[LoneNode, list[tuple[float, float, float]]] = {node: [] for node in nodes}
+
+    def restart(node: LoneNode) -> float:
+        to_first, to_all = node.start()
+        node.await_checks()
+        figures[node].append((to_first, to_all, node.stop()))
+        node.lan.forget_neighbours()
+        return to_all
+
+    in_turns(nodes, turns, restart)
+    return [make_row(f"one node: {text}", unit,
+                     *([each[i] for each in figures[node]] for node in nodes))
+            for i, (text, unit) in enumerate([("start, to the first address", "s"),
+                                              ("start, until all answer", "s"),
+                                              ("peak memory", "MB")])]
+
+
+def measure(directory: str, build: str, programs: str, size: int, turns: int) -> str:
+    """PROGRAMS is the folder of the baseline. Returns Markdown."""
+    baseline = as_build(directory, build, programs)
+    rows = [["", "lbstate", "baseline", "lbstate / baseline", "goal", "reached"]]
+    with new_lab(directory, build) as ours, new_lab(directory, baseline) as theirs:
+        rows += compare_clusters([Many(lab, 3) for lab in (ours, theirs)], size, RATE_TURNS * turns)
+    with new_lab(directory, build) as ours, new_lab(directory, baseline) as theirs:
+        rows += compare_starts([LoneNode(Many(lab, 1), size) for lab in (ours, theirs)], turns)
+    commit = os.path.basename(programs).split("-")[0]
+    return f"## {size:,} direct load balancers beside commit {commit}\n\n{markdown(rows)}"
