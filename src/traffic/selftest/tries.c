@@ -10,13 +10,13 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* The sockets are read with each tick, so a flood of their packets can't keep the loop busy. */
+/* The socket is read with each tick, so a flood of its packets can't keep the loop busy. */
 #define TICK_MS   50
-#define READS_MAX 1024
+#define READS_MAX 2048
 
 #define REPEAT_MS 1000
 
-/* A socket costs each packet of the node a little time, and its closing takes milliseconds. */
+/* The socket costs each packet of the node a little time, and its closing takes milliseconds. */
 #define IDLE_MS 30000
 
 struct trial {
@@ -25,6 +25,7 @@ struct trial {
     struct try_ends ends;
     struct try_way way;
     struct try_result result;
+    bool is_passed_on;
     bool is_decided;
     unsigned waited_ms;
     struct buffer payload;
@@ -34,15 +35,10 @@ struct trial {
 
 struct tries {
     uv_timer_t timer;
-    int fds[2]; /* By family. -1: it isn't open. */
+    int fd; /* -1: it isn't open. */
     struct queue open;
     bool is_ticking;
 };
-
-static int get_fd(const struct trial *trial)
-{
-    return trial->tries->fds[trial->ends.to.address.family == 6];
-}
 
 static void send_request(const struct trial *trial)
 {
@@ -50,7 +46,7 @@ static void send_request(const struct trial *trial)
     size_t size =
         try_packet_write_request(&trial->ends, trial->payload.data, trial->payload.size, packet);
 
-    try_socket_send(get_fd(trial), trial->way.interface, &trial->way.receiver, packet, size);
+    try_socket_send(trial->tries->fd, trial->way.interface, &trial->way.receiver, packet, size);
 }
 
 /* Without an answer, too, a reset ends what the holder and the backend keep of the SYN. */
@@ -61,7 +57,7 @@ static void end(struct trial *trial)
     if (trial->ends.protocol == IPPROTO_TCP && trial->result.outcome != TRY_REFUSED) {
         size_t size = try_packet_write_reset(&trial->ends, packet);
 
-        try_socket_send(get_fd(trial), trial->way.interface, &trial->way.receiver, packet, size);
+        try_socket_send(trial->tries->fd, trial->way.interface, &trial->way.receiver, packet, size);
     }
     queue_remove(&trial->link);
     buffer_close(&trial->payload);
@@ -76,6 +72,9 @@ static void take_packet(struct tries *tries, const struct ip_packet *packet)
         struct trial *trial = queue_object(i, struct trial, link);
         struct try_result result = try_packet_judge(&trial->ends, packet);
 
+        if (result.outcome == TRY_RETURNED && trial->is_passed_on) {
+            return;
+        }
         if (result.outcome != TRY_SILENT &&
             (result.outcome != TRY_WRONG_SOURCE || trial->ends.protocol == IPPROTO_TCP)) {
             trial->result = trial->is_decided ? trial->result : result;
@@ -95,31 +94,27 @@ static void take_packet(struct tries *tries, const struct ip_packet *packet)
 
 static void read_packets(struct tries *tries)
 {
-    for (size_t family = 0; family < 2; family++) {
-        for (unsigned i = 0; i < READS_MAX && tries->fds[family] >= 0; i++) {
-            uint8_t data[TRY_PACKET_READ_SIZE];
-            ssize_t size = recv(tries->fds[family], data, sizeof data, 0);
-            struct ip_packet packet;
+    for (unsigned i = 0; i < READS_MAX && tries->fd >= 0; i++) {
+        uint8_t data[TRY_PACKET_READ_SIZE];
+        ssize_t size = recv(tries->fd, data, sizeof data, 0);
+        struct ip_packet packet;
 
-            if (size < 0) {
-                break;
-            }
-            if (ip_packet_parse(data, (size_t)size, &packet)) {
-                take_packet(tries, &packet);
-            }
+        if (size < 0) {
+            break;
+        }
+        if (ip_packet_parse(data, (size_t)size, &packet)) {
+            take_packet(tries, &packet);
         }
     }
 }
 
-static void close_sockets(uv_timer_t *timer)
+static void close_socket(uv_timer_t *timer)
 {
     struct tries *tries = timer->data;
 
-    for (size_t i = 0; i < 2; i++) {
-        if (tries->fds[i] >= 0) {
-            close(tries->fds[i]);
-            tries->fds[i] = -1;
-        }
+    if (tries->fd >= 0) {
+        close(tries->fd);
+        tries->fd = -1;
     }
 }
 
@@ -153,7 +148,7 @@ static void on_tick(uv_timer_t *timer)
     }
     if (queue_empty(&tries->open)) {
         tries->is_ticking = false;
-        uv_timer_start(timer, close_sockets, IDLE_MS, 0);
+        uv_timer_start(timer, close_socket, IDLE_MS, 0);
     }
 }
 
@@ -161,7 +156,7 @@ struct tries *tries_open(uv_loop_t *loop)
 {
     struct tries *tries = xcalloc(1, sizeof *tries);
 
-    tries->fds[0] = tries->fds[1] = -1;
+    tries->fd = -1;
     queue_init(&tries->open);
     uv_timer_init(loop, &tries->timer);
     tries->timer.data = tries;
@@ -177,7 +172,7 @@ void tries_close(struct tries *tries)
 {
     if (tries != NULL) {
         assert(queue_empty(&tries->open));
-        close_sockets(&tries->timer);
+        close_socket(&tries->timer);
         uv_close((uv_handle_t *)&tries->timer, on_closed);
     }
 }
@@ -228,8 +223,7 @@ static int write_payload(struct trial *trial, const struct check_settings *check
 
 static int prepare(struct trial *trial, const struct try_options *options, struct error *error)
 {
-    int family = options->to.address.family;
-    int *fd = &trial->tries->fds[family == 6];
+    int *fd = &trial->tries->fd;
     int rv = random_bytes(&trial->ends.sequence, sizeof trial->ends.sequence, error);
 
     if (rv == ERROR_NONE && trial->ends.from.port == 0) {
@@ -238,7 +232,7 @@ static int prepare(struct trial *trial, const struct try_options *options, struc
     if (rv == ERROR_NONE && options->protocol == IPPROTO_UDP && options->check != NULL) {
         rv = write_payload(trial, options->check, error);
     }
-    return rv == ERROR_NONE && *fd < 0 ? try_socket_open(family, fd, error) : rv;
+    return rv == ERROR_NONE && *fd < 0 ? try_socket_open(fd, error) : rv;
 }
 
 int tries_start(struct tries *tries, const struct try_options *options, struct trial **ret_trial,
@@ -255,6 +249,7 @@ int tries_start(struct tries *tries, const struct try_options *options, struct t
                                      .to = options->to,
                                      .protocol = options->protocol},
                             .way = options->way,
+                            .is_passed_on = options->is_passed_on,
                             .data = options->data,
                             .done = options->done};
     if (prepare(trial, options, error) != ERROR_NONE) {

@@ -38,6 +38,8 @@ struct try_options {
     /* Chooses the source port. Connection tracking sends a UDP port that comes again within two
      * minutes to its earlier backend, so the caller counts up. */
     unsigned turn;
+    /* If a router sends the try back to this node, a backend still answers it. So it goes on. */
+    bool is_passed_on;
 
     void *data;
     /* Called once, but not before tries_start() returns. The try has ended by then. */

@@ -62,10 +62,17 @@ static int start_one(struct try_slot *slot, struct tries *tries, const struct tr
         .protocol = port->protocol,
         .check = port->check.type == CHECK_DEFAULT ? NULL : &port->check,
         .turn = turn,
+        .is_passed_on = series->is_passed_on,
         .data = slot,
         .done = slot == &series->detour ? on_detour_result : on_result};
 
     return tries_start(tries, &options, &slot->trial, error);
+}
+
+/* NAT, and a backend on this node, would answer where no packet socket sees it. */
+static bool passes_on(const struct vip *vip)
+{
+    return vip->is_direct && vip->health != NULL && !vip->health->service->has_own_target;
 }
 
 int try_series_start(struct try_series *series, struct tries *tries, const struct vip *vip,
@@ -83,6 +90,7 @@ int try_series_start(struct try_series *series, struct tries *tries, const struc
         .tally.n_tries = n,
         .n_open = n,
         .may_refuse = port->may_refuse,
+        .is_passed_on = passes_on(vip),
         /* Flows of UDP outlast their tries, so the holder may change the port of each. */
         .expects_answer = port->protocol == IPPROTO_TCP && vip->was_heard,
         .detour.series = series};

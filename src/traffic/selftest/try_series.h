@@ -36,6 +36,7 @@ struct try_series {
 
     /* Private. */
     bool may_refuse;
+    bool is_passed_on;   /* As in struct try_options. */
     bool expects_answer; /* In spite of a shortcut, at least one try must get some answer. */
     struct try_slot {
         struct try_series *series;

@@ -10,25 +10,22 @@
 #include <netinet/tcp.h>
 #include <unistd.h>
 
-/* The numbers of the instructions to which others jump. */
-enum { ERROR = 12, SEGMENT = 15, PORT = 17, MARK = 20, PASS = 22, DROP = 23 };
+/* The numbers of the instructions to which others jump, within the part of one family. */
+enum { ERROR = 12, SEGMENT = 15, PORT = 17, MARK = 20, PASS = 22, DROP = 23, NEXT_PART = 24 };
 
 /* The instruction with the number AT compares with VALUE, and goes to YES or NO. */
 #define JUMP(AT, TEST, VALUE, YES, NO)                                                             \
     [AT] = BPF_JUMP(BPF_JMP | (TEST) | BPF_K, VALUE, (YES) - (AT)-1, (NO) - (AT)-1)
 
-static uint16_t get_ether_type(int family)
-{
-    return htons(family == 4 ? ETH_P_IP : ETH_P_IPV6);
-}
+#define LOAD_FACT(FACT) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (uint32_t)(SKF_AD_OFF + (FACT)))
 
 /* Of TCP only SYNs and resets pass, so that a client with such a port costs nothing. The register X
- * has the size of the headers before the ports. False: see errno. */
-static bool attach_filter(int fd, bool is_ipv4)
+ * has the size of the headers before the ports. */
+static void write_part(struct sock_filter out[NEXT_PART], bool is_ipv4)
 {
-    struct sock_filter code[] = {
-        BPF_STMT(BPF_LD | BPF_B | BPF_ABS, (uint32_t)(SKF_AD_OFF + SKF_AD_PKTTYPE)),
-        JUMP(1, BPF_JEQ, PACKET_HOST, 2, DROP),
+    const struct sock_filter code[NEXT_PART] = {
+        LOAD_FACT(SKF_AD_PROTOCOL),
+        JUMP(1, BPF_JEQ, is_ipv4 ? ETH_P_IP : ETH_P_IPV6, 2, is_ipv4 ? NEXT_PART : DROP),
         BPF_STMT(is_ipv4 ? BPF_LDX | BPF_B | BPF_MSH : BPF_LDX | BPF_IMM, is_ipv4 ? 0 : 40),
         BPF_STMT(BPF_LD | BPF_B | BPF_ABS, is_ipv4 ? 9 : 6),
         JUMP(4, BPF_JEQ, IPPROTO_TCP, SEGMENT, 5),
@@ -52,19 +49,33 @@ static bool attach_filter(int fd, bool is_ipv4)
         [PASS] = BPF_STMT(BPF_RET | BPF_K, TRY_PACKET_READ_SIZE),
         [DROP] = BPF_STMT(BPF_RET | BPF_K, 0),
     };
+
+    memcpy(out, code, sizeof code);
+}
+
+/* False: see errno. */
+static bool attach_filter(int fd)
+{
+    struct sock_filter code[2 + 2 * NEXT_PART] = {LOAD_FACT(SKF_AD_PKTTYPE),
+                                                  JUMP(1, BPF_JEQ, PACKET_HOST, 2, 2 + DROP)};
     const struct sock_fprog program = {.len = sizeof code / sizeof *code, .filter = code};
 
+    write_part(code + 2, true);
+    write_part(code + 2 + NEXT_PART, false);
     return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0;
 }
 
-int try_socket_open(int family, int *ret_fd, struct error *error)
+/* A socket for all protocols gets a packet before IP does. One for IP alone gets it afterwards on newer
+ * kernels, which must then copy each packet that they forward. */
+int try_socket_open(int *ret_fd, struct error *error)
 {
-    const struct sockaddr_ll address = {.sll_family = AF_PACKET,
-                                        .sll_protocol = get_ether_type(family)};
+    const struct sockaddr_ll address = {.sll_family = AF_PACKET, .sll_protocol = htons(ETH_P_ALL)};
+    const int on = 1;
     /* Without a protocol it receives nothing, until it has its filter and is bound. */
     int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
-    if (fd < 0 || !attach_filter(fd, family == 4) || !probe_socket_enlarge(fd) ||
+    if (fd < 0 || !attach_filter(fd) || !probe_socket_enlarge(fd) ||
+        setsockopt(fd, SOL_PACKET, PACKET_IGNORE_OUTGOING, &on, sizeof on) != 0 ||
         bind(fd, (const struct sockaddr *)&address, sizeof address) != 0) {
         int rv = error_errno(error, ERROR_IO, errno, "Failed opening a packet socket");
 
@@ -81,7 +92,8 @@ void try_socket_send(int fd, uint32_t interface, const struct mac *receiver, con
                      size_t size)
 {
     struct sockaddr_ll address = {.sll_family = AF_PACKET,
-                                  .sll_protocol = get_ether_type(packet[0] >> 4),
+                                  .sll_protocol =
+                                      htons(packet[0] >> 4 == 4 ? ETH_P_IP : ETH_P_IPV6),
                                   .sll_ifindex = (int)interface,
                                   .sll_halen = MAC_SIZE};
 

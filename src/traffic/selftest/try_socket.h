@@ -1,4 +1,4 @@
-/* try_socket.h - the packet socket of the tries of one family. Its packets pass neither the node's
+/* try_socket.h - the packet socket of the tries. Its packets pass neither the node's
  * routes nor its firewall, which real clients don't meet either. It doesn't block. */
 #ifndef LBSTATE_TRAFFIC_TRY_SOCKET_H
 #define LBSTATE_TRAFFIC_TRY_SOCKET_H
@@ -8,9 +8,9 @@
 
 #include <stddef.h>
 
-/* The socket receives the first TRY_PACKET_READ_SIZE bytes of the packets that may concern a try.
- * FAMILY is 4 or 6. ERROR_IO. */
-MUST_CHECK int try_socket_open(int family, int *ret_fd, struct error *error);
+/* The socket receives the first TRY_PACKET_READ_SIZE bytes of the packets that may concern a try. It gets them
+ * before the rules of direct return, and once more for each bond, VLAN and bridge that they pass. ERROR_IO. */
+MUST_CHECK int try_socket_open(int *ret_fd, struct error *error);
 
 /* A packet that can't be sent is lost, as it may be on the link. */
 void try_socket_send(int fd, uint32_t interface, const struct mac *receiver, const uint8_t *packet,
