@@ -285,7 +285,8 @@ static void identify(struct api_call *call)
     api_handler handler;
     struct error error;
 
-    if (call->fingerprint[0] == '\0') {
+    (void)find_route(call, &route, &handler);
+    if (call->fingerprint[0] == '\0' || (call->route != NULL && call->route->ignores_rights)) {
         admit(call);
         return;
     }
@@ -295,7 +296,6 @@ static void identify(struct api_call *call)
         return;
     }
     call->rights = trust_get(call->api, call->fingerprint, &call->http->arena);
-    (void)find_route(call, &route, &handler);
     if (call->rights == NULL ||
         (!is_local_read(call) &&
          (call->rights->type == RIGHTS_NONE ||

@@ -11,10 +11,13 @@ void handle_ready_get(struct api_call *call)
 {
     struct error error;
 
-    if (api_check_ready(call->api, &error) != ERROR_NONE) {
-        response_error(call, &error);
-    } else {
+    if (api_check_ready(call->api, &error) == ERROR_NONE) {
         response_empty(call, 0);
+    } else if (call->http->peer.kind == HTTP_PEER_REMOTE) {
+        /* Anybody may ask, and the reason can name members and versions. */
+        api_fail(call, ERROR_UNAVAILABLE, "This member isn't ready");
+    } else {
+        response_error(call, &error);
     }
 }
 

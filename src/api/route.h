@@ -18,6 +18,8 @@ struct route {
     /* The response is made outside the transaction that checks a certificate's rights. So the call is
      * admitted only with rights that the leader has confirmed. */
     bool confirms_rights;
+    /* Each client of HTTPS is a stranger here, so the answer never waits for the leader. */
+    bool ignores_rights;
 };
 
 enum route_result {

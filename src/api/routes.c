@@ -125,7 +125,10 @@ const struct route api_routes[] = {
      .callers = ADMINS,
      .confirms_rights = true,
      .get = handle_export_get},
-    {.pattern = "/internal/ready", .callers = LOCAL | CALLER_READER, .get = handle_ready_get},
+    {.pattern = "/internal/ready",
+     .callers = ANYONE,
+     .ignores_rights = true,
+     .get = handle_ready_get},
     {.pattern = "/internal/revision", .callers = LOCAL, .get = handle_revision_get},
     {
         .pattern = "/internal/sql",

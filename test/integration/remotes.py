@@ -95,7 +95,7 @@ def alice(member):
 def test_add(member, root, alice):
     mallory = User(member, "mallory")
     token = invite(root, "alice", "--description", "on call")
-    expect(root("trust", "list-tokens", "-f", "csv"), "alice,\n")
+    expect(root("trust", "list-tokens", "-f", "csv"), "alice,,client,no,\n")
     mailed = "\r\n".join(["Client alice certificate add token:", *textwrap.wrap(token, 76), ""])
     expect(alice("remote", "add", "r", "-", text=mailed),
            "Client certificate created\nRemote r added\n")
@@ -103,8 +103,9 @@ def test_add(member, root, alice):
     for path in (alice.folder, *alice.folder.rglob("*")):
         expect(stat.S_IMODE(path.stat().st_mode), 0o700 if path.is_dir() else 0o600, path)
     fingerprint = Certificate(alice.folder, "client").fingerprint
-    assert re.fullmatch(rf"alice,client,on call,{fingerprint[:12]},2\d+/\d\d/\d\d \d\d:\d\d UTC\n",
-                        root("trust", "list", "-f", "csv"))
+    assert re.fullmatch(
+        rf"alice,client,on call,{fingerprint[:12]},2\d+/\d\d/\d\d \d\d:\d\d UTC,no,\n",
+        root("trust", "list", "-f", "csv"))
     server = root("trust", "get-fingerprint").strip()
     expect(server, fingerprint_of(server_certificate(member)))
     expect(alice("remote", "list", "-f", "csv"),
@@ -275,6 +276,12 @@ def test_rights(member, root):
     expect(bob("project", "list", "-f", "csv", "-c", "n"), "web (current)\n")
     bob.fails(1, "`lbctl project list`", "network", "list", "--project", "default")
     bob.fails(1, "Error: ", "trust", "list")
+    invite(root, "bob", "--restricted", "--projects", "web")
+    for verb in "list", "list-tokens":
+        for form in "csv", "compact", "markdown":
+            listed = root("trust", verb, "-f", form)
+            assert re.search(r"bob\b.*\bclient\b.*\byes\W+web\b", listed), listed
+    root("trust", "revoke-token", "bob")
     root("trust", "set", "bob", "restricted=false", "projects=", "type=read-only")
     assert "198.18.0.1" in bob("lb", "list", "--project", "default")
     bob.fails_soon(1, "Error: ", "project", "create", "more")

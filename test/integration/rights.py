@@ -22,6 +22,7 @@ import remote_common
 from subscriber import Subscriber
 
 CERTIFICATES = "/1.0/certificates"
+READY = "/internal/ready"
 TRANSACTIONS = "/2.0/transactions"
 NUMBERS = {"default": 0, "p1": 1, "p2": 2}  # In the addresses of each project's lan.
 
@@ -115,7 +116,7 @@ def make_records(member):
 # What each kind may request. A new route is closed to all but administrators until it is here.
 
 FRONTENDS = "(load-balancers|forwards|addresses)"
-FOR_ANYONE = r"GET (/|/1\.0|/ui(/|/{})?)|POST /1\.0/certificates"
+FOR_ANYONE = r"GET (/|/1\.0|/internal/ready|/ui(/|/{})?)|POST /1\.0/certificates"
 FOR_TENANT_READERS = "|".join([
     FOR_ANYONE,
     r"GET /1\.0/(cluster|events)",
@@ -535,6 +536,7 @@ def test_lost_rights_end_connections(members):
         clients = [Client(member, certificate) for member in members]
         with contextlib.ExitStack() as stack:
             watches = [stack.enter_context(client.send("GET", "/2.0/watch")) for client in clients]
+            equal({watch.headers["X-Accel-Buffering"] for watch in watches}, {"no"})
             subscribers = [Subscriber(client, "&project=p2") for client in clients]
             for client in clients * 2:  # The second response of an administrator is cached.
                 get(client, lbs("p2"))
@@ -674,3 +676,14 @@ def test_rights_outlive_the_leader(leader, member, certificates):
     equal([wait_for("an answer", lambda: status(*request)) for request in (
         (new, "POST", lbs("p1"), balancer("p1", 99)), (new, "POST", lbs("p2"), balancer("p2", 99)),
         (certificates["reader"], "GET", lbs("p2")))], [403, 201, 403])
+
+
+def test_a_member_without_a_majority_says_so(members, member, certificates):
+    """The leader is dead already."""
+    clients = [Client(member, certificates.get(kind)) for kind in ("none", "unknown", "admin")]
+    wait_for("readiness", lambda: all(send(c, "GET", READY).status == 200 for c in clients))
+    for other in members[2:]:
+        other.stop(signal.SIGKILL)
+    wait_for("the loss of the leader", lambda: send(member, "GET", READY).status == 503)
+    equal([expect(503, client, "GET", READY).body["error"] for client in clients],
+          ["This member isn't ready"] * 3)

@@ -592,6 +592,7 @@ static void send_head(struct watcher *watcher)
     buffer_printf(&text,
                   "HTTP/1.1 200 OK\r\nContent-Type: " WATCH_CONTENT_TYPE "\r\n"
                   "Cache-Control: no-store\r\nConnection: close\r\n"
+                  "X-Accel-Buffering: no\r\n" /* Else nginx holds the lines back. */
                   "Lbstate-Revision: %" PRId64 "\r\nLbstate-History: %s\r\n\r\n",
                   watcher->current, watcher->history);
     if (!watcher->wants_all && watcher->follower.revision == watcher->current) {

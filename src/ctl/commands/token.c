@@ -177,7 +177,7 @@ int token_list(struct ctl *ctl, enum token_kind kind, struct lbstate_error *erro
 
     if (rv == LBSTATE_OK) {
         rv = kind == TOKEN_OF_CLIENT ? list_print(ctl, tokens, client_columns,
-                                                  list_is_grid(ctl) ? "ntrp(C)E" : "nE", error)
+                                                  list_is_grid(ctl) ? "ntrp(C)E" : "nEtrp", error)
                                      : list_print(ctl, tokens, columns, "nE", error);
         json_decref(tokens);
     }

@@ -51,14 +51,15 @@ const struct verb verbs_trust[] = {
      .options = OPTION_BIT(OPTION_COLUMNS),
      .notes = "Columns: n name, t type, r restricted, p projects, d description, f fingerprint,\n"
               "e expiry date. Tables have all, but leave out e and d if they are too wide. Other\n"
-              "formats have ntdfe.",
+              "formats have ntdferp.",
      .example = "lbctl trust list"},
     {.name = "list-tokens",
      .summary = "List the unused tokens of clients",
      .run = verb_trust_list_tokens,
      .words = "",
      .options = OPTION_BIT(OPTION_COLUMNS),
-     .notes = "Columns: n name, t type, r restricted, p projects, C creation, E expiry.",
+     .notes = "Columns: n name, t type, r restricted, p projects, C creation, E expiry. Formats\n"
+              "other than tables have nEtrp.",
      .example = "lbctl trust list-tokens"},
     {.name = "remove",
      .alias = "rm",
