@@ -23,8 +23,10 @@ struct lbstate_remote {
     LBSTATE_SLOT const char *const *addresses;
     LBSTATE_SLOT size_t n_addresses;
 
-    /* The SHA-256 of the server's certificate in DER, as 64 hexadecimal digits. Only a server with
-     * that certificate gets a request. Its names, dates and issuer don't matter. */
+    /* The SHA-256 of the server's certificate in DER, or of its SubjectPublicKeyInfo, as 64
+     * hexadecimal digits. Only a server with that certificate or key gets a request. Names, dates
+     * and the issuer don't matter. After its first connection a client accepts each certificate
+     * with the same key. */
     LBSTATE_SLOT const char *fingerprint;
 
     LBSTATE_SLOT const char *certificate; /* The client's, as PEM text. */

@@ -7,7 +7,6 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "entity/https.mapper.h"
-#include "records/https.h"
 #include "rules/body.h"
 #include "store/schema.h"
 #include "store/upgrade.h"
@@ -440,6 +439,31 @@ void https_get_metrics(const struct api *api, struct tunnel_metrics *ret_metrics
     if (api->https != NULL) {
         https_port_get_metrics(&api->https->port, ret_metrics);
     }
+}
+
+static int read_ends(struct db_tx *db, void *data, struct error *error)
+{
+    struct arena arena = {0};
+    struct store_tx tx = {.db = db, .arena = &arena};
+    int rv = schema_read_version(db, &tx.schema, error);
+
+    if (rv == ERROR_NONE) {
+        rv = store_https_read_ends(&tx, data, error);
+    }
+    arena_close(&arena);
+    return rv;
+}
+
+struct https_ends https_get_ends(const struct api *api)
+{
+    struct https_ends ends;
+    struct error error;
+
+    return api->https != NULL && api->ready &&
+                   (!api_is_clustered(api) || cluster_votes(api->cluster)) &&
+                   store_read_now(api->store, read_ends, &ends, &error) == ERROR_NONE
+               ? ends
+               : (struct https_ends){0};
 }
 
 /* If the hosts differ, the next poll listens again. */

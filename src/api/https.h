@@ -8,6 +8,7 @@
 #define LBSTATE_API_HTTPS_H
 
 #include "api/api.h"
+#include "records/https.h"
 
 #define HTTPS_GRACE_MS 250
 
@@ -39,6 +40,10 @@ MUST_CHECK int https_check_share(const struct api_call *call, struct error *erro
 
 /* The connections of remote clients. */
 void https_get_metrics(const struct api *api, struct tunnel_metrics *ret_metrics);
+
+/* Reads the ends of the certificates from this member's copy. They are 0 if it can't be read, and on
+ * a member without a vote, whose copy may stand still. */
+struct https_ends https_get_ends(const struct api *api);
 
 /* The cluster is about to listen on ADDRESS, and comes first. Frees that port. */
 void https_make_way(struct api *api, const char *address);

@@ -174,8 +174,20 @@ static void write_http(struct buffer *out, const struct api *api)
     }
 }
 
+#define ENDS "lbstate_https_certificate_expiry_timestamp_seconds"
+
+static void write_end(struct buffer *out, const char *owner, int64_t end_s)
+{
+    const struct prometheus_label label = {"of", owner};
+
+    if (end_s > 0) {
+        prometheus_sample(out, ENDS, &label, 1, (uint64_t)end_s);
+    }
+}
+
 static void write_https(struct buffer *out, const struct api *api)
 {
+    const struct https_ends ends = https_get_ends(api);
     struct tunnel_metrics https;
 
     https_get_metrics(api, &https);
@@ -186,6 +198,11 @@ static void write_https(struct buffer *out, const struct api *api)
     prometheus_single(out, "lbstate_https_refused_total", PROMETHEUS_COUNTER,
                       "Connections of remote clients that ended before or in their handshake.",
                       https.refused);
+    prometheus_family(
+        out, ENDS, PROMETHEUS_GAUGE,
+        "End of the server's certificate, and the earliest end of a trusted client's.");
+    write_end(out, "server", ends.server_s);
+    write_end(out, "client", ends.client_s);
 }
 
 static void write_events(struct buffer *out, const struct api *api)

@@ -188,15 +188,56 @@ void remote_free(struct remote *remote)
     }
 }
 
+static bool digest_key(const X509 *certificate, unsigned char out[EVP_MAX_MD_SIZE])
+{
+    unsigned char *der = NULL;
+    const int size = i2d_X509_PUBKEY(X509_get_X509_PUBKEY(certificate), &der);
+    const bool ok = size > 0 && EVP_Digest(der, (size_t)size, out, NULL, EVP_sha256(), NULL) == 1;
+
+    OPENSSL_free(der);
+    return ok;
+}
+
+static void format_digest(const unsigned char *digest, char out[REMOTE_FINGERPRINT_SIZE])
+{
+    for (size_t i = 0; i < REMOTE_DIGEST_SIZE; i++) {
+        snprintf(out + 2 * i, sizeof "ff", "%02x", digest[i]);
+    }
+}
+
+bool remote_format_key(const X509 *certificate, char out[REMOTE_FINGERPRINT_SIZE])
+{
+    unsigned char digest[EVP_MAX_MD_SIZE];
+    const bool ok = digest_key(certificate, digest);
+
+    if (ok) {
+        format_digest(digest, out);
+    }
+    return ok;
+}
+
+bool remote_format_pinned_key(const struct remote *remote, char out[REMOTE_FINGERPRINT_SIZE])
+{
+    if (remote->pins_key) {
+        format_digest(remote->digest, out);
+    }
+    return remote->pins_key;
+}
+
 /* Takes the place of the check of a chain. Only the first certificate counts: the handshake proves
- * that the server has its key. */
+ * that the server has its key. The pinned certificate vouches for that key, which a renewal keeps. */
 static int check_pin(X509_STORE_CTX *store, void *data)
 {
-    const struct remote *remote = data;
-    unsigned char digest[EVP_MAX_MD_SIZE];
+    const X509 *certificate = X509_STORE_CTX_get0_cert(store);
+    struct remote *remote = data;
+    unsigned char whole[EVP_MAX_MD_SIZE];
+    unsigned char key[EVP_MAX_MD_SIZE];
 
-    if (X509_digest(X509_STORE_CTX_get0_cert(store), EVP_sha256(), digest, NULL) == 1 &&
-        memcmp(digest, remote->digest, sizeof remote->digest) == 0) {
+    if (X509_digest(certificate, EVP_sha256(), whole, NULL) == 1 && digest_key(certificate, key) &&
+        (memcmp(whole, remote->digest, sizeof remote->digest) == 0 ||
+         memcmp(key, remote->digest, sizeof remote->digest) == 0)) {
+        memcpy(remote->digest, key, sizeof remote->digest);
+        remote->pins_key = true;
         return 1;
     }
     X509_STORE_CTX_set_error(store, X509_V_ERR_CERT_REJECTED);

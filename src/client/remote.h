@@ -16,14 +16,17 @@
 /* The same if OpenSSL refuses to use the client's certificate. */
 #define REMOTE_WEAK_CERTIFICATE "the client's own certificate is too weak for TLS"
 
-/* Never changes. */
+#define REMOTE_FINGERPRINT_SIZE (2 * REMOTE_DIGEST_SIZE + 1)
+
+/* Only the pin changes, in a handshake on the thread of the owner. */
 struct remote {
     char addresses[LBSTATE_REMOTE_ADDRESSES_MAX][REMOTE_ADDRESS_SIZE]; /* Each with its port. */
     size_t n_addresses;                                                /* At least 1. */
     unsigned patience_ms;
 
     /* Private. */
-    unsigned char digest[REMOTE_DIGEST_SIZE];
+    unsigned char digest[REMOTE_DIGEST_SIZE]; /* Of the server's certificate or of its key. */
+    bool pins_key;                            /* A handshake has made it that of the key. */
     struct x509_st *certificate;
     struct evp_pkey_st *key;
 };
@@ -44,6 +47,12 @@ int remote_parse_address(const char *text, char ret_address[REMOTE_ADDRESS_SIZE]
 
 /* LBSTATE_INVALID: TEXT, which may be NULL, isn't 64 hexadecimal digits. */
 int remote_check_fingerprint(const char *text, struct lbstate_error *error);
+
+/* Writes the fingerprint of the key in CERTIFICATE. False: out of memory. */
+bool remote_format_key(const struct x509_st *certificate, char out[REMOTE_FINGERPRINT_SIZE]);
+
+/* Writes the fingerprint of the server's key. False: no server has passed the check yet. */
+bool remote_format_pinned_key(const struct remote *remote, char out[REMOTE_FINGERPRINT_SIZE]);
 
 /* Makes EASY connect to the member at index MEMBER. REMOTE must outlive the connections. Returns
  * false if there is no memory. */

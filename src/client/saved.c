@@ -164,6 +164,20 @@ int saved_read(const char *folder, const char *name, json_t **ret_remote,
     return LBSTATE_OK;
 }
 
+const char *saved_key(const json_t *remote)
+{
+    const char *fingerprint = json_string_value(json_object_get(remote, "fingerprint"));
+
+    return json_string_value(json_object_get(json_object_get(remote, "keys"), fingerprint));
+}
+
+bool saved_set_key(json_t *remote, const char *key)
+{
+    const char *fingerprint = json_string_value(json_object_get(remote, "fingerprint"));
+
+    return json_object_set_new(remote, "keys", json_pack("{s:s}", fingerprint, key)) == 0;
+}
+
 int saved_open(const char *folder, const json_t *remote, const struct lbstate_options *options,
                struct lbstate_client **ret_client, struct lbstate_error *error)
 {
@@ -187,7 +201,9 @@ int saved_open(const char *folder, const json_t *remote, const struct lbstate_op
         const struct lbstate_remote given = {
             .addresses = addresses,
             .n_addresses = json_array_size(list),
-            .fingerprint = json_string_value(json_object_get(remote, "fingerprint")),
+            .fingerprint = saved_key(remote) != NULL
+                               ? saved_key(remote)
+                               : json_string_value(json_object_get(remote, "fingerprint")),
             .certificate = certificate,
             .key = key,
         };

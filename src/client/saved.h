@@ -39,4 +39,12 @@ int saved_read(const char *folder, const char *name, json_t **ret_remote,
 int saved_open(const char *folder, const json_t *remote, const struct lbstate_options *options,
                struct lbstate_client **ret_client, struct lbstate_error *error);
 
+/* Returns the fingerprint of the server's key in REMOTE, which has passed saved_check(); NULL: it
+ * isn't known. It is stored under that of the certificate, so it lapses when any release of lbctl pins
+ * another one. */
+const char *saved_key(const json_t *remote);
+
+/* KEY is that of the certificate which REMOTE pins. False: out of memory. */
+bool saved_set_key(json_t *remote, const char *key);
+
 #endif

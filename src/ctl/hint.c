@@ -3,6 +3,7 @@
 #include "client/call.h"
 #include "client/remote.h"
 #include "ctl/args.h"
+#include "ctl/commands/x509.h"
 #include "ctl/folder.h"
 #include "ctl/io/text.h"
 
@@ -280,7 +281,10 @@ void hint_append(struct buffer *out, const struct ctl *ctl, const char *name,
         hint = "Check the record before you repeat the command";
         break;
     case LBSTATE_REFUSED:
-        hint = hint_of_refusal(error, ctl->arguments);
+        hint = error->http_status == 403 && client_settings(ctl->client)->remote != NULL &&
+                       x509_own_has_expired()
+                   ? "lbctl's certificate has expired. " FOLDER_HINT_TO_RENEW
+                   : hint_of_refusal(error, ctl->arguments);
         break;
     default:
         break;

@@ -3,6 +3,7 @@
 #include "ctl/remotes.h"
 
 #include "client/call.h"
+#include "client/remote.h"
 #include "client/saved.h"
 #include "ctl/args.h"
 #include "ctl/folder.h"
@@ -135,6 +136,28 @@ void remotes_note_member(const struct ctl *ctl)
         (void)folder_write(file_of(ctl->remote, "member").text, now, &ignored);
     }
     free(before);
+}
+
+bool remotes_take_key(const struct ctl *ctl, json_t *remote)
+{
+    char key[REMOTE_FINGERPRINT_SIZE];
+
+    return remote_format_pinned_key(client_settings(ctl->client)->remote, key) &&
+           saved_set_key(remote, key);
+}
+
+void remotes_note_key(const struct ctl *ctl)
+{
+    struct lbstate_error ignored;
+    json_t *now = NULL;
+
+    /* Another command may have changed or removed the remote while this one ran. */
+    if (saved_key(ctl->saved) == NULL &&
+        saved_read(NULL, ctl->remote, &now, &ignored) == LBSTATE_OK &&
+        json_equal(now, ctl->saved) && remotes_take_key(ctl, now)) {
+        (void)remotes_write(ctl->remote, now, &ignored);
+    }
+    json_decref(now);
 }
 
 bool remotes_have(const char *name)

@@ -31,6 +31,13 @@ int remotes_open(struct ctl *ctl, const json_t *remote, const char *project,
  * one. That is only a shortcut, so a folder that can't be written is no error. */
 void remotes_note_member(const struct ctl *ctl);
 
+/* Gives REMOTE, with which ctl->client was opened, the key that the server has shown. False: it has
+ * shown none, or there is no memory; a later command then saves it. */
+bool remotes_take_key(const struct ctl *ctl, json_t *remote);
+
+/* Saves that key for ctl->remote, unless it is known. A folder that can't be written is no error. */
+void remotes_note_key(const struct ctl *ctl);
+
 /* These take a valid NAME, and have the errors of folder.h. */
 bool remotes_have(const char *name);
 int remotes_set_default(const char *name, struct lbstate_error *error);

@@ -127,6 +127,7 @@ enum ctl_exit ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err)
     }
     if (ctl.remote != NULL && ctl.client != NULL) {
         remotes_note_member(&ctl);
+        remotes_note_key(&ctl);
     }
     xalloc_set_end(NULL, NULL);
     lbstate_close(ctl.client);

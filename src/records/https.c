@@ -39,6 +39,31 @@ int store_https_load(struct store_tx *tx, uint64_t member_id, struct https_setti
     return ERROR_NONE;
 }
 
+int store_https_read_ends(struct store_tx *tx, struct https_ends *ret_ends, struct error *error)
+{
+    static const struct db_stmt read = {
+        "https.read_ends",
+        "SELECT coalesce((SELECT CAST(certificate AS TEXT) FROM store_https_key), ''),"
+        " CAST(coalesce(min(expires_at), 0) AS INTEGER) FROM client_certificates"
+        " WHERE operation_id = ''",
+        0, 2};
+    struct db_rows rows;
+    int rv;
+
+    *ret_ends = (struct https_ends){0};
+    if (tx->schema < SCHEMA_WITH_HTTPS) {
+        return ERROR_NONE;
+    }
+    rv = db_query(tx->db, &read, NULL, tx->arena, &rows, error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    ret_ends->client_s = rows.values[1].integer;
+    return rows.values[0].bytes.size == 0
+               ? ERROR_NONE
+               : server_certificate_read_end(rows.values[0].bytes.data, &ret_ends->server_s, error);
+}
+
 int store_https_set_certificate(struct store_tx *tx, const struct server_pem *pem,
                                 struct error *error)
 {

@@ -22,6 +22,16 @@ MUST_CHECK int store_https_set_address(struct store_tx *tx, uint64_t member_id, 
 MUST_CHECK int store_https_set_certificate(struct store_tx *tx, const struct server_pem *pem,
                                            struct error *error);
 
+/* Seconds since 1970; 0: there is no such certificate. */
+struct https_ends {
+    int64_t server_s;
+    int64_t client_s; /* The earliest of the trusted ones. */
+};
+
+/* Works on every schema. Errors of the store. */
+MUST_CHECK int store_https_read_ends(struct store_tx *tx, struct https_ends *ret_ends,
+                                     struct error *error);
+
 /* What a client needs to reach the cluster, in the arena of the transaction. */
 struct https_contact {
     const char *fingerprint; /* Of the server's certificate; "": there is none. */

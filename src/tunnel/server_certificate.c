@@ -59,6 +59,23 @@ static EVP_PKEY *read_key(const char *text)
     return key;
 }
 
+int server_certificate_read_end(const char *text, int64_t *ret_end_s, struct error *error)
+{
+    STACK_OF(X509) * chain;
+    struct tm end;
+    bool ok;
+
+    ERR_clear_error();
+    chain = read_chain(text);
+    ok = chain != NULL && ASN1_TIME_to_tm(X509_get0_notAfter(sk_X509_value(chain, 0)), &end) == 1;
+    sk_X509_pop_free(chain, X509_free);
+    if (!ok) {
+        return refuse("The certificate has no end date", error);
+    }
+    *ret_end_s = timegm(&end);
+    return ERROR_NONE;
+}
+
 int server_certificate_decode(const struct server_pem *pem, struct certificate **ret_certificate,
                               struct error *error)
 {

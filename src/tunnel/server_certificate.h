@@ -29,6 +29,11 @@ MUST_CHECK int server_certificate_check(const char *certificate, const char *key
                                         struct arena *arena, struct server_pem *ret_pem,
                                         struct error *error);
 
+/* Reads the end date of the first certificate in TEXT, in seconds since 1970. ERROR_INVALID,
+ * ERROR_NO_MEMORY. */
+MUST_CHECK int server_certificate_read_end(const char *text, int64_t *ret_end_s,
+                                           struct error *error);
+
 /* Decodes PEM, for the tunnel. ERROR_INVALID, ERROR_NO_MEMORY. */
 MUST_CHECK int server_certificate_decode(const struct server_pem *pem,
                                          struct certificate **ret_certificate, struct error *error);

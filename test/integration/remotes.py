@@ -10,13 +10,14 @@ import ssl
 import stat
 import subprocess
 import textwrap
+import time
 
 import pytest
 
 from cluster import CURRENT, LIMIT_S, wait_for
 from records import add_networks, expect
-from remote_common import (Certificate, enable_https, fingerprint_of, https_address, https_cluster,
-                           make_certificate, server_certificate, set_address)
+from remote_common import (SERVER_NAME, Certificate, enable_https, fingerprint_of, https_address,
+                           https_cluster, make_certificate, server_certificate, set_address)
 
 LBCTL = pathlib.Path(CURRENT.lbctl).resolve()
 
@@ -306,6 +307,54 @@ def test_new_key(member, root, alice):
     carol.fails(3, "`lbctl remote set-fingerprint`", "project", "create", "never")
     carol("remote", "set-fingerprint", "r", alice("trust", "get-fingerprint").strip())
     assert "never" not in carol("project", "list")
+
+
+def test_renewal(member, root):
+    erin, older = enrol(member, root, "erin"), enrol(member, root, "older")
+    file = older.folder / "remotes/r.json"
+    name = "-addext", f"subjectAltName=DNS:{SERVER_NAME}"
+    own = make_certificate(root.home, "server", *name)
+
+    def renew(user, days):
+        subprocess.run(["openssl", "req", "-x509", "-subj", "/CN=server", "-key", own.key, "-out",
+                        own.crt, "-days", str(days), *name], check=True, capture_output=True)
+        user("cluster", "update-certificate", own.crt, own.key)
+        wait_for("the certificate", lambda: ssl.get_server_certificate(
+            tuple(https_address(member).rsplit(":", 1))) == own.pem)
+
+    def warnings():
+        return [problem["cause"] for problem in member.get("/internal/traffic/status")["problems"]
+                if problem["topic"] == "certificate"]
+
+    def days_left():
+        with member.send("GET", "/1.0/metrics") as response:
+            ends = re.findall(r'_expiry_timestamp_seconds{of="(\w+)"} (\d+)',
+                              response.read().decode())
+        return {of: round((int(end) - time.time()) / 86400) for of, end in ends}
+
+    expect(warnings(), [])
+    renew(root, 10)
+    for user in erin, older:
+        user.fails(3, "isn't the pinned one", "project", "list")
+        user("remote", "set-fingerprint", "r", own.fingerprint)
+    # Release 0.3.0 has saved no key.
+    file.write_text(json.dumps({**json.loads(file.read_text()), "keys": None}))
+    older("project", "list")
+    root("trust", "add-certificate", make_certificate(root.home, "brief", "-days", "5").crt)
+    expect(warnings(), [f"{subject} expires within 14 days" for subject in (
+        "The server's certificate", "The certificate of a client")])
+    expect(days_left(), {"server": 10, "client": 5})
+    root("trust", "remove", "brief.crt")
+    for user, days in (erin, 20), (root, 30):
+        renew(user, days)
+        expect(erin("project", "list"), older("project", "list"))
+    expect((warnings(), days_left()["server"]), ([], 30))
+
+    expired = Certificate(erin.folder, "client")
+    der = ssl.PEM_cert_to_DER_cert(expired.pem)
+    expired.crt.write_text(ssl.DER_cert_to_PEM_cert(re.sub(rb"\d{12}Z", b"200101000000Z", der)))
+    erin.fails(1, "lbctl's certificate has expired. For a new one", "project", "list")
+    root("trust", "remove", "erin", "older")
 
 
 def test_examples(member, root):

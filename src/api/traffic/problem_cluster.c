@@ -1,5 +1,12 @@
 #include "api/traffic/problem_cluster.h"
 
+#include "base/clock.h"
+#include "records/https.h"
+
+/* Authorities that renew by themselves do so 30 days ahead, so they cause no warning. */
+#define NOTICE_DAYS 14
+#define DAY_S       INT64_C(86400)
+
 static void check_members(struct problem_search *search)
 {
     size_t n_online = 0;
@@ -79,9 +86,38 @@ static void check_size(struct problem_search *search)
     }
 }
 
+/* Clients without the right to list certificates read the status, so it names none. */
+static void check_end(struct problem_search *search, const char *subject, int64_t end_s,
+                      const char *remedy)
+{
+    const int64_t left_s = end_s - clock_wall_s();
+
+    if (end_s != 0 && left_s < NOTICE_DAYS * DAY_S) {
+        search_add(search, PROBLEM_WARNING, "certificate", NULL,
+                   left_s <= 0
+                       ? search_say(search, "%s has expired", subject)
+                       : search_say(search, "%s expires within %d days", subject, NOTICE_DAYS),
+                   remedy);
+    }
+}
+
+static void check_certificates(struct problem_search *search)
+{
+    struct https_ends ends = {0};
+
+    if (search->rv == ERROR_NONE) {
+        search->rv = store_https_read_ends(search->tx, &ends, search->error);
+    }
+    check_end(search, "The server's certificate", ends.server_s,
+              "Renew it with the same key, and run `lbctl cluster update-certificate`");
+    check_end(search, "The certificate of a client", ends.client_s,
+              "Find it with `lbctl trust list`. Trust a new one, and remove the old one");
+}
+
 void problem_cluster_check(struct problem_search *search)
 {
     check_members(search);
     check_votes(search);
     check_size(search);
+    check_certificates(search);
 }

@@ -1,4 +1,4 @@
-/* problem_cluster.h - warns of the store: its leader, members, votes, copies and size. */
+/* problem_cluster.h - warns of the store: its leader, members, votes, copies, size and certificates. */
 #ifndef LBSTATE_API_TRAFFIC_PROBLEM_CLUSTER_H
 #define LBSTATE_API_TRAFFIC_PROBLEM_CLUSTER_H
 

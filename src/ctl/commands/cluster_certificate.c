@@ -1,6 +1,9 @@
 /* lbctl cluster update-certificate: replaces the certificate that the members show to clients. */
 #include "base/xalloc.h"
+#include "client/saved.h"
 #include "ctl/commands/record.h"
+#include "ctl/commands/remote.h"
+#include "ctl/commands/x509.h"
 #include "ctl/io/text.h"
 #include "ctl/remotes.h"
 
@@ -26,14 +29,28 @@ static int add_file(struct ctl *ctl, json_t *body, const char *name, const char 
     return rv;
 }
 
-/* *RET_FINGERPRINT is for json_decref(). */
-static int get_fingerprint(struct ctl *ctl, json_t **ret_fingerprint, struct lbstate_error *error)
+/* Saves the certificate that the server names, and its key. */
+static int pin(struct ctl *ctl, struct lbstate_error *error)
 {
+    char key[REMOTE_FINGERPRINT_SIZE];
+    const json_t *environment;
     json_t *server = NULL;
+    json_t *remote = xalloc_check(json_copy(ctl->saved));
     int rv = record_get(ctl, "/1.0", &server, NULL, error);
 
-    *ret_fingerprint = json_incref(
-        json_object_get(json_object_get(server, "environment"), "certificate_fingerprint"));
+    environment = json_object_get(server, "environment");
+    if (rv == LBSTATE_OK && !x509_format_key(member_text(environment, "certificate"), key)) {
+        rv = client_fail(error, LBSTATE_REFUSED, "The server shows no certificate");
+    }
+    if (rv == LBSTATE_OK) {
+        rv = remote_set_fingerprint(remote, member_text(environment, "certificate_fingerprint"),
+                                    error);
+    }
+    if (rv == LBSTATE_OK) {
+        rv = saved_set_key(remote, key) ? remotes_write(ctl->remote, remote, error)
+                                        : client_no_memory(error);
+    }
+    json_decref(remote);
     json_decref(server);
     return rv;
 }
@@ -42,29 +59,22 @@ static int get_fingerprint(struct ctl *ctl, json_t **ret_fingerprint, struct lbs
  * stays open, and what the server says there can be trusted. */
 static int replace_and_pin(struct ctl *ctl, const json_t *body, struct lbstate_error *error)
 {
-    json_t *fingerprint = NULL;
+    json_t *server = NULL;
     struct lbstate_error failure;
-    int rv = get_fingerprint(ctl, &fingerprint, error);
+    int rv = record_get(ctl, "/1.0", &server, NULL, error);
 
-    json_decref(fingerprint);
+    json_decref(server);
     if (rv == LBSTATE_OK) {
         rv = record_send(ctl, "PUT", PATH, body, NULL, error);
     }
-    if (rv != LBSTATE_OK) {
-        return rv;
-    }
-    if (get_fingerprint(ctl, &fingerprint, &failure) != LBSTATE_OK ||
-        (json_object_set(ctl->saved, "fingerprint", fingerprint) != 0
-             ? client_no_memory(&failure)
-             : remotes_write(ctl->remote, ctl->saved, &failure)) != LBSTATE_OK) {
+    if (rv == LBSTATE_OK && pin(ctl, &failure) != LBSTATE_OK) {
         text_print_line(
             ctl->err,
             "Warning: This remote needs `lbctl remote set-fingerprint`, because the new "
             "fingerprint wasn't saved",
             failure.message);
     }
-    json_decref(fingerprint);
-    return LBSTATE_OK;
+    return rv;
 }
 
 int verb_cluster_update_certificate(struct ctl *ctl, struct lbstate_error *error)
@@ -86,9 +96,11 @@ int verb_cluster_update_certificate(struct ctl *ctl, struct lbstate_error *error
                                  : record_send(ctl, "PUT", PATH, body, NULL, error);
     }
     json_decref(body);
-    return rv != LBSTATE_OK ? rv
-                            : format_done(ctl,
-                                          "The server has a new certificate. Other clients must "
-                                          "pin it: `lbctl trust get-fingerprint` shows it",
-                                          "", "", error);
+    return rv != LBSTATE_OK
+               ? rv
+               : format_done(
+                     ctl,
+                     "The server has a new certificate. If its key is new, other clients must "
+                     "pin it: `lbctl trust get-fingerprint` shows it",
+                     "", "", error);
 }

@@ -294,6 +294,7 @@ int verb_remote_set_fingerprint(struct ctl *ctl, struct lbstate_error *error)
         rv = record_get(ctl, "/1.0", &server, NULL, error);
     }
     if (rv == LBSTATE_OK) {
+        (void)remotes_take_key(ctl, remote);
         rv = remotes_write(ctl->arguments->words[0], remote, error);
     }
     json_decref(server);

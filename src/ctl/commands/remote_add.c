@@ -134,6 +134,7 @@ int verb_remote_add(struct ctl *ctl, struct lbstate_error *error)
     }
     if (rv == LBSTATE_OK) {
         choose_project(ctl, wish.remote);
+        (void)remotes_take_key(ctl, wish.remote);
         rv = remotes_write(name, wish.remote, error);
     }
     json_decref(wish.remote);

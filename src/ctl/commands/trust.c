@@ -307,7 +307,8 @@ int verb_trust_list(struct ctl *ctl, struct lbstate_error *error)
     }
     if (rv == LBSTATE_OK) {
         sorted = sort(list);
-        rv = list_print(ctl, sorted, columns, list_is_grid(ctl) ? "ntrp(d)f((e))" : "ntdferp", error);
+        rv = list_print(ctl, sorted, columns, list_is_grid(ctl) ? "ntrp(d)f((e))" : "ntdferp",
+                        error);
     }
     json_decref(sorted);
     json_decref(list);

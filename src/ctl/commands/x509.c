@@ -91,20 +91,48 @@ static X509 *parse(const char *pem)
     return certificate;
 }
 
+static bool has_expired(const char *pem)
+{
+    X509 *certificate = pem != NULL ? parse(pem) : NULL;
+    const bool has =
+        certificate != NULL && X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0;
+
+    X509_free(certificate);
+    return has;
+}
+
+bool x509_own_has_expired(void)
+{
+    struct lbstate_error ignored;
+    char *pem = NULL;
+    const bool has =
+        saved_read_file(NULL, SAVED_CERTIFICATE, &pem, &ignored) == LBSTATE_OK && has_expired(pem);
+
+    free(pem);
+    return has;
+}
+
+bool x509_format_key(const char *pem, char out[REMOTE_FINGERPRINT_SIZE])
+{
+    X509 *certificate = parse(pem);
+    const bool ok = certificate != NULL && remote_format_key(certificate, out);
+
+    X509_free(certificate);
+    return ok;
+}
+
 /* A server can't tell the user that, because it only sees a client that it doesn't trust. */
 static int check_own(struct lbstate_error *error)
 {
     char *pem = NULL;
     int rv = saved_read_file(NULL, SAVED_CERTIFICATE, &pem, error);
-    X509 *certificate = pem != NULL ? parse(pem) : NULL;
     const char *fault = NULL;
 
     if (pem == NULL || !folder_has(SAVED_KEY)) {
         fault = "lacks one of its two files";
-    } else if (certificate != NULL && X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0) {
+    } else if (has_expired(pem)) {
         fault = "has expired";
     }
-    X509_free(certificate);
     free(pem);
     return rv == LBSTATE_OK && fault != NULL
                ? client_fail(error, LBSTATE_INVALID,
