@@ -293,6 +293,26 @@ def test_rights(member, root):
     root("trust", "remove", "aaron")
 
 
+def test_the_manual_makes_a_safe_tenant(member, root):
+    manual = (pathlib.Path(__file__).parents[2] / "doc/rights.md").read_text()
+    commands = re.findall(r"^    lbctl (.*)", manual.split("## Tenants")[1], re.M)[:3]
+    results = [root.run(*command.replace("web", "shop").split()) for command in commands]
+    expect([(result.returncode, result.stderr) for result in results], [(0, "")] * 3)
+    tenant = User(member, "shop", LBSTATE_REMOTE="r")
+    tenant("remote", "add", "r", results[2].stdout.split()[-1])
+    tenant("lb", "create", "lan", "192.0.2.65", "--port", "tcp:80", "--backend", "10.1.0.5")
+    tenant.fails(1, "No allowed uplink", "network", "create", "mine", "--type", "ovn")
+    root("trust", "remove", "bob")
+
+    rights = "--restricted", "--projects", "shop,web"
+    warned = [re.findall(r"The project (\w+) isn't restricted", root.run("trust", *words).stderr)
+              for words in (("add", "open", *rights), ("add", "open", *rights, "--type=read-only"),
+                            ("add-certificate", Certificate(tenant.folder, "client").crt, *rights))]
+    expect(warned, [["web"], [], ["web"]])
+    root("trust", "revoke-token", "open")
+    root("trust", "remove", "client.crt")
+
+
 def test_new_key(member, root, alice):
     carol = enrol(member, root, "carol")
 

@@ -7,6 +7,7 @@
 #include "ctl/commands/list.h"
 #include "ctl/commands/token.h"
 #include "ctl/commands/x509.h"
+#include "ctl/io/text.h"
 #include "ctl/io/xjson.h"
 
 #include <stdlib.h>
@@ -113,6 +114,40 @@ static int set_new_fields(const struct ctl *ctl, json_t *body, const char *name,
     return rv;
 }
 
+/* Warns if CERTIFICATE, which is stored already, lets a tenant make networks on any uplink. */
+static void warn_of_open_projects(struct ctl *ctl, const json_t *certificate)
+{
+    const json_t *names = json_object_get(certificate, "projects");
+    struct lbstate_error error;
+    json_t *projects = NULL;
+
+    if (!member_is(certificate, "type", "client") || json_array_size(names) == 0) {
+        return;
+    }
+    if (record_list(ctl, "/1.0/projects?recursion=1", &projects, &error) != LBSTATE_OK) {
+        text_print_line(ctl->err, "Warning: The projects can't be checked", error.message);
+    }
+    for (size_t i = 0; i < json_array_size(projects); i++) {
+        const json_t *project = json_array_get(projects, i);
+        const char *name = member_text(project, "name");
+
+        for (size_t k = 0; k < json_array_size(names); k++) {
+            if (strcmp(json_string_value(json_array_get(names, k)), name) == 0 &&
+                !member_is_true(json_object_get(project, "config"), "restricted")) {
+                struct buffer text = {0};
+
+                buffer_printf(&text,
+                              "The project %s isn't restricted, so this client can take the "
+                              "addresses of any uplink. Run `lbctl project set %s restricted=true`",
+                              name, name);
+                text_print_line(ctl->err, "Warning", xalloc_string(&text));
+                buffer_close(&text);
+            }
+        }
+    }
+    json_decref(projects);
+}
+
 int verb_trust_add(struct ctl *ctl, struct lbstate_error *error)
 {
     const char *name = ctl->arguments->words[0];
@@ -121,6 +156,9 @@ int verb_trust_add(struct ctl *ctl, struct lbstate_error *error)
 
     if (rv == LBSTATE_OK) {
         rv = token_create(ctl, TOKEN_OF_CLIENT, name, body, error);
+    }
+    if (rv == LBSTATE_OK) {
+        warn_of_open_projects(ctl, body);
     }
     json_decref(body);
     return rv;
@@ -161,6 +199,9 @@ int verb_trust_add_certificate(struct ctl *ctl, struct lbstate_error *error)
     }
     if (rv == LBSTATE_OK) {
         rv = record_send(ctl, "POST", CERTIFICATES, body, NULL, error);
+    }
+    if (rv == LBSTATE_OK) {
+        warn_of_open_projects(ctl, body);
     }
     json_decref(body);
     buffer_close(&pem);
