@@ -164,8 +164,8 @@ struct cluster_task {
     struct queue queue;
 };
 
-/* Gives this node a name and opens its cluster address. The node becomes the first member of a
- * cluster that others can join. ERROR_CONFLICT: the node is a cluster member already.
+/* Gives this node a name and a new key, and opens its cluster address. The node becomes the first
+ * member of a cluster that others can join. ERROR_CONFLICT: the node is a cluster member already.
  * ERROR_INVALID: the name or the address is invalid. */
 void cluster_enable(struct cluster *cluster, struct cluster_task *task);
 

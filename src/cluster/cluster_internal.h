@@ -263,8 +263,9 @@ struct cluster {
     struct disk_space disk_space;
     struct traffic_mark traffic_mark;
     struct directory_writer directory_writer;
-    struct task_state *rotation; /* own_record.c: the running change of key, or NULL. */
-    unsigned n_file_jobs;        /* Running jobs of file_job.h. */
+    struct task_state *key_changer; /* own_key.h: the task that may change the key, or NULL. */
+    bool has_entered;               /* enter.h: a cluster has admitted this server. */
+    unsigned n_file_jobs;           /* Running jobs of file_job.h. */
 
     /* Closing. */
     bool closing;

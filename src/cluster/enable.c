@@ -2,19 +2,21 @@
 #include "base/clock.h"
 #include "cluster/cluster_internal.h"
 #include "cluster/names.h"
+#include "cluster/own_key.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* Steps: store the member's record; read it back, which makes the member directory; watch Raft
- * until this node leads. */
+/* Steps: make the member's key; store its record; read that back, which makes the member directory;
+ * watch Raft until this node leads. */
 struct enable {
     struct task_state base;
     enum { ENABLE_BEGIN, ENABLE_STORED, ENABLE_READ } step;
     char address[MEMBER_ADDRESS_MAX + 1];
     char pin[PIN_TEXT_SIZE];
     char fingerprint[PIN_TEXT_SIZE];
+    struct own_key key;
     struct cluster_member member;
     struct store_member_request request;
 };
@@ -71,11 +73,8 @@ static int listen_reachably(struct cluster *c, const char *address, struct error
 static int begin(struct cluster *c, struct enable *e, struct error *error)
 {
     uint8_t pin[PIN_SIZE];
-    int rv = check(c, e, error);
+    int rv = pin_make(e->fingerprint, error);
 
-    if (rv == ERROR_NONE) {
-        rv = pin_make(e->fingerprint, error);
-    }
     if (rv == ERROR_NONE) {
         rv = listen_reachably(c, e->address, error);
     }
@@ -126,7 +125,8 @@ static void advance(struct task_state *state)
 
     switch (e->step) {
     case ENABLE_BEGIN:
-        if (begin(c, e, &error) != ERROR_NONE) {
+        if (check(c, e, &error) != ERROR_NONE || (own_key_make(&e->key, state, state->task->name) &&
+                                                  begin(c, e, &error) != ERROR_NONE)) {
             task_end(state, &error);
         }
         break;
@@ -148,7 +148,16 @@ static void advance(struct task_state *state)
     }
 }
 
+static void clean_up(struct task_state *state)
+{
+    own_key_close(&((struct enable *)state)->key);
+}
+
 void cluster_enable(struct cluster *c, struct cluster_task *task)
 {
-    task_begin(c, task, sizeof(struct enable), advance);
+    struct task_state *state = task_begin(c, task, sizeof(struct enable), advance);
+
+    if (state != NULL) {
+        state->clean_up = clean_up;
+    }
 }

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "cluster/blocking.h"
 #include "cluster/names.h"
+#include "cluster/own_key.h"
 #include "cluster/switch_over.h"
 
 #include <openssl/crypto.h>
@@ -31,6 +32,7 @@ struct entering_call {
 struct entering {
     struct task_state base;
     struct entering_call *call; /* Allocated with the task, started in the loop's next turn. */
+    struct own_key key;
     bool started;
 };
 
@@ -68,22 +70,24 @@ static void release(struct blocking *base)
     free(call);
 }
 
-static int begin(struct cluster *c, struct entering *e, struct error *error)
+static int check(struct cluster *c, struct entering *e, struct error *error)
 {
-    const struct cluster_task *task = e->base.task;
-    struct entering_call *call = e->call;
-    int rv = ERROR_NONE;
+    const char *address = e->base.task->address;
 
     if (cluster_enabled(c)) {
         return error_set(error, ERROR_CONFLICT,
                          "This server is already clustered, as member \"%s\"", c->name);
     }
-    if (task->address[0] != '\0') {
-        rv = member_address_complete(task->address, call->address, error);
-    }
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
+    return address[0] != '\0' ? member_address_complete(address, e->call->address, error)
+                              : ERROR_NONE;
+}
+
+static int begin(struct cluster *c, struct entering *e, struct error *error)
+{
+    const struct cluster_task *task = e->base.task;
+    struct entering_call *call = e->call;
+    int rv;
+
     call->base.run = run;
     call->base.release = release;
     call->state_dir = c->options.state_dir;
@@ -109,11 +113,14 @@ static void advance(struct task_state *state)
         error_no_memory(&error);
         task_end(state, &error);
     } else if (!e->started) {
-        if (begin(c, e, &error) != ERROR_NONE) {
+        if (check(c, e, &error) != ERROR_NONE ||
+            (own_key_make(&e->key, state, e->call->token.name) &&
+             begin(c, e, &error) != ERROR_NONE)) {
             task_end(state, &error);
         }
     } else if (e->call->base.returned) {
         error = e->call->error;
+        c->has_entered = error.code == ERROR_NONE;
         task_end(state, &error);
         if (error.code == ERROR_NONE) {
             log_event(LOG_LEVEL_INFO, "cluster", "Joined a cluster: restarting as its member");
@@ -126,6 +133,7 @@ static void clean_up(struct task_state *state)
 {
     struct entering *e = (struct entering *)state;
 
+    own_key_close(&e->key);
     if (e->started) {
         blocking_end(&e->call->base);
     } else if (e->call != NULL) {

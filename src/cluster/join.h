@@ -4,7 +4,7 @@
  * fingerprint, addresses, secret, expires_at. A join that is interrupted after any of these steps
  * can be repeated with the same token:
  *
- *   1. The node creates its key, unless it has one, and stores it.
+ *   1. The node stores a key of its own, unless it has one (own_key.h).
  *   2. It connects to a member with a key derived from the token's secret, and sends its own key's
  *      pin, its name, address and Raft address. The leader adds a record for the node, unless there
  *      is one.

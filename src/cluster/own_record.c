@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "cluster/cluster_internal.h"
 #include "cluster/names.h"
+#include "cluster/own_key.h"
 #include "tunnel/certificate.h"
 
 #include <jansson.h>
@@ -24,9 +25,8 @@ struct own_change {
     int step;
     char address[MEMBER_ADDRESS_MAX + 1];     /* For a move: the new address. */
     char old_address[MEMBER_ADDRESS_MAX + 1]; /* For a move. */
-    struct certificate *certificate;          /* For a rotation: the new certificate. */
-    uint64_t write_number;   /* For a move without a leader: see directory_writer.h. */
-    struct file_job key_job; /* For a rotation: saves the certificate. */
+    struct own_key key;                       /* For a rotation. */
+    uint64_t write_number; /* For a move without a leader: see directory_writer.h. */
     struct buffer body;
     struct peer_request request;
     struct leadership_waiter waiter;
@@ -41,7 +41,7 @@ static void clean_up(struct task_state *state)
 {
     struct own_change *change = (struct own_change *)state;
 
-    certificate_free(change->certificate);
+    own_key_close(&change->key);
     buffer_close(&change->body);
 }
 
@@ -271,12 +271,12 @@ static int begin_rotation(struct own_change *change, struct error *error)
     uint8_t pin[PIN_SIZE];
     char text[PIN_TEXT_SIZE];
     char current[PIN_TEXT_SIZE];
-    int rv = certificate_new(change->base.task->cluster->name, &change->certificate, error);
+    int rv = certificate_new(change->base.task->cluster->name, &change->key.certificate, error);
 
     if (rv != ERROR_NONE) {
         return rv;
     }
-    certificate_pin(change->certificate, pin);
+    certificate_pin(change->key.certificate, pin);
     pin_format(pin, text);
     /* After an interrupted rotation the record may have the key in use only as its next key. */
     cluster_own_pin(change->base.task->cluster, pin);
@@ -284,59 +284,14 @@ static int begin_rotation(struct own_change *change, struct error *error)
     return set_body(change, "next_key_pin", text, "key_pin", current, error);
 }
 
-static int save_key(void *data, struct error *error)
-{
-    const struct own_change *change = data;
-
-    return certificate_save(change->base.task->cluster->options.state_dir, MEMBER_KEY_FILE,
-                            change->certificate, error);
-}
-
-/* Uses the key even if the task's deadline has passed, because the next start would. */
-static void on_key_saved(void *data, const struct error *error)
-{
-    struct own_change *change = data;
-    struct cluster *c = change->base.task->cluster;
-
-    change->base.busy = false;
-    if (error->code != ERROR_NONE) {
-        task_end(&change->base, error);
-        return;
-    }
-    tunnel_set_certificate(c->options.tunnel, change->certificate);
-    certificate_free(c->options.certificate);
-    c->options.certificate = certificate_ref(change->certificate);
-    change->step = ROTATE_SAVED;
-}
-
-static void begin_saving_key(struct own_change *change)
-{
-    struct cluster *c = change->base.task->cluster;
-
-    change->base.busy = true;
-    change->key_job = (struct file_job){.data = change, .run = save_key, .done = on_key_saved};
-    file_job_start(c, &change->key_job);
-}
-
 static int drop_old_key(struct own_change *change, struct error *error)
 {
     uint8_t pin[PIN_SIZE];
     char text[PIN_TEXT_SIZE];
 
-    certificate_pin(change->certificate, pin);
+    certificate_pin(change->key.certificate, pin);
     pin_format(pin, text);
     return set_body(change, "key_pin", text, "next_key_pin", "", error);
-}
-
-static void end_rotation(struct task_state *state)
-{
-    struct cluster *c = state->task->cluster;
-
-    if (c->rotation == state) {
-        c->rotation = NULL;
-        tasks_advance_soon(c);
-    }
-    clean_up(state);
 }
 
 static void advance_rotation(struct task_state *state)
@@ -349,10 +304,9 @@ static void advance_rotation(struct task_state *state)
         return;
     }
     /* A second rotation waits. Its key would replace the one that the first is saving. */
-    if (c->rotation != NULL && c->rotation != state) {
+    if (!own_key_claim(&change->key, state)) {
         return;
     }
-    c->rotation = state;
     change->answered = on_rotated;
     switch (change->step) {
     case ROTATE_BEGIN:
@@ -364,11 +318,13 @@ static void advance_rotation(struct task_state *state)
         break;
     case ROTATE_SETTLE:
         /* Saves the key in use, because a failed save may have left another one in the file. */
-        change->certificate = certificate_ref(c->options.certificate);
-        begin_saving_key(change);
+        change->key.certificate = certificate_ref(c->options.certificate);
+        change->step = ROTATE_SAVED;
+        own_key_save(&change->key);
         break;
     case ROTATE_KNOWN:
-        begin_saving_key(change);
+        change->step = ROTATE_SAVED;
+        own_key_save(&change->key);
         break;
     case ROTATE_SAVED:
         if (drop_old_key(change, &error) != ERROR_NONE) {
@@ -388,7 +344,7 @@ void cluster_rotate_key(struct cluster *c, struct cluster_task *task)
     struct task_state *state = task_begin(c, task, sizeof(struct own_change), advance_rotation);
 
     if (state != NULL) {
-        state->clean_up = end_rotation;
+        state->clean_up = clean_up;
     }
 }
 
@@ -397,7 +353,7 @@ void cluster_settle_key(struct cluster *c, struct cluster_task *task)
     struct own_change *change = task_begin(c, task, sizeof *change, advance_rotation);
 
     if (change != NULL) {
-        change->base.clean_up = end_rotation;
+        change->base.clean_up = clean_up;
         change->step = ROTATE_SETTLE;
     }
 }

@@ -296,6 +296,15 @@ bool certificate_use(const struct certificate *certificate, SSL *ssl)
            (certificate->issuers == NULL || SSL_set1_chain(ssl, certificate->issuers) == 1);
 }
 
+bool certificate_has_name(const struct certificate *certificate, const char *name)
+{
+    char text[NAME_SIZE_MAX + 1];
+
+    return X509_NAME_get_text_by_NID(X509_get_subject_name(certificate->x509), NID_commonName, text,
+                                     sizeof text) >= 0 &&
+           strcmp(text, name) == 0;
+}
+
 void certificate_pin(const struct certificate *certificate, uint8_t ret_pin[PIN_SIZE])
 {
     memcpy(ret_pin, certificate->pin, PIN_SIZE);

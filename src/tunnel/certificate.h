@@ -45,6 +45,9 @@ MUST_CHECK int certificate_save(const struct state_dir *dir, const char *name,
 struct certificate *certificate_ref(struct certificate *certificate);
 void certificate_free(struct certificate *certificate);
 
+/* True: NAME is the common name, as given to certificate_new(). */
+bool certificate_has_name(const struct certificate *certificate, const char *name);
+
 /* Returns the pin of the certificate's key. */
 void certificate_pin(const struct certificate *certificate, uint8_t ret_pin[PIN_SIZE]);
 

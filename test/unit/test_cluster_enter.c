@@ -18,6 +18,7 @@ static atomic_uint n_joins;
 static atomic_bool join_waits; /* Until it is canceled. */
 static char joined_address[MEMBER_ADDRESS_MAX + 1];
 static unsigned joined_timeout_ms;
+static uint8_t joined_pin[PIN_SIZE];
 
 void join_make_raft_address(const struct certificate *certificate,
                             char ret_address[IDENTITY_ADDRESS_SIZE])
@@ -34,6 +35,7 @@ int join(const struct join_token *token, const struct join_options *options,
     snprintf(joined_address, sizeof joined_address, "%s",
              options->address == NULL ? "none" : options->address);
     joined_timeout_ms = options->timeout_ms;
+    certificate_pin(options->certificate, joined_pin);
     for (unsigned ms = 0; atomic_load(&join_waits) && ms < WAIT_MS; ms++) {
         if (options->canceled(options->data)) {
             atomic_store(&join_waits, false);
@@ -101,7 +103,7 @@ static void a_server_that_was_not_taken_in_goes_on(void **state)
         const char *words;
     } examples[] = {
         {"", 0, ERROR_FORBIDDEN, 1 << 30, ERROR_FORBIDDEN, 1, "The token n7 was used"},
-        {"", 0, ERROR_NONE, 0, ERROR_NO_SPACE, 1, "No space left"},
+        {"", 0, ERROR_NONE, 0, ERROR_NO_SPACE, 0, "No space left"},
         {"a b", 0, ERROR_NONE, 1 << 30, ERROR_INVALID, 0, "Invalid address \"a b\""},
         {"", 3, ERROR_NONE, 1 << 30, ERROR_CONFLICT, 0, "already clustered, as member \"n1\""},
     };
@@ -122,6 +124,53 @@ static void a_server_that_was_not_taken_in_goes_on(void **state)
         assert_false(w.was_removed);
         world_close(&w);
     }
+}
+
+static void enter_as_another(struct cluster *cluster, struct cluster_task *task)
+{
+    const struct join_token token = {.name = "n8"};
+
+    cluster_enter(cluster, task, &token);
+}
+
+static void assert_next_start_has_joined_key(const struct world *w)
+{
+    struct certificate *certificate;
+    struct error error;
+    uint8_t pin[PIN_SIZE];
+
+    assert_int_equal(certificate_load(w->state_dir, MEMBER_KEY_FILE, &certificate, &error),
+                     ERROR_NONE);
+    certificate_pin(certificate, pin);
+    certificate_free(certificate);
+    assert_memory_equal(pin, joined_pin, PIN_SIZE);
+}
+
+/* The cluster may have stored the key of a join that seems to have failed. */
+static void a_join_has_a_new_key_and_its_repetition_the_same(void **state)
+{
+    struct world_task task = {0};
+    uint8_t pin[PIN_SIZE];
+    struct world w;
+
+    (void)state;
+    world_open(&w, 0);
+    cluster_own_pin(w.cluster, pin);
+    join_code = ERROR_UNAVAILABLE;
+    enter(&w, &task, "");
+    assert_memory_not_equal(joined_pin, pin, PIN_SIZE);
+    assert_next_start_has_joined_key(&w);
+
+    memcpy(pin, joined_pin, PIN_SIZE);
+    join_code = ERROR_NONE;
+    enter(&w, &task, "");
+    assert_memory_equal(joined_pin, pin, PIN_SIZE);
+
+    world_begin(&w, &task, enter_as_another, "");
+    assert_int_equal(task.n_done, 1);
+    assert_int_equal(task.task.error.code, ERROR_CONFLICT);
+    assert_next_start_has_joined_key(&w);
+    world_close(&w);
 }
 
 /* Nobody waits for the cluster when the server is to stop. */
@@ -150,6 +199,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_server_that_was_taken_in_begins_anew),
         cmocka_unit_test(a_server_that_was_not_taken_in_goes_on),
+        cmocka_unit_test(a_join_has_a_new_key_and_its_repetition_the_same),
         cmocka_unit_test(a_server_that_stops_gives_it_up),
     };
 

@@ -276,10 +276,14 @@ static void begin_enabling(struct world *w, struct world_task *task, const char 
 static void a_server_that_stood_alone_can_be_joined(void **state)
 {
     struct world_task task = {0};
+    char before[PIN_TEXT_SIZE];
+    char after[PIN_TEXT_SIZE];
+    char kept[PIN_TEXT_SIZE];
     struct world w;
 
     (void)state;
     world_open(&w, 0);
+    own_pin(&w, before);
     assert_false(cluster_enabled(w.cluster));
     begin_enabling(&w, &task, "n1", "127.0.0.1");
     assert_int_equal(task.n_done, 0); /* Its engine has to say that it leads. */
@@ -294,6 +298,10 @@ static void a_server_that_stood_alone_can_be_joined(void **state)
     begin_enabling(&w, &task, "n2", "127.0.0.1");
     assert_int_equal(task.task.error.code, ERROR_CONFLICT);
     assert_non_null(strstr(task.task.error.message, "already clustered, as member \"n1\""));
+    own_pin(&w, after);
+    kept_pin(&w, kept);
+    assert_string_not_equal(after, before); /* Other machines may have that one. */
+    assert_string_equal(kept, after);
     world_close(&w);
 }
 
