@@ -163,7 +163,7 @@ def test_the_manual_is_true(server):
     assert "weight" not in plan, plan
     equal(lbctl(0, server, "apply", "web.yaml"),
           "network default/lan created\nload-balancer default/lan/192.0.2.80 created\n"
-          "2 created, 0 updated, 0 deleted, 0 unchanged\n")
+          "Revision 1 committed\n2 created, 0 updated, 0 deleted, 0 unchanged\n")
     equal(revision(server), 1)
     lbctl(0, server, "diff", "web.yaml")
 
@@ -177,7 +177,7 @@ def test_the_manual_is_true(server):
           "    after: 3\nwarnings: []\nerrors: []\n")
     equal(json.loads(lbctl(0, server, "apply", "--format", "json", "web.yaml")), {
         "dry_run": False, "created": 0, "updated": 1, "deleted": 0, "unchanged": 1, "warnings": [],
-        "errors": [], "changes": [{
+        "errors": [], "revisions": [3], "changes": [{
             "action": "update", "kind": "load-balancer", "project": "default", "network": "lan",
             "name": "192.0.2.80",
             "fields": [{"field": "backends[b].weight", "before": 1, "after": 3}]}]})

@@ -231,6 +231,50 @@ def test_reverts(member):
     check_refused(member, revision, f"was changed since, in revision {revision + 1}")
 
 
+def test_later_changes(member):
+    step("edits are taken back one by one")
+    address = "198.18.200.4"
+    target = f"{BALANCERS}/{address}"
+    before = records(member)
+    revisions = [
+        write(member, "POST", BALANCERS, balancer(address)),
+        transact(member, {"op": "apply", "kind": "load-balancer", "network": "lan", "owner": "set",
+                          "adopt": True, "record": balancer(address)}),
+        *(write(member, "PATCH", path, {"config": {key: "1"}})
+          for path in (target, "/2.0/networks/lan", "/2.0/projects/default")
+          for key in ("user.one", "user.two"))]
+    check_refused(member, revisions[2], f"was changed since, in revision {revisions[3]}")
+    for revision in reversed(revisions):
+        lbctl(member, "revert", revision)
+    expect(records(member), before)
+
+    def set_state(verb):
+        lbctl(member, "lb", "backend", verb, "lan", address, "b1")
+        return history(member, "-n", 1)[0]["revision"]
+
+    def check_revert(*arguments, state):
+        lbctl(member, "revert", *arguments)
+        record = member.get(target)
+        expect((record["description"], record["backends"][0]["state"]), ("web", state))
+
+    step("a revert neither ends a later drain, nor begins an earlier one again")
+    created = write(member, "POST", BALANCERS, balancer(address))
+    for options, verb, state in (((), "drain", "drain"), ((), "enable", "active"),
+                                 (("--force",), "drain", "drain")):
+        edit = write(member, "PATCH", target, {"description": "x"})
+        set_state(verb)
+        check_revert(*options, edit, state=state)
+
+    step("a revision's own change of a state is compared like any other")
+    _, drain, disable = map(set_state, ("enable", "drain", "disable"))
+    check_refused(member, drain, f"was changed since, in revision {disable}")
+    check_revert(disable, state="drain")
+    check_revert(drain, state="active")
+    set_state("drain")
+    lbctl(member, "revert", created)
+    expect(records(member), before)
+
+
 def test_conflicts(member):
     step("one changed record stops the whole revert")
     where = {"kind": "load-balancer", "network": "lan"}

@@ -226,6 +226,38 @@ static int append_step(const struct apply *apply, struct step *step, struct buff
     return rv;
 }
 
+/* Returns the lowest revision after PREVIOUS that has committed a step; 0: there is none. */
+static int64_t next_revision(const struct apply *apply, int64_t previous)
+{
+    int64_t next = 0;
+
+    for (size_t i = 0; i < apply->n_steps; i++) {
+        const int64_t revision = apply->steps[i].done_revision;
+
+        next = revision > previous && (next == 0 || revision < next) ? revision : next;
+    }
+    return next;
+}
+
+static void print_revisions(const struct apply *apply)
+{
+    for (int64_t r = next_revision(apply, 0); r != 0; r = next_revision(apply, r)) {
+        fprintf(apply->ctl->out, "Revision %lld committed\n", (long long)r);
+    }
+}
+
+/* False: no memory. */
+static bool add_revisions(const struct apply *apply, json_t *report)
+{
+    json_t *revisions = json_array();
+    bool ok = json_object_set_new(report, "revisions", revisions) == 0;
+
+    for (int64_t r = next_revision(apply, 0); ok && r != 0; r = next_revision(apply, r)) {
+        ok = json_array_append_new(revisions, json_integer(r)) == 0;
+    }
+    return ok;
+}
+
 static void print_counts(const struct apply *apply)
 {
     const size_t n_created = count(apply, STEP_CREATES);
@@ -266,6 +298,7 @@ static int print_text(const struct apply *apply, struct lbstate_error *error)
     buffer_close(&name);
     buffer_close(&text);
     if (rv == LBSTATE_OK) {
+        print_revisions(apply);
         print_counts(apply);
     }
     return rv;
@@ -313,9 +346,10 @@ static int print_record(const struct apply *apply, struct lbstate_error *error)
                                (json_int_t)count(apply, STEP_DELETES), "unchanged",
                                (json_int_t)apply->n_unchanged, "changes", "warnings",
                                apply->warnings, "errors", apply->faults);
-    int rv = report != NULL ? format_record_with_list(apply->ctl, report, "changes", next_change,
-                                                      &cursor, error)
-                            : client_no_memory(error);
+    int rv =
+        report != NULL && (apply->is_dry_run || add_revisions(apply, report))
+            ? format_record_with_list(apply->ctl, report, "changes", next_change, &cursor, error)
+            : client_no_memory(error);
 
     json_decref(report);
     return rv;

@@ -4,6 +4,7 @@
 
 #include "ctl/files/plan_batch.h"
 #include "ctl/files/step.h"
+#include "ctl/io/format.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -150,15 +151,33 @@ static int fail_commit(const struct plan_batch *batch, struct lbstate_error *err
     return LBSTATE_REFUSED;
 }
 
+/* Returns 0 if RESPONSE can't be read. That is no error, because the changes have been made. */
+static int64_t revision_of(const struct lbstate_response *response)
+{
+    struct lbstate_error ignored;
+    json_t *json;
+    int64_t revision = 0;
+
+    if (client_parse(response->metadata, response->metadata_size, &json, &ignored) == LBSTATE_OK) {
+        revision = member_integer(json, "revision");
+        json_decref(json);
+    }
+    return revision;
+}
+
 /* Waits for BATCH, and notes what it has committed. Returns the code of its problem. */
 static int settle(struct plan *plan, struct plan_batch *batch)
 {
     int rv = plan_batch_wait(batch, &plan->context);
 
     if (rv == LBSTATE_OK) {
+        const size_t n_done = batch->is_commit ? batch->n_steps : 0;
+        const int64_t revision = n_done > 0 ? revision_of(&batch->post.response) : 0;
+
         lbstate_response_close(&batch->post.response);
-        for (size_t i = 0; batch->is_commit && i < batch->n_steps; i++) {
+        for (size_t i = 0; i < n_done; i++) {
             batch->steps[i]->is_done = true;
+            batch->steps[i]->done_revision = revision;
         }
     }
     return rv;

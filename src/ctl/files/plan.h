@@ -55,9 +55,10 @@ struct step {
     int64_t revision;
     bool is_in_default; /* PROJECT has no such network of its own, and uses that of "default". */
 
-    /* The caller sets IS_SKIPPED between check and commit; plan_commit() sets IS_DONE. */
+    /* The caller sets IS_SKIPPED between check and commit; plan_commit() sets the others. */
     bool is_skipped;
     bool is_done;
+    int64_t done_revision; /* Of its transaction; 0: the answer was unreadable. */
 
     bool may_get_advice; /* For the caller, who needn't load the other steps to warn. */
 

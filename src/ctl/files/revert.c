@@ -4,7 +4,6 @@
  * fills in some values. A step becomes a restore if its result wouldn't be the former record. */
 #include "ctl/files/revert.h"
 
-#include "base/record_diff.h"
 #include "ctl/commands/history_read.h"
 #include "ctl/commands/record.h"
 #include "ctl/io/format.h"
@@ -13,8 +12,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A restored project can change the plan of a network, and that the plan of a load balancer. */
-#define ROUNDS_MAX 4
+/* A restored project can change the plan of a network, and that the plan of a load balancer.
+ * The present states of its backends take one more round. */
+#define ROUNDS_MAX 5
 
 /* About what an operation has besides its record. */
 #define OPERATION_SIZE 256
@@ -26,6 +26,7 @@ struct revert {
     bool is_large;    /* It may need several transactions, so an earlier run may have made some. */
     bool is_outdated; /* A record has changed since. */
     json_t *items;    /* See revert_read(). The last one is that of the first step. */
+    bool *is_changed; /* For each step, after its check: see struct revert_finding. */
 };
 
 static json_t *item_of(const struct revert *revert, size_t step_index)
@@ -62,7 +63,8 @@ static int make_steps(struct revert *revert, struct lbstate_error *error)
 
     apply->capacity = json_array_size(revert->items) + 1;
     apply->steps = calloc(apply->capacity, sizeof *apply->steps);
-    ok = apply->steps != NULL;
+    revert->is_changed = calloc(apply->capacity, sizeof *revert->is_changed);
+    ok = apply->steps != NULL && revert->is_changed != NULL;
     for (; ok && apply->n_steps < json_array_size(revert->items); apply->n_steps++) {
         ok = init_step(&apply->steps[apply->n_steps], item_of(revert, apply->n_steps));
     }
@@ -103,30 +105,39 @@ static int check(struct apply *apply, struct lbstate_error *error)
     return rv;
 }
 
-static int compare(json_t *a, json_t *b, bool *ret_differ, struct lbstate_error *error)
-{
-    json_t *fields = record_diff(a, b, NULL);
-
-    *ret_differ = json_array_size(fields) > 0;
-    json_decref(fields);
-    return fields != NULL ? LBSTATE_OK : client_no_memory(error);
-}
-
 /* Sets *RET_WOULD unless the checked apply STEP gives the former record. */
 static int would_miss(const struct revert *revert, const struct step *step, const json_t *item,
-                      bool *ret_would, struct lbstate_error *error)
+                      bool is_changed, bool *ret_would, struct lbstate_error *error)
 {
-    json_t *left = json_object_get(item, "after");
-
     /* Without --force the step ends as a fault. A restore might give a tenant a misleading one. */
-    if (step->action == STEP_REFUSED ||
-        (!revert->is_forced && step->revision != member_integer(left, "revision"))) {
+    if (step->action == STEP_REFUSED || (!revert->is_forced && is_changed)) {
         *ret_would = revert->is_forced;
         return LBSTATE_OK;
     }
     /* If the step changes nothing, the stored record is the one that the revision left. */
-    return compare(step->action == STEP_KEEPS ? left : step->after, step->input.json, ret_would,
-                   error);
+    return revert_differ(step->action == STEP_KEEPS ? json_object_get(item, "after") : step->after,
+                         step->input.json, ret_would, error);
+}
+
+/* Corrects the checked step I if MAY_CORRECT. Sets *RET_REPEATS if it then needs another check. */
+static int review_step(struct revert *revert, size_t i, bool may_correct, bool *ret_repeats,
+                       struct lbstate_error *error)
+{
+    struct step *step = &revert->apply.steps[i];
+    json_t *item = item_of(revert, i);
+    /* The repetition of a large revert would read each record that it has taken back. */
+    const bool may_fetch = !revert->is_forced && !(revert->is_large && step->action == STEP_KEEPS);
+    struct revert_finding finding;
+    bool misses = false;
+    int rv = revert_compare_stored(revert->apply.ctl, step, item, may_fetch, &finding, error);
+
+    revert->is_changed[i] = finding.is_changed;
+    if (rv == LBSTATE_OK && may_correct && step->op == STEP_APPLY && !finding.is_new_former) {
+        rv = would_miss(revert, step, item, finding.is_changed, &misses, error);
+    }
+    step->op = misses ? STEP_RESTORE : step->op;
+    *ret_repeats |= misses || finding.is_new_former;
+    return rv;
 }
 
 static int check_until_exact(struct revert *revert, struct lbstate_error *error)
@@ -136,17 +147,15 @@ static int check_until_exact(struct revert *revert, struct lbstate_error *error)
     int rv = LBSTATE_OK;
 
     for (int round = 1; rv == LBSTATE_OK && repeats; round++) {
+        if (round > ROUNDS_MAX) {
+            return client_fail(error, LBSTATE_REFUSED,
+                               "Another client keeps changing the states of backends. Nothing was "
+                               "changed. Repeat the command");
+        }
         rv = check(apply, error);
         repeats = false;
-        for (size_t i = 0; rv == LBSTATE_OK && round < ROUNDS_MAX && i < apply->n_steps; i++) {
-            struct step *step = &apply->steps[i];
-            bool misses = false;
-
-            if (step->op == STEP_APPLY) {
-                rv = would_miss(revert, step, item_of(revert, i), &misses, error);
-            }
-            step->op = misses ? STEP_RESTORE : step->op;
-            repeats |= misses;
+        for (size_t i = 0; rv == LBSTATE_OK && i < apply->n_steps; i++) {
+            rv = review_step(revert, i, round < ROUNDS_MAX, &repeats, error);
         }
     }
     return rv;
@@ -169,7 +178,7 @@ static int check_unchanged(struct revert *revert, const struct step *step, const
 {
     struct apply *apply = &revert->apply;
     json_t *left = json_object_get(item, "after");
-    bool differs = false;
+    bool differs = revert->is_changed[step - apply->steps];
     int rv = LBSTATE_OK;
 
     /* The daemon may not have looked for the record. Its own reason is reported. */
@@ -183,14 +192,13 @@ static int check_unchanged(struct revert *revert, const struct step *step, const
     if (is_missing(step)) {
         return apply_fault(apply, error, "%s was deleted since", name);
     }
-    if (step->revision != member_integer(left, "revision")) {
+    if (differs && step->revision != member_integer(left, "revision")) {
         return apply_fault(apply, error, "%s was changed since, in revision %lld", name,
                            (long long)step->revision);
     }
     /* SQL changes a record without its revision. */
-    if (step->action != STEP_REFUSED) {
-        rv = compare(step->action == STEP_KEEPS ? step->input.json : step->before, left, &differs,
-                     error);
+    if (step->action == STEP_KEEPS) {
+        rv = revert_differ(step->input.json, left, &differs, error);
     }
     return rv == LBSTATE_OK && differs
                ? apply_fault(apply, error, "%s was changed since, by SQL", name)
@@ -356,5 +364,6 @@ int verb_revert_revision(struct ctl *ctl, struct lbstate_error *error)
     }
     apply_close(&revert.apply);
     json_decref(revert.items);
+    free(revert.is_changed);
     return rv;
 }
