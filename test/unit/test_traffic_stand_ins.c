@@ -216,6 +216,8 @@ static void each_willing_daemon_has_its_own_place_in_line(void **state)
                 assert_true(i == own || hear_answer(&segments, &all[i], i));
             }
             assert_true(hear_answer(&segments, &stranger, 9));
+            /* One node, which may be this one, has a second interface on the link. */
+            assert_true(hear_answer(&segments, &all[run % 9], 10));
             line = segments_get_line(&segments, interface.index, all[0].member_id, &all[own]);
             segments_close(&segments);
             if (all[own].is_willing) {

@@ -430,6 +430,22 @@ const struct speaker *segments_find_speaker(const struct segments *segments, int
     return daemon != NULL && daemon->is_private ? &daemon->speaker : NULL;
 }
 
+/* A node with two interfaces on the link answers from both. */
+static bool repeats_member(const struct segment *segment, size_t index)
+{
+    const struct speaker *speaker = &segment->daemons[index].speaker;
+
+    for (size_t i = 0; i < index && speaker->member_id != 0; i++) {
+        const struct daemon *earlier = &segment->daemons[i];
+
+        if (is_reached(earlier) && earlier->speaker.history == speaker->history &&
+            earlier->speaker.member_id == speaker->member_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct line segments_get_line(const struct segments *segments, int interface, uint64_t holder_id,
                               const struct speaker *own)
 {
@@ -446,7 +462,7 @@ struct line segments_get_line(const struct segments *segments, int interface, ui
             continue;
         }
         line.is_behind |= other->revision > own->revision;
-        if (!is_holder) {
+        if (!is_holder && other->member_id != own->member_id && !repeats_member(segment, i)) {
             line.n_others++;
             /* The differences wrap around, which closes the circle. */
             line.n_before += other->member_id - holder_id < own->member_id - holder_id;
