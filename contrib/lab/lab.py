@@ -203,7 +203,8 @@ class Interface:
         self.host.set_bridge_netfilter(netfilter)
         self.host.ip(*removals, f"link add {bridge} address {self.mac} up type bridge",
                      f"link add {bridge}-guest up type veth peer name {bridge}-peer",
-                     f"link set {bridge}-peer up", f"link set {bridge}-guest master {bridge}",
+                     f"link set {bridge}-peer arp off up",  # It would answer for the host.
+                     f"link set {bridge}-guest master {bridge}",
                      f"link set {self.name} master {bridge}", *self.address_commands("add"))
 
     def pull_cable(self) -> None:
