@@ -8,6 +8,7 @@ class Knowledge:
         self.loaded = {}  # The same for each process of lbtrafficd.
         self.assigned = set()  # The versions of records that have had an able holder.
         self.informed = set()  # The processes of lbtrafficd that have heard the clients' link.
+        self.seen_open = set()  # Pairs of such a process and the number of a record.
 
     def end_step(self):
         network, model = self.network, self.network.model
@@ -19,6 +20,9 @@ class Knowledge:
                     self.loaded[node.traffic.process] = self.stored[node.name]
                 if model.works("port", node.name, "front"):
                     self.informed.add(node.traffic.process)
+                self.seen_open |= {(node.traffic.process, record.number)
+                                   for record in network.records.values()
+                                   if model.works("silent", record.number, record.backends[0])}
 
     def find_version(self, name, record):
         """Returns RECORD as the lbtrafficd of a node has it, or None."""
@@ -71,7 +75,7 @@ class Knowledge:
     def leaves_no_trace(self, record):
         """Whether all that passes the nodes would also pass them in a working network."""
         return (self.gets_no_packets(record) or self.misses_no_datagram(record) or
-                self.sees_no_answers(record) or self.closes_own_port(record) or
+                self.sees_no_answers(record) or self.may_close_on_purpose(record) or
                 self.meets_old_records(record))
 
     def meets_old_records(self, record):
@@ -114,11 +118,14 @@ class Knowledge:
             not (record.is_checked or model.reaches(node, record, backend))
             for node in nodes for backend in model.in_use(node, record))
 
-    def closes_own_port(self, record):
-        """The holder is a forward's default target, whose firewall may close a port on purpose."""
+    def may_close_on_purpose(self, record):
+        """A forward's default target may close a port on purpose. The nodes assume that if it is
+        the holder, or if no running lbtrafficd has seen the port open."""
         network, target = self.network, record.backends[0]
         # A single node has no name in the records, and a stand-in isn't in them.
         may_hold = target in network.layout.nodes and (
             network.holders.get(record.address, target) == target or not network.model.majority())
-        return (record.is_whole_address and may_hold and
+        is_known = any((node.traffic.process, record.number) in self.seen_open
+                       for node in network.lab.nodes if network.model.is_present(node.name))
+        return (record.is_whole_address and (may_hold or not is_known) and
                 not network.model.works("silent", record.number, target))

@@ -85,7 +85,9 @@ def find_promise(network, knowledge, before):
     # An address may first go to a node whose own fault shows only then.
     seconds += longest(after_loss, now & before)
     if not all(map(network.able_nodes, records)):  # The status must find out.
-        seconds = max(seconds, NOTICE_S)
+        # If the holder has lost the store, only the next holder can tell.
+        lacks_store = longest(after_loss, now - before) > NO_STORE_S
+        seconds = max(seconds, NOTICE_S + lacks_store * (NO_STORE_S + MOVE_S))
     if any(knowledge.has_self_test(record) and knowledge.leaves_no_trace(record)
            for record in records):
         seconds = max(seconds, SELF_TEST_S)
