@@ -412,6 +412,23 @@ def test_the_rate_is_limited(site, source, rate):
         site.write("DELETE", f"networks/{source}")
 
 
+def test_more_ports_fail_than_a_node_follows(site):
+    """Each node tests 320 ports, and repeats the tries of 256. It sends each SYN three times."""
+    ports = ",".join(map(str, range(100, 132, 2)))
+    addresses = [create(site, site.backends[:1], listen_port=ports) for _ in range(40)]
+    of_tries = f"ip daddr {{ {', '.join(addresses)} }} {OF_TRIES} {SYN}"
+
+    with dropping(site, of_tries):
+        for node in site.nodes:
+            await_text("the problem", lambda: site.node.lbctl("status"),
+                       f"The self-test fails on {node.name}")
+        start = time.monotonic()
+        with counting(site, tries=of_tries) as read:
+            wait_for("tries", lambda: read()["tries"] >= 3000, COMMAND_PAUSE_S)
+            assert read()["tries"] <= 2 * 3 * 200 * (time.monotonic() - start + 1)
+    await_problems(site.node, {})
+
+
 def test_a_floating_address_leaves_the_holders_own_backend_alone(site):
     with Server(site.nodes[0], direct_lab.PORT), Server(site.nodes[1], direct_lab.PORT):
         address, floating = direct_lab.serve(site, site.nodes, config=CHECKED), site.free_address()

@@ -43,6 +43,21 @@ protocol bgp {{
 """
 
 
+TO_NODE = """
+protocol bgp {{
+    local {0} as 65000; neighbor {1} as 65001; hold time 3;
+    error wait time 1, 2; connect delay time 1; connect retry time 2;
+    ipv4 {{ import all; export none; }};
+}}
+"""
+TO_ROUTER = """
+protocol bgp from uplink {{
+    neighbor {0} as 65000;
+    ipv4 {{ import none; export filter offers; }};
+}}
+"""
+
+
 def link_local(interface):
     return re.search(r"fe80::[\w:]+", interface.host.run("ip", "address", "show",
                                                          interface.device))[0]
@@ -148,6 +163,33 @@ def test_link_to_a_route_reflector_is_no_uplink(keep_for_test):
     await_text("the node's link", lambda: node.run("ip", "link", "show", "eth0"), "NO-CARRIER")
     await_offer("offers the address as preferred")
     await_status(node, "served")
+
+
+def test_tries_whose_answers_take_a_dead_uplink_only_warn(keep_for_test):
+    lab = keep_for_test(running_lab())
+    links = [lab.add_link(name) for name in ("left", "right")]
+    nodes = lab.add_cluster(2, links=[lab.lan, *links])
+    router = lab.add_router("router", 254, *links)
+    b1 = lab.add_host("b1", 4)
+    Server(b1, 8080)
+    Bird(router, config=START.format(254) + "protocol kernel { ipv4 { export all; }; }" + "".join(
+        TO_NODE.format(router.on(link).ipv4, node.on(link).ipv4)
+        for node in nodes for link in links))
+    for host in (router, *nodes):
+        host.sysctl("net.ipv4.conf.all.rp_filter", 2)
+    for node in nodes:
+        Bird(node, config=read_example("bird.conf", PATIENT_BFD_MS).split("\nprotocol bgp ")[0] +
+             "".join(TO_ROUTER.format(router.on(link).ipv4) for link in links))
+    holder, tester = nodes
+    holder.request("POST", "/2.0/networks", {"name": "lan", "type": "lan", "config": {
+        "ipv4.routes": ROUTES["ipv4.routes"], "traffic.announce": "bgp"}})
+    holder.request("POST", "/2.0/networks/lan/load-balancers", {
+        "listen_address": ADDRESSES["ipv4"], "config": {**CHECKED, "traffic.prefer": holder.name},
+        **direct_lab.targets([backend(b1)], "80")})
+    await_text("the holder", lambda: holder.lbctl("status"), f"{ADDRESSES['ipv4']}: {holder.name} ")
+    holder.on(links[0]).cut_off()
+    await_status(tester, "served",
+                 f"answers reach its other uplink, but not its address {tester.on(links[0]).ipv4}")
 
 
 def test_one_session_carries_both_families(net):

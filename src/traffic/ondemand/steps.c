@@ -479,7 +479,7 @@ void steps_write_connections(struct json_writer *w, const struct vips *vips,
     for (size_t i = 0; i < visit->n_ports; i++) {
         const struct visited_port *visited = &visit->ports[i];
         /* The self-test also knows whether real clients fail. */
-        bool has_detour = finding == NULL && visited->series.tally.gateway.family != 0;
+        bool has_detour = finding == NULL && try_tally_has_detour(&visited->series.tally);
         char subject[SUBJECT_SIZE];
 
         snprintf(subject, sizeof subject, "%s%s%s/%u", prefix, service == NULL ? " " : "",

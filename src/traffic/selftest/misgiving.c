@@ -43,6 +43,11 @@ void misgiving_describe(const struct try_tally *tally, char *out, size_t size)
         snprintf(out, size, "no answer comes, except through the router %s", sender);
         return;
     }
+    if (tally->lost_source.family != 0) {
+        ip_format(&tally->lost_source, sender);
+        snprintf(out, size, "answers reach its other uplink, but not its address %s", sender);
+        return;
+    }
     switch (result->outcome) {
     case TRY_REFUSED:
         snprintf(out, size, "they are refused");
@@ -67,6 +72,9 @@ const char *misgiving_advise(const struct try_tally *tally, const struct service
         return "Clients on this link fail, too. If there are any, let the router pass answers "
                "whose "
                "request it hasn't seen, or route the answers around it";
+    }
+    if (tally->lost_source.family != 0) {
+        return "See the cable and the switch port that connect the holder to that link";
     }
     if (service == NULL) {
         return result->outcome == TRY_WRONG_SOURCE

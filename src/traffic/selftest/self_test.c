@@ -48,7 +48,7 @@ struct fault {
     const char *excuse; /* Follows the cause, and makes it a warning. NULL: clients fail. */
     bool
         is_inexcusable; /* The router spreads the tries, and real clients, over good and bad ways. */
-    bool has_detour;    /* A try through the gateway was answered. */
+    bool has_detour;    /* See try_tally_has_detour(). */
     unsigned n_excuses;
     bool is_asking;
     struct witness_question question;
@@ -324,7 +324,7 @@ static void blame_port(struct port_test *port, const struct subject *subject)
              port->misgiving == MISGIVING_TOTAL ? "Its connections" : "Some of its connections",
              port->text, what);
     port->fault.advice = misgiving_advise(tally, subject->record->service);
-    port->fault.has_detour = tally->gateway.family != 0;
+    port->fault.has_detour = try_tally_has_detour(tally);
     port->fault.is_inexcusable |=
         try_series_is_split(&port->series) && admits_this_node(subject->vip->health->service);
     ask_witness(port->test, &port->fault, subject);

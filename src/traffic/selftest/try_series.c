@@ -10,6 +10,19 @@ static void on_detour_result(void *data, const struct try_result *result)
     slot->is_answered = result->outcome == TRY_ANSWERED;
 }
 
+static bool loses_only_source(const struct try_series *series)
+{
+    for (size_t i = 0; i < series->tally.n_tries; i++) {
+        const struct try_slot *slot = &series->slots[i];
+
+        if (ip_compare(&slot->way.source, &series->doubted_source) == 0 ? !slot->is_silent
+                                                                        : !slot->is_answered) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Silent tries take the longest time, so the detour has had its chance where it counts. */
 static void finish(struct try_series *series)
 {
@@ -18,7 +31,10 @@ static void finish(struct try_series *series)
     if (series->expects_answer && tally->n_silent == tally->n_tries) {
         tally->n_failed = tally->n_tries;
     }
-    if (series->detour.is_answered && tally->n_failed == tally->n_tries &&
+    if (series->detour.is_answered && series->is_routed && loses_only_source(series)) {
+        tally->lost_source = series->doubted_source;
+    }
+    if (series->detour.is_answered && !series->is_routed && tally->n_failed == tally->n_tries &&
         tally->result.outcome == TRY_SILENT) {
         tally->gateway = series->detour.way.router;
     }
@@ -38,6 +54,7 @@ static void on_result(void *data, const struct try_result *result)
 
     slot->trial = NULL;
     slot->is_answered = result->outcome == TRY_ANSWERED || result->outcome == TRY_RETURNED;
+    slot->is_silent = result->outcome == TRY_SILENT;
     if (result->outcome != TRY_ANSWERED &&
         (tally->n_failed == 0 || (fails && tally->result.outcome == TRY_SILENT))) {
         tally->result = *result;
@@ -75,9 +92,22 @@ static bool passes_on(const struct vip *vip)
     return vip->is_direct && vip->health != NULL && !vip->health->service->has_own_target;
 }
 
+/* Returns a way of SERIES through ROUTER, or else its first one. */
+static const struct try_way *find_way(const struct try_series *series, const struct ip *router)
+{
+    for (size_t i = 0; i < series->tally.n_tries; i++) {
+        if (ip_compare(&series->slots[i].way.router, router) == 0) {
+            return &series->slots[i].way;
+        }
+    }
+    return &series->slots[0].way;
+}
+
 int try_series_start(struct try_series *series, struct tries *tries, const struct vip *vip,
                      const struct try_port *port, unsigned n, unsigned turn, struct error *error)
 {
+    const struct ip doubted_router = series->tally.router; /* Of the series before. */
+    const struct try_way *doubted;
     int rv = ERROR_NONE;
 
     assert(series->n_open == 0 && n > 0 && n <= TRY_SERIES_MAX);
@@ -102,9 +132,11 @@ int try_series_start(struct try_series *series, struct tries *tries, const struc
                  ? start_one(slot, tries, port, turn + i, error)
                  : error_set(error, ERROR_UNAVAILABLE, "The node can't be a client");
     }
+    doubted = find_way(series, &doubted_router);
+    series->doubted_source = doubted->source;
     /* Each search has the kernel ask for the gateway, so its MAC address is known before it is needed. */
     series->has_detour = rv == ERROR_NONE &&
-                         try_ways_find_detour(vip, &series->slots[0].way, &series->detour.way) &&
+                         try_ways_find_detour(vip, doubted, &series->detour.way) &&
                          series->wants_detour;
     if (series->has_detour) {
         rv = start_one(&series->detour, tries, port, turn + n, error);

@@ -18,13 +18,22 @@ struct try_tally {
     /* All tries were silent, but one through this gateway was answered. So the way of routed clients
      * works, as with a stateful router that must see both directions. The family 0: that isn't so. */
     struct ip gateway;
+    /* Behind BGP: only the tries from this address were silent, and their router passed one from another
+     * address. So just the way back to one link is broken. The family 0: that isn't so. */
+    struct ip lost_source;
 };
+
+/* True: tries have failed, but the way of routed clients works. */
+static inline bool try_tally_has_detour(const struct try_tally *tally)
+{
+    return tally->gateway.family != 0 || tally->lost_source.family != 0;
+}
 
 /* Embedded in its owner, who zeroes it and sets the first three members. */
 struct try_series {
     void *data;
     void (*done)(void *data); /* It may free the series, or start it again. */
-    bool wants_detour;        /* One further try goes through the gateway, if it can. */
+    bool wants_detour;        /* One further try takes try_ways_find_detour(), if it can. */
 
     /* Read-only. */
     struct ip address;
@@ -36,13 +45,15 @@ struct try_series {
 
     /* Private. */
     bool may_refuse;
-    bool is_passed_on;   /* As in struct try_options. */
-    bool expects_answer; /* In spite of a shortcut, at least one try must get some answer. */
+    bool is_passed_on;        /* As in struct try_options. */
+    bool expects_answer;      /* In spite of a shortcut, at least one try must get some answer. */
+    struct ip doubted_source; /* Which the detour replaces behind BGP. */
     struct try_slot {
         struct try_series *series;
         struct trial *trial;
         struct try_way way;
         bool is_answered;
+        bool is_silent;
     } slots[TRY_SERIES_MAX], detour;
 };
 

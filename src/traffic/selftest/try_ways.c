@@ -28,18 +28,24 @@ static enum try_obstacle check_source(const struct vip *vip, const struct ip *so
     return service == NULL || allow_has(&service->allowed, source) ? TRY_POSSIBLE : TRY_DENIED;
 }
 
-static enum try_obstacle find_router(const struct vip *vip, unsigned turn, struct try_way *way)
+static size_t list_routers(const struct vip *vip, struct uplink_router out[UPLINK_ROUTERS_MAX])
 {
     const struct uplinks *uplinks = vip->vips->advertisements.uplinks;
+    const struct route *route = NULL;
+
+    if (uplinks == NULL || uplinks_lack_peering(uplinks) ||
+        catalog_find(&vip->vips->catalog, &vip->address, &route) == NULL || route == NULL) {
+        return 0;
+    }
+    return uplinks_get_routers(uplinks, vip->address.family, route->parent, out);
+}
+
+static enum try_obstacle find_router(const struct vip *vip, unsigned turn, struct try_way *way)
+{
     struct uplink_router routers[UPLINK_ROUTERS_MAX];
     enum try_obstacle obstacle = TRY_NO_ROUTER;
-    const struct route *route = NULL;
-    size_t n = 0;
+    size_t n = list_routers(vip, routers);
 
-    if (uplinks != NULL && !uplinks_lack_peering(uplinks) &&
-        catalog_find(&vip->vips->catalog, &vip->address, &route) != NULL && route != NULL) {
-        n = uplinks_get_routers(uplinks, vip->address.family, route->parent, routers);
-    }
     for (size_t i = 0; i < n && obstacle != TRY_POSSIBLE; i++) {
         const struct uplink_router *router = &routers[(turn + i) % n];
 
@@ -75,18 +81,37 @@ enum try_obstacle try_ways_find(const struct vip *vip, unsigned turn, struct try
                                         : find_holder(vip, ret_way);
 }
 
-bool try_ways_find_detour(const struct vip *vip, const struct try_way *way,
-                          struct try_way *ret_detour)
+static bool find_other_source(const struct vip *vip, struct try_way *way)
+{
+    struct uplink_router routers[UPLINK_ROUTERS_MAX];
+    size_t n = list_routers(vip, routers);
+
+    for (size_t i = 0; i < n; i++) {
+        if (ip_compare(&routers[i].source, &way->source) != 0 &&
+            check_source(vip, &routers[i].source) == TRY_POSSIBLE) {
+            way->source = routers[i].source;
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool find_gateway(const struct vip *vip, struct try_way *way)
 {
     struct route_lookup *routes = host_path_get_routes(vip->vips->host_path);
     struct hop hop = route_lookup_find_default(routes, vip->address.family);
 
+    way->router = hop.gateway;
+    return hop.gateway.family != 0 && hop.interface.index == way->interface &&
+           route_lookup_find_neighbour(routes, way->interface, &hop.gateway, way->receiver.bytes);
+}
+
+bool try_ways_find_detour(const struct vip *vip, const struct try_way *way,
+                          struct try_way *ret_detour)
+{
     *ret_detour = *way;
-    ret_detour->router = hop.gateway;
-    return way->router.family == 0 && hop.gateway.family != 0 &&
-           hop.interface.index == way->interface &&
-           route_lookup_find_neighbour(routes, way->interface, &hop.gateway,
-                                       ret_detour->receiver.bytes);
+    return way->router.family == 0 ? find_gateway(vip, ret_detour)
+                                   : find_other_source(vip, ret_detour);
 }
 
 static bool is_beside(const struct vip *vip, const struct try_way *way, const struct ip *target)

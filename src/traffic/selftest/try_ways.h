@@ -17,8 +17,9 @@ enum try_obstacle {
  * Behind BGP, TURN chooses among the routers. */
 enum try_obstacle try_ways_find(const struct vip *vip, unsigned turn, struct try_way *ret_way);
 
-/* Finds a second way for a WAY on the link: through the default gateway, which routes the try back to that
- * link. False: there is no gateway on it, or its MAC address isn't known yet. */
+/* Finds a second way, whose answers return differently from those of WAY. On the link it leads through the
+ * default gateway, if the MAC address of that is known yet. Behind BGP it leads through the same router,
+ * from the node's address on another uplink. False: there is none. */
 bool try_ways_find_detour(const struct vip *vip, const struct try_way *way,
                           struct try_way *ret_detour);
 
