@@ -198,16 +198,35 @@ static void check_bounds(const struct tenant_targets *targets, enum record_kind 
     }
 }
 
-/* Rejects a new traffic.targets that lacks a target of the network's frontends. */
-static int check_targets_key(struct store_tx *tx, const struct network *current,
-                             const struct network *changed, struct error *error)
+/* Rejects TARGETS if they lack a target of the frontends on the network with ID. */
+static int check_all_bounds(struct store_tx *tx, int64_t id, const struct tenant_targets *targets,
+                            const char *start, struct error *error)
 {
-    struct network_load_balancer_selector lbs_selector =
-        network_load_balancer_by_network_id(current->id);
-    struct network_forward_selector forwards_selector = network_forward_by_network_id(current->id);
+    struct network_load_balancer_selector lbs_selector = network_load_balancer_by_network_id(id);
+    struct network_forward_selector forwards_selector = network_forward_by_network_id(id);
     struct network_load_balancer_list lbs = {0};
     struct network_forward_list forwards = {0};
     struct obstacles obstacles = {.n = 0};
+    int rv = network_forward_get_many(tx->db, &forwards_selector, 1, tx->arena, &forwards, error);
+
+    if (rv == ERROR_NONE) {
+        rv = network_load_balancer_get_many(tx->db, &lbs_selector, 1, tx->arena, &lbs, error);
+    }
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    for (size_t i = 0; i < forwards.n_objects; i++) {
+        check_bounds(targets, RECORD_FORWARD, &forwards.objects[i].frontend, &obstacles);
+    }
+    for (size_t i = 0; i < lbs.n_objects; i++) {
+        check_bounds(targets, RECORD_LOAD_BALANCER, &lbs.objects[i].frontend, &obstacles);
+    }
+    return refuse(&obstacles, start, error);
+}
+
+static int check_targets_key(struct store_tx *tx, const struct network *current,
+                             const struct network *changed, struct error *error)
+{
     struct tenant_targets targets;
     int rv;
 
@@ -216,22 +235,87 @@ static int check_targets_key(struct store_tx *tx, const struct network *current,
         return ERROR_NONE;
     }
     rv = tenant_read_targets(changed, &targets, error);
-    if (rv == ERROR_NONE) {
-        rv = network_forward_get_many(tx->db, &forwards_selector, 1, tx->arena, &forwards, error);
+    return rv != ERROR_NONE ? rv : check_all_bounds(tx, current->id, &targets, "Used by ", error);
+}
+
+static bool targets_contain(const struct tenant_targets *targets, const struct ip *ip)
+{
+    for (size_t i = 0; i < targets->n_subnets; i++) {
+        if (ip_subnet_contains(&targets->subnets[i], ip)) {
+            return true;
+        }
     }
+    return false;
+}
+
+int store_dependents_check_floating(struct store_tx *tx, const struct ip *address,
+                                    struct error *error)
+{
+    static const struct db_stmt select_bounds = {
+        .name = "store.bounds_of_tenants",
+        .sql = "SELECT n.id, CAST(c.value AS TEXT), printf('Used in project \"%s\" by ', p.name)"
+               " FROM projects AS p CROSS JOIN networks AS n ON n.project_id = p.id"
+               " CROSS JOIN networks_config AS c ON c.network_id = n.id"
+               " WHERE p.id IN (SELECT project_id FROM client_certificates_projects)"
+               " AND c.key = '" TENANT_TARGETS_KEY "'",
+        .n_columns = 3,
+    };
+    struct db_rows rows;
+    int rv = db_query(tx->db, &select_bounds, NULL, tx->arena, &rows, error);
+
+    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
+        const struct db_value *row = &rows.values[3 * i];
+        struct network network = {.id = row[0].integer};
+        struct tenant_targets targets = {.n_subnets = 0};
+
+        rv = string_map_set(&network.config, tx->arena, TENANT_TARGETS_KEY, row[1].bytes.data)
+                 ? tenant_read_targets(&network, &targets, error)
+                 : error_no_memory(error);
+        if (rv == ERROR_NONE && targets_contain(&targets, address)) {
+            targets.floating = address;
+            targets.n_floating = 1;
+            rv = check_all_bounds(tx, network.id, &targets, row[2].bytes.data, error);
+        }
+    }
+    return rv;
+}
+
+int store_dependents_check_targets(struct store_tx *tx, enum record_kind kind,
+                                   const struct network_frontend *record,
+                                   const struct network *network, struct error *error)
+{
+    static const struct db_stmt select_floating = {
+        .name = "store.floating_addresses",
+        .sql = "SELECT CAST(listen_address AS TEXT) FROM networks_addresses",
+        .n_columns = 1,
+    };
+    struct tenant_targets targets;
+    struct db_rows rows;
+    struct ip *floating;
+    int rv;
+
+    if (!rights_are_restricted(tx->rights) || !network_is_served(network)) {
+        return ERROR_NONE;
+    }
+    rv = tenant_read_targets(network, &targets, error);
     if (rv == ERROR_NONE) {
-        rv = network_load_balancer_get_many(tx->db, &lbs_selector, 1, tx->arena, &lbs, error);
+        rv = db_query(tx->db, &select_floating, NULL, tx->arena, &rows, error);
     }
     if (rv != ERROR_NONE) {
         return rv;
     }
-    for (size_t i = 0; i < forwards.n_objects; i++) {
-        check_bounds(&targets, RECORD_FORWARD, &forwards.objects[i].frontend, &obstacles);
+    floating = arena_calloc(tx->arena, rows.n_rows, sizeof *floating);
+    if (floating == NULL) {
+        return error_no_memory(error);
     }
-    for (size_t i = 0; i < lbs.n_objects; i++) {
-        check_bounds(&targets, RECORD_LOAD_BALANCER, &lbs.objects[i].frontend, &obstacles);
+    for (size_t i = 0; i < rows.n_rows; i++) {
+        struct ip *ip = &floating[targets.n_floating];
+
+        targets.n_floating +=
+            ip_parse(rows.values[i].bytes.data, ip) && targets_contain(&targets, ip);
     }
-    return refuse(&obstacles, "Used by ", error);
+    targets.floating = floating;
+    return tenant_check_targets(&targets, kind, record, error);
 }
 
 /* Rejects a change of the uplink if the network has frontends: their addresses belong to the

@@ -9,7 +9,10 @@
 #define LBSTATE_RECORDS_DEPENDENTS_H
 
 #include "entity/network.h"
+#include "entity/network_frontend.h"
 #include "records/projects.h"
+#include "rules/ip.h"
+#include "rules/record_kind.h"
 #include "store/store.h"
 
 /* Checks a change of a network of any type, whose uplink_id is set. A message: `Network load
@@ -17,6 +20,18 @@
  * network subnet`. */
 MUST_CHECK int store_dependents_check_network(struct store_tx *tx, const struct network *current,
                                               const struct network *changed, struct error *error);
+
+/* A floating address leads to the ports of a node, so a tenant's record may have it as a target only if
+ * traffic.targets lists it by itself. These two keep that true, whichever comes first.
+ *
+ * Checks the new floating ADDRESS against the records of all projects that have a tenant. */
+MUST_CHECK int store_dependents_check_floating(struct store_tx *tx, const struct ip *address,
+                                               struct error *error);
+
+/* Checks RECORD, the struct of KIND, which the client of TX stores on NETWORK. */
+MUST_CHECK int store_dependents_check_targets(struct store_tx *tx, enum record_kind kind,
+                                              const struct network_frontend *record,
+                                              const struct network *network, struct error *error);
 
 /* To be called before a network is deleted or renamed. IN_USE is the message if the network is in
  * use: Incus has two. */

@@ -1,6 +1,7 @@
 #include "records/frontends.h"
 
 #include "entity/network.mapper.h"
+#include "records/dependents.h"
 #include "records/frontend_address.h"
 #include "records/frontend_record.h"
 #include "records/kind.h"
@@ -283,6 +284,12 @@ static int create(struct store_frontend_request *r, struct store_tx *tx,
     if (rv == ERROR_NONE) {
         rv = tenant_check_frontend(tx->rights, r->kind, NULL, &record.frontend, network, error);
     }
+    if (rv == ERROR_NONE) {
+        rv = r->kind == RECORD_ADDRESS
+                 ? store_blame(store_dependents_check_floating(tx, &address.ip, error),
+                               "listen_address", error)
+                 : store_dependents_check_targets(tx, r->kind, &record.frontend, network, error);
+    }
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -351,6 +358,9 @@ static int update(const struct store_frontend_request *r, struct store_tx *tx,
     if (rv == ERROR_NONE) {
         rv = tenant_check_frontend(tx->rights, r->kind, &current->frontend, &record.frontend,
                                    network, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = store_dependents_check_targets(tx, r->kind, &record.frontend, network, error);
     }
     if (rv != ERROR_NONE) {
         return rv;

@@ -41,6 +41,8 @@ int tenant_read_targets(const struct network *network, struct tenant_targets *re
     size_t n = 0;
 
     ret_targets->n_subnets = 0;
+    ret_targets->floating = NULL;
+    ret_targets->n_floating = 0;
     if (!text_list_init(&list, string_map_get_or_empty(&network->config, TENANT_TARGETS_KEY))) {
         return error_no_memory(error);
     }
@@ -52,20 +54,32 @@ int tenant_read_targets(const struct network *network, struct tenant_targets *re
     return ERROR_NONE;
 }
 
+static bool is_floating(const struct tenant_targets *targets, const struct ip *ip)
+{
+    for (size_t i = 0; i < targets->n_floating; i++) {
+        if (ip_compare(&targets->floating[i], ip) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int check_target(const struct tenant_targets *targets, const char *address,
                         const char *field, struct error *error)
 {
     struct ip ip;
     const bool is_address = ip_parse(address, &ip);
+    const bool floats = is_address && is_floating(targets, &ip);
 
     for (size_t i = 0; is_address && i < targets->n_subnets; i++) {
-        if (ip_subnet_contains(&targets->subnets[i], &ip)) {
+        if (ip_subnet_contains(&targets->subnets[i], &ip) &&
+            (!floats || targets->subnets[i].prefix == (ip.family == 4 ? 32 : 128))) {
             return ERROR_NONE;
         }
     }
-    error_set(error, ERROR_INVALID,
-              "Target address %s is not within the network's " TENANT_TARGETS_KEY,
-              TEXT_QUOTED(address));
+    error_set(error, ERROR_INVALID, "Target address %s is %s the network's " TENANT_TARGETS_KEY,
+              TEXT_QUOTED(address),
+              floats ? "a floating address, and so must be listed by itself in" : "not within");
     return error_in_field(error, "%s", field);
 }
 

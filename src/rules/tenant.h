@@ -17,13 +17,17 @@
 struct tenant_targets {
     struct ip_subnet subnets[TENANT_TARGETS_MAX];
     size_t n_subnets;
+    /* Borrowed. They lead to a node, so only a subnet of that one address admits them. */
+    const struct ip *floating;
+    size_t n_floating;
 };
 
 /* The config_check of the key. */
 MUST_CHECK int tenant_check_targets_key(const struct config_rule *rule, const char *value,
                                         struct error *error);
 
-/* Reads the key of NETWORK. An element that isn't a subnet admits nothing. ERROR_NO_MEMORY. */
+/* Reads the key of NETWORK. An element that isn't a subnet admits nothing. RET_TARGETS has no
+ * floating addresses. ERROR_NO_MEMORY. */
 MUST_CHECK int tenant_read_targets(const struct network *network,
                                    struct tenant_targets *ret_targets, struct error *error);
 

@@ -360,6 +360,33 @@ def test_a_lan_bounds_its_tenant(member, certificates):
     expect(204, tenant, "DELETE", own)
 
 
+def test_floating_addresses_are_no_targets_of_tenants(member, certificates):
+    tenant = Client(member, certificates["tenant"])
+    floating, own = "/2.0/networks/back/addresses", lbs("p1", "/203.0.1.2")
+
+    def set_targets(value):
+        expect(200, member, "PATCH", "/2.0/networks/lan?project=p1",
+               {"config": {"traffic.targets": value}})
+
+    expect(201, member, "POST", "/2.0/networks",
+           {"name": "back", "type": "lan", "config": {"ipv4.routes": "10.1.0.128/25"}})
+    expect(201, member, "POST", floating, {"listen_address": "10.1.0.200"})
+    refused(400, "backends[0].target_address", tenant, "POST", lbs("p1"),
+            balancer("p1", 2, "10.1.0.200"))
+    expect(201, tenant, "POST", lbs("p1"), balancer("p1", 2, "10.1.0.201"))
+    refused(400, "backends[0].target_address", tenant, "PUT", own, balancer("p1", 2, "10.1.0.200"))
+    problem = refused(400, "listen_address", member, "POST", floating,
+                      {"listen_address": "10.1.0.201"})
+    assert 'project "p1"' in problem["detail"] and "203.0.1.2" in problem["detail"], problem
+
+    set_targets("10.1.0.0/24, 10.1.0.200/32, 10.1.0.201/32")
+    expect(201, member, "POST", floating, {"listen_address": "10.1.0.201"})
+    expect(200, tenant, "PUT", own, balancer("p1", 2, "10.1.0.200"))
+    for target in own, f"{floating}/10.1.0.200", f"{floating}/10.1.0.201", "/2.0/networks/back":
+        expect(204, member, "DELETE", target)
+    set_targets("10.1.0.0/24")
+
+
 def test_tenants_change_only_networks_without_traffic(member, certificates):
     tenant = Client(member, certificates["tenant"])
     networks, lan, own = (f"/2.0/networks{name}?project=p1" for name in ("", "/lan", "/own"))

@@ -233,6 +233,23 @@ def test_disabled_backend_resets_ends_that_only_read(site):
         site.unless_moved(lambda: scenario(served, family))
 
 
+@pytest.mark.parametrize("family", FAMILIES)
+def test_bounded_records_reach_no_whole_link(site, family):
+    b1, subnet = site.backends[0], getattr(site.back, family)
+    shared = str(subnet.broadcast_address if family == "ipv4" else subnet.network_address)
+    odd, neighbour = (site.serve([b1], family, config=FROM_NODE) for _ in range(2))
+    site.node.lbctl("network", "set", "lan", "traffic.targets=0.0.0.0/0,::/0")
+    site.set_backends(odd, backend(b1, family), backend(b1, name="all", target_address=shared))
+    await_status(site, odd, "A target is the broadcast or anycast address")
+    for node in site.nodes:
+        wait_for(f"{node} to drop the rules",
+                 lambda: f" {shared} " not in node.run("nft", "list", "ruleset"))
+    site.await_backends(neighbour, b1)
+    site.set_backends(odd, backend(b1, family))
+    site.await_backends(odd, b1)
+    site.node.lbctl("network", "unset", "lan", "traffic.targets")
+
+
 def test_odd_records_are_served_with_a_warning(site):
     b1 = site.backends[0]
     address = site.serve([b1], config=FROM_NODE)

@@ -131,6 +131,13 @@ const struct ip *uplinks_find_neighbour(const struct uplinks *uplinks,
     return find_in(subnet, &world.bgp_neighbour);
 }
 
+bool interfaces_share_address(const struct interfaces *interfaces, const struct ip *address)
+{
+    (void)interfaces;
+    (void)address;
+    return false;
+}
+
 const struct interface *interfaces_find_covered(const struct interfaces *interfaces,
                                                 const struct ip_subnet *subnet)
 {

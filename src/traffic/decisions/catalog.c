@@ -30,6 +30,7 @@ struct network {
     bool is_bgp;
     bool is_whole;
     bool withdraws;
+    bool is_bounded;
     bool lacks_self_test;
     struct buffer uplink; /* The key of its uplink, if it is a served OVN network; else empty. */
     struct buffer routes; /* Of struct route. */
@@ -331,6 +332,7 @@ static void read_network(struct network *network, const struct lbstate_network *
     network->failover_ms = read_failover_ms(get(record, FAILOVER_KEY));
     network->is_whole = announce_is_whole(get(record, ANNOUNCE_KEY));
     network->is_bgp = announce_is_bgp(get(record, ANNOUNCE_KEY));
+    network->is_bounded = *get(record, "traffic.targets") != '\0';
     network->withdraws = config_is_true(get(record, WITHDRAW_KEY));
     if (record->type == LBSTATE_NETWORK_TYPE_OVN) {
         if (config_is_true(get(record, "traffic.serve"))) {
@@ -367,6 +369,7 @@ static void follow_network(struct catalog *catalog, struct entry *entry)
     enum service_source source;
     bool lends_address;
 
+    entry->record.is_bounded = entry->network->is_bounded;
     if (entry->inherits_withdrawal) {
         entry->record.withdraws = entry->network->withdraws;
     }

@@ -197,11 +197,33 @@ static const char *find_owner(const struct vip *vip, const struct catalog_record
                : NULL;
 }
 
+/* Returns why a tenant's record would reach a node or a whole link through an address that
+ * traffic.targets contains. NULL: it wouldn't. Only the nodes know their subnets. */
+static const char *find_trespass(const struct vips *vips, const struct catalog_record *record)
+{
+    const struct interfaces *interfaces = link_get_interfaces(vips->link);
+    const struct service *service = record->service;
+    bool is_shared;
+
+    if (!record->is_bounded || service == NULL) {
+        return NULL;
+    }
+    is_shared =
+        service->has_default && interfaces_share_address(interfaces, &service->default_target);
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t k = 0; !is_shared && k < service->ports[i].n_targets; k++) {
+            is_shared = interfaces_share_address(interfaces, &service->ports[i].targets[k].address);
+        }
+    }
+    return is_shared ? "A target is the broadcast or anycast address of a subnet of this node"
+                     : NULL;
+}
+
 static struct facts gather(const struct vips *vips, const struct vip *vip)
 {
     struct facts facts = {0};
     const char *fault;
-    const char *owner;
+    const char *ban;
 
     facts.record = catalog_find(&vips->catalog, &vip->address, &facts.route);
     if (facts.record == NULL) {
@@ -216,18 +238,19 @@ static struct facts gather(const struct vips *vips, const struct vip *vip)
         fault = link_find_excused_fault(vips->link, &vip->address, facts.route->parent);
     }
     facts.is_routed = facts.record->is_bgp;
-    owner = find_owner(vip, facts.record);
+    ban = find_owner(vip, facts.record);
+    ban = ban != NULL ? ban : find_trespass(vips, facts.record);
     facts.is_assigned =
         vips->member_id == 0 ? vip->is_adopted : facts.record->holder == vips->member_id;
-    facts.has_rules = facts.record->service != NULL && owner == NULL;
-    facts.is_floating = facts.record->is_floating && facts.record->fault == NULL && owner == NULL &&
-                        !facts.is_routed;
+    facts.has_rules = facts.record->service != NULL && ban == NULL;
+    facts.is_floating =
+        facts.record->is_floating && facts.record->fault == NULL && ban == NULL && !facts.is_routed;
     facts.is_valid = facts.has_rules || facts.is_floating;
     facts.has_interface = fault == NULL;
     if (facts.record->is_floating && facts.is_routed) {
         facts.refusal = ANNOUNCE_NO_FLOATING;
     } else if (!facts.is_valid) {
-        facts.refusal = owner != NULL ? owner : facts.record->fault;
+        facts.refusal = ban != NULL ? ban : facts.record->fault;
     } else {
         facts.refusal = fault != NULL ? fault : vip->kernel_refusal;
     }

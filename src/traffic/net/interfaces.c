@@ -344,6 +344,18 @@ bool interfaces_loop_back(const struct interfaces *interfaces, const struct ip *
             inventory_compare_addresses(found + 1, found) != 0);
 }
 
+bool interfaces_share_address(const struct interfaces *interfaces, const struct ip *address)
+{
+    for (size_t i = 0; i < interfaces->now.n_addresses; i++) {
+        const struct ip_subnet *subnet = &interfaces->now.addresses[i].subnet;
+
+        if (ip_subnet_contains(subnet, address) && !ip_subnet_has_host(subnet, address)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool interfaces_have_address(const struct interfaces *interfaces, const struct ip *address)
 {
     return find_address(&interfaces->now, address) != NULL;

@@ -105,6 +105,10 @@ const struct interface *interfaces_find_covered(const struct interfaces *interfa
 /* True: ADDRESS is on the loopback interface, and on no other. */
 bool interfaces_loop_back(const struct interfaces *interfaces, const struct ip *address);
 
+/* True: ADDRESS is the first address of an interface's subnet, or the last one of IPv4. The kernel
+ * delivers its packets to this machine or to the whole link, as broadcast or anycast. */
+bool interfaces_share_address(const struct interfaces *interfaces, const struct ip *address);
+
 bool interfaces_have_address(const struct interfaces *interfaces, const struct ip *address);
 bool interfaces_have_mac(const struct interfaces *interfaces, const struct mac *mac);
 
