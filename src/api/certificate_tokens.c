@@ -101,7 +101,13 @@ static int prepare(struct api_call *call, struct store_request *request, struct 
     t->request.token_hash = t->hash;
     t->request.operation_id = t->operation_id;
     rv = certificate_make_secret(t->secret, t->hash, error);
-    return rv != ERROR_NONE ? rv : operation_make_id(t->operation_id, error);
+    if (rv == ERROR_NONE) {
+        rv = operation_make_id(t->operation_id, error);
+    }
+    if (rv == ERROR_NONE) {
+        store_certificate_mark_token(t->operation_id, call->fingerprint);
+    }
+    return rv;
 }
 
 /* The route also admits clients that bring a token. */

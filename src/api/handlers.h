@@ -16,6 +16,7 @@ void handle_warnings_get(struct api_call *call);
 
 /* certificates_post.c, trust.c, trust_confirm.c */
 void handle_certificates_post(struct api_call *call);
+void handle_certificate_delete(struct api_call *call);
 void handle_internal_cluster_rights_post(struct api_call *call);
 void handle_internal_cluster_rights_get(struct api_call *call);
 

@@ -1,6 +1,7 @@
 #include "api/trust.h"
 
 #include "api/handlers.h"
+#include "api/records/collection.h"
 #include "api/relay/relay.h"
 #include "api/response.h"
 #include "base/clock.h"
@@ -34,7 +35,8 @@ struct client {
     int64_t revision; /* At which it had RIGHTS. */
     uint64_t image;   /* The last one that was read for it; 0: none. */
     unsigned n_quiet_ticks;
-    bool has_lost; /* A connection may use a right that RIGHTS lack. */
+    bool has_lost;   /* A connection may use a right that RIGHTS lack. */
+    bool is_doubted; /* See handle_certificate_delete(). */
 };
 
 struct trust {
@@ -124,8 +126,9 @@ static bool update(struct client *client, const struct rights *rights, int64_t r
 
 static void on_tick(uv_timer_t *timer);
 
-bool trust_note(struct api *api, const char *fingerprint, const struct rights *rights,
-                int64_t revision)
+/* False: out of memory, or the daemon stops. */
+static bool note(struct api *api, const char *fingerprint, const struct rights *rights,
+                 int64_t revision)
 {
     struct trust *trust = api->trust;
     struct client *client = trust == NULL ? NULL : find(trust, fingerprint);
@@ -150,6 +153,21 @@ bool trust_note(struct api *api, const char *fingerprint, const struct rights *r
         queue_push(&trust->clients, &client->link);
     }
     return update(client, rights, revision);
+}
+
+bool trust_note(struct api *api, const char *fingerprint, const struct rights *rights,
+                int64_t revision)
+{
+    struct client *client;
+
+    if (!note(api, fingerprint, rights, revision)) {
+        return false;
+    }
+    client = find(api->trust, fingerprint);
+    if (client != NULL) {
+        client->is_doubted = false;
+    }
+    return true;
 }
 
 /* -- This member's database ------------------------------------------------ */
@@ -187,7 +205,7 @@ static const struct rights *read_rights(struct api *api, const char *fingerprint
     struct error error;
 
     return read_copy(api, look_up, &lookup, &error) == ERROR_NONE &&
-                   trust_note(api, fingerprint, lookup.rights, api->change_log.position.revision)
+                   note(api, fingerprint, lookup.rights, api->change_log.position.revision)
                ? lookup.rights
                : NULL;
 }
@@ -236,7 +254,27 @@ const struct rights *trust_get(struct api *api, const char *fingerprint, struct 
     }
     client->n_quiet_ticks = 0;
     refresh(api, client);
-    return rights_copy(client->rights, arena);
+    return client->is_doubted ? NULL : rights_copy(client->rights, arena);
+}
+
+/* Without a majority the removal fails, and this member's copy would admit the client for ever. So the
+ * member at once stops going by what it knows of that client. That needn't be stored, because after a
+ * start the port opens only with a leader. */
+void handle_certificate_delete(struct api_call *call)
+{
+    struct api *api = call->api;
+    const char *fingerprint = call->params[0];
+
+    if (call->caller == CALLER_ADMIN && api_is_clustered(api) && api->trust != NULL) {
+        struct client *client;
+
+        (void)read_rights(api, fingerprint, &call->http->arena); /* Remembers a trusted client. */
+        client = find(api->trust, fingerprint);
+        if (client != NULL) {
+            client->is_doubted = true;
+        }
+    }
+    collection_delete(call);
 }
 
 /* -- The leader's database ------------------------------------------------- */
@@ -386,6 +424,7 @@ static void tick(struct trust *trust, struct client *client)
     }
     refresh(api, client);
     if (++client->n_quiet_ticks % QUIET_TICKS == 0 &&
+        (!client->is_doubted || client->rights->type == RIGHTS_NONE) &&
         !trust->port.has_client(api, client->fingerprint)) {
         forget(client);
     }

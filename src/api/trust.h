@@ -26,11 +26,12 @@ MUST_CHECK int trust_open(struct api *api, struct trust_port port, struct error 
 void trust_close(struct api *api);
 
 /* Returns the newest rights of FINGERPRINT that this member knows, in ARENA. They are at least as new
- * as its database. NULL: it knows none, must first ask the leader, or has no memory. */
+ * as its database. NULL: it knows none, must first ask the leader, or has no memory. It must also ask
+ * after its own administrator has tried to remove the certificate. */
 const struct rights *trust_get(struct api *api, const char *fingerprint, struct arena *arena);
 
-/* Remembers that FINGERPRINT had RIGHTS at REVISION. Must be called for all rights that admit a call.
- * False: out of memory, or the daemon stops. */
+/* Remembers that a linearizable read has found RIGHTS for FINGERPRINT at REVISION. Must be called before
+ * they admit a call. False: out of memory, or the daemon stops. */
 bool trust_note(struct api *api, const char *fingerprint, const struct rights *rights,
                 int64_t revision);
 

@@ -11,6 +11,10 @@
 #include <stdio.h>
 #include <string.h>
 
+/* The last group of a UUID. It is the issuer of a token, which has no column for that. */
+#define ISSUER_OFFSET 24
+#define ISSUER_DIGITS 12
+
 /* CROSS JOIN keeps the order of the loops. */
 static const struct db_stmt select_projects = {
     .name = "client_certificate.get_projects",
@@ -54,6 +58,12 @@ static const struct db_stmt delete_expired_tokens = {
     .sql =
         "DELETE FROM client_certificates WHERE operation_id <> '' AND expires_at BETWEEN 1 AND ?",
     .n_params = 1,
+};
+
+static const struct db_stmt delete_join_tokens = {
+    .name = "cluster_token.delete_by_issuer",
+    .sql = "DELETE FROM cluster_tokens WHERE used_by = '' AND substr(operation_id, ?1) = ?2",
+    .n_params = 2,
 };
 
 /* Each request of a client runs it, so it doesn't read the certificate. */
@@ -402,6 +412,47 @@ int store_certificate_create(struct store_request *request, struct store_tx *tx,
                                       : error_set(error, ERROR_FORBIDDEN, "not authorized");
 }
 
+static int delete_row(struct store_tx *tx, const struct store_certificate *found,
+                      struct error *error)
+{
+    const struct client_certificate *row = &found->row;
+    int rv = log_rights(tx, is_token(row) ? "certificate-token-revoked" : "certificate-deleted",
+                        row, &found->record, NULL, error);
+
+    return rv != ERROR_NONE
+               ? rv
+               : client_certificate_delete_by_fingerprint(tx->db, row->fingerprint, error);
+}
+
+static bool is_administrator(const struct client_certificate *row)
+{
+    return rights_type_parse(row->type) == RIGHTS_CLIENT && !row->restricted;
+}
+
+/* Deletes the unused tokens that ISSUER has made, because it could come back through them. */
+static int revoke_issued(struct store_tx *tx, const struct client_certificate *issuer,
+                         int64_t now_s, struct error *error)
+{
+    struct store_certificate_request tokens = {.now_s = now_s};
+    char digits[ISSUER_DIGITS + 1];
+    int rv = list(&tokens, tx, true, error);
+
+    snprintf(digits, sizeof digits, "%.*s", ISSUER_DIGITS, issuer->fingerprint);
+    for (size_t i = 0; rv == ERROR_NONE && i < tokens.n_found; i++) {
+        const char *id = tokens.found[i].row.operation_id;
+
+        if (strlen(id) > ISSUER_OFFSET && strcmp(id + ISSUER_OFFSET, digits) == 0) {
+            rv = delete_row(tx, &tokens.found[i], error);
+        }
+    }
+    if (rv == ERROR_NONE) {
+        const struct db_value params[] = {db_integer(ISSUER_OFFSET + 1), db_text(digits)};
+
+        rv = db_exec(tx->db, &delete_join_tokens, params, NULL, error);
+    }
+    return rv;
+}
+
 int store_certificate_update(struct store_request *request, struct store_tx *tx,
                              struct error *error)
 {
@@ -421,7 +472,15 @@ int store_certificate_update(struct store_request *request, struct store_tx *tx,
         rv = take_certificate(r, is_same, &changed.row, error);
     }
     request->result = changed.row.fingerprint;
-    return rv != ERROR_NONE ? rv : write_row(tx, r->found, &changed.record, &changed.row, error);
+    if (rv == ERROR_NONE) {
+        rv = write_row(tx, r->found, &changed.record, &changed.row, error);
+    }
+    if (rv == ERROR_NONE && is_administrator(&r->found->row) &&
+        (!is_administrator(&changed.row) ||
+         strcmp(changed.row.fingerprint, r->found->row.fingerprint) != 0)) {
+        rv = revoke_issued(tx, &r->found->row, r->now_s, error);
+    }
+    return rv;
 }
 
 int store_certificate_restore(struct store_request *request, struct store_tx *tx,
@@ -438,18 +497,6 @@ int store_certificate_restore(struct store_request *request, struct store_tx *tx
     return create(r, tx, true, error);
 }
 
-static int delete_row(struct store_tx *tx, const struct store_certificate *found,
-                      struct error *error)
-{
-    const struct client_certificate *row = &found->row;
-    int rv = log_rights(tx, is_token(row) ? "certificate-token-revoked" : "certificate-deleted",
-                        row, &found->record, NULL, error);
-
-    return rv != ERROR_NONE
-               ? rv
-               : client_certificate_delete_by_fingerprint(tx->db, row->fingerprint, error);
-}
-
 int store_certificate_delete(struct store_request *request, struct store_tx *tx,
                              struct error *error)
 {
@@ -460,10 +507,19 @@ int store_certificate_delete(struct store_request *request, struct store_tx *tx,
         return rv;
     }
     request->result = r->found->row.fingerprint;
-    return delete_row(tx, r->found, error);
+    rv = delete_row(tx, r->found, error);
+    return rv != ERROR_NONE ? rv : revoke_issued(tx, &r->found->row, r->now_s, error);
 }
 
 /* -- Tokens ---------------------------------------------------------------- */
+
+void store_certificate_mark_token(char *operation_id, const char *fingerprint)
+{
+    assert(strlen(operation_id) == ISSUER_OFFSET + ISSUER_DIGITS);
+    if (fingerprint != NULL) {
+        memcpy(operation_id + ISSUER_OFFSET, fingerprint, strnlen(fingerprint, ISSUER_DIGITS));
+    }
+}
 
 static int set_expiry(struct store_tx *tx, struct client_certificate *token, struct error *error)
 {

@@ -66,6 +66,11 @@ MUST_CHECK int store_certificate_token_list(struct store_request *request, struc
 MUST_CHECK int store_certificate_token_delete(struct store_request *request, struct store_tx *tx,
                                               struct error *error);
 
+/* Makes OPERATION_ID, the UUID of a new token for a client or for a member, name its issuer: the last
+ * digits become the first ones of FINGERPRINT. Such a token is revoked when that certificate ceases to
+ * be an administrator's. FINGERPRINT is NULL for a client of a socket. */
+void store_certificate_mark_token(char *operation_id, const char *fingerprint);
+
 /* Reads the rights of the client with FINGERPRINT at the time NOW_S into ARENA. They are rights_none
  * if its certificate is unknown or has expired. Errors of db/tx.h. */
 MUST_CHECK int store_rights_read(struct db_tx *tx, const char *fingerprint, int64_t now_s,

@@ -622,6 +622,33 @@ def test_a_token_serves_once(members, certificates):
            {"name": "forgot", "type": "client", "token": True, "projects": ["p1"]})
 
 
+def test_tokens_end_with_their_issuer(leader, member, certificates):
+    def issue(client, name):
+        expect(202, client, "POST", "/1.0/cluster/members", {"server_name": name})
+        return make_token(client, name)[1]
+
+    def unused():
+        tokens = metadata(leader, "/1.0/operations?recursion=1")["running"]
+        return sorted(token["metadata"].get("serverName") or token["metadata"]["request"]["name"]
+                      for token in tokens)
+
+    issue(Client(member, certificates["admin"]), "kept")
+    before = unused()
+    successor = Certificate(leader.state.parent, "successor")
+    for change in None, {"type": "read-only"}, {"certificate": successor.pem}:
+        deputy = Certificate(leader.state.parent, "deputy").trust(leader)
+        use = issue(Client(member, deputy), "spare")
+        leader.call("PATCH", deputy.url, {"description": "still an administrator"})
+        equal(unused(), sorted(before + ["spare"] * 2))
+        leader.call("PATCH" if change else "DELETE", deputy.url, change)
+        equal(unused(), before)
+        forbidden(Client(member, certificates["unknown"]), "POST", CERTIFICATES, use)
+    equal([item["action"] for item in get(leader, "/2.0/history?limit=2")["items"]],
+          ["certificate-updated", "certificate-token-revoked"])
+    leader.lbctl("trust", "revoke-token", "kept")
+    leader.lbctl("cluster", "revoke-token", "kept")
+
+
 def test_the_number_of_certificates_is_limited(member):
     def fill(n, operation):
         member.lbctl("sql", f"""
@@ -653,8 +680,12 @@ def test_backups_keep_certificates(leader):
         with running_cluster(CURRENT) as other:
             server = other.members[0]
             for options in ["--dry-run"] * (restore[0] == "import"), []:
-                subprocess.run([CURRENT.lbctl, "--socket", server.socket, *restore, file, *options],
-                               check=True, stdout=subprocess.DEVNULL)
+                said = subprocess.run(
+                    [CURRENT.lbctl, "--socket", server.socket, *restore, file, *options],
+                    check=True, capture_output=True, text=True).stderr
+                if restore[0] == "import":
+                    equal(sorted(re.findall(r'import trusts "(.*)" with the type ([\w-]+)', said)),
+                          sorted((each["name"], each["type"]) for each in listed(leader)))
             equal(listed(server), listed(leader))
             equal(metadata(server, "/1.0/operations"), {})
             expect(400, server, "POST", CERTIFICATES,
@@ -714,3 +745,24 @@ def test_a_member_without_a_majority_says_so(members, member, certificates):
     wait_for("the loss of the leader", lambda: send(member, "GET", READY).status == 503)
     equal([expect(503, client, "GET", READY).body["error"] for client in clients],
           ["This member isn't ready"] * 3)
+
+
+def test_a_member_without_a_majority_shuts_a_client_out(member, certificates):
+    def reads(kind):
+        with Client(member, certificates[kind]).send(
+                "GET", "/2.0/projects?consistency=local",
+                headers={"Lbstate-Timeout-Ms": "500"}) as answer:
+            return answer.status
+
+    wait_for("local reads", lambda: [reads("admin"), reads("tenant")] == [200, 200])
+
+    def removes():
+        result = subprocess.run([CURRENT.lbctl, "--socket", member.socket, "--timeout", "1",
+                                 "trust", "remove", "admin"], capture_output=True, text=True)
+        assert result.returncode != 0, result
+        return "This member shuts the client out" in result.stderr
+    wait_for("the warning", removes)
+    wait_for("the refusal", lambda: reads("admin") in (503, 504))
+    time.sleep(2.5)  # A member forgets other clients that have been away so long.
+    assert wait_for("an answer", lambda: reads("admin")) in (503, 504)
+    wait_for("the other client", lambda: reads("tenant") == 200)

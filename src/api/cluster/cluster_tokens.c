@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/random.h"
 #include "cluster/names.h"
+#include "records/certificates.h"
 #include "records/members.h"
 #include "rules/cluster_body.h"
 #include "rules/cluster_member.h"
@@ -175,6 +176,9 @@ static int prepare(struct api_call *call, struct tokens_call *t, struct error *e
     rv = make_secret(t, error);
     if (rv == ERROR_NONE) {
         rv = operation_make_id(t->operation_id, error);
+    }
+    if (rv == ERROR_NONE) {
+        store_certificate_mark_token(t->operation_id, call->fingerprint);
     }
     t->request.now_s = clock_wall_s();
     t->token = (struct cluster_token){

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #define CERTIFICATES "/1.0/certificates"
+#define LIST         CERTIFICATES "?recursion=1"
 
 #define FINGERPRINT_DIGITS 64
 #define SHOWN_DIGITS       12
@@ -215,8 +216,9 @@ static bool is_meant(const json_t *certificate, const char *word)
             strncmp(member_text(certificate, "fingerprint"), word, strlen(word)) == 0);
 }
 
-/* WORD is a name, a fingerprint or its start. */
-static int path_of(struct ctl *ctl, const char *word, char **ret_path, struct lbstate_error *error)
+/* WORD is a name, a fingerprint or its start. LIST_PATH is where it is looked up. */
+static int path_of(struct ctl *ctl, const char *list_path, const char *word, char **ret_path,
+                   struct lbstate_error *error)
 {
     const char *fingerprint = NULL;
     json_t *list = NULL;
@@ -226,7 +228,7 @@ static int path_of(struct ctl *ctl, const char *word, char **ret_path, struct lb
     if (strspn(word, "0123456789abcdef") == FINGERPRINT_DIGITS) {
         return lbstate_path(ret_path, error, "1.0", "certificates", word, NULL);
     }
-    rv = record_list(ctl, CERTIFICATES "?recursion=1", &list, error);
+    rv = record_list(ctl, list_path, &list, error);
     for (size_t i = 0; i < json_array_size(list); i++) {
         if (is_meant(json_array_get(list, i), word)) {
             fingerprint = member_text(json_array_get(list, i), "fingerprint");
@@ -246,7 +248,7 @@ static int path_of(struct ctl *ctl, const char *word, char **ret_path, struct lb
 
 static int certificate_path(struct ctl *ctl, char **ret_path, struct lbstate_error *error)
 {
-    return path_of(ctl, ctl->arguments->words[0], ret_path, error);
+    return path_of(ctl, LIST, ctl->arguments->words[0], ret_path, error);
 }
 
 int verb_trust_edit(struct ctl *ctl, struct lbstate_error *error)
@@ -344,7 +346,7 @@ int verb_trust_list(struct ctl *ctl, struct lbstate_error *error)
     int rv = list_check(ctl, columns, error);
 
     if (rv == LBSTATE_OK) {
-        rv = record_list(ctl, CERTIFICATES "?recursion=1", &list, error);
+        rv = record_list(ctl, LIST, &list, error);
     }
     if (rv == LBSTATE_OK) {
         sorted = sort(list);
@@ -361,9 +363,28 @@ int verb_trust_list_tokens(struct ctl *ctl, struct lbstate_error *error)
     return token_list(ctl, TOKEN_OF_CLIENT, error);
 }
 
+/* A member without a majority shuts the client out when it gets the request, so that must be sent. */
+static int path_to_remove(struct ctl *ctl, const char *word, char **ret_path,
+                          struct lbstate_error *error)
+{
+    int rv = path_of(ctl, LIST, word, ret_path, error);
+
+    if (ctl->remote != NULL ||
+        (rv != LBSTATE_TIMEOUT && (rv == LBSTATE_OK || error->http_status != 503))) {
+        return rv;
+    }
+    rv = path_of(ctl, LIST "&consistency=local", word, ret_path, error);
+    if (rv == LBSTATE_OK) {
+        text_print_line(ctl->err, "Warning",
+                        "No leader answers. This member shuts the client out until it reaches one. "
+                        "Remove the certificate on a member that has a majority, too");
+    }
+    return rv;
+}
+
 int verb_trust_remove(struct ctl *ctl, struct lbstate_error *error)
 {
-    return record_delete_each(ctl, 0, path_of, "Certificate ", error);
+    return record_delete_each(ctl, 0, path_to_remove, "Certificate ", error);
 }
 
 int verb_trust_revoke_token(struct ctl *ctl, struct lbstate_error *error)

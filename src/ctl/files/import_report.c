@@ -243,6 +243,26 @@ static int list_change(struct import_report *report, const struct step *step,
     return print_line(report, report->ctl->out, &line, error);
 }
 
+/* A backup may be older than the removal of a client, or than the loss of a right. */
+static int name_certificate(struct import_report *report, const struct step *step,
+                            const struct import_label *label, struct lbstate_error *error)
+{
+    const json_t *record = step->input.json;
+    struct buffer text = {0};
+    int rv;
+
+    buffer_printf(&text,
+                  "The import trusts \"%s\" with the type %s, in %s. If that is outdated, "
+                  "run `lbctl trust remove`",
+                  member_text(record, "name"), member_text(record, "type"),
+                  member_flag(record, "restricted") ? "some projects" : "all projects");
+    rv = buffer_string(&text) != NULL ? import_report_note(report, NOTE_WARNING, label->place,
+                                                           name_of(step), text.data, error)
+                                      : client_no_memory(error);
+    buffer_close(&text);
+    return rv;
+}
+
 int import_report_success(struct import_report *report, const struct step *step,
                           const struct import_label *label, struct lbstate_error *error)
 {
@@ -254,6 +274,10 @@ int import_report_success(struct import_report *report, const struct step *step,
     }
     counts->n_created += step->action == STEP_CREATES;
     counts->n_updated += step->action == STEP_UPDATES;
+    if (step->kind == FILE_KIND_CERTIFICATE &&
+        name_certificate(report, step, label, error) != LBSTATE_OK) {
+        return (int)error->code;
+    }
     return report->dry_run ? list_change(report, step, label, error) : LBSTATE_OK;
 }
 

@@ -59,7 +59,8 @@ int import_report_unknown_field(struct import_report *report, const struct step 
                                 const struct import_label *label, const char *message,
                                 struct lbstate_error *error);
 
-/* Counts STEP as created, updated or unchanged, by its action. A dry run lists the changes. */
+/* Counts STEP as created, updated or unchanged, by its action. A dry run lists the changes. A
+ * certificate that isn't unchanged gets a warning. */
 int import_report_success(struct import_report *report, const struct step *step,
                           const struct import_label *label, struct lbstate_error *error);
 
