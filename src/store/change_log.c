@@ -16,6 +16,9 @@
 #define PRUNE_ROWS_MAX 4096
 #define PRUNE_SIZE_MAX (2 * 1024 * 1024)
 
+/* Only a routine entry has a time of its own. Those from before SCHEMA_WITH_FORMERS have none. */
+#define IS_ROUTINE "(events_size = 0 OR logged_at <> 0)"
+
 #define NEWEST(VALUE) "(SELECT " VALUE " FROM store_changes ORDER BY revision DESC LIMIT 1)"
 #define OLDEST(VALUE) "(SELECT " VALUE " FROM store_changes ORDER BY revision LIMIT 1)"
 
@@ -84,14 +87,14 @@ static const struct db_stmt prune = {
 /* Finds the last row of the next part that is too old for routine entries. Its parameters are those
  * of PRUNE(), and the revision before that part. */
 #define PART                                                                                       \
-    "(SELECT revision, position, events_size FROM store_changes WHERE revision > ?4"               \
+    "(SELECT revision, position, events_size, logged_at FROM store_changes WHERE revision > ?4"    \
     " ORDER BY revision LIMIT ?1)"
 
 static const struct db_stmt find_part = {
     .name = "store_changes.find_part",
     .sql = "SELECT coalesce(max(revision), ?4) FROM " PART
            " WHERE position <= " NEWEST("position") " - ?2 AND position <= coalesce("
-           "(SELECT min(position) FROM " PART " WHERE events_size = 0) + ?3, position)",
+           "(SELECT min(position) FROM " PART " WHERE " IS_ROUTINE ") + ?3, position)",
     .n_params = 4,
     .n_columns = 1,
 };
@@ -99,7 +102,7 @@ static const struct db_stmt find_part = {
 
 static const struct db_stmt prune_routine = {
     .name = "store_changes.prune_routine",
-    .sql = "DELETE FROM store_changes WHERE revision > ? AND revision <= ? AND events_size = 0",
+    .sql = "DELETE FROM store_changes WHERE revision > ? AND revision <= ? AND " IS_ROUTINE,
     .n_params = 2,
 };
 
@@ -120,7 +123,7 @@ int change_log_add(struct db_tx *tx, int64_t schema, const struct change_entry *
                    struct error *error)
 {
     const int64_t size = (int64_t)change_entry_size(entry);
-    const bool is_routine = entry->events_size == 0;
+    const bool is_routine = entry->events_size == 0 || entry->is_surplus;
     struct buffer packed = {0};
     size_t first_size;
     int rv;

@@ -4,8 +4,9 @@
  * consecutive and end with the store's revision. Only old rows are deleted (retention.h).
  *
  * A user's write has events. An entry without any is "routine": a move of an address, for example.
- * Routine entries are deleted first, so the older part of the log has gaps. SCHEMA is the database's
- * version. Errors are those of db/tx.h. */
+ * So is a "surplus" one: a tenant's write beyond its project's share. Routine entries are deleted
+ * first, so the older part of the log has gaps. SCHEMA is the database's version.
+ * Errors are those of db/tx.h. */
 #ifndef LBSTATE_STORE_CHANGE_LOG_H
 #define LBSTATE_STORE_CHANGE_LOG_H
 
@@ -29,6 +30,7 @@ struct change_entry {
     /* Of the functions that read, only change_log_get_older() sets these two. */
     struct changes formers; /* See change_former.h. Empty if they weren't kept. */
     int64_t logged_at_s;    /* Of a routine entry: seconds since 1970; 0: unknown. */
+    bool is_surplus;        /* Only for change_log_add(). Needs SCHEMA_WITH_SURPLUS. */
 };
 
 /* Consecutive entries of the log. */
@@ -69,7 +71,7 @@ MUST_CHECK int change_log_find_oldest(struct db_tx *tx, int64_t *ret_revision, s
 MUST_CHECK int change_log_is_complete(struct db_tx *tx, bool *ret_is_complete, struct error *error);
 
 /* Deletes some of the entries that are neither among the newest SIZE bytes, nor among the newest SIZE
- * bytes of users' entries. Before SCHEMA_WITH_FORMERS only the first counts. *RET_DONE: there were
+ * bytes of those that aren't routine. Before SCHEMA_WITH_FORMERS only the first counts. *RET_DONE: there were
  * none. No routine entry up to the revision *THINNED is left; it is 0 in the first call. */
 MUST_CHECK int change_log_prune(struct db_tx *tx, int64_t schema, size_t size, int64_t *thinned,
                                 bool *ret_done, struct error *error);

@@ -87,6 +87,7 @@ struct store_tx {
     struct buffer events;          /* Private. */
     size_t n_events;               /* Private. */
     bool is_limited;               /* Private: see store_tx_limit(). */
+    bool is_rationed;              /* Private: see store_tx_ration(). */
     unsigned unlimited_kinds;      /* Private: a bit for each kind of an unlimited change. */
 };
 
@@ -105,6 +106,9 @@ MUST_CHECK int store_tx_unwatched(struct store_tx *tx, int64_t *ret_revision, st
 
 /* Subjects this write to the database's size limit (size_limit.h), although it logs no record. */
 void store_tx_limit(struct store_tx *tx);
+
+/* Counts this write against the share of the history that its first project has (retention.h). */
+void store_tx_ration(struct store_tx *tx);
 
 /* Adds an event of Incus to this request's revision. TEXT is one line of JSON with its line feed. It
  * is dropped if the request changes nothing. Errors as of store_tx_log(). */

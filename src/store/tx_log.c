@@ -1,4 +1,5 @@
 /* tx_log.c - gives a write its revision, and stores its changes and events with its id. */
+#include "base/clock.h"
 #include "base/json_writer.h"
 #include "store/batch.h"
 #include "store/change_former.h"
@@ -130,6 +131,23 @@ struct changes store_tx_changes_since(const struct store_tx *tx, size_t size)
                             tx->changes.size - size};
 }
 
+void store_tx_ration(struct store_tx *tx)
+{
+    tx->is_rationed = true;
+}
+
+/* Charges ENTRY to its project. A batch that runs again charges it again, which harms no other one. */
+static bool is_surplus(struct store_tx *tx, const struct change_entry *entry)
+{
+    struct changes changes = entry->changes;
+    struct change first;
+
+    return tx->is_rationed && tx->schema >= SCHEMA_WITH_SURPLUS && entry->events_size > 0 &&
+           change_next(&changes, &first) &&
+           !retention_charge(&tx->batch->retention, first.project, change_entry_size(entry),
+                             clock_monotonic_us());
+}
+
 static int add_entry(struct store_tx *tx, struct error *error)
 {
     struct change_entry entry = {.revision = tx->revision,
@@ -146,6 +164,7 @@ static int add_entry(struct store_tx *tx, struct error *error)
         MIN(STORE_CHANGES_SIZE_MAX, tx->batch->retention.log_size)) {
         entry.formers = (struct changes){tx->formers.data, tx->formers.size};
     }
+    entry.is_surplus = is_surplus(tx, &entry);
     tx->request->changes = (struct changes){copy, entry.changes.size};
     tx->batch->n_logged += change_entry_size(&entry);
     return change_log_add(tx->db, tx->schema, &entry, error);

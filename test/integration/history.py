@@ -454,7 +454,30 @@ def test_changes_by_the_daemon(member):
     lbctl(member, "revert", revision)
     node.stop()
 
-    step("other users' changes do")
+    step("nor does a tenant displace that of an administrator or of another tenant")
+    enable_https(member)
+    tenants, made = {}, [write(member, "PATCH", f"{BALANCERS}/{WEB}", {"description": "kept"})]
+    for n, name in enumerate(("quiet", "loud")):
+        write(member, "POST", "/2.0/projects",
+              {"name": name, "config": {"features.networks": "true"}})
+        write(member, "POST", f"/2.0/networks?project={name}",
+              {"name": "lan", "type": "lan", "config": {"ipv4.routes": f"203.0.{n}.0/24"}})
+        certificate = make_certificate(member.state.parent, name)
+        trust(member, certificate, restricted=True, projects=[name])
+        tenants[name] = Remote(member, certificate)
+        made.append(write(tenants[name], "POST", f"{BALANCERS}?project={name}",
+                          {"listen_address": f"203.0.{n}.1"}))
+    flood = [write(tenants["loud"], "PATCH", f"{BALANCERS}/203.0.1.1?project=loud",
+                   {"config": {"user.a": str(i % 10) * 20000}}) for i in range(60)]
+    made.append(write(tenants["quiet"], "DELETE", f"{BALANCERS}/203.0.0.1?project=quiet"))
+    flood += [write(tenants["loud"], "PATCH", f"{BALANCERS}/203.0.1.1?project=loud",
+                    {"config": {"user.a": str(i) * 300000}}) for i in range(4)]
+    wait_for("pruning", lambda: not member.get(f"/2.0/history?revision={flood[59]}")["items"])
+    expect([len(member.get(f"/2.0/history?revision={each}")["items"])
+            for each in made + flood[-1:]], [1] * 5)
+    lbctl(member, "revert", made[-1])
+
+    step("administrators' changes do")
     for i in range(3):
         write(member, "PATCH", f"{BALANCERS}/{WEB}", {"config": {"user.a": str(i) * 500000}})
     wait_for("pruning", lambda: member.get("/2.0/history?limit=1")["oldest_revision"] > revision)

@@ -327,6 +327,28 @@ static void routine_entries_displace_no_user(void **state)
     db_conn_close(conn);
 }
 
+static void each_project_has_a_share_that_grows_back(void **state)
+{
+    const uint64_t day_us = RETENTION_SHARE_S * UINT64_C(1000000);
+    struct retention retention = {.log_size = (size_t)1000 * RETENTION_SHARES};
+
+    (void)state;
+    assert_false(retention_charge(&retention, "a", 1001, 1));
+    assert_true(retention_charge(&retention, "a", 600, 1));
+    assert_false(retention_charge(&retention, "a", 401, 1));
+    assert_true(retention_charge(&retention, "a", 400, 1));
+    for (int i = 0; i < 2 * RETENTION_ACCOUNTS_MAX; i++) {
+        const char name[] = {(char)('a' + i / 26), (char)('a' + i % 26), '\0'};
+
+        assert_true(retention_charge(&retention, name, 900, 1));
+    }
+    assert_false(retention_charge(&retention, "a", 1, 1));
+    assert_false(retention_charge(&retention, "a", 501, 1 + day_us / 2));
+    assert_true(retention_charge(&retention, "a", 500, 1 + day_us / 2));
+    assert_true(retention_charge(&retention, "a", 999, 9 * day_us));
+    assert_false(retention_charge(&retention, "a", 2, 9 * day_us));
+}
+
 static void former_records_decode_exactly(void **state)
 {
     static const char *const texts[] = {
@@ -406,6 +428,7 @@ int main(void)
         STORE_TEST(index_drops_pruned_ids_behind_an_old_key),
         STORE_TEST(log_keeps_its_newest_bytes),
         STORE_TEST(routine_entries_displace_no_user),
+        cmocka_unit_test(each_project_has_a_share_that_grows_back),
         cmocka_unit_test(former_records_decode_exactly),
         cmocka_unit_test(former_record_keeps_its_encoding),
         cmocka_unit_test(late_pruning_forgets_no_revision),

@@ -262,13 +262,15 @@ static int64_t needed_schema(const struct relay *r)
     return r->call->min_schema > oldest ? r->call->min_schema : oldest;
 }
 
-/* Checks a tenant's quota. Adds the event and the client's key to the transaction of a write. */
+/* Applies a tenant's bounds. Adds the event and the client's key to the transaction of a write. */
 static int end_write(struct relay *r, struct store_tx *tx, struct error *error)
 {
-    int rv = rights_are_restricted(tx->rights)
-                 ? store_quota_check(tx, store_size(r->call->api->store), error)
-                 : ERROR_NONE;
+    int rv = ERROR_NONE;
 
+    if (rights_are_restricted(tx->rights)) {
+        store_tx_ration(tx);
+        rv = store_quota_check(tx, store_size(r->call->api->store), error);
+    }
     if (rv == ERROR_NONE && r->call->type->describe != NULL && store_tx_changes(tx).size > 0) {
         struct lifecycle_change change = {0};
 
