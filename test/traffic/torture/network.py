@@ -321,7 +321,9 @@ class Network:
             else:
                 continue
             table = record.target_port
-            commands = [f"route {verb} default via {gateway} dev eth0 table {table}"] + [
+            # Linux ignores the port when it notes the MTU of an IPv4 path, and takes another route.
+            mtu = f"mtu {self.layout.mtu}" if self.layout.mtu and option == "-4" else ""
+            commands = [f"route {verb} default via {gateway} dev eth0 table {table} {mtu}"] + [
                 f"rule {verb} to {getattr(client, record.family)} sport {record.target_port} "
                 f"table {table}" for client in self.clients]
             self.hosts[name].run("ip", option, "-batch", "-", stdin="\n".join(commands) + "\n")
