@@ -322,7 +322,8 @@ class Network:
                 continue
             table = record.target_port
             # Linux ignores the port when it notes the MTU of an IPv4 path, and takes another route.
-            mtu = f"mtu {self.layout.mtu}" if self.layout.mtu and option == "-4" else ""
+            misses_mtu = self.layout.mtu and (record.family, link) == ("ipv4", "back")
+            mtu = f"mtu {self.layout.mtu}" if misses_mtu else ""
             commands = [f"route {verb} default via {gateway} dev eth0 table {table} {mtu}"] + [
                 f"rule {verb} to {getattr(client, record.family)} sport {record.target_port} "
                 f"table {table}" for client in self.clients]
