@@ -67,6 +67,9 @@ static int read_path(const char *path, char **ret_text, struct lbstate_error *er
     size = fread(text, 1, SAVED_FILE_SIZE_MAX + 1, file);
     if (ferror(file)) {
         rv = client_fail(error, LBSTATE_INVALID, "%s: %s", path, strerror(errno));
+    } else if (size >= 2 &&
+               (memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0)) {
+        rv = client_fail(error, LBSTATE_INVALID, "%s is in UTF-16. Save it as UTF-8", path);
     } else if (size > SAVED_FILE_SIZE_MAX || memchr(text, '\0', size) != NULL) {
         rv = client_fail(error, LBSTATE_INVALID, "%s isn't a text of up to %zu bytes", path,
                          SAVED_FILE_SIZE_MAX);
@@ -77,6 +80,9 @@ static int read_path(const char *path, char **ret_text, struct lbstate_error *er
         return rv;
     }
     text[size] = '\0';
+    if (strncmp(text, "\xef\xbb\xbf", 3) == 0) {
+        memmove(text, text + 3, size - 3 + 1);
+    }
     *ret_text = text;
     return LBSTATE_OK;
 }

@@ -21,9 +21,9 @@ bool saved_append_folder(struct buffer *path);
 /* LBSTATE_INVALID: NAME can't be that of a remote. */
 int saved_check_name(const char *name, struct lbstate_error *error);
 
-/* Reads the file NAME in FOLDER, which is NULL for lbctl's. *RET_TEXT is for free(); NULL if there is
- * no such file or folder. LBSTATE_INVALID: it can't be read, is too large or has a NUL.
- * LBSTATE_NO_MEMORY. */
+/* Reads the file NAME in FOLDER, which is NULL for lbctl's, without a byte order mark. *RET_TEXT is
+ * for free(); NULL if there is no such file or folder. LBSTATE_INVALID: it can't be read, is too
+ * large, is in UTF-16 or has a NUL. LBSTATE_NO_MEMORY. */
 int saved_read_file(const char *folder, const char *name, char **ret_text,
                     struct lbstate_error *error);
 

@@ -36,7 +36,8 @@ struct join_token {
     char expires_at[40]; /* RFC 3339, as in the token. */
 };
 
-/* ERROR_INVALID: TEXT is no join token; the message says why. */
+/* TEXT may be as it was pasted (base/pasted_token.h). ERROR_INVALID: it is no join token; the message
+ * says why. */
 MUST_CHECK int join_token_decode(const char *text, struct join_token *ret_token,
                                  struct error *error);
 

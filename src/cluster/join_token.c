@@ -2,6 +2,7 @@
 #include "base/json_read.h"
 #include "cluster/join.h"
 #include "base/machine.h"
+#include "base/pasted_token.h"
 #include "cluster/names.h"
 
 #include <jansson.h>
@@ -86,7 +87,7 @@ static int decode_object(const json_t *root, struct join_token *token, struct er
     return decode_addresses(addresses, token, error);
 }
 
-int join_token_decode(const char *text, struct join_token *ret_token, struct error *error)
+static int decode_text(const char *text, struct join_token *ret_token, struct error *error)
 {
     size_t size = strlen(text);
     struct join_token token = {0};
@@ -95,9 +96,6 @@ int join_token_decode(const char *text, struct join_token *ret_token, struct err
     int n_bytes;
     int rv;
 
-    while (size > 0 && strchr(" \t\r\n", text[size - 1]) != NULL) {
-        size--;
-    }
     if (size == 0 || size > JOIN_TOKEN_SIZE_MAX || size % 4 != 0) {
         return invalid(error, "it isn't base64, or is incomplete");
     }
@@ -119,5 +117,23 @@ int join_token_decode(const char *text, struct join_token *ret_token, struct err
     if (rv == ERROR_NONE) {
         *ret_token = token;
     }
+    return rv;
+}
+
+int join_token_decode(const char *text, struct join_token *ret_token, struct error *error)
+{
+    const size_t size = strlen(text);
+    char *copy = strdup(text);
+    int rv;
+
+    if (copy == NULL) {
+        return error_no_memory(error);
+    }
+    rv = pasted_token_clean(copy, error);
+    if (rv == ERROR_NONE) {
+        rv = decode_text(copy, ret_token, error);
+    }
+    OPENSSL_cleanse(copy, size);
+    free(copy);
     return rv;
 }

@@ -8,6 +8,7 @@
 #include "ctl/args.h"
 #include "ctl/folder.h"
 #include "ctl/io/json_text.h"
+#include "ctl/io/text.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -32,7 +33,8 @@ static int read_line(const char *file, char **ret_line, struct lbstate_error *er
     int rv = saved_read_file(NULL, file, ret_line, error);
 
     if (rv == LBSTATE_OK && *ret_line != NULL) {
-        (*ret_line)[strcspn(*ret_line, "\n")] = '\0';
+        text_strip(*ret_line);
+        (*ret_line)[strcspn(*ret_line, "\r\n")] = '\0';
     }
     return rv;
 }

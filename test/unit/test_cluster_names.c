@@ -130,6 +130,48 @@ static void test_token_round_trip(void **state)
     buffer_close(&text);
 }
 
+static void test_token_pasted(void **state)
+{
+    static const struct {
+        const char *before;
+        const char *within;
+        const char *refusal; /* NULL: it is accepted. */
+    } examples[] = {
+        {"\xef\xbb\xbf", "", NULL},
+        {" ", " ", NULL},
+        {"Member n2 join token:\r\n", "\r\n\t", NULL},
+        {"\xc2\xa0", "\xe2\x80\x8b", NULL},
+        {"\"", "", "The token has the character \". Copy only"},
+        {"", "\xe2\x80\xa6", "The token has the character U+2026. Copy only"},
+        {"", "\xa0", "The token has the byte 0xA0. Copy only"},
+        {"\xff\xfe", "", "The token is in UTF-16"},
+    };
+    struct join_token token = make_token();
+    struct buffer text = {0};
+
+    (void)state;
+    join_token_encode(&token, &text);
+    for (size_t i = 0; i < sizeof examples / sizeof examples[0]; i++) {
+        struct buffer pasted = {0};
+        struct join_token back;
+        struct error error;
+        int rv;
+
+        buffer_printf(&pasted, "%s%.10s%s%s\r\n", examples[i].before, buffer_string(&text),
+                      examples[i].within, buffer_string(&text) + 10);
+        rv = join_token_decode(buffer_string(&pasted), &back, &error);
+        if (examples[i].refusal == NULL) {
+            assert_int_equal(rv, ERROR_NONE);
+            assert_memory_equal(back.secret, token.secret, sizeof token.secret);
+        } else {
+            assert_int_equal(rv, ERROR_INVALID);
+            assert_non_null(strstr(error.message, examples[i].refusal));
+        }
+        buffer_close(&pasted);
+    }
+    buffer_close(&text);
+}
+
 static void test_token_cut_or_changed(void **state)
 {
     struct join_token token = make_token();
@@ -273,6 +315,7 @@ int main(void)
         cmocka_unit_test(test_names),
         cmocka_unit_test(test_addresses),
         cmocka_unit_test(test_token_round_trip),
+        cmocka_unit_test(test_token_pasted),
         cmocka_unit_test(test_token_cut_or_changed),
         cmocka_unit_test(test_token_of_others),
         cmocka_unit_test(test_token_with_wrong_parts),

@@ -88,7 +88,7 @@ static void create_reads_a_value_or_a_record(void **state)
     assert_int_equal(
         lbctl_with("description: y\n", socket_path, "network", "create", "n1", "user.a=-"), 0);
     assert_last("POST /1.0/networks {\"description\":\"\",\"config\":{\"user.a\":\"description: "
-                "y\\n\"},\"name\":\"n1\",\"type\":\"\"}");
+                "y\"},\"name\":\"n1\",\"type\":\"\"}");
     assert_int_equal(
         lbctl_with("description: y\n", socket_path, "network", "create", "n2", "user.a=b"), 0);
     assert_last("POST /1.0/networks {\"description\":\"y\",\"config\":{\"user.a\":\"b\"},\"name\":"

@@ -6,6 +6,7 @@
 #include "client/saved.h"
 #include "ctl/commands/record.h"
 #include "ctl/folder.h"
+#include "ctl/io/text.h"
 #include "ctl/io/xjson.h"
 #include "ctl/remotes.h"
 
@@ -16,22 +17,22 @@
 /* Longer than any project's name. */
 #define NAME_SIZE_MAX 1024
 
-/* Reads a project's name, with an optional line feed, from FILE. */
+/* Reads a project's name, with optional white space around it, from FILE. */
 static int read_name(FILE *file, const char *path, char **ret_name, struct lbstate_error *error)
 {
     char text[NAME_SIZE_MAX + 2];
-    size_t size = fread(text, 1, sizeof text, file);
+    const size_t size = fread(text, 1, sizeof text - 1, file);
+    const bool is_text = !ferror(file) && size <= NAME_SIZE_MAX &&
+                         memchr(text, '\0', size) == NULL && utf8_valid(text, size);
 
-    if (size > 0 && text[size - 1] == '\n') {
-        size--;
-    }
-    if (ferror(file) || size == 0 || size > NAME_SIZE_MAX || memchr(text, '\0', size) != NULL ||
-        memchr(text, '\n', size) != NULL || !utf8_valid(text, size)) {
+    text[size] = '\0';
+    text_strip(text);
+    if (!is_text || text[0] == '\0' || strpbrk(text, "\r\n") != NULL) {
         return client_fail(
             error, LBSTATE_INVALID,
             "The file %s doesn't contain the name of a project. Remove it, or use --project", path);
     }
-    *ret_name = strndup(text, size);
+    *ret_name = strdup(text);
     return *ret_name != NULL ? LBSTATE_OK : client_no_memory(error);
 }
 

@@ -1,6 +1,7 @@
 #include "ctl/commands/token.h"
 
 #include "base/json_read.h"
+#include "base/pasted_token.h"
 #include "base/xalloc.h"
 #include "client/remote.h"
 #include "ctl/commands/list.h"
@@ -212,30 +213,10 @@ int token_revoke(struct ctl *ctl, enum token_kind kind, struct lbstate_error *er
     return rv == LBSTATE_OK ? format_done(ctl, kinds[kind].revoked, name, " revoked", error) : rv;
 }
 
-/* Removes the heading that token_create() prints, and the white space around each line. Mail wraps
- * long lines. */
-static void unwrap(enum token_kind kind, char *text)
-{
-    const char *heading = strstr(text, kinds[kind].created);
-    const char *line = heading != NULL ? heading + strlen(kinds[kind].created) : text;
-    size_t size = 0;
-
-    while (*(line += strspn(line, " \t\r\n")) != '\0') {
-        const size_t line_size = strcspn(line, "\r\n");
-
-        memmove(text + size, line, line_size);
-        size += line_size;
-        line += line_size;
-        while (text[size - 1] == ' ' || text[size - 1] == '\t') {
-            size--;
-        }
-    }
-    text[size] = '\0';
-}
-
 int token_read(struct ctl *ctl, enum token_kind kind, const char *word, char **ret_text,
                struct lbstate_error *error)
 {
+    struct error reason;
     char *text = NULL;
     size_t size;
     int rv = LBSTATE_OK;
@@ -250,10 +231,12 @@ int token_read(struct ctl *ctl, enum token_kind kind, const char *word, char **r
     if (text == NULL) {
         return rv;
     }
-    unwrap(kind, text);
+    if (pasted_token_clean(text, &reason) != ERROR_NONE) {
+        free(text);
+        return client_fail(error, LBSTATE_INVALID, "%s", reason.message);
+    }
     size = strlen(text);
-    if (size == 0 ||
-        strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/=") != size) {
+    if (size == 0 || strspn(text, PASTED_TOKEN_ALPHABET) != size) {
         free(text);
         return client_fail(error, LBSTATE_INVALID, "%s", kinds[kind].wrong);
     }
@@ -264,13 +247,11 @@ int token_read(struct ctl *ctl, enum token_kind kind, const char *word, char **r
 /* TOKEN is the JSON in TEXT; NULL if it has none. */
 static const char *explain_wrong(const char *text, const json_t *token)
 {
-    static const char start[] = "eyJ"; /* Base64 of the start of an object. */
-
     if (json_object_get(token, kinds[TOKEN_OF_MEMBER].name_key) != NULL) {
         return "This token is for a new member, and `lbctl cluster join` takes it. An "
                "administrator gets one for a client with `lbctl trust add NAME`";
     }
-    return token == NULL && strncmp(text, start, strlen(start)) == 0
+    return token == NULL && strncmp(text, PASTED_TOKEN_START, strlen(PASTED_TOKEN_START)) == 0
                ? "This token is damaged or incomplete. Copy all of it again"
                : kinds[TOKEN_OF_CLIENT].wrong;
 }

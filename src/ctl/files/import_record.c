@@ -92,7 +92,7 @@ static enum file_kind_id kind_of(enum import_stage stage)
     }
 }
 
-static void classify(struct import_record *record)
+static void classify(const struct ctl *ctl, struct import_record *record)
 {
     const struct step *step = &record->step;
     const json_t *config = json_object_get(step->input.json, "config");
@@ -107,7 +107,10 @@ static void classify(struct import_record *record)
     } else if (step->kind == FILE_KIND_NETWORK && member_is(step->input.json, "type", "ovn")) {
         record->stage = STAGE_NETWORKS;
     } else if (step->kind == FILE_KIND_NETWORK) {
-        record->label.row = IMPORT_UPLINKS;
+        /* Programs that read the JSON know lan networks as uplinks. */
+        if (!member_is(step->input.json, "type", "lan") || ctl->arguments->format == FORMAT_JSON) {
+            record->label.row = IMPORT_UPLINKS;
+        }
         record->stage = strcmp(step->project, "default") == 0 ? STAGE_UPLINKS : STAGE_NETWORKS;
     }
 }
@@ -294,7 +297,7 @@ static int offer(struct import_walk *walk, const struct import_source *source,
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    classify(record);
+    classify(walk->ctl, record);
     if (walk->report != NULL) {
         walk->file->n_records[record->stage]++;
     } else if (record->stage == walk->stage) {

@@ -10,7 +10,7 @@
 struct import_dump;
 struct import_report;
 
-/* The report counts each kind in a row of its own, and the networks of any type but ovn apart. */
+/* The report counts each kind in a row of its own, and uplinks apart from the other networks. */
 #define IMPORT_UPLINKS N_FILE_KINDS
 #define N_IMPORT_ROWS  (N_FILE_KINDS + 1)
 

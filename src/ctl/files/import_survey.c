@@ -41,7 +41,7 @@ static json_t *describe_network(const struct import_record *record)
     if (record->is_left_out) {
         return json_false();
     }
-    if (record->label.row == FILE_KIND_NETWORK) {
+    if (member_is(network, "type", "ovn")) {
         return json_string(strcmp(uplink, "none") != 0 ? uplink : "");
     }
     return member_is(network, "type", "lan") ? json_string("") : json_null();

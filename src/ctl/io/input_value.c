@@ -3,6 +3,7 @@
 #include "base/buffer.h"
 #include "base/utf8.h"
 #include "base/xalloc.h"
+#include "ctl/io/text.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -48,6 +49,16 @@ static int find(const struct arguments *arguments, size_t *ret_word, size_t *ret
                         : client_fail(error, LBSTATE_INVALID, "Cannot read the stdin twice");
 }
 
+/* Returns the size of TEXT without its line end, if it is a single line. Several lines are a file,
+ * such as a certificate, and stay as they are. */
+static size_t size_of_value(const char *text, size_t size)
+{
+    const size_t line_size = strcspn(text, "\r\n");
+    const char *rest = text + line_size;
+
+    return rest[strspn(rest, "\r\n")] == '\0' ? line_size : size;
+}
+
 /* Returns the first BEFORE bytes of WORD and VALUE as a new string. */
 static char *join(const char *word, size_t before, const char *value, size_t size)
 {
@@ -84,7 +95,10 @@ int input_value_take(struct ctl *ctl, struct arguments *arguments, char **ret_wo
     if (strlen(value) != size || !utf8_valid(value, size)) {
         rv = client_fail(error, LBSTATE_INVALID, "Standard input isn't UTF-8 text");
     } else {
-        *ret_word = join(arguments->words[word], before, value, size);
+        const size_t start = text_mark_size(value, size);
+
+        *ret_word = join(arguments->words[word], before, value + start,
+                         size_of_value(value + start, size - start));
     }
     free(value);
     if (rv == LBSTATE_OK) {

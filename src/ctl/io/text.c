@@ -91,3 +91,18 @@ size_t text_escape(struct buffer *out, const char *text, size_t size)
     }
     return width;
 }
+
+void text_strip(char *text)
+{
+    static const char blanks[] = " \t\r\n";
+    const char *start = text + text_mark_size(text, strlen(text));
+    size_t size;
+
+    start += strspn(start, blanks);
+    size = strlen(start);
+    while (size > 0 && strchr(blanks, start[size - 1]) != NULL) {
+        size--;
+    }
+    memmove(text, start, size);
+    text[size] = '\0';
+}

@@ -34,4 +34,7 @@ const char *text_full_stop(const char *sentence);
  * if there is none. */
 size_t text_mark_size(const char *text, size_t size);
 
+/* Removes a byte order mark, and the white space at both ends of TEXT. */
+void text_strip(char *text);
+
 #endif
