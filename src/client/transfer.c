@@ -1,3 +1,5 @@
+#include "config.h"
+
 #include "client/transfer.h"
 
 #include "base/clock.h"
@@ -136,6 +138,11 @@ static bool set_headers(struct transfer *transfer, const struct lbstate_request 
         return false;
     }
     if (request->if_match != NULL && !add_header(transfer, "If-Match", request->if_match)) {
+        return false;
+    }
+    /* A later daemon keeps the fields that this release doesn't know. A program may have replaced
+     * User-Agent. */
+    if (transfer->body != NULL && !add_header(transfer, "Lbstate-Library", PACKAGE_VERSION)) {
         return false;
     }
     /* Otherwise curl would ask for permission before it sends a large body. */

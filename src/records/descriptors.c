@@ -40,9 +40,10 @@ static bool load_balancer_knows_key(const char *key)
     return load_balancer_rule(key) != NULL;
 }
 
-static void keep_states(const void *current, void *record, const struct frontend_body *body)
+static void keep_backends(const void *current, void *record, const struct frontend_body *body,
+                          unsigned fields)
 {
-    load_balancer_keep_states(current, record, body->has_states);
+    load_balancer_keep(current, record, body, fields);
 }
 
 static const struct record_descriptor load_balancer = {
@@ -52,7 +53,7 @@ static const struct record_descriptor load_balancer = {
             .normalise = normalise_load_balancer,
             .validate = validate_load_balancer,
             .knows_key = load_balancer_knows_key,
-            .keep = keep_states,
+            .keep = keep_backends,
             .uplink_offset = offsetof(struct external_address, network_load_balancer_id),
             .refuses_mapped_ipv4 = true, /* As Incus does. */
         },

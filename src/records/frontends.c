@@ -333,6 +333,8 @@ static int update(const struct store_frontend_request *r, struct store_tx *tx,
                   const struct network *network, const struct frontend_record *current,
                   bool keeps_states, struct error *error)
 {
+    const unsigned kept =
+        (keeps_states ? BACKEND_FIELD_STATE : 0U) | (r->keeps_backups ? BACKEND_FIELD_BACKUP : 0U);
     struct frontend_record former = *current;
     struct frontend_record record = *current;
     bool is_adopted = false;
@@ -351,8 +353,8 @@ static int update(const struct store_frontend_request *r, struct store_tx *tx,
     if (rv != ERROR_NONE) {
         return rv;
     }
-    if (keeps_states && rules_of(r)->keep != NULL) {
-        rules_of(r)->keep(&current->frontend, &record.frontend, r->body);
+    if (kept != 0 && rules_of(r)->keep != NULL) {
+        rules_of(r)->keep(&current->frontend, &record.frontend, r->body, kept);
     }
     rv = frontend_record_validate(current, &record, &listen, network, error);
     if (rv == ERROR_NONE) {

@@ -24,6 +24,7 @@ struct store_frontend_request {
     bool is_exact; /* Restore, and the get before it: ignore which networks the project allows. */
     const char *owner;      /* Create and restore; NULL: none. */
     bool adopts;            /* Apply: a record without an owner gets OWNER. */
+    bool keeps_backups;     /* Update and apply in /2.0: keep `backup` where the body lacks it. */
     bool checks_empty_keys; /* Create and apply: refuse unknown keys also if their values are "". */
     /* Create. If it isn't NULL, the address 0.0.0.0 or :: stands for a free one. */
     struct address_cache *addresses;

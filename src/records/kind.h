@@ -23,9 +23,10 @@ struct frontend_rules {
                     const struct network *network, struct error *error);
     /* True: KEY is a config key of the kind. It isn't asked about those of users. */
     bool (*knows_key)(const char *key);
-    /* For an apply: copies to RECORD what operators have set in CURRENT, unless BODY names it. May
+    /* Copies FIELDS, a set of enum backend_field, from CURRENT to RECORD, unless BODY has them. May
      * be NULL. */
-    void (*keep)(const void *current, void *record, const struct frontend_body *body);
+    void (*keep)(const void *current, void *record, const struct frontend_body *body,
+                 unsigned fields);
     /* Refuses a new record if the cluster has too many: ERROR_INVALID. May be NULL. */
     int (*check_room)(struct store_tx *tx, struct error *error);
     /* The offset of the field of struct external_address that refers to a record. 0: there is none,

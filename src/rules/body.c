@@ -125,18 +125,21 @@ static int read_network(json_t *json, enum body_version version, struct arena *a
     return ERROR_NONE;
 }
 
-static int find_states(json_t *backends, struct arena *arena, struct frontend_body *body,
-                       struct error *error)
+static int find_backend_fields(json_t *backends, struct arena *arena, struct frontend_body *body,
+                               struct error *error)
 {
-    bool *has_states = arena_calloc(arena, json_array_size(backends), sizeof *has_states);
+    unsigned *fields = arena_calloc(arena, json_array_size(backends), sizeof *fields);
 
-    if (has_states == NULL) {
+    if (fields == NULL) {
         return error_no_memory(error);
     }
     for (size_t i = 0; i < json_array_size(backends); i++) {
-        has_states[i] = json_object_get(json_array_get(backends, i), "state") != NULL;
+        const json_t *backend = json_array_get(backends, i);
+
+        fields[i] = (json_object_get(backend, "state") != NULL ? BACKEND_FIELD_STATE : 0U) |
+                    (json_object_get(backend, "backup") != NULL ? BACKEND_FIELD_BACKUP : 0U);
     }
-    body->has_states = has_states;
+    body->backend_fields = fields;
     return ERROR_NONE;
 }
 
@@ -154,7 +157,7 @@ static int read_frontend(const struct mapper_kind *entity, json_t *json, enum bo
     assert(entity->stored->size <= offsetof(struct frontend_body, version));
     rv = read_json(type_of(entity, version), json, version, arena, &body, &body.given, error);
     if (rv == ERROR_NONE && version == BODY_V2) {
-        rv = find_states(json_object_get(json, "backends"), arena, &body, error);
+        rv = find_backend_fields(json_object_get(json, "backends"), arena, &body, error);
     }
     if (rv == ERROR_NONE) {
         *ret_body = body;

@@ -29,6 +29,9 @@
 
 enum body_version { BODY_V1, BODY_V2 };
 
+/* The fields of a backend that may stay as they are if a body lacks them. */
+enum backend_field { BACKEND_FIELD_STATE = 1, BACKEND_FIELD_BACKUP = 2 };
+
 /* The fields of a load balancer or a forward that a client may set. */
 struct frontend_body {
     union {
@@ -38,8 +41,8 @@ struct frontend_body {
     };
     enum body_version version;
     uint64_t given; /* The members that the body has; see json_type_has(). */
-    /* For each backend: the body has its state. Set only by body_v2(). */
-    const bool *has_states;
+    /* For each backend: the enum backend_field that the body has. Set only by body_v2(). */
+    const unsigned *backend_fields;
 };
 
 struct network_body {

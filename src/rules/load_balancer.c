@@ -1,5 +1,6 @@
 #include "rules/load_balancer.h"
 
+#include "rules/body.h"
 #include "rules/frontend.h"
 #include "rules/load_balancer_rules.h"
 #include "rules/normalise.h"
@@ -72,15 +73,22 @@ int load_balancer_normalise(const struct network_load_balancer *current,
     return ERROR_NONE;
 }
 
-void load_balancer_keep_states(const struct network_load_balancer *current,
-                               struct network_load_balancer *lb, const bool *has_states)
+void load_balancer_keep(const struct network_load_balancer *current,
+                        struct network_load_balancer *lb, const struct frontend_body *body,
+                        unsigned fields)
 {
     for (size_t i = 0; i < current->n_backends; i++) {
         const struct network_load_balancer_backend *old = &current->backends[i];
+        const bool has_defaults = old->state == BACKEND_ACTIVE && !old->backup;
 
-        for (size_t j = 0; old->state != BACKEND_ACTIVE && j < lb->n_backends; j++) {
-            if (!has_states[j] && strcmp(lb->backends[j].name, old->name) == 0) {
-                lb->backends[j].state = old->state;
+        for (size_t j = 0; !has_defaults && j < body->lb.n_backends; j++) {
+            struct network_load_balancer_backend *backend = &lb->backends[j];
+            const unsigned kept = fields & ~body->backend_fields[j];
+
+            if (kept != 0 && strcmp(backend->name, old->name) == 0) {
+                backend->state = (kept & BACKEND_FIELD_STATE) != 0 ? old->state : backend->state;
+                backend->backup =
+                    (kept & BACKEND_FIELD_BACKUP) != 0 ? old->backup : backend->backup;
             }
         }
     }

@@ -33,9 +33,12 @@ MUST_CHECK int load_balancer_validate(const struct network_load_balancer *curren
                                       const struct ip *listen, const struct network *network,
                                       struct error *error);
 
-/* Copies the states of the backends of CURRENT to those of LB with the same names, except where
- * HAS_STATES, which has an item for each backend of LB, is true. */
-void load_balancer_keep_states(const struct network_load_balancer *current,
-                               struct network_load_balancer *lb, const bool *has_states);
+struct frontend_body;
+
+/* Copies FIELDS, a set of enum backend_field, from the backends of CURRENT to those of LB with the same
+ * names, except where BODY has them. BODY is of /2.0, and LB is CURRENT after it was applied. */
+void load_balancer_keep(const struct network_load_balancer *current,
+                        struct network_load_balancer *lb, const struct frontend_body *body,
+                        unsigned fields);
 
 #endif

@@ -66,6 +66,30 @@ def test_a_follower_relays(cluster):
     requests_are_relayed(cluster.members[1])
 
 
+def test_an_old_client_keeps_a_field_that_it_lacks(cluster):
+    record = load_balancer("198.18.0.1")
+    path = f"{LBS}/198.18.0.1"
+    first, second = record["backends"]
+    marked, cleared = ({**record, "backends": [second, {**first, "backup": value}]}
+                       for value in (True, False))
+    apply = {"operations": [lb_op("apply", None, record)]}
+    old = {"User_Agent": "liblbstate/0.2.0"}
+    for member in cluster.members[:2]:
+        expect(201, member, "POST", LBS, record)
+        for request, headers, backups in (
+                (("PUT", path, record), old, ["b0"]),
+                (("PATCH", path, {"backends": [first, second]}), old, ["b0"]),
+                (("PATCH", path, {"description": "x"}), old, ["b0"]),
+                (("POST", TRANSACTIONS, apply), {"User_Agent": "lbctl/0.2.0"}, ["b0"]),
+                (("PUT", path, cleared), old, []),
+                (("PUT", path, record), {"User_Agent": "liblbstate/0.3.0"}, []),
+                (("PUT", path, record), {**old, "Lbstate_Library": "0.4.0"}, [])):
+            expect(200, member, "PUT", path, marked)
+            expect(200, member, *request, **headers)
+            equal([b["name"] for b in get(member, path)["backends"] if b.get("backup")], backups)
+        expect(204, member, "DELETE", path)
+
+
 def test_a_spare_without_records_relays(spare):
     requests_are_relayed(spare)
 

@@ -15,11 +15,21 @@ LAST_0_2_0 = "91ce0af9"
 PREVIOUS_SCHEMA = 5  # That of the commit which build-release names.
 
 
-def build_release(*commit):
-    """Returns the previous release, or that of COMMIT. Skips the test without the git history."""
+def build(*arguments):
+    """Returns the folder. Skips the test without the git history."""
     script = pathlib.Path(__file__).with_name("build-release")
-    result = subprocess.run([script, *commit], capture_output=True, text=True)
+    result = subprocess.run([script, *arguments], capture_output=True, text=True)
     if result.returncode == NO_HISTORY:
         pytest.skip(result.stderr.strip())
     assert result.returncode == 0, result.stderr
-    return Release.in_folder(result.stdout.strip())
+    return result.stdout.strip()
+
+
+def build_release(*commit):
+    """Returns the previous release, or that of COMMIT."""
+    return Release.in_folder(build(*commit))
+
+
+def build_library(*commit):
+    """Returns a folder with liblbstate.so and lbstate/, the headers."""
+    return build("--library", *commit)

@@ -196,6 +196,7 @@ void call_v2_submit(struct api_call *call, struct record_call *r)
     }
     if (type->is_write) {
         record_op_require_schema(&r->op, call);
+        record_op_suit_client(&r->op, call->http);
         lifecycle_get_origin(call, &r->origin);
     }
     api_submit(call, &r->base, record_op_step(&r->op)->name, type);

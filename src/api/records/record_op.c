@@ -1,5 +1,6 @@
 #include "api/records/record_op.h"
 
+#include "api/client_release.h"
 #include "api/url.h"
 #include "base/crc32.h"
 #include "records/frontends.h"
@@ -208,6 +209,15 @@ void record_op_require_schema(const struct record_op *op, struct api_call *call)
     }
     if (record_op_has_body(op) && has_additions(op)) {
         call->min_schema = MAX(call->min_schema, SCHEMA_WITH_ADDITIONS);
+    }
+}
+
+void record_op_suit_client(const struct record_op *op, const struct http_request *http)
+{
+    assert(!op->is_v1);
+    if (is_frontend(op)) {
+        ((struct store_frontend_request *)op->request)->keeps_backups =
+            client_release_if_outdated(http) != NULL;
     }
 }
 

@@ -95,6 +95,9 @@ bool record_op_is_for_files(const struct record_op *op);
 /* Sets the schema that CALL needs for OP. */
 void record_op_require_schema(const struct record_op *op, struct api_call *call);
 
+/* Lets the prepared OP of /2.0 keep the fields that the sender of HTTP can't know. */
+void record_op_suit_client(const struct record_op *op, const struct http_request *http);
+
 /* The step that OP runs; the get for a check. OP isn't one for files. */
 const struct collection_step *record_op_step(const struct record_op *op);
 

@@ -295,6 +295,7 @@ void handle_transactions_post(struct api_call *call)
     for (size_t i = 0; i < t->body.n_ops; i++) {
         if (t->body.ops[i].refusal == NULL) {
             record_op_require_schema(&t->body.ops[i].op, call);
+            record_op_suit_client(&t->body.ops[i].op, http);
         }
     }
     lifecycle_get_origin(call, &t->origin);

@@ -10,7 +10,7 @@
 #include "api/requestor.h"
 #include "cluster/leadership.h"
 
-#define RELAY_HEADERS_MAX 10
+#define RELAY_HEADERS_MAX 11
 
 /* A write with no more time than this has a short-lived id, which keeps the table of ids small. No
  * try of it looks the id up after it was pruned: see the assertion in relay.c. */

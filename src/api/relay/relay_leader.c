@@ -1,6 +1,7 @@
 /* relay_leader.c - sends a call to the leader, and the leader's answer to the client. */
 #include "api/relay/relay_internal.h"
 
+#include "api/client_release.h"
 #include "base/log.h"
 
 #include <assert.h>
@@ -204,6 +205,7 @@ void relay_send_to_leader(struct relay *r)
     if (!is_get) {
         add_header(r, "If-Match", r->terms.if_match);
         add_header(r, "If-None-Match", r->terms.if_none_match);
+        add_header(r, CLIENT_RELEASE_HEADER, client_release_if_outdated(http));
     }
     add_header(r, "Lbstate-Request-Id", r->terms.id);
     /* With this header a leader of version 0.2.0 wouldn't look up the id of a write. */
