@@ -189,7 +189,8 @@ void cluster_settle(struct cluster *cluster, struct cluster_task *task);
 /* Moves leadership to the named member, which must be a voter; "": to the voter with the
  * newest log. A daemon does this before it stops, so that its clients notice nothing.
  * Succeeds at once if the named member is this leader.
- * ERROR_NOT_LEADER. ERROR_NOT_FOUND: no such member. ERROR_UNAVAILABLE: no voter takes over. */
+ * ERROR_NOT_LEADER. ERROR_NOT_FOUND: no such member. ERROR_UNAVAILABLE: no voter takes over; or the
+ * task is a repetition, and leadership has just come to this member instead of the named one. */
 void cluster_transfer(struct cluster *cluster, struct cluster_task *task);
 
 /* Replaces this member's key. All members know the new key before it is used. */

@@ -70,8 +70,8 @@ static uint64_t choose_leader(struct cluster *c, const struct transfer *t)
     return best == NULL ? 0 : best->id;
 }
 
-/* True: an earlier attempt, whose answer was lost, has moved leadership to this member. */
-static bool is_complete(const struct cluster *c, const struct transfer *t)
+/* True: leadership has moved since an earlier attempt, whose answer was lost. */
+static bool has_moved(const struct cluster *c, const struct transfer *t)
 {
     return t->base.task->has_begun && t->n_tried == 0 &&
            clock_monotonic_us() - c->leader.leads_since_us < NEW_LEADER_US;
@@ -89,7 +89,7 @@ static int find_successor(struct cluster *c, const struct transfer *t, uint64_t 
 
     replication_update(c);
     if (name == NULL || name[0] == '\0') {
-        *ret_id = is_complete(c, t) ? c->options.own_id : choose_leader(c, t);
+        *ret_id = has_moved(c, t) ? c->options.own_id : choose_leader(c, t);
         return *ret_id != 0
                    ? ERROR_NONE
                    : error_set(error, ERROR_UNAVAILABLE,
@@ -112,6 +112,13 @@ static int find_successor(struct cluster *c, const struct transfer *t, uint64_t 
     } else if (server == NULL || !can_lead(c, server)) {
         rv = error_set(error, ERROR_UNAVAILABLE,
                        "Member \"%s\" can't lead: it isn't a voter, or isn't online", name);
+    } else if (has_moved(c, t)) {
+        /* The member may have handed it back, and would do so after each further attempt. */
+        t->base.task->has_begun = false;
+        rv = error_set(error, ERROR_UNAVAILABLE,
+                       "Member \"%s\" didn't take over leadership, or has handed it back. `lbctl "
+                       "cluster list` shows its state",
+                       name);
     } else {
         *ret_id = member->id;
     }

@@ -352,6 +352,24 @@ static void a_repeated_transfer_moves_leadership_once(void **state)
     world_close(&w);
 }
 
+/* n2 hands it back, as a member does that can't serve the schema. */
+static void a_repeated_transfer_doesnt_bounce(void **state)
+{
+    struct world_task task = {.task.has_begun = true};
+    struct world w;
+
+    (void)state;
+    world_open(&w, 3);
+    world_begin(&w, &task, cluster_transfer, "n2");
+    assert_string_equal(w.orders, "");
+    assert_int_equal(task.task.error.code, ERROR_UNAVAILABLE);
+    assert_non_null(strstr(task.task.error.message, "or has handed it back"));
+    assert_false(task.task.has_begun);
+    world_begin(&w, &task, cluster_transfer, "n2"); /* A new request. */
+    assert_string_equal(w.orders, "n2 leads");
+    world_close(&w);
+}
+
 static void readiness_needs_a_leader_and_its_consent(void **state)
 {
     static const char heartbeat[] = "{\"leader\":2,\"votes\":true,\"stall\":\"Catching up\"}";
@@ -444,6 +462,7 @@ int main(void)
         cmocka_unit_test(a_leader_of_frozen_voters_is_not_ready),
         cmocka_unit_test(leadership_goes_to_the_newest_log),
         cmocka_unit_test(a_repeated_transfer_moves_leadership_once),
+        cmocka_unit_test(a_repeated_transfer_doesnt_bounce),
         cmocka_unit_test(readiness_needs_a_leader_and_its_consent),
         cmocka_unit_test(an_election_differs_from_a_lost_majority),
         cmocka_unit_test(a_member_names_the_leader_that_it_cannot_reach),
