@@ -44,6 +44,7 @@ struct leadership {
     struct queue questions;
     uv_timer_t timer;
     uv_idle_t next_turn; /* Runs advance() in the loop's next turn. */
+    uint64_t limit_us;   /* Of leadership_limit_waits(). */
     unsigned n_handles;
     bool closing;
     void (*closed)(void *data);
@@ -76,11 +77,18 @@ static void on_timer(uv_timer_t *timer)
     advance(timer->data);
 }
 
+static uint64_t end_us(const struct leadership *l, const struct leadership_waiter *waiter)
+{
+    const bool is_limited = waiter->delays_stop && l->view.place == LEADERSHIP_NOWHERE;
+
+    return is_limited && l->limit_us < waiter->deadline_us ? l->limit_us : waiter->deadline_us;
+}
+
 /* Returns the time at which WAITER must be checked again. */
 static uint64_t due_us(const struct leadership *l, const struct leadership_waiter *waiter)
 {
     if (l->view.place == LEADERSHIP_NOWHERE || waiter->retry_us > waiter->deadline_us) {
-        return waiter->deadline_us;
+        return end_us(l, waiter);
     }
     return waiter->retry_us;
 }
@@ -110,7 +118,7 @@ static void advance_awaiting(struct leadership *l)
             error_set(&waiter->error, ERROR_CANCELED, "The daemon is stopping");
         } else if (is_answered(l, waiter, now_us)) {
             error_clear(&waiter->error);
-        } else if (waiter->deadline_us <= now_us) {
+        } else if (end_us(l, waiter) <= now_us) {
             leadership_explain(l, &waiter->error);
         } else {
             uint64_t due = due_us(l, waiter);
@@ -146,6 +154,12 @@ void leadership_watch(struct leadership *l, struct leadership_waiter *waiter)
     if (l->closing || l->view.epoch != waiter->epoch || waiter->deadline_us != CLOCK_NEVER_US) {
         advance_soon(l);
     }
+}
+
+void leadership_limit_waits(struct leadership *l, uint64_t until_us)
+{
+    l->limit_us = until_us;
+    advance_soon(l);
 }
 
 /* -- Confirming ----------------------------------------------------------- */
@@ -510,6 +524,7 @@ int leadership_open(const struct leadership_options *options, struct leadership 
     uv_idle_init(options->loop, &l->next_turn);
     l->timer.data = l;
     l->next_turn.data = l;
+    l->limit_us = CLOCK_NEVER_US;
     l->n_handles = 2;
     *ret_leadership = l;
     return ERROR_NONE;

@@ -47,6 +47,7 @@ struct leadership_waiter {
     uint64_t epoch; /* await, watch: the last epoch that the caller knows; 0: none. */
     /* confirm: a member that followed this node after the read began; 0: none is known. */
     uint64_t follower_id;
+    bool delays_stop; /* await: leadership_limit_waits() applies. */
     void (*done)(struct leadership_waiter *waiter);
 
     /* Read-only in DONE. */
@@ -82,6 +83,10 @@ uint64_t leadership_followed(const struct leadership *leadership);
 /* Returns the term of this node's engine at this moment; 0: it doesn't report it. May be called on
  * any thread while the node is a member. */
 uint64_t leadership_term(const struct leadership *leadership);
+
+/* For a daemon that stops. From UNTIL_US on, present and later waiters with delays_stop end as at their
+ * deadlines while no leader is known. */
+void leadership_limit_waits(struct leadership *leadership, uint64_t until_us);
 
 /* Removes WAITER without calling DONE. */
 void leadership_forget(struct leadership *leadership, struct leadership_waiter *waiter);

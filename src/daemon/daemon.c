@@ -43,6 +43,9 @@
 #define STORE_DRAIN_MS (20 * 1000)
 #define NODE_STOP_MS   (20 * 1000)
 
+/* Within the drain, requests wait this long for a leader: enough for the slowest election. */
+#define LEADER_WAIT_MS (5 * 1000)
+
 /* The requests on a member that was given up, or on a leader with a damaged copy, wait for a leader
  * in vain. */
 #define GIVEN_UP_DRAIN_MS 1000
@@ -160,6 +163,10 @@ void daemon_stop_serving(struct daemon *d)
 {
     d->api.stopping = true;
     uv_timer_stop(&d->tick);
+    if (d->cluster != NULL) {
+        leadership_limit_waits(cluster_leadership(d->cluster),
+                               clock_monotonic_us() + LEADER_WAIT_MS * UINT64_C(1000));
+    }
     rpcs_close(&d->api);
     trust_close(&d->api);
     notice_checker_stop(d->notices);

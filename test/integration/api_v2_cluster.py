@@ -1,6 +1,7 @@
 """/2.0 through members that don't lead, and transactions across the death of the leader."""
 import concurrent.futures
 import signal
+import socket
 import subprocess
 
 import pytest
@@ -92,6 +93,23 @@ def test_an_old_client_keeps_a_field_that_it_lacks(cluster):
 
 def test_a_spare_without_records_relays(spare):
     requests_are_relayed(spare)
+
+
+def test_a_stop_answers_requests_that_find_no_leader():
+    with running_cluster(CURRENT, CURRENT) as pair, concurrent.futures.ThreadPoolExecutor() as pool:
+        member, other = pair.members
+        pair.await_voters(2)
+        other.take_lead()
+        other.stop(signal.SIGKILL)
+        with socket.socket(socket.AF_UNIX) as client:
+            client.connect(str(member.socket))
+            client.sendall(b"GET /2.0/networks HTTP/1.1\r\nHost: a\r\n"
+                           b"Lbstate-Timeout-Ms: 600000\r\n\r\n")
+            member.get("/2.0/networks?consistency=local")  # The daemon has read the first request.
+            stopped = pool.submit(member.stop)
+            answer = client.makefile("rb").read()
+        stopped.result()
+        assert answer.startswith(b"HTTP/1.1 503") and b"can reach 1" in answer, answer
 
 
 def test_transactions_outlive_the_leader(cluster):

@@ -129,8 +129,11 @@ static void on_awaited(struct leadership_waiter *waiter)
 void relay_await_leader(struct relay *r, uint64_t tried)
 {
     r->step = STEP_AWAIT;
-    r->waiter = (struct leadership_waiter){
-        .data = r, .deadline_us = r->terms.deadline_us, .epoch = tried, .done = on_awaited};
+    r->waiter = (struct leadership_waiter){.data = r,
+                                           .deadline_us = r->terms.deadline_us,
+                                           .epoch = tried,
+                                           .delays_stop = true,
+                                           .done = on_awaited};
     leadership_await(r->call->api->leadership, &r->waiter);
 }
 
