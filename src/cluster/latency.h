@@ -17,8 +17,8 @@
  * 200, a timeout of 3.3 s: a disk or network that needs more is broken.
  *
  * Each member has its own L, from its own disk and its own round trips. The leader's heartbeats
- * follow the smallest L of all members. L is adapted to the network while the node runs
- * (cluster/timing.c). */
+ * follow the smallest L of all members. While the node runs, L is adapted to the network, and raised
+ * if elections keep failing (cluster/timing.c). */
 #ifndef LBSTATE_CLUSTER_LATENCY_H
 #define LBSTATE_CLUSTER_LATENCY_H
 

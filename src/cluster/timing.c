@@ -1,5 +1,5 @@
-/* Adapts Raft's timeouts to the network, so that a member isn't taken for dead when the round trip
- * to it has become longer. Each node does this for itself, also without a leader. */
+/* Adapts Raft's timeouts, so that a member isn't taken for dead when the round trip to it has become
+ * longer, or when a machine is overloaded. Each node does this for itself, also without a leader. */
 #include "base/log.h"
 #include "cluster/cluster_internal.h"
 #include "cluster/latency.h"
@@ -7,6 +7,13 @@
 /* The latency is lowered after this number of consecutive checks, one a second, has found it too
  * high. */
 #define TOO_HIGH_CHECKS 60
+
+/* After so many terms without a leader, the latency is multiplied by BACK_OFF. A term begins only if a
+ * majority answers, so a lack of members raises nothing. */
+#define FAILED_TERMS 4
+
+/* Above 2, so that the latency counts as too high afterwards. */
+#define BACK_OFF 3
 
 static uint64_t longest_round_trip(const struct cluster *c)
 {
@@ -46,14 +53,39 @@ void timing_set_heartbeat(struct cluster *c)
     }
 }
 
-static void adopt(struct cluster *c, unsigned latency_ms, uint64_t rtt_us)
+static void adopt(struct cluster *c, unsigned latency_ms)
 {
-    log_event(LOG_LEVEL_INFO, "cluster", "Adjusted the timing of elections to the network",
-              LOG_INTEGER("rtt_us", rtt_us), LOG_INTEGER("latency_ms", latency_ms),
-              LOG_INTEGER("latency_ms_before", c->options.latency_ms));
     c->options.latency_ms = latency_ms;
     c->timing.n_too_high = 0;
     c->options.set_latency(c->options.data, latency_ms);
+}
+
+/* The kernel's round trip doesn't show how long a thread waits for a processor, and the disk is
+ * measured only at the start. If these take longer than an election may, each election fails. */
+static void back_off(struct cluster *c)
+{
+    const uint64_t term = leadership_term(c->leadership);
+    const unsigned used_ms = c->options.latency_ms;
+    const unsigned latency_ms =
+        BACK_OFF * used_ms < LATENCY_MAX_MS ? BACK_OFF * used_ms : LATENCY_MAX_MS;
+    struct timing *timing = &c->timing;
+    struct leadership_view view;
+
+    leadership_get(c->leadership, &view);
+    if (view.place != LEADERSHIP_NOWHERE || timing->calm_term == 0) {
+        timing->calm_term = term;
+    } else if (term >= timing->calm_term + FAILED_TERMS) {
+        timing->calm_term = term;
+        timing->n_too_high = 0;
+        if (latency_ms > used_ms) {
+            log_event(LOG_LEVEL_WARNING, "cluster",
+                      "Elections keep failing: giving them more time. Is a machine or its disk "
+                      "overloaded?",
+                      LOG_INTEGER("latency_ms", latency_ms),
+                      LOG_INTEGER("latency_ms_before", used_ms));
+            adopt(c, latency_ms);
+        }
+    }
 }
 
 void timing_check(struct cluster *c)
@@ -78,6 +110,10 @@ void timing_check(struct cluster *c)
     }
     timing->n_too_high = due_ms < used_ms / 2 ? timing->n_too_high + 1 : 0;
     if (due_ms > used_ms + used_ms / 2 || timing->n_too_high >= TOO_HIGH_CHECKS) {
-        adopt(c, due_ms, rtt_us);
+        log_event(LOG_LEVEL_INFO, "cluster", "Adjusted the timing of elections to the network",
+                  LOG_INTEGER("rtt_us", rtt_us), LOG_INTEGER("latency_ms", due_ms),
+                  LOG_INTEGER("latency_ms_before", used_ms));
+        adopt(c, due_ms);
     }
+    back_off(c);
 }

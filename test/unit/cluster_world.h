@@ -78,6 +78,7 @@ struct world {
     uint64_t wall_ms;
     uint64_t free_size; /* Of the own disk. */
     bool was_removed;
+    uint64_t term;         /* Of the own engine. */
     unsigned latency_ms;   /* What the own engine was told, */
     unsigned heartbeat_ms; /* and this. */
 

@@ -72,8 +72,8 @@ bool raft_engine_hangs(const struct raft *raft)
 
 uint64_t raft_term_now(const struct raft *raft)
 {
-    (void)raft;
-    return 0;
+    assert_ptr_equal(raft, world);
+    return world->term;
 }
 
 bool raft_term_is_current(const struct raft *raft)

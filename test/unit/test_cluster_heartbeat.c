@@ -494,6 +494,37 @@ static void elections_follow_the_network(void **state)
     world_close(&w);
 }
 
+static void pass_terms(struct world *w, unsigned n)
+{
+    for (unsigned i = 0; i < n; i++) {
+        w->term++;
+        world_pass(w, 1000);
+    }
+}
+
+static void failing_elections_get_more_time(void **state)
+{
+    struct world w;
+
+    (void)state;
+    world_open(&w, 3);
+    pass_terms(&w, 10); /* Each has a leader. */
+    world_set_leader(&w, 0);
+    pass_terms(&w, 3);
+    world_pass(&w, 30000); /* No term begins without a majority. */
+    assert_int_equal(w.latency_ms, 30);
+    pass_terms(&w, 1);
+    assert_int_equal(w.latency_ms, 90);
+    pass_terms(&w, 4);
+    assert_int_equal(w.latency_ms, LATENCY_MAX_MS);
+    pass_terms(&w, 80);
+    assert_int_equal(w.latency_ms, LATENCY_MAX_MS);
+    world_set_leader(&w, 2);
+    world_pass(&w, 62000);
+    assert_int_equal(w.latency_ms, 30);
+    world_close(&w);
+}
+
 /* Else a member that waits for less would take an idle leader for dead. */
 static void heartbeats_go_by_the_shortest_latency(void **state)
 {
@@ -555,6 +586,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(elections_follow_the_network),
+        cmocka_unit_test(failing_elections_get_more_time),
         cmocka_unit_test(heartbeats_go_by_the_shortest_latency),
         cmocka_unit_test(a_setting_that_is_too_small_is_told_once),
         cmocka_unit_test(members_are_heard_every_second),
