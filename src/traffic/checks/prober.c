@@ -72,15 +72,17 @@ struct probe {
     struct queue news_link; /* In the prober's news. */
     struct probe_count count;
     struct patience patience;
-    struct side_probe *side;    /* NULL: none runs. */
-    enum probe_outcome outcome; /* While unknown, the status is what the first subscriber knew. */
-    enum probe_cause cause;     /* Of REASON. */
-    char *reason;               /* Why it fails; see probe_reason_yields(). NULL: it never has. */
+    struct side_probe *side; /* NULL: none runs. */
+    char *reason;            /* Why it fails; see probe_reason_yields(). NULL: it never has. */
     struct probe_streak streak;
-    bool has_new_reason; /* The subscribers don't know it yet. */
-    bool is_repeated;    /* Its last result blamed the source, and wasn't counted. */
 
-    uint8_t queue; /* An enum queue_kind. */
+    /* A node may have 30,000 probes, so these share a word. While OUTCOME is unknown, the status is
+     * what the first subscriber knew. */
+    enum probe_outcome outcome : 8;
+    enum probe_cause cause : 8; /* Of REASON. */
+    bool has_new_reason : 1;    /* The subscribers don't know it yet. */
+    bool is_repeated : 1;       /* Its last result blamed the source, and wasn't counted. */
+    uint8_t queue;              /* An enum queue_kind. */
     uint32_t serial;
     struct queue queue_link; /* While it waits for its queue. */
     struct alarm alarm;      /* For its next turn, or for the next step of its attempt. */

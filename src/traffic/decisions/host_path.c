@@ -21,6 +21,12 @@
 /* A firewall that is being loaded may block for a moment. */
 #define SETTLING_US 1500000
 
+/* Only few VIPs have a range or a default target, so these have an allocation of their own. */
+struct wide_ports {
+    struct address_ports ports;
+    struct host_path_vip *entry;
+};
+
 struct host_path_vip {
     struct vip *vip;
     char parent[ROUTE_PARENT_SIZE];
@@ -37,7 +43,7 @@ struct host_path_vip {
     struct loss *losses; /* One for each port index. NULL: no client has come. */
     uint64_t losses_epoch;
     struct stranded stranded;
-    struct address_ports ports;
+    struct wide_ports *wide;  /* NULL: no port is known or shared. */
     struct suspect *suspects; /* SUSPECTS_MAX of them. NULL: no target has failed a client. */
 
     /* The loss for which this node is unfit. It is kept after the node has lost the address, when
@@ -105,7 +111,16 @@ static void forget_suspects(struct host_path_vip *entry)
 /* The ports that have failed so far may just be closed. */
 static void on_first_port(struct address_ports *ports)
 {
-    forget_suspects(queue_object(ports, struct host_path_vip, ports));
+    forget_suspects(queue_object(ports, struct wide_ports, ports)->entry);
+}
+
+static struct address_ports *get_ports(struct host_path_vip *entry)
+{
+    if (entry->wide == NULL) {
+        entry->wide = xcalloc(1, sizeof(*entry->wide));
+        entry->wide->entry = entry;
+    }
+    return &entry->wide->ports;
 }
 
 static void forget_losses(struct host_path_vip *entry)
@@ -415,8 +430,8 @@ static void add_target_samples(struct host_path *host_path, struct host_path_vip
             tell_of_refusal(host_path, service, port_index, key);
         }
         if (key->target.family == 0 ||
-            (!is_single && !shared_ports_add_sample(&host_path->ports, &entry->ports, key, stages,
-                                                    host_path->readings->started_us))) {
+            (!is_single && !shared_ports_add_sample(&host_path->ports, get_ports(entry), key,
+                                                    stages, host_path->readings->started_us))) {
             continue;
         }
         if (entry->suspects == NULL && (stages & 1U << TRACE_DELIVERED) == 0) {
@@ -633,13 +648,15 @@ void host_path_follow(struct host_path *host_path, struct vip *vip, const char *
         entry->is_unfit = false;
         entry->backoff = (struct backoff){0};
     }
-    if (entry->version != version && entry->version != 0) {
-        shared_ports_note_edit(&entry->ports);
+    if (entry->version != version && entry->wide != NULL) {
+        shared_ports_note_edit(&entry->wide->ports);
     }
     if (entry->version != version || entry->was_held != is_held) {
         forget_losses(entry);
     }
-    shared_ports_follow(&host_path->ports, &entry->ports, get_service(entry));
+    if (entry->wide != NULL || shared_ports_concern(get_service(entry))) {
+        shared_ports_follow(&host_path->ports, get_ports(entry), get_service(entry));
+    }
     entry->version = version;
     entry->was_held = is_held;
     memcpy(entry->parent, parent, sizeof(entry->parent));
@@ -661,7 +678,10 @@ void host_path_forget(struct vip *vip)
         queue_remove(&entry->in_all);
         queue_remove(&entry->in_stale);
         queue_remove(&entry->in_waiting);
-        shared_ports_forget(&vip->vips->host_path->ports, &entry->ports);
+        if (entry->wide != NULL) {
+            shared_ports_forget(&vip->vips->host_path->ports, &entry->wide->ports);
+            free(entry->wide);
+        }
         forget_losses(entry);
         free(entry);
         vip->host_path = NULL;

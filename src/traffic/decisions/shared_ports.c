@@ -29,8 +29,7 @@ void shared_ports_close(struct shared_ports *shared)
     hash_table_close(&shared->table);
 }
 
-/* True: SERVICE passes ports to a target that may have closed them on purpose. */
-static bool is_wide(const struct service *service)
+bool shared_ports_concern(const struct service *service)
 {
     bool has_range = false;
 
@@ -44,7 +43,7 @@ static bool is_wide(const struct service *service)
 void shared_ports_follow(struct shared_ports *shared, struct address_ports *ports,
                          const struct service *service)
 {
-    if (!is_wide(service)) {
+    if (!shared_ports_concern(service)) {
         shared_ports_forget(shared, ports);
     } else if (!ports->is_shared) {
         ports->is_shared = true;

@@ -35,6 +35,9 @@ void shared_ports_init(struct shared_ports *shared, void (*on_first)(struct addr
 /* All addresses must be forgotten. */
 void shared_ports_close(struct shared_ports *shared);
 
+/* True: SERVICE passes ports to a target that may have closed them on purpose. */
+bool shared_ports_concern(const struct service *service);
+
 /* Shares PORTS while SERVICE needs them. The caller owns PORTS, and must forget them before it frees
  * them. */
 void shared_ports_follow(struct shared_ports *shared, struct address_ports *ports,

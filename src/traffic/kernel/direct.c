@@ -205,6 +205,13 @@ static uint32_t get_flags(const struct service *service)
            (service->has_own_target && service->is_bgp ? DIRECT_HAS_PEERS : 0);
 }
 
+void direct_add_hold_elements(const struct service *service, bool is_held, struct elements *out)
+{
+    if (is_held) {
+        add(service, (struct element){.set = SET_DIRECT_HELD, .pool = get_flags(service)}, out);
+    }
+}
+
 void direct_add_elements(const struct service *service, bool is_held, struct elements *out)
 {
     size_t n_targets = 0;
@@ -213,9 +220,7 @@ void direct_add_elements(const struct service *service, bool is_held, struct ele
 
     add(service, (struct element){.set = SET_DIRECT_CONNECTIONS}, out);
     add(service, (struct element){.set = SET_DIRECT_REFUSED}, out);
-    if (is_held) {
-        add(service, (struct element){.set = SET_DIRECT_HELD, .pool = get_flags(service)}, out);
-    }
+    direct_add_hold_elements(service, is_held, out);
     if (service->allowed.n_subnets > 0) {
         add(service, (struct element){.set = SET_DIRECT_DENIED}, out);
         nat_add_allowed(service, SET_DIRECT_ALLOWED, out);

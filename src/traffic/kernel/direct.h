@@ -30,6 +30,9 @@ uint32_t direct_key_address(const struct ip *address);
 /* Appends the elements to OUT, unsorted. Check elements_failed(). */
 void direct_add_elements(const struct service *service, bool is_held, struct elements *out);
 
+/* The same for only those that depend on IS_HELD. */
+void direct_add_hold_elements(const struct service *service, bool is_held, struct elements *out);
+
 /* Returns the element that counts for direct return what COUNTER counts for translation. */
 struct element direct_counter(const struct element *counter);
 

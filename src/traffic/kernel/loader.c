@@ -29,6 +29,13 @@
 /* For the events of a firewall's reload. If they don't fit, the table is rebuilt without need. */
 #define EVENT_BUFFER_SIZE (4 << 20)
 
+/* A loaded service that lacks elements which can wait. They are made again when their turn comes, because
+ * those of 10,000 services would take 9 MB. */
+struct postponed {
+    const struct service *service; /* NULL: the kernel has refused it since. */
+    bool is_new_direct;
+};
+
 struct loader {
     struct mnl_socket *socket;
     struct mnl_socket *events;
@@ -38,7 +45,7 @@ struct loader {
     uint32_t generation;    /* Of all tables, before this loader's current transaction. */
     atomic_bool is_in_doubt;
     struct ruleset_extras extras; /* Of the last rebuild. */
-    struct elements postponed;    /* The loaded services lack these. */
+    struct buffer postponed;      /* Of struct postponed. */
     struct error bridges_error;
     struct error arp_error;
 
@@ -57,8 +64,8 @@ struct load {
     struct elements deleted;
     struct elements added;
     bool postpones;
-    struct elements postponed; /* Taken from ADDED. */
-    struct elements former;    /* What DELETED leaves behind. It expires. */
+    struct buffer postponed; /* Of struct postponed, for the services in ADDED. */
+    struct elements former;  /* What DELETED leaves behind. It expires. */
 };
 
 static bool is_direct(const struct service *service)
@@ -132,7 +139,7 @@ void loader_close(struct loader *loader)
         nfnetlink_close(loader->events);
         pthread_mutex_destroy(&loader->mutex);
         ruleset_close(loader->ruleset);
-        elements_close(&loader->postponed);
+        buffer_close(&loader->postponed);
         free(loader);
     }
 }
@@ -247,15 +254,14 @@ static int flush(struct load *load, struct error *error)
         }
     }
     if (code == ERROR_NONE) {
-        buffer_append(&loader->postponed.buffer, load->postponed.buffer.data,
-                      load->postponed.buffer.size);
-        if (elements_failed(&load->postponed) || elements_failed(&loader->postponed)) {
+        buffer_append(&loader->postponed, load->postponed.data, load->postponed.size);
+        if (buffer_failed(&load->postponed) || buffer_failed(&loader->postponed)) {
             code = error_no_memory(error);
         }
     }
     elements_clear(&load->deleted);
     elements_clear(&load->added);
-    elements_clear(&load->postponed);
+    buffer_close(&load->postponed);
     return code;
 }
 
@@ -286,45 +292,64 @@ static bool can_wait(enum set_id set, bool is_new_direct)
 }
 
 /* Takes what clients don't need out of the added elements from the index FIRST on. */
-static void postpone(struct load *load, size_t first, bool is_new_direct)
+static void postpone(struct load *load, size_t first, struct postponed postponed)
 {
     size_t n_kept = first;
 
     for (size_t i = first; i < elements_count(&load->added); i++) {
         const struct element *element = elements_at(&load->added, i);
 
-        if (can_wait(element->set, is_new_direct)) {
-            elements_add(&load->postponed, element);
-        } else {
+        if (!can_wait(element->set, postponed.is_new_direct)) {
             *elements_at(&load->added, n_kept++) = *element;
         }
     }
-    load->added.buffer.size = n_kept * sizeof(struct element);
+    if (n_kept < elements_count(&load->added)) {
+        buffer_append(&load->postponed, &postponed, sizeof postponed);
+        load->added.buffer.size = n_kept * sizeof(struct element);
+    }
+}
+
+static void forget_postponed(struct loader *loader, const struct service *service)
+{
+    struct postponed *all = (void *)loader->postponed.data;
+
+    for (size_t i = 0; i < loader->postponed.size / sizeof *all; i++) {
+        if (all[i].service == service) {
+            all[i].service = NULL;
+        }
+    }
 }
 
 /* Adds all postponed elements, or only one part, so that no takeover waits long. A part has whole
- * services. */
+ * services. An element that the kernel has already stays as it is, with its counter. */
 static int add_postponed(struct load *load, bool adds_all, struct error *error)
 {
-    struct elements *postponed = &load->loader->postponed;
+    struct buffer *postponed = &load->loader->postponed;
     int code = ERROR_NONE;
 
-    while (code == ERROR_NONE && elements_count(postponed) > 0) {
-        const struct element *last = elements_at(postponed, elements_count(postponed) - 1);
+    while (code == ERROR_NONE && postponed->size > 0) {
+        struct postponed last;
 
-        elements_add(&load->added, last);
-        postponed->buffer.size -= sizeof *last;
-        if (elements_count(postponed) == 0 ||
-            (count_pending(load) >= PART_ELEMENTS &&
-             ip_compare(&last[-1].address, &last->address) != 0)) {
+        postponed->size -= sizeof last;
+        memcpy(&last, postponed->data + postponed->size, sizeof last);
+        service_elements(last.service, false, &load->new);
+        if (elements_failed(&load->new)) {
+            return error_no_memory(error);
+        }
+        for (size_t i = 0; i < elements_count(&load->new); i++) {
+            if (can_wait(elements_at(&load->new, i)->set, last.is_new_direct)) {
+                elements_add(&load->added, elements_at(&load->new, i));
+            }
+        }
+        if (postponed->size == 0 || count_pending(load) >= PART_ELEMENTS) {
             code = flush(load, error);
             if (!adds_all) {
                 break;
             }
         }
     }
-    if (elements_count(postponed) == 0) {
-        elements_close(postponed);
+    if (postponed->size == 0) {
+        buffer_close(postponed);
     }
     return code;
 }
@@ -339,10 +364,14 @@ static int add_difference(struct load *load, const struct load_change *change,
     if (load->found != NULL) {
         elements_clear(&load->old);
         elements_select(load->found, &change->address, &load->old);
+        service_elements(service, change->is_held, &load->new);
+    } else if (service != NULL && service == change->old_service) {
+        service_hold_elements(service, change->was_held, &load->old);
+        service_hold_elements(service, change->is_held, &load->new);
     } else {
         service_elements(change->old_service, change->was_held, &load->old);
+        service_elements(service, change->is_held, &load->new);
     }
-    service_elements(service, change->is_held, &load->new);
     if (elements_failed(&load->old) || elements_failed(&load->new)) {
         return error_no_memory(error);
     }
@@ -355,7 +384,9 @@ static int add_difference(struct load *load, const struct load_change *change,
                      &(struct element){.address = change->address, .set = SET_EXCUSED});
     }
     if (load->postpones) {
-        postpone(load, n_added, is_direct(service) && elements_count(&load->old) == 0);
+        postpone(
+            load, n_added,
+            (struct postponed){service, is_direct(service) && elements_count(&load->old) == 0});
     }
     return ERROR_NONE;
 }
@@ -385,6 +416,7 @@ static int refuse(struct load *load, struct load_change *change, struct error *e
         return error_no_memory(error);
     }
     error_clear(error);
+    forget_postponed(load->loader, change->old_service);
     return apply_alone(load, change, NULL, error);
 }
 
@@ -431,7 +463,7 @@ static void load_close(struct load *load)
     elements_close(&load->new);
     elements_close(&load->deleted);
     elements_close(&load->added);
-    elements_close(&load->postponed);
+    buffer_close(&load->postponed);
     elements_close(&load->former);
 }
 
@@ -635,7 +667,7 @@ int loader_rebuild(struct loader *loader, const struct bridges *bridges,
 
     loader->is_in_doubt = false;
     loader->extras = extras;
-    elements_close(&loader->postponed);
+    buffer_close(&loader->postponed);
     loader->n_direct = 0;
     loader->has_direct_rules = false;
     code = load_rules(loader, bridges, error);
@@ -672,7 +704,7 @@ const char *loader_get_arp_failure(const struct loader *loader)
 
 bool loader_has_postponed(const struct loader *loader)
 {
-    return elements_count(&loader->postponed) > 0;
+    return loader->postponed.size > 0;
 }
 
 bool loader_take_direct_load(struct loader *loader)

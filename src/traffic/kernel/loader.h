@@ -68,7 +68,7 @@ MUST_CHECK int loader_keep_alive(struct loader *loader, struct error *error);
 /* True: a call had over a thousand changes, and has left out the new counters of targets, and the
  * translation of new direct services. The next loader_change() adds them first, unless it only holds or
  * releases addresses. One without changes adds a part. Connections aren't counted for a target until
- * then. */
+ * then. The loader borrows those services until then, or until their refusal or the next rebuild. */
 bool loader_has_postponed(const struct loader *loader);
 
 /* True: the rules for direct return were loaded since the last call. See DIRECT_RULES_RESTORING_SET. */

@@ -271,22 +271,11 @@ static void add_second_try(const struct service *service, struct elements *out)
     }
 }
 
-void nat_add_elements(const struct service *service, bool is_held, struct elements *out)
+void nat_add_hold_elements(const struct service *service, bool is_held, struct elements *out)
 {
-    size_t n_targets = 0;
-    size_t slots_per_target;
-
     if (service->is_floating) {
-        assert(!is_held);
-        elements_add(out, &(struct element){.address = service->address,
-                                            .set = SET_FLOATING,
-                                            .protocol = service->ports->protocol,
-                                            .port = service->ports->first});
         return;
     }
-    add_address(service, SET_CONNECTIONS, NULL, out);
-    add_address(service, SET_REFUSED, NULL, out);
-    add_counters(service, out);
     if (is_held) {
         add_address(service, SET_HELD, NULL, out);
     } else if (service->has_own_target && !service->is_direct) {
@@ -303,6 +292,25 @@ void nat_add_elements(const struct service *service, bool is_held, struct elemen
                service->is_bgp ? sizeof SERVICE_PARENT_BGP : sizeof name.bytes);
         add_address(service, SET_PARENTS, &name, out);
     }
+}
+
+void nat_add_elements(const struct service *service, bool is_held, struct elements *out)
+{
+    size_t n_targets = 0;
+    size_t slots_per_target;
+
+    if (service->is_floating) {
+        assert(!is_held);
+        elements_add(out, &(struct element){.address = service->address,
+                                            .set = SET_FLOATING,
+                                            .protocol = service->ports->protocol,
+                                            .port = service->ports->first});
+        return;
+    }
+    add_address(service, SET_CONNECTIONS, NULL, out);
+    add_address(service, SET_REFUSED, NULL, out);
+    add_counters(service, out);
+    nat_add_hold_elements(service, is_held, out);
     if (service->allowed.n_subnets > 0) {
         add_guard(service, out);
     } else if (service->has_default) {

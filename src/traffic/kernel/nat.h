@@ -27,6 +27,9 @@
 /* Appends the elements to OUT, unsorted. Check elements_failed(). */
 void nat_add_elements(const struct service *service, bool is_held, struct elements *out);
 
+/* The same for only those that depend on IS_HELD. */
+void nat_add_hold_elements(const struct service *service, bool is_held, struct elements *out);
+
 /* These append the elements that lead from the listen ports of PORT to POOL, and those of the allowed
  * subnets. */
 void nat_add_range(const struct service *service, const struct service_port *port, uint32_t pool,

@@ -318,8 +318,7 @@ static const char floating_tries[] =
     "    meta l4proto udp ip6 saddr . meta l4proto . th sport @floating_ip6 drop\n"
     "}\n";
 
-/* Each rule begins with the template MATCH. */
-static void write_lookups(struct buffer *text, const struct rule_family *family, const char *match,
+static void write_lookups(struct buffer *text, const struct rule_family *family,
                           struct picker picker)
 {
     /* nft 1.0.6 can't load a map to `th dport` twice, so each protocol has its own. */
@@ -328,8 +327,7 @@ static void write_lookups(struct buffer *text, const struct rule_family *family,
     const char *ip = family->protocol;
 
     for (size_t i = 0; i < sizeof(lookups) / sizeof(lookups[0]); i++) {
-        rule_text_expand(text, family, match);
-        buffer_printf(text, "%sdnat %s to %s daddr . meta priority . ", lookups[i][0], ip, ip);
+        buffer_printf(text, "    %sdnat %s to %s daddr . meta priority . ", lookups[i][0], ip, ip);
         if (picker.is_by_client) {
             /* Without a seed, each kernel would choose its own. */
             buffer_printf(text, "jhash %s saddr mod %u seed 1", ip, picker.n_slots);
@@ -349,9 +347,11 @@ static void write_picker(struct buffer *text, const struct rule_family *family, 
     rule_text_picker(text, family, number);
     buffer_append_string(text, " {\n");
     if (picker.is_by_client) {
-        write_lookups(text, family, "    % ", (struct picker){.n_slots = picker.n_slots});
+        rule_text_expand(text, family, "    % goto ");
+        rule_text_picker(text, family, picker_find_random(picker.n_slots));
+        buffer_append_char(text, '\n');
     }
-    write_lookups(text, family, "    ", picker);
+    write_lookups(text, family, picker);
     buffer_append_string(text, "}\n");
 }
 

@@ -15,3 +15,13 @@ void service_elements(const struct service *service, bool is_held, struct elemen
     }
     elements_sort(out);
 }
+
+void service_hold_elements(const struct service *service, bool is_held, struct elements *out)
+{
+    elements_clear(out);
+    nat_add_hold_elements(service, is_held, out);
+    if (service->is_direct) {
+        direct_add_hold_elements(service, is_held, out);
+    }
+    elements_sort(out);
+}

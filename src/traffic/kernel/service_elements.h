@@ -1,4 +1,4 @@
-/* service_elements.h - all elements that a service needs, in both tables. A pure function. */
+/* service_elements.h - all elements that a service needs, in both tables. Pure functions. */
 #ifndef LBSTATE_TRAFFIC_SERVICE_ELEMENTS_H
 #define LBSTATE_TRAFFIC_SERVICE_ELEMENTS_H
 
@@ -8,5 +8,8 @@
 /* Replaces OUT by the sorted elements. SERVICE may be NULL, which has none. Check
  * elements_failed(). */
 void service_elements(const struct service *service, bool is_held, struct elements *out);
+
+/* The same for only the few that depend on IS_HELD. SERVICE isn't NULL. */
+void service_hold_elements(const struct service *service, bool is_held, struct elements *out);
 
 #endif
