@@ -12,7 +12,7 @@ import pytest
 
 from fixture import running_site
 from lab import Failure, wait_for
-from peers import TCP, UDP, Server, await_answer, send_segment, start_thread
+from peers import TCP, UDP, Server, ask, await_answer, send_segment, start_thread
 
 NODE_SOURCE = {"traffic.source": "node"}
 UNCLEAR = "meta length > 1"  # It is always true, and lbtrafficd doesn't know that.
@@ -322,6 +322,48 @@ def test_missing_default_route_is_named(site):
             for address, version in zip(addresses, (4, 6))})
         node.route(client.on(site.front))
         await_findings(node, {})
+
+
+def test_policy_routing_needs_no_default_route_in_main(site):
+    """A rule routes the answers of b1 by their interface, and those of b2 by their mark."""
+    node, client = site.node, site.client
+    b1, b2, b3 = site.backends
+    sources = {"ipv4": "203.0.113.3", "ipv6": "2001:db8:ff::3"}
+    served = {site.create([host], family, config=NODE_SOURCE): source
+              for host in (b1, b2) for family, source in sources.items()}
+    client.ip(*(f"address add {source} dev lo" for source in sources.values()))
+    node.sysctl("net.ipv4.conf.eth0.rp_filter", 0)
+    load(node, prerouting=[f"ip saddr {b2.ipv4} meta mark set 7",
+                           f"ip6 saddr {b2.ipv6} meta mark set 7"])
+    for option, family in ("-4", "ipv4"), ("-6", "ipv6"):
+        node.attempt("ip", option, "route", "delete", "default")
+        node.run("ip", option, "route", "add", "default", "via", getattr(client, family),
+                 "table", "100")
+        for selector in ("from", getattr(b1, family), "iif", "eth1"), ("fwmark", "7"):
+            node.run("ip", option, "rule", "add", *selector, "lookup", "100")
+    for address, source in served.items():
+        await_answer(client, address, 80)
+        assert ask(client, address, 80, source=source).backend in ("b1", "b2")
+
+    def knock_all():
+        for address, source in served.items():
+            knock(client, address, source=source)
+            await_answer(client, address, 80)
+
+    with repeating(knock_all):
+        print("A later loss elsewhere shows that enough samples were taken.")
+        refused = site.create([b3], target_port="81", config=NODE_SOURCE)
+        with repeating(lambda: knock(client, refused)):
+            await_findings(node, {refused: ["No backend has accepted"]})
+        site.delete(refused)
+        await_findings(node, {})
+        for option in "-4", "-6":
+            node.run("ip", option, "rule", "delete", "fwmark", "7")
+        await_findings(node, dict.fromkeys(list(served)[2:], ["default route", "some clients"]))
+    for option in "-4", "-6":
+        node.run("ip", option, "rule", "delete", "lookup", "100")
+    load(node)
+    node.route(client.on(site.front))
 
 
 def test_large_record_is_judged(site):

@@ -232,6 +232,19 @@ static bool name_doubted(const struct host_path_vip *entry, bool is_found,
     return is_found;
 }
 
+/* An answer is routed while it has its target's address. One target stands for all. */
+static bool routes_answers(const struct host_path *host_path, const struct service *service)
+{
+    for (size_t i = 0; i < service->n_ports; i++) {
+        if (service->ports[i].n_targets > 0) {
+            return route_lookup_has_default_from(host_path->route_lookup,
+                                                 &service->ports[i].targets[0].address);
+        }
+    }
+    return service->has_default &&
+           route_lookup_has_default_from(host_path->route_lookup, &service->default_target);
+}
+
 /* The same for clients without a route. A node with a default route lacks one only on purpose. */
 static bool name_stranded(const struct host_path *host_path, const struct host_path_vip *entry,
                           uint64_t now_us, bool is_found, struct obstacle *obstacle)
@@ -240,7 +253,8 @@ static bool name_stranded(const struct host_path *host_path, const struct host_p
     struct obstacle stranded;
 
     if (host_path->has_default_route[family == 6] ||
-        !stranded_is_certain(&entry->stranded, now_us)) {
+        !stranded_is_certain(&entry->stranded, now_us) ||
+        routes_answers(host_path, get_service(entry))) {
         return is_found;
     }
     obstacles_name_stranded(family, host_path->has_lost_default_route[family == 6], &stranded);

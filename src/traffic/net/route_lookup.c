@@ -1,9 +1,11 @@
 #include "traffic/net/route_lookup.h"
 
+#include "traffic/net/rtnetlink.h"
 #include "traffic/net/sysctl.h"
 
 #include <errno.h>
 #include <libmnl/libmnl.h>
+#include <linux/fib_rules.h>
 #include <linux/rtnetlink.h>
 #include <stdalign.h>
 #include <stdlib.h>
@@ -181,9 +183,9 @@ static struct hop read_route(struct route_lookup *route_lookup, const struct nlm
     return hop;
 }
 
-/* Without a SOURCE the packet is this host's own, and has no ENTRY. */
+/* Without an ENTRY the packet is this host's own, and SOURCE may be NULL. */
 static struct hop ask(struct route_lookup *route_lookup, const struct ip *address,
-                      const struct ip *source, uint32_t entry)
+                      const struct ip *source, uint32_t entry, uint32_t mark)
 {
     alignas(struct nlmsghdr) char buffer[BUFFER_SIZE];
     struct nlmsghdr *message = mnl_nlmsg_put_header(buffer);
@@ -199,6 +201,9 @@ static struct hop ask(struct route_lookup *route_lookup, const struct ip *addres
         route->rtm_src_len = route->rtm_dst_len;
         mnl_attr_put(message, RTA_SRC, route->rtm_src_len / 8U, source->bytes);
         mnl_attr_put_u32(message, RTA_IIF, entry);
+    }
+    if (mark != 0) {
+        mnl_attr_put_u32(message, RTA_MARK, mark);
     }
     if (mnl_socket_sendto(route_lookup->requests, message, message->nlmsg_len) < 0 ||
         mnl_socket_recvfrom(route_lookup->requests, buffer, sizeof(buffer)) < 0) {
@@ -217,7 +222,7 @@ static struct hop ask(struct route_lookup *route_lookup, const struct ip *addres
 
 struct hop route_lookup_find(struct route_lookup *route_lookup, const struct ip *address)
 {
-    return ask(route_lookup, address, NULL, 0);
+    return ask(route_lookup, address, NULL, 0, 0);
 }
 
 /* The kernel wants a source that could arrive there. The listen address stands for the clients. */
@@ -230,16 +235,59 @@ struct hop route_lookup_find_forwarded(struct route_lookup *route_lookup, const 
     if (front == 0 || own.kind == HOP_LOCAL || own.has_carrier) {
         return own;
     }
-    forwarded = ask(route_lookup, address, listen, front);
+    forwarded = ask(route_lookup, address, listen, front, 0);
     return forwarded.kind == HOP_LOCAL || forwarded.has_carrier ? forwarded : own;
 }
 
 /* No network has these addresses, so they have no route of their own. Nothing is sent to them. */
+static const struct ip far[] = {{4, {240, 0, 0, 1}}, {6, {0x20, 0}}};
+
 struct hop route_lookup_find_default(struct route_lookup *route_lookup, int family)
 {
-    static const struct ip far[] = {{4, {240, 0, 0, 1}}, {6, {0x20, 0}}};
-
     return route_lookup_find(route_lookup, &far[family == 6]);
+}
+
+struct answer {
+    struct route_lookup *route_lookup;
+    const struct ip *source;
+    uint32_t entry;
+    bool has_route;
+};
+
+static void try_mark(struct answer *answer, uint32_t mark)
+{
+    answer->has_route =
+        answer->has_route || ask(answer->route_lookup, &far[answer->source->family == 6],
+                                 answer->source, answer->entry, mark)
+                                     .kind == HOP_INTERFACE;
+}
+
+static int try_rule(const struct nlmsghdr *message, void *data)
+{
+    const char *end = mnl_nlmsg_get_payload_tail(message);
+
+    for (const struct nlattr *attribute =
+             mnl_nlmsg_get_payload_offset(message, sizeof(struct fib_rule_hdr));
+         mnl_attr_ok(attribute, (int)(end - (const char *)attribute));
+         attribute = mnl_attr_next(attribute)) {
+        if (mnl_attr_get_type(attribute) == FRA_FWMARK) {
+            try_mark(data, mnl_attr_get_u32(attribute));
+        }
+    }
+    return MNL_CB_OK;
+}
+
+bool route_lookup_has_default_from(struct route_lookup *route_lookup, const struct ip *source)
+{
+    struct answer answer = {route_lookup, source,
+                            route_lookup_find(route_lookup, source).interface.index, false};
+    union rtnetlink_buffer buffer;
+    struct fib_rule_hdr *rules = rtnetlink_begin(&buffer, RTM_GETRULE, NLM_F_DUMP, sizeof(*rules));
+
+    rules->family = source->family == 4 ? AF_INET : AF_INET6;
+    try_mark(&answer, 0);
+    return answer.has_route ||
+           (rtnetlink_ask(NULL, &buffer, try_rule, &answer) == 0 && answer.has_route);
 }
 
 struct hop route_lookup_find_interface(struct route_lookup *route_lookup, const char *name)

@@ -67,6 +67,11 @@ struct hop route_lookup_find_forwarded(struct route_lookup *route_lookup, const 
 /* Finds the default route of FAMILY, which is 4 or 6. */
 struct hop route_lookup_find_default(struct route_lookup *route_lookup, int family);
 
+/* True: the packets of SOURCE have a default route, which a rule may choose by that address, by the
+ * interface that leads to it, or by a mark. Any mark that a rule names is taken to be theirs. False also
+ * if the kernel doesn't answer. */
+bool route_lookup_has_default_from(struct route_lookup *route_lookup, const struct ip *source);
+
 struct hop route_lookup_find_interface(struct route_lookup *route_lookup, const char *name);
 
 /* Reads the MAC address of a machine on the interface with INDEX. The kernel then asks for it on the
