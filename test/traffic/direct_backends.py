@@ -3,6 +3,7 @@ import contextlib
 import json
 import os
 import re
+import shutil
 import signal
 import time
 import types
@@ -41,8 +42,8 @@ def run_unit(host, unit, key):
         host.run(*command.split())
 
 
-def translate_by_the_manual(host, address, folder):
-    """FOLDER takes the place of /etc. The test does what systemd would do with the unit."""
+def write_by_the_manual(host, address, folder):
+    """FOLDER takes the place of /etc. Returns the unit."""
     script, = ("\n".join(block) for block in blocks("doc/direct.md", "Backends")
                if "table inet direct {" in block)
     if ":" in address:
@@ -54,6 +55,12 @@ def translate_by_the_manual(host, address, folder):
     said = host.run("sh", "-e", stdin='systemctl() { echo "$@"; }\n' +
                     script.replace("/etc/", f"{folder}/"))
     assert said == f"enable --now {unit.name}\n"
+    return unit
+
+
+def translate_by_the_manual(host, address, folder):
+    """Does what systemd would do with the unit."""
+    unit = write_by_the_manual(host, address, folder)
     host.run("nft", "add", "table", "ip", "docker")
     for key in "ExecStart", "ExecStop", "ExecStart", "ExecReload":
         run_unit(host, unit, key)
@@ -220,19 +227,37 @@ def test_setup_is_enough_for_a_backend(site, tmp_path):
     b1.sysctl("net.ipv4.conf.eth0.rp_filter", 0)
 
 
-def test_a_permanent_setup_outlasts_a_reboot(site, tmp_path):
-    """TMP_PATH takes the place of the folder for units, and has a mock of systemctl."""
+def set_up_permanently(site, host, address, folder):
+    """FOLDER takes the place of that for units, and has a mock of systemctl. Returns the unit."""
+    (folder / "systemctl").write_text(f'#!/bin/sh\necho "$@" >{folder}/said\n')
+    (folder / "systemctl").chmod(0o755)
+    host.run("unshare", "--mount", "sh", "-c",
+             f"mount --bind {folder} /etc/systemd/system && "
+             f"PATH='{folder}:{os.environ['PATH']}' sh",
+             stdin=site.node.lbctl("lb", "setup", "lan", address, "--permanent"))
+    unit = folder / f"lbstate-direct-{address}.service"
+    assert (folder / "said").read_text() == f"--quiet enable --now {unit.name}\n"
+    return unit
+
+
+def test_systemd_accepts_the_units(site, tmp_path):
+    if not shutil.which("systemd-analyze"):
+        pytest.skip("systemd-analyze is missing")
     b1 = site.backends[0]
-    (tmp_path / "systemctl").write_text(f'#!/bin/sh\necho "$@" >{tmp_path}/said\n')
-    (tmp_path / "systemctl").chmod(0o755)
+    units = [set_up_permanently(site, b1, create(site, [b1], site.free_address(family)), tmp_path)
+             for family in FAMILIES]
+    units.append(write_by_the_manual(b1, site.free_address(), tmp_path))
+    for unit in units:  # A colon in the argument would begin an alias.
+        result = b1.attempt("systemd-analyze", "verify", "--man=no",
+                            shutil.copy(unit, tmp_path / "lbstate-direct-copy.service"))
+        assert result.returncode == 0 and "lbstate-direct" not in result.stderr, result.stderr
+
+
+def test_a_permanent_setup_outlasts_a_reboot(site, tmp_path):
+    b1 = site.backends[0]
     for family in FAMILIES:
         address = create(site, [b1], site.free_address(family), **HASTY)
-        b1.run("unshare", "--mount", "sh", "-c",
-               f"mount --bind {tmp_path} /etc/systemd/system && "
-               f"PATH='{tmp_path}:{os.environ['PATH']}' sh",
-               stdin=site.node.lbctl("lb", "setup", "lan", address, "--permanent"))
-        unit = tmp_path / f"lbstate-direct-{address}.service"
-        assert (tmp_path / "said").read_text() == f"--quiet enable --now {unit.name}\n"
+        unit = set_up_permanently(site, b1, address, tmp_path)
         await_backends(site.client, address, b1)
 
         run_unit(b1, unit, "ExecStop")

@@ -308,6 +308,29 @@ def test_rebuilds_flushed_rules(site):
     await_text("the log", lambda: site.node.traffic.log.read_text()[len(logged):], "table")
 
 
+def test_reload_with_a_translation_keeps_connections(site):
+    """The manual's remedy. The rules stay away while lbtrafficd is frozen."""
+    node, b1 = site.node, site.backends[0]
+    with Server(b1, 8090) as server:
+        addresses = [site.serve([b1], family, target_port="8090", config={"traffic.source": "node"})
+                     for family in FAMILIES]
+        with Connections(site.client, addresses, 80, 4) as connections:
+            node.traffic.send(signal.SIGSTOP)
+            try:
+                node.run("nft", "-f", "-", stdin="""flush ruleset
+                    table inet wall {
+                        chain out { type nat hook postrouting priority 100; oif 99 masquerade; }
+                    }
+                    """)
+                server.push()
+                connections.check_pushed()
+            finally:
+                node.traffic.send(signal.SIGCONT)
+            site.await_backends(addresses[0], b1)
+            node.run("nft", "delete", "table", "inet", "wall")
+            connections.check()
+
+
 def test_restarted_interface_serves_again(site):
     node = site.node
     addresses = [site.serve(site.backends, family) for family in FAMILIES]
