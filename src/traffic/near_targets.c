@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "traffic/kernel/barriers.h"
 #include "traffic/kernel/sockets.h"
 #include "traffic/net/sysctl.h"
 
@@ -167,6 +168,18 @@ static void check_bridges(struct vips *vips)
     }
 }
 
+static void check_barriers(struct vips *vips)
+{
+    const struct barriers_gap *gap = forwarding_get_barriers_gap(vips->forwarding);
+
+    if (gap != NULL) {
+        findings_set(&vips->findings, &vips->barrier_findings, FINDING_CONNECTIONS, FINDING_WARNING,
+                     gap->cause, gap->remedy);
+    } else {
+        findings_clear(&vips->findings, &vips->barrier_findings, FINDING_CONNECTIONS);
+    }
+}
+
 static void on_timer(uv_timer_t *timer)
 {
     struct near_targets *near = timer->data;
@@ -181,6 +194,7 @@ static void on_timer(uv_timer_t *timer)
         }
     }
     check_bridges(vips);
+    check_barriers(vips);
     if (round.error.code != ERROR_NONE && !near->has_failed) {
         log_event(LOG_LEVEL_WARNING, "traffic", "Can't examine the backends on this node",
                   LOG_TEXT("error", round.error.message));

@@ -6,7 +6,8 @@
  * - A backend's own flow has the same ends as the holder's, so conntrackd couldn't copy that one to
  *   the backend's node. While conntrackd runs, the backend's flows are set apart.
  *
- * The topic's finding for all addresses is that br_netfilter is on without the rules of bridges.h. */
+ * The topic's finding for all addresses is that br_netfilter is on without the rules of bridges.h. A gap
+ * of barriers.h is a warning of the topic `connections`. */
 #ifndef LBSTATE_TRAFFIC_NEAR_TARGETS_H
 #define LBSTATE_TRAFFIC_NEAR_TARGETS_H
 

@@ -28,6 +28,10 @@ UNCHECKED = {"healthcheck": "false"}
 FORGED = r"0xa8[0-9a-f]{5}\b"  # A client of send_segments(), as nft lists it.
 SYN, ACK = 0x02, 0x10
 PATIENT = {"healthcheck.timeout": "30"}
+MARKING = """table inet marking {
+    chain prerouting { type filter hook prerouting priority mangle; meta mark set 7; }
+}
+"""
 
 
 @pytest.fixture(scope="module")
@@ -514,7 +518,7 @@ def try_port_22(site, addresses):
     return {outcome(ask, site.client, address, 22, timeout_s=ATTEMPT_S) for address in addresses}
 
 
-def flush_unnoticed(site, addresses):
+def flush_unnoticed(site, addresses, firewall=""):
     """The rules stay away while lbtrafficd is frozen. False: the machine was too slow."""
     node = site.node
     for address in addresses:
@@ -523,7 +527,7 @@ def flush_unnoticed(site, addresses):
     with Connections(site.client, addresses, PORT, 40) as connections:
         node.traffic.send(signal.SIGSTOP)
         try:
-            node.run("nft", "flush", "ruleset")
+            node.run("nft", "-f", "-", stdin=f"flush ruleset\n{firewall}")
             for client in connections.clients:
                 client.send(b"?\n")
             outcomes = try_port_22(site, addresses)
@@ -554,6 +558,9 @@ def test_a_holder_that_is_a_backend_is_silent_without_its_rules(site):
         for address in addresses:
             site.client.ip(f"neighbour replace {address} lladdr {node.mac} dev eth0")
         wait_for("a flush", lambda: flush_unnoticed(site, addresses))
+        wait_for("a flush by a firewall that marks",
+                 lambda: flush_unnoticed(site, addresses, MARKING))
+        node.run("nft", "delete", "table", "inet", "marking")
         for address in addresses:  # These are translated.
             wait_for("an echo", lambda: site.client.run("ping", "-c1", "-W1", address))
             await_backends(node, address, node, site.near)
@@ -578,6 +585,78 @@ def test_a_holder_that_is_a_backend_is_silent_without_its_rules(site):
         await_answer(site.client, addresses[0], PORT)
         node.traffic.start()
         await_backends(site.client, addresses[0], node, site.near)
+
+
+def test_a_holder_that_only_has_the_address_gets_a_barrier(site):
+    node = site.node
+    for family in FAMILIES:
+        address = serve(site, [site.near], family, config=UNCHECKED)
+        prepare(node, address)
+        wait_for("the barrier", lambda: address in list_barriers(node))
+        for client in site.client, node:
+            await_backends(client, address, site.near)
+        wait_for("an echo", lambda: site.client.run("ping", "-c1", "-W1", address))
+
+
+def await_gap(node, *words):
+    """Without WORDS, waits until the status has no warning about barriers."""
+    def attempt():
+        found = [problem for problem in node.request("GET", "/internal/traffic/status")["problems"]
+                 if "A flush of nftables" in problem["cause"]]
+        assert all(problem["severity"] == "warning" for problem in found)
+        return len(found) == bool(words) and all(word in found[0]["cause"] for word in words)
+    wait_for(f"the warning {words}", attempt, pause_s=0.2)
+
+
+def test_a_missing_barrier_is_a_warning(site):
+    node = site.node
+    addresses = []
+
+    def add():
+        """A new barrier has the settings read at once."""
+        addresses.append(create(site, [node], config=UNCHECKED))
+
+    def sets_marks():
+        return "pass_barrier {\n\t\tmeta mark set" in node.run(
+            "nft", "list", "chain", "inet", "lbstate", "pass_barrier")
+
+    with Server(node, PORT):
+        node.sysctl("net.ipv4.conf.eth0.disable_policy", 1)
+        add()
+        await_gap(node, "disable_policy=1")
+        node.sysctl("net.ipv4.conf.eth0.disable_policy", 0)
+
+        for begin, end in (
+                ("sysctl net.ipv4.tcp_fwmark_accept=1", "sysctl net.ipv4.tcp_fwmark_accept=0"),
+                ("ip xfrm policy add dst 198.18.7.7/32 dir in mark 7", "ip xfrm policy flush")):
+            node.run(*begin.split())
+            add()
+            await_gap(node, "marks")
+            wait_for("plain marks", lambda: not sets_marks())
+            assert list_barriers(node).isdisjoint(addresses)
+            await_backends(site.client, addresses[0], node)
+            node.run(*end.split())
+            add()
+            await_gap(node)
+            wait_for("the barriers", lambda: list_barriers(node) == set(addresses))
+            assert sets_marks()
+
+    print("The address beyond the limit gets the first barrier that is free.")
+    site.write("POST", "networks", {"name": "many", "type": "lan", "config": {
+        "ipv4.routes": "198.19.0.0/23", "parent": "eth0"}})
+    many = [str(ipaddress.ip_address("198.19.0.1") + i) for i in range(257 - len(addresses))]
+    for address in many:
+        site.write("POST", "networks/many/load-balancers", {
+            "listen_address": address, "config": {**DIRECT, **UNCHECKED},
+            **targets([direct_backend(node)])})
+    await_gap(node, "more than 256")
+    assert len(list_barriers(node)) == 256
+    site.delete(addresses.pop())
+    await_gap(node)
+    assert list_barriers(node) == {*addresses, *many}
+    for address in many:
+        site.write("DELETE", f"networks/many/load-balancers/{address}")
+    site.write("DELETE", "networks/many")
 
 
 @pytest.mark.parametrize("netfilter", [(False,), (True, False)], ids=["plain", "br_netfilter"])

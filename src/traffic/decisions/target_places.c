@@ -37,6 +37,7 @@ static bool place(struct target *target, bool is_own, struct link *link,
 bool target_places_note(struct service *service, struct link *link,
                         struct target_routes *target_routes, bool has_odd_links, bool *is_stale)
 {
+    bool is_local = service->is_direct && link_is_own_address(link, &service->address);
     bool has_own_target = false;
     bool has_new_bridge = false;
 
@@ -52,7 +53,8 @@ bool target_places_note(struct service *service, struct link *link,
             }
         }
     }
-    *is_stale |= service->has_own_target != has_own_target;
+    *is_stale |= service->has_own_target != has_own_target || service->is_local != is_local;
+    service->is_local = is_local;
     service->has_own_target = has_own_target;
     return has_new_bridge;
 }

@@ -472,6 +472,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
                           .needs_commit = true};
     findings_init(&vips->findings);
     findings_assign(&vips->findings, &vips->bond_findings, true);
+    findings_assign(&vips->findings, &vips->barrier_findings, true);
     vips->findings.on_unfit = on_unfit;
     queue_init(&vips->advertisements.exceptions);
     queue_init(&vips->advertisements.shortfalls);
@@ -535,6 +536,7 @@ void vips_close(struct vips *vips)
     aggregates_close(&vips->advertisements.aggregates);
     findings_forget(&vips->findings, &vips->findings.all);
     findings_forget(&vips->findings, &vips->bond_findings);
+    findings_forget(&vips->findings, &vips->barrier_findings);
     liveness_close(&vips->liveness);
     routes_close(&vips->routes);
     catalog_close(&vips->catalog);

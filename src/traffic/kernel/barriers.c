@@ -1,32 +1,51 @@
 #include "traffic/kernel/barriers.h"
 
 #include "base/log.h"
+#include "base/xalloc.h"
 #include "traffic/kernel/direct_rules.h"
+#include "traffic/kernel/entrances.h"
 #include "traffic/kernel/loader.h"
 #include "traffic/kernel/rule_text.h"
 #include "traffic/net/rtnetlink.h"
+#include "traffic/net/sysctl.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <linux/xfrm.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* It tells a barrier from the policies of other programs. */
 #define PRIORITY 27746 /* "lb" */
 
-#define MARK "0x08000000"
+#define MARK      0x08000000U
+#define MARK_TEXT "0x08000000"
 
 /* The errno of a kernel without XFRM. Each further try would run modprobe. */
 #define UNSUPPORTED EPROTONOSUPPORT
 
-/* The hook comes last, so that neither firewalls nor policy routing see the mark. A socket may inherit
- * a packet's mark (tcp_fwmark_accept), so that of another program stays as it is. */
+#define RESETS "A flush of nftables would reset direct connections, because "
+#define SPARE  "Let the firewall replace only its own tables, instead of `flush ruleset`"
+
+struct barrier {
+    struct hash_entry entry;
+    struct ip address;
+    bool is_chosen;
+};
+
+/* The kernel's inbound policies. */
+struct policies {
+    struct buffer barriers; /* Of struct ip. */
+    bool read_mark;         /* That of another program depends on the bit. */
+};
+
+/* The hook comes last, so that neither firewalls nor policy routing see the bit. */
 static const char chains[] = "chain pass_barrier {\n"
-                             "    meta mark set " MARK "\n"
+                             "    meta mark set meta mark | " MARK_TEXT "\n"
                              "}\n"
 
                              "chain barriers_input {\n"
                              "    type filter hook input priority 2000000000; policy accept;\n"
-                             "    meta mark != 0 accept\n"
                              "    meta priority " DIRECT_RULES_LOCAL " goto pass_barrier\n"
                              "}\n";
 
@@ -67,7 +86,7 @@ static void close_socket(struct mnl_socket *socket)
 static int ask_about(struct mnl_socket **socket, union rtnetlink_buffer *buffer,
                      struct xfrm_selector *selector, const struct ip *address)
 {
-    const struct xfrm_mark unmarked = {.v = 0, .m = UINT32_MAX};
+    const struct xfrm_mark unmarked = {.v = 0, .m = MARK};
 
     selector->family = address->family == 4 ? AF_INET : AF_INET6;
     selector->prefixlen_d = address->family == 4 ? 32 : 128;
@@ -101,73 +120,129 @@ static int lift(struct mnl_socket **socket, const struct ip *address)
     return errno_value == ENOENT ? 0 : errno_value;
 }
 
-/* Returns the index of ADDRESS, or the number of the barriers. */
-static size_t find(const struct barriers *barriers, const struct ip *address)
+static struct barrier *find(const struct barriers *barriers, const struct ip *address)
 {
-    size_t i = 0;
+    return hash_table_object(hash_table_find(&barriers->wanted, address, sizeof *address),
+                             struct barrier, entry);
+}
 
-    while (i < barriers->n && ip_compare(&barriers->addresses[i], address) != 0) {
-        i++;
+static struct barrier *next(const struct barriers *barriers, const struct barrier *barrier)
+{
+    return hash_table_object(
+        hash_table_next(&barriers->wanted, barrier == NULL ? NULL : &barrier->entry),
+        struct barrier, entry);
+}
+
+static void forget(struct barriers *barriers, struct barrier *barrier)
+{
+    barriers->n_chosen -= barrier->is_chosen;
+    barriers->has_strays |= barrier->is_chosen;
+    hash_table_remove(&barriers->wanted, &barrier->entry);
+    free(barrier);
+}
+
+static bool reads_mark(const struct nlmsghdr *message)
+{
+    const char *end = mnl_nlmsg_get_payload_tail(message);
+    struct xfrm_mark mark = {0};
+
+    for (const struct nlattr *attribute =
+             mnl_nlmsg_get_payload_offset(message, sizeof(struct xfrm_userpolicy_info));
+         mnl_attr_ok(attribute, (int)(end - (const char *)attribute));
+         attribute = mnl_attr_next(attribute)) {
+        if (mnl_attr_get_type(attribute) == XFRMA_MARK &&
+            mnl_attr_get_payload_len(attribute) == sizeof mark) {
+            memcpy(&mark, mnl_attr_get_payload(attribute), sizeof mark);
+        }
     }
-    return i;
+    return (mark.m & MARK) != 0;
 }
 
 static int collect(const struct nlmsghdr *message, void *data)
 {
     struct xfrm_userpolicy_info policy; /* The messages of a dump aren't aligned for it. */
+    struct policies *policies = data;
 
     if (mnl_nlmsg_get_payload_len(message) < sizeof policy) {
         return MNL_CB_OK;
     }
     memcpy(&policy, mnl_nlmsg_get_payload(message), sizeof policy);
-    if (policy.dir == XFRM_POLICY_IN && policy.action == XFRM_POLICY_BLOCK &&
-        policy.priority == PRIORITY) {
+    if (policy.dir != XFRM_POLICY_IN) {
+        return MNL_CB_OK;
+    }
+    if (policy.action == XFRM_POLICY_BLOCK && policy.priority == PRIORITY) {
         struct ip address = {.family = policy.sel.family == AF_INET ? 4 : 6};
 
         memcpy(address.bytes, &policy.sel.daddr, address.family == 4 ? 4 : 16);
-        buffer_append(data, &address, sizeof address);
+        buffer_append(&policies->barriers, &address, sizeof address);
+    } else {
+        policies->read_mark |= reads_mark(message);
     }
     return MNL_CB_OK;
 }
 
-/* Removes the kernel's barriers that aren't among BARRIERS. */
-static int lift_strays(struct mnl_socket **socket, const struct barriers *barriers)
+/* The answers would get the bit, and miss a rule such as `fwmark 1 lookup 100`. */
+static bool answers_inherit_marks(void)
+{
+    return sysctl_read("ipv4/tcp_fwmark_accept") > 0 || sysctl_read("ipv4/fwmark_reflect") > 0 ||
+           sysctl_read("ipv6/fwmark_reflect") > 0;
+}
+
+/* For IPv6 the kernel asks the interface that has the address. */
+static bool skips_policies(int family, const struct entrances *entrances)
+{
+    bool skips = sysctl_read("ipv%d/conf/all/disable_policy", family) > 0;
+
+    for (size_t i = 0; family == 4 && i < entrances->n; i++) {
+        skips |= sysctl_read("ipv4/conf/%s/disable_policy", entrances->all[i].name) > 0;
+    }
+    return skips || (family == 6 && sysctl_read("ipv6/conf/lo/disable_policy") > 0);
+}
+
+/* Reads the kernel's policies, and removes the barriers that it must not have. */
+static int review(struct mnl_socket **socket, struct barriers *barriers)
 {
     union rtnetlink_buffer buffer;
-    struct buffer found = {0};
+    struct policies found = {0};
     const struct ip *addresses;
     int errno_value;
 
     rtnetlink_begin(&buffer, XFRM_MSG_GETPOLICY, NLM_F_DUMP, 0);
     errno_value = ask(socket, &buffer, collect, &found);
-    if (errno_value == 0 && buffer_failed(&found)) {
+    if (errno_value == 0 && buffer_failed(&found.barriers)) {
         errno_value = ENOMEM;
     }
-    addresses = (const void *)found.data;
-    for (size_t i = 0; errno_value == 0 && i < found.size / sizeof *addresses; i++) {
-        if (find(barriers, &addresses[i]) == barriers->n) {
+    if (errno_value == 0 && barriers->n_chosen > 0) {
+        barriers->needs_plain_marks = found.read_mark || answers_inherit_marks();
+    }
+    addresses = (const void *)found.barriers.data;
+    for (size_t i = 0; errno_value == 0 && i < found.barriers.size / sizeof *addresses; i++) {
+        const struct barrier *barrier = find(barriers, &addresses[i]);
+
+        if (barrier == NULL || !barrier->is_chosen || barriers->needs_plain_marks) {
             errno_value = lift(socket, &addresses[i]);
         }
     }
-    buffer_close(&found);
+    buffer_close(&found.barriers);
     return errno_value;
 }
 
-static void update_kernel(struct barriers *barriers, bool puts)
+static void update_kernel(struct barriers *barriers, bool has_rules, bool renews)
 {
     struct mnl_socket *socket = NULL;
     struct error error = ERROR_INIT;
-    int errno_value = 0;
+    int errno_value;
 
-    if (barriers->failure == UNSUPPORTED || (!barriers->has_strays && !puts)) {
+    if (barriers->failure == UNSUPPORTED || (!barriers->has_strays && !renews)) {
         return;
     }
-    if (barriers->has_strays) {
-        errno_value = lift_strays(&socket, barriers);
-        barriers->has_strays = errno_value != 0;
-    }
-    for (size_t i = 0; puts && errno_value == 0 && i < barriers->n; i++) {
-        errno_value = put(&socket, &barriers->addresses[i]);
+    errno_value = review(&socket, barriers);
+    barriers->has_strays = errno_value != 0;
+    if (renews && has_rules && !barriers->needs_plain_marks) {
+        for (const struct barrier *i = next(barriers, NULL); errno_value == 0 && i != NULL;
+             i = next(barriers, i)) {
+            errno_value = i->is_chosen ? put(&socket, &i->address) : 0;
+        }
     }
     close_socket(socket);
     if (errno_value != 0 && errno_value != barriers->failure) {
@@ -179,44 +254,125 @@ static void update_kernel(struct barriers *barriers, bool puts)
     barriers->failure = errno_value;
 }
 
+/* Behind BGP a backend has the address as a route, which IS_LOCAL doesn't show. */
+bool barriers_are_needed(const struct service *service)
+{
+    return service->is_direct && (service->has_own_target || service->is_local);
+}
+
 /* A node that is no target any more keeps the barrier, because it may still have the address. */
+static void take_change(struct barriers *barriers, const struct load_change *change)
+{
+    const struct service *service = change->refusal == NULL ? change->new_service : NULL;
+    bool is_direct = service != NULL && service->is_direct;
+    struct barrier *barrier = find(barriers, &change->address);
+
+    /* An earlier run may have left some. Other nodes needn't load the kernel's module. */
+    if (is_direct && !barriers->has_seen_direct) {
+        barriers->has_seen_direct = barriers->has_strays = true;
+    }
+    if (!is_direct || !change->is_held) {
+        if (barrier != NULL) {
+            forget(barriers, barrier);
+        }
+    } else if (barriers_are_needed(service) && barrier == NULL) {
+        barrier = xcalloc(1, sizeof *barrier);
+        barrier->address = change->address;
+        hash_table_add(&barriers->wanted, &barrier->entry, &barrier->address,
+                       sizeof barrier->address);
+    }
+}
+
+/* True: a further address gets a barrier. */
+static bool choose(struct barriers *barriers)
+{
+    size_t n_before = barriers->n_chosen;
+    struct barrier *barrier = NULL;
+
+    while (barriers->n_chosen < BARRIERS_MAX && (barrier = next(barriers, barrier)) != NULL) {
+        barriers->n_chosen += !barrier->is_chosen;
+        barrier->is_chosen = true;
+    }
+    return barriers->n_chosen > n_before;
+}
+
+static bool is_any_bypassed(const struct barriers *barriers, const struct entrances *entrances)
+{
+    bool has_family[2] = {false, false};
+
+    for (const struct barrier *i = next(barriers, NULL); i != NULL; i = next(barriers, i)) {
+        has_family[i->address.family == 6] = true;
+    }
+    return (has_family[0] && skips_policies(4, entrances)) ||
+           (has_family[1] && skips_policies(6, entrances));
+}
+
 void barriers_follow(struct barriers *barriers, const struct load_change *changes, size_t n_changes,
-                     bool renews)
+                     const struct entrances *entrances, bool has_rules, bool renews)
 {
     for (size_t i = 0; i < n_changes; i++) {
-        const struct load_change *change = &changes[i];
-        const struct service *service = change->refusal == NULL ? change->new_service : NULL;
-        bool is_direct = service != NULL && service->is_direct;
-        size_t at = find(barriers, &change->address);
-
-        /* An earlier run may have left some. Other nodes needn't load the kernel's module. */
-        if (is_direct && !barriers->has_seen_direct) {
-            barriers->has_seen_direct = barriers->has_strays = true;
-        }
-        if (!is_direct || !change->is_held) {
-            if (at < barriers->n) {
-                barriers->addresses[at] = barriers->addresses[--barriers->n];
-                barriers->has_strays = true;
-            }
-        } else if (service->has_own_target && at == barriers->n && at < BARRIERS_MAX) {
-            barriers->addresses[barriers->n++] = change->address;
-            renews = true;
-        }
+        take_change(barriers, &changes[i]);
     }
-    update_kernel(barriers, renews && barriers->n > 0);
+    renews |= choose(barriers);
+    if (renews) {
+        barriers->are_bypassed = is_any_bypassed(barriers, entrances);
+    }
+    update_kernel(barriers, has_rules, renews && barriers->n_chosen > 0);
+}
+
+bool barriers_need_plain_marks(const struct barriers *barriers)
+{
+    return barriers->needs_plain_marks;
+}
+
+const struct barriers_gap *barriers_get_gap(const struct barriers *barriers)
+{
+    static const struct barriers_gap refused = {
+        RESETS "the node has their address, and its kernel refuses policies of XFRM",
+        SPARE ", or load the module xfrm_user and restart lbtrafficd"};
+    static const struct barriers_gap plain = {
+        RESETS
+        "the node has their address, and its answers or its IPsec depend on the packets' marks",
+        SPARE ", or do without tcp_fwmark_accept, fwmark_reflect and IPsec's marks"};
+    static const struct barriers_gap bypassed = {
+        RESETS "the node has their address, and an interface has disable_policy=1",
+        SPARE ", or set that to 0"};
+    static const struct barriers_gap many = {
+        RESETS "the node has more than 256 of the addresses that it balances",
+        SPARE ", or run those backends on other machines"};
+
+    static_assert(BARRIERS_MAX == 256, "the text has this number");
+    if (barriers->n_chosen == 0) {
+        return NULL;
+    }
+    if (barriers->failure != 0) {
+        return &refused;
+    }
+    if (barriers->needs_plain_marks) {
+        return &plain;
+    }
+    if (barriers->are_bypassed) {
+        return &bypassed;
+    }
+    return barriers->wanted.n_entries > barriers->n_chosen ? &many : NULL;
 }
 
 void barriers_close(struct barriers *barriers)
 {
-    barriers->has_strays |= barriers->n > 0;
-    barriers->n = 0;
-    update_kernel(barriers, false);
+    struct barrier *following;
+
+    for (struct barrier *i = next(barriers, NULL); i != NULL; i = following) {
+        following = next(barriers, i);
+        forget(barriers, i);
+    }
+    hash_table_close(&barriers->wanted);
+    update_kernel(barriers, false, false);
 }
 
 int barriers_clean_up(struct error *error)
 {
     struct mnl_socket *socket = NULL;
-    int errno_value = lift_strays(&socket, &(struct barriers){0});
+    int errno_value = review(&socket, &(struct barriers){0});
 
     close_socket(socket);
     return errno_value == 0 || errno_value == UNSUPPORTED

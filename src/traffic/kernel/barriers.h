@@ -2,8 +2,8 @@
  *
  * Such a node has the listen address. Without the rules it would reset the connections of the other
  * backends, and its own ports would answer there. A *barrier* is an inbound policy of the kernel's IPsec
- * framework (XFRM), which `flush ruleset` leaves alone. It drops the packets for one address that have no
- * mark, and the rules mark those that they have let in.
+ * framework (XFRM), which `flush ruleset` leaves alone. It drops the packets for one address whose mark
+ * lacks a bit, and the rules set that bit in those that they have let in.
  *
  * A barrier expires after RULESET_ALIVE_S, because only a living daemon brings the rules back. The
  * functions block. One thread at a time may use a struct. */
@@ -12,29 +12,50 @@
 
 #include "base/buffer.h"
 #include "base/error.h"
-#include "rules/ip.h"
+#include "base/hash_table.h"
 
 /* Each renewal of an IPv6 barrier makes the kernel visit all IPv6 routes. */
 #define BARRIERS_MAX 256
 
+struct entrances;
 struct load_change;
+struct service;
 
 /* Zeroed at first; all members are private. */
 struct barriers {
-    struct ip addresses[BARRIERS_MAX];
-    size_t n;
+    struct hash_table wanted; /* The addresses that need a barrier. */
+    size_t n_chosen;          /* Those that get one. */
     bool has_seen_direct;
     bool has_strays; /* The kernel may have barriers for other addresses. */
-    int failure;     /* The errno of the last try. */
+    bool needs_plain_marks;
+    bool are_bypassed;
+    int failure; /* The errno of the last try. */
+};
+
+/* Why some address lacks a barrier that works, in the words of a finding. */
+struct barriers_gap {
+    const char *cause;
+    const char *remedy;
 };
 
 /* Appends the chains that mark packets to the body of the table of the family inet. */
 void barriers_write_rules(struct buffer *text);
 
-/* Call it after the kernel has taken CHANGES. RENEWS restarts the lifetimes. Clients are served without
- * barriers, so a failure is only logged. */
+/* True: this node may have the address of SERVICE, which needs a barrier while it is held. */
+bool barriers_are_needed(const struct service *service);
+
+/* Call it after the kernel has taken CHANGES. RENEWS restarts the lifetimes, and reads the host's
+ * settings again. HAS_RULES: the kernel has those above. Clients are served without barriers, so a
+ * failure is only a gap. */
 void barriers_follow(struct barriers *barriers, const struct load_change *changes, size_t n_changes,
-                     bool renews);
+                     const struct entrances *entrances, bool has_rules, bool renews);
+
+/* True: the bit would disturb this host's routing or IPsec. There are no barriers then, and the caller
+ * must take their rules away. */
+bool barriers_need_plain_marks(const struct barriers *barriers);
+
+/* The result is static. NULL: there is no gap. */
+const struct barriers_gap *barriers_get_gap(const struct barriers *barriers);
 
 /* Removes the barriers. A failure is logged. */
 void barriers_close(struct barriers *barriers);

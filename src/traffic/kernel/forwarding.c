@@ -80,6 +80,7 @@ struct forwarding {
     bool has_new_entrances;
     bool has_own_targets; /* A service has had one. */
     bool has_bgp;         /* The same. */
+    bool has_barriers;    /* A service has needed one. */
     size_t n_floating;    /* Of the noted services. */
     struct mute mute;
     bool needs_mute;
@@ -92,7 +93,9 @@ struct forwarding {
     bool has_failed;
     bool is_running;
     struct job job;
-    struct barriers barriers; /* While a job runs, the thread owns them. */
+    struct barriers barriers;                /* While a job runs, the thread owns them. */
+    const struct barriers_gap *barriers_gap; /* After the last job, as is the next. */
+    bool needs_plain_marks;
 
     bool is_closing;
     unsigned n_open; /* Handles, the sweeper, and requests that the close waits for. */
@@ -390,7 +393,9 @@ void forwarding_set(struct forwarding *forwarding, const struct service *service
 
     note(forwarding, frontend, (struct state){shared, frontend->noted.is_held});
     if ((service->has_own_target && !forwarding->has_own_targets) ||
-        (service->is_bgp && !forwarding->has_bgp)) {
+        (service->is_bgp && !forwarding->has_bgp) ||
+        (barriers_are_needed(service) && !forwarding->has_barriers)) {
+        forwarding->has_barriers |= barriers_are_needed(service);
         forwarding->has_own_targets |= service->has_own_target;
         forwarding->has_bgp |= service->is_bgp;
         forwarding->needs_rebuild = true;
@@ -452,6 +457,11 @@ bool forwarding_lacks_bridges(const struct forwarding *forwarding)
     return forwarding->lacks_bridges;
 }
 
+const struct barriers_gap *forwarding_get_barriers_gap(const struct forwarding *forwarding)
+{
+    return forwarding->barriers_gap;
+}
+
 void forwarding_expect_floating(struct forwarding *forwarding)
 {
     if (!forwarding->needs_mute) {
@@ -501,8 +511,8 @@ static void run_job(uv_work_t *work)
         code = loader_keep_alive(forwarding->loader, &job->error);
     }
     if (code == ERROR_NONE) {
-        barriers_follow(&forwarding->barriers, job->changes, job->n_changes,
-                        job->rebuilds || job->keeps_alive);
+        barriers_follow(&forwarding->barriers, job->changes, job->n_changes, &job->entrances,
+                        job->extras.has_barriers, job->rebuilds || job->keeps_alive);
     }
     assert(code == (int)job->error.code);
 }
@@ -601,6 +611,16 @@ static void note_mute(struct forwarding *forwarding, bool has_failed)
     }
 }
 
+static void note_barriers(struct forwarding *forwarding)
+{
+    forwarding->barriers_gap = barriers_get_gap(&forwarding->barriers);
+    if (forwarding->needs_plain_marks != barriers_need_plain_marks(&forwarding->barriers)) {
+        forwarding->needs_plain_marks = !forwarding->needs_plain_marks;
+        forwarding->needs_rebuild = true;
+        forwarding->may_rebuild = true;
+    }
+}
+
 static void finish_job(uv_work_t *work, int status)
 {
     struct forwarding *forwarding = work->data;
@@ -630,6 +650,7 @@ static void finish_job(uv_work_t *work, int status)
                   LOG_TEXT("error", loader_get_bridges_failure(forwarding->loader)));
     }
     forwarding->needs_rebuild |= has_failed;
+    note_barriers(forwarding);
 
     if (!has_failed && !forwarding->is_closing && loader_take_direct_load(forwarding->loader) &&
         forwarding->observer.on_direct_rules != NULL) {
@@ -709,7 +730,8 @@ static void start_job(struct forwarding *forwarding)
         .bridges = forwarding->bridges,
         .entrances = forwarding->entrances,
         .extras = {forwarding->has_own_targets, forwarding->n_floating > 0, forwarding->has_bgp,
-                   forwarding->needs_mute},
+                   forwarding->needs_mute,
+                   forwarding->has_barriers && !forwarding->needs_plain_marks},
         .keeps_alive = forwarding->needs_keep_alive && !rebuilds,
         .changes =
             calloc((rebuilds ? forwarding->frontends.n_entries : n) + 1, sizeof(*job->changes)),

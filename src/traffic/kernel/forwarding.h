@@ -13,6 +13,7 @@
 
 #include <uv.h>
 
+struct barriers_gap;
 struct forwarding;
 struct loader;
 struct shared_service;
@@ -76,6 +77,9 @@ void forwarding_set_entrances(struct forwarding *forwarding, const struct entran
 
 /* True: the kernel has refused the rules for the bridges. The log says why. */
 bool forwarding_lacks_bridges(const struct forwarding *forwarding);
+
+/* As barriers_get_gap(). */
+const struct barriers_gap *forwarding_get_barriers_gap(const struct forwarding *forwarding);
 
 /* This node knows a floating address. The rules of mute.h come within a second, and stay. */
 void forwarding_expect_floating(struct forwarding *forwarding);

@@ -432,6 +432,8 @@ static void write_table(struct buffer *text, const struct bridges *bridges,
     }
     if (extras.has_own_targets) {
         buffer_append_string(text, apart_hooks);
+    }
+    if (extras.has_barriers) {
         barriers_write_rules(text);
     }
     if (bridges != NULL) {
@@ -572,9 +574,10 @@ int ruleset_check(bool is_direct, struct error *error)
 
     if (ruleset != NULL) {
         nft_ctx_set_dry_run(ruleset->context, true);
-        code = is_direct ? ruleset_load_direct(ruleset, &(struct entrances){0}, false, error)
-                         : ruleset_load(ruleset, NULL,
-                                        (struct ruleset_extras){true, true, true, true}, error);
+        code = is_direct
+                   ? ruleset_load_direct(ruleset, &(struct entrances){0}, false, error)
+                   : ruleset_load(ruleset, NULL,
+                                  (struct ruleset_extras){true, true, true, true, true}, error);
     }
     ruleset_close(ruleset);
     return code;
