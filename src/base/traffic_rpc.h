@@ -18,6 +18,9 @@
 #define RPC_RETRY_MS    250   /* lbtrafficd's pause after a poll has failed. */
 #define RPC_ANSWER_MS   5500  /* From the delivery of an RPC to its answer. */
 
+/* Why a member whose lbstated answers has left a question unanswered. That member offers no address. */
+#define RPC_NO_DAEMON "Its lbtrafficd doesn't run, or is of release 0.2.0"
+
 /* The subject of the step in which a member has no BGP session over the family of the address. */
 #define RPC_SESSION_SUBJECT "session"
 

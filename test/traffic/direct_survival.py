@@ -246,29 +246,53 @@ def test_all_nodes(site):
 
 def test_errors_about_the_mtu_reach_the_node_with_the_flow(site):
     """With NAT. The router sends its own packets to another node than those of the client."""
-    n1, n2, _ = site.nodes
+    def download(address, is_clamped):
+        """Waits for a connection that has, or lacks, an MSS for the smallest MTU."""
+        def attempt():
+            earlier = set(server.connections)
+            with connect(site.remote, address, 80) as client:
+                exchange(client)
+                peer, = set(server.connections) - earlier
+                if (peer.getsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG) <= 1240) != is_clamped:
+                    return False
+                peer.sendall(bytes(8000))
+                assert len(client.makefile("rb").read(8000)) == 8000
+                return True
+
+        await_answer(site.remote, address, 80)
+        site.backends[0].ip("route flush cache")
+        site.backends[0].run("ip", "-6", "route", "flush", "cache")
+        wait_for(f"a download that is {'' if is_clamped else 'not '}clamped", attempt, PAUSE_S)
+
+    n1, n2, n3 = site.nodes
     router, server = site.router, site.servers[0]
+    addresses = "198.18.0.80", "2001:db8:18::80"
     site.write("POST", "networks", {"name": "whole", "type": "lan", "config": {
         "traffic.announce": "bgp-routes", "ipv4.routes": "198.18.0.0/24",
         "ipv6.routes": "2001:db8:18::/64"}})
-    for family, address in zip(FAMILIES, ("198.18.0.80", "2001:db8:18::80")):
+    for family, address in zip(FAMILIES, addresses):
         site.create(site.backends[:1], family, address=address, network="whole")
         remote = getattr(site.remote, family)
         router.ip(f"route add {address} via {getattr(n1, family)}",
                   f"route add {address} via {getattr(n2, family)} table 100",
                   f"route add {remote} dev {router.on(site.outside).name} mtu lock 1280")
         router.run("ip", f"-{family[-1]}", *f"rule add iif lo to {address} table 100".split())
-        await_answer(site.remote, address, 80)
-        with connect(site.remote, address, 80) as client:
-            exchange(client)
-            for connection in list(server.connections):
-                with contextlib.suppress(OSError):
-                    connection.sendall(bytes(8000))
-            assert len(client.makefile("rb").read(8000)) == 8000
-        if is_root():  # In a user namespace, nft can't send so many rules.
-            saved = n2.run("nft", "list", "table", "inet", "lbstate")
-            n2.run("nft", "--check", "-f", "-", stdin="flush ruleset\n" + saved)
-        router.ip(f"route delete {remote}")
+        download(address, False)
+    if is_root():  # In a user namespace, nft can't send so many rules.
+        saved = n2.run("nft", "list", "table", "inet", "lbstate")
+        n2.run("nft", "--check", "-f", "-", stdin="flush ruleset\n" + saved)
+
+    # The errors stay on n2. A member without lbtrafficd gets none.
+    n2.store.stop()
+    n3.traffic.stop()
+    for address in addresses:
+        download(address, True)
+    n2.store.start()
+    n2.await_ready()
+    download(addresses[0], False)
+    n3.traffic.start()
+    for family, address in zip(FAMILIES, addresses):
+        router.ip(f"route delete {getattr(site.remote, family)}")
         site.write("DELETE", f"networks/whole/load-balancers/{address}")
 
 

@@ -136,7 +136,7 @@ static void advance(struct rpcs *rpcs)
             take(rpc);
             rpc->done(rpc->data, NULL, 0);
         } else if (rpc->id == 0) {
-            respond_unanswered(take(rpc), "Its lbtrafficd doesn't run, or is of release 0.2.0",
+            respond_unanswered(take(rpc), RPC_NO_DAEMON,
                                "See `systemctl status lbtrafficd` there, or upgrade it");
         } else {
             respond_unanswered(take(rpc), "Its lbtrafficd didn't answer in time",

@@ -51,6 +51,8 @@ struct job {
     uint64_t number;
     bool rebuilds;
     bool keeps_alive;
+    bool sets_clamp;
+    bool clamps;
     struct bridges bridges;
     struct entrances entrances;
     struct ruleset_extras extras;
@@ -78,6 +80,7 @@ struct forwarding {
     bool lacks_bridges;
     struct entrances entrances;
     bool has_new_entrances;
+    bool clamps;
     bool has_own_targets; /* A service has had one. */
     bool has_bgp;         /* The same. */
     bool has_barriers;    /* A service has needed one. */
@@ -452,6 +455,14 @@ void forwarding_set_entrances(struct forwarding *forwarding, const struct entran
     }
 }
 
+void forwarding_clamp(struct forwarding *forwarding, bool clamps)
+{
+    if (clamps != forwarding->clamps) {
+        forwarding->clamps = clamps;
+        start_job(forwarding);
+    }
+}
+
 bool forwarding_lacks_bridges(const struct forwarding *forwarding)
 {
     return forwarding->lacks_bridges;
@@ -509,6 +520,9 @@ static void run_job(uv_work_t *work)
                : loader_change(forwarding->loader, job->changes, job->n_changes, &job->error);
     if (code == ERROR_NONE && job->keeps_alive) {
         code = loader_keep_alive(forwarding->loader, &job->error);
+    }
+    if (code == ERROR_NONE && job->sets_clamp) {
+        code = loader_clamp(forwarding->loader, job->clamps, &job->error);
     }
     if (code == ERROR_NONE) {
         barriers_follow(&forwarding->barriers, job->changes, job->n_changes, &job->entrances,
@@ -700,6 +714,7 @@ static bool needs_change(const struct forwarding *forwarding)
     return !forwarding->needs_rebuild &&
            (forwarding->needs_keep_alive || !queue_empty(&forwarding->committed) ||
             forwarding->has_new_entrances || loader_has_postponed(forwarding->loader) ||
+            forwarding->clamps != forwarding->job.clamps ||
             forwarding->last_number != forwarding->reported_number);
 }
 
@@ -733,6 +748,9 @@ static void start_job(struct forwarding *forwarding)
                    forwarding->needs_mute,
                    forwarding->has_barriers && !forwarding->needs_plain_marks},
         .keeps_alive = forwarding->needs_keep_alive && !rebuilds,
+        .sets_clamp = forwarding->has_bgp && forwarding->last_number != 0 &&
+                      (rebuilds || forwarding->clamps != job->clamps),
+        .clamps = forwarding->clamps,
         .changes =
             calloc((rebuilds ? forwarding->frontends.n_entries : n) + 1, sizeof(*job->changes)),
     };

@@ -75,6 +75,10 @@ void forwarding_set_bridges(struct forwarding *forwarding, const struct bridges 
 /* Names the interfaces on which packets for direct return arrive. */
 void forwarding_set_entrances(struct forwarding *forwarding, const struct entrances *entrances);
 
+/* While CLAMPS, new translated TCP connections get an MSS that needs no error about the path's MTU
+ * (too_big.h). It has no effect without a service behind BGP. */
+void forwarding_clamp(struct forwarding *forwarding, bool clamps);
+
 /* True: the kernel has refused the rules for the bridges. The log says why. */
 bool forwarding_lacks_bridges(const struct forwarding *forwarding);
 

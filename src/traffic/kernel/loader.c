@@ -5,6 +5,7 @@
 #include "traffic/kernel/service_elements.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/sets.h"
+#include "traffic/kernel/too_big.h"
 #include "traffic/net/diversion.h"
 
 #include <arpa/inet.h>
@@ -216,6 +217,16 @@ static int keep_alive(struct loader *loader, bool has_direct, struct error *erro
 int loader_keep_alive(struct loader *loader, struct error *error)
 {
     return keep_alive(loader, sets_have_direct_table(loader->socket), error);
+}
+
+int loader_clamp(struct loader *loader, bool clamps, struct error *error)
+{
+    int code = begin_transaction(loader, error);
+
+    return code != ERROR_NONE
+               ? code
+               : end_transaction(loader,
+                                 sets_switch(loader->socket, TOO_BIG_CLAMP_SET, clamps, error));
 }
 
 static size_t count_pending(const struct load *load)

@@ -65,6 +65,9 @@ const char *loader_get_arp_failure(const struct loader *loader);
 /* See RULESET_ALIVE_SET. A rebuild includes it. */
 MUST_CHECK int loader_keep_alive(struct loader *loader, struct error *error);
 
+/* Fills or empties TOO_BIG_CLAMP_SET. The table must have the rules for BGP. */
+MUST_CHECK int loader_clamp(struct loader *loader, bool clamps, struct error *error);
+
 /* True: a call had over a thousand changes, and has left out the new counters of targets, and the
  * translation of new direct services. The next loader_change() adds them first, unless it only holds or
  * releases addresses. One without changes adds a part. Connections aren't counted for a target until

@@ -301,16 +301,21 @@ int sets_renew(struct mnl_socket *socket, const struct elements *former, struct 
     return replace_former(socket, former, error);
 }
 
-static void batch_put_alive(struct batch *batch, uint8_t family, const uint8_t *keys, size_t n)
+static const uint8_t nf_protos[] = {NFPROTO_IPV4, NFPROTO_IPV6};
+
+static void batch_refill(struct batch *batch, uint8_t family, const char *set, const uint8_t *keys,
+                         size_t n)
 {
     /* A deletion without elements empties the set. */
-    batch_begin_message(batch, NFT_MSG_DELSETELEM, family, RULESET_ALIVE_SET);
+    batch_begin_message(batch, NFT_MSG_DELSETELEM, family, set);
     if (batch->message != NULL) {
         mnl_attr_nest_cancel(batch->message, batch->list);
         batch->buffer.size += batch->message->nlmsg_len;
         batch->message = NULL;
     }
-    batch_begin_message(batch, NFT_MSG_NEWSETELEM, family, RULESET_ALIVE_SET);
+    if (n > 0) {
+        batch_begin_message(batch, NFT_MSG_NEWSETELEM, family, set);
+    }
     for (size_t i = 0; i < n; i++) {
         batch_put_element(batch, (struct packed){{keys[i]}, 1}, (struct packed){0});
     }
@@ -334,15 +339,23 @@ bool sets_have_direct_table(struct mnl_socket *socket)
 
 int sets_keep_alive(struct mnl_socket *socket, bool has_direct, struct error *error)
 {
-    static const uint8_t families[] = {NFPROTO_IPV4, NFPROTO_IPV6};
     static const uint8_t protocols[] = {IPPROTO_TCP, IPPROTO_ICMP, IPPROTO_ICMPV6};
     struct batch batch = {0};
 
     batch_put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
-    batch_put_alive(&batch, NFPROTO_INET, families, sizeof families);
+    batch_refill(&batch, NFPROTO_INET, RULESET_ALIVE_SET, nf_protos, sizeof nf_protos);
     if (has_direct) {
-        batch_put_alive(&batch, NFPROTO_NETDEV, protocols, sizeof protocols);
+        batch_refill(&batch, NFPROTO_NETDEV, RULESET_ALIVE_SET, protocols, sizeof protocols);
     }
+    return batch_send(&batch, socket, error);
+}
+
+int sets_switch(struct mnl_socket *socket, const char *set, bool is_on, struct error *error)
+{
+    struct batch batch = {0};
+
+    batch_put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
+    batch_refill(&batch, NFPROTO_INET, set, nf_protos, is_on ? sizeof nf_protos : 0);
     return batch_send(&batch, socket, error);
 }
 

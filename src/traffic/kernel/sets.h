@@ -23,6 +23,10 @@ bool sets_have_direct_table(struct mnl_socket *socket);
 /* Restarts the timeouts in RULESET_ALIVE_SET; with HAS_DIRECT, in both tables. */
 MUST_CHECK int sets_keep_alive(struct mnl_socket *socket, bool has_direct, struct error *error);
 
+/* Gives SET of the table inet both protocol families, or none. */
+MUST_CHECK int sets_switch(struct mnl_socket *socket, const char *set, bool is_on,
+                           struct error *error);
+
 /* Calls ON_ELEMENT for the elements of SET in both families. N_PACKETS is the element's counter, or
  * 0. A set that doesn't exist is empty. An element may come twice. */
 MUST_CHECK int sets_read(struct mnl_socket *socket, enum set_id set,

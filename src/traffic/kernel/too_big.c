@@ -19,6 +19,18 @@
 static const char *const keys[] = {"@th,32,128 . @th,160,128",
                                    "@th,32,128 . @th,160,128 . @th,288,128 . @th,416,32"};
 
+/* The kernel never raises an MSS. A hook for translation would miss a repeated SYN. */
+static const char clamp_rules[] =
+    "set " TOO_BIG_CLAMP_SET " { type nf_proto; }\n"
+    "chain clamp {\n"
+    "    ip daddr @held_ip tcp option maxseg size set 1240\n"
+    "    ip6 daddr @held_ip6 tcp option maxseg size set 1220\n"
+    "}\n"
+    "chain clamp_prerouting {\n"
+    "    type filter hook prerouting priority -111; policy accept;\n"
+    "    tcp flags & (syn | ack) == syn meta nfproto @" TOO_BIG_CLAMP_SET " goto clamp\n"
+    "}\n";
+
 /* The node's own packets have no interface, so what too_big_send() has sent isn't noted again. */
 void too_big_write_rules(struct buffer *text)
 {
@@ -33,6 +45,7 @@ void too_big_write_rules(struct buffer *text)
                       family->protocol, keys[i], TOO_BIG_MAX, family->too_big, family->protocol,
                       keys[i]);
     }
+    buffer_append_string(text, clamp_rules);
 }
 
 struct reader {

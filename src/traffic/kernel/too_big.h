@@ -1,8 +1,8 @@
 /* too_big.h - ICMP errors about the path's MTU that belong to no flow of this node.
  *
  * A router with several next hops chooses one for such an error by the error's own header. So the
- * connection that it quotes may pass another node. The rules note these errors for a second. The
- * functions don't block. */
+ * connection that it quotes may pass another node. The rules note these errors for a second. A node that
+ * can't get the others' errors limits the size of segments instead. The functions don't block. */
 #ifndef LBSTATE_TRAFFIC_TOO_BIG_H
 #define LBSTATE_TRAFFIC_TOO_BIG_H
 
@@ -11,6 +11,9 @@
 #include "rules/ip.h"
 
 #define TOO_BIG_MAX 512 /* Of each family. */
+
+/* While this set has a protocol family, the MSS of a SYN for a held address fits an MTU of 1,280. */
+#define TOO_BIG_CLAMP_SET "clamped"
 
 /* The message from its fifth byte on: the MTU, the quoted IP header, and eight more bytes. */
 #define TOO_BIG_SIZE_4 32

@@ -9,6 +9,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #define TICK_MS 100
@@ -24,6 +25,9 @@
 
 /* Then a drain no longer waits for its connections. */
 #define SILENT_US (5 * 1000 * 1000)
+
+/* Longer than the pause between two answers of a member without lbtrafficd. */
+#define UNRELAYED_US (3 * 1000 * 1000)
 
 /* A node that lacks flows waits for a member until a question fails that it has sent after this time.
  * Earlier ones may have met a link that wasn't up yet. */
@@ -50,6 +54,7 @@ struct sync_peer {
     int64_t revision;          /* The connection sync has its connections of older rules. */
     int64_t newest_revision;   /* That of its last page, even if more follow. */
     uint64_t failing_since_us; /* 0: the last question was answered. */
+    uint64_t relayed_us; /* Until then this node has lacked none of its errors about the MTU. */
     bool has_logged;
     bool has_relay_failed;
 
@@ -93,8 +98,10 @@ static bool take_page(struct sync_peer *peer, const json_t *metadata)
     return true;
 }
 
-static void take_too_big(struct sync_peer *peer, const json_t *told)
+static void take_too_big(struct sync_peer *peer, const json_t *metadata)
 {
+    const char *cause = json_string_value(json_object_get(metadata, "unanswered"));
+    const json_t *told = json_object_get(metadata, "too_big");
     struct error error = ERROR_INIT;
     bool has_failed = mtu_relay_read(peer->peers->vips, told, &error) != ERROR_NONE;
 
@@ -103,6 +110,25 @@ static void take_too_big(struct sync_peer *peer, const json_t *told)
                   LOG_INTEGER("member_id", peer->id), LOG_TEXT("error", error.message));
     }
     peer->has_relay_failed = has_failed;
+    if ((json_is_array(told) && !has_failed) ||
+        (cause != NULL && strcmp(cause, RPC_NO_DAEMON) == 0)) {
+        peer->relayed_us = clock_monotonic_us();
+    }
+}
+
+/* A member that is cut off may go on offering addresses, and then gets errors for this node's flows. */
+static bool lacks_errors(struct sync_peers *peers, uint64_t now_us)
+{
+    bool lacks = false;
+
+    for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
+         peer = next_peer(peers, peer)) {
+        if (!peer->is_member || !mtu_relay_is_needed(peers->vips)) {
+            peer->relayed_us = now_us;
+        }
+        lacks |= now_us - peer->relayed_us >= UNRELAYED_US;
+    }
+    return lacks;
 }
 
 static void on_page(void *data, const json_t *metadata)
@@ -114,7 +140,7 @@ static void on_page(void *data, const json_t *metadata)
     peers->n_asked--;
     shared_ports_read(host_path_get_ports(peers->vips->host_path),
                       json_object_get(metadata, "ports"));
-    take_too_big(peer, json_object_get(metadata, "too_big"));
+    take_too_big(peer, metadata);
     shortfalls_compare(peers->vips, json_object_get(metadata, "shortfalls"), clock_monotonic_us());
     if (!conn_sync_is_active(peers->conn_sync)) {
         peer->due_us =
@@ -171,6 +197,7 @@ static struct sync_peer *get_peer(struct sync_peers *peers, int64_t id)
     }
     added->peers = peers;
     added->id = id;
+    added->relayed_us = clock_monotonic_us();
     queue_push(&peers->all, &added->link);
     return added;
 }
@@ -306,8 +333,9 @@ void sync_peers_advance(struct sync_peers *peers)
 {
     struct vips *vips = peers->vips;
     bool has_direct = conn_sync_is_active(peers->conn_sync);
-    uint64_t now_us;
+    uint64_t now_us = clock_monotonic_us();
 
+    forwarding_clamp(vips->forwarding, lacks_errors(peers, now_us));
     if (!has_direct) {
         rest(peers);
         if (vips->lacks_flows && vips->has_committed) {
@@ -321,7 +349,6 @@ void sync_peers_advance(struct sync_peers *peers)
         peers->has_list = false;
         return;
     }
-    now_us = clock_monotonic_us();
     if (!uv_is_active((uv_handle_t *)&peers->timer)) {
         uv_timer_start(&peers->timer, on_tick, TICK_MS, TICK_MS);
     }

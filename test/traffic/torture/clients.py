@@ -83,8 +83,7 @@ def try_all(network):
                 host.make_socket(record.address, TCP if protocol == "tcp" else UDP))
             client.setblocking(False)
             client.connect_ex((record.address, record.listen_port))  # advance() meets any error.
-            downloads = i < n_first and protocol == "tcp" and (
-                not needs_relay(network, record) or network.model.can_relay())
+            downloads = i < n_first and protocol == "tcp"
             request = b"PAD %d\n" % DOWNLOAD_SIZE if downloads else b"?\n"
             selector.register(client, selectors.EVENT_WRITE, Pending(plan, request, bytearray()))
         await_answers(selector, attempts)

@@ -104,13 +104,6 @@ class Model:
         return (bool(self.find_ways_in(node)) and self.works("lbtrafficd", node) and
                 self.works("speaker", node))
 
-    def can_relay(self):
-        """Whether all nodes that clients can reach can talk to each other."""
-        present = [node for node in self.layout.nodes if self.is_present(node)]
-        return len(present) < 2 or all(
-            self.works("lbstated", node) and self.works("port", node, self.layout.cluster_link)
-            for node in present)
-
     def could_serve(self, node, record):
         reached = [self.reaches(node, record, backend) for backend in self.in_use(node, record)]
         # No check can have a client's address. So none takes such a backend out, or shows that
