@@ -2,6 +2,7 @@
 import json
 import re
 import signal
+import time
 
 import pytest
 
@@ -13,6 +14,7 @@ from peers import ATTEMPT_S, Server, ask, connect, exchange, outcome
 from routing import Bird, Frr
 
 PREFERRED, STANDBY = 0, 100  # The MEDs of the examples.
+NEEDED_S = 5  # For so long another node's word keeps a whole route.
 
 
 @pytest.fixture(scope="module")
@@ -219,6 +221,28 @@ def test_node_with_frr_is_a_backend_behind_whole_routes(site):
             site.router.await_next_hops(route, n1, n3)
         wait_for("the return", lambda: n2.lbctl("cluster", "restore", "n2") or True)
     site.write("PATCH", "networks/lan", {"config": {"traffic.announce": "bgp"}})
+
+
+@pytest.fixture
+def whole_site(site):
+    site.write("PATCH", "networks/lan", {"config": {"traffic.announce": "bgp-routes"}})
+    yield site
+    site.write("PATCH", "networks/lan", {"config": {"traffic.announce": "bgp"}})
+
+
+def test_whole_route_is_withdrawn_after_the_drain_of_all_nodes(whole_site):
+    site, route = whole_site, ROUTES["ipv4.routes"]
+    b1 = site.backends[0]
+    address = site.create([b1], config={"traffic.withdraw": "true"})
+    site.router.await_next_hops(route, *site.nodes)
+    site.await_backends(address, b1)
+    with connect(site.client, address, 80) as client:
+        exchange(client)
+        site.set_backends(address, backend(b1, state="drain"))
+        time.sleep(NEEDED_S + 1)  # Two nodes have no connection.
+        assert site.router.next_hops(route) == set(site.nodes)
+        assert exchange(client).backend == "b1"
+    site.router.await_next_hops(route)
 
 
 def test_traffic_and_checks_go_on_without_the_store(site):

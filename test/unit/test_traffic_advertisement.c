@@ -32,6 +32,14 @@ static void expect_rank(enum offer_rank rank)
     assert_int_equal(world.rank, rank);
 }
 
+/* Unlike the world, it can tell several addresses apart. */
+static enum offer_rank get_rank(void)
+{
+    const struct ip address = world_ip(VIP);
+
+    return advertisement_get_rank(vips_find(&vips, &address));
+}
+
 static void set_unfit(bool is_unfit)
 {
     const struct ip address = world_ip(VIP);
@@ -194,17 +202,39 @@ static void test_a_withdrawal_waits_for_no_offline_backend(void **state)
     expect_rank(OFFER_NONE);
 }
 
-static void test_a_whole_route_with_nat_outlasts_a_drain(void **state)
+static void expect_needed(const char *text)
 {
+    struct buffer told = {0};
+    struct json_writer w;
+
+    json_writer_init(&w, &told, false);
+    json_write_object_begin(&w);
+    aggregates_write(&vips.advertisements.aggregates, &w);
+    json_write_object_end(&w);
+    assert_has(&told, text);
+}
+
+static void test_a_whole_route_with_nat_waits_for_the_drain_of_each_node(void **state)
+{
+    json_t *needed = json_pack("[s,s,i]", "192.0.2.80/28", "nonsense", 1);
+
     (void)state;
     start_as(MINE);
     network("lan", WHOLE_LAN);
     put_lb(WITHDRAWS, "off", "drain");
-    expect_rank(OFFER_PREFERRED);
+    expect_needed("[\"192.0.2.80/28\"]");
     end_drain(1);
-    expect_rank(OFFER_PREFERRED);
-    put_lb(WITHDRAWS, "off", "off");
+    for (int i = 0; i < 3; i++) {
+        simulated_clock_skip_to(clock_monotonic_us() + 4000000);
+        aggregates_hear(&vips.advertisements.aggregates, needed, clock_monotonic_us());
+        expect_rank(OFFER_PREFERRED);
+    }
+    expect_needed("[]");
+    simulated_clock_skip_to(clock_monotonic_us() + 5000000);
     expect_rank(OFFER_NONE);
+    aggregates_hear(&vips.advertisements.aggregates, needed, clock_monotonic_us());
+    expect_rank(OFFER_NONE);
+    json_decref(needed);
 }
 
 static void test_the_network_has_the_default_of_withdrawal(void **state)
@@ -354,15 +384,27 @@ static void test_a_dead_backend_or_a_weak_node_changes_no_offer(void **state)
     hear("{}", 55, 55, OFFER_STANDBY);
 }
 
-static void test_a_node_with_nat_keeps_its_whole_route(void **state)
+static void test_only_nat_in_the_same_route_keeps_a_node_from_giving_way(void **state)
 {
     (void)state;
-    miss_a_direct_backend(WHOLE_LAN);
-    vips.n_routed_nat++;
-    hear("{}", 1, 20, OFFER_PREFERRED);
-    vips.n_routed_nat--;
-    vips_mark(vips_next(&vips, NULL));
-    expect_rank(OFFER_STANDBY);
+    miss_a_direct_backend("'type':'lan','config':{'ipv4.routes':'192.0.2.80/28,192.0.2.96/"
+                          "28','traffic.announce':'bgp-routes'}");
+    line("load-balancer", "lan", "192.0.2.81", BACKENDS "," PORTS);
+    line("load-balancer", "lan", "192.0.2.97", BACKENDS "," PORTS);
+    deliver(NULL);
+    finish_commit(NULL, NULL);
+    for (uint64_t s = 1; s <= 20; s++) {
+        json_t *told = json_object();
+
+        shortfalls_compare(&vips, told, s * 1000000);
+        json_decref(told);
+        expect(NULL);
+        assert_int_equal(get_rank(), OFFER_PREFERRED);
+    }
+    assert_lease_has("open connections hang here");
+    line("load-balancer", "lan", "192.0.2.81", NULL);
+    deliver(NULL);
+    assert_int_equal(get_rank(), OFFER_STANDBY);
 }
 
 static void expect_told(const char *text)
@@ -411,12 +453,12 @@ int main(void)
         TEST(test_an_address_without_backends_is_withdrawn_only_on_request),
         TEST(test_a_withdrawal_waits_for_the_last_drain),
         TEST(test_a_withdrawal_waits_for_no_offline_backend),
-        TEST(test_a_whole_route_with_nat_outlasts_a_drain),
+        TEST(test_a_whole_route_with_nat_waits_for_the_drain_of_each_node),
         TEST(test_the_network_has_the_default_of_withdrawal),
         TEST(test_a_route_is_withdrawn_with_its_last_address),
         TEST(test_a_node_gives_way_to_one_that_misses_fewer_backends),
         TEST(test_a_dead_backend_or_a_weak_node_changes_no_offer),
-        TEST(test_a_node_with_nat_keeps_its_whole_route),
+        TEST(test_only_nat_in_the_same_route_keeps_a_node_from_giving_way),
         TEST(test_a_node_tells_what_it_misses),
         TEST(test_no_lifeline_is_taken),
         TEST(test_a_backend_in_a_whole_route_is_named),

@@ -79,7 +79,10 @@ static const struct service_check *find_own_failure(const struct vip *vip,
 /* True: a lower rank would make the router spread connections of NAT anew, and so reset them. */
 static bool shares_rank_with_nat(const struct vip *vip, const struct catalog_record *record)
 {
-    return record != NULL && record->is_whole && vip->vips->n_routed_nat > 0;
+    const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
+
+    return record != NULL && record->is_whole &&
+           (vip->is_routed_nat || (aggregate != NULL && aggregate->n_nat > 0));
 }
 
 static struct vip *get_patient(const struct queue *link)
@@ -194,6 +197,20 @@ static bool report_shortfall(struct vip *vip)
     return true;
 }
 
+static bool report_kept_share(struct vip *vip, const struct catalog_record *record)
+{
+    if (!vip->advertisement.shortfall.is_behind || vip->advertisement.rank != OFFER_PREFERRED ||
+        !shares_rank_with_nat(vip, record)) {
+        return false;
+    }
+    findings_set(&vip->vips->findings, &vip->findings, FINDING_OFFER, FINDING_WARNING,
+                 "More backends fail this node's health checks than another member's, so their "
+                 "open connections hang here. The node stays preferred, because the route has NAT",
+                 "Check the node's link and routes to them, or evacuate it. That resets "
+                 "connections of NAT, so give direct return a route of its own");
+    return true;
+}
+
 /* The store has only the holder's results. */
 static bool report_dissent(struct vip *vip, const struct catalog_record *record)
 {
@@ -217,35 +234,51 @@ static bool report_dissent(struct vip *vip, const struct catalog_record *record)
     return true;
 }
 
-/* True: a withdrawal may end connections of a draining backend. A node that makes no offer has none, so
- * the holder's finding is enough for it. With NAT behind a whole route, a node without connections would
- * still make the router spread those of the others anew, and it can't see these. */
-static bool awaits_drain(const struct vip *vip, const struct catalog_record *record)
+/* Whose connections a withdrawal of an address without a usable backend may end. */
+enum drain {
+    DRAIN_NONE,
+    DRAIN_ELSEWHERE, /* Any node that leaves a whole route makes the router spread all of them anew. */
+    DRAIN_HERE,
+};
+
+/* A node that makes no offer has no connections, so the holder's finding is enough for it. Only with
+ * direct return does a node see those of the others. */
+static enum drain find_drain(const struct vip *vip, const struct catalog_record *record)
 {
+    const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
     const struct service *service = vip->health->service;
-    bool is_blind = record->is_whole && !service->is_direct;
     bool trusts_store = vip->advertisement.rank == OFFER_NONE;
+    bool is_draining = false;
 
     for (size_t i = 0; i < service->n_ports; i++) {
         for (size_t k = 0; k < service->ports[i].n_targets; k++) {
             const struct target *target = &service->ports[i].targets[k];
 
-            if (target->state == TARGET_DRAIN && !service_target_is_offline(service, target) &&
-                (is_blind ||
-                 !health_is_drained(vip->health, record, target->backend, trusts_store))) {
-                return true;
+            if (target->state != TARGET_DRAIN || service_target_is_offline(service, target)) {
+                continue;
             }
+            if (!health_is_drained(vip->health, record, target->backend, trusts_store)) {
+                return DRAIN_HERE;
+            }
+            is_draining = true;
         }
     }
-    return false;
+    return is_draining && record->is_whole && !service->is_direct && !trusts_store &&
+                   (aggregate == NULL || !aggregate->is_unneeded)
+               ? DRAIN_ELSEWHERE
+               : DRAIN_NONE;
 }
 
 /* After each change of the record, a drained backend counts as draining for a moment. That must not
- * attract the clients of another site. */
-static bool is_withdrawn(const struct vip *vip, const struct catalog_record *record)
+ * attract the clients of another site. RECORD is NULL unless the node serves it. */
+static void update_withdrawal(struct vip *vip, const struct catalog_record *record)
 {
-    return record->withdraws && open_ports_are_none(vip->health->service) &&
-           (vip->advertisement.is_withdrawn || !awaits_drain(vip, record));
+    struct advertisement *own = &vip->advertisement;
+    bool is_idle = record != NULL && record->withdraws && open_ports_are_none(vip->health->service);
+    enum drain drain = is_idle && !own->is_withdrawn ? find_drain(vip, record) : DRAIN_NONE;
+
+    own->is_withdrawn = is_idle && drain == DRAIN_NONE;
+    own->awaits_others = drain == DRAIN_ELSEWHERE;
 }
 
 static bool report_withdrawal(struct vip *vip, const struct catalog_record *record)
@@ -381,6 +414,9 @@ static void update_offer(struct vip *vip, const struct catalog_record *record,
     if (counts) {
         aggregates_join(&all->aggregates, member, &route->subnet,
                         judge_share(vip, record, is_pending));
+        aggregate_describe(member, !record->service->is_direct,
+                           vip->advertisement.rank != OFFER_NONE &&
+                               !vip->advertisement.awaits_others);
     }
     mark_anchor(member->aggregate, vip);
     if (counts) {
@@ -404,7 +440,7 @@ void advertisement_update(struct vip *vip, const struct catalog_record *record,
     if (record == NULL && !advertisement->is_routed) {
         return;
     }
-    advertisement->is_withdrawn = record != NULL && can_serve && is_withdrawn(vip, record);
+    update_withdrawal(vip, can_serve ? record : NULL);
     update_patience(vip, can_serve ? record : NULL);
     if (record != NULL && can_serve) {
         /* An adopted offer stays as it is until the node knows better. */
@@ -431,9 +467,9 @@ void advertisement_update(struct vip *vip, const struct catalog_record *record,
         findings_set(&vips->findings, &vip->findings, FINDING_OFFER, FINDING_UNFIT,
                      "FRR can't follow the offer of the address, because it is on the node's lo",
                      "Take it from there, and run `ip route add local ADDRESS dev lo` instead");
-    } else if (!report_dissent(vip, record) && !report_shortfall(vip) &&
-               !report_withdrawal(vip, record) && !report_covered_target(vip, record, route) &&
-               !report_subnet(vip, record)) {
+    } else if (!report_kept_share(vip, record) && !report_dissent(vip, record) &&
+               !report_shortfall(vip) && !report_withdrawal(vip, record) &&
+               !report_covered_target(vip, record, route) && !report_subnet(vip, record)) {
         findings_clear(&vips->findings, &vip->findings, FINDING_OFFER);
     }
     note_holder(vip, record);
@@ -463,6 +499,7 @@ static bool judge_records(struct vips *vips)
 bool advertisement_review(struct vips *vips)
 {
     struct advertisements *all = &vips->advertisements;
+    bool has_changed = aggregates_review(&all->aggregates, clock_monotonic_us());
 
     while (!queue_empty(&all->patient) &&
            get_patient(all->patient.next)->advertisement.patience_end_us <= clock_monotonic_us()) {
@@ -473,7 +510,7 @@ bool advertisement_review(struct vips *vips)
                   LOG_INTEGER("addresses", all->n_offered), LOG_INTEGER("before", all->n_logged));
         all->n_logged = all->n_offered;
     }
-    return all->uplinks != NULL && judge_records(vips);
+    return (all->uplinks != NULL && judge_records(vips)) || has_changed;
 }
 
 enum offer_rank advertisement_get_rank(const struct vip *vip)

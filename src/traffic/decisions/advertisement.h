@@ -24,6 +24,7 @@ struct advertisement {
     uint64_t holder;
     bool knows_holder;
     bool is_withdrawn;                    /* By traffic.withdraw. */
+    bool awaits_others;                   /* It would be, but other nodes may have connections. */
     struct aggregate_member in_aggregate; /* Only with bgp-routes. */
     struct queue in_exceptions;
     uint64_t
@@ -56,8 +57,9 @@ void advertisement_update(struct vip *vip, const struct catalog_record *record,
 /* For a VIP that is about to be freed. */
 void advertisement_forget(struct vip *vip);
 
-/* Marks the VIPs whose patience has ended, and decides whether the records are stale. To be called after the
- * marked VIPs were updated, and several times a second. True: all VIPs with BGP must be updated again. */
+/* Marks the VIPs whose patience has ended, reviews the whole routes, and decides whether the records are
+ * stale. To be called after the marked VIPs were updated, and several times a second.
+ * True: all VIPs with BGP must be updated again. */
 bool advertisement_review(struct vips *vips);
 
 /* Returns the rank of the offer that leads to VIP. */

@@ -4,6 +4,9 @@
 
 #include <stdlib.h>
 
+/* As long as a drain of direct return waits for a silent member. */
+#define NEEDED_US UINT64_C(5000000)
+
 void aggregates_close(struct aggregates *aggregates)
 {
     hash_table_close(&aggregates->table);
@@ -64,6 +67,18 @@ void aggregates_join(struct aggregates *aggregates, struct aggregate_member *mem
     choose_rank(aggregate);
 }
 
+void aggregate_describe(struct aggregate_member *member, bool is_nat, bool is_needing)
+{
+    struct aggregate *aggregate = member->aggregate;
+
+    aggregate->n_nat -= member->is_nat;
+    aggregate->n_needing -= member->is_needing;
+    member->is_nat = is_nat;
+    member->is_needing = is_needing;
+    aggregate->n_nat += is_nat;
+    aggregate->n_needing += is_needing;
+}
+
 struct aggregate *aggregates_leave(struct aggregates *aggregates, struct aggregate_member *member)
 {
     struct aggregate *aggregate = member->aggregate;
@@ -71,6 +86,7 @@ struct aggregate *aggregates_leave(struct aggregates *aggregates, struct aggrega
     if (aggregate == NULL) {
         return NULL;
     }
+    aggregate_describe(member, false, false);
     member->aggregate = NULL;
     queue_remove(&member->in_served);
     aggregate->counts[member->share]--;
@@ -89,4 +105,59 @@ struct aggregate_member *aggregate_get_anchor(const struct aggregate *aggregate)
     return aggregate == NULL || queue_empty(&aggregate->served)
                ? NULL
                : queue_object(aggregate->served.next, struct aggregate_member, in_served);
+}
+
+static struct aggregate *next(const struct aggregates *aggregates,
+                              const struct aggregate *aggregate)
+{
+    return hash_table_object(
+        hash_table_next(&aggregates->table, aggregate == NULL ? NULL : &aggregate->entry),
+        struct aggregate, entry);
+}
+
+void aggregates_write(const struct aggregates *aggregates, struct json_writer *w)
+{
+    char text[IP_TEXT_SIZE];
+
+    if (next(aggregates, NULL) == NULL) {
+        return;
+    }
+    json_write_key(w, "needed_routes");
+    json_write_array_begin(w);
+    for (const struct aggregate *i = next(aggregates, NULL); i != NULL; i = next(aggregates, i)) {
+        if (i->n_needing > 0) {
+            ip_subnet_format(&i->route, text);
+            json_write_string(w, text);
+        }
+    }
+    json_write_array_end(w);
+}
+
+void aggregates_hear(struct aggregates *aggregates, const json_t *told, uint64_t now_us)
+{
+    for (size_t i = 0; i < json_array_size(told); i++) {
+        const char *text = json_string_value(json_array_get(told, i));
+        struct ip_subnet route = {0};
+        struct aggregate *aggregate =
+            text != NULL && ip_subnet_parse(text, &route) ? find(aggregates, &route) : NULL;
+
+        if (aggregate != NULL) {
+            aggregate->needed_us = now_us;
+        }
+    }
+}
+
+bool aggregates_review(struct aggregates *aggregates, uint64_t now_us)
+{
+    bool has_changed = false;
+
+    for (struct aggregate *i = next(aggregates, NULL); i != NULL; i = next(aggregates, i)) {
+        bool was_unneeded = i->is_unneeded;
+
+        i->needed_us = i->needed_us != 0 ? i->needed_us : now_us;
+        i->is_unneeded = now_us >= i->needed_us + NEEDED_US;
+        has_changed |= i->is_unneeded != was_unneeded || i->had_nat != (i->n_nat > 0);
+        i->had_nat = i->n_nat > 0;
+    }
+    return has_changed;
 }

@@ -5,9 +5,12 @@
 
 #include "base/error.h"
 #include "base/hash_table.h"
+#include "base/json_writer.h"
 #include "base/queue.h"
 #include "rules/ip.h"
 #include "rules/offer.h"
+
+#include <jansson.h>
 
 /* How well the node serves an address. */
 enum aggregate_share {
@@ -21,11 +24,16 @@ enum aggregate_share {
 struct aggregate {
     struct ip_subnet route;
     enum offer_rank rank;
+    size_t n_nat;     /* Members with NAT. */
+    size_t n_needing; /* Members that have a backend or a connection on this node. */
+    bool is_unneeded; /* No other node has such a member. False until that is certain. */
 
     /* Private. */
     struct hash_entry entry;
     size_t counts[SHARE_FULL + 1];
     struct queue served; /* The members with at least SHARE_WITHDRAWN. */
+    bool had_nat;        /* At the last review. */
+    uint64_t needed_us;  /* When another node last needed the route. 0: there was no review yet. */
 };
 
 /* Embedded in its owner, who zeroes it. */
@@ -34,6 +42,8 @@ struct aggregate_member {
 
     /* Private. */
     enum aggregate_share share;
+    bool is_nat;
+    bool is_needing;
     struct queue in_served;
 };
 
@@ -51,6 +61,9 @@ void aggregates_close(struct aggregates *aggregates);
 void aggregates_join(struct aggregates *aggregates, struct aggregate_member *member,
                      const struct ip_subnet *route, enum aggregate_share share);
 
+/* Sets how MEMBER, which is in an aggregate, counts in N_NAT and N_NEEDING. */
+void aggregate_describe(struct aggregate_member *member, bool is_nat, bool is_needing);
+
 /* Returns the aggregate that MEMBER has left. NULL: MEMBER was in none, or the aggregate has
  * ended. */
 struct aggregate *aggregates_leave(struct aggregates *aggregates, struct aggregate_member *member);
@@ -62,5 +75,14 @@ const struct aggregate *aggregates_find(const struct aggregates *aggregates,
 /* Returns the member whose address stands for the route. The result stays the same while that
  * member is served. NULL: AGGREGATE is NULL, or no member is served. */
 struct aggregate_member *aggregate_get_anchor(const struct aggregate *aggregate);
+
+/* Writes the member "needed_routes" of an answer to another node, if there is an aggregate. */
+void aggregates_write(const struct aggregates *aggregates, struct json_writer *w);
+
+/* Takes that member of another node's answer, or NULL. NOW_US is monotonic, here and below. */
+void aggregates_hear(struct aggregates *aggregates, const json_t *told, uint64_t now_us);
+
+/* Updates IS_UNNEEDED. True: that has changed for some aggregate, or whether it has NAT. */
+bool aggregates_review(struct aggregates *aggregates, uint64_t now_us);
 
 #endif

@@ -51,7 +51,7 @@ class Lasting:
             return False
         nodes = network.able_nodes(record) or model.able_stand_ins(network.companions(record))
         shares_route = network.layout.has_whole_routes and not all(
-            each.is_direct for each in network.records.values())
+            each.is_direct for each in network.records.values() if each.family == record.family)
         if (nodes and record.is_routed and record.is_checked and model.majority() and
                 not shares_route):
             nodes = model.reach_most(nodes, record)
