@@ -245,6 +245,22 @@ def test_whole_route_is_withdrawn_after_the_drain_of_all_nodes(whole_site):
     site.router.await_next_hops(route)
 
 
+def test_node_without_the_store_gives_way_to_a_new_record(whole_site):
+    site, route = whole_site, ROUTES["ipv4.routes"]
+    n1, n2, n3 = site.nodes
+    b1 = site.backends[0]
+    site.create([b1])
+    site.router.await_next_hops(route, *site.nodes)
+    n3.store.stop()
+    try:
+        address = site.create([b1])
+        site.router.await_next_hops(route, n1, n2)
+        site.await_backends(address, b1)
+    finally:
+        n3.store.start()
+    site.router.await_next_hops(route, *site.nodes)
+
+
 def test_traffic_and_checks_go_on_without_the_store(site):
     b1, b2, _ = site.backends
     n1, n2, n3 = site.nodes

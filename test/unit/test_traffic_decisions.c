@@ -352,8 +352,11 @@ static void private_frames_are_checked(void **state)
 
     (void)state;
     assert_true(ip_parse("2001:db8::80", &frame.address));
-    frame.speaker = (struct speaker){
-        .history = 7, .member_id = INT64_MAX, .revision = 812, .is_stopping = true};
+    frame.speaker = (struct speaker){.history = 7,
+                                     .member_id = INT64_MAX,
+                                     .revision = 812,
+                                     .whole_revision = 790,
+                                     .is_stopping = true};
     frame.priority = PRIORITY_CONFIRMED;
     assert_true(frame_parse(data, frame_write(&frame, data), &parsed));
     assert_true(parsed.speaker.history == 7 && parsed.speaker.member_id == INT64_MAX &&
@@ -361,6 +364,9 @@ static void private_frames_are_checked(void **state)
                 !parsed.speaker.is_willing && parsed.priority == PRIORITY_CONFIRMED);
     assert_true(parsed.is_private && parsed.kind == FRAME_BLOCKED && !parsed.is_unicast);
     assert_int_equal(ip_compare(&parsed.address, &frame.address), 0);
+    assert_int_equal(parsed.speaker.whole_revision, 790);
+    assert_true(frame_parse(data, 68, &parsed)); /* Of release 0.3.0. */
+    assert_int_equal(parsed.speaker.whole_revision, 0);
     assert_false(frame_parse(data, 67, &parsed));
     for (size_t i = 43; i < 45; i++) { /* The priority and the member's id. */
         data[i]++;

@@ -18,6 +18,25 @@ int link_check_interface(const struct link *link, const struct ip_subnet *route,
     return link_check_route(NULL, route, parent, error);
 }
 
+struct segments *link_get_segments(struct link *link)
+{
+    (void)link;
+    return NULL;
+}
+
+void segments_add_address(struct segments *segments, const struct interface *interface)
+{
+    (void)segments;
+    (void)interface;
+}
+
+uint64_t segments_get_whole_revision(const struct segments *segments, uint64_t history)
+{
+    (void)segments;
+    (void)history;
+    return world.whole_revision;
+}
+
 const struct interfaces *link_get_interfaces(const struct link *link)
 {
     (void)link;

@@ -379,7 +379,8 @@ static void mark_anchor(const struct aggregate *aggregate, const struct vip *upd
     }
 }
 
-/* Stale records lower no share: each change of a route's rank would move connections of NAT. */
+/* Stale records lower a share only if there are newer ones: each change of a route's rank moves
+ * connections of NAT. */
 static enum aggregate_share judge_share(const struct vip *vip, const struct catalog_record *record,
                                         bool is_pending)
 {
@@ -392,7 +393,8 @@ static enum aggregate_share judge_share(const struct vip *vip, const struct cata
         return is_pending ? SHARE_PENDING : SHARE_NONE;
     }
     /* With NAT, the usual rank of a standby is also that of one that lacks a port. */
-    return is_willing(vip->vips) && rank == get_usual_rank(vip, record) && !lacks_port(vip, record)
+    return is_willing(vip->vips) && rank == get_usual_rank(vip, record) &&
+                   !lacks_port(vip, record) && !vip->vips->advertisements.is_outdated
                ? SHARE_FULL
                : SHARE_WEAK;
 }
@@ -489,11 +491,16 @@ static bool judge_records(struct vips *vips)
     struct advertisements *all = &vips->advertisements;
     uint64_t now_us = clock_monotonic_us();
     bool was_stale = all->is_stale;
+    bool was_outdated = all->is_outdated;
 
     all->loaded_us = all->loaded_us != 0 ? all->loaded_us : now_us;
     all->is_stale =
         now_us >= MAX(all->loaded_us, link_get_confirmed_until_us(vips->link)) + STALE_AFTER_US;
-    return all->is_stale != was_stale;
+    all->is_outdated =
+        all->is_stale && (was_outdated || segments_get_whole_revision(link_get_segments(vips->link),
+                                                                      vips->catalog.history) >
+                                              (uint64_t)vips->catalog.revision);
+    return all->is_stale != was_stale || all->is_outdated != was_outdated;
 }
 
 bool advertisement_review(struct vips *vips)

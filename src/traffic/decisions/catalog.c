@@ -370,6 +370,9 @@ static void follow_network(struct catalog *catalog, struct entry *entry)
     bool lends_address;
 
     entry->record.is_bounded = entry->network->is_bounded;
+    if (entry->network->is_whole && entry->record.revision > catalog->whole_revision) {
+        catalog->whole_revision = entry->record.revision;
+    }
     if (entry->inherits_withdrawal) {
         entry->record.withdraws = entry->network->withdraws;
     }
@@ -764,6 +767,7 @@ void catalog_apply(struct catalog *catalog, const struct lbstate_watch_event *ev
         }
         catalog_close(catalog);
         catalog->is_loaded = true;
+        catalog->whole_revision = 0;
         catalog->history = history;
         catalog->routes_changed = true;
     }

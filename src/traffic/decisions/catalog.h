@@ -88,6 +88,7 @@ struct catalog {
     bool is_loaded;      /* The catalog has had all records. */
     bool routes_changed; /* For the owner to clear. */
     int64_t revision;    /* Of the last event. */
+    int64_t whole_revision; /* Of the newest record that has had bgp-routes since the last load. */
     uint64_t history;    /* A hash of the records' history. 0: the catalog isn't loaded. */
 
     bool has_had_network; /* In that history. */

@@ -100,8 +100,13 @@ static int check_bgp_route(const struct check *check, const struct route *route,
                          route->subnet.address.family);
     }
     for (size_t i = 0; (name = get_uplink(check->uplinks, route, i)) != NULL; i++) {
-        if (link_find_interface(check->link, &route->subnet, name) == NULL) {
+        const struct interface *interface = link_find_interface(check->link, &route->subnet, name);
+
+        if (interface == NULL) {
             continue;
+        }
+        if (route->is_whole) { /* A node without the store learns of newer records from hellos. */
+            segments_add_address(link_get_segments(check->link), interface);
         }
         parent = has_working && strcmp(name, usual) != 0 ? parent : name;
         has_working = true;

@@ -317,6 +317,7 @@ static void update_speaker(const struct vips *vips)
         .history = vips->catalog.has_had_network ? vips->catalog.history : 0,
         .member_id = vips->member_id,
         .revision = (uint64_t)vips->catalog.revision,
+        .whole_revision = (uint64_t)vips->catalog.whole_revision,
         .is_failing =
             counts[VIP_FAULT] + counts[VIP_PROBING] > 0 || findings_fail_clients(&vips->findings),
         .is_willing = vips_is_willing(vips),

@@ -52,7 +52,8 @@ enum {
     AT_PRIVATE_MEMBER = 44,
     AT_PRIVATE_REVISION = 52,
     AT_PRIVATE_HISTORY = 60,
-    AT_PRIVATE_END = 68,
+    AT_PRIVATE_WHOLE_REVISION = 68, /* The frames of release 0.3.0 end before it. */
+    AT_PRIVATE_END = 76,
 };
 
 enum {
@@ -268,7 +269,7 @@ static bool parse_private(const uint8_t *data, size_t size, struct frame *frame)
 {
     const uint8_t *kind;
 
-    if (size < AT_PRIVATE_END ||
+    if (size < AT_PRIVATE_WHOLE_REVISION ||
         memcmp(data + AT_PAYLOAD, private_header, sizeof private_header) != 0 ||
         (data[AT_PRIVATE_FAMILY] != 4 && data[AT_PRIVATE_FAMILY] != 6)) {
         return false;
@@ -283,6 +284,7 @@ static bool parse_private(const uint8_t *data, size_t size, struct frame *frame)
         .history = get_64(data + AT_PRIVATE_HISTORY),
         .member_id = get_64(data + AT_PRIVATE_MEMBER),
         .revision = get_64(data + AT_PRIVATE_REVISION),
+        .whole_revision = size < AT_PRIVATE_END ? 0 : get_64(data + AT_PRIVATE_WHOLE_REVISION),
         .is_failing = (data[AT_PRIVATE_FLAGS] & FLAG_FAILING) != 0,
         .is_willing = (data[AT_PRIVATE_FLAGS] & FLAG_WILLING) != 0,
         .is_stopping = (data[AT_PRIVATE_FLAGS] & FLAG_STOPPING) != 0,
@@ -458,6 +460,7 @@ static size_t write_private(const struct frame *frame, uint8_t *out)
     put_64(out + AT_PRIVATE_MEMBER, speaker->member_id);
     put_64(out + AT_PRIVATE_REVISION, speaker->revision);
     put_64(out + AT_PRIVATE_HISTORY, speaker->history);
+    put_64(out + AT_PRIVATE_WHOLE_REVISION, speaker->whole_revision);
     return AT_PRIVATE_END;
 }
 

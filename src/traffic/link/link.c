@@ -653,6 +653,11 @@ const struct interfaces *link_get_interfaces(const struct link *link)
     return link->interfaces;
 }
 
+struct segments *link_get_segments(struct link *link)
+{
+    return &link->segments;
+}
+
 void link_start_acd(struct link *link, const struct ip *address, const char *parent, bool is_new)
 {
     conflicts_add(&link->conflicts, link->interfaces, address, parent, is_new,

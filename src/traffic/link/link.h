@@ -98,6 +98,9 @@ MUST_CHECK int link_check_interface(const struct link *link, const struct ip_sub
 /* The result is valid until link_close(), and always up to date. */
 const struct interfaces *link_get_interfaces(const struct link *link);
 
+/* For whole routes, which need only the hellos. The result is valid until link_close(). */
+struct segments *link_get_segments(struct link *link);
+
 /* Says whether the interface with INDEX, which leads to backends, is cut off. The node sends hellos
  * there from now on. False: out of memory. */
 MUST_CHECK bool link_check_backends(struct link *link, int index, bool *ret_is_cut_off);

@@ -471,6 +471,20 @@ struct line segments_get_line(const struct segments *segments, int interface, ui
     return line;
 }
 
+uint64_t segments_get_whole_revision(const struct segments *segments, uint64_t history)
+{
+    uint64_t revision = 0;
+
+    for (const struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
+        for (size_t k = 0; k < i->n_daemons; k++) {
+            if (is_reached(&i->daemons[k]) && i->daemons[k].speaker.history == history) {
+                revision = MAX(revision, i->daemons[k].speaker.whole_revision);
+            }
+        }
+    }
+    return revision;
+}
+
 bool segments_is_isolated(const struct segments *segments, int interface)
 {
     const struct segment *segment = find(segments, interface);

@@ -42,7 +42,8 @@ void segments_close(struct segments *segments);
  * address or backends. */
 void segments_clear_routes(struct segments *segments);
 
-/* Notes that the node answers for an address on INTERFACE. A daemon without records knows no route. */
+/* Notes that the node answers for an address on INTERFACE, or offers a whole route there. A daemon
+ * without records knows no route. */
 void segments_add_address(struct segments *segments, const struct interface *interface);
 
 /* Notes that ROUTE with PARENT, which may be "", is on INTERFACE. False: out of memory. */
@@ -83,6 +84,9 @@ bool segments_is_deaf(const struct segments *segments, int interface, const stru
 /* OWN is this node. Only daemons with its history count. */
 struct line segments_get_line(const struct segments *segments, int interface, uint64_t holder_id,
                               const struct speaker *own);
+
+/* Returns the highest WHOLE_REVISION of the daemons with HISTORY that answer on any link, or 0. */
+uint64_t segments_get_whole_revision(const struct segments *segments, uint64_t history);
 
 /* True: nobody has answered on INTERFACE for two seconds. The last half second doesn't count, so
  * after a repair the result still tells whose link was dead. */

@@ -34,18 +34,30 @@ class Knowledge:
         """A stand-in needs the present version, and a holder to stand in for."""
         return record in self.assigned and self.find_version(name, record) == record
 
+    def keeps_clients(self, name, record):
+        """Whether the router would still choose a node whose RECORD is missing or old.
+
+        For a whole route it becomes a standby, unless its lbtrafficd has never had records. The
+        others are standbys, too, if none can serve all of the route.
+        """
+        network, model = self.network, self.network.model
+        return model.is_present(name) and not (
+            model.layout.has_whole_routes and network.hosts[name].traffic.process in self.loaded and
+            any(all(other in network.able_nodes(each) for each in network.records.values()
+                    if each.family == record.family) for other in model.majority()))
+
     def find_old_versions(self, record):
         """Returns those that nodes announce by BGP, by their names. They have lost the store."""
         model = self.network.model
         return {name: version for name in model.layout.nodes
-                if model.layout.is_bgp and model.is_present(name) and
+                if model.layout.is_bgp and self.keeps_clients(name, record) and
                 (version := self.find_version(name, record)) not in (None, record)}
 
     def is_taken_unknown(self, record):
         """Whether a node that has lost the store offers the whole route, and lacks RECORD."""
         model = self.network.model
         return model.layout.has_whole_routes and any(
-            model.is_present(name) and not self.find_version(name, record)
+            not self.find_version(name, record) and self.keeps_clients(name, record)
             for name in model.layout.nodes)
 
     def may_say_unknown(self, asked):
@@ -79,7 +91,7 @@ class Knowledge:
                 self.meets_old_records(record))
 
     def meets_old_records(self, record):
-        """A node without the store keeps its share of a whole route, and can report nothing."""
+        """A node without the store can report nothing; see keeps_clients()."""
         return self.is_taken_unknown(record) or (
             self.network.layout.has_whole_routes and bool(self.find_old_versions(record)))
 
