@@ -285,6 +285,8 @@ def test_own_clients_count_as_the_listen_address(site):
     node.lbctl("network", "set", "lan", "traffic.announce=bgp-routes")
     try:
         check_admission(ipv4, "ipv4")
+        set_keys(ipv4, f"traffic.allow={site.free_address()}")
+        await_outcomes(node, ipv4, 80, {"b1"})
         set_keys(ipv4, f"traffic.allow={ipv4}", "traffic.source=client")
         await_outcomes(node, ipv4, 80, {"b1"})
         assert ask(node, ipv4, 80).source == ipv4

@@ -43,8 +43,8 @@ struct advertisements {
     /* Private. */
     size_t n_logged; /* N_OFFERED as the log has last said it. */
     bool is_stale;
-    bool is_outdated; /* It is stale, and another node has had a newer record of a whole route. */
-    uint64_t loaded_us;      /* When the records came. 0: not yet. */
+    bool is_outdated;   /* It is stale, and another node has had a newer record of a whole route. */
+    uint64_t loaded_us; /* When the records came. 0: not yet. */
     struct queue exceptions; /* The VIPs whose ranks aren't the usual ones. */
     struct queue patient;    /* Those whose PATIENCE_END_US is to come, in its order. */
 };

@@ -85,11 +85,11 @@ struct catalog {
     /* What catalog_find() returns for ADDRESS is about to change, or has changed. */
     void (*on_changed)(void *data, const struct ip *address);
 
-    bool is_loaded;      /* The catalog has had all records. */
-    bool routes_changed; /* For the owner to clear. */
-    int64_t revision;    /* Of the last event. */
+    bool is_loaded;         /* The catalog has had all records. */
+    bool routes_changed;    /* For the owner to clear. */
+    int64_t revision;       /* Of the last event. */
     int64_t whole_revision; /* Of the newest record that has had bgp-routes since the last load. */
-    uint64_t history;    /* A hash of the records' history. 0: the catalog isn't loaded. */
+    uint64_t history;       /* A hash of the records' history. 0: the catalog isn't loaded. */
 
     bool has_had_network; /* In that history. */
     bool is_emptied;      /* This history has had no network, but the one before had. */

@@ -348,6 +348,20 @@ static bool may_be_neighbour(const struct vip *vip)
            link_find_place(vip->vips->link, &vip->address, "") != NULL;
 }
 
+/* Only the nodes have sources in a whole route, and release 0.3.0 gave their IPv4 clients one of its
+ * addresses. True: SERVICE has changed. */
+static bool note_allowed_route(struct service *service, const struct route *route)
+{
+    bool allowed = service->allows_route;
+
+    service->allows_route = false;
+    for (size_t i = 0;
+         route->is_whole && service->address.family == 4 && i < service->allowed.n_subnets; i++) {
+        service->allows_route |= ip_subnet_overlaps(&service->allowed.subnets[i], &route->subnet);
+    }
+    return service->allows_route != allowed;
+}
+
 /* An interface that is down doesn't end the translation, so that the flows survive its restart.
  * Such an interface ends the probes, which would blame the targets. The probes also wait until
  * neighbours get answers. */
@@ -363,6 +377,7 @@ static void update_rules(struct vip *vip, const struct facts *facts)
     update_health(vip, facts->record, is_probed);
     if (facts->route != NULL) {
         vip->are_rules_stale |= service_set_parent(vip->health->service, facts->route->parent);
+        vip->are_rules_stale |= note_allowed_route(vip->health->service, facts->route);
     }
     vips->catalog.routes_changed |=
         target_places_note(vip->health->service, vips->link, vips->target_routes,

@@ -565,6 +565,7 @@ static enum sweep_need get_sweep_need(const struct frontend *frontend, bool is_r
     }
     if (diversion_is_active(new) || old->source != new->source ||
         !allow_equal(&old->allowed, &new->allowed) || old->lends_address != new->lends_address ||
+        old->allows_route != new->allows_route ||
         (new->closes_offline && (!old->closes_offline || nat_loses_target(old, new)))) {
         return SWEEP_URGENT;
     }

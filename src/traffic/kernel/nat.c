@@ -174,7 +174,7 @@ static void add_guarded_default(const struct service *service, struct elements *
 bool nat_admits_own_clients(const struct service *service)
 {
     return service->lends_address && service->allowed.n_subnets > 0 &&
-           allow_has(&service->allowed, &service->address);
+           (service->allows_route || allow_has(&service->allowed, &service->address));
 }
 
 static void add_guard(const struct service *service, struct elements *out)

@@ -44,14 +44,14 @@ enum claim_priority {
 /* What each private frame says of its sender. Clusters may share a link, so ids and revisions mean
  * something only within one history. */
 struct speaker {
-    uint64_t history;   /* A hash of its records' history. 0: the sender has no records. */
-    uint64_t member_id; /* 0: unknown. */
-    uint64_t revision;  /* Of the sender's records. */
+    uint64_t history;        /* A hash of its records' history. 0: the sender has no records. */
+    uint64_t member_id;      /* 0: unknown. */
+    uint64_t revision;       /* Of the sender's records. */
     uint64_t whole_revision; /* Of its newest record with bgp-routes. 0: it knows none. */
-    bool is_failing;    /* Clients of one of the sender's addresses fail. */
-    bool is_willing;    /* The sender would stand in for a holder. */
-    bool is_stopping;   /* The sender expects to be back soon. */
-    bool is_confirmed;  /* By the store. */
+    bool is_failing;         /* Clients of one of the sender's addresses fail. */
+    bool is_willing;         /* The sender would stand in for a holder. */
+    bool is_stopping;        /* The sender expects to be back soon. */
+    bool is_confirmed;       /* By the store. */
 };
 
 struct frame {

@@ -96,6 +96,7 @@ struct service {
     /* The node's own clients count as coming from the listen address, although it isn't local
      * (export_routes.h). That holds behind BGP, for IPv6 and for whole routes. The catalog sets it. */
     bool lends_address;
+    bool allows_route;   /* ALLOWED has a part of its whole IPv4 route. Its owner sets it. */
     bool has_affinity;   /* A client's address alone chooses the target. */
     bool closes_offline; /* Ends the flows of offline targets, and of backups that aren't in use. */
     bool has_default;    /* A forward sends all other packets to DEFAULT_TARGET. */
