@@ -1,9 +1,11 @@
-/* certificates_post.c - POST /1.0/certificates, which adds a certificate, makes a token, or uses one. */
+/* certificates_post.c - POST /1.0/certificates, which adds a certificate, makes a token, or uses one;
+ * and the DELETE that takes a certificate away. */
 #include "api/handlers.h"
 
 #include "api/certificate_tokens.h"
 #include "api/records/collection.h"
 #include "api/response.h"
+#include "api/trust.h"
 #include "entity/client_certificate.mapper.h"
 #include "rules/body.h"
 
@@ -77,4 +79,13 @@ void handle_certificates_post(struct api_call *call)
     } else {
         collection_create(call);
     }
+}
+
+/* Without a majority the removal fails, and this member's copy would admit the client for ever. */
+void handle_certificate_delete(struct api_call *call)
+{
+    if (call->caller == CALLER_ADMIN && api_is_clustered(call->api)) {
+        trust_doubt(call->api, call->params[0]);
+    }
+    collection_delete(call);
 }

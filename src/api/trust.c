@@ -1,7 +1,6 @@
 #include "api/trust.h"
 
 #include "api/handlers.h"
-#include "api/records/collection.h"
 #include "api/relay/relay.h"
 #include "api/response.h"
 #include "base/clock.h"
@@ -36,7 +35,7 @@ struct client {
     uint64_t image;   /* The last one that was read for it; 0: none. */
     unsigned n_quiet_ticks;
     bool has_lost;   /* A connection may use a right that RIGHTS lack. */
-    bool is_doubted; /* See handle_certificate_delete(). */
+    bool is_doubted; /* See trust_doubt(). */
 };
 
 struct trust {
@@ -257,24 +256,20 @@ const struct rights *trust_get(struct api *api, const char *fingerprint, struct 
     return client->is_doubted ? NULL : rights_copy(client->rights, arena);
 }
 
-/* Without a majority the removal fails, and this member's copy would admit the client for ever. So the
- * member at once stops going by what it knows of that client. That needn't be stored, because after a
- * start the port opens only with a leader. */
-void handle_certificate_delete(struct api_call *call)
+void trust_doubt(struct api *api, const char *fingerprint)
 {
-    struct api *api = call->api;
-    const char *fingerprint = call->params[0];
+    struct arena arena = {0};
+    struct client *client;
 
-    if (call->caller == CALLER_ADMIN && api_is_clustered(api) && api->trust != NULL) {
-        struct client *client;
-
-        (void)read_rights(api, fingerprint, &call->http->arena); /* Remembers a trusted client. */
-        client = find(api->trust, fingerprint);
-        if (client != NULL) {
-            client->is_doubted = true;
-        }
+    if (api->trust == NULL) {
+        return;
     }
-    collection_delete(call);
+    (void)read_rights(api, fingerprint, &arena); /* Remembers a trusted client. */
+    arena_close(&arena);
+    client = find(api->trust, fingerprint);
+    if (client != NULL) {
+        client->is_doubted = true;
+    }
 }
 
 /* -- The leader's database ------------------------------------------------- */

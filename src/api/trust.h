@@ -26,9 +26,12 @@ MUST_CHECK int trust_open(struct api *api, struct trust_port port, struct error 
 void trust_close(struct api *api);
 
 /* Returns the newest rights of FINGERPRINT that this member knows, in ARENA. They are at least as new
- * as its database. NULL: it knows none, must first ask the leader, or has no memory. It must also ask
- * after its own administrator has tried to remove the certificate. */
+ * as its database. NULL: it knows none, must first ask the leader, or has no memory. */
 const struct rights *trust_get(struct api *api, const char *fingerprint, struct arena *arena);
+
+/* Makes trust_get() return NULL for FINGERPRINT until the next trust_note(). That isn't stored, because
+ * after a start the port opens only with a leader. */
+void trust_doubt(struct api *api, const char *fingerprint);
 
 /* Remembers that a linearizable read has found RIGHTS for FINGERPRINT at REVISION. Must be called before
  * they admit a call. False: out of memory, or the daemon stops. */

@@ -71,8 +71,9 @@ MUST_CHECK int change_log_find_oldest(struct db_tx *tx, int64_t *ret_revision, s
 MUST_CHECK int change_log_is_complete(struct db_tx *tx, bool *ret_is_complete, struct error *error);
 
 /* Deletes some of the entries that are neither among the newest SIZE bytes, nor among the newest SIZE
- * bytes of those that aren't routine. Before SCHEMA_WITH_FORMERS only the first counts. *RET_DONE: there were
- * none. No routine entry up to the revision *THINNED is left; it is 0 in the first call. */
+ * bytes of those that aren't routine. Before SCHEMA_WITH_FORMERS only the first counts.
+ * *RET_DONE: there were none. No routine entry up to the revision *THINNED is left;
+ * it is 0 in the first call. */
 MUST_CHECK int change_log_prune(struct db_tx *tx, int64_t schema, size_t size, int64_t *thinned,
                                 bool *ret_done, struct error *error);
 
