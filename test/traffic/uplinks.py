@@ -9,9 +9,9 @@ import pytest
 
 import direct_lab
 from bgp_lab import ROUTES, await_status
-from fixture import CHECKED, FAMILIES, await_text, backend
+from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, backend
 from lab import running_lab, wait_for
-from peers import Server, await_outcomes
+from peers import TCP, Server, ask, await_outcomes, outcome
 from routing import PATIENT_BFD_MS, Bird, read_example
 
 ADDRESSES = {"ipv4": "198.18.0.1", "ipv6": "2001:db8:ff::1"}
@@ -43,6 +43,7 @@ protocol bgp {{
 """
 
 
+KERNEL = "protocol kernel { merge paths on; ipv4 { export all; }; }"
 TO_NODE = """
 protocol bgp {{
     local {0} as 65000; neighbor {1} as 65001; hold time 3;
@@ -165,14 +166,15 @@ def test_link_to_a_route_reflector_is_no_uplink(keep_for_test):
     await_status(node, "served")
 
 
-def test_tries_whose_answers_take_a_dead_uplink_only_warn(keep_for_test):
-    lab = keep_for_test(running_lab())
+def make_pair(lab, announce, config):
+    """Two nodes with two uplinks to one router, and a load balancer. The members and the backend
+    share the LAN. Returns the router and the links, and the holder before the other node."""
     links = [lab.add_link(name) for name in ("left", "right")]
     nodes = lab.add_cluster(2, links=[lab.lan, *links])
     router = lab.add_router("router", 254, *links)
     b1 = lab.add_host("b1", 4)
     Server(b1, 8080)
-    Bird(router, config=START.format(254) + "protocol kernel { ipv4 { export all; }; }" + "".join(
+    Bird(router, config=START.format(254) + KERNEL + "".join(
         TO_NODE.format(router.on(link).ipv4, node.on(link).ipv4)
         for node in nodes for link in links))
     for host in (router, *nodes):
@@ -180,16 +182,41 @@ def test_tries_whose_answers_take_a_dead_uplink_only_warn(keep_for_test):
     for node in nodes:
         Bird(node, config=read_example("bird.conf", PATIENT_BFD_MS).split("\nprotocol bgp ")[0] +
              "".join(TO_ROUTER.format(router.on(link).ipv4) for link in links))
-    holder, tester = nodes
+    holder = nodes[0]
     holder.request("POST", "/2.0/networks", {"name": "lan", "type": "lan", "config": {
-        "ipv4.routes": ROUTES["ipv4.routes"], "traffic.announce": "bgp"}})
+        "ipv4.routes": ROUTES["ipv4.routes"], "traffic.announce": announce}})
     holder.request("POST", "/2.0/networks/lan/load-balancers", {
-        "listen_address": ADDRESSES["ipv4"], "config": {**CHECKED, "traffic.prefer": holder.name},
+        "listen_address": ADDRESSES["ipv4"], "config": {**config, "traffic.prefer": holder.name},
         **direct_lab.targets([backend(b1)], "80")})
     await_text("the holder", lambda: holder.lbctl("status"), f"{ADDRESSES['ipv4']}: {holder.name} ")
-    holder.on(links[0]).cut_off()
+    return router, links, *nodes
+
+
+def test_tries_whose_answers_take_a_dead_uplink_only_warn(keep_for_test):
+    _, (left, _), holder, tester = make_pair(keep_for_test(running_lab()), "bgp", CHECKED)
+    holder.on(left).cut_off()
     await_status(tester, "served",
-                 f"answers reach its other uplink, but not its address {tester.on(links[0]).ipv4}")
+                 f"answers reach its other uplink, but not its address {tester.on(left).ipv4}")
+
+
+def test_node_that_loses_members_and_backends_at_once_leaves_the_whole_route(keep_for_test):
+    lab = keep_for_test(running_lab())
+    router, links, lost, other = make_pair(lab, "bgp-routes", {})
+
+    def leads_to(*nodes):
+        for _ in range(8):
+            outcome(ask, router, ADDRESSES["ipv4"], 80, TCP, timeout_s=0.1)
+        route = router.run("ip", "route", "show", ROUTES["ipv4.routes"])
+        return set(re.findall(r"via (\S+)", route)) == {
+            node.on(link).ipv4 for node in nodes for link in links}
+
+    router.sysctl("net.ipv4.fib_multipath_hash_policy", 1)
+    wait_for("both nodes", lambda: leads_to(lost, other), COMMAND_PAUSE_S)
+    lost.on(lab.lan).cut_off()
+    wait_for("only the other node", lambda: leads_to(other), COMMAND_PAUSE_S)
+    await_outcomes(router, ADDRESSES["ipv4"], 80, {"b1"})
+    lost.on(lab.lan).plug_in()
+    wait_for("both nodes again", lambda: leads_to(lost, other), COMMAND_PAUSE_S)
 
 
 def test_one_session_carries_both_families(net):

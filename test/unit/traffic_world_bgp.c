@@ -30,6 +30,12 @@ void segments_add_address(struct segments *segments, const struct interface *int
     (void)interface;
 }
 
+bool segments_isolate_backends(const struct segments *segments)
+{
+    (void)segments;
+    return false;
+}
+
 uint64_t segments_get_whole_revision(const struct segments *segments, uint64_t history)
 {
     (void)segments;

@@ -379,8 +379,7 @@ static void mark_anchor(const struct aggregate *aggregate, const struct vip *upd
     }
 }
 
-/* Stale records lower a share only if there are newer ones: each change of a route's rank moves
- * connections of NAT. */
+/* Stale records alone lower no share: each change of a route's rank moves connections of NAT. */
 static enum aggregate_share judge_share(const struct vip *vip, const struct catalog_record *record,
                                         bool is_pending)
 {
@@ -394,7 +393,7 @@ static enum aggregate_share judge_share(const struct vip *vip, const struct cata
     }
     /* With NAT, the usual rank of a standby is also that of one that lacks a port. */
     return is_willing(vip->vips) && rank == get_usual_rank(vip, record) &&
-                   !lacks_port(vip, record) && !vip->vips->advertisements.is_outdated
+                   !lacks_port(vip, record) && !vip->vips->advertisements.gives_way
                ? SHARE_FULL
                : SHARE_WEAK;
 }
@@ -486,21 +485,29 @@ void advertisement_forget(struct vip *vip)
     shortfall_forget(vip);
 }
 
+/* The leader can't tell a stale node that its link to backends without checks is dead. */
+static bool is_worse_than_others(struct vips *vips)
+{
+    const struct segments *segments = link_get_segments(vips->link);
+
+    return segments_get_whole_revision(segments, vips->catalog.history) >
+               (uint64_t)vips->catalog.revision ||
+           (segments_isolate_backends(segments) &&
+            findings_leave_unserved(&vips->findings, FINDING_PASSAGE));
+}
+
 static bool judge_records(struct vips *vips)
 {
     struct advertisements *all = &vips->advertisements;
     uint64_t now_us = clock_monotonic_us();
     bool was_stale = all->is_stale;
-    bool was_outdated = all->is_outdated;
+    bool gave_way = all->gives_way;
 
     all->loaded_us = all->loaded_us != 0 ? all->loaded_us : now_us;
     all->is_stale =
         now_us >= MAX(all->loaded_us, link_get_confirmed_until_us(vips->link)) + STALE_AFTER_US;
-    all->is_outdated =
-        all->is_stale && (was_outdated || segments_get_whole_revision(link_get_segments(vips->link),
-                                                                      vips->catalog.history) >
-                                              (uint64_t)vips->catalog.revision);
-    return all->is_stale != was_stale || all->is_outdated != was_outdated;
+    all->gives_way = all->is_stale && (gave_way || is_worse_than_others(vips));
+    return all->is_stale != was_stale || all->gives_way != gave_way;
 }
 
 bool advertisement_review(struct vips *vips)

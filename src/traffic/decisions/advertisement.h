@@ -43,8 +43,9 @@ struct advertisements {
     /* Private. */
     size_t n_logged; /* N_OFFERED as the log has last said it. */
     bool is_stale;
-    bool is_outdated;   /* It is stale, and another node has had a newer record of a whole route. */
-    uint64_t loaded_us; /* When the records came. 0: not yet. */
+    /* It is stale, and has heard of a newer record of a whole route, or lost clients on a dead link. */
+    bool gives_way;
+    uint64_t loaded_us;      /* When the records came. 0: not yet. */
     struct queue exceptions; /* The VIPs whose ranks aren't the usual ones. */
     struct queue patient;    /* Those whose PATIENCE_END_US is to come, in its order. */
 };

@@ -168,6 +168,20 @@ bool findings_fail_clients(const struct findings *findings)
            !queue_empty(&findings->queues[true][FINDING_UNFIT]);
 }
 
+bool findings_leave_unserved(const struct findings *findings, enum finding_topic topic)
+{
+    for (size_t is_assigned = 0; is_assigned < 2; is_assigned++) {
+        const struct queue *queue = &findings->queues[is_assigned][FINDING_UNSERVED];
+
+        for (const struct queue *i = queue->next; i != queue; i = i->next) {
+            if (queue_object(i, struct finding, link)->topic == topic) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static void write_finding(struct json_writer *w, const struct finding *finding)
 {
     char address[IP_TEXT_SIZE];

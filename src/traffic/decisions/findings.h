@@ -66,6 +66,9 @@ void findings_assign(struct findings *findings, struct address_findings *of, boo
 /* True: a finding above a warning concerns an assigned address, or all addresses. */
 bool findings_fail_clients(const struct findings *findings);
 
+/* True: a finding of TOPIC has the severity unserved. This visits all findings of that severity. */
+bool findings_leave_unserved(const struct findings *findings, enum finding_topic topic);
+
 /* Writes the members "findings" and "omits_unfit" of a lease. */
 void findings_write(struct findings *findings, struct json_writer *w);
 

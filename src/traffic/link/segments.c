@@ -492,6 +492,16 @@ bool segments_is_isolated(const struct segments *segments, int interface)
     return segment != NULL && (segment->unanswered_turns & ISOLATED_TURNS) == ISOLATED_TURNS;
 }
 
+bool segments_isolate_backends(const struct segments *segments)
+{
+    for (const struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
+        if (i->back_name[0] != '\0' && segments_is_isolated(segments, i->index)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void segments_judge(struct segments *segments, const char *name, enum split_status verdict,
                     const struct ip *hint)
 {

@@ -92,6 +92,9 @@ uint64_t segments_get_whole_revision(const struct segments *segments, uint64_t h
  * after a repair the result still tells whose link was dead. */
 bool segments_is_isolated(const struct segments *segments, int interface);
 
+/* True: that holds for an interface of segments_add_backends(). */
+bool segments_isolate_backends(const struct segments *segments);
+
 /* Sends a hello to all daemons at once, so that they learn what private frames say of this node. */
 void segments_broadcast_hello(const struct segments *segments, const struct outlet *outlet);
 
