@@ -192,11 +192,13 @@ def make_pair(lab, announce, config):
     return router, links, *nodes
 
 
-def test_tries_whose_answers_take_a_dead_uplink_only_warn(keep_for_test):
-    _, (left, _), holder, tester = make_pair(keep_for_test(running_lab()), "bgp", CHECKED)
+def test_dead_uplink_of_the_holder_fails_only_with_its_default_route(keep_for_test):
+    router, (left, right), holder, tester = make_pair(keep_for_test(running_lab()), "bgp", CHECKED)
+    cause = f"answers reach its other uplink, but not its address {tester.on(left).ipv4}"
     holder.on(left).cut_off()
-    await_status(tester, "served",
-                 f"answers reach its other uplink, but not its address {tester.on(left).ipv4}")
+    for link, verdict in ((right, "served"), (left, "unserved")):
+        holder.ip(f"route replace default via {router.on(link).ipv4}")
+        await_status(tester, verdict, cause)
 
 
 def test_node_that_loses_members_and_backends_at_once_leaves_the_whole_route(keep_for_test):

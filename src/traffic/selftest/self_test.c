@@ -49,6 +49,7 @@ struct fault {
     bool
         is_inexcusable; /* The router spreads the tries, and real clients, over good and bad ways. */
     bool has_detour;    /* See try_tally_has_detour(). */
+    struct try_way lost_way; /* Whose source gets no answers. The interface 0: there is none. */
     unsigned n_excuses;
     bool is_asking;
     struct witness_question question;
@@ -228,6 +229,16 @@ static void end_fault(struct self_test *test, struct fault *fault, const struct 
     }
 }
 
+/* Routed clients get no answers either if the holder sends those over the link that it has lost. */
+static bool passes_routed_clients(const struct fault *fault, const struct vip *vip)
+{
+    const struct ip *gateway = &fault->question.gateway;
+
+    return fault->has_detour &&
+           (fault->lost_way.interface == 0 || gateway->family == 0 || vip == NULL ||
+            !try_ways_share_link(vip, &fault->lost_way, gateway));
+}
+
 static const char *find_excuse(const struct fault *fault, const struct vip *vip,
                                enum clients clients)
 {
@@ -239,8 +250,9 @@ static const char *find_excuse(const struct fault *fault, const struct vip *vip,
     if (clients == CLIENTS_SERVED || is_lasting) {
         return ". Real clients were served meanwhile";
     }
-    return fault->has_detour && clients != CLIENTS_FAILING ? ". So routed clients get through"
-                                                           : NULL;
+    return clients != CLIENTS_FAILING && passes_routed_clients(fault, vip)
+               ? ". So routed clients get through"
+               : NULL;
 }
 
 static void take_testimony(struct self_test *test, struct fault *fault, enum clients clients)
@@ -325,6 +337,8 @@ static void blame_port(struct port_test *port, const struct subject *subject)
              port->text, what);
     port->fault.advice = misgiving_advise(tally, subject->record->service);
     port->fault.has_detour = try_tally_has_detour(tally);
+    port->fault.lost_way =
+        tally->lost_source.family != 0 ? port->series.doubted : (struct try_way){0};
     port->fault.is_inexcusable |=
         try_series_is_split(&port->series) && admits_this_node(subject->vip->health->service);
     ask_witness(port->test, &port->fault, subject);

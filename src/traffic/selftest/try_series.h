@@ -19,11 +19,11 @@ struct try_tally {
      * works, as with a stateful router that must see both directions. The family 0: that isn't so. */
     struct ip gateway;
     /* Behind BGP: only the tries from this address were silent, and their router passed one from another
-     * address. So just the way back to one link is broken. The family 0: that isn't so. */
+     * address. So the way back to one link is broken. The family 0: that isn't so. */
     struct ip lost_source;
 };
 
-/* True: tries have failed, but the way of routed clients works. */
+/* True: tries have failed, but the detour was answered. */
 static inline bool try_tally_has_detour(const struct try_tally *tally)
 {
     return tally->gateway.family != 0 || tally->lost_source.family != 0;
@@ -40,14 +40,14 @@ struct try_series {
     bool is_routed;    /* The tries go to routers. */
     bool has_shortcut; /* See try_ways_have_shortcut(). */
     bool has_detour;
+    struct try_way doubted; /* Which the detour replaces. */
     struct try_tally tally;
     unsigned n_open;
 
     /* Private. */
     bool may_refuse;
-    bool is_passed_on;        /* As in struct try_options. */
-    bool expects_answer;      /* In spite of a shortcut, at least one try must get some answer. */
-    struct ip doubted_source; /* Which the detour replaces behind BGP. */
+    bool is_passed_on;   /* As in struct try_options. */
+    bool expects_answer; /* In spite of a shortcut, at least one try must get some answer. */
     struct try_slot {
         struct try_series *series;
         struct trial *trial;

@@ -122,6 +122,11 @@ static bool is_beside(const struct vip *vip, const struct try_way *way, const st
                                      hop.interface.index == way->interface);
 }
 
+bool try_ways_share_link(const struct vip *vip, const struct try_way *way, const struct ip *address)
+{
+    return ip_compare(address, &way->router) == 0 || is_beside(vip, way, address);
+}
+
 bool try_ways_have_shortcut(const struct vip *vip, const struct try_way *way)
 {
     const struct service *service = get_service(vip);

@@ -23,6 +23,10 @@ enum try_obstacle try_ways_find(const struct vip *vip, unsigned turn, struct try
 bool try_ways_find_detour(const struct vip *vip, const struct try_way *way,
                           struct try_way *ret_detour);
 
+/* True: ADDRESS is the router of WAY, or another machine on its link. */
+bool try_ways_share_link(const struct vip *vip, const struct try_way *way,
+                         const struct ip *address);
+
 /* True: a backend with traffic.source=client shares a subnet with the source of WAY. It may answer this
  * node directly, and clients from elsewhere through the holder. */
 bool try_ways_have_shortcut(const struct vip *vip, const struct try_way *way);

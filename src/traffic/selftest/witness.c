@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "traffic/kernel/nfnetlink.h"
+#include "traffic/net/route_lookup.h"
 #include "traffic/selftest/try_plan.h"
 
 #include <inttypes.h>
@@ -101,6 +102,11 @@ static void on_answer(void *data, const json_t *metadata)
 
     witness->asked = NULL;
     if (question != NULL) {
+        const char *gateway = json_string_value(json_object_get(metadata, "gateway"));
+
+        if (gateway == NULL || !ip_parse(gateway, &question->gateway)) {
+            question->gateway = (struct ip){0};
+        }
         question->done(question->data, lists(metadata, CLIENTS_SERVED, question) ? CLIENTS_SERVED
                                        : lists(metadata, CLIENTS_FAILING, question)
                                            ? CLIENTS_FAILING
@@ -144,6 +150,7 @@ void witness_ask(struct witness *witness, struct witness_question *question)
 {
     const struct served_ports own = read_served(witness, &question->address);
 
+    question->gateway = (struct ip){0};
     queue_init(&question->link);
     for (size_t i = 0; i < own.n; i++) {
         if (own.clients[i] == CLIENTS_SERVED && matches(question, own.texts[i])) {
@@ -201,7 +208,14 @@ bool witness_has_routed_client(const struct witness *witness, int family, unsign
 void witness_write(const struct witness *witness, const struct ip *address, struct json_writer *w)
 {
     const struct served_ports served = read_served(witness, address);
+    const struct hop way_out =
+        route_lookup_find_default(host_path_get_routes(witness->vips->host_path), address->family);
+    char gateway[IP_TEXT_SIZE];
 
+    if (way_out.gateway.family != 0) {
+        ip_format(&way_out.gateway, gateway);
+        json_write_member(w, "gateway", gateway);
+    }
     for (enum clients clients = CLIENTS_SERVED; clients <= CLIENTS_FAILING; clients++) {
         json_write_key(w, keys[clients]);
         json_write_array_begin(w);

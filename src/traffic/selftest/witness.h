@@ -7,7 +7,7 @@
 #include "traffic/kernel/served.h"
 #include "traffic/net/caller.h"
 
-/* Belongs to the asker, who sets all but LINK. */
+/* Belongs to the asker, who sets all but the last two members. */
 struct witness_question {
     struct ip address;
     uint64_t member_id; /* Who is asked. */
@@ -16,6 +16,7 @@ struct witness_question {
     /* Called once, maybe before witness_ask() returns. CLIENTS_UNKNOWN also if the member doesn't answer. */
     void (*done)(void *data, enum clients clients);
 
+    struct ip gateway; /* For DONE: that of the member's default route. The family 0: unknown. */
     struct queue link;
 };
 
@@ -46,7 +47,8 @@ void witness_cancel(struct witness *witness, struct witness_question *question);
 bool witness_has_routed_client(const struct witness *witness, int family, unsigned age_ms);
 
 /* Writes the member "served": the ports of ADDRESS that have a self-test, and whose clients this node
- * has served within SERVED_MEMORY_MS. "failing" has those with CLIENTS_FAILING instead. */
+ * has served within SERVED_MEMORY_MS. "failing" has those with CLIENTS_FAILING instead. "gateway" is that of
+ * the default route, if there is one. */
 void witness_write(const struct witness *witness, const struct ip *address, struct json_writer *w);
 
 #endif
