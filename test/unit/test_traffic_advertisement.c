@@ -236,7 +236,7 @@ static void expect_needed(const char *text)
 
 static void test_a_whole_route_with_nat_waits_for_the_drain_of_each_node(void **state)
 {
-    json_t *needed = json_pack("[s,s,i]", "192.0.2.80/28", "nonsense", 1);
+    json_t *needed = json_pack("{s[s,s,i]}", "needed_routes", "192.0.2.80/28", "nonsense", 1);
 
     (void)state;
     start_as(MINE);
@@ -255,6 +255,53 @@ static void test_a_whole_route_with_nat_waits_for_the_drain_of_each_node(void **
     aggregates_hear(&vips.advertisements.aggregates, needed, clock_monotonic_us());
     expect_rank(OFFER_NONE);
     json_decref(needed);
+}
+
+static void test_a_node_without_its_lbstated_keeps_a_draining_route(void **state)
+{
+    (void)state;
+    start_as(MINE);
+    network("lan", WHOLE_LAN);
+    put_lb(WITHDRAWS, "off", "drain");
+    end_drain(1);
+    for (int i = 0; i < 3; i++) {
+        simulated_clock_skip_to(clock_monotonic_us() + 4000000);
+        aggregates_hear(&vips.advertisements.aggregates, NULL, clock_monotonic_us());
+        expect_rank(OFFER_PREFERRED);
+    }
+    simulated_clock_skip_to(clock_monotonic_us() + 5000000);
+    expect_rank(OFFER_NONE);
+}
+
+/* The address that carries the offer has no backend, and the holder of the other has no connection. */
+static void test_a_restart_keeps_a_whole_route_during_a_drain(void **state)
+{
+    const struct ip draining = world_ip(VIP);
+    const struct exported_address shown = {{world_ip("192.0.2.81"), 28}, OFFER_PREFERRED};
+    struct advertisement *anchor;
+
+    (void)state;
+    world.has_bgp = true;
+    world.forwarding.on_adopted(&vips, &draining, SERVICE_PARENT_BGP);
+    world.forwarding.on_adopted(&vips, &shown.subnet.address, SERVICE_PARENT_BGP);
+    assert_true(world.adopts_offer(&vips, &shown));
+    anchor = &vips_find(&vips, &shown.subnet.address)->advertisement;
+    network("lan", WHOLE_LAN);
+    line("load-balancer", "lan", "192.0.2.81", "'config':{" WITHDRAWS "}");
+    put("load-balancer", "'revision':7,'config':{" WITHDRAWS "},'backends':[{'name':'a',"
+                         "'target_address':'10.0.0.1','state':'drain'}]," PORTS);
+    put("holder", THEIRS);
+    put("health", "'drained':['a'],'record_revision':7");
+    deliver(NULL);
+    assert_int_equal(get_rank(), OFFER_PREFERRED);
+    vips_set_member(&vips, 1);
+    finish_commit(NULL, NULL);
+    simulated_clock_skip_to(clock_monotonic_us() + 6000000);
+    expect(NULL);
+    assert_int_equal(get_rank(), OFFER_PREFERRED);
+    assert_ptr_equal(aggregate_get_anchor(anchor->in_aggregate.aggregate), &anchor->in_aggregate);
+    expect_needed("[\"192.0.2.80/28\"]");
+    assert_int_equal(vips.advertisements.n_offered, 1);
 }
 
 static void test_the_network_has_the_default_of_withdrawal(void **state)
@@ -475,6 +522,8 @@ int main(void)
         TEST(test_a_withdrawal_waits_for_the_last_drain),
         TEST(test_a_withdrawal_waits_for_no_offline_backend),
         TEST(test_a_whole_route_with_nat_waits_for_the_drain_of_each_node),
+        TEST(test_a_node_without_its_lbstated_keeps_a_draining_route),
+        TEST(test_a_restart_keeps_a_whole_route_during_a_drain),
         TEST(test_the_network_has_the_default_of_withdrawal),
         TEST(test_a_route_is_withdrawn_with_its_last_address),
         TEST(test_a_node_gives_way_to_one_that_misses_fewer_backends),

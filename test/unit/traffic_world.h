@@ -44,6 +44,7 @@ struct traffic_world {
     struct forwarding_options forwarding; /* The test calls the callbacks. */
     struct link_options link;
     void (*on_lifelines)(void *data);
+    bool (*adopts_offer)(void *data, const struct exported_address *shown);
     struct held {
         struct ip address; /* The family 0: the place is free. */
         char parent[ROUTE_PARENT_SIZE];

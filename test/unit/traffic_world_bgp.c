@@ -60,8 +60,8 @@ void offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct export
                  void *data, struct offers **ret_offers)
 {
     (void)loop;
-    (void)adopts;
     (void)data;
+    world.adopts_offer = adopts;
     *ret_offers = NULL;
 }
 

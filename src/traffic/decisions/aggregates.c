@@ -133,8 +133,15 @@ void aggregates_write(const struct aggregates *aggregates, struct json_writer *w
     json_write_array_end(w);
 }
 
-void aggregates_hear(struct aggregates *aggregates, const json_t *told, uint64_t now_us)
+void aggregates_hear(struct aggregates *aggregates, const json_t *answer, uint64_t now_us)
 {
+    const json_t *told = json_object_get(answer, "needed_routes");
+
+    if (answer == NULL) {
+        for (struct aggregate *i = next(aggregates, NULL); i != NULL; i = next(aggregates, i)) {
+            i->needed_us = now_us;
+        }
+    }
     for (size_t i = 0; i < json_array_size(told); i++) {
         const char *text = json_string_value(json_array_get(told, i));
         struct ip_subnet route = {0};

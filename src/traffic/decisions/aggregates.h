@@ -79,8 +79,9 @@ struct aggregate_member *aggregate_get_anchor(const struct aggregate *aggregate)
 /* Writes the member "needed_routes" of an answer to another node, if there is an aggregate. */
 void aggregates_write(const struct aggregates *aggregates, struct json_writer *w);
 
-/* Takes that member of another node's answer, or NULL. NOW_US is monotonic, here and below. */
-void aggregates_hear(struct aggregates *aggregates, const json_t *told, uint64_t now_us);
+/* Takes another node's ANSWER. NULL: this node's own lbstated has failed, so any route may be needed.
+ * NOW_US is monotonic, here and below. */
+void aggregates_hear(struct aggregates *aggregates, const json_t *answer, uint64_t now_us);
 
 /* Updates IS_UNNEEDED. True: that has changed for some aggregate, or whether it has NAT. */
 bool aggregates_review(struct aggregates *aggregates, uint64_t now_us);

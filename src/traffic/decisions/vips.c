@@ -65,6 +65,26 @@ static void on_adopted(void *data, const struct ip *address, const char *parent)
     vip->advertisement.is_routed = strcmp(parent, SERVICE_PARENT_BGP) == 0;
 }
 
+static void adopt_rank(struct vip *vip, enum offer_rank rank)
+{
+    vip->vips->advertisements.n_offered += vip->advertisement.rank == OFFER_NONE;
+    vip->advertisement.rank = rank;
+}
+
+/* The offer of a whole route has brought connections for all its addresses. The one that carries the
+ * offer is updated first, so that it goes on carrying it. */
+static void adopt_route(struct vips *vips, struct vip *anchor, const struct exported_address *shown)
+{
+    for (struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = vips_next(vips, vip)) {
+        if (vip->advertisement.is_routed && vip->advertisement.rank == OFFER_NONE &&
+            ip_subnet_contains(&shown->subnet, &vip->address)) {
+            adopt_rank(vip, shown->rank);
+        }
+    }
+    queue_remove(&anchor->in_marked);
+    queue_push(vips->marked.next, &anchor->in_marked);
+}
+
 /* Somebody may have flushed the rules since the earlier run made the offer. */
 static bool adopts_offer(void *data, const struct exported_address *shown)
 {
@@ -74,8 +94,10 @@ static bool adopts_offer(void *data, const struct exported_address *shown)
     if (vip == NULL || !vip->advertisement.is_routed) {
         return false;
     }
-    vip->advertisement.rank = shown->rank;
-    vips->advertisements.n_offered++;
+    adopt_rank(vip, shown->rank);
+    if (shown->subnet.prefix < (vip->address.family == 4 ? 32 : 128)) {
+        adopt_route(vips, vip, shown);
+    }
     return true;
 }
 

@@ -142,8 +142,7 @@ static void on_page(void *data, const json_t *metadata)
                       json_object_get(metadata, "ports"));
     take_too_big(peer, metadata);
     shortfalls_compare(peers->vips, json_object_get(metadata, "shortfalls"), clock_monotonic_us());
-    aggregates_hear(&peers->vips->advertisements.aggregates,
-                    json_object_get(metadata, "needed_routes"), clock_monotonic_us());
+    aggregates_hear(&peers->vips->advertisements.aggregates, metadata, clock_monotonic_us());
     if (!conn_sync_is_active(peers->conn_sync)) {
         peer->due_us =
             clock_monotonic_us() + (mtu_relay_is_needed(peers->vips) ? ASK_US : ASK_PORTS_US);
