@@ -314,6 +314,10 @@ def test_missing_default_route_is_named(site):
         for address in addresses:
             await_answer(client, address, 80)
 
+    print("A rule for the marks of other traffic hides no loss.")
+    for option, gateway in ("-4", client.ipv4), ("-6", client.ipv6):
+        node.run("ip", option, "route", "add", "default", "via", gateway, "table", "105")
+        node.run("ip", option, "rule", "add", "fwmark", "5", "lookup", "105")
     with repeating(knock_beside_served_clients):
         for option in ("-4", "-6"):
             node.run("ip", option, "route", "delete", "default")
@@ -322,6 +326,8 @@ def test_missing_default_route_is_named(site):
             for address, version in zip(addresses, (4, 6))})
         node.route(client.on(site.front))
         await_findings(node, {})
+    for option in "-4", "-6":
+        node.run("ip", option, "rule", "delete", "fwmark", "5")
 
 
 def test_policy_routing_needs_no_default_route_in_main(site):
@@ -341,6 +347,8 @@ def test_policy_routing_needs_no_default_route_in_main(site):
                  "table", "100")
         for selector in ("from", getattr(b1, family), "iif", "eth1"), ("fwmark", "7"):
             node.run("ip", option, "rule", "add", *selector, "lookup", "100")
+    node.traffic.stop()  # The next run has lost no default route.
+    node.traffic.start()
     for address, source in served.items():
         await_answer(client, address, 80)
         assert ask(client, address, 80, source=source).backend in ("b1", "b2")

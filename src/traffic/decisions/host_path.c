@@ -232,17 +232,21 @@ static bool name_doubted(const struct host_path_vip *entry, bool is_found,
     return is_found;
 }
 
-/* An answer is routed while it has its target's address. One target stands for all. */
+/* An answer is routed while it has its target's address. One target stands for all. A rule for marks
+ * may serve other traffic, so it doesn't excuse a default route that was lost. */
 static bool routes_answers(const struct host_path *host_path, const struct service *service)
 {
+    bool guesses_marks = !host_path->has_lost_default_route[service->address.family == 6];
+
     for (size_t i = 0; i < service->n_ports; i++) {
         if (service->ports[i].n_targets > 0) {
-            return route_lookup_has_default_from(host_path->route_lookup,
-                                                 &service->ports[i].targets[0].address);
+            return route_lookup_has_default_from(
+                host_path->route_lookup, &service->ports[i].targets[0].address, guesses_marks);
         }
     }
     return service->has_default &&
-           route_lookup_has_default_from(host_path->route_lookup, &service->default_target);
+           route_lookup_has_default_from(host_path->route_lookup, &service->default_target,
+                                         guesses_marks);
 }
 
 /* The same for clients without a route. A node with a default route lacks one only on purpose. */

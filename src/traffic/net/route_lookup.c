@@ -277,7 +277,8 @@ static int try_rule(const struct nlmsghdr *message, void *data)
     return MNL_CB_OK;
 }
 
-bool route_lookup_has_default_from(struct route_lookup *route_lookup, const struct ip *source)
+bool route_lookup_has_default_from(struct route_lookup *route_lookup, const struct ip *source,
+                                   bool guesses_marks)
 {
     struct answer answer = {route_lookup, source,
                             route_lookup_find(route_lookup, source).interface.index, false};
@@ -287,7 +288,8 @@ bool route_lookup_has_default_from(struct route_lookup *route_lookup, const stru
     rules->family = source->family == 4 ? AF_INET : AF_INET6;
     try_mark(&answer, 0);
     return answer.has_route ||
-           (rtnetlink_ask(NULL, &buffer, try_rule, &answer) == 0 && answer.has_route);
+           (guesses_marks && rtnetlink_ask(NULL, &buffer, try_rule, &answer) == 0 &&
+            answer.has_route);
 }
 
 struct hop route_lookup_find_interface(struct route_lookup *route_lookup, const char *name)

@@ -68,9 +68,10 @@ struct hop route_lookup_find_forwarded(struct route_lookup *route_lookup, const 
 struct hop route_lookup_find_default(struct route_lookup *route_lookup, int family);
 
 /* True: the packets of SOURCE have a default route, which a rule may choose by that address, by the
- * interface that leads to it, or by a mark. Any mark that a rule names is taken to be theirs. False also
- * if the kernel doesn't answer. */
-bool route_lookup_has_default_from(struct route_lookup *route_lookup, const struct ip *source);
+ * interface that leads to it, or by a mark. With GUESSES_MARKS, any mark that a rule names is taken to
+ * be theirs; otherwise they have none. False also if the kernel doesn't answer. */
+bool route_lookup_has_default_from(struct route_lookup *route_lookup, const struct ip *source,
+                                   bool guesses_marks);
 
 struct hop route_lookup_find_interface(struct route_lookup *route_lookup, const char *name);
 
