@@ -563,6 +563,30 @@ static void a_floating_address_keeps_the_flows_of_other_programs(void **state)
     close(fd);
 }
 
+#define SETS_MARK "nft list ruleset | grep -q 'meta mark set meta mark | 0x08000000'"
+
+/* It needs the rules of barriers. */
+static void set_local_service(void)
+{
+    struct web web;
+
+    web_init(&web);
+    web.service.address = lan_address(LISTEN_ADDRESS + 1);
+    web.service.is_direct = web.service.is_local = true;
+    forwarding_set(fixture.forwarding, &web.service, 1);
+}
+
+/* A socket would keep the bit for its life. */
+static void the_first_rules_set_no_mark_that_answers_inherit(void **state)
+{
+    (void)state;
+    assert_true(lan_run(NODE, "echo 1 >/proc/sys/net/ipv4/tcp_fwmark_accept"));
+    set_local_service();
+    fixture_commit();
+    assert_true(lan_run(NODE, "echo 0 >/proc/sys/net/ipv4/tcp_fwmark_accept"));
+    assert_false(lan_run(NODE, SETS_MARK));
+}
+
 static void the_table_is_repaired(void **state)
 {
     /* An operator's saved rules must load again. */
@@ -580,7 +604,10 @@ static void the_table_is_repaired(void **state)
     web_init(&web);
     web.ports[1].last = 1000;
     web.service.source = SOURCE_CLIENT;
+    web.service.is_bgp = true;
+    set_local_service();
     fixture_serve(&web.service);
+    assert_true(lan_run(NODE, SETS_MARK " && nft list ruleset | grep -q 'maxseg size set'"));
     for (size_t i = 0; i < sizeof(damages) / sizeof(damages[0]); i++) {
         assert_true(lan_run(NODE, damages[i]));
         while (!lan_run(NODE, "nft list set inet lbstate held_ip 2>&1 | grep -q 192.0.2.80")) {
@@ -716,6 +743,7 @@ int main(void)
         IN_FAMILY(the_translation_of_many_direct_services_follows, 6),
         IN_BOTH(a_restart_keeps_flows_and_counters),
         IN_FAMILY(a_floating_address_keeps_the_flows_of_other_programs, 4),
+        IN_FAMILY(the_first_rules_set_no_mark_that_answers_inherit, 4),
         IN_FAMILY(the_table_is_repaired, 4),
         IN_FAMILY(the_table_loads_with_many_descriptors, 4),
         IN_FAMILY(a_refused_service_stops_no_other, 4),

@@ -320,6 +320,14 @@ void barriers_follow(struct barriers *barriers, const struct load_change *change
     update_kernel(barriers, has_rules, renews && barriers->n_chosen > 0);
 }
 
+void barriers_prepare(struct barriers *barriers)
+{
+    /* Once there are barriers, they must be lifted before their rules go. */
+    if (barriers->n_chosen == 0 && answers_inherit_marks()) {
+        barriers->needs_plain_marks = true;
+    }
+}
+
 bool barriers_need_plain_marks(const struct barriers *barriers)
 {
     return barriers->needs_plain_marks;

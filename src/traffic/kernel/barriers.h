@@ -50,6 +50,10 @@ bool barriers_are_needed(const struct service *service);
 void barriers_follow(struct barriers *barriers, const struct load_change *changes, size_t n_changes,
                      const struct entrances *entrances, bool has_rules, bool renews);
 
+/* Call it before the rules are loaded, because a socket may keep the bit for its life. It only reads
+ * the host's settings, for the next function, so it may run on the loop. */
+void barriers_prepare(struct barriers *barriers);
+
 /* True: the bit would disturb this host's routing or IPsec. There are no barriers then, and the caller
  * must take their rules away. */
 bool barriers_need_plain_marks(const struct barriers *barriers);

@@ -735,6 +735,10 @@ static void start_job(struct forwarding *forwarding)
     if (!rebuilds && !needs_change(forwarding)) {
         return;
     }
+    if (rebuilds && forwarding->has_barriers) {
+        barriers_prepare(&forwarding->barriers);
+        forwarding->needs_plain_marks = barriers_need_plain_marks(&forwarding->barriers);
+    }
     for (struct queue *link = forwarding->committed.next; link != &forwarding->committed;
          link = link->next) {
         n++;
