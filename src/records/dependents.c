@@ -28,6 +28,11 @@ struct obstacles {
     size_t n;
 };
 
+struct frontends {
+    struct network_load_balancer_list lbs;
+    struct network_forward_list forwards;
+};
+
 /* The uplink or project of a network, before or after its change. The other member is NULL. */
 struct parent {
     const struct network *uplink;
@@ -159,30 +164,34 @@ static void check_forward(const struct network_forward *forward, const struct ne
     }
 }
 
+/* Reads the frontends on the network with ID. */
+static int load_frontends(struct store_tx *tx, int64_t id, struct frontends *ret_all,
+                          struct error *error)
+{
+    struct network_load_balancer_selector lbs = network_load_balancer_by_network_id(id);
+    struct network_forward_selector forwards = network_forward_by_network_id(id);
+    int rv = network_forward_get_many(tx->db, &forwards, 1, tx->arena, &ret_all->forwards, error);
+
+    return rv != ERROR_NONE
+               ? rv
+               : network_load_balancer_get_many(tx->db, &lbs, 1, tx->arena, &ret_all->lbs, error);
+}
+
 static int check_targets(struct store_tx *tx, const struct network *current,
                          const struct network *changed, struct error *error)
 {
-    struct network_load_balancer_selector lbs_selector =
-        network_load_balancer_by_network_id(current->id);
-    struct network_forward_selector forwards_selector = network_forward_by_network_id(current->id);
     struct obstacles obstacles = {.n = 0};
-    struct network_load_balancer_list lbs;
-    struct network_forward_list forwards;
-    int rv;
+    struct frontends all = {.lbs.n_objects = 0};
+    int rv = load_frontends(tx, current->id, &all, error);
 
-    rv = network_forward_get_many(tx->db, &forwards_selector, 1, tx->arena, &forwards, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
-    rv = network_load_balancer_get_many(tx->db, &lbs_selector, 1, tx->arena, &lbs, error);
-    if (rv != ERROR_NONE) {
-        return rv;
+    for (size_t i = 0; i < all.forwards.n_objects; i++) {
+        check_forward(&all.forwards.objects[i], current, changed, &obstacles);
     }
-    for (size_t i = 0; i < forwards.n_objects; i++) {
-        check_forward(&forwards.objects[i], current, changed, &obstacles);
-    }
-    for (size_t i = 0; i < lbs.n_objects; i++) {
-        check_load_balancer(&lbs.objects[i], current, changed, &obstacles);
+    for (size_t i = 0; i < all.lbs.n_objects; i++) {
+        check_load_balancer(&all.lbs.objects[i], current, changed, &obstacles);
     }
     return refuse(&obstacles, "", error);
 }
@@ -202,105 +211,90 @@ static void check_bounds(const struct tenant_targets *targets, enum record_kind 
 static int check_all_bounds(struct store_tx *tx, int64_t id, const struct tenant_targets *targets,
                             const char *start, struct error *error)
 {
-    struct network_load_balancer_selector lbs_selector = network_load_balancer_by_network_id(id);
-    struct network_forward_selector forwards_selector = network_forward_by_network_id(id);
-    struct network_load_balancer_list lbs = {0};
-    struct network_forward_list forwards = {0};
     struct obstacles obstacles = {.n = 0};
-    int rv = network_forward_get_many(tx->db, &forwards_selector, 1, tx->arena, &forwards, error);
+    struct frontends all = {.lbs.n_objects = 0};
+    int rv = load_frontends(tx, id, &all, error);
 
-    if (rv == ERROR_NONE) {
-        rv = network_load_balancer_get_many(tx->db, &lbs_selector, 1, tx->arena, &lbs, error);
-    }
     if (rv != ERROR_NONE) {
         return rv;
     }
-    for (size_t i = 0; i < forwards.n_objects; i++) {
-        check_bounds(targets, RECORD_FORWARD, &forwards.objects[i].frontend, &obstacles);
+    for (size_t i = 0; i < all.forwards.n_objects; i++) {
+        check_bounds(targets, RECORD_FORWARD, &all.forwards.objects[i].frontend, &obstacles);
     }
-    for (size_t i = 0; i < lbs.n_objects; i++) {
-        check_bounds(targets, RECORD_LOAD_BALANCER, &lbs.objects[i].frontend, &obstacles);
+    for (size_t i = 0; i < all.lbs.n_objects; i++) {
+        check_bounds(targets, RECORD_LOAD_BALANCER, &all.lbs.objects[i].frontend, &obstacles);
     }
     return refuse(&obstacles, start, error);
 }
 
-static int check_targets_key(struct store_tx *tx, const struct network *current,
-                             const struct network *changed, struct error *error)
-{
-    struct tenant_targets targets;
-    int rv;
+/* -- Floating addresses and the targets of tenants -- */
 
-    if (same_value(current, changed, TENANT_TARGETS_KEY) ||
-        *string_map_get_or_empty(&changed->config, TENANT_TARGETS_KEY) == '\0') {
-        return ERROR_NONE;
-    }
-    rv = tenant_read_targets(changed, &targets, error);
-    return rv != ERROR_NONE ? rv : check_all_bounds(tx, current->id, &targets, "Used by ", error);
+/* The projects whose records a restricted certificate can write. */
+#define PROJECTS_OF_TENANTS                                                                        \
+    "(SELECT project_id FROM client_certificates_projects CROSS JOIN client_certificates AS t"     \
+    " ON t.id = client_certificate_id WHERE t.type = 'client' AND t.restricted)"
+
+static const struct db_stmt select_bounds = {
+    .name = "store.bounds_of_tenants",
+    .sql = "SELECT n.id, CAST(c.value AS TEXT), printf('Used in project \"%s\" by ', p.name)"
+           " FROM projects AS p CROSS JOIN networks AS n ON n.project_id = p.id"
+           " CROSS JOIN networks_config AS c ON c.network_id = n.id"
+           " WHERE p.id IN " PROJECTS_OF_TENANTS " AND c.key = '" TENANT_TARGETS_KEY "'",
+    .n_columns = 3,
+};
+
+/* ROW is one of select_bounds. */
+static int read_bounds(struct store_tx *tx, const struct db_value *row,
+                       struct tenant_targets *ret_targets, struct error *error)
+{
+    struct network network = {.id = row[0].integer};
+
+    return string_map_set(&network.config, tx->arena, TENANT_TARGETS_KEY, row[1].bytes.data)
+               ? tenant_read_targets(&network, ret_targets, error)
+               : error_no_memory(error);
 }
 
-static bool targets_contain(const struct tenant_targets *targets, const struct ip *ip)
+/* *RET_IS_BOUND: NETWORK has traffic.targets, and its project has a tenant. */
+static int is_bound(struct store_tx *tx, const struct network *network, bool *ret_is_bound,
+                    struct error *error)
 {
-    for (size_t i = 0; i < targets->n_subnets; i++) {
-        if (ip_subnet_contains(&targets->subnets[i], ip)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-int store_dependents_check_floating(struct store_tx *tx, const struct ip *address,
-                                    struct error *error)
-{
-    static const struct db_stmt select_bounds = {
-        .name = "store.bounds_of_tenants",
-        .sql = "SELECT n.id, CAST(c.value AS TEXT), printf('Used in project \"%s\" by ', p.name)"
-               " FROM projects AS p CROSS JOIN networks AS n ON n.project_id = p.id"
-               " CROSS JOIN networks_config AS c ON c.network_id = n.id"
-               " WHERE p.id IN (SELECT project_id FROM client_certificates_projects)"
-               " AND c.key = '" TENANT_TARGETS_KEY "'",
-        .n_columns = 3,
+    static const struct db_stmt select_tenant = {
+        .name = "store.project_has_tenant",
+        .sql = "SELECT 1 WHERE ? IN " PROJECTS_OF_TENANTS,
+        .n_params = 1,
+        .n_columns = 1,
     };
-    struct db_rows rows;
-    int rv = db_query(tx->db, &select_bounds, NULL, tx->arena, &rows, error);
+    const struct db_value project = db_integer(network->project_id);
+    struct db_rows rows = {0};
+    int rv = ERROR_NONE;
 
-    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
-        const struct db_value *row = &rows.values[3 * i];
-        struct network network = {.id = row[0].integer};
-        struct tenant_targets targets = {.n_subnets = 0};
-
-        rv = string_map_set(&network.config, tx->arena, TENANT_TARGETS_KEY, row[1].bytes.data)
-                 ? tenant_read_targets(&network, &targets, error)
-                 : error_no_memory(error);
-        if (rv == ERROR_NONE && targets_contain(&targets, address)) {
-            targets.floating = address;
-            targets.n_floating = 1;
-            rv = check_all_bounds(tx, network.id, &targets, row[2].bytes.data, error);
-        }
+    if (record_kind_is_stored(tx, RECORD_ADDRESS) &&
+        *string_map_get_or_empty(&network->config, TENANT_TARGETS_KEY) != '\0') {
+        rv = db_query(tx->db, &select_tenant, &project, tx->arena, &rows, error);
     }
+    *ret_is_bound = rv == ERROR_NONE && rows.n_rows > 0;
     return rv;
 }
 
-int store_dependents_check_targets(struct store_tx *tx, enum record_kind kind,
-                                   const struct network_frontend *record,
-                                   const struct network *network, struct error *error)
+/* True: TARGETS admit IP only as long as it isn't a floating address. */
+static bool must_not_float(const struct tenant_targets *targets, const struct ip *ip)
+{
+    return tenant_targets_admit(targets, ip, false) && !tenant_targets_admit(targets, ip, true);
+}
+
+/* Gives TARGETS the floating addresses that concern them. With FORMER, only those that it admits. */
+static int load_floating(struct store_tx *tx, const struct tenant_targets *former,
+                         struct tenant_targets *targets, struct error *error)
 {
     static const struct db_stmt select_floating = {
         .name = "store.floating_addresses",
         .sql = "SELECT CAST(listen_address AS TEXT) FROM networks_addresses",
         .n_columns = 1,
     };
-    struct tenant_targets targets;
     struct db_rows rows;
     struct ip *floating;
-    int rv;
+    int rv = db_query(tx->db, &select_floating, NULL, tx->arena, &rows, error);
 
-    if (!rights_are_restricted(tx->rights) || !network_is_served(network)) {
-        return ERROR_NONE;
-    }
-    rv = tenant_read_targets(network, &targets, error);
-    if (rv == ERROR_NONE) {
-        rv = db_query(tx->db, &select_floating, NULL, tx->arena, &rows, error);
-    }
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -309,14 +303,126 @@ int store_dependents_check_targets(struct store_tx *tx, enum record_kind kind,
         return error_no_memory(error);
     }
     for (size_t i = 0; i < rows.n_rows; i++) {
-        struct ip *ip = &floating[targets.n_floating];
+        struct ip *ip = &floating[targets->n_floating];
 
-        targets.n_floating +=
-            ip_parse(rows.values[i].bytes.data, ip) && targets_contain(&targets, ip);
+        targets->n_floating += ip_parse(rows.values[i].bytes.data, ip) &&
+                               must_not_float(targets, ip) &&
+                               (former == NULL || tenant_targets_admit(former, ip, true));
     }
-    targets.floating = floating;
-    return tenant_check_targets(&targets, kind, record, error);
+    targets->floating = floating;
+    return ERROR_NONE;
 }
+
+static int check_targets_key(struct store_tx *tx, const struct network *current,
+                             const struct network *changed, struct error *error)
+{
+    struct tenant_targets targets;
+    struct tenant_targets former;
+    bool has_tenant = false;
+    int rv;
+
+    if (same_value(current, changed, TENANT_TARGETS_KEY) ||
+        *string_map_get_or_empty(&changed->config, TENANT_TARGETS_KEY) == '\0') {
+        return ERROR_NONE;
+    }
+    rv = tenant_read_targets(changed, &targets, error);
+    rv = rv != ERROR_NONE ? rv : tenant_read_targets(current, &former, error);
+    rv = rv != ERROR_NONE ? rv : is_bound(tx, current, &has_tenant, error);
+    if (rv == ERROR_NONE && has_tenant) {
+        rv = load_floating(tx, &former, &targets, error);
+    }
+    return rv != ERROR_NONE ? rv : check_all_bounds(tx, current->id, &targets, "Used by ", error);
+}
+
+int store_dependents_check_floating(struct store_tx *tx, const struct ip *address,
+                                    struct error *error)
+{
+    /* An imported record may have targets outside of traffic.targets. They are no obstacle. */
+    const struct tenant_targets all_others = {
+        .subnets = {{.address.family = 4}, {.address.family = 6}},
+        .n_subnets = 2,
+        .floating = address,
+        .n_floating = 1,
+    };
+    struct db_rows rows;
+    int rv = db_query(tx->db, &select_bounds, NULL, tx->arena, &rows, error);
+
+    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
+        const struct db_value *row = &rows.values[3 * i];
+        struct tenant_targets targets = {.n_subnets = 0};
+
+        rv = read_bounds(tx, row, &targets, error);
+        if (rv == ERROR_NONE && must_not_float(&targets, address)) {
+            rv = check_all_bounds(tx, row[0].integer, &all_others, row[2].bytes.data, error);
+        }
+    }
+    return rv;
+}
+
+static void list_target(const struct tenant_targets *targets, const char *address,
+                        struct buffer *ips)
+{
+    struct ip ip;
+
+    if (ip_parse(address, &ip) && must_not_float(targets, &ip)) {
+        buffer_append(ips, &ip, sizeof ip);
+    }
+}
+
+/* ROW is one of select_bounds. */
+static int list_targets(struct store_tx *tx, const struct db_value *row, struct buffer *ips,
+                        struct error *error)
+{
+    struct tenant_targets targets = {.n_subnets = 0};
+    struct frontends all = {.lbs.n_objects = 0};
+    int rv = read_bounds(tx, row, &targets, error);
+
+    rv = rv != ERROR_NONE ? rv : load_frontends(tx, row[0].integer, &all, error);
+    for (size_t i = 0; rv == ERROR_NONE && i < all.lbs.n_objects; i++) {
+        for (size_t k = 0; k < all.lbs.objects[i].n_backends; k++) {
+            list_target(&targets, all.lbs.objects[i].backends[k].target_address, ips);
+        }
+    }
+    for (size_t i = 0; rv == ERROR_NONE && i < all.forwards.n_objects; i++) {
+        const struct network_forward *forward = &all.forwards.objects[i];
+
+        list_target(&targets, string_map_get_or_empty(&forward->frontend.config, "target_address"),
+                    ips);
+        for (size_t k = 0; k < forward->n_ports; k++) {
+            list_target(&targets, forward->ports[k].target_address, ips);
+        }
+    }
+    return rv;
+}
+
+int store_dependents_list_targets(struct store_tx *tx, struct buffer *ips, struct error *error)
+{
+    struct db_rows rows;
+    int rv = db_query(tx->db, &select_bounds, NULL, tx->arena, &rows, error);
+
+    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
+        rv = list_targets(tx, &rows.values[3 * i], ips, error);
+    }
+    return rv == ERROR_NONE && buffer_failed(ips) ? error_no_memory(error) : rv;
+}
+
+int store_dependents_check_targets(struct store_tx *tx, enum record_kind kind,
+                                   const struct network_frontend *record,
+                                   const struct network *network, struct error *error)
+{
+    struct tenant_targets targets;
+    bool has_tenant = false;
+    int rv = network_is_served(network) ? is_bound(tx, network, &has_tenant, error) : ERROR_NONE;
+
+    if (!has_tenant) {
+        return rv;
+    }
+    rv = tenant_read_targets(network, &targets, error);
+    rv = rv != ERROR_NONE ? rv : load_floating(tx, NULL, &targets, error);
+    return rv != ERROR_NONE ? rv : tenant_check_targets(&targets, kind, record, error);
+}
+
+/* -- The uplink of a network -- */
 
 /* Rejects a change of the uplink if the network has frontends: their addresses belong to the
  * uplink. */
@@ -610,46 +716,6 @@ int store_dependents_check_removal(struct store_tx *tx, const struct network *ne
 }
 
 /* -- Projects -- */
-
-/* Incus calls the config keys with this prefix a project's features. */
-static bool is_feature(const char *key)
-{
-    return strncmp(key, "features.", strlen("features.")) == 0;
-}
-
-int store_dependents_check_features(const struct store_project *current,
-                                    const struct project *changed, struct error *error)
-{
-    const struct string_map *maps[] = {&current->project.config, &changed->config};
-
-    for (size_t m = 0; m < 2; m++) {
-        for (size_t i = 0; i < maps[m]->n_pairs; i++) {
-            const char *key = maps[m]->pairs[i].key;
-            const char *before = string_map_get_or_empty(&current->project.config, key);
-            const char *after = string_map_get_or_empty(&changed->config, key);
-
-            if (!is_feature(key) || strcmp(before, after) == 0) {
-                continue;
-            }
-            if (strcmp(current->project.name, PROJECT_DEFAULT) == 0) {
-                return error_set(error, ERROR_INVALID,
-                                 "You can't change the features of the default project");
-            }
-            /* A feature that isn't set can be set. Zones can be enabled, because until then a
-             * project has none of its own. */
-            if (!config_is_true(before) &&
-                (!config_is_false(before) || strcmp(key, "features.networks.zones") == 0)) {
-                continue;
-            }
-            if (current->n_used_by > 0) {
-                return error_set(error, ERROR_INVALID,
-                                 "Project feature \"%s\" cannot be %s on non-empty projects", key,
-                                 config_is_true(before) ? "disabled" : "enabled");
-            }
-        }
-    }
-    return ERROR_NONE;
-}
 
 /* A project can't begin to share a network of "default" that has the name of one of its own. */
 static int check_shared_networks(struct store_tx *tx, const struct store_project *current,

@@ -8,6 +8,7 @@
 #ifndef LBSTATE_RECORDS_DEPENDENTS_H
 #define LBSTATE_RECORDS_DEPENDENTS_H
 
+#include "base/buffer.h"
 #include "entity/network.h"
 #include "entity/network_frontend.h"
 #include "records/projects.h"
@@ -22,13 +23,19 @@ MUST_CHECK int store_dependents_check_network(struct store_tx *tx, const struct 
                                               const struct network *changed, struct error *error);
 
 /* A floating address leads to the ports of a node, so a tenant's record may have it as a target only if
- * traffic.targets lists it by itself. These two keep that true, whichever comes first.
+ * traffic.targets lists it by itself. The next functions keep that true, whichever comes first. A tenant's
+ * record is each record of a project that a restricted certificate can write.
  *
- * Checks the new floating ADDRESS against the records of all projects that have a tenant. */
+ * Checks the new floating ADDRESS against the records of tenants. */
 MUST_CHECK int store_dependents_check_floating(struct store_tx *tx, const struct ip *address,
                                                struct error *error);
 
-/* Checks RECORD, the struct of KIND, which the client of TX stores on NETWORK. */
+/* Appends each struct ip that store_dependents_check_floating() refuses to IPS, in no order, and maybe
+ * repeatedly. */
+MUST_CHECK int store_dependents_list_targets(struct store_tx *tx, struct buffer *ips,
+                                             struct error *error);
+
+/* Checks RECORD, the struct of KIND, against the floating addresses, if NETWORK is a tenant's. */
 MUST_CHECK int store_dependents_check_targets(struct store_tx *tx, enum record_kind kind,
                                               const struct network_frontend *record,
                                               const struct network *network, struct error *error);
@@ -38,13 +45,7 @@ MUST_CHECK int store_dependents_check_targets(struct store_tx *tx, enum record_k
 MUST_CHECK int store_dependents_check_removal(struct store_tx *tx, const struct network *network,
                                               const char *in_use, struct error *error);
 
-/* Checks a change of a project's features. The default project's can't be changed. On a project in
- * use, a feature that isn't set can be set, features.networks.zones can be enabled, and all other
- * changes are rejected. */
-MUST_CHECK int store_dependents_check_features(const struct store_project *current,
-                                               const struct project *changed, struct error *error);
-
-/* Checks the rest of a project's config. */
+/* Checks a change of a project's config, except its features. */
 MUST_CHECK int store_dependents_check_project(struct store_tx *tx,
                                               const struct store_project *current,
                                               const struct project *changed, struct error *error);

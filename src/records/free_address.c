@@ -1,6 +1,7 @@
 #include "records/free_address.h"
 
 #include "entity/network_external_subnet.mapper.h"
+#include "records/dependents.h"
 #include "records/external_address.h"
 #include "records/kind.h"
 #include "records/served.h"
@@ -209,6 +210,8 @@ struct search {
     const struct project *project;
     int family;
     bool is_served;
+    bool is_floating;
+    struct buffer targets; /* Of tenants, like USED. Empty until the search meets one. */
     struct address_cache *cache;
     struct used_addresses *used; /* Of UPLINK, in CACHE. */
     bool is_found;
@@ -326,8 +329,16 @@ static int add_conflict(struct search *search, const struct ip *ip, struct error
     return rv != ERROR_NONE ? rv : sort_used(&cache->served, error);
 }
 
-/* Makes IP the result, unless the request has used it since the cache was filled, or it is served
- * already. ERROR_INVALID: the uplink refuses it. */
+/* The search for a floating address has met a tenant's target. It skips all of them from now on. */
+static int load_targets(struct search *search, struct error *error)
+{
+    int rv = store_dependents_list_targets(search->tx, &search->targets, error);
+
+    return rv != ERROR_NONE ? rv : sort_used(&search->targets, error);
+}
+
+/* Makes IP the result, unless the request has used it since the cache was filled, it is served
+ * already, or it can't float. ERROR_INVALID: the uplink refuses it. */
 static int try_address(struct search *search, const struct ip *ip, struct error *error)
 {
     struct external_address held;
@@ -337,8 +348,15 @@ static int try_address(struct search *search, const struct ip *ip, struct error 
     if (rv != ERROR_NONE) {
         return rv;
     }
+    if (search->is_floating && search->targets.size == 0) {
+        rv = store_dependents_check_floating(search->tx, ip, error);
+    }
+    if (rv == ERROR_INVALID) {
+        error_clear(error);
+        return load_targets(search, error);
+    }
     ip_format(ip, text);
-    if (search->is_served) {
+    if (rv == ERROR_NONE && search->is_served) {
         rv = served_check_address(search->tx, text, error);
     }
     if (rv == ERROR_CONFLICT) {
@@ -385,6 +403,7 @@ static int search_subnet(struct search *search, const struct ip_subnet *route,
         if (!find_end_of_reserved(&search->used->reserved, &ip, &last) &&
             !find_end_of_used(&search->used->ips, &ip, &last) &&
             !(search->is_served && find_end_of_used(&search->cache->served, &ip, &last)) &&
+            !find_end_of_used(&search->targets, &ip, &last) &&
             may_choose(search, route, subnet, &ip)) {
             rv = try_address(search, &ip, error);
         }
@@ -481,8 +500,8 @@ static int search_with_cache(struct search *search, struct error *error)
 
 int free_address_find(struct address_cache *cache, struct store_tx *tx,
                       const struct network *network, const struct network *uplink,
-                      const struct project *project, int family, struct ip *ret_ip,
-                      struct error *error)
+                      const struct project *project, int family, bool is_floating,
+                      struct ip *ret_ip, struct error *error)
 {
     struct search search = {.tx = tx,
                             .network = network,
@@ -490,6 +509,7 @@ int free_address_find(struct address_cache *cache, struct store_tx *tx,
                             .project = project,
                             .family = family,
                             .is_served = network_is_served(network),
+                            .is_floating = is_floating,
                             .cache = cache};
     const bool was_empty = cache->uplinks == NULL;
     int rv = search_with_cache(&search, error);
@@ -498,6 +518,7 @@ int free_address_find(struct address_cache *cache, struct store_tx *tx,
         address_cache_close(cache); /* The request may have freed an address. */
         rv = search_with_cache(&search, error);
     }
+    buffer_close(&search.targets);
     if (rv != ERROR_NONE) {
         return rv;
     }

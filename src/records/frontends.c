@@ -284,11 +284,11 @@ static int create(struct store_frontend_request *r, struct store_tx *tx,
     if (rv == ERROR_NONE) {
         rv = tenant_check_frontend(tx->rights, r->kind, NULL, &record.frontend, network, error);
     }
-    if (rv == ERROR_NONE) {
-        rv = r->kind == RECORD_ADDRESS
-                 ? store_blame(store_dependents_check_floating(tx, &address.ip, error),
-                               "listen_address", error)
-                 : store_dependents_check_targets(tx, r->kind, &record.frontend, network, error);
+    if (rv == ERROR_NONE && r->kind == RECORD_ADDRESS) {
+        rv = store_blame(store_dependents_check_floating(tx, &address.ip, error), "listen_address",
+                         error);
+    } else if (rv == ERROR_NONE && rights_are_restricted(tx->rights)) {
+        rv = store_dependents_check_targets(tx, r->kind, &record.frontend, network, error);
     }
     if (rv != ERROR_NONE) {
         return rv;
@@ -329,6 +329,31 @@ int store_frontend_create(struct store_request *request, struct store_tx *tx, st
     return rv != ERROR_NONE ? fail(r, "creating", error) : ERROR_NONE;
 }
 
+/* A tenant may drain the backends of a record that has a floating target already. Any other change
+ * could reach further ports of a node. */
+static int check_floating_targets(struct store_tx *tx, const struct network *network,
+                                  const struct frontend_record *current,
+                                  const struct frontend_record *record, struct error *error)
+{
+    struct frontend_record restated = *current;
+
+    if (record->kind == RECORD_LOAD_BALANCER && record->lb.n_backends == current->lb.n_backends) {
+        restated.lb.backends =
+            arena_calloc(tx->arena, current->lb.n_backends, sizeof *restated.lb.backends);
+        if (restated.lb.backends == NULL) {
+            return error_no_memory(error);
+        }
+        for (size_t i = 0; i < current->lb.n_backends; i++) {
+            restated.lb.backends[i] = current->lb.backends[i];
+            restated.lb.backends[i].state = record->lb.backends[i].state;
+        }
+    }
+    return frontend_record_equal(&restated, record)
+               ? ERROR_NONE
+               : store_dependents_check_targets(tx, record->kind, &record->frontend, network,
+                                                error);
+}
+
 static int update(const struct store_frontend_request *r, struct store_tx *tx,
                   const struct network *network, const struct frontend_record *current,
                   bool keeps_states, struct error *error)
@@ -361,14 +386,14 @@ static int update(const struct store_frontend_request *r, struct store_tx *tx,
         rv = tenant_check_frontend(tx->rights, r->kind, &current->frontend, &record.frontend,
                                    network, error);
     }
-    if (rv == ERROR_NONE) {
-        rv = store_dependents_check_targets(tx, r->kind, &record.frontend, network, error);
-    }
     if (rv != ERROR_NONE) {
         return rv;
     }
     config_drop_empty(&record.frontend.config);
-    if (r->adopts) {
+    if (rights_are_restricted(tx->rights)) {
+        rv = check_floating_targets(tx, network, current, &record, error);
+    }
+    if (rv == ERROR_NONE && r->adopts) {
         rv = owner_adopt(tx, current->kind, current->frontend.id, r->owner, &is_adopted, error);
     }
     if (rv != ERROR_NONE || (!is_adopted && frontend_record_equal(current, &record))) {

@@ -251,6 +251,46 @@ int store_project_create(struct store_request *request, struct store_tx *tx, str
     return rv != ERROR_NONE ? rv : store_project_log(tx, NULL, &project, error);
 }
 
+/* Incus calls the config keys with this prefix a project's features. */
+static bool is_feature(const char *key)
+{
+    return strncmp(key, "features.", strlen("features.")) == 0;
+}
+
+int store_project_check_features(const struct store_project *current, const struct project *changed,
+                                 struct error *error)
+{
+    const struct string_map *maps[] = {&current->project.config, &changed->config};
+
+    for (size_t m = 0; m < 2; m++) {
+        for (size_t i = 0; i < maps[m]->n_pairs; i++) {
+            const char *key = maps[m]->pairs[i].key;
+            const char *before = string_map_get_or_empty(&current->project.config, key);
+            const char *after = string_map_get_or_empty(&changed->config, key);
+
+            if (!is_feature(key) || strcmp(before, after) == 0) {
+                continue;
+            }
+            if (strcmp(current->project.name, PROJECT_DEFAULT) == 0) {
+                return error_set(error, ERROR_INVALID,
+                                 "You can't change the features of the default project");
+            }
+            /* A feature that isn't set can be set. Zones can be enabled, because until then a
+             * project has none of its own. */
+            if (!config_is_true(before) &&
+                (!config_is_false(before) || strcmp(key, "features.networks.zones") == 0)) {
+                continue;
+            }
+            if (current->n_used_by > 0) {
+                return error_set(error, ERROR_INVALID,
+                                 "Project feature \"%s\" cannot be %s on non-empty projects", key,
+                                 config_is_true(before) ? "disabled" : "enabled");
+            }
+        }
+    }
+    return ERROR_NONE;
+}
+
 static int update(struct store_project_request *r, struct store_tx *tx,
                   const struct store_project *current, bool keeps_filled, struct error *error)
 {
@@ -278,7 +318,7 @@ static int update(struct store_project_request *r, struct store_tx *tx,
     if (rv != ERROR_NONE) {
         return rv;
     }
-    rv = store_dependents_check_features(current, &changed, error);
+    rv = store_project_check_features(current, &changed, error);
     if (rv != ERROR_NONE) {
         return store_blame(rv, "config", error);
     }

@@ -66,4 +66,10 @@ MUST_CHECK int store_project_check_subnets(struct store_tx *tx, const struct pro
 MUST_CHECK int store_project_log(struct store_tx *tx, const struct project *former,
                                  const struct project *project, struct error *error);
 
+/* Checks a change of a project's features. The default project's can't be changed. On a project in
+ * use, a feature that isn't set can be set, features.networks.zones can be enabled, and all other
+ * changes are rejected: ERROR_INVALID. */
+MUST_CHECK int store_project_check_features(const struct store_project *current,
+                                            const struct project *changed, struct error *error);
+
 #endif

@@ -36,8 +36,7 @@ static int warn(struct store_tx *tx, const struct store_project *current,
     if (rv != ERROR_NONE || current == NULL) {
         return rv;
     }
-    rv = warnings_tolerate(warnings, store_dependents_check_features(current, project, error),
-                           error);
+    rv = warnings_tolerate(warnings, store_project_check_features(current, project, error), error);
     if (rv != ERROR_NONE) {
         return rv;
     }

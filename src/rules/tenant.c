@@ -64,6 +64,17 @@ static bool is_floating(const struct tenant_targets *targets, const struct ip *i
     return false;
 }
 
+bool tenant_targets_admit(const struct tenant_targets *targets, const struct ip *ip, bool floats)
+{
+    for (size_t i = 0; i < targets->n_subnets; i++) {
+        if (ip_subnet_contains(&targets->subnets[i], ip) &&
+            (!floats || targets->subnets[i].prefix == (ip->family == 4 ? 32 : 128))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int check_target(const struct tenant_targets *targets, const char *address,
                         const char *field, struct error *error)
 {
@@ -71,11 +82,8 @@ static int check_target(const struct tenant_targets *targets, const char *addres
     const bool is_address = ip_parse(address, &ip);
     const bool floats = is_address && is_floating(targets, &ip);
 
-    for (size_t i = 0; is_address && i < targets->n_subnets; i++) {
-        if (ip_subnet_contains(&targets->subnets[i], &ip) &&
-            (!floats || targets->subnets[i].prefix == (ip.family == 4 ? 32 : 128))) {
-            return ERROR_NONE;
-        }
+    if (is_address && tenant_targets_admit(targets, &ip, floats)) {
+        return ERROR_NONE;
     }
     error_set(error, ERROR_INVALID, "Target address %s is %s the network's " TENANT_TARGETS_KEY,
               TEXT_QUOTED(address),

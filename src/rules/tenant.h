@@ -31,6 +31,9 @@ MUST_CHECK int tenant_check_targets_key(const struct config_rule *rule, const ch
 MUST_CHECK int tenant_read_targets(const struct network *network,
                                    struct tenant_targets *ret_targets, struct error *error);
 
+/* True: the subnets of TARGETS admit IP. FLOATS: it is, or would be, a floating address. */
+bool tenant_targets_admit(const struct tenant_targets *targets, const struct ip *ip, bool floats);
+
 /* Checks that TARGETS have all targets of RECORD, the struct of KIND. Checks of health go only to
  * targets. ERROR_INVALID, with the field. */
 MUST_CHECK int tenant_check_targets(const struct tenant_targets *targets, enum record_kind kind,

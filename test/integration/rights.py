@@ -364,9 +364,15 @@ def test_floating_addresses_are_no_targets_of_tenants(member, certificates):
     tenant = Client(member, certificates["tenant"])
     floating, own = "/2.0/networks/back/addresses", lbs("p1", "/203.0.1.2")
 
-    def set_targets(value):
-        expect(200, member, "PATCH", "/2.0/networks/lan?project=p1",
+    def set_targets(value, status=200):
+        expect(status, member, "PATCH", "/2.0/networks/lan?project=p1",
                {"config": {"traffic.targets": value}})
+
+    def warnings(kind, record, **where):
+        operations = [op("restore", kind, record=record, **where)]
+        [result] = transact(member, operations, dry_run=True, explain=True)["results"]
+        transact(member, operations)
+        return ["is a floating address" in text for text in result.get("warnings", [])]
 
     expect(201, member, "POST", "/2.0/networks",
            {"name": "back", "type": "lan", "config": {"ipv4.routes": "10.1.0.128/25"}})
@@ -382,9 +388,34 @@ def test_floating_addresses_are_no_targets_of_tenants(member, certificates):
     set_targets("10.1.0.0/24, 10.1.0.200/32, 10.1.0.201/32")
     expect(201, member, "POST", floating, {"listen_address": "10.1.0.201"})
     expect(200, tenant, "PUT", own, balancer("p1", 2, "10.1.0.200"))
-    for target in own, f"{floating}/10.1.0.200", f"{floating}/10.1.0.201", "/2.0/networks/back":
-        expect(204, member, "DELETE", target)
+    set_targets("10.1.0.0/24, 10.1.0.201/32", 400)
+
+    record = balancer("p1", 2, "10.1.0.128")
+    expect(200, tenant, "PUT", own, record)
     set_targets("10.1.0.0/24")
+    expect(201, member, "POST", floating, {"listen_address": "0.0.0.0"})  # It gets .129.
+    equal(warnings("address", {"listen_address": "10.1.0.128"}, network="back"), [True])
+    record["description"] = "restored"
+    equal(warnings("load-balancer", record, network="lan", project="p1"), [True])
+    record["backends"][0]["state"] = "drain"
+    expect(200, tenant, "PUT", own, record)
+    record["backends"][0]["target_port"] = "22"
+    refused(400, "backends[0].target_address", tenant, "PUT", own, record)
+
+    config = {"ipv4.routes": "203.0.0.0/24", "traffic.targets": "10.1.0.0/24"}
+    transact(member, [
+        op("create", "project", record={"name": "p3", "config": {"features.networks": "true"}}),
+        op("create", "network", project="p3",
+           record={"name": "lan", "type": "lan", "config": config})])
+    viewer = Certificate(member.state.parent, "viewer").trust(member, "p3", type="read-only")
+    expect(201, member, "POST", lbs("p3"), balancer("default", 77, "10.1.0.132"))
+    expect(201, member, "POST", floating, {"listen_address": "10.1.0.132"})
+    member.call("DELETE", viewer.url)
+    for target in lbs("p3", "/203.0.0.77"), "/2.0/networks/lan?project=p3", "/2.0/projects/p3":
+        expect(204, member, "DELETE", target)
+    for target in own, *(f"{floating}/10.1.0.{n}" for n in (128, 129, 132, 200, 201)):
+        expect(204, member, "DELETE", target)
+    expect(204, member, "DELETE", "/2.0/networks/back")
 
 
 def test_tenants_change_only_networks_without_traffic(member, certificates):
