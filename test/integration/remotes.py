@@ -96,7 +96,7 @@ def alice(member):
 def test_add(member, root, alice):
     mallory = User(member, "mallory")
     token = invite(root, "alice", "--description", "on call")
-    expect(root("trust", "list-tokens", "-f", "csv"), "alice,,client,no,\n")
+    expect(root("trust", "list-tokens", "-f", "csv"), "alice,\n")
     mailed = "\r\n".join(["Client alice certificate add token:", *textwrap.wrap(token, 76), ""])
     expect(alice("remote", "add", "r", "-", text=mailed),
            "Client certificate created\nRemote r added\n")
@@ -104,9 +104,8 @@ def test_add(member, root, alice):
     for path in (alice.folder, *alice.folder.rglob("*")):
         expect(stat.S_IMODE(path.stat().st_mode), 0o700 if path.is_dir() else 0o600, path)
     fingerprint = Certificate(alice.folder, "client").fingerprint
-    assert re.fullmatch(
-        rf"alice,client,on call,{fingerprint[:12]},2\d+/\d\d/\d\d \d\d:\d\d UTC,no,\n",
-        root("trust", "list", "-f", "csv"))
+    assert re.fullmatch(rf"alice,client,on call,{fingerprint[:12]},2\d+/\d\d/\d\d \d\d:\d\d UTC\n",
+                        root("trust", "list", "-f", "csv"))
     server = root("trust", "get-fingerprint").strip()
     expect(server, fingerprint_of(server_certificate(member)))
     expect(alice("remote", "list", "-f", "csv"),
@@ -279,9 +278,13 @@ def test_rights(member, root):
     bob.fails(1, "Error: ", "trust", "list")
     invite(root, "bob", "--restricted", "--projects", "web")
     for verb in "list", "list-tokens":
-        for form in "csv", "compact", "markdown":
+        for form in "compact", "markdown":
             listed = root("trust", verb, "-f", form)
             assert re.search(r"bob\b.*\bclient\b.*\byes\W+web\b", listed), listed
+    assert re.search(r"^bob,client \(restricted\),,\w+,[^,]+$", root("trust", "list", "-f", "csv"),
+                     re.M)
+    assert "bob,client,yes,web\n" in root("trust", "list", "-f", "csv", "-c", "ntrp")
+    expect(root("trust", "list-tokens", "-f", "csv"), "bob,\n")
     root("trust", "revoke-token", "bob")
     root("trust", "set", "bob", "restricted=false", "projects=", "type=read-only")
     assert "198.18.0.1" in bob("lb", "list", "--project", "default")

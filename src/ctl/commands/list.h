@@ -24,6 +24,9 @@ int list_show(struct ctl *ctl, const char *path, const struct list_column *colum
 /* True: the format is the default table. It is for people, so it may have more columns than Incus'. */
 bool list_is_grid(const struct ctl *ctl);
 
+/* True: the format is csv, without --columns. Programs rely on the number and order of its fields. */
+bool list_is_default_csv(const struct ctl *ctl);
+
 /* False: the format is JSON or YAML, which have whole records. */
 bool list_has_columns(const struct ctl *ctl);
 

@@ -177,9 +177,10 @@ int token_list(struct ctl *ctl, enum token_kind kind, struct lbstate_error *erro
     int rv = load(ctl, kind, &tokens, error);
 
     if (rv == LBSTATE_OK) {
-        rv = kind == TOKEN_OF_CLIENT ? list_print(ctl, tokens, client_columns,
-                                                  list_is_grid(ctl) ? "ntrp(C)E" : "nEtrp", error)
-                                     : list_print(ctl, tokens, columns, "nE", error);
+        rv = kind == TOKEN_OF_CLIENT && !list_is_default_csv(ctl)
+                 ? list_print(ctl, tokens, client_columns, list_is_grid(ctl) ? "ntrp(C)E" : "nEtrp",
+                              error)
+                 : list_print(ctl, tokens, columns, "nE", error);
         json_decref(tokens);
     }
     return rv;

@@ -311,6 +311,22 @@ static const struct list_column columns[] = {
     {'\0', NULL, NULL},
 };
 
+static void write_type_and_restriction(struct buffer *out, const json_t *certificate)
+{
+    write_type(out, certificate);
+    buffer_append_string(out, member_flag(certificate, "restricted") ? " (restricted)" : "");
+}
+
+/* Programs count the fields of the default csv, so its type tells a tenant from an administrator. */
+static const struct list_column csv_columns[] = {
+    {'n', "NAME", list_write_name},
+    {'t', "TYPE", write_type_and_restriction},
+    {'d', "DESCRIPTION", list_write_description},
+    {'f', "FINGERPRINT", write_fingerprint},
+    {'e', "EXPIRY DATE", write_expiry},
+    {'\0', NULL, NULL},
+};
+
 static int compare(const void *a, const void *b)
 {
     const json_t *x = *(json_t *const *)a;
@@ -350,8 +366,10 @@ int verb_trust_list(struct ctl *ctl, struct lbstate_error *error)
     }
     if (rv == LBSTATE_OK) {
         sorted = sort(list);
-        rv = list_print(ctl, sorted, columns, list_is_grid(ctl) ? "ntrp(d)f((e))" : "ntdferp",
-                        error);
+        rv = list_is_default_csv(ctl)
+                 ? list_print(ctl, sorted, csv_columns, "ntdfe", error)
+                 : list_print(ctl, sorted, columns, list_is_grid(ctl) ? "ntrp(d)f((e))" : "ntdferp",
+                              error);
     }
     json_decref(sorted);
     json_decref(list);

@@ -50,16 +50,17 @@ const struct verb verbs_trust[] = {
      .words = "",
      .options = OPTION_BIT(OPTION_COLUMNS),
      .notes = "Columns: n name, t type, r restricted, p projects, d description, f fingerprint,\n"
-              "e expiry date. Tables have all, but leave out e and d if they are too wide. Other\n"
-              "formats have ntdferp.",
+              "e expiry date. Tables have all, but leave out e and d if they are too wide.\n"
+              "compact and markdown have ntdferp. csv has ntdfe, with a type\n"
+              "such as \"client (restricted)\".",
      .example = "lbctl trust list"},
     {.name = "list-tokens",
      .summary = "List the unused tokens of clients",
      .run = verb_trust_list_tokens,
      .words = "",
      .options = OPTION_BIT(OPTION_COLUMNS),
-     .notes = "Columns: n name, t type, r restricted, p projects, C creation, E expiry. Formats\n"
-              "other than tables have nEtrp.",
+     .notes = "Columns: n name, t type, r restricted, p projects, C creation, E expiry.\n"
+              "compact and markdown have nEtrp, and csv has nE.",
      .example = "lbctl trust list-tokens"},
     {.name = "remove",
      .alias = "rm",
