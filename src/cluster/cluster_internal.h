@@ -147,6 +147,7 @@ struct timing {
     unsigned heartbeat_ms; /* The engine's current interval; 0: not set yet. */
     bool reported;         /* Logged that the setting is too small for the network. */
     unsigned n_too_high;   /* Consecutive checks at which half of the latency would do. */
+    bool is_raised;        /* By failed elections. Then any smaller need counts for N_TOO_HIGH. */
     uint64_t calm_term; /* Raft's term when a leader was last known, or the latency last raised. */
 };
 

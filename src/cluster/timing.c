@@ -11,9 +11,7 @@
 /* After so many terms without a leader, the latency is multiplied by BACK_OFF. A term begins only if a
  * majority answers, so a lack of members raises nothing. */
 #define FAILED_TERMS 4
-
-/* Above 2, so that the latency counts as too high afterwards. */
-#define BACK_OFF 3
+#define BACK_OFF     3
 
 static uint64_t longest_round_trip(const struct cluster *c)
 {
@@ -57,6 +55,7 @@ static void adopt(struct cluster *c, unsigned latency_ms)
 {
     c->options.latency_ms = latency_ms;
     c->timing.n_too_high = 0;
+    c->timing.is_raised = false;
     c->options.set_latency(c->options.data, latency_ms);
 }
 
@@ -84,6 +83,7 @@ static void back_off(struct cluster *c)
                       LOG_INTEGER("latency_ms", latency_ms),
                       LOG_INTEGER("latency_ms_before", used_ms));
             adopt(c, latency_ms);
+            timing->is_raised = true;
         }
     }
 }
@@ -108,7 +108,8 @@ void timing_check(struct cluster *c)
         }
         return;
     }
-    timing->n_too_high = due_ms < used_ms / 2 ? timing->n_too_high + 1 : 0;
+    timing->n_too_high =
+        due_ms < (timing->is_raised ? used_ms : used_ms / 2) ? timing->n_too_high + 1 : 0;
     if (due_ms > used_ms + used_ms / 2 || timing->n_too_high >= TOO_HIGH_CHECKS) {
         log_event(LOG_LEVEL_INFO, "cluster", "Adjusted the timing of elections to the network",
                   LOG_INTEGER("rtt_us", rtt_us), LOG_INTEGER("latency_ms", due_ms),

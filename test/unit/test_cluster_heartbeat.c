@@ -522,6 +522,16 @@ static void failing_elections_get_more_time(void **state)
     world_set_leader(&w, 2);
     world_pass(&w, 62000);
     assert_int_equal(w.latency_ms, 30);
+
+    /* It also returns to a measured latency that is more than half of the limit. */
+    w.peers[3].rtt_us = 201000;
+    world_pass(&w, 2000);
+    world_set_leader(&w, 0);
+    pass_terms(&w, 4);
+    assert_int_equal(w.latency_ms, LATENCY_MAX_MS);
+    world_set_leader(&w, 2);
+    world_pass(&w, 62000);
+    assert_int_equal(w.latency_ms, 134);
     world_close(&w);
 }
 
