@@ -189,8 +189,10 @@ static int check_token(const struct store_member_request *r, const struct cluste
     *ret_again = strcmp(token->used_by, r->member->key_pin) == 0;
     if (!*ret_again && token->used_by[0] != '\0') {
         return error_set(error, ERROR_FORBIDDEN,
-                         "The join token for \"%s\" was already used by another server",
-                         token->name);
+                         "The join token for \"%s\" was already used by another server, or by an "
+                         "interrupted join with another key. After an interrupted join, run `lbctl "
+                         "cluster remove --force %s` on a member, and join with a new token",
+                         token->name, r->member->name);
     }
     if (!*ret_again && token->expires_at <= r->now_s) {
         return error_set(error, ERROR_FORBIDDEN, "The join token for \"%s\" has expired",

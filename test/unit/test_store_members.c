@@ -222,6 +222,7 @@ static void a_token_lets_one_node_in(void **state)
     assert_int_equal(call.request.base.revision, revision);
     close_call(&call);
     assert_refused(f, &other, store_member_join, ERROR_FORBIDDEN, "used by another server");
+    assert_refused(f, &other, store_member_join, ERROR_FORBIDDEN, "lbctl cluster remove --force");
     /* Its key with another address in Raft isn't the member that joined. */
     call.request.member = &moved;
     assert_refused(f, &call, store_member_join, ERROR_FORBIDDEN, "was removed");
