@@ -100,16 +100,17 @@ def judge_status(knowledge, attempts, check, asked):
     def is_missed(record):
         return not knowledge.leaves_no_trace(record) or knowledge.has_self_test(record)
 
+    def is_allowed(problem):
+        return ((problem.startswith("Unknown") and knowledge.may_say_unknown(asked)) or
+                (f" on {asked}: " in problem and knowledge.sees_only_itself(asked)))
+
     network = knowledge.network
     failing = find_failing(network, attempts)
     if check.returncode == 0:
         missed = ", ".join(record.address for record in filter(is_missed, failing))
         return f"status --check passes on {asked}, but clients of {missed} fail" if missed else None
     problems = re.findall(r"^  ((?:Error|Unknown): .*)", check.stdout, re.MULTILINE)
-    is_unknown = {each.partition(":")[0] for each in problems} == {"Unknown"}
-    is_own = all(f" on {asked}: " in each for each in problems)
-    if failing or (is_unknown and knowledge.may_say_unknown(asked)) or (
-            problems and is_own and knowledge.sees_only_itself(asked)):
+    if failing or (problems and all(map(is_allowed, problems))):
         return None
     return (f"status --check fails on {asked}, but all clients are served "
             f"({(problems or [check.stderr.strip()])[0]})")
