@@ -148,15 +148,32 @@ static void test_a_stale_node_gives_way_only_to_newer_records(void **state)
     start_as(THEIRS);
     network("lan", WHOLE_LAN);
     deliver(NULL);
-    world.whole_revision = (uint64_t)vips.catalog.revision + 1;
+    world.survey.whole_revision = (uint64_t)vips.catalog.revision + 1;
     vips_confirm(&vips, clock_monotonic_us() + 1000000000);
     expect_rank(OFFER_PREFERRED);
-    world.whole_revision--;
+    world.survey.whole_revision--;
     simulated_clock_skip_to(clock_monotonic_us() + 1010000000);
     expect_rank(OFFER_PREFERRED);
-    world.whole_revision++;
+    world.survey.whole_revision++;
     expect_rank(OFFER_STANDBY);
-    world.whole_revision = 0;
+    world.survey.whole_revision = 0;
+    expect_rank(OFFER_STANDBY);
+    vips_confirm(&vips, clock_monotonic_us() + 1000000000);
+    expect_rank(OFFER_PREFERRED);
+}
+
+static void test_a_stale_node_with_a_dead_link_gives_way_to_a_confirmed_one(void **state)
+{
+    (void)state;
+    start_as(THEIRS);
+    network("lan", WHOLE_LAN);
+    deliver(NULL);
+    world.survey = (struct link_survey){.has_confirmed = true};
+    simulated_clock_skip_to(clock_monotonic_us() + 1010000000);
+    expect_rank(OFFER_PREFERRED);
+    world.survey = (struct link_survey){.lacks_backends = true};
+    expect_rank(OFFER_PREFERRED);
+    world.survey.has_confirmed = true;
     expect_rank(OFFER_STANDBY);
     vips_confirm(&vips, clock_monotonic_us() + 1000000000);
     expect_rank(OFFER_PREFERRED);
@@ -517,6 +534,7 @@ int main(void)
         TEST(test_a_standby_that_serves_some_ports_offers_until_it_is_evacuated),
         TEST(test_a_whole_route_waits_for_the_holders_report),
         TEST(test_a_stale_node_gives_way_only_to_newer_records),
+        TEST(test_a_stale_node_with_a_dead_link_gives_way_to_a_confirmed_one),
         TEST(test_a_leaving_standby_withdraws),
         TEST(test_an_address_without_backends_is_withdrawn_only_on_request),
         TEST(test_a_withdrawal_waits_for_the_last_drain),

@@ -38,7 +38,7 @@ struct traffic_world {
     struct ip member;     /* The family 0 in these three: none. */
     struct ip gateway;
     struct ip bgp_neighbour;
-    uint64_t whole_revision; /* Of the other daemons. */
+    struct link_survey survey;
 
     struct buffer transcript;
     struct forwarding_options forwarding; /* The test calls the callbacks. */

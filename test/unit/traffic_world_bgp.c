@@ -30,17 +30,11 @@ void segments_add_address(struct segments *segments, const struct interface *int
     (void)interface;
 }
 
-bool segments_isolate_backends(const struct segments *segments)
-{
-    (void)segments;
-    return false;
-}
-
-uint64_t segments_get_whole_revision(const struct segments *segments, uint64_t history)
+struct link_survey segments_survey(const struct segments *segments, uint64_t history)
 {
     (void)segments;
     (void)history;
-    return world.whole_revision;
+    return world.survey;
 }
 
 const struct interfaces *link_get_interfaces(const struct link *link)

@@ -488,12 +488,12 @@ void advertisement_forget(struct vip *vip)
 /* The leader can't tell a stale node that its link to backends without checks is dead. */
 static bool is_worse_than_others(struct vips *vips)
 {
-    const struct segments *segments = link_get_segments(vips->link);
+    struct link_survey survey =
+        segments_survey(link_get_segments(vips->link), vips->catalog.history);
 
-    return segments_get_whole_revision(segments, vips->catalog.history) >
-               (uint64_t)vips->catalog.revision ||
-           (segments_isolate_backends(segments) &&
-            findings_leave_unserved(&vips->findings, FINDING_PASSAGE));
+    return survey.whole_revision > (uint64_t)vips->catalog.revision ||
+           (survey.lacks_backends &&
+            (survey.has_confirmed || findings_leave_unserved(&vips->findings, FINDING_PASSAGE)));
 }
 
 static bool judge_records(struct vips *vips)

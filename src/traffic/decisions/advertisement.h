@@ -43,7 +43,7 @@ struct advertisements {
     /* Private. */
     size_t n_logged; /* N_OFFERED as the log has last said it. */
     bool is_stale;
-    /* It is stale, and has heard of a newer record of a whole route, or lost clients on a dead link. */
+    /* It is stale, and has heard of a newer record of a whole route, or has a dead link to backends. */
     bool gives_way;
     uint64_t loaded_us;      /* When the records came. 0: not yet. */
     struct queue exceptions; /* The VIPs whose ranks aren't the usual ones. */

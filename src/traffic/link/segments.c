@@ -471,18 +471,23 @@ struct line segments_get_line(const struct segments *segments, int interface, ui
     return line;
 }
 
-uint64_t segments_get_whole_revision(const struct segments *segments, uint64_t history)
+struct link_survey segments_survey(const struct segments *segments, uint64_t history)
 {
-    uint64_t revision = 0;
+    struct link_survey survey = {0};
 
     for (const struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
+        survey.lacks_backends |=
+            i->back_name[0] != '\0' && segments_is_isolated(segments, i->index);
         for (size_t k = 0; k < i->n_daemons; k++) {
-            if (is_reached(&i->daemons[k]) && i->daemons[k].speaker.history == history) {
-                revision = MAX(revision, i->daemons[k].speaker.whole_revision);
+            const struct speaker *other = &i->daemons[k].speaker;
+
+            if (is_reached(&i->daemons[k]) && other->history == history) {
+                survey.whole_revision = MAX(survey.whole_revision, other->whole_revision);
+                survey.has_confirmed |= other->is_confirmed;
             }
         }
     }
-    return revision;
+    return survey;
 }
 
 bool segments_is_isolated(const struct segments *segments, int interface)
@@ -490,16 +495,6 @@ bool segments_is_isolated(const struct segments *segments, int interface)
     const struct segment *segment = find(segments, interface);
 
     return segment != NULL && (segment->unanswered_turns & ISOLATED_TURNS) == ISOLATED_TURNS;
-}
-
-bool segments_isolate_backends(const struct segments *segments)
-{
-    for (const struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
-        if (i->back_name[0] != '\0' && segments_is_isolated(segments, i->index)) {
-            return true;
-        }
-    }
-    return false;
 }
 
 void segments_judge(struct segments *segments, const char *name, enum split_status verdict,

@@ -85,15 +85,19 @@ bool segments_is_deaf(const struct segments *segments, int interface, const stru
 struct line segments_get_line(const struct segments *segments, int interface, uint64_t holder_id,
                               const struct speaker *own);
 
-/* Returns the highest WHOLE_REVISION of the daemons with HISTORY that answer on any link, or 0. */
-uint64_t segments_get_whole_revision(const struct segments *segments, uint64_t history);
+/* What all links say together. */
+struct link_survey {
+    uint64_t whole_revision; /* The highest of the daemons that answer, or 0. */
+    bool has_confirmed;      /* The store confirms one of them. */
+    bool lacks_backends;     /* An interface of segments_add_backends() is isolated. */
+};
+
+/* Only the daemons with HISTORY count. */
+struct link_survey segments_survey(const struct segments *segments, uint64_t history);
 
 /* True: nobody has answered on INTERFACE for two seconds. The last half second doesn't count, so
  * after a repair the result still tells whose link was dead. */
 bool segments_is_isolated(const struct segments *segments, int interface);
-
-/* True: that holds for an interface of segments_add_backends(). */
-bool segments_isolate_backends(const struct segments *segments);
 
 /* Sends a hello to all daemons at once, so that they learn what private frames say of this node. */
 void segments_broadcast_hello(const struct segments *segments, const struct outlet *outlet);
