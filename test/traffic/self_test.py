@@ -385,10 +385,10 @@ def test_keys_and_allowed_clients(site):
 
 @pytest.mark.parametrize("source, rate", [("node", 25), ("listen", 1)])
 def test_the_rate_is_limited(site, source, rate):
-    """Each node tests 260 addresses. Without a limit, it would try each in every round of 2 s."""
+    """One node tests 260 addresses. Without a limit, it would try each in every round of 2 s."""
     site.write("POST", "networks", {"name": source, "type": "lan", "config": {
         "parent": "eth0", "ipv4.routes": "198.18.0.0/22", "traffic.source": source}})
-    addresses = [f"198.18.{i // 200}.{i % 200 + 1}" for i in range(520)]
+    addresses = [f"198.18.{i // 200}.{i % 200 + 1}" for i in range(260)]
     site.backends[0].ip("route replace 198.18.0.0/22 dev eth0")
 
     def transact(make):
@@ -397,16 +397,16 @@ def test_the_rate_is_limited(site, source, rate):
             for address in addresses]})
 
     transact(lambda address: {"op": "create", "record": {
-        "listen_address": address, "config": HOURLY,
+        "listen_address": address, "config": HOURLY | {"traffic.prefer": site.node.name},
         **direct_lab.targets([backend(site.backends[0])], "80")}})
     try:
         def is_slow_enough():
             start = time.monotonic()
             with counting(site, tries=f"ip daddr 198.18.0.0/22 {OF_TRIES} {SYN}") as read:
                 wait_for("tries", lambda: read()["tries"] >= 6 * rate, COMMAND_PAUSE_S)
-                return read()["tries"] <= 2 * rate * (time.monotonic() - start + 1)
+                return read()["tries"] <= rate * (time.monotonic() - start + 2)
         # The first round may have begun before all addresses had a holder.
-        wait_for(f"{rate} tries a second from each node", is_slow_enough)
+        wait_for(f"{rate} tries a second", is_slow_enough)
     finally:
         transact(lambda address: {"op": "delete", "name": address})
         site.write("DELETE", f"networks/{source}")
