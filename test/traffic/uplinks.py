@@ -11,7 +11,7 @@ import direct_lab
 from bgp_lab import ROUTES, await_status
 from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, backend
 from lab import running_lab, wait_for
-from peers import TCP, Server, ask, await_outcomes, outcome
+from peers import TCP, Server, ask, await_answer, await_outcomes, outcome
 from routing import PATIENT_BFD_MS, Bird, read_example
 
 ADDRESSES = {"ipv4": "198.18.0.1", "ipv6": "2001:db8:ff::1"}
@@ -262,3 +262,19 @@ def test_backend_behind_an_ipv6_gateway_is_routed(net):
         **direct_lab.targets([direct_lab.direct_backend(net.uplinks[0].client)])})
     await_text("lb info", lambda: net.node.lbctl("lb", "info", "lan", "198.18.0.2"),
                "In no subnet of the node")
+
+
+def test_backend_behind_an_unnumbered_uplink_sees_the_source_of_its_route(net):
+    """The node's address on the LAN is more like the backend's, but the router doesn't know it."""
+    left, right = net.uplinks
+    lent, address = "2001:db8:8000::1", "2001:db8:ff::2"
+    router = left.bird.host
+    net.node.ip(f"address add {lent} dev lo", f"route add {left.client.ipv6} src {lent} "
+                f"via {link_local(router.on(left.cable.link))} dev {left.cable.device}")
+    router.ip(f"route add {lent} via {link_local(left.cable)} dev eth0")
+    with Server(left.client, 8080):
+        net.node.request("POST", "/2.0/networks/lan/load-balancers", {
+            "listen_address": address,
+            **direct_lab.targets([backend(left.client, "ipv6")], "80")})
+        await_answer(right.client, address, 80)
+        assert ask(right.client, address, 80).source == lent

@@ -67,6 +67,11 @@ const struct interface *link_locate(const struct link *link, const struct ip_sub
     return NULL;
 }
 
+const struct interfaces *link_get_interfaces(const struct link *link)
+{
+    return NULL;
+}
+
 bool link_check_backends(struct link *link, int index, bool *ret_is_cut_off)
 {
     *ret_is_cut_off = false;

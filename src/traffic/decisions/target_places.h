@@ -7,7 +7,7 @@
 #include "traffic/kernel/entrances.h"
 #include "traffic/link/link.h"
 
-/* Sets HAS_OWN_TARGET and IS_LOCAL. Under direct return also sets IS_OWN and INTERFACE of each target.
+/* Sets HAS_OWN_TARGET, IS_LOCAL and LENT_SOURCE. Under direct return also sets IS_OWN and INTERFACE of each target.
  * The interfaces' subnets are asked first, which is faster than the routes, unless HAS_ODD_LINKS (see
  * struct service_routes). Sets *IS_STALE if SERVICE changes. True: target_places_find_bridges() may
  * find another bridge now. */

@@ -27,6 +27,7 @@ struct memo {
     uint32_t interface; /* 0: unknown, or the route doesn't leave this node. */
     bool is_checked;    /* The link was asked whether that interface is cut off. */
     bool is_cut_off;
+    struct ip lent_source; /* See target_routes_find_lent_source(). */
 };
 
 struct target_routes {
@@ -45,6 +46,22 @@ struct target_routes {
     unsigned n_lookups;           /* In this slice. */
 };
 
+/* Without a global address on an interface, interfaces_find_own() gives that of the loopback. */
+static bool is_unnumbered(const struct target_routes *target_routes, const struct hop *hop)
+{
+    static const struct ip_subnet link_local = {{6, {0xfe, 0x80}}, 10};
+    static const struct ip loopback = {6, {[15] = 1}};
+    const struct interfaces *interfaces = link_get_interfaces(target_routes->link);
+    struct ip own;
+
+    if (hop->source.family != 6 || !ip_subnet_contains(&link_local, &hop->gateway)) {
+        return false;
+    }
+    own = interfaces_find_own(interfaces, interfaces_get(interfaces, (int)hop->interface.index),
+                              &hop->source);
+    return ip_compare(&own, &loopback) == 0;
+}
+
 static struct memo *look_up(struct target_routes *target_routes, const struct ip *address,
                             const struct ip *listen, uint32_t front)
 {
@@ -62,6 +79,9 @@ static struct memo *look_up(struct target_routes *target_routes, const struct ip
                           .next_hop = hop.gateway.family != 0 ? hop.gateway : *address,
                           .way = WAY_USUAL,
                           .interface = hop.interface.index};
+    if (is_unnumbered(target_routes, &hop)) {
+        memo->lent_source = hop.source;
+    }
     if (hop.kind == HOP_NONE) {
         memo->way = WAY_NO_ROUTE;
     } else if (hop.is_broadcast) {
@@ -130,9 +150,30 @@ uint32_t target_routes_find_link(struct target_routes *target_routes, const stru
     return ip_compare(&memo->next_hop, target) == 0 ? memo->interface : 0;
 }
 
+struct ip target_routes_find_lent_source(struct target_routes *target_routes,
+                                         const struct service *service)
+{
+    struct ip source = {0};
+
+    if (service->address.family != 6 || service->is_direct || service->source != SOURCE_NODE) {
+        return source;
+    }
+    if (service->has_default) {
+        source = look_up(target_routes, &service->default_target, NULL, 0)->lent_source;
+    }
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t k = 0; source.family == 0 && k < service->ports[i].n_targets; k++) {
+            source =
+                look_up(target_routes, &service->ports[i].targets[k].address, NULL, 0)->lent_source;
+        }
+    }
+    return source;
+}
+
 static uint64_t hash_odd_links(struct target_routes *target_routes, const struct service *service)
 {
-    uint64_t hash = FNV_START;
+    const struct ip source = target_routes_find_lent_source(target_routes, service);
+    uint64_t hash = source.family == 0 ? FNV_START : fnv_add(FNV_START, &source, sizeof source);
 
     for (size_t i = 0; service->is_direct && i < service->n_ports; i++) {
         for (size_t k = 0; k < service->ports[i].n_targets; k++) {

@@ -37,7 +37,7 @@ struct service_routes {
 
     /* Read-only. 0: with direct return, each target on a link is in a subnet of that link's
      * interface. Otherwise a hash of the other targets' interfaces, which only
-     * target_routes_find_link() tells. */
+     * target_routes_find_link() tells. With NAT, a hash of target_routes_find_lent_source(), or 0. */
     uint64_t odd_links;
 
     /* Private. */
@@ -68,6 +68,12 @@ void target_routes_repeat(struct target_routes *target_routes);
 
 /* Returns the index of the interface through which TARGET is reached without a gateway; 0: none. */
 uint32_t target_routes_find_link(struct target_routes *target_routes, const struct ip *target);
+
+/* For IPv6 with the source node: returns the source of this node's own packets to a target of SERVICE
+ * behind an interface without a global address. Masquerading ignores the source that a route names, and
+ * would take that of any interface. The family 0: there is no such target. */
+struct ip target_routes_find_lent_source(struct target_routes *target_routes,
+                                         const struct service *service);
 
 /* True: TARGET is on a link of this node, and has one of the N MACS. The kernel asks for a MAC
  * address that it doesn't know. */

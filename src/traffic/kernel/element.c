@@ -50,6 +50,7 @@ const struct set_layout set_layouts[SET_ID_MAX] = {
     [SET_DENIED] = {"denied", "type ~; counter;", {FIELD_ADDRESS}, {FIELD_NONE}},
     [SET_VISITORS] = {"visitors", "type ~;", {FIELD_ADDRESS}, {FIELD_NONE}},
     [SET_NODE_SOURCE] = {"node_source", "type ~;", {FIELD_ADDRESS}, {FIELD_NONE}},
+    [SET_LENT_SOURCES] = {"lent_sources", "type ~ : ~;", {FIELD_ADDRESS}, {FIELD_TARGET}},
     [SET_KEEPS_SOURCE] = {"keeps_source", "type ~;", {FIELD_ADDRESS}, {FIELD_NONE}},
     [SET_HAIRPINS] = {"hairpins",
                       "type ~ . ~ . ~;",

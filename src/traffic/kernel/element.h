@@ -23,6 +23,7 @@ enum set_id {
     SET_DENIED,   /* Services with allowed subnets. It exists for its counters. */
     SET_VISITORS, /* Addresses of other holders that have a target on this node. */
     SET_NODE_SOURCE,
+    SET_LENT_SOURCES, /* To the LENT_SOURCE of a service. */
     SET_KEEPS_SOURCE,
     SET_HAIRPINS,   /* Clients that are their own target, and so can't keep their address. */
     SET_SENT_PORTS, /* These two have all targets, and exist for their counters (nat_counter()). */

@@ -321,6 +321,9 @@ void nat_add_elements(const struct service *service, bool is_held, struct elemen
     } else if (get_source(service) == SOURCE_NODE) {
         add_address(service, SET_NODE_SOURCE, NULL, out);
     }
+    if (service->lent_source.family != 0) {
+        add_address(service, SET_LENT_SOURCES, &service->lent_source, out);
+    }
     for (size_t i = 0; i < service->n_ports; i++) {
         n_targets += service->ports[i].n_targets;
     }

@@ -43,6 +43,8 @@
 /* Without a range, the kernel replaces a port below 512 only by another such port. */
 #define HIGH_PORTS ": 1024-65535"
 
+#define TO_LENT "snat ip6 to ct original ip6 daddr map @lent_sources_ip6 "
+
 #define SEND_BUFFER_SIZE (1 << 20)
 
 #define APART_ZONE "27746" /* "lb" */
@@ -271,12 +273,19 @@ static const char shared_chains[] =
     "    meta nfproto vmap { ipv4 : goto from_target_ip, ipv6 : goto from_target_ip6 }\n"
     "}\n"
 
+    "chain from_lent {\n"
+    "    meta l4proto udp " TO_LENT HIGH_PORTS " fully-random\n"
+    "    meta l4proto tcp " TO_LENT HIGH_PORTS "\n"
+    "    " TO_LENT "\n"
+    "}\n"
+
     /* As with a proxy, no client gets a privileged port of the node. */
     "chain source_postrouting {\n"
     "    type nat hook postrouting priority 90; policy accept;\n"
     "    ct status ! dnat accept\n"
     "    jump source\n"
     "    oiftype loopback goto from_target\n"
+    "    rt ip6 nexthop fe80::/10 jump from_lent\n"
     "    meta l4proto udp masquerade to " HIGH_PORTS " fully-random\n"
     "    meta l4proto tcp masquerade to " HIGH_PORTS "\n"
     "    masquerade\n"

@@ -74,7 +74,8 @@ const char *misgiving_advise(const struct try_tally *tally, const struct service
                "request it hasn't seen, or route the answers around it";
     }
     if (tally->lost_source.family != 0) {
-        return "See the cable and the switch port that connect the holder to that link";
+        return "See the cable and the switch port that connect the holder to that link. Its route "
+               "to the clients must leave a dead uplink; doc/bgp.md says how";
     }
     if (service == NULL) {
         return result->outcome == TRY_WRONG_SOURCE
