@@ -269,7 +269,7 @@ def test_backend_behind_an_unnumbered_uplink_sees_the_source_of_its_route(net):
     left, right = net.uplinks
     lent, address = "2001:db8:8000::1", "2001:db8:ff::2"
     router = left.bird.host
-    net.node.ip(f"address add {lent} dev lo", f"route add {left.client.ipv6} src {lent} "
+    net.node.ip(f"address add {lent} dev lo nodad", f"route add {left.client.ipv6} src {lent} "
                 f"via {link_local(router.on(left.cable.link))} dev {left.cable.device}")
     router.ip(f"route add {lent} via {link_local(left.cable)} dev eth0")
     with Server(left.client, 8080):
