@@ -74,15 +74,19 @@ class Knowledge:
         return not model.majority() and not any(
             model.works("port", asked, link) for link in ("front", model.layout.cluster_link))
 
-    def has_self_test(self, record):
-        """Whether a member can act as a client of RECORD, and report that."""
+    def has_self_test(self, record, asked=None):
+        """Whether a member can act as a client of RECORD, and report that to ASKED, or to any."""
+        def is_heard(name):
+            return asked in (None, name) or all(
+                model.works("port", each, model.layout.cluster_link) for each in (asked, name))
+
         network, model = self.network, self.network.model
         present = set(filter(model.is_present, model.layout.nodes))
         testers = present & {node.name for node in network.asked_nodes()}
         holder = network.holders.get(record.address)
         if holder not in present:  # Any other may stand in.
             holder = min(testers, default=None)
-        return record.allows_self_test and bool(testers - {holder})
+        return record.allows_self_test and any(map(is_heard, testers - {holder}))
 
     def leaves_no_trace(self, record):
         """Whether all that passes the nodes would also pass them in a working network."""
