@@ -639,7 +639,9 @@ static void first_node_that_was_wiped_is_a_stranger(void **state)
     assert_servers(f, 0, RAFT_SERVERS, "1V");
     run_until(f, others_lead, f);
     /* The others go on, and have it under the old address. */
+    pthread_mutex_lock(&f->nodes.mutex);
     memcpy(f->nodes.nodes[0].raft_address, old_address, sizeof old_address);
+    pthread_mutex_unlock(&f->nodes.mutex);
     i = (unsigned)f->watches[1].leader_id - 1;
     assert_servers(f, i, RAFT_SERVERS, "1V 2V 3V");
     perform(f, i, RAFT_REMOVE, 1, ERROR_NONE);
