@@ -34,6 +34,7 @@ EXTRA_DIST += \
 	doc/quick-start.md \
 	doc/recipes.md \
 	doc/recovery.md \
+	doc/reference/keys.md \
 	doc/remote.md \
 	doc/rights.md \
 	doc/self-test.md \

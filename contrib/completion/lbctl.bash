@@ -13,7 +13,7 @@ _lbctl_read() {
     commands=
     options=
     while IFS= read -r line; do
-        if [[ $line == Commands:* ]]; then
+        if [[ $line == Commands*: ]]; then
             within=yes
         elif [[ -z $line ]]; then
             within=
@@ -83,7 +83,7 @@ _lbctl_keys() {
     awk '
         /^Keys/ { on = 1 }
         /^$/ { on = 0 }
-        on && /^  [a-z][a-z0-9._]* / { print $1; if (sub(/^ipv4/, "ipv6", $1)) print $1 }' <<<"$1"
+        on && /^  [a-z][a-z0-9._]*( |$)/ && !seen[$1]++ { print $1 }' <<<"$1"
 }
 
 # Print the names of the backends, and the config keys, of the YAML on standard input.

@@ -3,25 +3,12 @@
 #include "base/guess.h"
 #include "ctl/io/format.h"
 #include "ctl/io/text.h"
+#include "rules/keys.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define CHECK_KEY "healthcheck"
-
-/* The keys that only some types of checks use. */
-static const struct typed_key {
-    const char *suffix; /* After CHECK_KEY. */
-    const char *types;  /* Each between blanks. */
-    const char *cure;
-} typed_keys[] = {
-    {".dns_name", " dns ", "Set healthcheck.type=dns"},
-    {".http_host", " http https ", "Set healthcheck.type to http or https"},
-    {".http_path", " http https ", "Set healthcheck.type to http or https"},
-    {".http_status", " http https ", "Set healthcheck.type to http or https"},
-    {".send", " tcp udp ", "Set healthcheck.type to tcp or udp"},
-    {".tls_ca", " https ", "Set healthcheck.type=https"},
-};
 
 /* The parts of a record that one warning is about. */
 struct finding {
@@ -89,11 +76,24 @@ static const char *find_check_key(const json_t *config, const char *key, const c
     return member_text(config, out)[0] != '\0' ? out : out + size;
 }
 
-/* True: the check that KEY belongs to is on, and uses TYPED unless that is NULL. */
-static bool check_uses(const json_t *config, const char *key, const struct typed_key *typed)
+/* WORDS have single blanks between them. */
+static bool has_word(const char *words, const char *word)
+{
+    const size_t size = strlen(word);
+
+    for (; *words != '\0'; words += *words == ' ') {
+        if (strcspn(words, " ") == size && strncmp(words, word, size) == 0) {
+            return true;
+        }
+        words += strcspn(words, " ");
+    }
+    return false;
+}
+
+/* True: the check that KEY belongs to is on, and has one of TYPES unless that is NULL. */
+static bool check_uses(const json_t *config, const char *key, const char *types)
 {
     char name[64];
-    char word[16];
     const char *type = member_text(config, find_check_key(config, key, ".type", name));
     bool has_path = member_text(config, find_check_key(config, key, ".http_path", name))[0] != '\0';
     const char *on_key = find_check_key(config, key, "", name);
@@ -101,37 +101,26 @@ static bool check_uses(const json_t *config, const char *key, const struct typed
                      ? member_is(config, "traffic.mode", "direct")
                      : member_is_true(config, on_key);
 
-    if (!is_on || typed == NULL) {
+    if (!is_on || types == NULL) {
         return is_on;
     }
     /* Without a type, UDP ports ignore the path. */
-    snprintf(word, sizeof word, " %.8s ", type[0] != '\0' ? type : "udp");
-    return strstr(typed->types, word) != NULL ||
-           (type[0] == '\0' && has_path && strstr(typed->types, " http ") != NULL);
+    return type[0] != '\0' ? has_word(types, type)
+                           : has_word(types, "udp") || (has_path && has_word(types, "http"));
 }
 
 /* A general key also has an effect through the check of any port. */
-static bool has_effect(json_t *config, const char *key, const struct typed_key *typed)
+static bool has_effect(json_t *config, const char *key, const char *types)
 {
-    bool is_used = check_uses(config, key, typed);
+    bool is_used = check_uses(config, key, types);
 
     for (void *i = port_prefix_size(key) == 0 ? json_object_iter(config) : NULL;
          i != NULL && !is_used; i = json_object_iter_next(config, i)) {
         const char *other = json_object_iter_key(i);
 
-        is_used = port_prefix_size(other) > 0 && check_uses(config, other, typed);
+        is_used = port_prefix_size(other) > 0 && check_uses(config, other, types);
     }
     return is_used;
-}
-
-static const struct typed_key *find_typed_key(const char *suffix)
-{
-    for (size_t i = 0; i < sizeof typed_keys / sizeof *typed_keys; i++) {
-        if (strcmp(suffix, typed_keys[i].suffix) == 0) {
-            return &typed_keys[i];
-        }
-    }
-    return NULL;
 }
 
 static bool add_idle_keys(json_t *warnings, const json_t *before, const json_t *lb)
@@ -139,37 +128,46 @@ static bool add_idle_keys(json_t *warnings, const json_t *before, const json_t *
     json_t *config = json_object_get(lb, "config");
     struct finding idle = {0};
     struct finding unused = {0};
-    const char *cure = NULL;
+    struct buffer cure = {0};
+    bool ok;
 
     for (void *i = json_object_iter(config); i != NULL; i = json_object_iter_next(config, i)) {
         const char *key = json_object_iter_key(i);
         int prefix_size = port_prefix_size(key);
         const char *suffix = prefix_size < 0 ? "" : key + prefix_size + strlen(CHECK_KEY);
-        const struct typed_key *typed = find_typed_key(suffix);
+        const struct config_rule *rule =
+            prefix_size < 0 ? NULL : keys_find(OF_LOAD_BALANCER, key + prefix_size);
+        const char *types = rule == NULL ? NULL : rule->check_types;
 
         if (suffix[0] != '.' || !is_new_value(before, lb, key)) {
             continue;
         }
         if (!has_effect(config, key, NULL)) {
             note(&idle, key);
-        } else if (typed != NULL && !has_effect(config, key, typed)) {
+        } else if (types != NULL && !has_effect(config, key, types)) {
+            if (unused.n_parts == 0) {
+                buffer_printf(&cure, "Set healthcheck.type%s",
+                              strchr(types, ' ') != NULL ? " to " : "=");
+                key_write_words(&cure, types);
+            }
             note(&unused, key);
-            cure = cure != NULL ? cure : typed->cure;
         }
     }
-    return add(warnings, "The key", &idle, "has no effect without healthcheck=true",
-               "Set that, too") &&
-           add(warnings, "The key", &unused, "has no effect on a check of this type", cure);
+    ok = buffer_string(&cure) != NULL &&
+         add(warnings, "The key", &idle, "has no effect without healthcheck=true",
+             "Set that, too") &&
+         add(warnings, "The key", &unused, "has no effect on a check of this type", cure.data);
+    buffer_close(&cure);
+    return ok;
 }
 
 /* True: the check that KEY belongs to is on and asks for a role, but reads no answer. */
 static bool is_blind_to_roles(const json_t *config, const char *key)
 {
-    static const struct typed_key answered = {.types = " http https dns "};
     char name[64];
 
     return member_is_true(config, find_check_key(config, key, ".role", name)) &&
-           check_uses(config, key, NULL) && !check_uses(config, key, &answered) &&
+           check_uses(config, key, NULL) && !check_uses(config, key, "http https dns") &&
            member_text(config, find_check_key(config, key, ".expect", name))[0] == '\0';
 }
 

@@ -1,5 +1,7 @@
 #include "base/buffer.h"
+#include "base/xalloc.h"
 #include "ctl/verbs.h"
+#include "rules/keys.h"
 
 #include <stdbool.h>
 #include <string.h>
@@ -112,6 +114,11 @@ static void print_verbs(FILE *out, const struct verb *verbs)
     for (const struct verb *verb = verbs; verb->name != NULL; verb++) {
         struct buffer left = {0};
 
+        if (verb->heading != NULL) {
+            fprintf(out, "\nCommands for %s:\n", verb->heading);
+        } else if (verb == verbs) {
+            fputs("\nCommands:\n", out);
+        }
         buffer_append_string(&left, verb->name);
         buffer_append_string(&left, verb->alias != NULL ? ", " : "");
         for (const char *p = verb->alias; p != NULL && *p != '\0'; p++) {
@@ -123,6 +130,51 @@ static void print_verbs(FILE *out, const struct verb *verbs)
     }
 }
 
+/* Prints the keys of OWNER. Those that one of EARLIER has, too, are only named. The completion of shells
+ * reads the lines that begin with two blanks and a letter. */
+static void print_keys_of(FILE *out, enum key_owner owner, unsigned earlier)
+{
+    struct key_cursor at = {.owners = owner};
+    struct buffer repeated = {0};
+    struct buffer text = {0};
+
+    fprintf(out, "\nKeys of %s %s:\n", owner == OF_SERVER ? "the" : "each", key_owner_name(owner));
+    while (keys_next(&at)) {
+        /* A member has no other keys. */
+        if (at.group->is_for_incus && owner != OF_MEMBER) {
+            continue;
+        }
+        if ((at.rule->owners & earlier) != 0) {
+            buffer_printf(&repeated, "%s%s", repeated.size > 0 ? ", " : "", at.rule->key);
+        } else {
+            buffer_reset(&text);
+            key_write_text(&text, at.rule);
+            print_row(out, at.rule->key, xalloc_string(&text));
+        }
+    }
+    if (repeated.size > 0) {
+        print_row(out, "(as above)", xalloc_string(&repeated));
+    }
+    buffer_close(&repeated);
+    buffer_close(&text);
+}
+
+static void print_keys(FILE *out, unsigned owners)
+{
+    for (unsigned owner = 1; owner <= owners; owner <<= 1) {
+        if ((owners & owner) != 0) {
+            print_keys_of(out, (enum key_owner)owner, owners & (owner - 1));
+        }
+    }
+    fputs("\nKeys that begin with \"user.\" are for your own use.\n", out);
+    if ((owners & OF_LOAD_BALANCER) != 0) {
+        fputs("A key such as tcp.443.healthcheck.type concerns only that listen port.\n", out);
+    }
+    if ((owners & (OF_NETWORKS | OF_PROJECT | OF_SERVER)) != 0) {
+        fputs("doc/reference/keys.md also has the keys that are only stored for Incus.\n", out);
+    }
+}
+
 void verb_help(FILE *out, const struct verb *const *verbs, size_t n_verbs)
 {
     const struct verb *verb = verbs[n_verbs - 1];
@@ -131,9 +183,14 @@ void verb_help(FILE *out, const struct verb *const *verbs, size_t n_verbs)
     char path[128];
 
     verb_path(verbs, n_verbs, path, sizeof path);
-    fprintf(out, "%s.\n\n", verb->summary);
+    fprintf(out, "%s.\n", verb->summary);
+    /* A new user reads the help of lbctl itself first. */
+    if (n_verbs == 1) {
+        print_example(out, example);
+    }
+    fputc('\n', out);
     if (verb->verbs != NULL) {
-        fprintf(out, "Usage: %s [OPTIONS] COMMAND ...\n\nCommands:\n", path);
+        fprintf(out, "Usage: %s [OPTIONS] COMMAND ...\n", path);
         print_verbs(out, verb->verbs);
     } else {
         column = (size_t)fprintf(out, "Usage: %s", path);
@@ -151,7 +208,10 @@ void verb_help(FILE *out, const struct verb *const *verbs, size_t n_verbs)
         fputc('\n', out);
         print_notes(out, verb->notes);
     }
-    if (example != NULL) {
+    if (verb->keys != 0) {
+        print_keys(out, verb->keys);
+    }
+    if (n_verbs > 1 && example != NULL) {
         print_example(out, example);
     }
     if (verb->verbs != NULL) {

@@ -92,6 +92,7 @@ struct verb {
     const char *name;  /* NULL ends a list. */
     const char *alias; /* Several are separated by commas. */
     const char *summary;
+    const char *heading; /* In --help, it and the following verbs are "Commands for HEADING". */
     const struct verb *verbs; /* The verbs below this one; NULL: this one runs. */
     bool no_project;          /* This verb, and those below it, ignore the project. */
     bool no_client;           /* On the first level: the verbs below it begin without a client. */
@@ -110,6 +111,7 @@ struct verb {
     /* Paragraphs for --help, which folds them; may be NULL. A line that begins with a blank is
      * printed as it is. */
     const char *notes;
+    unsigned keys; /* --help lists the config keys of these (enum key_owner). */
     /* Shell commands that work as they are, if the records that they name exist. */
     const char *example;
 };

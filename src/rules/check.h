@@ -19,28 +19,6 @@
 
 #define CHECK_OVN_INTERVAL_MS 10000 /* Incus' default. */
 
-/* Rows for a table of struct config_rule. */
-#define CHECK_RULES                                                                                \
-    {.key = "healthcheck", .check = config_check_bool},                                            \
-        {.key = "healthcheck.dns_name", .check = check_value_dns_name},                            \
-        {.key = "healthcheck.expect", .check = check_value_bytes},                                 \
-        {.key = "healthcheck.failure_count", .check = config_check_uint32, .required = true},      \
-        {.key = "healthcheck.http_host", .check = check_value_host},                               \
-        {.key = "healthcheck.http_path", .check = check_value_path},                               \
-        {.key = "healthcheck.http_status", .check = check_value_statuses},                         \
-        {.key = "healthcheck.initial", .words = "online offline"},                                 \
-        {.key = "healthcheck.interval", .check = config_check_uint32, .required = true},           \
-        {.key = "healthcheck.port", .check = check_value_port},                                    \
-        {.key = "healthcheck.role", .check = config_check_bool},                                   \
-        {.key = "healthcheck.second_try", .check = config_check_bool},                             \
-        {.key = "healthcheck.send", .check = check_value_bytes},                                   \
-        {.key = "healthcheck.success_count", .check = config_check_uint32, .required = true},      \
-        {.key = "healthcheck.timeout", .check = config_check_uint32, .required = true},            \
-        {.key = "healthcheck.tls_ca", .check = check_value_ca},                                    \
-    {                                                                                              \
-        .key = "healthcheck.type", .words = "tcp http https udp dns"                               \
-    }
-
 enum check_type {
     CHECK_DEFAULT, /* By the target's protocol; for TCP with a path, HTTP. */
     CHECK_TCP,

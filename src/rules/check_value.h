@@ -12,6 +12,9 @@
 #define CHECK_NAME_MAX     253  /* Of a DNS name, without a final dot. */
 #define CHECK_CA_MAX       16384
 
+#define CHECK_PATH_DEFAULT     "/"
+#define CHECK_STATUSES_DEFAULT "200-399"
+
 #define CHECK_DNS_NAME_SIZE (CHECK_NAME_MAX + 2) /* In a DNS message. */
 
 /* Replaces the escapes \r, \n, \\ and \xHH. False: TEXT has another one, or is too long. */

@@ -1,6 +1,6 @@
 #include "rules/cluster_member.h"
 
-#include "rules/config_key.h"
+#include "rules/config_rule.h"
 #include "rules/text.h"
 
 #include <string.h>
@@ -11,11 +11,6 @@ static const char *const own_roles[] = {"event-hub", "ovn-chassis", CLUSTER_ROLE
 static const char *const raft_role_names[] = {CLUSTER_ROLE_LEADER, CLUSTER_ROLE_VOTER,
                                               CLUSTER_ROLE_STANDBY};
 #define N_RAFT_ROLE_NAMES (sizeof raft_role_names / sizeof raft_role_names[0])
-
-static const struct config_rule config_rules[] = {
-    {.key = "scheduler.instance", .words = "all group manual"},
-    {0},
-};
 
 bool cluster_names_have(const char *const *names, size_t n_names, const char *name)
 {
@@ -94,7 +89,7 @@ static int validate_config(const struct string_map *config, struct error *error)
 {
     for (size_t i = 0; i < config->n_pairs; i++) {
         const char *key = config->pairs[i].key;
-        const struct config_rule *rule = config_rule_find(config_rules, key);
+        const struct config_rule *rule = keys_find(OF_MEMBER, key);
 
         if (config_is_user_key(key)) {
             continue;
@@ -102,7 +97,7 @@ static int validate_config(const struct string_map *config, struct error *error)
         if (rule == NULL) {
             error_set(error, ERROR_INVALID, "Invalid cluster configuration key %s",
                       TEXT_QUOTED(key));
-            return config_suggest_key(config_rules, key, error);
+            return config_suggest_key(OF_MEMBER, key, error);
         }
         if (config_rule_check(rule, config->pairs[i].value, error) != ERROR_NONE) {
             return error->code != ERROR_INVALID

@@ -1,116 +1,11 @@
 #include "rules/config_key.h"
 
-#include "base/guess.h"
 #include "rules/text.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
-
-/* The keys of a table share long beginnings, so a guess with more wrong letters misleads. */
-#define WRONG_LETTERS_MAX 3
-
-const struct config_rule *config_rule_find(const struct config_rule *rules, const char *key)
-{
-    for (; rules->key != NULL; rules++) {
-        if (strcmp(rules->key, key) == 0) {
-            return rules;
-        }
-    }
-    return NULL;
-}
-
-/* Returns the first key of RULES whose last parts are KEY, as "ipv4.routes" for "routes"; or NULL. */
-static const char *find_longer_key(const struct config_rule *rules, const char *key)
-{
-    for (; rules->key != NULL; rules++) {
-        for (const char *dot = strchr(rules->key, '.'); dot != NULL; dot = strchr(dot + 1, '.')) {
-            if (strcmp(dot + 1, key) == 0) {
-                return rules->key;
-            }
-        }
-    }
-    return NULL;
-}
-
-/* Returns the first key of RULES that has one more word before the last one of KEY, as
- * "healthcheck.http_path" for "healthcheck.path"; or NULL. */
-static const char *find_fuller_key(const struct config_rule *rules, const char *key)
-{
-    const char *dot = strrchr(key, '.');
-
-    for (; dot != NULL && rules->key != NULL; rules++) {
-        const char *mark = strrchr(rules->key, '_');
-
-        if (mark != NULL && strcmp(mark + 1, dot + 1) == 0 &&
-            strncmp(rules->key, key, (size_t)(dot + 1 - key)) == 0) {
-            return rules->key;
-        }
-    }
-    return NULL;
-}
-
-int config_suggest_key(const struct config_rule *rules, const char *key, struct error *error)
-{
-    struct guess guess = {.word = key, .size = strlen(key)};
-    char message[ERROR_MESSAGE_SIZE];
-    const char *meant = find_fuller_key(rules, key);
-
-    for (const struct config_rule *rule = rules; rule->key != NULL; rule++) {
-        guess_try(&guess, rule->key, strlen(rule->key));
-    }
-    if (meant == NULL) {
-        meant = guess.best[0] != '\0' && guess.distance <= WRONG_LETTERS_MAX
-                    ? guess.best
-                    : find_longer_key(rules, key);
-    }
-    if (meant == NULL) {
-        return (int)error->code;
-    }
-    memcpy(message, error->message, sizeof message);
-    return error_set(error, error->code, "%s. Did you mean \"%s\"?", message, meant);
-}
-
-static int check_one(const struct config_rule *rule, const char *value, struct error *error)
-{
-    if (rule->words != NULL && text_in_words(value, rule->words)) {
-        return ERROR_NONE;
-    }
-    if (rule->check != NULL) {
-        return rule->check(rule, value, error);
-    }
-    if (rule->words != NULL) {
-        return error_set(error, ERROR_INVALID, "Invalid value %s (not one of [%s])",
-                         TEXT_QUOTED(value), rule->words);
-    }
-    return ERROR_NONE;
-}
-
-int config_rule_check(const struct config_rule *rule, const char *value, struct error *error)
-{
-    struct text_list list;
-    const char *item;
-    int rv = ERROR_NONE;
-
-    if (*value == '\0' && !rule->required) {
-        return ERROR_NONE;
-    }
-    if (!rule->list) {
-        return check_one(rule, value, error);
-    }
-    if (!text_list_init(&list, value)) {
-        return error_no_memory(error);
-    }
-    while (rv == ERROR_NONE && (item = text_list_next(&list)) != NULL) {
-        rv = check_one(rule, item, error);
-        if (rv != ERROR_NONE) {
-            error_prefix(error, "Item %s: ", TEXT_QUOTED(item));
-        }
-    }
-    text_list_close(&list);
-    return rv;
-}
 
 bool config_is_user_key(const char *key)
 {

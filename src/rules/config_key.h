@@ -1,6 +1,6 @@
-/* config_key.h - the rules for the keys of a config.
+/* config_key.h - the values of config keys.
  *
- * A table of rules has the keys that an object knows. A check decides whether a value is valid. Its
+ * Each type of value (key_types.h) has a check, which decides whether a value is valid. Its
  * messages are Incus', except for parts that Incus takes from Go's library: these have other words.
  * Checks set ERROR_INVALID, or ERROR_NO_MEMORY. config_address.h has the checks of addresses. */
 #ifndef LBSTATE_RULES_CONFIG_KEY_H
@@ -9,35 +9,13 @@
 #include "base/arena.h"
 #include "base/error.h"
 #include "base/string_map.h"
+#include "rules/keys.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-struct config_rule;
-
 typedef int (*config_check)(const struct config_rule *rule, const char *value, struct error *error);
-
-struct config_rule {
-    const char *key;    /* NULL ends a table. */
-    config_check check; /* NULL: any value is valid, or one of WORDS if that is set. */
-    const char *words;  /* Valid values for which CHECK isn't called, separated by blanks. */
-    bool required;      /* The empty value is checked like others. */
-    bool list;          /* The value is a list with commas; each element is checked. */
-    int64_t low;        /* For config_check_range(). */
-    int64_t high;
-};
-
-/* Returns NULL if KEY isn't in the table. */
-const struct config_rule *config_rule_find(const struct config_rule *rules, const char *key);
-
-/* ERROR refuses KEY, which isn't in RULES, and names no field yet. Appends a similar key to its
- * message if there is one. Returns the unchanged code. */
-int config_suggest_key(const struct config_rule *rules, const char *key, struct error *error);
-
-/* Checks VALUE. If it is a list, the message about an element begins with `Item "x": `. */
-MUST_CHECK int config_rule_check(const struct config_rule *rule, const char *value,
-                                 struct error *error);
 
 /* Whether KEY belongs to the user ("user.*"), who may set any value. */
 bool config_is_user_key(const char *key);

@@ -2,33 +2,21 @@
 
 #include "entity/network_frontend.mapper.h"
 #include "rules/check.h"
+#include "rules/config_rule.h"
 #include "rules/frontend.h"
 #include "rules/record_size.h"
-#include "rules/self_test.h"
-#include "rules/ties.h"
 
 #define PORT_KEY "healthcheck.port"
 
-static const struct config_rule rules[] = {
-    /* The first row counts. A node never takes the address before its first success. */
-    {.key = "healthcheck.initial", .words = "offline"},
-    CHECK_RULES,
-    {.key = SELF_TEST_KEY, .check = config_check_bool},
-    /* frontend_check_config() checks these. */
-    {.key = TIES_PREFER_KEY},
-    {.key = TIES_WITH_KEY},
-    {0},
-};
-
 bool floating_knows_key(const char *key)
 {
-    return config_rule_find(rules, key) != NULL;
+    return keys_find(OF_FLOATING, key) != NULL;
 }
 
 /* frontend_check_config() would accept the keys of ports, and omits the name of an older key. */
 static int check_key(const struct string_pair *pair, struct error *error)
 {
-    const struct config_rule *rule = config_rule_find(rules, pair->key);
+    const struct config_rule *rule = keys_find(OF_FLOATING, pair->key);
     int rv = ERROR_NONE;
 
     if (rule != NULL) {
@@ -50,7 +38,7 @@ int floating_validate(const struct network_address *current, const struct networ
         rv = check_key(&config->pairs[i], error);
     }
     if (rv == ERROR_NONE) {
-        rv = frontend_check_config(config, rules, listen, error);
+        rv = frontend_check_config(config, OF_FLOATING, listen, error);
     }
     if (rv != ERROR_NONE) {
         return rv;

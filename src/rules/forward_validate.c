@@ -1,15 +1,12 @@
 #include "rules/forward.h"
 
 #include "entity/network_frontend.mapper.h"
-#include "rules/allow.h"
 #include "rules/cause.h"
 #include "rules/frontend.h"
 #include "rules/listen_ports.h"
 #include "rules/port.h"
 #include "rules/record_size.h"
-#include "rules/source.h"
 #include "rules/text.h"
-#include "rules/ties.h"
 
 #include <string.h>
 
@@ -20,18 +17,6 @@ struct target_rules {
     const struct ip_subnet *subnet;        /* NULL: the network has no subnet of this family. */
     const struct ip *default_target;       /* NULL: the forward has none. */
     const struct network_forward *current; /* Its targets are accepted; NULL: the forward is new. */
-};
-
-/* "target_address" has no check here, because it is checked later, with its own messages. */
-static const struct config_rule config_rules[] = {
-    {.key = "target_address"},
-    {.key = SOURCE_PRESERVE_KEY, .check = config_check_bool},
-    {.key = SOURCE_KEY, .words = SOURCE_WORDS},
-    /* frontend_check_config() checks these. */
-    {.key = ALLOW_KEY},
-    {.key = TIES_PREFER_KEY},
-    {.key = TIES_WITH_KEY},
-    {0},
 };
 
 static bool is_unspecified(const struct ip *ip)
@@ -204,7 +189,7 @@ static int check_port(const struct network_forward_port *port, size_t index,
 
 bool forward_knows_key(const char *key)
 {
-    return config_rule_find(config_rules, key) != NULL;
+    return keys_find(OF_FORWARD, key) != NULL;
 }
 
 int forward_validate(const struct network_forward *current, const struct network_forward *forward,
@@ -234,7 +219,7 @@ int forward_validate(const struct network_forward *current, const struct network
         has_subnet = false;
     }
     rules.subnet = has_subnet ? &subnet : NULL;
-    rv = frontend_check_config(&forward->frontend.config, config_rules, listen, error);
+    rv = frontend_check_config(&forward->frontend.config, OF_FORWARD, listen, error);
     if (rv != ERROR_NONE) {
         return rv;
     }

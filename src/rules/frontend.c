@@ -4,7 +4,7 @@
 #include "rules/cause.h"
 #include "rules/check.h"
 #include "rules/config_address.h"
-#include "rules/config_key.h"
+#include "rules/config_rule.h"
 #include "rules/external_subnet.h"
 #include "rules/normalise.h"
 #include "rules/project.h"
@@ -65,24 +65,7 @@ int frontend_check_lan_project(const struct ip *listen, const struct network *la
     return frontend_check_project(listen, lan->name, &project->config, error);
 }
 
-/* True: the released message about an invalid value of KEY doesn't name the key. */
-static bool has_bare_message(const char *key)
-{
-    static const char *const keys[] = {
-        "healthcheck",          "healthcheck.failure_count", "healthcheck.http_path",
-        "healthcheck.interval", "healthcheck.success_count", "healthcheck.timeout",
-        "traffic.affinity",     SOURCE_PRESERVE_KEY,
-    };
-
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
-        if (strcmp(key, keys[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-int frontend_check_config(const struct string_map *config, const struct config_rule *rules,
+int frontend_check_config(const struct string_map *config, enum key_owner owner,
                           const struct ip *listen, struct error *error)
 {
     if (config->n_pairs > FRONTEND_CONFIG_KEYS_MAX) {
@@ -98,17 +81,19 @@ int frontend_check_config(const struct string_map *config, const struct config_r
         if (config_is_user_key(pair->key)) {
             continue;
         }
-        rule = config_rule_find(rules, check_key_general(pair->key));
+        rule = keys_find(owner, check_key_general(pair->key));
         if (rule == NULL) {
             error_set(error, ERROR_INVALID, "Invalid option %s", TEXT_QUOTED(pair->key));
-            config_suggest_key(rules, check_key_general(pair->key), error);
+            config_suggest_key(owner, check_key_general(pair->key), error);
             return error_in_field(error, "config.%s", pair->key);
         }
         rv = config_rule_check(rule, pair->value, error);
         if (rv != ERROR_NONE) {
-            return rv == ERROR_INVALID && !has_bare_message(pair->key)
-                       ? check_key_blame(pair->key, error)
-                       : cause_config(rv, pair->key, error);
+            /* A port form is newer than those messages. */
+            const bool is_bare = rule->has_bare_message && strcmp(rule->key, pair->key) == 0;
+
+            return rv == ERROR_INVALID && !is_bare ? check_key_blame(pair->key, error)
+                                                   : cause_config(rv, pair->key, error);
         }
     }
     if (source_check_keys(config, error) != ERROR_NONE ||

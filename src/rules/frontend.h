@@ -37,11 +37,10 @@ MUST_CHECK int frontend_check_project(const struct ip *listen, const char *uplin
 MUST_CHECK int frontend_check_lan_project(const struct ip *listen, const struct network *lan,
                                           const struct project *project, struct error *error);
 
-/* Checks that CONFIG has only user keys ("user.*") and valid keys of RULES. ERROR_INVALID: `Invalid
+/* Checks that CONFIG has only user keys ("user.*") and valid keys of OWNER. ERROR_INVALID: `Invalid
  * option "foo"`, and the messages of the rules, source_check_keys(), ties_check() and allow_check(). */
-MUST_CHECK int frontend_check_config(const struct string_map *config,
-                                     const struct config_rule *rules, const struct ip *listen,
-                                     struct error *error);
+MUST_CHECK int frontend_check_config(const struct string_map *config, enum key_owner owner,
+                                     const struct ip *listen, struct error *error);
 
 /* ERROR_INVALID: `Too many ports: 1025, at most 1024`. */
 MUST_CHECK int frontend_check_n_ports(size_t n_ports, struct error *error);

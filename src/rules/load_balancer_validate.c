@@ -1,7 +1,6 @@
 #include "rules/load_balancer.h"
 
 #include "entity/network_frontend.mapper.h"
-#include "rules/allow.h"
 #include "rules/cause.h"
 #include "rules/check.h"
 #include "rules/frontend.h"
@@ -10,28 +9,9 @@
 #include "rules/mode.h"
 #include "rules/port.h"
 #include "rules/record_size.h"
-#include "rules/self_test.h"
-#include "rules/source.h"
 #include "rules/text.h"
-#include "rules/ties.h"
 
 #include <string.h>
-
-static const struct config_rule rules[] = {
-    CHECK_RULES,
-    {.key = SELF_TEST_KEY, .check = config_check_bool},
-    {.key = "traffic.affinity", .check = config_check_bool},
-    {.key = "traffic.close_offline", .check = config_check_bool},
-    {.key = MODE_KEY, .words = MODE_WORDS},
-    {.key = SOURCE_PRESERVE_KEY, .check = config_check_bool},
-    {.key = SOURCE_KEY, .words = SOURCE_WORDS},
-    {.key = WITHDRAW_KEY, .check = config_check_bool},
-    /* frontend_check_config() checks these. */
-    {.key = ALLOW_KEY},
-    {.key = TIES_PREFER_KEY},
-    {.key = TIES_WITH_KEY},
-    {0},
-};
 
 /* The rules for the targets of a load balancer. */
 struct target_rules {
@@ -54,7 +34,7 @@ struct known_backends {
 
 const struct config_rule *load_balancer_rule(const char *key)
 {
-    return config_rule_find(rules, check_key_general(key));
+    return keys_find(OF_LOAD_BALANCER, check_key_general(key));
 }
 
 bool load_balancer_may_unset(const char *key)
@@ -310,7 +290,7 @@ int load_balancer_validate(const struct network_load_balancer *current,
         rv = check_config_check_limits(&checks, error);
     }
     if (rv == ERROR_NONE) {
-        rv = frontend_check_config(&lb->frontend.config, rules, listen, error);
+        rv = frontend_check_config(&lb->frontend.config, OF_LOAD_BALANCER, listen, error);
     }
     if (rv == ERROR_NONE) {
         targets.subnet = has_subnet ? &subnet : NULL;

@@ -9,11 +9,9 @@
 #include <stdbool.h>
 #include <string.h>
 
-#define MODE_KEY       "traffic.mode"
-#define MODE_WORDS     "nat direct"
-#define ANNOUNCE_KEY   "traffic.announce"
-#define ANNOUNCE_WORDS "arp bgp bgp-routes"
-#define WITHDRAW_KEY   "traffic.withdraw" /* Of a load balancer, or the default of its network. */
+#define MODE_KEY     "traffic.mode"
+#define ANNOUNCE_KEY "traffic.announce"
+#define WITHDRAW_KEY "traffic.withdraw" /* Of a load balancer, or the default of its network. */
 
 #define ANNOUNCE_NO_FLOATING                                                                       \
     "A floating address moves by ARP, so its network can't have " ANNOUNCE_KEY "=bgp"

@@ -3,9 +3,9 @@
 #include "entity/network.mapper.h"
 #include "rules/cause.h"
 #include "rules/config_address.h"
+#include "rules/config_rule.h"
 #include "rules/name.h"
 #include "rules/network_range.h"
-#include "rules/network_rules.h"
 #include "rules/record_size.h"
 #include "rules/text.h"
 
@@ -33,6 +33,22 @@ const char *network_type_name(enum network_type type)
     const char *name = field_enum_name(type_field(), (int)type);
 
     return name == NULL ? "unknown" : name;
+}
+
+/* 0: TYPE is none of the types. */
+static enum key_owner owner_of(enum network_type type)
+{
+    switch (type) {
+    case NETWORK_BRIDGE:
+        return OF_BRIDGE;
+    case NETWORK_OVN:
+        return OF_OVN;
+    case NETWORK_PHYSICAL:
+        return OF_PHYSICAL;
+    case NETWORK_LAN:
+        return OF_LAN;
+    }
+    return 0;
 }
 
 const char *network_state_name(enum network_state state)
@@ -200,13 +216,13 @@ static int check_other_key(const struct network *network, const struct string_pa
         (network->type != NETWORK_LAN && strncmp(pair->key, "volatile.", 9) == 0)) {
         return ERROR_NONE;
     }
-    rule = network_dynamic_rule(network->type, pair->key);
+    rule = keys_find_named(owner_of(network->type), pair->key);
     if (rule != NULL) {
         return check_value(network, rule, pair->key, pair->value, error);
     }
     error_set(error, ERROR_INVALID, "Invalid option for network %s option %s",
               text_quote(&quoted, network->name), TEXT_QUOTED(pair->key));
-    config_suggest_key(network_rules(network->type), pair->key, error);
+    config_suggest_key(owner_of(network->type), pair->key, error);
     return error_in_field(error, "config.%s", pair->key);
 }
 
@@ -285,23 +301,26 @@ static int check_names(const struct network *network, const struct network *curr
 int network_validate_change(const struct network *current, const struct network *network,
                             struct error *error)
 {
-    const struct config_rule *rules = network_rules(network->type);
+    const enum key_owner owner = owner_of(network->type);
     const struct string_map *config = &network->config;
+    struct key_cursor at = {.owners = owner};
     int rv;
 
-    if (rules == NULL) {
+    if (owner == 0) {
         error_set(error, ERROR_INVALID, "Unknown driver");
         return error_in_field(error, "type");
     }
     rv = check_names(network, current, error);
-    for (const struct config_rule *rule = rules; rv == ERROR_NONE && rule->key != NULL; rule++) {
-        if (!is_unchanged(current, network, rule->key)) {
+    while (rv == ERROR_NONE && keys_next(&at)) {
+        const struct config_rule *rule = at.rule;
+
+        if (!key_has_name_part(rule) && !is_unchanged(current, network, rule->key)) {
             rv = check_value(network, rule, rule->key, string_map_get_or_empty(config, rule->key),
                              error);
         }
     }
     for (size_t i = 0; rv == ERROR_NONE && i < config->n_pairs; i++) {
-        if (config_rule_find(rules, config->pairs[i].key) == NULL &&
+        if (keys_find(owner, config->pairs[i].key) == NULL &&
             !is_unchanged(current, network, config->pairs[i].key)) {
             rv = check_other_key(network, &config->pairs[i], error);
         }
@@ -326,14 +345,14 @@ int network_validate(const struct network *network, struct error *error)
 int network_check_empty_keys(const struct network *network, const struct string_map *config,
                              struct error *error)
 {
-    const struct config_rule *rules = network_rules(network->type);
+    const enum key_owner owner = owner_of(network->type);
     int rv = ERROR_NONE;
 
-    for (size_t i = 0; rv == ERROR_NONE && rules != NULL && i < config->n_pairs; i++) {
+    for (size_t i = 0; rv == ERROR_NONE && owner != 0 && i < config->n_pairs; i++) {
         const struct string_pair *pair = &config->pairs[i];
 
-        if (pair->value[0] == '\0' && config_rule_find(rules, pair->key) == NULL &&
-            network_dynamic_rule(network->type, pair->key) == NULL &&
+        if (pair->value[0] == '\0' && keys_find(owner, pair->key) == NULL &&
+            keys_find_named(owner, pair->key) == NULL &&
             string_map_get(&network->config, pair->key) == NULL) {
             rv = check_other_key(network, pair, error);
         }
@@ -344,7 +363,7 @@ int network_check_empty_keys(const struct network *network, const struct string_
 /* Checks KEY of NETWORK as if it were the only one. */
 static int check_key_alone(const struct network *network, const char *key, struct error *error)
 {
-    const struct config_rule *rule = config_rule_find(network_rules(network->type), key);
+    const struct config_rule *rule = keys_find(owner_of(network->type), key);
     struct string_pair pair = {key, string_map_get_or_empty(&network->config, key)};
     struct network alone = *network;
 
@@ -363,12 +382,12 @@ static int check_key_alone(const struct network *network, const char *key, struc
 
 int network_check_syntax(const struct network *network, struct error *error)
 {
+    struct key_cursor at = {.owners = owner_of(network->type)};
     int rv = ERROR_NONE;
 
-    for (const struct config_rule *rule = network_rules(network->type);
-         rv == ERROR_NONE && rule->key != NULL; rule++) {
-        if (rule->required) {
-            rv = check_key_alone(network, rule->key, error);
+    while (rv == ERROR_NONE && keys_next(&at)) {
+        if (at.rule->required && !key_has_name_part(at.rule)) {
+            rv = check_key_alone(network, at.rule->key, error);
         }
     }
     for (size_t i = 0; rv == ERROR_NONE && i < network->config.n_pairs; i++) {

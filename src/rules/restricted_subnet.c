@@ -30,3 +30,27 @@ int restricted_subnet_parse(const char *element, struct restricted_subnet *ret_s
     *ret_subnet = subnet;
     return ERROR_NONE;
 }
+
+int restricted_subnet_check_list(const struct config_rule *rule, const char *value,
+                                 struct error *error)
+{
+    struct text_list list;
+    const char *item;
+    int rv = ERROR_NONE;
+
+    (void)rule;
+    if (!text_list_init(&list, value)) {
+        return error_no_memory(error);
+    }
+    while (rv == ERROR_NONE && (item = text_list_next(&list)) != NULL) {
+        struct restricted_subnet subnet;
+
+        rv = restricted_subnet_parse(item, &subnet, error);
+        if (rv == ERROR_NONE && subnet.has_host_bits) {
+            rv = error_set(error, ERROR_INVALID, "Not an IP network address %s",
+                           TEXT_QUOTED(subnet.text));
+        }
+    }
+    text_list_close(&list);
+    return rv;
+}

@@ -4,6 +4,7 @@
 #define LBSTATE_RULES_RESTRICTED_SUBNET_H
 
 #include "base/error.h"
+#include "rules/config_key.h"
 #include "rules/ip.h"
 
 #include <stdbool.h>
@@ -20,5 +21,9 @@ struct restricted_subnet {
 /* Parses ELEMENT. ERROR_INVALID. */
 MUST_CHECK int restricted_subnet_parse(const char *element, struct restricted_subnet *ret_subnet,
                                        struct error *error);
+
+/* The config_check of the key. Its messages don't name the element, unlike those of other lists. */
+MUST_CHECK int restricted_subnet_check_list(const struct config_rule *rule, const char *value,
+                                            struct error *error);
 
 #endif

@@ -3,9 +3,7 @@
 #define LBSTATE_RULES_SERVER_CONFIG_H
 
 #include "base/error.h"
-
-#include <stdbool.h>
-#include <stdint.h>
+#include "rules/server_value.h"
 
 #define SERVER_CONFIG_CLUSTER_ADDRESS     "cluster.https_address"
 #define SERVER_CONFIG_CORE_ADDRESS        "core.https_address"
@@ -15,10 +13,5 @@
 /* Checks a key of the server's configuration and its value. An empty value unsets any known key.
  * ERROR_INVALID in Incus' words: `cannot set 'foo' to 'bar': unknown key`. */
 MUST_CHECK int server_config_check(const char *key, const char *value, struct error *error);
-
-/* Returns the end of the time SPAN ("3H", "1d 12H": Incus' letters S M H d w m y, each once) that
- * begins at NOW_S. ERROR_INVALID. */
-MUST_CHECK int server_config_expiry(const char *span, int64_t now_s, int64_t *ret_expires_s,
-                                    struct error *error);
 
 #endif

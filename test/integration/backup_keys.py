@@ -4,7 +4,7 @@ A value may contain {n}, the number of its record's name, so that networks don't
 import pathlib
 import re
 
-RULES = pathlib.Path(__file__).resolve().parents[2] / "src" / "rules"
+REFERENCE = pathlib.Path(__file__).resolve().parents[2] / "doc/reference/keys.md"
 
 BOOL = ("true", "false")
 TEXT = ("a", "two\nlines", '"quoted" <b>&amp;', "café \\ / \U0001f680", " blanks ", "007", "null")
@@ -171,42 +171,28 @@ KEYS = {
 # A record can't be without these.
 REQUIRED = {("physical", "parent"), ("ovn", "network")}
 
-# The keys that stand for each `struct config_rule` table of src/rules.
-TABLES = {
-    "cluster_member.c:config_rules": MEMBER_KEYS,
-    "floating.c:rules": FLOATING,
-    "forward_validate.c:config_rules": FORWARD,
-    "load_balancer_validate.c:rules": LOAD_BALANCER,
-    "network_rules.c:bgp_peer_rules": BGP_PEER,
-    "network_rules.c:bridge_rules": BRIDGE,
-    "network_rules.c:bridge_tunnel_rules": TUNNEL,
-    "network_rules.c:lan_rules": LAN,
-    "network_rules.c:ovn_rules": OVN,
-    "network_rules.c:ovn_tunnel_rules": TUNNEL,
-    "network_rules.c:physical_rules": PHYSICAL,
-    "project.c:rules": PROJECT,
-    "server_config.c:rules": (*SERVER, *MEMBER_SETTINGS),
+TUNNELS = prefixed("tunnel.NAME.", TUNNEL)
+PEERS = prefixed("bgp.peers.NAME.", BGP_PEER)
+
+# The keys of each record, by its name in the reference.
+RECORDS = {
+    "load balancer": LOAD_BALANCER,
+    "forward": FORWARD,
+    "floating address": FLOATING,
+    "lan network": LAN,
+    "ovn network": OVN | TUNNELS,
+    "physical network": PHYSICAL | PEERS,
+    "bridge network": BRIDGE | TUNNELS | PEERS,
+    "project": PROJECT,
+    "member": MEMBER_KEYS,
+    "server": (*SERVER, *MEMBER_SETTINGS),
 }
 
 
-def product_tables():
-    """Returns the keys of each table in the sources."""
-    headers = "".join(path.read_text() for path in RULES.glob("*.h"))
-    macros = dict(re.findall(r'#define (\w+) +(".*")', headers))
-    check_rules = re.search(r"#define CHECK_RULES.*?\n\n", headers, re.DOTALL)[0]
-    tables = {}
-    for path in RULES.parent.rglob("*.c"):
-        for name, rows in re.findall(r"struct config_rule (\w+)\[\] = \{(.*?)\n\};",
-                                     path.read_text(), re.DOTALL):
-            rows = rows.replace("CHECK_RULES", check_rules)
-            tables[f"{path.name}:{name}"] = {macros.get(key, key).strip('"')
-                                             for key in re.findall(r"\.key = ([^,}]+)", rows)}
-    return tables
-
-
 def check_completeness():
-    """Fails if the product has a key or a table that this file lacks, or the other way round."""
-    tables = product_tables()
-    for name in sorted(tables.keys() | TABLES.keys()):
-        differing = tables.get(name, set()) ^ set(TABLES.get(name, ()))
-        assert not differing, f"backup_keys.py and {name} differ in {sorted(differing)}"
+    """Fails if the product has a key that this file lacks, or the other way round."""
+    declared = {(record, key) for key, records in
+                re.findall(r"^\| `(.+?)` \| (.+?) \|", REFERENCE.read_text(), re.MULTILINE)
+                for record in records.split(", ")}
+    differing = declared ^ {(record, key) for record, names in RECORDS.items() for key in names}
+    assert not differing, f"backup_keys.py and {REFERENCE.name} differ in {sorted(differing)}"

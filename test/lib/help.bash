@@ -10,7 +10,7 @@ read_help() {
     for line in "${lines[@]}"; do
         [[ -n $line ]] || section=
         case $section:$line in
-        :Commands:* | :Example:*) section=${line%%:*} ;;
+        :Commands*: | :Example:) section=${line%%[ :]*} ;;
         'Commands:  '[a-z]*) line=${line#  } && commands+=("${line%%[!a-z-]*}") ;;
         'Example:  '*) example+=${line#  }$'\n' ;;
         esac

@@ -213,6 +213,8 @@ $(test_unit_test_mapper_memory_OBJECTS) $(test_unit_test_store_faults_OBJECTS): 
 # Tests of src/traffic need few of the other libraries.
 traffic_test_libraries = $(traffic_libraries) $(CMOCKA_LIBS)
 wire_fixture_sources = test/unit/wire_fixture.c test/unit/wire_fixture.h
+test_unit_test_traffic_defaults_LDADD = $(traffic_test_libraries)
+$(test_unit_test_traffic_defaults_OBJECTS): $(client_header)
 test_unit_test_traffic_decisions_LDADD = $(traffic_test_libraries)
 test_unit_test_traffic_exchange_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_exchange_OBJECTS): $(client_header)

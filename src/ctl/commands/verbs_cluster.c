@@ -273,8 +273,8 @@ const struct verb verbs_cluster[] = {
      .first_pair = 1,
      .two_words = true,
      .options = OPTION_BIT(OPTION_PROPERTY),
-     .notes = NOTES_OF_SET "Keys: scheduler.instance, and user.* for your own. With --property:\n"
-                           "description, failure_domain.",
+     .notes = NOTES_OF_SET "With --property, the keys are description and failure_domain.",
+     .keys = OF_MEMBER,
      .example = "lbctl cluster set n2 user.rack=b"},
     {.name = "show",
      .summary = "Show a member",

@@ -26,7 +26,11 @@ const struct verb verbs_config[] = {
      .n_words_max = SIZE_MAX,
      .two_words = true,
      .options = OPTION_BIT(OPTION_TARGET),
-     .notes = NOTES_OF_SET KEYS_OF_SERVER,
+     .notes = NOTES_OF_SET
+     "\n"
+     "The two addresses belong to this member, or to the one that --target names. The other\n"
+     "keys hold for all members.",
+     .keys = OF_SERVER,
      .example = "lbctl config set cluster.max_voters=5"},
     {.name = "show",
      .summary = "Show the settings",

@@ -136,7 +136,8 @@ const struct verb verbs_load_balancer[] = {
          "Each --port, such as tcp:80 or udp:53,8000-8010, sends to all of --backend, such as\n"
          "192.0.2.4:8080 or [2001:db8::4]:8080. A backend without ports gets the listen ports.\n"
          "Lists give each port its own target port: --port tcp:80,443 --backend\n"
-         "192.0.2.4:8080,8443.\n" NOTES_OF_CREATE KEYS_OF_LOAD_BALANCER,
+         "192.0.2.4:8080,8443.\n" NOTES_OF_CREATE,
+     .keys = OF_LOAD_BALANCER,
      .example = "lbctl lb create ovn0 198.51.100.11 --port tcp:80 \\\n"
                 "    --backend 10.10.10.11:8080 --backend 10.10.10.12:8080 healthcheck=true"},
     {.name = "delete",
@@ -201,7 +202,8 @@ const struct verb verbs_load_balancer[] = {
      .first_pair = 2,
      .two_words = true,
      .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET),
-     .notes = NOTES_OF_SET KEYS_OF_LOAD_BALANCER,
+     .notes = NOTES_OF_SET,
+     .keys = OF_LOAD_BALANCER,
      .example = "lbctl lb set ovn0 198.51.100.10 healthcheck=true"},
     {.name = "setup",
      .summary = "Print what a backend needs for direct return",

@@ -17,7 +17,8 @@ const struct verb verbs_network[] = {
      .first_pair = 1,
      .options =
          OPTION_BIT(OPTION_TYPE) | OPTION_BIT(OPTION_DESCRIPTION) | OPTION_BIT(OPTION_TARGET),
-     .notes = NOTES_OF_CREATE KEYS_OF_NETWORK,
+     .notes = NOTES_OF_CREATE,
+     .keys = OF_NETWORKS,
      .example = "lbctl network create lan --type lan ipv4.routes=192.0.2.80/28\n"
                 "lbctl network create UPLINK2 --type physical parent=br-ext2 \\\n"
                 "    ipv4.gateway=203.0.113.1/24 ipv4.ovn.ranges=203.0.113.9-203.0.113.99 \\\n"
@@ -107,7 +108,8 @@ const struct verb verbs_network[] = {
      .first_pair = 1,
      .two_words = true,
      .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET),
-     .notes = NOTES_OF_SET KEYS_OF_NETWORK,
+     .notes = NOTES_OF_SET,
+     .keys = OF_NETWORKS,
      .example = "lbctl network set ovn0 user.owner=me user.old="},
     {.name = "show",
      .summary = "Show a network",

@@ -5,11 +5,8 @@
 #include "ctl/io/format.h"
 
 #include <arpa/inet.h>
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define FIELDS_MAX 32 /* Of a document, and the end of their list. */
 
 #define USE_IMPORT                                                                                 \
     "For an export, a preseed or the output of Incus, use `lbctl import`. "                        \
@@ -112,31 +109,9 @@ static int refuse_kind(struct apply *apply, const struct input *input, struct lb
     return rv;
 }
 
-/* Lists the fields of a document: those that say where the record is, and the record's own. */
-static void list_fields(const struct file_kind *kind, struct field fields[FIELDS_MAX])
-{
-    size_t n = 0;
-
-    fields[n++] = (struct field){.name = "kind", .type = FIELD_IGNORED};
-    fields[n++] = (struct field){.name = "owner", .type = FIELD_IGNORED};
-    if (kind->is_in_project) {
-        fields[n++] = (struct field){.name = "project", .type = FIELD_TEXT};
-    }
-    if (kind->is_in_network) {
-        fields[n++] = (struct field){.name = "network", .type = FIELD_TEXT};
-    }
-    for (const struct field *field = kind->fields; field->name != NULL; field++) {
-        if (strcmp(field->name, "owner") != 0 && strcmp(field->name, "project") != 0) {
-            assert(n + 1 < FIELDS_MAX);
-            fields[n++] = *field;
-        }
-    }
-    fields[n] = (struct field){.name = NULL};
-}
-
 static int check_fields(struct apply *apply, struct step *step, struct lbstate_error *error)
 {
-    struct field fields[FIELDS_MAX];
+    struct field fields[FILE_FIELDS_MAX];
     struct lbstate_error fault;
     json_t *unknown = json_array();
     int rv = LBSTATE_OK;
@@ -145,7 +120,7 @@ static int check_fields(struct apply *apply, struct step *step, struct lbstate_e
     if (unknown == NULL) {
         return client_no_memory(error);
     }
-    list_fields(&file_kinds[step->kind], fields);
+    file_kind_list_fields(&file_kinds[step->kind], fields);
     verdict = fields_check(&step->input, fields, unknown, &fault);
     for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(unknown); i++) {
         rv = apply_fault(apply, error, "%s", json_string_value(json_array_get(unknown, i)));

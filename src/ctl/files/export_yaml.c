@@ -4,6 +4,7 @@
 #include "base/record_diff.h"
 #include "ctl/files/apply.h"
 #include "ctl/io/format.h"
+#include "rules/keys.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +20,7 @@ struct writer {
 static bool is_filled(enum file_kind_id kind, const json_t *record, const char *key)
 {
     const char *value = member_text(json_object_get(record, "config"), key);
+    const struct config_rule *rule = keys_find(OF_PROJECT, key);
 
     if (kind == FILE_KIND_NETWORK) {
         return member_is(record, "type", "ovn") && strcmp(key, "bridge.mtu") == 0 &&
@@ -30,9 +32,7 @@ static bool is_filled(enum file_kind_id kind, const json_t *record, const char *
     if (strcmp(key, "features.networks") == 0 || strcmp(key, "features.networks.zones") == 0) {
         return member_is(record, "name", "default");
     }
-    return strcmp(key, "features.images") == 0 || strcmp(key, "features.profiles") == 0 ||
-           strcmp(key, "features.storage.buckets") == 0 ||
-           strcmp(key, "features.storage.volumes") == 0;
+    return rule != NULL && rule->is_filled;
 }
 
 static void drop_filled(enum file_kind_id kind, json_t *record)

@@ -1,5 +1,8 @@
 #include "ctl/files/kinds.h"
 
+#include <assert.h>
+#include <string.h>
+
 /* The other kinds come from the headers of src/entity. The order of the stored fields is that of a
  * record in a request. */
 
@@ -42,3 +45,25 @@ const struct file_kind file_kinds[N_FILE_KINDS] = {
                                .name_field = "fingerprint",
                                .fields = certificate_fields},
     GENERATED_FILE_KINDS};
+
+void file_kind_list_fields(const struct file_kind *kind, struct field fields[FILE_FIELDS_MAX])
+{
+    size_t n = 0;
+
+    fields[n++] = (struct field){.name = "$schema", .type = FIELD_IGNORED}; /* For editors. */
+    fields[n++] = (struct field){.name = "kind", .type = FIELD_IGNORED};
+    fields[n++] = (struct field){.name = "owner", .type = FIELD_IGNORED};
+    if (kind->is_in_project) {
+        fields[n++] = (struct field){.name = "project", .type = FIELD_TEXT};
+    }
+    if (kind->is_in_network) {
+        fields[n++] = (struct field){.name = "network", .type = FIELD_TEXT};
+    }
+    for (const struct field *field = kind->fields; field->name != NULL; field++) {
+        if (strcmp(field->name, "owner") != 0 && strcmp(field->name, "project") != 0) {
+            assert(n + 1 < FILE_FIELDS_MAX);
+            fields[n++] = *field;
+        }
+    }
+    fields[n] = (struct field){.name = NULL};
+}

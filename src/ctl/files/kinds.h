@@ -32,4 +32,9 @@ struct file_kind {
 
 extern const struct file_kind file_kinds[N_FILE_KINDS];
 
+#define FILE_FIELDS_MAX 32 /* Of a document, and the end of their list. */
+
+/* Lists the fields of a document for apply: those that say where the record is, and the record's own. */
+void file_kind_list_fields(const struct file_kind *kind, struct field fields[FILE_FIELDS_MAX]);
+
 #endif

@@ -5,8 +5,6 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-#define DEFAULT_STATUSES "200-399"
-
 /* With the quotes, the dots of a truncated text and the NUL. */
 #define EXPECTED_SIZE 34
 #define RECEIVED_SIZE 60
@@ -49,7 +47,7 @@ bool exchange_needs_response(const struct check_settings *settings)
 static bool write_http(const struct exchange *exchange, const struct probe_target *target,
                        struct buffer *out)
 {
-    const char *path = get_text(exchange, CHECK_HTTP_PATH, "/");
+    const char *path = get_text(exchange, CHECK_HTTP_PATH, CHECK_PATH_DEFAULT);
     const char *host = get_text(exchange, CHECK_HTTP_HOST, NULL);
     char name[CHECK_NAME_MAX + 1];
 
@@ -268,7 +266,7 @@ static struct probe_result judge_http(const struct exchange *exchange, const cha
                                       size_t size, const char *end)
 {
     static const char pattern[] = "HTTP/1.0 000_";
-    const char *statuses = get_text(exchange, CHECK_HTTP_STATUS, DEFAULT_STATUSES);
+    const char *statuses = get_text(exchange, CHECK_HTTP_STATUS, CHECK_STATUSES_DEFAULT);
     const size_t pattern_size = sizeof pattern - 1;
     const bool is_plain = exchange->settings->type == CHECK_HTTP;
     unsigned status = 0;

@@ -1,0 +1,14 @@
+/* describe.h - the documents that come from the declarations of the config keys. Without memory, the
+ * functions end the program. The caller checks OUT for errors. */
+#ifndef LBSTATE_DESCRIBE_DESCRIBE_H
+#define LBSTATE_DESCRIBE_DESCRIBE_H
+
+#include <stdio.h>
+
+/* Prints doc/reference/keys.md. */
+void describe_page(FILE *out);
+
+/* Prints the JSON Schema of the files of `lbctl apply`. */
+void describe_schema(FILE *out);
+
+#endif

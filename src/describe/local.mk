@@ -1,0 +1,19 @@
+# Included by the Makefile.am at the top.
+noinst_PROGRAMS += src/describe/describe
+src_describe_describe_SOURCES = src/describe/describe.h src/describe/main.c src/describe/page.c \
+	src/describe/schema.c
+src_describe_describe_LDADD = $(ctl_libraries)
+$(src_describe_describe_OBJECTS): $(client_header) $(entity_kinds)
+EXTRA_DIST += src/describe/README.md
+
+apply_schema = src/describe/apply.schema.json
+applyschemadir = $(pkgdatadir)
+applyschema_DATA = $(apply_schema)
+CLEANFILES += $(apply_schema)
+$(apply_schema): src/describe/describe$(EXEEXT)
+	$(AM_V_GEN)src/describe/describe$(EXEEXT) schema >$@.tmp && mv $@.tmp $@
+
+update-keys: src/describe/describe$(EXEEXT)
+	$(AM_V_GEN)src/describe/describe$(EXEEXT) page >keys.md.tmp && \
+	mv keys.md.tmp $(srcdir)/doc/reference/keys.md
+.PHONY: update-keys

@@ -1,0 +1,288 @@
+/* The JSON Schema of the files of `lbctl apply`. It is of draft 7, which all editors read.
+ *
+ * lbctl takes each scalar for its text, and null or "" for an unset key. So a value has several types,
+ * and each keyword binds only one of them: "pattern" the strings, and "minimum" the numbers. */
+#include "describe/describe.h"
+
+#include "base/xalloc.h"
+#include "ctl/files/kinds.h"
+#include "ctl/io/xjson.h"
+#include "rules/keys.h"
+
+#include <assert.h>
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define USER_KEYS     "^user\\."
+#define VOLATILE_KEYS "^volatile\\."
+#define PORT_PREFIX   "^(tcp|udp)\\.[1-9][0-9]{0,4}\\."
+#define BOOLEANS      "true yes on 1 false no off 0"
+
+static const unsigned owners_of_kinds[N_FILE_KINDS] = {
+    [FILE_KIND_SERVER] = OF_SERVER,    [FILE_KIND_PROJECT] = OF_PROJECT,
+    [FILE_KIND_NETWORK] = OF_NETWORKS, [FILE_KIND_LOAD_BALANCER] = OF_LOAD_BALANCER,
+    [FILE_KIND_FORWARD] = OF_FORWARD,  [FILE_KIND_ADDRESS] = OF_FLOATING,
+};
+
+static const struct {
+    const char *name;
+    enum key_owner owner;
+} network_types[] = {
+    {"lan", OF_LAN}, {"ovn", OF_OVN}, {"physical", OF_PHYSICAL}, {"bridge", OF_BRIDGE}};
+
+#define N_NETWORK_TYPES (sizeof network_types / sizeof network_types[0])
+
+/* Like json_pack(), and takes the references of "o". */
+#define PACK(...) ((json_t *)xalloc_check(json_pack(__VA_ARGS__)))
+
+static json_t *make_scalar(void)
+{
+    return PACK("{s[ssss]}", "type", "string", "number", "boolean", "null");
+}
+
+static json_t *make_reference(const char *name)
+{
+    return PACK("{ss+}", "$ref", "#/definitions/", name);
+}
+
+/* Returns the schema that applies THEN to the records whose FIELD is VALUE. Takes THEN. */
+static json_t *make_case(const char *field, const char *value, json_t *then)
+{
+    return PACK("{s{s{s{ss}} s[s]} so}", "if", "properties", field, "const", value, "required",
+                field, "then", then);
+}
+
+/* -- Values ---------------------------------------------------------------- */
+
+static json_t *make_words(const char *words)
+{
+    json_t *list = PACK("[]");
+
+    while (*words != '\0') {
+        const size_t size = strcspn(words, " ");
+
+        xjson_append(list, json_stringn(words, size));
+        words += size + (words[size] == ' ');
+    }
+    xjson_append(list, json_string(""));
+    xjson_append(list, json_null());
+    return PACK("{so}", "enum", list);
+}
+
+/* The daemon ignores the case of booleans, and the patterns of JSON Schema have no flag for that. */
+static json_t *make_boolean(void)
+{
+    struct buffer pattern = {0};
+    json_t *schema;
+
+    for (const char *p = BOOLEANS; *p != '\0'; p++) {
+        if (isalpha((unsigned char)*p)) {
+            buffer_printf(&pattern, "[%c%c]", *p, toupper((unsigned char)*p));
+        } else {
+            buffer_append_char(&pattern, *p == ' ' ? '|' : *p);
+        }
+    }
+    schema = PACK("{s[ssss] ss++ ss si si}", "type", "boolean", "string", "integer", "null",
+                  "pattern", "^(", xalloc_string(&pattern), ")?$", "patternErrorMessage",
+                  "Expected true or false.", "minimum", 0, "maximum", 1);
+    buffer_close(&pattern);
+    return schema;
+}
+
+static json_t *make_number(void)
+{
+    return PACK("{s[sss] ss ss}", "type", "integer", "string", "null", "pattern",
+                "^([-+]?[0-9]+)?$", "patternErrorMessage", "Expected a whole number.");
+}
+
+static json_t *make_value(const struct config_rule *rule)
+{
+    struct buffer text = {0};
+    json_t *schema;
+    int64_t low;
+    int64_t high;
+
+    if (rule->type == KEY_BOOL) {
+        schema = make_boolean();
+    } else if (rule->type == KEY_ANY && rule->words != NULL) {
+        schema = make_words(rule->words);
+    } else if (key_get_bounds(rule, &low, &high)) {
+        schema = make_number();
+        xjson_set(schema, "minimum", json_integer(low));
+        xjson_set(schema, "maximum", json_integer(high));
+    } else {
+        schema = make_scalar();
+    }
+    key_write_text(&text, rule);
+    xjson_set(schema, "description", json_string(xalloc_string(&text)));
+    buffer_close(&text);
+    return schema;
+}
+
+/* -- Configs --------------------------------------------------------------- */
+
+/* Adds the keys that are PREFIX, a regular expression, and the key of RULE. */
+static void add_pattern(json_t *patterns, const char *prefix, const struct config_rule *rule)
+{
+    struct buffer pattern = {0};
+    const char *p = rule->key;
+
+    buffer_append_string(&pattern, prefix);
+    while (*p != '\0') {
+        if (strncmp(p, KEY_NAME_PART, strlen(KEY_NAME_PART)) == 0) {
+            buffer_append_string(&pattern, "\\.[^.]*\\.");
+            p += strlen(KEY_NAME_PART);
+        } else {
+            buffer_printf(&pattern, "%s%c", *p == '.' ? "\\" : "", *p);
+            p++;
+        }
+    }
+    buffer_append_char(&pattern, '$');
+    xjson_set(patterns, xalloc_string(&pattern), make_value(rule));
+    buffer_close(&pattern);
+}
+
+/* OWNERS is 0 for a record that has only the user's keys. With several OWNERS, a key that has several
+ * rows takes any value. */
+static json_t *make_config(unsigned owners)
+{
+    struct key_cursor at = {.owners = owners};
+    json_t *keys = PACK("{}");
+    json_t *patterns = PACK("{so}", USER_KEYS, make_scalar());
+
+    if ((owners & OF_NETWORKS & ~(unsigned)OF_LAN) != 0) {
+        xjson_set(patterns, VOLATILE_KEYS, make_scalar());
+    }
+    while (keys_next(&at)) {
+        const char *key = at.rule->key;
+
+        if (key_has_name_part(at.rule)) {
+            add_pattern(patterns, "^", at.rule);
+        } else {
+            xjson_set(keys, key,
+                      json_object_get(keys, key) == NULL ? make_value(at.rule) : make_scalar());
+        }
+        if (owners == OF_LOAD_BALANCER && key_has_port_form(at.rule)) {
+            add_pattern(patterns, PORT_PREFIX, at.rule);
+        }
+    }
+    return PACK("{s[ss] so so sb}", "type", "object", "null", "properties", keys,
+                "patternProperties", patterns, "additionalProperties", false);
+}
+
+/* -- Records --------------------------------------------------------------- */
+
+static json_t *make_fields(const struct field *fields, unsigned owners);
+
+static json_t *make_field(const struct field *field, unsigned owners)
+{
+    switch (field->type) {
+    case FIELD_IGNORED:
+        return PACK("{sb}", "doNotSuggest", true);
+    case FIELD_TEXT:
+        return make_scalar();
+    case FIELD_FLAG:
+        return make_boolean();
+    case FIELD_INTEGER:
+        return make_number();
+    case FIELD_TEXT_MAP:
+        assert(strcmp(field->name, "config") == 0);
+        /* add_network_types() has the keys of a network. */
+        return owners == OF_NETWORKS ? PACK("{}") : make_config(owners);
+    case FIELD_TEXT_LIST:
+        return PACK("{s[ss] so}", "type", "array", "null", "items", make_scalar());
+    case FIELD_RECORD_LIST:
+        break;
+    }
+    return PACK("{s[ss] so}", "type", "array", "null", "items", make_fields(field->fields, owners));
+}
+
+static json_t *make_fields(const struct field *fields, unsigned owners)
+{
+    json_t *properties = PACK("{}");
+
+    for (; fields->name != NULL; fields++) {
+        xjson_set(properties, fields->name, make_field(fields, owners));
+    }
+    return PACK("{ss so sb}", "type", "object", "properties", properties, "additionalProperties",
+                false);
+}
+
+static json_t *make_with_config(unsigned owners)
+{
+    return PACK("{s{so}}", "properties", "config", make_config(owners));
+}
+
+/* A network that exists needn't name its type. It may then have the keys of each type. */
+static void add_network_types(json_t *network)
+{
+    json_t *names = PACK("[]");
+    json_t *chain = make_with_config(OF_NETWORKS);
+
+    for (size_t i = 0; i < N_NETWORK_TYPES; i++) {
+        json_t *next =
+            make_case("type", network_types[i].name, make_with_config(network_types[i].owner));
+
+        xjson_set(next, "else", chain);
+        chain = next;
+        xjson_append(names, json_string(network_types[i].name));
+    }
+    xjson_append(names, json_string(""));
+    xjson_append(names, json_null());
+    xjson_set(json_object_get(network, "properties"), "type", PACK("{so}", "enum", names));
+    xjson_set(network, "allOf", PACK("[o]", chain));
+}
+
+static json_t *make_kind(enum file_kind_id id)
+{
+    const struct file_kind *kind = &file_kinds[id];
+    struct field fields[FILE_FIELDS_MAX];
+    json_t *required = PACK("[]");
+    json_t *schema;
+
+    file_kind_list_fields(kind, fields);
+    schema = make_fields(fields, owners_of_kinds[id]);
+    if (kind->is_in_network) {
+        xjson_append(required, json_string("network"));
+    }
+    if (kind->name_field != NULL) {
+        xjson_append(required, json_string(kind->name_field));
+    }
+    xjson_set(schema, "required", required);
+    if (id == FILE_KIND_NETWORK) {
+        add_network_types(schema);
+    }
+    return schema;
+}
+
+static json_t *make_definitions(void)
+{
+    json_t *names = PACK("[]");
+    json_t *cases = PACK("[]");
+    json_t *definitions = PACK("{s{ss s[s] s{s{so}} so}}", "record", "type", "object", "required",
+                               "kind", "properties", "kind", "enum", names, "allOf", cases);
+
+    for (enum file_kind_id id = 0; id < N_FILE_KINDS; id++) {
+        const char *name = file_kinds[id].name;
+
+        xjson_append(names, json_string(name));
+        xjson_append(cases, make_case("kind", name, make_reference(name)));
+        xjson_set(definitions, name, make_kind(id));
+    }
+    return definitions;
+}
+
+void describe_schema(FILE *out)
+{
+    json_t *schema = PACK(
+        "{ss ss ss s[sss] so s{ss} so so}", "$schema", "http://json-schema.org/draft-07/schema#",
+        "title", "lbctl apply", "description", "A record of lbstate, or a list of records.", "type",
+        "object", "array", "null", "items", make_reference("record"), "if", "type", "object",
+        "then", make_reference("record"), "definitions", make_definitions());
+    char *text = xalloc_check(json_dumps(schema, JSON_INDENT(1)));
+
+    fprintf(out, "%s\n", text);
+    free(text);
+    json_decref(schema);
+}
