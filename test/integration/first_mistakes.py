@@ -81,6 +81,11 @@ def test_parts_without_effect(member):
     check(member, "lb create lan 192.0.2.82 --port tcp:80 healthcheck.interval=3", 0, NO_CHECK,
           NO_BACKEND)
     check(member, "lb set lan 192.0.2.82 user.a=b", 0)
+    check(member, "lb set lan 192.0.2.82 healthcheck=true tcp.80.healthcheck.dns_name=a", 0,
+          "has no effect on a check of this type. Set healthcheck.type=dns")
+    check(member, "lb set lan 192.0.2.82 healthcheck.http_host=a", 0,
+          "has no effect on a check of this type. Set healthcheck.type to http or https")
+    check(member, "lb set lan 192.0.2.82 healthcheck.http_host=b healthcheck.http_path=/", 0)
     check(member, "lb backend add lan 192.0.2.82 192.0.2.4", 0)
     check(member, "lb backend remove lan 192.0.2.82 192.0.2.4 --detach", 0, NO_BACKEND)
     check(member, f"lb create {LB} --port tcp:80 --backend 192.0.2.4", 0)
