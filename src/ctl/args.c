@@ -135,11 +135,36 @@ static int unknown_option(const struct arguments *arguments, const char *word,
     return unknown(arguments, error, "Unknown option: ", &guess);
 }
 
+#define HINT_AT_REVERT                                                                             \
+    "To take a change back, find its revision with `lbctl history`, and run `lbctl revert "        \
+    "REVISION`"
+#define HINT_AT_DRAIN                                                                              \
+    "To drain a backend, run `lbctl host drain ADDRESS`, or for one load balancer "                \
+    "`lbctl lb backend drain`. To drain a node, run `lbctl cluster evacuate NAME`"
+
+/* Commands of other programs, for which lbctl has other words. */
+static const struct {
+    const char *parent;
+    const char *word;
+    const char *hint;
+} foreign_verbs[] = {
+    {"lbctl", "rollback", HINT_AT_REVERT}, {"lbctl", "undo", HINT_AT_REVERT},
+    {"lbctl", "drain", HINT_AT_DRAIN},     {"load-balancer", "drain", HINT_AT_DRAIN},
+    {"cluster", "drain", HINT_AT_DRAIN},
+};
+
 static int unknown_verb(const struct arguments *arguments, const char *word,
                         struct lbstate_error *error)
 {
     struct guess guess = {.word = word, .size = strlen(word)};
 
+    for (size_t i = 0; i < sizeof foreign_verbs / sizeof foreign_verbs[0]; i++) {
+        if (strcmp(foreign_verbs[i].parent, arguments->verb->name) == 0 &&
+            strcmp(foreign_verbs[i].word, word) == 0) {
+            return client_fail(error, LBSTATE_INVALID, "Unknown command: %s. %s", word,
+                               foreign_verbs[i].hint);
+        }
+    }
     for (const struct verb *verb = arguments->verb->verbs; verb->name != NULL; verb++) {
         guess_try(&guess, verb->name, strlen(verb->name));
         for (const char *p = verb->alias; p != NULL && *p != '\0'; p += *p == ',') {

@@ -121,7 +121,7 @@ static const struct {
      "-u lbstated`"},
 };
 
-/* Appends each argument after its name in the usage: "NETWORK ovn0, NAME b1". */
+/* Appends each argument after its name in the usage: "NETWORK lan, NAME b1". */
 static void append_arguments(struct buffer *out, const struct arguments *arguments)
 {
     const char *name = arguments->verb->words;

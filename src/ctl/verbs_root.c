@@ -4,11 +4,79 @@
 #include "ctl/verbs.h"
 
 static const struct verb root_verbs[] = {
+    {.name = "network",
+     .alias = "net",
+     .heading = "load balancing",
+     .summary = "Manage networks: the pools of addresses for VIPs",
+     .verbs = verbs_network},
+    {.name = "load-balancer",
+     .alias = "lb",
+     .summary = "Manage load balancers: a VIP, its ports and backends",
+     .verbs = verbs_load_balancer},
     {.name = "address",
-     .summary = "Manage floating addresses",
+     .summary = "Manage floating addresses: VIPs for services that run on the nodes",
      .verbs = verbs_address,
      .example = "lbctl address list lan"},
+    {.name = "forward",
+     .alias = "fwd",
+     .summary = "Manage forwards: ports of a VIP that go to one host",
+     .verbs = verbs_forward,
+     .example = "lbctl forward list lan"},
+    {.name = "host",
+     .summary = "Drain and enable a backend's address in all load balancers",
+     .verbs = verbs_host},
+    {.name = "status",
+     .heading = "monitoring",
+     .summary = "Show problems, members, holders of addresses and failed backends",
+     .run = verb_status_show,
+     .options = OPTION_BIT(OPTION_CHECK),
+     .no_project = true,
+     .words = "",
+     .notes = "Long lists are shortened; --format json has up to 100 items of each. If no leader\n"
+              "answers within 0.7 s, or within --timeout, it shows this member's own view.",
+     .example = "lbctl status --check"},
+    {.name = "watch",
+     .summary = "Print each change of the records as it happens",
+     .run = verb_watch_follow,
+     .words = "",
+     .options = OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_KIND) |
+                OPTION_BIT(OPTION_NETWORK) | OPTION_BIT(OPTION_SINCE) | OPTION_BIT(OPTION_HISTORY),
+     .notes =
+         "Prints the revision, type, kind, name and description of each change, until it is\n"
+         "interrupted. --format json prints the lines of /2.0/watch, with whole records.\n"
+         "\n"
+         "After a lost connection it goes on where it was. If the daemon no longer has the\n"
+         "changes, it prints a reset and all records. --timeout is the silence after which it\n"
+         "connects again (default: 5).",
+     .example = "lbctl watch --since 0 | head -n 3"},
+    {.name = "history",
+     .summary = "Show who changed which record, and when",
+     .run = verb_history_show,
+     .no_project = true,
+     .words = "[NETWORK] [LISTEN_ADDRESS]",
+     .n_words_max = 2,
+     .options = OPTION_BIT(OPTION_KIND) | OPTION_BIT(OPTION_BY) | OPTION_BIT(OPTION_REVISION) |
+                OPTION_BIT(OPTION_LIMIT) | OPTION_BIT(OPTION_LOCAL),
+     .notes = "Prints the newest change first, field by field. It shows all projects, unless\n"
+              "--project is given. The daemon's own changes are moves of addresses (holder) and\n"
+              "results of health checks (health).",
+     .example = "lbctl history --by user --limit 10"},
+    {.name = "ui",
+     .summary = "Serve the web page to a browser on this machine",
+     .run = verb_ui_serve,
+     .no_project = true,
+     .words = "[PORT]",
+     .n_words_max = 1,
+     .options = OPTION_BIT(OPTION_KEEP_TOKEN),
+     .notes = "Prints a link to 127.0.0.1 with a new token, and runs until it is interrupted. The\n"
+              "page has your rights. Without PORT, it takes a free one.\n"
+              "\n"
+              "With --keep-token, bookmarks and open tabs survive a restart. The token is then in\n"
+              "~/.config/lbctl/ui; delete its file for a new one. Use it only if you trust the\n"
+              "machine's other users: one who takes PORT between two runs gets the token.",
+     .example = "lbctl ui 8080"},
     {.name = "apply",
+     .heading = "files, backups and undoing",
      .summary = "Make the records match files",
      .run = verb_apply_files,
      .words = "FILE|DIRECTORY|-...",
@@ -19,14 +87,6 @@ static const struct verb root_verbs[] = {
      .notes = NOTES_OF_APPLY,
      .example = "lbctl export --format yaml web.yaml\n"
                 "lbctl apply web.yaml"},
-    {.name = "cluster",
-     .summary = "Manage the members of the cluster",
-     .verbs = verbs_cluster,
-     .no_project = true},
-    {.name = "config",
-     .summary = "Manage the settings of the server",
-     .verbs = verbs_config,
-     .no_project = true},
     {.name = "diff",
      .summary = "Show what apply would change, field by field",
      .run = verb_diff_files,
@@ -46,27 +106,6 @@ static const struct verb root_verbs[] = {
      .options = OPTION_BIT(OPTION_LOCAL),
      .notes = NOTES_OF_EXPORT,
      .example = "lbctl export backup.json"},
-    {.name = "forward",
-     .alias = "fwd",
-     .summary = "Manage forwards",
-     .verbs = verbs_forward,
-     .example = "lbctl forward list ovn0"},
-    {.name = HELP_VERB, .summary = "Show help for a command, as COMMAND --help"},
-    {.name = "history",
-     .summary = "Show who changed which record, and when",
-     .run = verb_history_show,
-     .no_project = true,
-     .words = "[NETWORK] [LISTEN_ADDRESS]",
-     .n_words_max = 2,
-     .options = OPTION_BIT(OPTION_KIND) | OPTION_BIT(OPTION_BY) | OPTION_BIT(OPTION_REVISION) |
-                OPTION_BIT(OPTION_LIMIT) | OPTION_BIT(OPTION_LOCAL),
-     .notes = "Prints the newest change first, field by field. It shows all projects, unless\n"
-              "--project is given. The daemon's own changes are moves of addresses (holder) and\n"
-              "results of health checks (health).",
-     .example = "lbctl history --by user --limit 10"},
-    {.name = "host",
-     .summary = "Drain and enable a backend's address in all load balancers",
-     .verbs = verbs_host},
     {.name = "import",
      .summary = "Create records from files",
      .run = verb_import_files,
@@ -77,29 +116,6 @@ static const struct verb root_verbs[] = {
                 OPTION_BIT(OPTION_INCUS_DUMP) | OPTION_BIT(OPTION_DRY_RUN),
      .notes = NOTES_OF_IMPORT,
      .example = "lbctl import --dry-run backup.json"},
-    {.name = "load-balancer",
-     .alias = "lb",
-     .summary = "Manage load balancers",
-     .verbs = verbs_load_balancer},
-    {.name = "network", .alias = "net", .summary = "Manage networks", .verbs = verbs_network},
-    {.name = "project", .summary = "Manage projects", .verbs = verbs_project, .no_project = true},
-    {.name = "query",
-     .summary = "Send a request to the daemon and print the answer as JSON",
-     .run = verb_query_send,
-     .no_project = true,
-     .words = "PATH",
-     .n_words_min = 1,
-     .n_words_max = 1,
-     .options = OPTION_BIT(OPTION_REQUEST) | OPTION_BIT(OPTION_DATA) |
-                OPTION_BIT(OPTION_DATA_FILE) | OPTION_BIT(OPTION_RAW) | OPTION_BIT(OPTION_WAIT),
-     .notes =
-         "An example of PATH is /1.0/networks?recursion=1&project=web. With --raw the exit code\n"
-         "is 0 also if the answer is an error.",
-     .example = "lbctl query \"/1.0/networks?recursion=1\""},
-    {.name = "remote",
-     .summary = "Manage the clusters that lbctl reaches over HTTPS",
-     .verbs = verbs_remote,
-     .no_client = true},
     {.name = "revert",
      .summary = "Take the changes of one revision back",
      .run = verb_revert_revision,
@@ -113,6 +129,42 @@ static const struct verb root_verbs[] = {
          "in one transaction. It changes nothing if one of the records has changed since. More\n"
          "than 1,000 records need several transactions; if one fails, repeat the command.",
      .example = "lbctl revert --dry-run 812"},
+    {.name = "cluster",
+     .heading = "the cluster",
+     .summary = "Manage the members of the cluster",
+     .verbs = verbs_cluster,
+     .no_project = true},
+    {.name = "config",
+     .summary = "Manage the settings of the server",
+     .verbs = verbs_config,
+     .no_project = true},
+    {.name = "project",
+     .heading = "teams and remote access",
+     .summary = "Manage projects",
+     .verbs = verbs_project,
+     .no_project = true},
+    {.name = "trust",
+     .summary = "Manage the clients that may use HTTPS",
+     .verbs = verbs_trust,
+     .no_project = true},
+    {.name = "remote",
+     .summary = "Manage the clusters that lbctl reaches over HTTPS",
+     .verbs = verbs_remote,
+     .no_client = true},
+    {.name = "query",
+     .heading = "other tasks",
+     .summary = "Send a request to the daemon and print the answer as JSON",
+     .run = verb_query_send,
+     .no_project = true,
+     .words = "PATH",
+     .n_words_min = 1,
+     .n_words_max = 1,
+     .options = OPTION_BIT(OPTION_REQUEST) | OPTION_BIT(OPTION_DATA) |
+                OPTION_BIT(OPTION_DATA_FILE) | OPTION_BIT(OPTION_RAW) | OPTION_BIT(OPTION_WAIT),
+     .notes =
+         "An example of PATH is /1.0/networks?recursion=1&project=web. With --raw the exit code\n"
+         "is 0 also if the answer is an error.",
+     .example = "lbctl query \"/1.0/networks?recursion=1\""},
     {.name = "sql",
      .summary = "Run SQL in the daemon's database",
      .run = verb_sql_run,
@@ -128,53 +180,13 @@ static const struct verb root_verbs[] = {
          "Statements that write bypass all checks of records: use them for repairs only. The\n"
          "daemon logs them with your user name.",
      .example = "lbctl sql \"SELECT name FROM projects\""},
-    {.name = "status",
-     .summary = "Show problems, members, holders of addresses and failed backends",
-     .run = verb_status_show,
-     .options = OPTION_BIT(OPTION_CHECK),
-     .no_project = true,
-     .words = "",
-     .notes = "Long lists are shortened; --format json has up to 100 items of each. If no leader\n"
-              "answers within 0.7 s, or within --timeout, it shows this member's own view.",
-     .example = "lbctl status --check"},
-    {.name = "trust",
-     .summary = "Manage the clients that may use HTTPS",
-     .verbs = verbs_trust,
-     .no_project = true},
-    {.name = "ui",
-     .summary = "Serve the web page to a browser on this machine",
-     .run = verb_ui_serve,
-     .no_project = true,
-     .words = "[PORT]",
-     .n_words_max = 1,
-     .options = OPTION_BIT(OPTION_KEEP_TOKEN),
-     .notes = "Prints a link to 127.0.0.1 with a new token, and runs until it is interrupted. The\n"
-              "page has your rights. Without PORT, it takes a free one.\n"
-              "\n"
-              "With --keep-token, bookmarks and open tabs survive a restart. The token is then in\n"
-              "~/.config/lbctl/ui; delete its file for a new one. Use it only if you trust the\n"
-              "machine's other users: one who takes PORT between two runs gets the token.",
-     .example = "lbctl ui 8080"},
     {.name = "version",
      .summary = "Show the versions of lbctl and of the daemon",
      .run = verb_version_show,
      .no_project = true,
      .words = "",
      .example = "lbctl version"},
-    {.name = "watch",
-     .summary = "Print each change of the records as it happens",
-     .run = verb_watch_follow,
-     .words = "",
-     .options = OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_KIND) |
-                OPTION_BIT(OPTION_NETWORK) | OPTION_BIT(OPTION_SINCE) | OPTION_BIT(OPTION_HISTORY),
-     .notes =
-         "Prints the revision, type, kind, name and description of each change, until it is\n"
-         "interrupted. --format json prints the lines of /2.0/watch, with whole records.\n"
-         "\n"
-         "After a lost connection it goes on where it was. If the daemon no longer has the\n"
-         "changes, it prints a reset and all records. --timeout is the silence after which it\n"
-         "connects again (default: 5).",
-     .example = "lbctl watch --since 0 | head -n 3"},
+    {.name = HELP_VERB, .summary = "Show help for a command, as COMMAND --help"},
     {.name = NULL},
 };
 
@@ -192,5 +204,8 @@ const struct verb verb_root = {
              "  4  no answer in time, or the outcome is unknown; check the records before you\n"
              "     repeat the command\n"
              "  5  only diff: the records differ from the files",
-    .example = "lbctl help load-balancer create",
+    .example = "lbctl network create lan --type lan ipv4.routes=192.0.2.80/28\n"
+               "lbctl lb create lan 192.0.2.80 --port tcp:80 \\\n"
+               "    --backend 192.0.2.4:8080 --backend 192.0.2.5:8080 healthcheck=true\n"
+               "lbctl status",
 };

@@ -12,40 +12,51 @@ cd "$work" || exit 1
 
 # What examples name and others may have taken away.
 make_records() {
-    lbctl network create UPLINK --type physical parent=br-ext ipv4.gateway=192.0.2.1/24 \
-        ipv4.ovn.ranges=192.0.2.100-192.0.2.254 ipv4.routes=198.51.100.0/24
-    lbctl network create ovn0 --type ovn network=UPLINK ipv4.address=10.10.10.1/24 ipv4.nat=true
-    lbctl network create ovn1 --type ovn network=UPLINK ipv4.nat=true
-    lbctl lb create ovn0 198.51.100.10
-    lbctl lb backend add ovn0 198.51.100.10 b1 10.10.10.11
-    lbctl lb backend add ovn0 198.51.100.10 spare 10.10.10.19
-    lbctl lb port add ovn0 198.51.100.10 tcp 80 b1
-    lbctl forward create ovn0 198.51.100.20
-    lbctl forward port add ovn0 198.51.100.20 tcp 53 10.10.10.11
+    lbctl network create lan --type lan ipv4.routes=192.0.2.80/28
+    lbctl network create dmz --type lan
+    lbctl lb create lan 192.0.2.80
+    lbctl lb backend add lan 192.0.2.80 b1 192.0.2.4
+    lbctl lb backend add lan 192.0.2.80 spare 192.0.2.9
+    lbctl lb port add lan 192.0.2.80 tcp 80 b1
+    lbctl forward create lan 192.0.2.81
+    lbctl forward port add lan 192.0.2.81 tcp 53 192.0.2.4
+    lbctl address create lan 192.0.2.82
     lbctl project create web features.networks=true
     lbctl export backup.json
 } </dev/null >/dev/null 2>&1
 
-# The example in the file $1 either needs the network lan and its records, or creates them.
-prepare_lan() {
-    grep -qE 'network create lan|lbctl address|lb setup' "$1" || return 0
-    lbctl address delete lan 192.0.2.82
-    lbctl lb delete lan 192.0.2.80
-    if grep -q 'network create lan' "$1"; then
+# Takes away the records that the example in the file $1 creates, or needs in another form.
+make_room() {
+    local kind address
+    case $(<"$1") in
+    *'network create lan'* | *'status --check'*)
+        for kind in lb forward address; do
+            for address in $(lbctl "$kind" list lan --format csv --columns l); do
+                lbctl "$kind" delete lan "$address"
+            done
+        done
         lbctl network delete lan
-    elif grep -q 'lbctl address' "$1"; then
-        lbctl network create lan --type lan ipv4.routes=192.0.2.80/28
-        grep -q 'address create' "$1" || lbctl address create lan 192.0.2.82
-    elif grep -q 'lb setup' "$1"; then
-        lbctl network create lan --type lan ipv4.routes=192.0.2.80/28
+        ;;
+    *'lbctl host'*)
+        # On a lan they would wait for lbtrafficd. So the host moves to a network that isn't served.
+        lbctl lb delete lan 192.0.2.80 192.0.2.83
+        lbctl network create up --type physical parent=br-ext ipv4.gateway=10.9.0.1/24 \
+            ipv4.ovn.ranges=10.9.0.9-10.9.0.99 ipv4.routes=198.51.100.0/24
+        lbctl network create inner --type ovn network=up ipv4.address=192.0.2.1/24 ipv4.nat=true
+        lbctl lb create inner 198.51.100.1 --port tcp:80 --backend 192.0.2.4
+        ;;
+    *'address create'*) lbctl address delete lan 192.0.2.82 ;;
+    *'lb setup'*)
+        lbctl lb delete lan 192.0.2.80
         lbctl lb create lan 192.0.2.80 traffic.mode=direct
-    fi
+        ;;
+    esac
 } </dev/null >/dev/null 2>&1
 
 # The example in the file $1 may name the revision 812. It gets that of a new change instead.
 prepare_revision() {
     if grep -q 'lbctl revert' "$1"; then
-        lbctl lb set ovn0 198.51.100.10 user.reverted=true
+        lbctl lb set lan 192.0.2.80 user.reverted=true
         sed -i "s/812/$(lbctl history --limit 1 --format csv | cut -d, -f1)/" "$1"
     fi
 } </dev/null >/dev/null
@@ -74,13 +85,13 @@ collect
 ! grep -w -e ssh -e scp -e curl examples/* || die "these examples would contact other machines"
 make_records
 for file in examples/*; do
-    prepare_lan "$file"
+    make_room "$file"
     prepare_revision "$file"
     # What `project switch` chooses counts for one example only.
     XDG_CONFIG_HOME=$work/config-${file#*/} sh -e "$file" </dev/null >"$work/out" 2>&1 ||
         fail "$(cat "$file" "$work/out")"
     # Other commands take no record away.
-    [[ $(<"$file") != *@(delete|remove|rename|revert|edit|apply|import|setup|sql|query)* ]] || make_records
+    [[ $(<"$file") != *@(create lan|host|status|delete|remove|rename|revert|edit|apply|import|setup|sql|query)* ]] || make_records
 done
 stop_daemon node
 echo "${#seen[@]} examples"

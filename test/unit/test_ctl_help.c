@@ -30,7 +30,7 @@ static size_t check_help(const struct verb **verbs, size_t n)
             fail_msg("%s: too wide: %.*s", verb->name, (int)strcspn(line, "\n"), line);
         }
     }
-    if (verbs[1] != NULL && strstr(text, "\nExample:\n  lbctl ") == NULL) {
+    if (strstr(text, "\nExample:\n  lbctl ") == NULL) {
         fail_msg("no example: %s", text);
     }
     free(text);
@@ -49,6 +49,56 @@ static void every_help_is_narrow_and_has_an_example(void **state)
 
     (void)state;
     assert_true(check_help(verbs, 1) > 100);
+}
+
+static void help_begins_with_a_lan_and_groups_the_commands(void **state)
+{
+    static const char *const parts[] = {
+        "\nExample:\n  lbctl network create lan --type lan ",
+        "\nUsage: ", "\nCommands for load balancing:\n  network, net ",
+        "\nCommands for the cluster:\n  cluster ", "\nOptions:\n"};
+    const char *text;
+
+    (void)state;
+    assert_int_equal(ctl_run(NULL, (const char *const[]){"lbctl", "--help", NULL}), 0);
+    text = ctl_printed.out;
+    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+        text = strstr(text, parts[i]);
+        assert_non_null(text);
+    }
+    ctl_run_end();
+}
+
+static void help_has_the_keys_with_their_defaults(void **state)
+{
+    (void)state;
+    assert_int_equal(lbctl(NOWHERE, "config", "set", "--help"), 0);
+    assert_non_null(strstr(ctl_printed.out, "\n  cluster.max_voters      The number of members "));
+    assert_non_null(strstr(ctl_printed.out, "Default: 3H.\n"));
+    assert_null(strstr(ctl_printed.out, "network.ovn"));
+    ctl_run_end();
+}
+
+static void words_of_other_programs_get_a_hint(void **state)
+{
+    static const struct {
+        const char *const argv[5];
+        const char *hint;
+    } cases[] = {
+        {{"lbctl", "rollback"}, "`lbctl revert REVISION`"},
+        {{"lbctl", "undo", "812"}, "`lbctl revert REVISION`"},
+        {{"lbctl", "drain", "192.0.2.4"}, "`lbctl host drain ADDRESS`"},
+        {{"lbctl", "lb", "drain"}, "`lbctl lb backend drain`"},
+        {{"lbctl", "cluster", "drain", "n2"}, "`lbctl cluster evacuate NAME`"},
+        {{"lbctl", "project", "drain"}, "See `lbctl project --help`"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        assert_int_equal(ctl_run(NULL, cases[i].argv), 2);
+        assert_non_null(strstr(ctl_printed.err, cases[i].hint));
+    }
+    ctl_run_end();
 }
 
 static void help_is_a_command_too(void **state)
@@ -140,6 +190,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_help_is_narrow_and_has_an_example),
+        cmocka_unit_test(help_begins_with_a_lan_and_groups_the_commands),
+        cmocka_unit_test(help_has_the_keys_with_their_defaults),
+        cmocka_unit_test(words_of_other_programs_get_a_hint),
         cmocka_unit_test(help_is_a_command_too),
         cmocka_unit_test(typing_errors_are_understood),
         cmocka_unit_test(guesses_are_close),

@@ -12,7 +12,7 @@ static const struct verb port_verbs[] = {
      .options = OPTION_BIT(OPTION_DESCRIPTION) | OPTION_BIT(OPTION_TARGET),
      .notes = "PROTOCOL is tcp or udp. Both ports are lists of ports and ranges, such as\n"
               "80,443,8000-8010. Without TARGET_PORT the listen ports are used.",
-     .example = "lbctl forward port add ovn0 198.51.100.20 tcp 25,465 10.10.10.12"},
+     .example = "lbctl forward port add lan 192.0.2.81 tcp 25,465 192.0.2.5"},
     {.name = "remove",
      .alias = "rm",
      .summary = "Remove ports from a forward",
@@ -21,7 +21,7 @@ static const struct verb port_verbs[] = {
      .n_words_min = 2,
      .n_words_max = 4,
      .options = OPTION_BIT(OPTION_FORCE) | OPTION_BIT(OPTION_TARGET),
-     .example = "lbctl forward port remove ovn0 198.51.100.20 tcp 53"},
+     .example = "lbctl forward port remove lan 192.0.2.81 tcp 53"},
     {.name = NULL},
 };
 
@@ -45,7 +45,7 @@ const struct verb verbs_forward[] = {
      .options = OPTION_BIT(OPTION_DESCRIPTION) | OPTION_BIT(OPTION_TARGET),
      .notes = NOTES_OF_CREATE,
      .keys = OF_FORWARD,
-     .example = "lbctl forward create ovn0 198.51.100.21 target_address=10.10.10.12"},
+     .example = "lbctl forward create lan 192.0.2.84 target_address=192.0.2.5"},
     {.name = "delete",
      .alias = "rm,remove",
      .summary = "Delete forwards",
@@ -55,7 +55,7 @@ const struct verb verbs_forward[] = {
      .n_words_max = SIZE_MAX,
      .options = OPTION_BIT(OPTION_TARGET),
      .notes = NOTES_OF_DELETE,
-     .example = "lbctl forward delete ovn0 198.51.100.20"},
+     .example = "lbctl forward delete lan 192.0.2.81"},
     {.name = "edit",
      .summary = "Change a forward as YAML",
      .run = verb_forward_edit,
@@ -64,8 +64,8 @@ const struct verb verbs_forward[] = {
      .n_words_max = 2,
      .options = OPTION_BIT(OPTION_TARGET),
      .notes = NOTES_OF_EDIT,
-     .example = "lbctl forward show ovn0 198.51.100.20 >forward.yaml\n"
-                "lbctl forward edit ovn0 198.51.100.20 <forward.yaml"},
+     .example = "lbctl forward show lan 192.0.2.81 >forward.yaml\n"
+                "lbctl forward edit lan 192.0.2.81 <forward.yaml"},
     {.name = "get",
      .summary = "Print the value of a config key of a forward",
      .run = verb_forward_get,
@@ -73,7 +73,7 @@ const struct verb verbs_forward[] = {
      .n_words_min = 3,
      .n_words_max = 3,
      .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET) | OPTION_BIT(OPTION_LOCAL),
-     .example = "lbctl forward get ovn0 198.51.100.20 target_address"},
+     .example = "lbctl forward get lan 192.0.2.81 target_address"},
     {.name = "list",
      .alias = "ls",
      .summary = "List the forwards of a network, or of all",
@@ -87,7 +87,7 @@ const struct verb verbs_forward[] = {
          "ports, P listen ports, t their targets, L location; without NETWORK also e project and\n"
          "n network. The default is ldDp, and in a table ldDpPt; a terminal that is too narrow\n"
          "loses p, then d.",
-     .example = "lbctl forward list ovn0"},
+     .example = "lbctl forward list lan"},
     {.name = "port", .summary = "Manage the ports of a forward", .verbs = port_verbs},
     {.name = "set",
      .summary = "Set or remove config keys of a forward",
@@ -100,7 +100,7 @@ const struct verb verbs_forward[] = {
      .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET),
      .notes = NOTES_OF_SET,
      .keys = OF_FORWARD,
-     .example = "lbctl forward set ovn0 198.51.100.20 target_address=10.10.10.13"},
+     .example = "lbctl forward set lan 192.0.2.81 target_address=192.0.2.6"},
     {.name = "show",
      .summary = "Show a forward",
      .run = verb_forward_show,
@@ -108,7 +108,7 @@ const struct verb verbs_forward[] = {
      .n_words_min = 2,
      .n_words_max = 2,
      .options = OPTION_BIT(OPTION_TARGET) | OPTION_BIT(OPTION_LOCAL),
-     .example = "lbctl forward show ovn0 198.51.100.20"},
+     .example = "lbctl forward show lan 192.0.2.81"},
     {.name = "unset",
      .summary = "Remove config keys of a forward",
      .run = verb_forward_unset,
@@ -116,6 +116,6 @@ const struct verb verbs_forward[] = {
      .n_words_min = 3,
      .n_words_max = SIZE_MAX,
      .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET),
-     .example = "lbctl forward unset ovn0 198.51.100.20 target_address"},
+     .example = "lbctl forward unset lan 192.0.2.81 target_address"},
     {.name = NULL},
 };

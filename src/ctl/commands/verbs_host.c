@@ -14,7 +14,7 @@ const struct verb verbs_host[] = {
      .n_words_max = 1,
      .options = OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_WAIT_DRAINED),
      .notes = NOTES_OF_HOST,
-     .example = "lbctl host disable 10.10.10.11"},
+     .example = "lbctl host disable 192.0.2.4"},
     {.name = "drain",
      .summary = "Send a host no new connections",
      .run = verb_host_drain,
@@ -23,7 +23,7 @@ const struct verb verbs_host[] = {
      .n_words_max = 1,
      .options = OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_WAIT_DRAINED),
      .notes = "Its open connections go on. Disabled backends stay so.\n" NOTES_OF_HOST,
-     .example = "lbctl host drain 10.10.10.11 --wait --timeout 600"},
+     .example = "lbctl host drain 192.0.2.4 --wait --timeout 600"},
     {.name = "enable",
      .summary = "Send a host connections again",
      .run = verb_host_enable,
@@ -36,8 +36,8 @@ const struct verb verbs_host[] = {
               "leaves them unless --all is given. Offline targets get no connections yet.\n"
               "With --wait it exits with 4 after --timeout, and with 1 if no backend is "
               "active.\n" NOTES_OF_HOST,
-     .example = "lbctl host enable 10.10.10.11 --all\n"
-                "lbctl host enable 10.10.10.11 --wait --timeout 600"},
+     .example = "lbctl host enable 192.0.2.4 --all\n"
+                "lbctl host enable 192.0.2.4 --wait --timeout 600"},
     {.name = "list",
      .alias = "ls",
      .summary = "List the hosts, or the load balancers of one",
@@ -53,7 +53,7 @@ const struct verb verbs_host[] = {
          "l listen address and b backends in place of l and f. A terminal that is too narrow\n"
          "loses f or b.",
      .example = "lbctl host list\n"
-                "lbctl host list 10.10.10.11"},
+                "lbctl host list 192.0.2.4"},
     {.name = "wait",
      .summary = "Wait until a drained host has no connection left",
      .run = verb_host_wait,
@@ -64,8 +64,8 @@ const struct verb verbs_host[] = {
      .notes =
          "Exits with 4 after --timeout, and with 1 if one of the host's backends is active or\n"
          "all are removed. It doesn't wait for forwards.",
-     .example = "lbctl host drain 10.10.10.11\n"
-                "lbctl host wait 10.10.10.11 --timeout 600 || lbctl host disable 10.10.10.11\n"
-                "lbctl host enable 10.10.10.11 --all"},
+     .example = "lbctl host drain 192.0.2.4\n"
+                "lbctl host wait 192.0.2.4 --timeout 600 || lbctl host disable 192.0.2.4\n"
+                "lbctl host enable 192.0.2.4 --all"},
     {.name = NULL},
 };

@@ -20,8 +20,8 @@ static const struct verb backend_verbs[] = {
               "Without it the listen ports are used. The backend joins the ports of --port.\n"
               "A single word such as 192.0.2.6:8080 can replace NAME and the target. Without\n"
               "--port, that backend joins all ports.",
-     .example = "lbctl lb backend add ovn0 198.51.100.10 10.10.10.13:8080 --weight 2\n"
-                "lbctl lb backend add ovn0 198.51.100.10 b2 10.10.10.12 8080"},
+     .example = "lbctl lb backend add lan 192.0.2.80 192.0.2.6:8080 --weight 2\n"
+                "lbctl lb backend add lan 192.0.2.80 b2 192.0.2.5 8080"},
     {.name = "backup",
      .summary = "Make a backend a backup, or an ordinary one",
      .run = verb_backend_backup,
@@ -30,7 +30,7 @@ static const struct verb backend_verbs[] = {
      .n_words_max = 4,
      .notes = "BOOLEAN is true or false. A backup gets connections only while no other backend of\n"
               "its port is usable.\n" NOTES_OF_BACKEND,
-     .example = "lbctl lb backend backup ovn0 198.51.100.10 b1 false"},
+     .example = "lbctl lb backend backup lan 192.0.2.80 b1 false"},
     {.name = "disable",
      .summary = "End the connections of a backend, and send it none",
      .run = verb_backend_disable,
@@ -38,7 +38,7 @@ static const struct verb backend_verbs[] = {
      .n_words_min = 3,
      .n_words_max = 3,
      .notes = NOTES_OF_BACKEND,
-     .example = "lbctl lb backend disable ovn0 198.51.100.10 b1"},
+     .example = "lbctl lb backend disable lan 192.0.2.80 b1"},
     {.name = "drain",
      .summary = "Send a backend no new connections",
      .run = verb_backend_drain,
@@ -46,7 +46,7 @@ static const struct verb backend_verbs[] = {
      .n_words_min = 3,
      .n_words_max = 3,
      .notes = "Its open connections go on.\n" NOTES_OF_BACKEND,
-     .example = "lbctl lb backend drain ovn0 198.51.100.10 10.10.10.11"},
+     .example = "lbctl lb backend drain lan 192.0.2.80 192.0.2.4"},
     {.name = "enable",
      .summary = "Send a backend connections again",
      .run = verb_backend_enable,
@@ -54,7 +54,7 @@ static const struct verb backend_verbs[] = {
      .n_words_min = 3,
      .n_words_max = 3,
      .notes = NOTES_OF_BACKEND,
-     .example = "lbctl lb backend enable ovn0 198.51.100.10 b1"},
+     .example = "lbctl lb backend enable lan 192.0.2.80 b1"},
     {.name = "remove",
      .alias = "rm,delete",
      .summary = "Remove a backend from a load balancer",
@@ -64,7 +64,7 @@ static const struct verb backend_verbs[] = {
      .n_words_max = 3,
      .options = OPTION_BIT(OPTION_DETACH) | OPTION_BIT(OPTION_TARGET),
      .notes = NOTES_OF_BACKEND,
-     .example = "lbctl lb backend remove ovn0 198.51.100.10 spare"},
+     .example = "lbctl lb backend remove lan 192.0.2.80 spare"},
     {.name = "wait",
      .summary = "Wait until a drained backend has no connection left",
      .run = verb_backend_wait,
@@ -73,9 +73,9 @@ static const struct verb backend_verbs[] = {
      .n_words_max = 3,
      .notes = "Exits with 4 after --timeout, and with 1 if the backend is active or is "
               "removed.\n" NOTES_OF_BACKEND,
-     .example = "lbctl lb backend drain ovn0 198.51.100.10 b1\n"
-                "lbctl lb backend wait ovn0 198.51.100.10 b1 --timeout 1 ||\n"
-                "    lbctl lb backend disable ovn0 198.51.100.10 b1"},
+     .example = "lbctl lb backend drain lan 192.0.2.80 b1\n"
+                "lbctl lb backend wait lan 192.0.2.80 b1 --timeout 1 ||\n"
+                "    lbctl lb backend disable lan 192.0.2.80 b1"},
     {.name = "weight",
      .summary = "Set a backend's share of new connections",
      .run = verb_backend_weight,
@@ -83,7 +83,7 @@ static const struct verb backend_verbs[] = {
      .n_words_min = 4,
      .n_words_max = 4,
      .notes = "WEIGHT is 1 to 1000. A new backend has 1.\n" NOTES_OF_BACKEND,
-     .example = "lbctl lb backend weight ovn0 198.51.100.10 b1 3"},
+     .example = "lbctl lb backend weight lan 192.0.2.80 b1 3"},
     {.name = NULL},
 };
 
@@ -97,7 +97,7 @@ static const struct verb port_verbs[] = {
      .n_words_max = 5,
      .options = OPTION_BIT(OPTION_DESCRIPTION) | OPTION_BIT(OPTION_TARGET),
      .notes = "PROTOCOL is tcp or udp. LISTEN_PORT is a list of ports and ranges.",
-     .example = "lbctl lb port add ovn0 198.51.100.10 tcp 443 b1"},
+     .example = "lbctl lb port add lan 192.0.2.80 tcp 443 b1"},
     {.name = "remove",
      .alias = "rm,delete",
      .summary = "Remove ports from a load balancer",
@@ -106,7 +106,7 @@ static const struct verb port_verbs[] = {
      .n_words_min = 2,
      .n_words_max = 4,
      .options = OPTION_BIT(OPTION_FORCE) | OPTION_BIT(OPTION_TARGET),
-     .example = "lbctl lb port remove ovn0 198.51.100.10 tcp 80"},
+     .example = "lbctl lb port remove lan 192.0.2.80 tcp 80"},
     {.name = NULL},
 };
 
@@ -138,8 +138,8 @@ const struct verb verbs_load_balancer[] = {
          "Lists give each port its own target port: --port tcp:80,443 --backend\n"
          "192.0.2.4:8080,8443.\n" NOTES_OF_CREATE,
      .keys = OF_LOAD_BALANCER,
-     .example = "lbctl lb create ovn0 198.51.100.11 --port tcp:80 \\\n"
-                "    --backend 10.10.10.11:8080 --backend 10.10.10.12:8080 healthcheck=true"},
+     .example = "lbctl lb create lan 192.0.2.83 --port tcp:80 \\\n"
+                "    --backend 192.0.2.4:8080 --backend 192.0.2.5:8080 healthcheck=true"},
     {.name = "delete",
      .alias = "rm,remove",
      .summary = "Delete load balancers",
@@ -149,7 +149,7 @@ const struct verb verbs_load_balancer[] = {
      .n_words_max = SIZE_MAX,
      .options = OPTION_BIT(OPTION_TARGET),
      .notes = NOTES_OF_DELETE,
-     .example = "lbctl lb delete ovn0 198.51.100.10"},
+     .example = "lbctl lb delete lan 192.0.2.80"},
     {.name = "edit",
      .summary = "Change a load balancer as YAML",
      .run = verb_load_balancer_edit,
@@ -158,8 +158,8 @@ const struct verb verbs_load_balancer[] = {
      .n_words_max = 2,
      .options = OPTION_BIT(OPTION_TARGET),
      .notes = NOTES_OF_EDIT,
-     .example = "lbctl lb show ovn0 198.51.100.10 >lb.yaml\n"
-                "lbctl lb edit ovn0 198.51.100.10 <lb.yaml"},
+     .example = "lbctl lb show lan 192.0.2.80 >lb.yaml\n"
+                "lbctl lb edit lan 192.0.2.80 <lb.yaml"},
     {.name = "get",
      .summary = "Print the value of a config key of a load balancer",
      .run = verb_load_balancer_get,
@@ -167,15 +167,15 @@ const struct verb verbs_load_balancer[] = {
      .n_words_min = 3,
      .n_words_max = 3,
      .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET) | OPTION_BIT(OPTION_LOCAL),
-     .example = "lbctl lb get ovn0 198.51.100.10 healthcheck"},
+     .example = "lbctl lb get lan 192.0.2.80 healthcheck"},
     {.name = "info",
      .summary = "Show the holder, and each backend's health and connections",
      .run = verb_load_balancer_info,
      .words = "NETWORK LISTEN_ADDRESS",
      .n_words_min = 2,
      .n_words_max = 2,
-     .example = "lbctl lb set ovn0 198.51.100.10 healthcheck=true\n"
-                "lbctl lb info ovn0 198.51.100.10"},
+     .example = "lbctl lb set lan 192.0.2.80 healthcheck=true\n"
+                "lbctl lb info lan 192.0.2.80"},
     {.name = "list",
      .alias = "ls",
      .summary = "List the load balancers of a network, or of all",
@@ -204,7 +204,7 @@ const struct verb verbs_load_balancer[] = {
      .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET),
      .notes = NOTES_OF_SET,
      .keys = OF_LOAD_BALANCER,
-     .example = "lbctl lb set ovn0 198.51.100.10 healthcheck=true"},
+     .example = "lbctl lb set lan 192.0.2.80 healthcheck=true"},
     {.name = "setup",
      .summary = "Print what a backend needs for direct return",
      .run = verb_load_balancer_setup,
@@ -223,7 +223,7 @@ const struct verb verbs_load_balancer[] = {
      .n_words_min = 2,
      .n_words_max = 2,
      .options = OPTION_BIT(OPTION_TARGET) | OPTION_BIT(OPTION_LOCAL),
-     .example = "lbctl lb show ovn0 198.51.100.10"},
+     .example = "lbctl lb show lan 192.0.2.80"},
     {.name = "unset",
      .summary = "Remove config keys of a load balancer",
      .run = verb_load_balancer_unset,
@@ -231,6 +231,6 @@ const struct verb verbs_load_balancer[] = {
      .n_words_min = 3,
      .n_words_max = SIZE_MAX,
      .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET),
-     .example = "lbctl lb unset ovn0 198.51.100.10 healthcheck"},
+     .example = "lbctl lb unset lan 192.0.2.80 healthcheck"},
     {.name = NULL},
 };

@@ -121,7 +121,7 @@ static void append_health(struct buffer *line, const struct lbstate_health *heal
     buffer_append_char(line, '"');
 }
 
-/* Prints `812 update load-balancer default/ovn0/198.51.100.10 "web"`. */
+/* Prints `812 update load-balancer default/lan/192.0.2.80 "web"`. */
 static int print_text(FILE *out, int64_t revision, const struct lbstate_change *change,
                       struct lbstate_error *error)
 {
