@@ -127,6 +127,17 @@ bool call_is_refusal(enum history_kind kind, int status)
     }
 }
 
+void call_set_error(const struct client *client, struct operation *o, const char *text)
+{
+    struct nodes *nodes = client->plan->nodes;
+    /* A node may refuse to use a whole page, so it may fail for records that weren't hit. */
+    bool fits = o->status >= 500 || atomic_load(&nodes->damage.key) != NODES_NO_KEY;
+
+    if (!fits || !nodes_excuse_damage(nodes, o->node, o->kind == HISTORY_LOCAL, o->invoked_us)) {
+        snprintf(o->error, sizeof o->error, "%s", text);
+    }
+}
+
 void call_note_error(const struct call *call, struct operation *o, const struct http_answer *answer)
 {
     const char *member = strncmp(call->path, "/1.0", 4) == 0 ? "\"error\":\"" : "\"detail\":\"";
@@ -134,11 +145,13 @@ void call_note_error(const struct call *call, struct operation *o, const struct 
     char *outcome = http_answer_header(answer, "Lbstate-Outcome");
     bool unknown = call->maybe_applied || answer->status == 500 ||
                    (outcome != NULL && strcmp(outcome, "unknown") == 0);
+    char error[HISTORY_ERROR_SIZE];
 
     free(outcome);
-    snprintf(o->error, sizeof o->error, "status %d: %.*s", answer->status, HISTORY_ERROR_SIZE - 32,
+    snprintf(error, sizeof error, "status %d: %.*s", answer->status, HISTORY_ERROR_SIZE - 32,
              text == NULL ? answer->body : text + strlen(member));
-    o->error[strcspn(o->error, "\"\n")] = '\0';
+    error[strcspn(error, "\"\n")] = '\0';
+    call_set_error(call->client, o, error);
     o->outcome = call->is_write && unknown ? HISTORY_UNKNOWN : HISTORY_FAILED;
 }
 
@@ -156,8 +169,24 @@ uint64_t call_new_value(struct client *client)
     return (client->number + 1) * VALUES_A_CLIENT + ++client->n_values;
 }
 
+/* True if O has read the damaged record, or its If-Match was compared with that record's ETag. */
+static bool shows_damage(struct nodes *nodes, const struct operation *o)
+{
+    bool is_foreign = o->outcome == HISTORY_OK && o->value == HISTORY_FOREIGN;
+    bool is_mismatch = o->transaction == 0 && o->outcome == HISTORY_REFUSED && o->status == 412;
+    /* A follower relays a read only while it lags. */
+    bool is_local =
+        o->kind == HISTORY_LOCAL || (is_foreign && o->node != atomic_load(&nodes->damage.lagging));
+
+    return (is_foreign || is_mismatch) && o->key == atomic_load(&nodes->damage.key) &&
+           nodes_excuse_damage(nodes, o->node, is_local, o->invoked_us);
+}
+
 void call_note(struct client *client, const struct operation *o)
 {
+    if (shows_damage(client->plan->nodes, o)) {
+        return;
+    }
     history_add(&client->history, o);
     atomic_fetch_add(&client->plan->n_operations, 1);
 }

@@ -37,6 +37,9 @@ bool call_send(struct call *call, struct operation *o, struct http_answer *ret_a
 /* True if STATUS is how the record's state refuses such an operation. */
 bool call_is_refusal(enum history_kind kind, int status);
 
+/* Sets the error of O, whose answer no client should get, unless a node's damage explains that. */
+void call_set_error(const struct client *client, struct operation *o, const char *text);
+
 /* Sets the error and the outcome of O for an ANSWER that no client should get. */
 void call_note_error(const struct call *call, struct operation *o,
                      const struct http_answer *answer);
@@ -47,7 +50,7 @@ int64_t call_revision(const struct http_answer *answer);
 /* A value that no client has used in this run. */
 uint64_t call_new_value(struct client *client);
 
-/* Adds O to the client's history. */
+/* Adds O to the client's history, without what a node's damage explains. */
 void call_note(struct client *client, const struct operation *o);
 
 #endif

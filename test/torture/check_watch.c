@@ -155,7 +155,8 @@ static void apply_burst(struct replay *replay, const struct watch_event *line,
     replay->revision = progress->revision;
 }
 
-/* Torture neither recovers a cluster nor completes a write by SQL. So only one reason is left. */
+/* Torture completes no write by SQL, and after a recovery its watchers begin anew. So only one reason
+ * is left. */
 static void check_start_again(const struct replay *replay, const struct watch_event *event)
 {
     struct checker *c = replay->checker;

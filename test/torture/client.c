@@ -64,14 +64,14 @@ static void take_answer(struct client *client, struct operation *o,
     o->revision = call_revision(answer);
     if (o->kind == HISTORY_GET) {
         o->value = record_value(answer->body);
-        if (etag != NULL && strlen(etag) < CLIENT_ETAG_SIZE) {
+        if (o->value != HISTORY_FOREIGN && etag != NULL && strlen(etag) < CLIENT_ETAG_SIZE) {
             client->seen[o->key] = o->value;
             snprintf(client->etags[o->key], CLIENT_ETAG_SIZE, "%s", etag);
         }
     } else if (!history_is_write(o->kind) &&
                record_values(answer->body, values, client->plan->n_keys) != 0) {
         o->outcome = HISTORY_FAILED;
-        snprintf(o->error, sizeof o->error, "the list doesn't decode");
+        call_set_error(client, o, "the list doesn't decode");
     }
     free(etag);
 }
@@ -113,6 +113,16 @@ static void note_list(struct client *client, struct operation *o, const uint64_t
     }
 }
 
+static bool has_foreign(const uint64_t *values, unsigned n_keys)
+{
+    for (unsigned key = 0; key < n_keys; key++) {
+        if (values[key] == HISTORY_FOREIGN) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void work(struct client *client, enum history_kind kind, unsigned node, unsigned key,
                  int timeout_ms)
 {
@@ -127,7 +137,8 @@ static void work(struct client *client, enum history_kind kind, unsigned node, u
     /* A new member begins with an empty database. After a power failure local reads may go back, too
      * (doc/api.md). */
     rewound |= atomic_load(&plan->nodes->rewound);
-    if (kind == HISTORY_LOCAL && (rewound & 1U << o.node) != 0) {
+    if (kind == HISTORY_LOCAL && (rewound & 1U << o.node) != 0 &&
+        !has_foreign(values, plan->n_keys)) {
         atomic_fetch_add(&plan->nodes->n_excuses[EXCUSE_REWOUND], 1);
         return;
     }
@@ -168,7 +179,7 @@ static enum history_kind choose_kind(struct client *client, unsigned key)
 static void *live(void *data)
 {
     struct client *client = data;
-    const struct client_plan *plan = client->plan;
+    struct client_plan *plan = client->plan;
 
     while (!atomic_load(&plan->finished)) {
         unsigned key = rng_below(&client->rng, plan->n_keys);
@@ -178,10 +189,15 @@ static void *live(void *data)
         if (rng_below(&client->rng, HASTY_ONE_IN) == 0) {
             timeout_ms = 1 + (int)rng_below(&client->rng, HASTY_MS_MAX);
         }
+        pthread_rwlock_rdlock(&plan->working);
         if (rng_below(&client->rng, 100) < plan->transaction_percent) {
             transaction_run(client, node, timeout_ms);
         } else {
             work(client, choose_kind(client, key), node, key, timeout_ms);
+        }
+        pthread_rwlock_unlock(&plan->working);
+        if (plan->pace_ms > 0) {
+            nodes_pause_ms(rng_below(&client->rng, 2 * plan->pace_ms + 1));
         }
     }
     return NULL;
@@ -291,10 +307,11 @@ void client_note_state(struct client *client, unsigned node, enum history_kind k
     work(client, kind, node, 0, NODE_STATE_MS);
 }
 
-/* What node NODE has by itself. */
-static int read_values(const struct client_plan *plan, unsigned node, const char *path,
+int client_read_values(const struct client_plan *plan, unsigned node, bool is_local,
                        uint64_t *values)
 {
+    const char *path =
+        is_local ? RECORD_LIST "?recursion=1&consistency=local" : RECORD_LIST "?recursion=1";
     const struct http_request request = {.method = "GET", .path = path};
     struct http_answer answer = {0};
     int rv = -1;
@@ -315,11 +332,11 @@ static bool has_converged(const struct client_plan *plan)
     uint64_t first[CLIENT_KEYS_MAX] = {0};
     uint64_t other[CLIENT_KEYS_MAX] = {0};
 
-    if (read_values(plan, 1, RECORD_LIST "?recursion=1", first) != 0) {
+    if (client_read_values(plan, 1, false, first) != 0) {
         return false;
     }
     for (unsigned node = 1; node <= plan->nodes->n_nodes; node++) {
-        if (read_values(plan, node, RECORD_LIST "?recursion=1&consistency=local", other) != 0 ||
+        if (client_read_values(plan, node, true, other) != 0 ||
             memcmp(first, other, plan->n_keys * sizeof *first) != 0) {
             return false;
         }

@@ -26,7 +26,9 @@ struct client_plan {
     unsigned keyed_percent;       /* Of writes: those with an Idempotency-Key. */
     unsigned transaction_percent; /* Of what a client does. */
     int timeout_ms;               /* Of most requests; a few have much less. */
+    unsigned pace_ms;             /* The mean pause after each operation. */
     uint64_t run;                 /* Sets the values and keys of this run apart from others'. */
+    pthread_rwlock_t working;     /* Clients share it during an operation. It prefers a writer. */
     atomic_bool finished;
     atomic_uint_fast64_t n_acknowledged; /* Writes, of all clients. */
     atomic_size_t n_operations;          /* In the histories of all clients. */
@@ -61,6 +63,10 @@ void client_close(struct client *client);
 /* Notes down what NODE has, in operations of kind HISTORY_LIST (as the whole cluster has it)
  * or HISTORY_FINAL (as this one has it). The client must not run. */
 void client_note_state(struct client *client, unsigned node, enum history_kind kind);
+
+/* Lists the records through NODE, or from its own copy: a value for each key. -1: there is no list. */
+int client_read_values(const struct client_plan *plan, unsigned node, bool is_local,
+                       uint64_t *values);
 
 /* Waits until all nodes have the same records, for at most TIMEOUT_MS: false. */
 bool client_wait_converged(const struct client_plan *plan, int timeout_ms);

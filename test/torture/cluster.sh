@@ -181,6 +181,9 @@ exits 1 manage replace-node 2 "$dir"
 said 'no longer the leader'
 [ "$(cat "$work/elections")" = 4 ] || die "a removal isn't tried three times"
 exits 0 manage replace-node 2 "$dir"
+exits 0 manage replace-node 1 "$dir"
+exits 1 manage repair-node 1 --recover "$dir"
+said 'node1 runs'
 # No answer doesn't mean that the member was removed: it keeps its state.
 exits 0 break_it --quiet --no-probe kill9 1 "$dir"
 exits 1 manage replace-node 2 "$dir"

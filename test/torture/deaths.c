@@ -68,6 +68,23 @@ static void tell(const struct deaths *deaths, unsigned k, const struct end *end,
     remove(path); /* The next one may have none. */
 }
 
+static void keep_refusal(struct deaths *deaths, unsigned k, const struct end *end)
+{
+    char tail[DEATHS_LINE_SIZE] = "";
+    FILE *file = fmemopen(tail, sizeof tail, "w");
+    const char *line;
+
+    if (file == NULL) {
+        abort();
+    }
+    copy_log(deaths, k, end, DEATHS_LINE_SIZE - 1, file);
+    fclose(file);
+    line = tail[0] == '\0' ? NULL : memrchr(tail, '\n', strlen(tail) - 1);
+    snprintf(deaths->refusals[k], DEATHS_LINE_SIZE, "%s", line == NULL ? tail : line + 1);
+    deaths->refusals[k][strcspn(deaths->refusals[k], "\n")] = '\0';
+    deaths->n_refusals[k]++;
+}
+
 static void judge(struct deaths *deaths, unsigned k, const struct end *end, FILE *file)
 {
     int number = end->status - SHELL_SIGNAL;
@@ -83,7 +100,7 @@ static void judge(struct deaths *deaths, unsigned k, const struct end *end, FILE
         tell(deaths, k, end, file);
     } else {
         deaths->n_failed++;
-        deaths->n_refusals[k] += end->status == EXIT_FAILURE;
+        keep_refusal(deaths, k, end);
         fprintf(file, "node%u exited with %d at %" PRId64 " us. Its log ends with:\n", k,
                 end->status, end->time_us);
         copy_log(deaths, k, end, REASON_SIZE, file);

@@ -8,13 +8,16 @@
 
 #include <stdio.h>
 
+#define DEATHS_LINE_SIZE 2048
+
 struct deaths {
     const struct nodes *nodes;
-    long offsets[NODES_MAX + 1];        /* What was read of each node's file. */
-    unsigned n_killed[NODES_MAX + 1];   /* Ends by SIGKILL. */
-    unsigned n_died;                    /* By a signal that isn't ours. */
-    unsigned n_failed;                  /* Ended by themselves, with an error. */
-    unsigned n_refusals[NODES_MAX + 1]; /* Exits with status 1, by node. */
+    long offsets[NODES_MAX + 1];                    /* What was read of each node's file. */
+    unsigned n_killed[NODES_MAX + 1];               /* Ends by SIGKILL. */
+    unsigned n_died;                                /* By a signal that isn't ours. */
+    unsigned n_failed;                              /* Ended by themselves, with an error. */
+    unsigned n_refusals[NODES_MAX + 1];             /* Those ends, by node. */
+    char refusals[NODES_MAX + 1][DEATHS_LINE_SIZE]; /* The log's last line at the latest of them. */
 };
 
 /* What happened before doesn't count. */

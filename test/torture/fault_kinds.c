@@ -1,6 +1,6 @@
 #include "test/torture/fault_kinds.h"
 
-#include "test/torture/flip.h"
+#include "test/torture/damage.h"
 #include "test/torture/late.h"
 #include "test/torture/query.h"
 #include "test/torture/replacement.h"
@@ -18,6 +18,8 @@
 #define QUERY_MS_MIN   3000
 #define QUERY_MS_MAX   6000
 #define QUERY_DOWN_MS  500 /* It runs for so long when another node goes down. */
+
+#define DAMAGE_FLAGS (FAULT_OF_DAMAGE | FAULT_OF_LEADER | FAULT_WITH_OTHERS)
 
 void fault_wrong(struct faults *faults, const char *format, ...)
 {
@@ -143,11 +145,11 @@ static int run_query(struct faults *faults, const struct fault *fault,
 
 /* -- Members that go and come ------------------------------------------------- */
 
-/* Returns the node to be replaced. Node 1 can't be. */
+/* Returns the node to be replaced. */
 static unsigned announce_replacement(struct faults *faults, const struct fault *fault,
                                      const struct fault_order *order)
 {
-    unsigned k = order->target == 1 ? 2 : order->target;
+    unsigned k = order->target;
 
     atomic_store(&faults->nodes->excused[k], true);
     nodes_note(faults->nodes, fault->name, k, order->leader);
@@ -246,23 +248,13 @@ static int run_lag(struct faults *faults, const struct fault *fault,
     return 0;
 }
 
-/* -- Late packets, damage and names ------------------------------------------- */
+/* -- Late packets and names --------------------------------------------------- */
 
 static int run_late(struct faults *faults, const struct fault *fault,
                     const struct fault_order *order)
 {
     (void)fault;
     return late_run(faults, choose_follower(faults, order), order->leader);
-}
-
-static int run_flip(struct faults *faults, const struct fault *fault,
-                    const struct fault_order *order)
-{
-    /* Beside other faults a snapshot comes while those run, and waiting would waste a short run. */
-    bool is_alone = faults->kinds == 1U << (fault - fault_kinds);
-
-    return flip_run(faults, announce_replacement(faults, fault, order),
-                    is_alone ? order->end_us : 0);
 }
 
 /* No name resolves anywhere. The leader dies, so that the others need new links, and starts again,
@@ -312,6 +304,8 @@ const struct fault fault_kinds[FAULT_KINDS] = {
     {"oneway-in", FAULT_OF_LEADER | FAULT_OF_MANY | FAULT_IS_LONG, run_kill},
     {"mixed", FAULT_OF_THREE | FAULT_OF_DISK, run_mixed},
     {"late", FAULT_OF_THREE | FAULT_WITH_OTHERS, run_late},
-    {"flip", FAULT_OF_THREE | FAULT_WITH_OTHERS, run_flip},
+    {"flip", DAMAGE_FLAGS, damage_flip},
     {"unresolve", FAULT_OF_THREE | FAULT_OF_NAMES, run_unresolve},
+    {"memory", DAMAGE_FLAGS, damage_memory},
+    {"delete", DAMAGE_FLAGS, damage_delete},
 };

@@ -4,7 +4,7 @@
 
 #include "test/torture/faults.h"
 
-#define FAULT_KINDS        24
+#define FAULT_KINDS        26
 #define FAULT_TARGETS_SIZE 32
 
 enum fault_flag {
@@ -20,6 +20,7 @@ enum fault_flag {
     FAULT_OF_DISK = 256,      /* The nodes need disks of their own. */
     FAULT_OF_NAMES = 512,     /* The nodes need host names. */
     FAULT_WITH_OTHERS = 1024, /* It needs records that nobody changes (others.h). */
+    FAULT_OF_DAMAGE = 2048,
 };
 
 /* What is to be broken. */

@@ -6,8 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CALM_MS_MAX  1500 /* Between two faults. */
-#define FAULT_MS_MIN 200  /* How long one lasts. */
+#define FAULT_MS_MIN 200 /* How long one lasts. */
 #define FAULT_MS_MAX 4000
 #define LONG_MS_MIN  5000
 #define LONG_MS_MAX  15000
@@ -89,6 +88,7 @@ int faults_open(struct faults *faults)
 
 void faults_close(struct faults *faults)
 {
+    others_close(&faults->others);
     free(faults->spans);
     faults->spans = NULL;
     faults->n_spans = 0;
@@ -277,7 +277,7 @@ int faults_run(struct faults *faults, int64_t end_us, size_t n_operations)
             faults->leader_kills--;
             continue;
         }
-        fault_pass_time(rng_below(&faults->rng, CALM_MS_MAX), end_us);
+        fault_pass_time(rng_below(&faults->rng, faults->calm_ms), end_us);
         if (faults->kinds != 0 && nodes_now_us() < end_us) {
             rv = break_and_mend(faults, choose_kind(faults), end_us);
         }

@@ -7,12 +7,13 @@
 
 #include "test/torture/client.h"
 #include "test/torture/deaths.h"
+#include "test/torture/others.h"
 
 #include <stdatomic.h>
 
 #define FAULTS_NAMES                                                                               \
     "kill9,crash,term,restart,stop,isolate,partition,delay,loss,fill,evacuate,query,replace,lag,"  \
-    "power,blackout,freeze,oneway-out,oneway-in,mixed,late,flip,unresolve"
+    "power,blackout,freeze,oneway-out,oneway-in,mixed,late,flip,unresolve,memory,delete"
 
 /* From a fault until the next one, so that what it leaves behind counts, too. */
 struct faults_span {
@@ -23,11 +24,24 @@ struct faults_span {
     int64_t end_us;
 };
 
+/* What has come of the faults of damage. */
+enum faults_effect {
+    EFFECT_REPORTED, /* By verify. */
+    EFFECT_NEW_COPY,
+    EFFECT_COMMAND, /* This and the following are an administrator's work. */
+    EFFECT_JOIN,
+    EFFECT_RECOVERY,
+    EFFECT_BACKUP,
+    FAULTS_EFFECTS
+};
+
 struct faults {
     struct nodes *nodes;
     struct client_plan *plan;
     struct deaths deaths;
+    struct others others;
     struct rng rng;
+    unsigned calm_ms;      /* The longest pause between two faults. */
     unsigned kinds;        /* A bit each; those that this machine can't do are taken out. */
     unsigned lag_entries;  /* For "lag": what a node is to lack. */
     unsigned leader_kills; /* Still due, instead of faults by chance. */
@@ -35,6 +49,7 @@ struct faults {
     unsigned n_refused;    /* Evacuations that the cluster refused. */
     unsigned n_impossible; /* Kinds that this machine can't do. */
     unsigned n_wrong;      /* What was told. */
+    unsigned n_effects[FAULTS_EFFECTS];
     struct faults_span *spans;
     size_t n_spans;
     atomic_bool ended; /* Set from outside: no more faults than the one under way. */

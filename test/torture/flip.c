@@ -1,192 +1,208 @@
-/* Most bits of a state directory are in old entries of the log or in unused room, and a record of the
- * clients is soon overwritten. So half of the flips hit a record that nobody changes, in the newest
- * snapshot. The others hit each kind of file equally often. */
+/* A daemon has many copies of a row: in the engine's pages and its write-ahead log, in the replica, in
+ * SQLite's caches, in Raft's entries, and in memory that is free. They can't be told apart from
+ * outside, so chance chooses among them. */
 #include "test/torture/flip.h"
 
-#include "test/torture/fault_kinds.h"
-#include "test/torture/others.h"
-
+#include <errno.h>
 #include <fcntl.h>
-#include <glob.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/stat.h>
+#include <sys/param.h>
 #include <unistd.h>
 
-#define SNAPSHOT_US (120 * INT64_C(1000000))
-#define START_US    (300 * INT64_C(1000000))
-#define STEP_MS     200
-#define PATH_SIZE   (NODES_PATH_SIZE + 128)
-#define SNAPSHOTS   "engine/snapshot-*[0-9]"
+#define ROW_SIZE     256 /* From the start of a row, this includes its target. */
+#define CHUNK_SIZE   (1024 * 1024)
+#define PLACES_MAX   4096
+#define MAPPING_MAX  (INT64_C(1) << 32) /* A larger one is a sanitizer's shadow. */
+#define SEVERAL_PART 3                  /* Of the copies, if several are hit. */
 
-/* The end of a record's backends and the start of its ports. The change log has other text there. */
-#define IN_ROW OTHERS_TARGET "\"}]["
-
-/* Only so many matches in a snapshot count. The database comes first. Its write-ahead log follows,
- * which has checksums of its own, and many copies of the page that the clients change. */
-#define MATCHES_MAX 32
-
-/* The kinds of files, as patterns. The last two find those that have no pattern of their own. */
-static const char *const kinds[] = {
-    SNAPSHOTS,   "engine/snapshot-*.meta", "engine/[0-9]*", "engine/metadata[12]",
-    "node.json", "cluster.json",           "member.pem",    "engine/[!0-9sm]*",
-    "*",
+/* Offsets of a row's copies in a file. /proc/PID/mem is one. */
+struct places {
+    off_t offsets[PLACES_MAX];
+    unsigned n_offsets;
 };
 
-/* Finds files of node K that aren't empty: the newest one, or any. False: there is none. */
-static bool find_file(struct faults *faults, unsigned k, const char *kind, bool newest,
-                      char ret_path[PATH_SIZE])
+/* Adds the copies of ROW from START to END, as far as that can be read. Returns the end of the last
+ * byte that isn't zero. */
+static off_t search(int fd, off_t start, off_t end, const struct flip_row *row,
+                    struct places *places)
 {
-    char pattern[PATH_SIZE];
-    time_t latest = 0;
-    unsigned n = 0;
-    glob_t found;
+    static const char zeros[CHUNK_SIZE + ROW_SIZE];
+    static char chunk[CHUNK_SIZE + ROW_SIZE];
+    off_t used = start;
 
-    snprintf(pattern, sizeof pattern, "%s/node%u/state/%s", faults->nodes->dir, k, kind);
-    if (glob(pattern, 0, NULL, &found) != 0) {
-        return false;
-    }
-    for (size_t i = 0; i < found.gl_pathc; i++) {
-        struct stat status;
+    for (; start < end; start += CHUNK_SIZE) {
+        ssize_t size = pread(fd, chunk, (size_t)MIN((off_t)sizeof chunk, end - start), start);
+        const char *at = chunk;
 
-        if (stat(found.gl_pathv[i], &status) != 0 || !S_ISREG(status.st_mode) ||
-            status.st_size == 0) {
+        if (size <= 0 || memcmp(chunk, zeros, (size_t)size) == 0) {
             continue;
         }
-        n++;
-        if (newest ? status.st_mtime >= latest : rng_below(&faults->rng, n) == 0) {
-            latest = status.st_mtime;
-            snprintf(ret_path, PATH_SIZE, "%s", found.gl_pathv[i]);
+        while (chunk[size - 1] == 0) {
+            size--;
+        }
+        used = start + size;
+        while (row != NULL && places->n_offsets < PLACES_MAX &&
+               (at = memmem(at, (size_t)(chunk + size - at), row->start, strlen(row->start))) !=
+                   NULL &&
+               at < chunk + CHUNK_SIZE) {
+            places->offsets[places->n_offsets++] = start + (at++ - chunk);
         }
     }
-    globfree(&found);
-    return n > 0;
+    return used;
 }
 
-/* Returns the offset of a byte of TEXT in DATA; any offset if TEXT is NULL or isn't there. */
-static size_t choose_offset(struct rng *rng, const char *data, size_t size, const char *text)
+static int flip_byte(struct rng *rng, int fd, off_t offset, const char *path)
 {
-    size_t offset = rng_below(rng, (unsigned)size);
-    const char *at = data;
-    unsigned n = 0;
+    unsigned bit = rng_below(rng, 8);
+    unsigned char byte;
 
-    while (text != NULL && n < MATCHES_MAX &&
-           (at = memmem(at, size - (size_t)(at - data), text, strlen(text))) != NULL) {
-        if (rng_below(rng, ++n) == 0) {
-            offset = (size_t)(at - data) + rng_below(rng, (unsigned)strlen(text));
-        }
-        at++;
+    if (pread(fd, &byte, 1, offset) != 1) {
+        return -1;
     }
-    return offset;
+    printf("flipping bit %u of byte %jd in %s\n", bit, (intmax_t)offset, path);
+    byte ^= (unsigned char)(1U << bit);
+    return pwrite(fd, &byte, 1, offset) == 1 ? 0 : -1;
 }
 
-static int flip_in(struct rng *rng, const char *path, const char *text)
+/* The place is read again, because the daemon may have used it for something else by now: -1. */
+static int flip_row(struct rng *rng, int fd, off_t offset, const struct flip_row *row,
+                    const char *path)
 {
+    char text[ROW_SIZE] = "";
+    size_t start_size = strlen(row->start);
+    size_t first = row->address_size;
+    size_t size = start_size - first;
+    const char *target;
+
+    if (pread(fd, text, sizeof text - 1, offset) < 0 || memcmp(text, row->start, start_size) != 0) {
+        return -1;
+    }
+    target = strstr(text, row->target); /* A zero byte ends the search: it isn't in this row. */
+    if (rng_below(rng, 2) == 0 && target != NULL &&
+        memchr(text, ']', (size_t)(target - text)) == NULL) {
+        first = (size_t)(target - text);
+        size = strlen(row->target);
+    }
+    return flip_byte(rng, fd, offset + (off_t)(first + rng_below(rng, (unsigned)size)), path);
+}
+
+int flip_in_file(struct rng *rng, const char *path, const struct flip_row *row)
+{
+    struct places places = {0};
     int fd = open(path, O_RDWR | O_CLOEXEC);
-    off_t size = fd < 0 ? 0 : lseek(fd, 0, SEEK_END);
-    char *data = size <= 0 ? MAP_FAILED : mmap(NULL, (size_t)size, PROT_READ, MAP_SHARED, fd, 0);
+    off_t used;
     int rv = -1;
 
-    if (data != MAP_FAILED) {
-        size_t offset = choose_offset(rng, data, (size_t)size, text);
-        unsigned bit = rng_below(rng, 8);
-        unsigned char byte = (unsigned char)((unsigned char)data[offset] ^ 1U << bit);
-
-        printf("flipping bit %u of byte %zu in %s\n", bit, offset, path);
-        rv = pwrite(fd, &byte, 1, (off_t)offset) == 1 ? 0 : -1;
-        munmap(data, (size_t)size);
+    if (fd < 0) {
+        return -1;
     }
-    if (rv != 0) {
-        perror(path);
+    used = search(fd, 0, lseek(fd, 0, SEEK_END), row, &places);
+    if (places.n_offsets > 0) {
+        rv = flip_row(rng, fd, places.offsets[rng_below(rng, places.n_offsets)], row, path);
+    } else if (used > 0) {
+        rv = flip_byte(rng, fd, rng_below(rng, (unsigned)used), path);
     }
-    if (fd >= 0) {
-        close(fd);
-    }
+    /* The engine's direct writes would otherwise meet a page that isn't written yet. */
+    rv = fdatasync(fd) == 0 ? rv : -1;
+    close(fd);
     return rv;
 }
 
-static int flip(struct faults *faults, unsigned k)
+/* True if the process has node K's state directory among its arguments: its number may have been
+ * given to another one. */
+static bool is_daemon(int process_fd, const struct nodes *nodes, unsigned k)
 {
-    char path[PATH_SIZE];
+    char state[NODES_PATH_SIZE + 32];
+    char arguments[4096];
+    int fd = openat(process_fd, "cmdline", O_RDONLY | O_CLOEXEC);
+    ssize_t size = fd < 0 ? -1 : read(fd, arguments, sizeof arguments);
 
-    if (rng_below(&faults->rng, 2) == 0 && find_file(faults, k, SNAPSHOTS, true, path)) {
-        return flip_in(&faults->rng, path, IN_ROW);
+    if (fd >= 0) {
+        close(fd);
     }
-    while (!find_file(faults, k, kinds[rng_below(&faults->rng, sizeof kinds / sizeof *kinds)],
-                      false, path)) {
-    }
-    return flip_in(&faults->rng, path, NULL);
-}
+    /* contrib/cluster doesn't resolve links in the path. */
+    for (ssize_t i = 0; i < size && memchr(arguments + i, 0, (size_t)(size - i)) != NULL;
+         i += (ssize_t)strlen(arguments + i) + 1) {
+        char *whole = arguments[i] == '/' ? realpath(arguments + i, NULL) : NULL;
+        bool is_state;
 
-/* The clients' writes cause one after 8,192 entries at the latest. */
-static void await_snapshot(struct faults *faults, unsigned k, int64_t end_us)
-{
-    int64_t until_us = nodes_now_us() + SNAPSHOT_US;
-    char path[PATH_SIZE];
-
-    while (!find_file(faults, k, SNAPSHOTS, true, path) && nodes_now_us() < until_us &&
-           nodes_now_us() < end_us && !atomic_load(&faults->ended)) {
-        nodes_pause_ms(STEP_MS);
-    }
-}
-
-/* Returns 1 if node K serves, and 0 if it has refused to start. */
-static int await_start(struct faults *faults, unsigned k)
-{
-    int64_t end_us = nodes_now_us() + START_US;
-    unsigned n_before = faults->deaths.n_refusals[k];
-    unsigned n_died = faults->deaths.n_died;
-
-    while (!nodes_is_ready(faults->nodes, k)) {
-        deaths_look(&faults->deaths, stdout);
-        if (faults->deaths.n_refusals[k] > n_before) {
-            return 0;
+        snprintf(state, sizeof state, "%s/node%u/state", nodes->dir, k);
+        is_state = whole != NULL && strcmp(whole, state) == 0;
+        free(whole);
+        if (is_state) {
+            return true;
         }
-        if (faults->deaths.n_died > n_died || nodes_now_us() > end_us) {
-            fault_wrong(faults, "flip: node%u neither serves nor refuses to start", k);
-            return -1;
+    }
+    return false;
+}
+
+/* Searches the heap and the other writable memory that belongs to no file. */
+static void search_memory(int process_fd, int fd, const struct flip_row *row, struct places *places)
+{
+    int maps_fd = openat(process_fd, "maps", O_RDONLY | O_CLOEXEC);
+    FILE *maps = maps_fd < 0 ? NULL : fdopen(maps_fd, "r");
+    char line[512];
+
+    while (maps != NULL && fgets(line, sizeof line, maps) != NULL) {
+        char name[8] = "";
+        char mode[5];
+        uint64_t start;
+        uint64_t end;
+
+        if (sscanf(line, "%" SCNx64 "-%" SCNx64 " %4s %*s %*s %*s %7s", &start, &end, mode, name) >=
+                3 &&
+            strcmp(mode, "rw-p") == 0 && (name[0] == '\0' || strcmp(name, "[heap]") == 0) &&
+            end - start < MAPPING_MAX) {
+            search(fd, (off_t)start, (off_t)end, row, places);
         }
-        nodes_pause_ms(STEP_MS);
     }
-    return 1;
+    if (maps != NULL) {
+        fclose(maps);
+    }
 }
 
-static int compare(struct faults *faults, unsigned k)
+/* One copy leaves the others to be compared with it. Several are likelier to include one in use. */
+static void flip_copies(struct rng *rng, int process_fd, int fd, const struct flip_row *row)
 {
-    const char *difference = others_compare(faults->nodes, k);
+    struct places places = {0};
+    bool hits_several = rng_below(rng, 2) == 0;
+    unsigned chosen;
 
-    if (difference != NULL) {
-        fault_wrong(faults, "flip: node%u %s", k, difference);
+    search_memory(process_fd, fd, row, &places);
+    printf("the memory has %u copies of \"%s\"\n", places.n_offsets, row->start);
+    chosen = rng_below(rng, MAX(places.n_offsets, 1));
+    for (unsigned i = 0; i < places.n_offsets; i++) {
+        if (i == chosen || (hits_several && rng_below(rng, SEVERAL_PART) == 0)) {
+            flip_row(rng, fd, places.offsets[i], row, "memory");
+        }
     }
-    return difference == NULL ? 0 : -1;
 }
 
-int flip_run(struct faults *faults, unsigned k, int64_t end_us)
+int flip_in_memory(struct rng *rng, const struct nodes *nodes, unsigned k,
+                   const struct flip_row *row)
 {
-    struct nodes *nodes = faults->nodes;
-    char target[16];
-    int rv;
+    char path[32];
+    int process_fd;
+    int fd;
+    int rv = -1;
 
-    snprintf(target, sizeof target, "%u", k);
-    await_snapshot(faults, k, end_us);
-    atomic_fetch_or(&nodes->rewound, 1U << k); /* It may get a new copy. */
-    if (nodes_kill(nodes, "term", target) != 0 || flip(faults, k) != 0 ||
-        nodes_kill(nodes, "start", target) != 0) {
-        return -1;
+    snprintf(path, sizeof path, "/proc/%d", (int)nodes_pid(nodes, k));
+    process_fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (process_fd < 0 || !is_daemon(process_fd, nodes, k)) {
+        fprintf(stderr, "flip: node%u doesn't run\n", k);
+    } else if ((fd = openat(process_fd, "mem", O_RDWR | O_CLOEXEC)) < 0) {
+        rv = errno == EACCES || errno == EPERM ? NODES_CANNOT : -1;
+        fprintf(stderr, "flip: can't open the memory of node%u: %s\n", k, strerror(errno));
+    } else {
+        flip_copies(rng, process_fd, fd, row);
+        close(fd);
+        rv = 0;
     }
-    rv = await_start(faults, k);
-    if (rv == 0) {
-        printf("node%u refuses to start: replacing it\n", k);
-        return nodes_stop_node(nodes, k) == 0 ? nodes_replace(nodes, k) : -1;
+    if (process_fd >= 0) {
+        close(process_fd);
     }
-    if (rv < 0 || compare(faults, k) != 0) {
-        return -1;
-    }
-    if (!client_wait_caught_up(faults->plan, CLIENT_CATCH_UP_MS)) {
-        fault_wrong(faults, "flip: node%u serves, but doesn't catch up", k);
-        return -1;
-    }
-    return compare(faults, k);
+    return rv;
 }

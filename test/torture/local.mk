@@ -61,14 +61,20 @@ test_torture_torture_SOURCES = \
 	test/torture/call.h \
 	test/torture/client.c \
 	test/torture/client.h \
+	test/torture/damage.c \
+	test/torture/damage.h \
 	test/torture/deaths.c \
 	test/torture/deaths.h \
 	test/torture/fault_kinds.c \
 	test/torture/fault_kinds.h \
 	test/torture/faults.c \
 	test/torture/faults.h \
+	test/torture/files.c \
+	test/torture/files.h \
 	test/torture/flip.c \
 	test/torture/flip.h \
+	test/torture/flood.c \
+	test/torture/flood.h \
 	test/torture/late.c \
 	test/torture/late.h \
 	test/torture/nodes.c \
@@ -81,8 +87,12 @@ test_torture_torture_SOURCES = \
 	test/torture/pages.h \
 	test/torture/query.c \
 	test/torture/query.h \
+	test/torture/reader.c \
+	test/torture/reader.h \
 	test/torture/record.c \
 	test/torture/record.h \
+	test/torture/remedy.c \
+	test/torture/remedy.h \
 	test/torture/replacement.c \
 	test/torture/replacement.h \
 	test/torture/report.c \

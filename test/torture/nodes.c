@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -166,7 +167,7 @@ int nodes_kill(struct nodes *nodes, const char *fault, const char *targets)
     return code == 0 || code == NODES_CANNOT || code == NODES_REFUSED ? code : -1;
 }
 
-int nodes_stall(const struct nodes *nodes, unsigned k, bool stalls)
+pid_t nodes_pid(const struct nodes *nodes, unsigned k)
 {
     char path[NODES_PATH_SIZE + 16];
     char line[16] = "";
@@ -179,8 +180,15 @@ int nodes_stall(const struct nodes *nodes, unsigned k, bool stalls)
     if (file != NULL) {
         fclose(file);
     }
+    return pid <= 1 ? 0 : (pid_t)pid;
+}
+
+int nodes_stall(const struct nodes *nodes, unsigned k, bool stalls)
+{
+    pid_t pid = nodes_pid(nodes, k);
+
     nodes_note(nodes, stalls ? "stop" : "cont", k, k);
-    if (pid <= 1 || kill((pid_t)pid, stalls ? SIGSTOP : SIGCONT) != 0) {
+    if (pid == 0 || kill(pid, stalls ? SIGSTOP : SIGCONT) != 0) {
         fprintf(stderr, "nodes: node%u doesn't run\n", k);
         return -1;
     }
@@ -205,6 +213,28 @@ int nodes_stop_node(struct nodes *nodes, unsigned k)
 int nodes_replace(struct nodes *nodes, unsigned k)
 {
     return run_for_node(nodes, "replace-node", k);
+}
+
+int nodes_repair(struct nodes *nodes, unsigned k, const char *option)
+{
+    char number[16];
+    const char *const argv[] = {CLUSTER, "repair-node", number, option, nodes->dir, NULL};
+
+    snprintf(number, sizeof number, "%u", k);
+    return nodes_run(argv) == 0 ? 0 : -1;
+}
+
+bool nodes_excuse_damage(struct nodes *nodes, unsigned k, bool is_local, int64_t invoked_us)
+{
+    const struct nodes_damage *damage = &nodes->damage;
+    bool is_own = k == atomic_load(&damage->node);
+
+    if (invoked_us > atomic_load(&damage->end_us) ||
+        (!is_own && (is_local || !atomic_load(&damage->has_led)))) {
+        return false;
+    }
+    atomic_fetch_add(&nodes->n_excuses[is_own ? EXCUSE_DAMAGED : EXCUSE_RELAYED], 1);
+    return true;
 }
 
 bool nodes_is_ready(const struct nodes *nodes, unsigned k)
@@ -310,30 +340,41 @@ int nodes_survey(const struct nodes *nodes, struct nodes_survey *ret_survey)
 }
 
 /* Finished files are named by the first and the last entry in them. */
+struct nodes_log nodes_read_log(const struct nodes *nodes, unsigned k)
+{
+    struct nodes_log log = {0};
+    char path[NODES_PATH_SIZE + 32];
+    struct dirent *entry;
+    DIR *dir;
+
+    snprintf(path, sizeof path, "%s/node%u/state/engine", nodes->dir, k);
+    dir = opendir(path);
+    while (dir != NULL && (entry = readdir(dir)) != NULL) {
+        uint64_t first;
+        uint64_t last;
+
+        if (sscanf(entry->d_name, "%16" SCNu64 "-%16" SCNu64, &first, &last) == 2 &&
+            strlen(entry->d_name) == strlen("0000000000000001-0000000000000002")) {
+            log.first = log.first == 0 ? first : MIN(log.first, first);
+            log.last = MAX(log.last, last);
+        } else if (sscanf(entry->d_name, "snapshot-%*u-%" SCNu64, &last) == 1) {
+            log.snapshot = MAX(log.snapshot, last);
+        }
+    }
+    if (dir != NULL) {
+        closedir(dir);
+    }
+    return log;
+}
+
 uint64_t nodes_last_entry(const struct nodes *nodes)
 {
     uint64_t last = 0;
 
     for (unsigned k = 1; k <= nodes->n_nodes; k++) {
-        char path[NODES_PATH_SIZE + 32];
-        struct dirent *entry;
-        DIR *dir;
+        struct nodes_log log = nodes_read_log(nodes, k);
 
-        snprintf(path, sizeof path, "%s/node%u/state/engine", nodes->dir, k);
-        dir = opendir(path);
-        while (dir != NULL && (entry = readdir(dir)) != NULL) {
-            uint64_t first;
-            uint64_t end;
-
-            if (sscanf(entry->d_name, "%16" SCNu64 "-%16" SCNu64, &first, &end) == 2 &&
-                end > last &&
-                strlen(entry->d_name) == strlen("0000000000000001-0000000000000002")) {
-                last = end;
-            }
-        }
-        if (dir != NULL) {
-            closedir(dir);
-        }
+        last = MAX(last, log.last);
     }
     return last;
 }

@@ -8,9 +8,11 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 #define NODES_MAX       9
 #define NODES_PATH_SIZE 108
+#define NODES_NO_KEY    UINT32_MAX
 
 #define NODES_CANNOT  77 /* This machine can't do that. */
 #define NODES_REFUSED 3  /* The cluster refuses it, and has said why. */
@@ -27,7 +29,19 @@ enum nodes_excuse {
     EXCUSE_FULL_DISK,
     EXCUSE_REWOUND,
     EXCUSE_WATCHER,
+    EXCUSE_DAMAGED,
+    EXCUSE_RELAYED,
+    EXCUSE_FLOOD,
     NODES_EXCUSES
+};
+
+/* The last node whose memory was damaged. */
+struct nodes_damage {
+    atomic_uint node;    /* 0: none. */
+    atomic_uint key;     /* Of the clients' record that was hit; NODES_NO_KEY: another one. */
+    atomic_uint lagging; /* The node that catches up meanwhile; 0: none. */
+    atomic_bool has_led; /* Since the damage. */
+    atomic_int_fast64_t end_us; /* When it passed its check; INT64_MAX: not yet. */
 };
 
 struct nodes {
@@ -41,6 +55,10 @@ struct nodes {
     atomic_uint rewound;
     /* Until then some disk may be full: the engine notices only after a while that it isn't. */
     atomic_int_fast64_t full_until_us;
+    struct nodes_damage damage;
+    /* Large writes may have pushed the revisions below this one out of the change log. */
+    atomic_int_fast64_t flooded_revision;
+    atomic_uint n_recoveries; /* With restored backups. Each begins a new history for watchers. */
     atomic_uint n_excuses[NODES_EXCUSES];
     unsigned n_kills[NODES_MAX + 1]; /* How often each was sent SIGKILL. */
 };
@@ -69,9 +87,19 @@ int nodes_stall(const struct nodes *nodes, unsigned k, bool stalls);
  * heal). Returns 0, -1, NODES_CANNOT or NODES_REFUSED. */
 int nodes_kill(struct nodes *nodes, const char *fault, const char *targets);
 
-/* Removes node K from the cluster and lets an empty one join in its place; not for node 1. Returns
- * once that one serves. */
+/* Removes node K from the cluster and lets an empty one join in its place. Returns once that one
+ * serves. */
 int nodes_replace(struct nodes *nodes, unsigned k);
+
+/* Runs lbstated with OPTION, such as "--recover", on the state of node K, which is stopped. */
+int nodes_repair(struct nodes *nodes, unsigned k, const char *option);
+
+/* True if damage explains a wrong answer of node K to a request that was sent at INVOKED_US; that is
+ * counted. IS_LOCAL: the node can't have relayed the request to the leader. */
+bool nodes_excuse_damage(struct nodes *nodes, unsigned k, bool is_local, int64_t invoked_us);
+
+/* The process of node K's daemon; 0: it doesn't run. */
+pid_t nodes_pid(const struct nodes *nodes, unsigned k);
 
 /* Notes a fault of node K that contrib/kill doesn't know, where it notes its own. */
 void nodes_note(const struct nodes *nodes, const char *fault, unsigned k, unsigned leader);
@@ -86,6 +114,15 @@ int nodes_heal(struct nodes *nodes);
 
 /* Asks one node after the other, without a word if none knows a leader: -1. */
 int nodes_survey(const struct nodes *nodes, struct nodes_survey *ret_survey);
+
+/* The entries that a node has in finished files of its log; 0: there is none. */
+struct nodes_log {
+    uint64_t first;
+    uint64_t last;
+    uint64_t snapshot; /* The last entry in its newest snapshot. */
+};
+
+struct nodes_log nodes_read_log(const struct nodes *nodes, unsigned k);
 
 /* The number of the last entry that some node has in a finished file of its log; 0: none has. */
 uint64_t nodes_last_entry(const struct nodes *nodes);

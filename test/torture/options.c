@@ -27,8 +27,10 @@ static void usage(FILE *file)
         "      --clients N       at once, 1 to %d (default: 8)\n"
         "      --keys N          records, 1 to %d (default: 6)\n"
         "      --others N        further records, which nobody changes, up to %d (default: 50\n"
-        "                        for late and flip, else 0)\n"
+        "                        for late, memory, flip and delete, else 0)\n"
         "      --timeout MS      a client's patience (default: 20000)\n"
+        "      --pace MS         a client's mean pause after each operation (default: 0)\n"
+        "      --calm MS         the longest pause between two faults (default: 1500)\n"
         "      --keyed PERCENT   writes with an Idempotency-Key (default: 50)\n"
         "      --transactions PERCENT  of what clients do (default: 20)\n"
         "      --watchers N      0 to %d; the second one reads slowly (default: 4)\n"
@@ -54,7 +56,9 @@ static void usage(FILE *file)
         "                        others were restarted meanwhile; takes minutes, and is rare\n"
         "  late                  the writes that a member relays arrive two elections later; as "
         "root\n"
-        "  flip                  one bit changes in a file of a stopped member\n"
+        "  memory                bits change in a record in a member's memory; as root\n"
+        "  flip                  one bit changes in a file of a running or stopped member\n"
+        "  delete                a running or stopped member loses a file, or all\n"
         "  unresolve             no host name resolves, and the leader dies; as root\n"
         "  all9                  kill -9 of all nodes at once\n"
         "SIGTERM and SIGINT end it early: it is judged by what it did.\n"
@@ -90,6 +94,8 @@ void options_read(int argc, char **argv, struct options *o)
         {"keys", required_argument, NULL, 'k'},
         {"others", required_argument, NULL, 'o'},
         {"timeout", required_argument, NULL, 'w'},
+        {"pace", required_argument, NULL, 'p'},
+        {"calm", required_argument, NULL, 'C'},
         {"keyed", required_argument, NULL, 'i'},
         {"transactions", required_argument, NULL, 'T'},
         {"watchers", required_argument, NULL, 'a'},
@@ -109,6 +115,7 @@ void options_read(int argc, char **argv, struct options *o)
                           .clients = 8,
                           .keys = 6,
                           .timeout_ms = 20000,
+                          .calm_ms = 1500,
                           .keyed_percent = 50,
                           .transaction_percent = 20,
                           .watchers = 4,
@@ -146,6 +153,12 @@ void options_read(int argc, char **argv, struct options *o)
             break;
         case 'w':
             o->timeout_ms = read_number(optarg, 1, 3600 * 1000);
+            break;
+        case 'p':
+            o->pace_ms = read_number(optarg, 0, 10000);
+            break;
+        case 'C':
+            o->calm_ms = read_number(optarg, 1, 3600 * 1000);
             break;
         case 'i':
             o->keyed_percent = read_number(optarg, 0, 100);

@@ -23,6 +23,8 @@ struct options {
     unsigned keys;
     unsigned others; /* Records that nobody changes. */
     unsigned timeout_ms;
+    unsigned pace_ms;
+    unsigned calm_ms;
     unsigned keyed_percent;
     unsigned transaction_percent;
     unsigned watchers;

@@ -66,6 +66,7 @@ static bool read_page(struct reader *reader, unsigned node)
     struct operation o = {
         .kind = HISTORY_LIST, .client = client->number, .node = node, .key = reader->next_key};
     struct http_answer answer;
+    bool is_ours = true;
 
     if (call_send(&reader->call, &o, &answer)) {
         json_t *page = json_loads(answer.body, 0, NULL);
@@ -74,7 +75,7 @@ static bool read_page(struct reader *reader, unsigned node)
             call_note_error(&reader->call, &o, &answer);
         } else if (!take_page(reader, page, &o.revision)) {
             o.outcome = HISTORY_FAILED;
-            snprintf(o.error, sizeof o.error, "the page is malformed, too long or out of order");
+            call_set_error(client, &o, "the page is malformed, too long or out of order");
         }
         json_decref(page);
         http_answer_close(&answer);
@@ -85,9 +86,10 @@ static bool read_page(struct reader *reader, unsigned node)
     }
     for (; o.key < reader->next_key; o.key++) {
         o.value = reader->pages->values[o.key];
+        is_ours = is_ours && o.value != HISTORY_FOREIGN;
         call_note(client, &o);
     }
-    return true;
+    return is_ours;
 }
 
 bool pages_read(struct client *client, unsigned node, struct pages *ret_pages)

@@ -48,7 +48,8 @@ void record_body(unsigned key, uint64_t value, char body[RECORD_BODY_SIZE])
     snprintf(body, RECORD_BODY_SIZE,
              "{\"listen_address\": \"" ADDRESS "%u\", \"description\": \"%" PRIu64 "\","
              "\"config\": {\"user.value\": \"%" PRIu64 "\"},"
-             "\"backends\": [{\"name\": \"b%" PRIu64 "\", \"target_address\": \"10.10.10.2\","
+             "\"backends\": [{\"name\": \"b%" PRIu64 "\", \"target_address\": \"" RECORD_TARGET
+             "\","
              "\"target_port\": \"80\"}],"
              "\"ports\": [{\"protocol\": \"tcp\", \"listen_port\": \"80\","
              "\"target_backend\": [\"b%" PRIu64 "\"]}]}",
@@ -60,19 +61,21 @@ uint64_t record_value_of(json_t *record)
     const char *description;
     const char *config;
     const char *backend;
+    const char *address;
     const char *target;
     char *end = NULL;
     uint64_t value;
 
-    if (json_unpack(record, "{s:s, s:{s:s}, s:[{s:s}], s:[{s:[s]}]}", "description", &description,
-                    "config", "user.value", &config, "backends", "name", &backend, "ports",
-                    "target_backend", &target) != 0) {
+    if (json_unpack(record, "{s:s, s:{s:s}, s:[{s:s, s:s}], s:[{s:[s]}]}", "description",
+                    &description, "config", "user.value", &config, "backends", "name", &backend,
+                    "target_address", &address, "ports", "target_backend", &target) != 0) {
         return HISTORY_FOREIGN;
     }
     value = strtoull(description, &end, 10);
     if (end == description || *end != '\0' || value == HISTORY_ABSENT ||
         strcmp(config, description) != 0 || backend[0] != 'b' ||
-        strcmp(backend + 1, description) != 0 || strcmp(target, backend) != 0) {
+        strcmp(backend + 1, description) != 0 || strcmp(target, backend) != 0 ||
+        strcmp(address, RECORD_TARGET) != 0) {
         return HISTORY_FOREIGN;
     }
     return value;

@@ -13,6 +13,7 @@
 #define RECORD_NETWORK   "torture"
 #define RECORD_LIST      "/1.0/networks/" RECORD_NETWORK "/load-balancers"
 #define RECORD_PAGES     "/2.0/networks/" RECORD_NETWORK "/load-balancers"
+#define RECORD_TARGET    "10.10.10.2" /* The address of each record's backend. */
 #define RECORD_NAME_SIZE 24
 #define RECORD_PATH_SIZE 128
 #define RECORD_BODY_SIZE 512

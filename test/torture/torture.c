@@ -2,6 +2,7 @@
  * pauses. README.md says how to read what it tells. */
 #include "test/torture/check.h"
 #include "test/torture/client.h"
+#include "test/torture/damage.h"
 #include "test/torture/fault_kinds.h"
 #include "test/torture/options.h"
 #include "test/torture/others.h"
@@ -181,8 +182,8 @@ static int run_windows(struct run *run)
     for (unsigned i = 0; i < o->watchers; i++) {
         watcher_init(&run->watchers[i], &run->plan, i);
     }
-    if (n_others > 0 &&
-        (client_prepare(&run->plan) != 0 || others_create(&run->nodes, n_others) != 0)) {
+    if (n_others > 0 && (client_prepare(&run->plan) != 0 ||
+                         others_create(&faults.others, &run->nodes, n_others) != 0)) {
         return EXIT_CANT_RUN;
     }
     while (status == EXIT_SUCCESS && nodes_now_us() < end_us && !atomic_load(&faults.ended) &&
@@ -193,6 +194,8 @@ static int run_windows(struct run *run)
     }
     if (status == EXIT_SUCCESS && nodes_verify(&run->nodes) != 0) {
         fault_wrong(&faults, "lbctl cluster verify fails at the end of the run");
+    } else if (status == EXIT_SUCCESS && faults_have(&faults, FAULT_OF_DAMAGE)) {
+        damage_restart_all(&faults);
     }
     return status;
 }
@@ -202,8 +205,11 @@ static void print_excuses(const struct nodes *nodes)
     static const char *const names[NODES_EXCUSES] = {
         [EXCUSE_RESTART] = "503 of a node that was stopped or started",
         [EXCUSE_FULL_DISK] = "507 while a disk was full",
-        [EXCUSE_REWOUND] = "local reads of a node that was replaced or lost its power",
+        [EXCUSE_REWOUND] = "local reads of a node that was replaced, was damaged or lost its power",
         [EXCUSE_WATCHER] = "503 to a watcher",
+        [EXCUSE_DAMAGED] = "answers of a node with damaged memory, before it passed its check",
+        [EXCUSE_RELAYED] = "answers that a follower may have relayed from such a leader",
+        [EXCUSE_FLOOD] = "410 or reset for a watcher that was behind large writes",
     };
 
     for (size_t i = 0; i < NODES_EXCUSES; i++) {
@@ -216,6 +222,9 @@ static int conclude(struct run *run, int status)
 {
     report_print(stdout, &run->report);
     print_excuses(&run->nodes);
+    if (faults_have(&faults, FAULT_OF_DAMAGE)) {
+        damage_print(&faults);
+    }
     if (faults.n_refused > 0) {
         printf("evacuations that the cluster refused: %u\n", faults.n_refused);
     }
@@ -273,7 +282,7 @@ static void remove_dir(const char *dir)
 
 int main(int argc, char **argv)
 {
-    static struct run run;
+    static struct run run = {.plan.working = PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP};
     char made_dir[] = "/tmp/lbstate-torture-XXXXXX";
     struct options o;
     int status;
@@ -286,11 +295,13 @@ int main(int argc, char **argv)
     run.plan.keyed_percent = o.keyed_percent;
     run.plan.transaction_percent = o.transaction_percent;
     run.plan.timeout_ms = (int)o.timeout_ms;
+    run.plan.pace_ms = o.pace_ms;
     run.plan.run = (uint64_t)time(NULL) << 20 | ((uint64_t)getpid() & 0xfffff);
     if (faults_init(&faults, &run.plan, o.leader_kills > 0 ? "none" : o.faults) != 0) {
         return EXIT_USAGE;
     }
     faults.leader_kills = o.leader_kills;
+    faults.calm_ms = o.calm_ms;
     faults.lag_entries = o.lag_entries;
     catch_signals();
     json_object_seed(0); /* Not from several threads at once. */

@@ -15,6 +15,12 @@
 #define CATCH_UP_US    (120 * INT64_C(1000000))
 #define RNG_STREAM     1000 /* Above those of the clients and the faults. */
 
+enum line_outcome {
+    LINE_TAKEN,
+    LINE_MALFORMED,
+    LINE_EXCUSED, /* The watcher leaves the stream before this line. */
+};
+
 static const char *const filters[] = {
     "",
     "&network=" RECORD_NETWORK,
@@ -51,8 +57,28 @@ static bool is_done(struct watcher *watcher)
            nodes_now_us() > atomic_load(&watcher->end_us);
 }
 
-/* Notes a change if it is one of a key. False if LINE is malformed. */
-static bool take_change(struct watcher *watcher, struct watch_event event, json_t *line)
+/* True if large writes explain why the watcher must begin again. It then does, unknown to the checker. */
+static bool excuse_flood(struct watcher *watcher)
+{
+    struct nodes *nodes = watcher->plan->nodes;
+
+    if (watcher->since >= atomic_load(&nodes->flooded_revision)) {
+        return false;
+    }
+    atomic_fetch_add(&nodes->n_excuses[EXCUSE_FLOOD], 1);
+    watcher->since = 0;
+    return true;
+}
+
+/* A stream that begins with all records reads them from the node's pages. */
+static bool excuse_damage(struct watcher *watcher)
+{
+    return nodes_excuse_damage(watcher->plan->nodes, watcher->node, true, watcher->opened_us);
+}
+
+/* Notes a change if it is one of a key. */
+static enum line_outcome take_change(struct watcher *watcher, struct watch_event event,
+                                     json_t *line)
 {
     json_t *record = json_object_get(line, "record");
     int64_t record_revision = json_integer_value(json_object_get(record, "revision"));
@@ -63,45 +89,51 @@ static bool take_change(struct watcher *watcher, struct watch_event event, json_
     if (json_unpack(line, "{s:s, s:s, s:s}", "kind", &kind, "network", &network, "name", &name) !=
             0 ||
         (event.type == EVENT_DELETE) != (record == NULL)) {
-        return false;
+        return LINE_MALFORMED;
     }
     if (strcmp(kind, "load-balancer") != 0 || strcmp(network, RECORD_NETWORK) != 0) {
-        return true;
+        return LINE_TAKEN;
     }
     /* Only among the records of one moment can a record be older than its line. */
     if (!record_key(name, watcher->plan->n_keys, &event.key) || record_revision > event.revision ||
         (event.type == EVENT_UPDATE && record_revision != event.revision)) {
-        return false;
+        return LINE_MALFORMED;
     }
     event.value = record == NULL ? HISTORY_ABSENT : record_value_of(record);
+    if (event.value == HISTORY_FOREIGN &&
+        event.key == atomic_load(&watcher->plan->nodes->damage.key) && excuse_damage(watcher)) {
+        return LINE_EXCUSED;
+    }
     note(watcher, event);
-    return true;
+    return LINE_TAKEN;
 }
 
-/* False if LINE is malformed. */
-static bool take_line(struct watcher *watcher, json_t *line)
+static enum line_outcome take_line(struct watcher *watcher, json_t *line)
 {
     struct watch_event event = {.type = EVENT_CREATE};
     json_int_t revision;
     const char *type;
 
     if (json_unpack(line, "{s:I, s:s}", "revision", &revision, "type", &type) != 0) {
-        return false;
+        return LINE_MALFORMED;
     }
     event.revision = revision;
     while (strcmp(type, history_event_name(event.type)) != 0) {
         if (++event.type == EVENT_TYPES) {
-            return false;
+            return LINE_MALFORMED;
         }
     }
     if (event.type != EVENT_PROGRESS && event.type != EVENT_RESET) {
         return take_change(watcher, event, line);
     }
+    if (event.type == EVENT_RESET && excuse_flood(watcher)) {
+        return LINE_EXCUSED;
+    }
     if (event.type == EVENT_PROGRESS) {
         watcher->since = revision;
     }
     note(watcher, event);
-    return true;
+    return LINE_TAKEN;
 }
 
 static void read_lines(struct watcher *watcher, struct stream *stream)
@@ -109,9 +141,9 @@ static void read_lines(struct watcher *watcher, struct stream *stream)
     bool is_slow = watcher->number == SLOW_WATCHER;
     int64_t stay_us = INT64_C(1000) * rng_below(&watcher->rng, is_slow ? SLOW_STAY_MS : STAY_MS);
     int64_t leave_us = watcher->number == 0 ? INT64_MAX : nodes_now_us() + stay_us;
-    bool is_good = true;
+    enum line_outcome outcome = LINE_TAKEN;
 
-    while (is_good && !is_done(watcher) && nodes_now_us() < leave_us) {
+    while (outcome == LINE_TAKEN && !is_done(watcher) && nodes_now_us() < leave_us) {
         const char *text = stream_read_line(stream);
         json_t *line;
 
@@ -119,9 +151,9 @@ static void read_lines(struct watcher *watcher, struct stream *stream)
             return;
         }
         line = json_loads(text, JSON_REJECT_DUPLICATES, NULL);
-        is_good = take_line(watcher, line);
+        outcome = take_line(watcher, line);
         json_decref(line);
-        if (!is_good) {
+        if (outcome == LINE_MALFORMED && !excuse_damage(watcher)) {
             note_error(watcher, "a line is malformed", text);
         } else if (is_slow && !atomic_load(&watcher->plan->finished)) {
             nodes_pause_ms(SLOW_LINE_MS);
@@ -134,14 +166,20 @@ static void follow_node(struct watcher *watcher)
     struct stream stream;
     char path[STREAM_HISTORY_SIZE + 160];
     char status[16];
+    unsigned n_recoveries = atomic_load(&watcher->plan->nodes->n_recoveries);
 
+    if (watcher->n_recoveries != n_recoveries) {
+        watcher->n_recoveries = n_recoveries;
+        watcher->since = 0;
+        watcher->store_history[0] = '\0';
+    }
+    watcher->opened_us = nodes_now_us();
     snprintf(path, sizeof path, "/2.0/watch?since=%" PRId64 "%s%s%s", watcher->since,
              watcher->since > 0 ? "&history=" : "",
              watcher->since > 0 ? watcher->store_history : "",
              filters[watcher->number % (sizeof filters / sizeof *filters)]);
     stream_open(&stream, watcher->plan->nodes->sockets[watcher->node], path, SILENCE_S);
     if (stream.status == 200) {
-        /* Torture neither recovers nor restores a cluster. */
         if (stream.history[0] == '\0' || (watcher->store_history[0] != '\0' &&
                                           strcmp(stream.history, watcher->store_history) != 0)) {
             note_error(watcher, "the history is missing or new", stream.history);
@@ -150,11 +188,13 @@ static void follow_node(struct watcher *watcher)
         note(watcher, (struct watch_event){.type = EVENT_BEGIN, .revision = watcher->since});
         read_lines(watcher, &stream);
     } else if (stream.status == 410 && watcher->since > 0) {
-        note(watcher, (struct watch_event){.type = EVENT_GONE, .revision = watcher->since});
+        if (!excuse_flood(watcher)) {
+            note(watcher, (struct watch_event){.type = EVENT_GONE, .revision = watcher->since});
+        }
         watcher->since = 0;
     } else if (stream.status == 503) {
         atomic_fetch_add(&watcher->plan->nodes->n_excuses[EXCUSE_WATCHER], 1);
-    } else if (stream.status != 0) {
+    } else if (stream.status != 0 && (stream.status != 500 || !excuse_damage(watcher))) {
         snprintf(status, sizeof status, "status %d", stream.status);
         note_error(watcher, status, path);
     }

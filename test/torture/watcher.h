@@ -19,6 +19,8 @@ struct watcher {
 
     unsigned node;
     int64_t since;                           /* 0: it has no records. */
+    int64_t opened_us;                       /* When it asked for its stream. */
+    unsigned n_recoveries;                   /* Of the cluster, before that. */
     char store_history[STREAM_HISTORY_SIZE]; /* Lbstate-History; "" before the first stream. */
 
     atomic_int_fast64_t last_revision; /* The thread ends when it has this one, */
