@@ -1,4 +1,5 @@
-/* load_lbstate.c - lbstate's REST API: HTTP/1.1 on a Unix socket (doc/api.md, doc/watch.md). */
+/* load_lbstate.c - lbstate's REST API: HTTP/1.1 on a Unix socket (doc/reference/api.md,
+ * doc/reference/watch.md). */
 #include "bench/load.h"
 #include "bench/record.h"
 

@@ -1,12 +1,10 @@
 # Included by the Makefile.am at the top.
-EXTRA_DIST += \
-	doc/api-2.md \
-	doc/api.md \
+
+# The pages keep their paths below docdir, so their links and the paths in messages hold there.
+nobase_dist_doc_DATA = \
+	README.md \
+	doc/README.md \
 	doc/architecture.md \
-	doc/bgp.md \
-	doc/checks.md \
-	doc/cluster.md \
-	doc/damage.md \
 	doc/development/add-a-field.md \
 	doc/development/add-a-kind.md \
 	doc/development/cluster-protocol.md \
@@ -17,32 +15,65 @@ EXTRA_DIST += \
 	doc/development/terms.md \
 	doc/development/threads.md \
 	doc/development/traffic-protocol.md \
-	doc/choices.md \
-	doc/direct.md \
-	doc/failover.md \
-	doc/files.md \
-	doc/firewalls.md \
-	doc/floating.md \
-	doc/glossary.md \
-	doc/history.md \
-	doc/incus-compatibility.md \
-	doc/install.md \
-	doc/library.md \
-	doc/metrics.md \
-	doc/notify.md \
-	doc/operations.md \
-	doc/quick-start.md \
-	doc/recipes.md \
-	doc/recovery.md \
+	doc/explanation/failover.md \
+	doc/explanation/health.md \
+	doc/explanation/packet-path.md \
+	doc/explanation/quorum.md \
+	doc/getting-started/install.md \
+	doc/getting-started/one-machine.md \
+	doc/getting-started/overview.md \
+	doc/getting-started/pair.md \
+	doc/getting-started/three-nodes.md \
+	doc/how-to/backends.md \
+	doc/how-to/backup.md \
+	doc/how-to/bgp.md \
+	doc/how-to/damage.md \
+	doc/how-to/dsr.md \
+	doc/how-to/failover.md \
+	doc/how-to/files.md \
+	doc/how-to/firewalls.md \
+	doc/how-to/health-checks.md \
+	doc/how-to/history.md \
+	doc/how-to/maintenance.md \
+	doc/how-to/members.md \
+	doc/how-to/migrate.md \
+	doc/how-to/monitoring.md \
+	doc/how-to/recipes.md \
+	doc/how-to/recovery.md \
+	doc/how-to/remote-access.md \
+	doc/how-to/replace-node.md \
+	doc/how-to/tenants.md \
+	doc/how-to/troubleshooting.md \
+	doc/how-to/upgrade.md \
+	doc/how-to/web-page.md \
+	doc/reference/api-2.md \
+	doc/reference/api.md \
+	doc/reference/bgp.md \
+	doc/reference/cluster.md \
+	doc/reference/daemons.md \
+	doc/reference/dsr.md \
+	doc/reference/failover.md \
+	doc/reference/files.md \
+	doc/reference/firewalls.md \
+	doc/reference/floating-addresses.md \
+	doc/reference/glossary.md \
+	doc/reference/health-checks.md \
+	doc/reference/history.md \
+	doc/reference/https.md \
+	doc/reference/incus-compatibility.md \
 	doc/reference/keys.md \
-	doc/remote.md \
-	doc/rights.md \
-	doc/self-test.md \
-	doc/traffic.md \
-	doc/troubleshooting.md \
-	doc/upgrade.md \
-	doc/watch.md \
-	doc/web-page.md \
+	doc/reference/library.md \
+	doc/reference/limits.md \
+	doc/reference/load-balancers.md \
+	doc/reference/metrics.md \
+	doc/reference/networks.md \
+	doc/reference/notify.md \
+	doc/reference/releases.md \
+	doc/reference/rights.md \
+	doc/reference/self-test.md \
+	doc/reference/status.md \
+	doc/reference/watch.md \
+	doc/reference/web-page.md \
 	doc/web-page.png
 
 # generate-database isn't installed, so neither is its page.

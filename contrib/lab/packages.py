@@ -49,8 +49,9 @@ def say(text: str) -> None:
 
 
 def blocks(document: str, heading: str) -> list[list[str]]:
-    """Returns the lines of each block of commands below a heading."""
-    section = (TOP / "doc" / document).read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    """Returns the lines of each block of commands below a heading. A fenced block is output."""
+    text = re.sub(r"(?ms)^```.*?^```$", "", (TOP / "doc" / document).read_text())
+    section = text.split(f"\n## {heading}\n")[1].split("\n## ")[0]
     return [[line[4:] for line in block.splitlines()]
             for block in re.findall(r"(?:^    .*\n)+", section, re.MULTILINE)]
 
@@ -184,7 +185,9 @@ class Site:
             start_backend(lab.add_host(f"backend{number}", number))
         self.machines = [Machine(lab, template, name) for name in NAMES]
         self.first = self.machines[0]
-        (self.install,), self.set_up = blocks("traffic.md", "Three machines in ten commands")
+        (self.install,), = blocks("getting-started/install.md", "Install the packages")
+        self.set_up = [line for heading in ("Form the cluster", "Create a load balancer")
+                       for line in blocks("getting-started/three-nodes.md", heading)[0]]
         self.on_each(Machine.await_boot)
 
     def on_each(self, action: Callable[[Machine], object]) -> None:
@@ -277,6 +280,8 @@ def ten_commands(site: Site) -> None:
     n = len(site.machines) + sum(1 + line.count("|") for line in site.set_up)
     assert n <= COMMANDS_MAX and not re.search("[;&]", "".join(site.set_up)), site.set_up
     site.on_each(lambda machine: machine.run(site.install))
+    check, = blocks("getting-started/install.md", "Check the node")
+    wait_for("the node's check", lambda: site.first.run("\n".join(check)))
     for line in site.set_up:
         site.type_in(line)
     site.await_address(ADDRESSES[0])
@@ -301,8 +306,8 @@ def install_previous(site: Site) -> None:
 
 
 def upgrade(site: Site) -> None:
-    """Follows doc/upgrade.md."""
-    (install, check), = blocks("operations.md", "Upgrade")
+    """Follows doc/how-to/upgrade.md."""
+    (install, check), = blocks("how-to/upgrade.md", "Upgrade each node")
     site.first.run("lbctl export /root/lbstate.json")
     for machine in site.machines:
         with site.under_traffic(f"the upgrade of {machine.name}", may_move=False):

@@ -1,4 +1,4 @@
-# Alert rules for lbstate. doc/metrics.md lists the metrics.
+# Alert rules for lbstate. doc/reference/metrics.md lists the metrics.
 #
 # The rules expect the scrape jobs "lbstated" and "lbtrafficd", each with every member as a target.
 # Leave a member that only votes out of the job "lbtrafficd".
@@ -25,7 +25,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has less than 1 GB free. See \"Full disk\" in recovery.md."
+          summary: "{{ $labels.instance }} has less than 1 GB free. See \"Full disk\" in doc/how-to/recovery.md."
 
       - alert: LbstateCopyDamaged
         expr: lbstate_copy_intact == 0
@@ -38,7 +38,7 @@ groups:
         expr: lbstate_copy_set_aside == 1
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has replaced a damaged copy. See \"A new copy\" in damage.md."
+          summary: "{{ $labels.instance }} has replaced a damaged copy. See \"A new copy\" in doc/how-to/damage.md."
 
       # Every member reports the database. Without `instance`, they raise one alert together.
       - alert: LbstateDatabaseFillingUp
@@ -46,14 +46,14 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The database is near its size limit. See \"Full database\" in recovery.md."
+          summary: "The database is near its size limit. See \"Full database\" in doc/how-to/recovery.md."
 
       - alert: LbstateDatabaseFull
         expr: max without (instance) (lbstate_database_size_bytes / lbstate_database_size_limit_bytes) >= 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The database refuses new records. See \"Full database\" in recovery.md."
+          summary: "The database refuses new records. See \"Full database\" in doc/how-to/recovery.md."
 
       - alert: LbstateRequestsFailing
         expr: rate(lbstate_http_responses_total{code="5xx"}[5m]) > 0
@@ -66,7 +66,7 @@ groups:
         expr: rate(lbstate_http_refused_total[5m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} refuses API clients. See \"Limits\" in api.md."
+          summary: "{{ $labels.instance }} refuses API clients. See \"Limits\" in doc/reference/api.md."
 
       # Only the leader has the next two metrics. Without `instance`, an election starts no new alert.
       - alert: LbstateMemberUnhealthy

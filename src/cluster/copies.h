@@ -1,4 +1,4 @@
-/* copies.h - members vouch for their copies of the database (doc/damage.md).
+/* copies.h - members vouch for their copies of the database (doc/how-to/damage.md).
  *
  * Each member compares its copy with the others' after its start, and then regularly. It judges only
  * itself: so no member depends on the leader, whose copy may be the damaged one. All functions are

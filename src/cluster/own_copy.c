@@ -166,7 +166,7 @@ static void set_disputed(struct cluster *c, bool is_disputed, uint64_t index)
     if (is_disputed && !c->own_copy.is_disputed) {
         log_event(LOG_LEVEL_ERROR, "cluster",
                   "The members' copies of the database differ, and no majority agrees: replacing "
-                  "none. Run lbctl cluster verify, and see doc/damage.md",
+                  "none. Run lbctl cluster verify, and see doc/how-to/damage.md",
                   LOG_INTEGER("entry", index));
     }
     c->own_copy.is_disputed = is_disputed;

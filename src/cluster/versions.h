@@ -1,4 +1,4 @@
-/* versions.h - a cluster whose members run different versions (doc/upgrade.md).
+/* versions.h - a cluster whose members run different versions (doc/reference/releases.md).
  *
  * While the database has an older schema than its program, a member asks all others for their
  * versions, once a second. The leader has the schema updated if all answers of one round allow it.

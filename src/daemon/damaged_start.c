@@ -67,7 +67,7 @@ static int await_leader(const struct bring_up *parts, const struct directory *di
                              "The log is damaged: the newest snapshot in %s/" ENGINE_FOLDER
                              " can't be used, and no other member leads. Start the other members: "
                              "this one then gets a new copy at its next start. If they have no "
-                             "majority, or have removed this member, see doc/recovery.md",
+                             "majority, or have removed this member, see doc/how-to/recovery.md",
                              node_state_dir(parts->node)->path);
         }
         uv_sleep(PAUSE_MS);

@@ -10,7 +10,7 @@
 
 #define SUSPENDED                                                                                  \
     "This member serves no requests, because another member reports that it was recovered "        \
-    "without it (doc/recovery.md)"
+    "without it (doc/how-to/recovery.md)"
 
 struct other {
     struct notice_checker *checker;

@@ -187,7 +187,7 @@ static int check_log(const struct recovery *r, struct error *error)
                          "This node has set its copy aside, and the new one is incomplete. Its "
                          "former log goes to entry %" PRIu64 " of term %" PRIu64
                          ". Recover another member, or put the newest folder " SET_ASIDE_PREFIX
-                         "TIME in the place of " ENGINE_FOLDER ". See doc/damage.md",
+                         "TIME in the place of " ENGINE_FOLDER ". See doc/how-to/damage.md",
                          r->log.floor.index, r->log.floor.term);
     }
     if (r->log.last_index == 0 && r->log.damaged) {
@@ -310,10 +310,11 @@ static int make_usable_copy(struct recovery *r, struct error *error)
     }
     printf("Entry %" PRIu64 " doesn't fit the database of this node.\n", misfit_index);
     if (!r->settings->recover_accept_loss) {
-        return error_set(error, ERROR_FORBIDDEN,
-                         "The entries from %" PRIu64 " on can't be used. To go on without their "
-                         "writes, add --accept-loss. See \"An entry doesn't fit\" in doc/damage.md",
-                         misfit_index);
+        return error_set(
+            error, ERROR_FORBIDDEN,
+            "The entries from %" PRIu64 " on can't be used. To go on without their "
+            "writes, add --accept-loss. See \"An entry doesn't fit\" in doc/how-to/damage.md",
+            misfit_index);
     }
     r->log.damaged = true;
     rv = engine_log_cut(&r->log, node_state_dir(r->node)->fd, ENGINE_FOLDER, misfit_index, error);

@@ -41,7 +41,7 @@ int removed_explain(const struct state_dir *dir, struct directory_holder *holder
     return error_set(
         error, ERROR_FORBIDDEN,
         "This node was removed from its cluster%s. Keep %s: after a recovery it may have writes "
-        "that no other member has. %s the directory aside and join again (doc/recovery.md)",
+        "that no other member has. %s the directory aside and join again (doc/how-to/recovery.md)",
         reason, dir->path,
         by_id == 0 ? "To return, move"
                    : "If a recovery stopped the node by mistake, run lbstated --reinstate. "

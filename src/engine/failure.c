@@ -27,7 +27,7 @@ void engine_fail_diverged(const struct raft *raft, uint64_t leader_id)
                  "This member's log contradicts the leader's: ending the process. A member was "
                  "probably restored from an old copy, so this one may have writes that the cluster "
                  "lacks. Remove the member with --force, move its state directory aside "
-                 "and join again. See \"Join anew\" in doc/recovery.md",
+                 "and join again. See doc/how-to/replace-node.md",
                  LOG_INTEGER("leader", leader_id), LOG_INTEGER("term", raft->current_term),
                  LOG_INTEGER("committed", raft->commit_index));
     _exit(EXIT_FAILURE);

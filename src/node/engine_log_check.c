@@ -119,7 +119,7 @@ int engine_log_check(const struct state_dir *dir, const char *folder, enum engin
             ": %s. If this node is a member of a cluster, remove it there with --force, move its "
             "state directory aside and join again. Otherwise restore a backup%s. See \"Damaged "
             "log\" in "
-            "doc/recovery.md",
+            "doc/how-to/recovery.md",
             folder, worst->file, worst->entry, worst->text,
             log.last_index == 0 ? ": too little is left for lbstated --recover"
             : log.lost ? ", or continue without the later writes (lbstated --recover --accept-loss)"

@@ -162,7 +162,7 @@ static int read_end(const struct state_dir *dir, struct engine_log *ret_log, str
         engine_log_close(ret_log);
         return error_set(error, ERROR_CORRUPT,
                          "The log is damaged, so this member can't get a new copy by itself. See "
-                         "\"Damaged log\" in doc/recovery.md");
+                         "\"Damaged log\" in doc/how-to/recovery.md");
     }
     return rv;
 }

@@ -1,5 +1,5 @@
-/* self_test.h - the key that switches the self-test off (doc/self-test.md). That of a record overrides
- * that of its network. */
+/* self_test.h - the key that switches the self-test off (doc/reference/self-test.md). That of a
+ * record overrides that of its network. */
 #ifndef LBSTATE_RULES_SELF_TEST_H
 #define LBSTATE_RULES_SELF_TEST_H
 

@@ -123,8 +123,8 @@ static unsigned report_families(const struct firewall *firewall,
                           verdict.is_before_translation
                               ? "let it accept and track those of listen addresses and backends"
                               : "begin it with \"ct status dnat accept\" (iptables: \"-m conntrack "
-                                "--ctstate DNAT -j ACCEPT\"); firewalls.md has recipes for Docker, "
-                                "ufw and firewalld");
+                                "--ctstate DNAT -j ACCEPT\"); doc/how-to/firewalls.md has recipes "
+                                "for Docker, ufw and firewalld");
             reported = verdict;
             n_lines++;
         }

@@ -1,4 +1,4 @@
-/* metrics.h - serves GET /metrics for Prometheus (doc/metrics.md). */
+/* metrics.h - serves GET /metrics for Prometheus (doc/reference/metrics.md). */
 #ifndef LBSTATE_TRAFFIC_METRICS_H
 #define LBSTATE_TRAFFIC_METRICS_H
 

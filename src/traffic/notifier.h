@@ -1,4 +1,5 @@
-/* notifier.h - tells the program of --notify which addresses this node has (doc/notify.md).
+/* notifier.h - tells the program of --notify which addresses this node has
+ * (doc/reference/notify.md).
  *
  * The notifier keeps what the node has and what the program was told, and each call tells a difference. So
  * a slow program causes no backlog, and 10,000 addresses need no more calls than one. One call runs at a

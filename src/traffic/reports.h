@@ -7,7 +7,7 @@
 
 #define REPORTS_EMPTIED                                                                            \
     "Its lbstated has become an empty server, probably without its state directory; see "          \
-    "doc/recovery.md"
+    "doc/how-to/recovery.md"
 
 #define REPORTS_REFUSED_MAX 256
 #define REPORTS_BATCH_MAX   1000

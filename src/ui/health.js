@@ -40,7 +40,8 @@ const countWithin = (all, from, to) => all.reduce(
 // Whether the listen ports of PORT include NUMBER.
 export const hasPort = (port, number) => overlaps(ranges(port.listen_port), number, number);
 
-// Returns the listen port in the keys of PORT, or 0 if it has none of its own (doc/checks.md).
+// Returns the listen port in the keys of PORT, or 0 if it has none of its own
+// (doc/reference/health-checks.md).
 function keyedPort(config, port) {
     for (const key of Object.keys(config)) {
         const [protocol, number, name] = key.split(".", 3);

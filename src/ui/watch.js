@@ -1,4 +1,4 @@
-// Follows /2.0/watch as doc/watch.md describes, and connects again after each failure.
+// Follows /2.0/watch as doc/reference/watch.md describes, and connects again after each failure.
 import {LEADER_WAIT_MS, RequestError, exchange, sleep, untilVisible, url} from "./api.js";
 
 const SILENCE_MS = 8000; // A stream has a line each second.

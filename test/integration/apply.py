@@ -152,24 +152,23 @@ def followers(keep):
 
 
 def test_the_manual_is_true(server):
-    blocks = [re.sub("(?m)^    ", "", block) for block in
-              re.findall("(?m)(?:^    .*\n)+", (TOP / "doc/files.md").read_text())]
-    write(server, "web.yaml", blocks[0])
+    manual = (TOP / "doc/how-to/files.md").read_text()
+    records = re.sub("(?m)^    ", "", re.search("(?m)(?:^    .*\n)+", manual)[0])
+    applied, difference = re.findall("(?ms)^```\n(.*?)^```$", manual)
+    write(server, "web.yaml", records)
     with unchanged(server):
         plan = lbctl(DIFFERS, server, "diff", "web.yaml")
         equal(lbctl(0, server, "apply", "--dry-run", "web.yaml"), plan)
         equal(lbctl(DIFFERS, server, "diff", "--quiet", "web.yaml"), "")
     has(plan, "+ network default/lan\n", '    + ports[tcp:80].target_backend: ["a", "b"]\n')
     assert "weight" not in plan, plan
-    equal(lbctl(0, server, "apply", "web.yaml"),
-          "network default/lan created\nload-balancer default/lan/192.0.2.80 created\n"
-          "Revision 1 committed\n2 created, 0 updated, 0 deleted, 0 unchanged\n")
+    equal(lbctl(0, server, "apply", "web.yaml"), applied)
     equal(revision(server), 1)
     lbctl(0, server, "diff", "web.yaml")
 
-    write(server, "web.yaml", blocks[0].replace("name: b,", "name: b, weight: 3,"))
+    write(server, "web.yaml", records.replace("name: b,", "name: b, weight: 3,"))
     lbctl(0, server, "lb", "backend", "drain", "lan", "192.0.2.80", "a")
-    equal(lbctl(DIFFERS, server, "diff", "web.yaml"), blocks[1].split("\n", 1)[1])
+    equal(lbctl(DIFFERS, server, "diff", "web.yaml"), difference)
     equal(lbctl(DIFFERS, server, "diff", "--format", "yaml", "web.yaml"),
           "dry_run: true\ncreated: 0\nupdated: 1\ndeleted: 0\nunchanged: 1\nchanges:\n"
           "- action: update\n  kind: load-balancer\n  project: default\n  network: lan\n"
@@ -188,7 +187,8 @@ def test_the_manual_is_true(server):
 
 
 def test_aliases_share_parts(server):
-    text = re.search("(?m)^    - &web\n(    .*\n)+", (TOP / "doc/files.md").read_text())[0]
+    manual = (TOP / "doc/reference/files.md").read_text()
+    text = re.search("(?m)^    - &web\n(    .*\n)+", manual)[0]
     has(lbctl(0, server, "apply", "-", text=text), "2 created")
     for address in "192.0.2.81", "192.0.2.82":
         equal([b["target_address"] for b in get(server, f"{LBS}/{address}")["backends"]],

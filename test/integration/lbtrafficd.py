@@ -205,7 +205,7 @@ def check_listed_metrics(text):
     served = {(name, kind, meaning) for name, meaning, kind
               in re.findall(r"^# HELP (\S+) (.*)\n# TYPE \S+ (\S+)$", text, re.MULTILINE)}
     listed = re.findall(r"^\| `(lbtraffic_\w+)` \| (\w+) \| (.*?) \|",
-                        (TOP / "doc/metrics.md").read_text(), re.MULTILINE)
+                        (TOP / "doc/reference/metrics.md").read_text(), re.MULTILINE)
     assert served == set(listed), served ^ set(listed)
     assert (f'lbtraffic_connections_total{{project="default",network="lan",address="{ADDRESS}"}} 0'
             in text), text

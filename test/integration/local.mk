@@ -4,7 +4,7 @@ test_programs += $(integration_tests)
 test_tools += test/integration/list_routes test/integration/listen
 
 test_integration_test_backup_CPPFLAGS = $(AM_CPPFLAGS) -DTEST_DATA_DIR=\"$(abs_top_srcdir)/test/data\" \
-	-DTEST_OPERATIONS=\"$(abs_top_srcdir)/doc/operations.md\"
+	-DTEST_BACKUP_MANUAL=\"$(abs_top_srcdir)/doc/how-to/backup.md\"
 test_integration_test_events_CPPFLAGS = $(AM_CPPFLAGS) -DTEST_DATA_DIR=\"$(abs_top_srcdir)/test/data\"
 test_integration_test_import_CPPFLAGS = $(AM_CPPFLAGS) -DTEST_DATA_DIR=\"$(abs_top_srcdir)/test/data\"
 

@@ -26,16 +26,17 @@ done
 asks 405 'Metrics can only be read' -X DELETE "$at/metrics"
 asks 413 '' -d 'a body' "$at/metrics"
 
-# doc/metrics.md lists each metric with its type and the text of its HELP line. A leader has all.
+# doc/reference/metrics.md lists each metric with its type and the text of its HELP line. A leader
+# has all.
 lb node cluster enable n1 "127.$((RANDOM % 200 + 20)).$((RANDOM % 250)).1:$port" ||
     die "the cluster can't be enabled"
 await '^lbstate_cluster_member_healthy{member="n1"} 1$' curl -s --max-time 120 "$at/metrics"
 curl -s --max-time 120 "$at/metrics" |
     awk '/^# HELP/ { name = $3; sub(/^# HELP [^ ]+ /, ""); help = $0 }
         /^# TYPE/ { print "| `" name "` | " $4 " | " help " |" }' >"$work/served"
-grep -o '^| `lbstate_[a-z_]*` | [^|]* | [^|]* |' "$top/doc/metrics.md" >"$work/listed"
+grep -o '^| `lbstate_[a-z_]*` | [^|]* | [^|]* |' "$top/doc/reference/metrics.md" >"$work/listed"
 [[ $(wc -l <"$work/served") -gt 20 ]] || fail "only these metrics are served: $(cat "$work/served")"
-diff "$work/served" "$work/listed" || fail "doc/metrics.md differs from what is served"
+diff "$work/served" "$work/listed" || fail "doc/reference/metrics.md differs from what is served"
 
 # More clients than it takes: idle ones give way.
 for ((i = 0; i < 40; i++)); do

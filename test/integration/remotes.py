@@ -297,8 +297,8 @@ def test_rights(member, root):
 
 
 def test_the_manual_makes_a_safe_tenant(member, root):
-    manual = (pathlib.Path(__file__).parents[2] / "doc/rights.md").read_text()
-    commands = re.findall(r"^    lbctl (.*)", manual.split("## Tenants")[1], re.M)[:3]
+    manual = (pathlib.Path(__file__).parents[2] / "doc/how-to/tenants.md").read_text()
+    commands = re.findall(r"^    lbctl (.*)", manual.split("## Create the tenant")[1], re.M)[:3]
     results = [root.run(*command.replace("web", "shop").split()) for command in commands]
     expect([(result.returncode, result.stderr) for result in results], [(0, "")] * 3)
     tenant = User(member, "shop", LBSTATE_REMOTE="r")

@@ -1,4 +1,4 @@
-/* Backup and restore, with the very commands of doc/operations.md. */
+/* Backup and restore, with the very commands of doc/how-to/backup.md. */
 #include "test/integration/world.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/daemon.h"
@@ -15,6 +15,8 @@
 #define LIST          "/1.0/networks/ovn0/load-balancers"
 #define FORWARDS      "/1.0/networks/ovn0/forwards"
 #define WEB_FORWARDS  "/1.0/networks/ovnweb/forwards"
+#define BACKUP        "Back up"
+#define RESTORE       "Restore into a running cluster"
 #define N_REAL        267
 #define N_BEFORE      100  /* Records that are there when the writing begins. */
 #define N_RECORDS_MAX 5000 /* More than are written during a backup. */
@@ -25,8 +27,7 @@ static const char run_section[] =
     "lbctl() { \"$LBCTL_OF_TEST\" --socket \"$socket\" \"$@\"; }\n"
     "socket=$1\n"
     "commands=$(awk -v section=\"## $3\" '/^## / { on = $0 == section }\n"
-    "    on && /^    / { said = 1; print; next }\n"
-    "    said { exit }' \"$OPERATIONS\")\n"
+    "    on && /^    /' \"$MANUAL\")\n"
     "[ -n \"$commands\" ] || exit 99\n"
     "cd \"$2\" && eval \"$commands\"\n";
 
@@ -38,7 +39,7 @@ static int set_up(void **state)
     char lbctl[PATH_MAX];
 
     if (realpath(daemon_lbctl(), lbctl) == NULL || setenv("LBCTL_OF_TEST", lbctl, 1) != 0 ||
-        setenv("OPERATIONS", TEST_OPERATIONS, 1) != 0) {
+        setenv("MANUAL", TEST_BACKUP_MANUAL, 1) != 0) {
         return -1;
     }
     if (world_set_up(state) != 0) {
@@ -150,14 +151,14 @@ static void records_are_equal_where_they_are_restored(void **state)
     (void)state;
     import_real();
     create_forwards();
-    run_commands_of("Backup", &world_daemon);
+    run_commands_of(BACKUP, &world_daemon);
     assert_int_equal(daemon_start(&other), 0);
-    run_commands_of("Restore", &other);
+    run_commands_of(RESTORE, &other);
     assert_real_records_are_equal();
     assert_forwards_are_equal();
 
     /* Once more changes nothing. */
-    run_commands_of("Restore", &other);
+    run_commands_of(RESTORE, &other);
     assert_real_records_are_equal();
     assert_forwards_are_equal();
 }
@@ -167,7 +168,7 @@ static int run_backup(const char *setting, char **ret_output)
 {
     char script[sizeof run_section + 64];
     const char *const argv[] = {
-        "sh", "-c", script, "sh", world_daemon.socket, world_daemon.directory, "Backup", NULL};
+        "sh", "-c", script, "sh", world_daemon.socket, world_daemon.directory, BACKUP, NULL};
     int status;
 
     snprintf(script, sizeof script, "%s%s", setting, run_section);
@@ -195,7 +196,7 @@ static void a_backup_that_fails_leaves_the_last_one(void **state)
 
     (void)state;
     world_make(world_daemon.socket);
-    run_commands_of("Backup", &world_daemon);
+    run_commands_of(BACKUP, &world_daemon);
     before = files();
     assert_int_equal(strncmp(before, "-rw------- ", 11), 0);
     assert_int_equal(world_status(world_daemon.socket, "DELETE", "/1.0/networks/ovn1", NULL), 200);
@@ -310,7 +311,7 @@ static void a_backup_during_writes_is_of_one_moment(void **state)
     assert_int_equal(sem_wait(&is_writing), 0);
     before = world_get(world_daemon.socket, LIST "?recursion=1");
     n_at_start = atomic_load(&n_written);
-    run_commands_of("Backup", &world_daemon);
+    run_commands_of(BACKUP, &world_daemon);
     n_at_end = atomic_load(&n_written);
     atomic_store(&enough, true);
     assert_int_equal(pthread_join(thread, NULL), 0);
@@ -319,7 +320,7 @@ static void a_backup_during_writes_is_of_one_moment(void **state)
     after = world_get(world_daemon.socket, LIST "?recursion=1");
 
     assert_int_equal(daemon_start(&other), 0);
-    run_commands_of("Restore", &other);
+    run_commands_of(RESTORE, &other);
     restored = world_get(other.socket, LIST "?recursion=1");
     assert_true(json_array_size(before) > N_BEFORE);
     assert_is_beginning(before, restored);

@@ -1,6 +1,6 @@
 /* The stock `incus` client and lbctl with the same words, each on a daemon of its own: what
- * they do, print and refuse is the same. doc/incus-compatibility.md lists what isn't. Skipped,
- * and counted so, on a machine without the client. */
+ * they do, print and refuse is the same. doc/reference/incus-compatibility.md lists what isn't.
+ * Skipped, and counted so, on a machine without the client. */
 #include "test/integration/world.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/daemon.h"

@@ -1,8 +1,8 @@
 #!/bin/bash
-# Runs each block of commands in doc/recovery.md, and in Backup, Restore and Upgrade of
-# doc/operations.md, as written. Only the paths and the commands of stand_ins.bash are replaced. The
-# user lbstate, the host names and a small disk exist in a mount namespace of this test. The upgrade
-# is from the previous release, or from $OLD_COMMIT.
+# Runs the commands of the guides for backups, repairs and upgrades as written, and those that form
+# a pair. Only the paths, the addresses and the commands of stand_ins.bash are replaced. The user
+# lbstate and a small disk exist in a mount namespace of this test. The upgrade is from the previous
+# release, or from $OLD_COMMIT.
 if [[ ${1-} != --inside ]]; then
     namespace=(unshare --mount)
     ((EUID == 0)) || namespace+=(--map-root-user)
@@ -13,16 +13,16 @@ set -u
 # shellcheck source=test/procedures/machines.bash
 . "$(dirname "$0")/machines.bash"
 
-# extract DOCUMENT PATTERN: writes the indented or fenced blocks of the matching sections to the
-# files "$work/blocks/SECTION NUMBER".
+# extract DOCUMENT PATTERN: writes the indented blocks of the matching sections to the files
+# "$work/blocks/SECTION NUMBER". A fenced block is output.
 extract() {
     awk -v folder="$work/blocks" -v pattern="$2" '
-        /^ *```/ { fenced = !fenced; inside = 0; next }
+        /^```/ { fenced = !fenced }
         !fenced && /^##? / { section = $0; sub(/^#+ /, "", section); n = 0 }
-        (fenced || /^(    |\t)/) && section ~ pattern {
+        !fenced && /^    / && section ~ pattern {
             n += !inside
             inside = 1
-            print >(folder "/" section " " n)
+            print substr($0, 5) >(folder "/" section " " n)
             next
         }
         { inside = 0 }' "$top/doc/$1"
@@ -41,8 +41,9 @@ sys.exit(subprocess.call(sys.argv[1:], stdin=terminal))' "$@"
 block() {
     local commands prelude
     # shellcheck disable=SC2016 # The shell of the block expands the variable.
-    commands=$(sed -E 's,/var/lib|/etc/lbstate,"${machine:?}"&,g' "$work/blocks/$2 $3") || return
-    if grep -E "[ =<>@']/" <<<"${commands//\/dev\/null/}" | grep -v "^ *sed .*'/^"; then
+    commands=$(sed -E -e 's,/var/lib|/etc/lbstate,"${machine:?}"&,g' \
+        -e "s/192\.0\.2\.1([1-3])/$subnet.\1/" "$work/blocks/$2 $3") || return
+    if grep -E "[ =<>@']/" <<<"${commands//\/dev\/null/}" | grep -Ev "^sed .*'/\^| query /"; then
         echo "this path isn't replaced"
         return 1
     fi
@@ -61,19 +62,22 @@ backup_and_restore() {
     renew n1 n2
     start n1 n2
     write n1 a
-    must block n1 Backup 1
+    must block n1 'Back up' 1
     write n1 b
-    must block n1 Backup 2
+    must block n1 'Copy the state directory' 1
+    [[ $(stat -c %a "$work/home/lbstate.tar.gz") == 600 ]] || die 'others can read the keys'
     write n1 c
     has n2
-    must block n2 Restore 1
+    must block n2 'Restore into a running cluster' 1
+    has n2
+    must block n2 'Restore into a running cluster' 2
     has n2 a
-    must block n1 Restore 2
+    must block n1 'Restore the state directory of a single server' 1
     has n1 a b
     write n1 d
-    must block n1 Restore 2
+    must block n1 'Restore the state directory of a single server' 1
     has n1 a b
-    must block n1 Restore 3
+    must block n1 'Roll back to a snapshot of the machine' 1
     must grep -x copy "$(state_of n1)/stamp"
     mv "$(state_of n1).old.~1~" "$work/replaced.disk"
     load n2 replaced
@@ -94,21 +98,21 @@ upgrade() {
     start n1
     write n1 a
     ln -s "$LBSTATE_BUILD" "$work/home/lbstate_new.deb"
-    must block n1 Backup 2
-    must block n1 Upgrade 1
+    must block n1 'Copy the state directory' 1
+    must block n1 'Upgrade each node' 1
     [[ /proc/$(pid_of n1)/exe -ef $LBSTATED ]] || die "the old release still runs"
     write n1 b
     has n1 a b
     use_release "$old" n1
-    must block n1 Restore 2
+    must block n1 'Restore the state directory of a single server' 1
     has n1 a
 }
 
 recover_n3() {
     start n3
     await_socket n3
-    refuses 'n3: the log goes to entry' block n3 'A majority is lost for good' 1
-    must block n3 'A majority is lost for good' 2
+    refuses 'n3: the log goes to entry' block n3 'The quorum is lost for good' 1
+    must block n3 'The quorum is lost for good' 2
     write n3 b
     start n1 n2
     are_removed n1 n2
@@ -116,10 +120,10 @@ recover_n3() {
 
 # join_anew MEMBER: n2 joins its cluster.
 join_anew() {
-    configure n2 'cluster-address = n2.example.net'
-    must block "$1" 'Join anew' 2
+    configure n2 "cluster-address = $(address_of n2)"
+    must block "$1" 'Add the new machine' 1
     [[ $(find "$work" -name n2.token -printf '%m\n' | sort -u) == 600 ]] || die 'others can read the token'
-    must block n2 'Join anew' 3
+    must block n2 'Rejoin with an old state directory' 1
     must grep cluster-address "$work/n2/etc/lbstate/lbstated.conf"
 }
 
@@ -145,8 +149,8 @@ undo() {
 reinstate() {
     recover_n3
     stop n3
-    must block n1 'Reinstate a member' 1
-    must block n2 'Reinstate a member' 1
+    must block n1 'Reinstate a node' 1
+    must block n2 'Reinstate a node' 1
     write n1 c
     has n2 a c
 }
@@ -155,7 +159,7 @@ state_directory_lost() {
     renew n2
     start n1 n3
     write n1 b
-    must block n1 'Join anew' 1
+    must block n1 'In a cluster of three or more' 1
     join_anew n1
     is_healthy n1
     has n2 a b
@@ -205,41 +209,60 @@ full_disk() {
 all_machines_lost() {
     start n1 n2 n3
     write n3 b
-    must block n3 Backup 1
+    must block n3 'Back up' 1
     await '"b"' on n3 lbctl query '/1.0/projects/b?consistency=local'
-    must block n3 Backup 2
+    must block n3 'Copy the state directory' 1
     renew n1 n2 n3
-    must block n1 'All machines are lost' 1
-    join n2 n1
-    has n2 a b
-    renew n1 n2
-    must block n1 'All machines are lost' 2
-    await n1.example.net on n1 lbctl cluster show n3
+    must on n1 systemctl start lbstated
+    must on n3 systemctl start lbstated
+    must block n1 'Restore after all machines are lost' 1
+    must block n1 'Add a node' 1
+    must block n3 'Add a node' 2
+    has n3 a b
+    renew n1 n3
+    must block n1 'Restore the state directory of a cluster' 1
+    await "$(address_of n1):" on n1 lbctl cluster show n3
+    must block n1 'Restore the state directory of a cluster' 2
     join n2 n1
     has n2 a b
 }
 
-# The real member stays down, so only the missing notices keep the others running.
+# The real member stays down, so only the copy's isolation keeps the others running.
 rehearsal() {
     must tar -C "$work/n3/var/lib" -czf "$work/home/lbstate.tar.gz" lbstate
-    must block n4 'Rehearse a restore' 1
-    must grep '"a"' "$work/home/rehearsal.json"
     start n1 n2
+    must block n4 'Rehearse a restore' 1
+    must block n4 'Rehearse a restore' 2
+    must grep '"a"' "$work/home/rehearsal.json"
     write n1 b
     has n2 a b
-    has n4 a
+    must block n4 'Rehearse a restore' 3
+    must test ! -e "$work/home/rehearsal"
+}
+
+pair() {
+    renew n1 n2
+    must on n1 systemctl start lbstated
+    must on n2 systemctl start lbstated
+    must block n1 'Form the cluster' 1
+    must block n2 'Form the cluster' 2
+    write n2 a
+    has n1 a
 }
 
 mkdir "$work"/{blocks,done,home}
-extract recovery.md .
-extract operations.md '^(Backup|Restore|Upgrade)$'
+extract how-to/backup.md .
+extract how-to/recovery.md .
+extract how-to/upgrade.md .
+extract how-to/members.md '^Add a node$'
+extract how-to/replace-node.md '^(In a cluster|Add the new|Rejoin)'
+extract getting-started/pair.md '^Form the cluster$'
+rm "$work/blocks/Add the new machine "[23] # test/traffic/two_machines.py runs them.
 provide passwd 'lbstate:x:0:0::/:/bin/false'
 provide group 'lbstate:x:0:'
-provide hosts "$(address_of n1) n1.example.net" "$(address_of n2) n2.example.net" \
-    "$(address_of n4) spare.example.net"
 renew n1 n2 n3
 make_cluster
 run_cases '' backup_and_restore upgrade majority_lost undo reinstate state_directory_lost \
-    damaged_log full_disk all_machines_lost rehearsal
+    damaged_log full_disk all_machines_lost rehearsal pair
 missing=$(comm -23 <(ls "$work/blocks") <(ls "$work/done"))
 [[ -z $missing ]] || die "these blocks weren't run: $missing"

@@ -25,6 +25,12 @@ systemctl() {
     esac
 }
 
+# The shell in the new namespace has the programs instead of these functions.
+unshare() {
+    PATH=$machine/bin:$PATH ASAN_OPTIONS=${ASAN_OPTIONS-}:fast_unwind_on_malloc=0 \
+        command unshare "$@"
+}
+
 sudo() {
     [[ $1 == -u && $2 == lbstate ]] && "${@:3}"
 }

@@ -9,8 +9,8 @@ tests=$top/test/shell/alerts.yml
 metrics=$(grep -oE '\b(lbstate|lbtraffic)_[a-z_]+' "$rules" | sort -u)
 [[ -n $metrics ]] || fail "the rules have no metric"
 for metric in $metrics; do
-    grep -qE "^\| \`$metric\` \| (gauge|counter) " "$top/doc/metrics.md" ||
-        fail "doc/metrics.md doesn't list $metric"
+    grep -qE "^\| \`$metric\` \| (gauge|counter) " "$top/doc/reference/metrics.md" ||
+        fail "doc/reference/metrics.md doesn't list $metric"
 done
 while read -r alert; do
     grep -qF "alertname=\"$alert\"" "$tests" || fail "$alert has no test"

@@ -1,10 +1,12 @@
-"""Each relative link of the documents leads to a file and a heading, and each page in doc/ is in
-README's table and in the release archive. The Debian package has those for users."""
+"""Each relative link of the documents leads to a file and a heading, and so does each mention of a
+page in a message or a comment. Each page is in the manual's index, and is installed."""
 import pathlib
 import re
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 README = TOP / "README.md"
+INDEX = TOP / "doc/README.md"
+MENTION = re.compile(r'(?:\\"([^"]+)\\" in )?(doc/(?!lbstate/)[\w/-]+\.md)')
 
 
 def prose(page):
@@ -47,16 +49,24 @@ def test_links_lead_somewhere():
     assert not found, "\n".join(found)
 
 
-def test_the_readme_links_each_page():
-    assert doc_pages() - set(links(README)) == set()
+def test_messages_and_comments_name_pages_that_exist():
+    found = []
+    for file in (file for folder in ("contrib", "doc/man", "include", "src")
+                 for file in (TOP / folder).rglob("*")
+                 if file.is_file() and file.suffix != ".pyc" and "released" not in file.parts):
+        # This joins the pieces of a string in C.
+        text = re.sub(r'"[\s\\]*\n\s*"', "", file.read_text(errors="replace"))
+        for heading, path in MENTION.findall(text):
+            if not (TOP / path).exists():
+                found.append(f"{file}: {path} doesn't exist")
+            elif heading and f"# {heading}\n" not in (TOP / path).read_text():
+                found.append(f"{file}: {path} has no heading {heading}")
+    assert not found, "\n".join(found)
 
 
-def test_the_release_archive_has_each_page():
+def test_the_index_links_each_page():
+    assert doc_pages() - {f"doc/{link}" for link in links(INDEX)} == {"doc/README.md"}
+
+
+def test_each_page_is_installed():
     assert doc_pages() - set((TOP / "doc/local.mk").read_text().split()) == set()
-
-
-def test_the_package_has_the_pages_for_users():
-    packaged = {file for pattern in (TOP / "contrib/debian/lbstate.docs").read_text().split()
-                for file in TOP.glob(pattern)}
-    for_users = {file for file in (TOP / "doc").iterdir() if file.suffix in (".md", ".png")}
-    assert for_users - packaged == set()

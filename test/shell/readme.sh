@@ -1,15 +1,15 @@
 #!/bin/bash
-# What doc/install.md and doc/quick-start.md have people type once lbstate is built, word by word, with
-# a directory of the test's own in the place of /tmp. The part with traffic runs in namespaces of its
-# own. Breaking the network between nodes needs root.
+# What install.md and one-machine.md in doc/getting-started have people type once lbstate is built,
+# word by word, with a directory of the test's own in the place of /tmp. The part with traffic runs
+# in namespaces of its own. Breaking the network between nodes needs root.
 set -u
 # shellcheck source=test/lib/test.bash
 . "$(dirname "$0")/../lib/test.bash"
 export PATH=$PWD:$PATH:/usr/sbin INCUS_CONF=$work/incus no_proxy='*'
 
-# The code below heading $2 of document $1.
+# The commands below heading $2 of document $1. A fenced block is output.
 commands() {
-    sed -n "/^## $2\$/,/^## /s/^    //p" "$top/$1" |
+    sed -n "/^\`\`\`/,/^\`\`\`/d; /^## $2\$/,/^## /s/^    //p" "$top/$1" |
         sed "s|/tmp/|$work/|g; s|/usr/sbin/||; s/sudo -b /setsid -f /; s/sudo //g"
 }
 
@@ -23,7 +23,7 @@ type_in() {
 
 # With a terminal, edit starts an editor; without one it reads what isn't there.
 follow() { # HEADING
-    commands doc/quick-start.md "$1" | grep -v '^lbctl lb edit ' | type_in ||
+    commands doc/getting-started/one-machine.md "$1" | grep -v '^lbctl lb edit ' | type_in ||
         die "\"$1\" ends with an error: $(cat "$work/out" "$work"/*.log)"
 }
 
@@ -40,7 +40,7 @@ export -f incus
 # As process 1 of its namespaces, so the daemons and the web servers end with it.
 tour() {
     mount --no-mtab -t tmpfs tmpfs /run || die "ip netns has no folder"
-    eval "$(commands doc/install.md "Without systemd")" >"$work/out" 2>&1
+    eval "$(commands doc/getting-started/install.md "Without systemd")" >"$work/out" 2>&1
     ! grep Error "$work/out" || die "the wait for the daemon prints an error"
 
     follow "A small LAN"
@@ -55,7 +55,7 @@ tour() {
     said '"metadata":\[{.*"listen_address":"198.51.100.80"'
     follow "For scripts"
     said '^198.51.100.81$'
-    commands doc/incus-compatibility.md "Importing from Incus" | type_in ||
+    commands doc/reference/incus-compatibility.md "Importing from Incus" | type_in ||
         die "no import: $(cat "$work/out")"
     said '^load balancers: 0 created, 2 unchanged, 0 updated, 0 failed$'
     follow "Clean up"
@@ -69,7 +69,8 @@ fi
 ln -s "$top/contrib" "$work/contrib"
 
 follow_nodes() { # FIRST LAST: the lines from one that has FIRST to one that has LAST
-    commands doc/quick-start.md "Three nodes, and killing one" | sed -n "/$1/,/$2/p" | type_in
+    commands doc/getting-started/one-machine.md "Three nodes, and killing one" |
+        sed -n "/$1/,/$2/p" | type_in
 }
 follow_nodes 'start.*three' 'stop.*three' || die "three nodes: $(cat "$work/out")"
 said 'acknowledged a write'

@@ -1,8 +1,8 @@
 /* check_watch.c - rule "watch".
  *
- * Each watcher's events are replayed as doc/watch.md tells a client to. That gives its records at
- * every revision that it passed. The first watcher at a revision writes them into the timeline. All
- * later watchers, acknowledged writes and reads must agree with it. */
+ * Each watcher's events are replayed as doc/reference/watch.md tells a client to. That gives its
+ * records at every revision that it passed. The first watcher at a revision writes them into the
+ * timeline. All later watchers, acknowledged writes and reads must agree with it. */
 #include "test/torture/checker.h"
 
 #include <inttypes.h>

@@ -135,7 +135,7 @@ static void work(struct client *client, enum history_kind kind, unsigned node, u
     make_call(client, &o, &call);
     carry_out(client, &o, &call, values);
     /* A new member begins with an empty database. After a power failure local reads may go back, too
-     * (doc/api.md). */
+     * (doc/reference/api.md). */
     rewound |= atomic_load(&plan->nodes->rewound);
     if (kind == HISTORY_LOCAL && (rewound & 1U << o.node) != 0 &&
         !has_foreign(values, plan->n_keys)) {

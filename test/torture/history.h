@@ -67,7 +67,7 @@ struct operation {
 enum event_type {
     EVENT_BEGIN,  /* A stream begins after the revision; 0: with all records. */
     EVENT_GONE,   /* A request for such a stream got 410. */
-    EVENT_CREATE, /* This and the following are the lines of doc/watch.md. */
+    EVENT_CREATE, /* This and the following are the lines of doc/reference/watch.md. */
     EVENT_UPDATE,
     EVENT_DELETE,
     EVENT_PROGRESS,

@@ -110,7 +110,7 @@ static int repair(struct remedy *remedy, enum faults_effect effect)
 /* Returns FAULTS_EFFECTS if MESSAGE names nothing that can be done here. */
 static enum faults_effect choose_repair(const struct remedy *remedy, const char *message)
 {
-    bool names_manual = strstr(message, "doc/recovery.md") != NULL;
+    bool names_manual = strstr(message, "doc/how-to/recovery.md") != NULL;
 
     if (remedy->faults->nodes->n_nodes == 1) {
         return remedy->has_backup && (names_manual || strstr(message, "backup") != NULL)

@@ -44,8 +44,7 @@ def run_unit(host, unit, key):
 
 def write_by_the_manual(host, address, folder):
     """FOLDER takes the place of /etc. Returns the unit."""
-    script, = ("\n".join(block) for block in blocks("doc/direct.md", "Backends")
-               if "table inet direct {" in block)
+    script, = map("\n".join, blocks("doc/how-to/dsr.md", "Backends without the VIP on lo"))
     if ":" in address:
         script = script.replace(" ip ", " ip6 ").replace("192.0.2.4", host.ipv6)
     script = re.sub(r"192\.0\.2\.(80|4)\b",

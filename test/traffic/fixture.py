@@ -184,9 +184,9 @@ def health(online=(), offline=(), family="ipv4"):
 
 
 def blocks(document, heading):
-    """Returns the lines of each block of code below a heading."""
-    section = re.split(r"^#+ ", (TOP / document).read_text().split(f"# {heading}\n")[1],
-                       flags=re.MULTILINE)[0]
+    """Returns the lines of each indented block below a heading. A fenced block is output."""
+    text = re.sub(r"(?ms)^```.*?^```$", "", (TOP / document).read_text())
+    section = re.split(r"(?m)^#+ ", text.split(f"# {heading}\n")[1])[0]
     return [[line[4:] for line in block.splitlines()]
             for block in re.findall(r"(?:^    .*\n)+", section, re.MULTILINE)]
 

@@ -1,4 +1,4 @@
-"""What README.md, doc/traffic.md and doc/troubleshooting.md tell operators, word for word."""
+"""What README.md and the guides about traffic tell operators, word for word."""
 import concurrent.futures
 import re
 import signal
@@ -6,12 +6,13 @@ import signal
 import pytest
 
 from conntrackd import start_conntrackd
-from fixture import FAMILIES, await_text, blocks, running_site
+from fixture import COMMAND_PAUSE_S, FAMILIES, await_text, blocks, running_site
 from lab import wait_for
 from needs import require
 from peers import Connections, Server, ask, await_answer, await_outcomes
 
 ADDRESS = "192.0.2.80"
+BACKENDS = "how-to/backends"
 
 
 @pytest.fixture(scope="module")
@@ -23,24 +24,39 @@ def shared_site(keep):
     return site
 
 
+def scripts(page, heading):
+    return ["\n".join(block) for block in blocks(f"doc/{page}.md", heading)]
+
+
+def follow(site, page, heading):
+    """Runs all commands of a section. Returns their output."""
+    return site.shell(site.node, "\n".join(scripts(page, heading)))
+
+
+def await_passing(site, page, heading):
+    return wait_for(heading, lambda: follow(site, page, heading), COMMAND_PAUSE_S)
+
+
 def first_load_balancer(site):
     *commands, curl = blocks("README.md", "lbstate")[0]
-    prepare, = blocks("doc/traffic.md", "Set-up")
-    assert commands == blocks("doc/traffic.md", "Three machines in ten commands")[1][-2:]
+    prepare, = scripts("getting-started/install", "Switch forwarding on")
+    assert ["\n".join(commands)] == scripts("getting-started/three-nodes", "Create a load balancer")
 
     for node in site.nodes:
         node.sysctl("net.ipv4.ip_forward", 0)
-        site.shell(node, "\n".join(prepare))
+        site.shell(node, prepare)
     site.shell(site.node, "\n".join(commands))
     for host in (site.client, *site.nodes):
         page = wait_for("a page", lambda: site.shell(host, curl, site.node))
         assert re.fullmatch(f"b[12] 8080 {ADDRESS}\n", page), page
     site.await_backends(ADDRESS, *site.backends[:2])
+    assert "Clients are served." in await_passing(site, "getting-started/three-nodes",
+                                                  "Check that it works")
 
 
 def follow_a_packet(site):
-    _, arp, rules, flows = (  # The first block needs systemd.
-        "\n".join(block) for block in blocks("doc/troubleshooting.md", "Follow a packet by hand"))
+    # The first block needs systemd.
+    _, arp, rules, flows = scripts("how-to/troubleshooting", "Follow a packet by hand")
 
     def attempt():
         holder = site.holder(ADDRESS)
@@ -56,11 +72,11 @@ def follow_a_packet(site):
 
 def everyday_commands(site):
     b1, b2, b3 = site.backends
-    show, add, drain, enable, remove, tune, forward, maintain = (
-        "\n".join(block) for block in blocks("doc/traffic.md", "Everyday commands"))
+    drain, enable = scripts(BACKENDS, "Drain a backend")
 
-    await_text("the status", lambda: site.shell(site.node, show), ADDRESS, "n3", "online")
-    site.shell(site.node, add)
+    await_text("the backends", lambda: follow(site, BACKENDS, "See the backends"),
+               ADDRESS, "Holder: n", "online")
+    follow(site, BACKENDS, "Add a backend")
     site.await_backends(ADDRESS, b1, b2, b3)
 
     def drain_waits():
@@ -76,12 +92,13 @@ def everyday_commands(site):
     site.unless_moved(drain_waits)
 
     site.shell(site.node, enable)
-    site.shell(site.node, remove)
+    follow(site, BACKENDS, "Remove a backend")
     site.await_backends(ADDRESS, b1, b3)
-    site.shell(site.node, forward)
+    follow(site, BACKENDS, "Send a whole VIP to one host")
     await_outcomes(site.client, "192.0.2.81", 8080, {"b1"})
-    site.shell(site.node, maintain)
-    site.shell(site.node, tune)
+    evacuate, _, _, restore = scripts("how-to/maintenance", "Service a node")
+    site.shell(site.node, f"{evacuate}\n{restore}")
+    follow(site, "how-to/health-checks", "Detect failures sooner")
     site.servers[2].close()
     site.await_backends(ADDRESS, b1)
     site.servers[2] = Server(b3, 8080)
@@ -89,20 +106,37 @@ def everyday_commands(site):
 
 def two_ports_and_hosts(site):
     b1, b2, _ = site.backends
-    create, = blocks("doc/traffic.md", "A service with two ports")
-    (listing,), (drain, _, enable) = blocks("doc/traffic.md", "Hosts")
+    listing, drain, enable = scripts("how-to/maintenance", "Service a backend server")
 
     with Server(b1, 8443), Server(b2, 8443):
-        site.shell(site.node, "\n".join(create))
+        follow(site, BACKENDS, "Serve several ports")
         site.await_backends("192.0.2.82", b1, b2)
         for port, target_port in (80, 8080), (443, 8443):
             assert {wait_for("an answer", lambda: ask(site.client, "192.0.2.82", port)).port
                     for _ in range(8)} == {target_port}
+    await_outcomes(site.client, "192.0.2.82", 9000, {"b3"})
     assert f"{ADDRESS} 192.0.2.82" in site.shell(site.node, listing)
     site.shell(site.node, drain)
     site.await_backends("192.0.2.82", b2)
     site.shell(site.node, enable)
     site.await_backends("192.0.2.82", b1, b2)
+
+
+def options_are_accepted(site):
+    """Other tests have the effects of these options."""
+    for page, *headings in (
+            (BACKENDS, "Add a backup server", "Keep a client on one backend",
+             "Admit only some clients", "Choose the source address"),
+            ("how-to/health-checks", "Check by HTTP", "Check another protocol",
+             "Give one port its own check"),
+            ("how-to/failover", "Prefer a node")):
+        for heading in headings:
+            follow(site, page, heading)
+
+
+def migration(site):
+    follow(site, "how-to/migrate", "Prepare")
+    assert "healthcheck.http_path: /healthz" in site.node.lbctl("lb", "show", "lan", ADDRESS)
 
 
 def test_the_manual_in_its_order(site):
@@ -112,6 +146,10 @@ def test_the_manual_in_its_order(site):
     follow_a_packet(site)
     everyday_commands(site)
     two_ports_and_hosts(site)
+    options_are_accepted(site)
+    site.delete_all()
+    site.write("DELETE", "networks/lan")
+    migration(site)
     site.delete_all()
     site.write("DELETE", "networks/lan")
     site.add_network()

@@ -73,9 +73,9 @@ def site(keep):
 def replicas(keep, site):
     ca = make_certificate(site.node, "ca")
     replicas = start_servers(keep(contextlib.ExitStack()), site, ca)
-    document = (TOP / "doc/recipes.md").read_text()
+    document = (TOP / "doc/how-to/recipes.md").read_text()
     files = ["\n".join(block) for heading in re.findall("(?m)^## (.*)", document)
-             for block in blocks("doc/recipes.md", heading) if block[0].startswith("kind: ")]
+             for block in blocks("doc/how-to/recipes.md", heading) if block[0].startswith("kind: ")]
     text = re.sub(r"    -----BEGIN.*?END CERTIFICATE-----\n",
                   re.sub("(?m)^(?=.)", "    ", ca.read_text()), "\n---\n".join(files) + "\n",
                   flags=re.DOTALL)

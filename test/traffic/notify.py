@@ -13,7 +13,7 @@ from lab import Failure, wait_for
 from recipe_files import apply, recipe
 from stalls import PAUSED_ENOUGH_S
 
-RECIPE = "A service on the holder alone"
+RECIPE = "A service on the active node only"
 RECORD = 'echo "$@" >>"$0.calls"\n'
 KILLED = '"event":"stopping","error":"It took too long, and was killed"'
 
@@ -259,7 +259,7 @@ def test_service_on_the_holder_alone(site):
             return running[0]
         return wait_for(f"only one of {among} to run the service", attempt)
 
-    commands = "\n".join(blocks("doc/recipes.md", RECIPE)[1])
+    commands = "\n".join(blocks("doc/how-to/recipes.md", RECIPE)[1])
     address = apply(site, recipe(RECIPE))
     units = re.search(f"UNITS=(.*)' >/etc/lbstate/holder/{address}\n", commands)[1]
     assert f"enable --now lbtrafficd-holder@{address}" in commands

@@ -1,4 +1,4 @@
-"""The PostgreSQL recipe of doc/recipes.md, word for word, with Debian's Patroni and etcd."""
+"""The PostgreSQL recipe of doc/how-to/recipes.md, word for word, with Debian's Patroni and etcd."""
 import contextlib
 import json
 import pathlib

@@ -1,4 +1,4 @@
-"""Applies the recipes of doc/recipes.md, and waits for their effect."""
+"""Applies the recipes of doc/how-to/recipes.md, and waits for their effect."""
 import ftplib
 import re
 
@@ -9,7 +9,7 @@ ATTEMPT_S = 2
 
 
 def recipe(heading, index=0):
-    return "\n".join(blocks("doc/recipes.md", heading)[index]) + "\n"
+    return "\n".join(blocks("doc/how-to/recipes.md", heading)[index]) + "\n"
 
 
 def apply(site, text):

@@ -1,4 +1,4 @@
-"""The recipes of doc/firewalls.md, word for word, with Debian's ufw and firewalld."""
+"""The recipes of doc/how-to/firewalls.md, word for word, with Debian's ufw and firewalld."""
 import pathlib
 import shutil
 
@@ -32,7 +32,7 @@ def shared_site(keep):
 
 
 def recipe(heading):
-    return ["\n".join(block) for block in blocks("doc/firewalls.md", heading)]
+    return ["\n".join(block) for block in blocks("doc/how-to/firewalls.md", heading)]
 
 
 def prepare(site):

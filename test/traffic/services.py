@@ -1,4 +1,4 @@
-"""The recipes of doc/recipes.md, word for word, with Debian's servers. Each fails, and hangs."""
+"""The recipes of doc/how-to/recipes.md, with Debian's servers. Each server fails, and hangs."""
 import contextlib
 import ftplib
 import http.server
@@ -89,7 +89,7 @@ def expect_clean_status(site):
 
 def test_each_check_sets_a_short_timeout():
     """The other tests wait so long for a server that hangs that any timeout would pass."""
-    records = [text for text in (TOP / "doc/recipes.md").read_text().split("    kind: ")
+    records = [text for text in (TOP / "doc/how-to/recipes.md").read_text().split("    kind: ")
                if "      healthcheck: true\n" in text]
     assert records
     for text in records:

@@ -1,4 +1,4 @@
-"""The procedures of doc/cluster.md on two nodes, with and without a third that only votes."""
+"""The guides for two nodes, with and without a witness: a third member that only votes."""
 import os
 import re
 import shlex
@@ -9,8 +9,14 @@ import pytest
 
 from fixture import COMMAND_PAUSE_S, await_text, blocks, running_site
 from lab import Failure, wait_for
+from peers import Server, await_answer
 
 BOTH_SET_UPS = pytest.mark.parametrize("machines", [2, 3], ids=["pair", "third"], indirect=True)
+SERVICE = ("doc/how-to/maintenance.md", "Service a node")
+REMOVE = ("doc/how-to/members.md", "Remove a node")
+FORCE = ("doc/how-to/replace-node.md", "In a cluster of three or more")
+RECOVER = ("doc/how-to/replace-node.md", "In a pair")
+ADD = ("doc/how-to/replace-node.md", "Add the new machine")
 
 
 class Machines:
@@ -30,9 +36,9 @@ class Machines:
     def add_address(self):
         self.addresses.append(self.site.serve(self.site.backends[:1]))
 
-    def follow(self, node, heading, number):
+    def follow(self, node, section, number=0):
         """Runs a block of commands on NODE. All machines share the working directory."""
-        for line in blocks("doc/cluster.md", heading)[number]:
+        for line in blocks(*section)[number]:
             match line.split():
                 case ["systemctl", *words]:
                     systemctl(node, words)
@@ -41,8 +47,7 @@ class Machines:
                     unwind = os.environ.get("ASAN_OPTIONS", "") + ":fast_unwind_on_malloc=0"
                     node.run(*node.store.command, *options, "--yes", env={"ASAN_OPTIONS": unwind})
                 case _:
-                    script = (f"cd {shlex.quote(str(self.site.lab.folder))}; " +
-                              line.replace("n2.example.net", self.n2.ipv4))
+                    script = f"cd {shlex.quote(str(self.site.lab.folder))}; {line}"
                     wait_for(line, lambda: [self.site.shell(node, script)])
 
     def serving_nodes(self):
@@ -56,10 +61,10 @@ class Machines:
     def await_clients(self, holder):
         wait_for(f"all addresses on {holder}", lambda: self.serving_nodes() == {holder})
 
-    def rebalance(self, heading, number):
+    def rebalance(self, section, number):
         """A slow machine can make a node seem silent, so that it gets nothing."""
         def attempt():
-            self.follow(self.n1, heading, number)
+            self.follow(self.n1, section, number)
             return self.serving_nodes() == {self.n1, self.n2}
         self.await_lbtrafficd(self.n2)
         wait_for("addresses on both nodes", attempt, COMMAND_PAUSE_S)
@@ -121,7 +126,7 @@ def evacuate(machines):
             raise Failure(result.stderr)
         assert result.stdout == "Member n2 evacuated\n"
         return [result.stderr]
-    command, = blocks("doc/cluster.md", "Maintenance")[0]
+    command, = blocks(*SERVICE)[0]
     return wait_for("the evacuation", attempt)[0]
 
 
@@ -138,6 +143,23 @@ def destroy(node):
     node.run(*node.traffic.command, "--cleanup")
 
 
+def test_the_guide_for_a_pair(keep_for_test):
+    """test/procedures/documents.sh has its first section, which forms the cluster."""
+    def follow(heading):
+        return site.shell(site.node, "\n".join(
+            line for block in blocks("doc/getting-started/pair.md", heading) for line in block))
+
+    site = keep_for_test(running_site(2))
+    for node in site.nodes:
+        keep_for_test(Server(node, 80))
+    follow("Create the pool of VIPs")
+    follow("Add a VIP")
+    site.await_backends("192.0.2.80", *site.backends[:2])
+    await_answer(site.client, "192.0.2.81", 80)
+    await_text("the status", lambda: follow("Check that it works"),
+               "Addresses: 2, 0 without a working holder")
+
+
 @BOTH_SET_UPS
 def test_maintenance(machines):
     n1, n2 = machines.site.nodes
@@ -150,12 +172,12 @@ def test_maintenance(machines):
         assert "Warning: n2 has no vote now, so n1 alone confirms changes" in said, said
         await_problems(n1, "n2 is evacuated and has no vote, so n1 alone confirms changes")
 
-    machines.follow(n2, "Maintenance", 1)
+    machines.follow(n2, SERVICE, 1)
     machines.add_address()
     machines.await_clients(n1)
-    machines.follow(n2, "Maintenance", 2)
+    machines.follow(n2, SERVICE, 2)
     await_copy(n2, machines.addresses[-1])
-    machines.rebalance("Maintenance", 3)
+    machines.rebalance(SERVICE, 3)
     machines.await_health()
 
 
@@ -166,7 +188,7 @@ def test_an_evacuated_survivor_has_the_records(machines):
     machines.add_address()
     await_copy(n2, machines.addresses[-1])
     destroy(n1)
-    machines.follow(n2, "Replace a dead member", 1)
+    machines.follow(n2, RECOVER)
     machines.await_clients(n2)
     machines.await_health()
 
@@ -174,13 +196,12 @@ def test_an_evacuated_survivor_has_the_records(machines):
 @BOTH_SET_UPS
 def test_replacement(machines):
     n1, n2 = machines.site.nodes
-    heading = "Replace a dead member"
     n2.member.take_lead()
     machines.await_health()
     destroy(n2)
     machines.await_clients(n1)
     n_logged = len(n1.traffic.log.read_text())
-    machines.follow(n1, heading, 0 if machines.third else 1)
+    machines.follow(n1, FORCE if machines.third else RECOVER)
     machines.add_address()
     machines.await_clients(n1)
     counts = re.findall(r'"Holding addresses","addresses":(\d+),"before":(\d+)',
@@ -189,9 +210,9 @@ def test_replacement(machines):
 
     n2.plug_in()
     systemctl(n2, ["start", "lbstated", "lbtrafficd"])  # As the packages do.
-    machines.follow(n1, heading, 2)
-    machines.follow(n2, heading, 3)
-    machines.rebalance(heading, 4)
+    machines.follow(n1, ADD, 0)
+    machines.follow(n2, ADD, 1)
+    machines.rebalance(ADD, 2)
     machines.await_health()
 
 
@@ -199,9 +220,9 @@ def test_replacement(machines):
 def test_removal(machines):
     n1, n2 = machines.site.nodes
     n2.member.take_lead()
-    machines.follow(n1, "Remove a running member", 0)
+    machines.follow(n1, REMOVE, 0)
     n2.store.reap(1)
-    machines.follow(n2, "Remove a running member", 1)
+    machines.follow(n2, REMOVE, 1)
     assert "lbstate" not in n2.run("nft", "list", "tables")
     machines.add_address()
     machines.await_clients(n1)
@@ -216,13 +237,12 @@ def test_removal(machines):
 def test_a_lost_state_directory(machines):
     """The survivor of a pair has no majority, although the other machine runs."""
     n1, n2 = machines.site.nodes
-    heading = "Replace a dead member"
     n2.store.stop(signal.SIGKILL)
     shutil.rmtree(n2.member.state)
     systemctl(n2, ["start", "lbstated"])
     await_text("the status", lambda: n1.lbctl("status"), "has lost its state")
-    machines.follow(n1, heading, 1)
-    machines.follow(n1, heading, 2)
-    machines.follow(n2, heading, 3)
-    machines.rebalance(heading, 4)
+    machines.follow(n1, RECOVER)
+    machines.follow(n1, ADD, 0)
+    machines.follow(n2, ADD, 1)
+    machines.rebalance(ADD, 2)
     machines.await_health()

@@ -1,5 +1,5 @@
 """A member with unnoticed damage is elected. No intact member ends, and both ways out of
-doc/damage.md work."""
+doc/how-to/damage.md work."""
 import os
 import shutil
 import signal

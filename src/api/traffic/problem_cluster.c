@@ -24,7 +24,7 @@ static void check_members(struct problem_search *search)
                 n_online, search->n_nodes, n_online < search->n_nodes ? "majority" : "leader"),
             n_online < search->n_nodes
                 ? "Start the missing members, or ask them for the status if they are only cut off. "
-                  "See doc/recovery.md if they are lost for good"
+                  "See doc/how-to/recovery.md if they are lost for good"
                 : "Ask again in a moment. If it lasts, look at the members' logs, load and disks");
     }
     for (size_t i = 0; i < search->n_nodes; i++) {
@@ -35,11 +35,11 @@ static void check_members(struct problem_search *search)
                 search, PROBLEM_WARNING, TOPIC_MEMBER, node,
                 search_say(search, "lbstated on %s doesn't answer", node->name),
                 "Start it, or repair its network; `lbctl cluster list` has details. If it runs but "
-                "has lost its state, it must join anew: see doc/recovery.md");
+                "has lost its state, it must join anew: see doc/how-to/replace-node.md");
         } else if (node->seen->copy_trouble != COPY_TROUBLE_NONE) {
             search_add(search, PROBLEM_WARNING, "copy", node,
                        copy_trouble_describe(node->seen->copy_trouble),
-                       "Run `lbctl cluster verify`, and see doc/damage.md");
+                       "Run `lbctl cluster verify`, and see doc/how-to/damage.md");
         }
     }
 }

@@ -285,7 +285,7 @@ static void check_sessions(struct problem_search *search, const struct offerers 
                 search_add(search, verdict == DOUBTED ? PROBLEM_WARNING : PROBLEM_ERROR, TOPIC,
                            &search->nodes[i], causes[verdict][offerers->address.family == 6],
                            "Repair that session. If one session carries both families, a client or "
-                           "a passed self-test ends this problem; see doc/bgp.md"),
+                           "a passed self-test ends this problem; see doc/how-to/bgp.md"),
                 place);
         }
     }
@@ -335,7 +335,7 @@ void problem_offers_check(struct problem_search *search)
                               "More than %d addresses are announced singly, so a busy node may "
                               "fail to renew their offers",
                               SINGLE_OFFERS_MAX),
-                   "Set traffic.announce=bgp-routes for the large networks; see doc/bgp.md");
+                   "Set traffic.announce=bgp-routes for the large networks; see doc/how-to/bgp.md");
     }
     for (size_t i = 0; i < search->n_nodes && search->routed.n > 0; i++) {
         const struct search_node *node = &search->nodes[i];

@@ -218,7 +218,7 @@ static void check_missing_daemon(struct problem_search *search, const struct sea
         search_say(search, "lbtrafficd doesn't run on %s, which can't take addresses", node->name),
         node->seen->never_had_traffic
             ? install_remedy(search, node)
-            : search_say(search, "%s. For a member that only votes, see doc/cluster.md",
+            : search_say(search, "%s. For a member that only votes, see doc/how-to/members.md",
                          start_remedy(search, node)));
 }
 
@@ -677,11 +677,12 @@ static void check_empty_server(struct problem_search *search)
 
     if (strcmp(node->stored->name, "none") == 0 && node->is_running &&
         node->body->failure[0] != '\0') {
-        search_add(search, PROBLEM_ERROR, TOPIC_HOLDER, node,
-                   search_say(search, "This server has no addresses, and lbtrafficd fails: %s",
-                              node->body->failure),
-                   "If it had records, see \"A state directory is lost\" in doc/recovery.md. "
-                   "Otherwise `lbtrafficd --check` tests the host");
+        search_add(
+            search, PROBLEM_ERROR, TOPIC_HOLDER, node,
+            search_say(search, "This server has no addresses, and lbtrafficd fails: %s",
+                       node->body->failure),
+            "If it had records, see \"A state directory is lost\" in doc/how-to/recovery.md. "
+            "Otherwise `lbtrafficd --check` tests the host");
     }
 }
 

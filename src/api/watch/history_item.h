@@ -1,5 +1,5 @@
-/* history_item.h - writes the items of the history (doc/history.md). Pure functions. The errors are
- * ERROR_NO_MEMORY, and ERROR_CORRUPT if a text of the change log isn't JSON. */
+/* history_item.h - writes the items of the history (doc/reference/history.md). Pure functions. The
+ * errors are ERROR_NO_MEMORY, and ERROR_CORRUPT if a text of the change log isn't JSON. */
 #ifndef LBSTATE_API_HISTORY_ITEM_H
 #define LBSTATE_API_HISTORY_ITEM_H
 

@@ -1,5 +1,5 @@
-/* watch_lines.h - the lines of a watch (doc/watch.md). Pure functions, which append to a buffer
- * that records a lack of memory. */
+/* watch_lines.h - the lines of a watch (doc/reference/watch.md). Pure functions, which append to a
+ * buffer that records a lack of memory. */
 #ifndef LBSTATE_API_WATCH_WATCH_LINES_H
 #define LBSTATE_API_WATCH_WATCH_LINES_H
 

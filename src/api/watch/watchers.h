@@ -1,4 +1,5 @@
-/* watchers.h - the open streams of /2.0/watch (doc/watch.md). All functions run on the loop. */
+/* watchers.h - the open streams of /2.0/watch (doc/reference/watch.md). All functions run on the
+ * loop. */
 #ifndef LBSTATE_API_WATCH_WATCHERS_H
 #define LBSTATE_API_WATCH_WATCHERS_H
 

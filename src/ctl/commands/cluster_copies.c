@@ -93,7 +93,7 @@ static int judge(const json_t *members, struct lbstate_error *error)
     xalloc_check_buffer(&problems);
     if (problems.size > 0) {
         rv = client_fail(error, LBSTATE_REFUSED,
-                         "Not all copies are known to be right (see doc/damage.md): %s",
+                         "Not all copies are known to be right (see doc/how-to/damage.md): %s",
                          xalloc_string(&problems));
     }
     buffer_close(&problems);

@@ -14,7 +14,7 @@
 /* With more checks than this, a holder stores only the offline targets. */
 #define STORED_CHECKS_MAX 1024
 
-/* The check of a port entry (doc/checks.md). */
+/* The check of a port entry (doc/reference/health-checks.md). */
 struct check {
     const struct inventory_entry *entry;
     const struct lbstate_load_balancer_port *port;

@@ -1,4 +1,5 @@
-/* apply.h - lbctl apply and lbctl diff: what their parts share. doc/files.md is the manual.
+/* apply.h - lbctl apply and lbctl diff: what their parts share. doc/reference/files.md is the
+ * manual.
  *
  * A fault of a file or of a record is no error of a function: it is printed and counted, so that
  * one run lists all of them. Functions return an enum lbstate_code. */

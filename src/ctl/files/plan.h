@@ -16,7 +16,7 @@
 
 #include <stdint.h>
 
-/* The operations of the same names in doc/api-2.md. */
+/* The operations of the same names in doc/reference/api-2.md. */
 enum step_op { STEP_APPLY, STEP_RESTORE, STEP_DELETE };
 
 enum step_action {

@@ -27,7 +27,7 @@ static _Noreturn void end_leader(struct engine_control *control, uint64_t index)
     if (configurationVoterCount(&control->raft->configuration) == 1) {
         engine_event(LOG_LEVEL_ERROR,
                      "An entry doesn't fit the database of the only voter: ending the process. See "
-                     "\"An entry doesn't fit\" in doc/damage.md",
+                     "\"An entry doesn't fit\" in doc/how-to/damage.md",
                      LOG_INTEGER("entry", index));
         _exit(EXIT_FAILURE);
     }
@@ -48,7 +48,7 @@ void engine_begin_misfit(struct engine_control *control)
     }
     engine_event(LOG_LEVEL_ERROR,
                  "An entry doesn't fit this member's database: applying no further entries. See "
-                 "\"An entry doesn't fit\" in doc/damage.md",
+                 "\"An entry doesn't fit\" in doc/how-to/damage.md",
                  LOG_INTEGER("entry", index));
     engine_keep_committed(control, index);
     set_misfit(control, index);

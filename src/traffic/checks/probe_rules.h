@@ -26,7 +26,7 @@ enum probe_outcome {
     PROBE_NO_WAY_BACK, /* It has failed only because of the listen address: see the cause. */
 };
 
-/* Why a target is offline. doc/watch.md has the codes. */
+/* Why a target is offline. doc/reference/watch.md has the codes. */
 enum probe_cause {
     CAUSE_NONE,  /* It isn't, or the stored health has no code that this release knows. */
     CAUSE_OTHER, /* Only the text tells it. */

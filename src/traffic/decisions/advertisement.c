@@ -556,7 +556,7 @@ static const char *get_fault(const struct vips *vips, int family, const char **r
                       "module bridge, and net.ipv6.conf.default.disable_ipv6=0 for IPv6";
         return failure;
     }
-    *ret_remedy = "Start BIRD or FRR, and check its session with the router; see doc/bgp.md";
+    *ret_remedy = "Start BIRD or FRR, and check its session with the router; see doc/how-to/bgp.md";
     return vips->advertisements.uplinks != NULL &&
                    uplinks_lack_peering(vips->advertisements.uplinks)
                ? "No routing daemon has a BGP session"

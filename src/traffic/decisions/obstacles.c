@@ -174,7 +174,7 @@ static bool blame_firewall(const struct path *path, const struct firewall_verdic
     } else if (path->way.is_floating) {
         SAY(obstacle->remedy,
             "Let that chain accept the packets for that port, as by \"ufw allow %u/%s\"; "
-            "floating.md says more",
+            "doc/how-to/firewalls.md says more",
             path->way.listen_port, path->way.protocol == IPPROTO_TCP ? "tcp" : "udp");
     } else if (verdict->is_before_translation) {
         SAY(obstacle->remedy, "Let that chain accept and track the packets %s",
@@ -182,7 +182,7 @@ static bool blame_firewall(const struct path *path, const struct firewall_verdic
     } else {
         SAY(obstacle->remedy,
             "Begin that chain with \"ct status dnat accept\" (iptables: \"-m conntrack --ctstate "
-            "DNAT -j ACCEPT\"); firewalls.md has recipes for Docker, ufw and firewalld");
+            "DNAT -j ACCEPT\"); doc/how-to/firewalls.md has recipes for Docker, ufw and firewalld");
     }
     return true;
 }

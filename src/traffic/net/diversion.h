@@ -1,5 +1,5 @@
 /* diversion.h - which doubted targets of a service get no new connections, and where a client gets
- * a second try (doc/checks.md). Pure functions.
+ * a second try (doc/reference/health-checks.md). Pure functions.
  *
  * A diverted target is still usable: it keeps its connections, and no backup or other node takes
  * its place. */

@@ -75,7 +75,7 @@ const char *misgiving_advise(const struct try_tally *tally, const struct service
     }
     if (tally->lost_source.family != 0) {
         return "See the cable and the switch port that connect the holder to that link. Its route "
-               "to the clients must leave a dead uplink; doc/bgp.md says how";
+               "to the clients must leave a dead uplink; doc/how-to/bgp.md says how";
     }
     if (service == NULL) {
         return result->outcome == TRY_WRONG_SOURCE
@@ -86,7 +86,7 @@ const char *misgiving_advise(const struct try_tally *tally, const struct service
     if (service->is_bgp && (result->outcome == TRY_SILENT || result->outcome == TRY_UNREACHABLE)) {
         return "See the router's route to the address, the filters of the router and of BIRD or "
                "FRR, "
-               "and the way to each of its next hops; doc/bgp.md has the commands";
+               "and the way to each of its next hops; doc/how-to/bgp.md has the commands";
     }
     if (service->is_direct) {
         return "See the switch, the backends' rp_filter, firewalls and routes to the members, and "

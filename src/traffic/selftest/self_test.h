@@ -1,5 +1,6 @@
 /* self_test.h - regularly tries the checked addresses of other holders as a client would, and sets the
- * findings of the topic `self_test` (doc/self-test.md). They move no address. On the loop.
+ * findings of the topic `self_test` (doc/reference/self-test.md). They move no address. On the
+ * loop.
  *
  * A *round* gives each port one try. A port whose try fails gets series of tries until one passes. */
 #ifndef LBSTATE_TRAFFIC_SELF_TEST_H

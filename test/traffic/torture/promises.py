@@ -4,29 +4,31 @@ import re
 from layout import CHECKED, RESPONSE_S, RESTART_S
 from routing import EXAMPLES, PATIENT_BFD_MS
 
-# doc/failover.md
+# doc/reference/failover.md
 MOVE_S = 1
 DEAD_BACK_LINK_S = 3
 STOPPED_S = 5  # lbtrafficd is stopped, or has started without a majority.
 PREFERRED_S = 10
 NO_STORE_S = 15
 REMINDER_S = 30  # For a neighbour that has missed a move.
-# doc/checks.md, for a silent backend
+# doc/reference/health-checks.md, for a silent backend
 CHECK_S = (int(CHECKED["healthcheck.failure_count"]) + 1) * int(CHECKED["healthcheck.interval"])
 # A longer timeout also applies to connecting.
 LONGER_CHECK_S = int(CHECKED["healthcheck.failure_count"]) * (
     RESPONSE_S - int(CHECKED["healthcheck.timeout"]))
-# doc/checks.md, for one client: it repeats its SYN, or no other backend would help.
+# doc/reference/health-checks.md, for one client: it repeats its SYN, or no other backend would
+# help.
 SECOND_TRY_S = 1
 REFUSAL_S = 3
-# doc/floating.md: the address leaves the interface of a dead or frozen lbtrafficd.
+# doc/reference/floating-addresses.md: the address leaves the interface of a dead or frozen
+# lbtrafficd.
 EXPIRY_S = 8
-# doc/firewalls.md
+# doc/reference/firewalls.md
 NOTICE_S = 9
-# doc/troubleshooting.md
+# doc/reference/status.md
 GIVEN_UP_S = 4
 SELF_TEST_S = 15
-# doc/bgp.md, with the lab's BFD and the timers of contrib/bgp
+# doc/reference/bgp.md, with the lab's BFD and the timers of contrib/bgp
 BFD_S = 3 * PATIENT_BFD_MS / 1000
 HOLD_S = int(re.search(r"^ *hold time (\d+);", (EXAMPLES / "bird.conf").read_text(), re.M)[1])
 SESSION_S = 10
