@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""The last part of contrib/demo: a client fetches pages while a backend and then the holder die.
+"""The first part of contrib/demo: a client fetches pages while a backend and then the holder die.
 
     contrib/lab/demo.py BUILD
 """
@@ -8,6 +8,7 @@ import contextlib
 import http.client
 import signal
 import sys
+import textwrap
 import time
 
 from lab import LIMIT_S, Host, Process, running_lab, wait_for
@@ -21,10 +22,20 @@ COMMANDS = (
 TIMEOUT_S = 0.25
 INTERVAL_S = 0.02
 N_IN_A_ROW = 50
+WIDTH = 100
 
 
 def say(text: str) -> None:
     print(f"\n== {text}", flush=True)
+
+
+def show(text: str, line_end: str = "") -> None:
+    """Folds the long lines of TEXT, and puts LINE_END at each fold."""
+    for line in text.splitlines():
+        indent = " " * (len(line) - len(line.lstrip()) + 4)
+        parts = textwrap.wrap(line, WIDTH - len(line_end), subsequent_indent=indent,
+                              break_on_hyphens=False)
+        print(f"{line_end}\n".join(parts))
 
 
 def fetch(client: Host, address: str = ADDRESS, port: int = 80) -> str | None:
@@ -67,22 +78,25 @@ def fetch_until_steady(client: Host, began: float) -> None:
             sys.exit(f"contrib/demo: requests still fail after {LIMIT_S} s")
         time.sleep(INTERVAL_S)
     served = " and ".join(f"{n} pages from {name}" for name, n in sorted(pages.items()))
-    print(f"{served}; {n_failed} requests failed; the longest pause was {longest_s * 1000:.0f} ms")
+    show(f"{served}; failed requests: {n_failed}; longest pause: {longest_s * 1000:.0f} ms")
 
 
 def main(build: str) -> None:
+    say("A LAN in network namespaces: three nodes, the web servers b1 and b2, and a client")
     with running_lab(build) as lab:
-        say("A LAN in network namespaces: three nodes, the web servers b1 and b2, and a client")
         nodes = lab.add_cluster(3)
         servers = [start_web_server(lab.add_host(f"b{i}", 3 + i)) for i in (1, 2)]
         client = lab.add_host("client", 100)
         for command in COMMANDS:
-            print("lbctl", command)
+            show(f"lbctl {command}", " \\")
             nodes[0].lbctl(*command.split())
         wait_for("the first page", lambda: fetch(client))
 
         say(f"The client fetches http://{ADDRESS}/ every {INTERVAL_S * 1000:.0f} ms")
         fetch_until_steady(client, time.monotonic())
+
+        say(f"lbctl lb info lan {ADDRESS}")
+        show(nodes[0].lbctl("lb", "info", "lan", ADDRESS))
 
         say("Killing the web server b1 with kill -9")
         servers[0].kill()
@@ -98,8 +112,7 @@ def main(build: str) -> None:
 
         say("lbctl status")
         survivor = next(node for node in nodes if node is not holder)
-        print(survivor.attempt(lab.build / "lbctl", "--socket", survivor.socket, "status").stdout,
-              end="")
+        show(survivor.attempt(lab.build / "lbctl", "--socket", survivor.socket, "status").stdout)
 
 
 if __name__ == "__main__":
