@@ -149,7 +149,7 @@ static void a_type_of_check_uses_the_declared_keys(void **state)
     while (keys_next(&at)) {
         const char *types = at.rule->check_types;
 
-        for (uint8_t type = CHECK_TCP; type <= CHECK_DNS; type++) {
+        for (int type = CHECK_TCP; type <= CHECK_DNS; type++) {
             struct check_config config;
             struct check_settings settings;
 
@@ -161,10 +161,10 @@ static void a_type_of_check_uses_the_declared_keys(void **state)
                 break;
             }
             n_texts += type == CHECK_TCP;
-            settings.type = type;
+            settings.type = (uint8_t)type;
             check_settings_resolve(&settings, IPPROTO_TCP);
             assert_int_equal(count_texts(&settings),
-                             types == NULL || text_in_words(check_type_name(type), types));
+                             types == NULL || text_in_words(check_type_name((uint8_t)type), types));
         }
     }
     assert_int_equal(n_texts, N_CHECK_TEXTS);
