@@ -48,7 +48,7 @@ struct damage {
 };
 
 /* Most bits of a state directory are in snapshots and segments. The last two patterns find the files
- * that have none of their own. */
+ * that have none of their own, except "stamp": its damage only begins a new history, as a backup does. */
 static const char *const flipped_files[] = {
     FILES_SNAPSHOTS,
     FILES_SNAPSHOTS,
@@ -64,7 +64,7 @@ static const char *const flipped_files[] = {
     "engine/metadata[12]",
     "*.json",
     "engine/[!0-9osm]*",
-    "*",
+    "[!s]*",
 };
 
 /* One file of the first three; all that matches the others. */

@@ -3,6 +3,7 @@
  * outside, so chance chooses among them. */
 #include "test/torture/flip.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -168,9 +169,10 @@ static void search_memory(int process_fd, int fd, const struct flip_row *row, st
 static void flip_copies(struct rng *rng, int process_fd, int fd, const struct flip_row *row)
 {
     struct places places = {0};
-    bool hits_several = rng_below(rng, 2) == 0;
+    bool hits_several = rng_below(rng, 3) != 0;
     unsigned chosen;
 
+    assert(row != NULL);
     search_memory(process_fd, fd, row, &places);
     printf("the memory has %u copies of \"%s\"\n", places.n_offsets, row->start);
     chosen = rng_below(rng, MAX(places.n_offsets, 1));
