@@ -83,6 +83,7 @@ static int read_range(const struct http_request *http, struct history_query *que
             return query_refuse(error, "revision", "expected a revision");
         }
         query->first.revision = query->last_revision;
+        query->has_revision = true;
     }
     if (cursor != NULL && cursor[0] != '\0' &&
         (!parse_cursor(cursor, &query->first) ||

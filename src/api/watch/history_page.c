@@ -207,8 +207,12 @@ int history_page_write(const struct history_query *query, struct store_tx *tx, i
         .query = query, .filter = query->filter, .tx = tx, .w = w, .next = query->first};
     char cursor[sizeof "9223372036854775807.18446744073709551615"] = "";
     int64_t oldest = 0;
+    bool is_kept = true;
     int rv = change_log_find_oldest(tx->db, &oldest, error);
 
+    if (rv == ERROR_NONE && query->has_revision && query->last_revision <= revision) {
+        rv = change_log_has(tx->db, query->last_revision, &is_kept, error);
+    }
     s.filter.rights = tx->rights;
     json_write_object_begin(w);
     json_write_key(w, "items");
@@ -224,6 +228,9 @@ int history_page_write(const struct history_query *query, struct store_tx *tx, i
     json_write_array_end(w);
     json_write_integer_member(w, "revision", revision);
     json_write_integer_member(w, "oldest_revision", oldest);
+    if (!is_kept) {
+        json_write_bool_member(w, "pruned", true);
+    }
     json_write_member(w, "next", cursor);
     json_write_object_end(w);
     return rv == ERROR_NONE && buffer_failed(w->buffer) ? error_no_memory(error) : rv;

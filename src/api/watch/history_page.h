@@ -22,6 +22,7 @@ struct history_query {
     bool wants_users;            /* Their writes. */
     bool wants_daemon;           /* Its own writes. */
     bool with_records;
+    bool has_revision; /* Only LAST_REVISION is wanted. */
     struct history_place first;
     int64_t last_revision; /* The oldest one that is wanted; at least 1. */
     size_t limit;

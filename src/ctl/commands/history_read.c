@@ -94,6 +94,10 @@ int history_explain_lack(const struct history_reader *reader, const char *revisi
                            "The history no longer has revision %s: it begins with %lld", revision,
                            oldest > 0 ? oldest : newest + 1);
     }
+    if (member_flag(reader->page, "pruned")) {
+        return client_fail(error, LBSTATE_REFUSED, "Revision %s is no longer kept in the history",
+                           revision);
+    }
     return client_fail(error, LBSTATE_REFUSED, "The history shows no change in revision %s",
                        revision);
 }

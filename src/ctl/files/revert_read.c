@@ -141,7 +141,8 @@ static int read_items(struct reading *r, struct history_reader *reader, struct l
                    : history_explain_lack(reader, r->revision, error);
     }
     /* A page lacks the rest of a revision that was pruned meanwhile. */
-    if (member_integer(reader->page, "oldest_revision") > strtoll(r->revision, NULL, 10)) {
+    if (member_flag(reader->page, "pruned") ||
+        member_integer(reader->page, "oldest_revision") > strtoll(r->revision, NULL, 10)) {
         return history_explain_lack(reader, r->revision, error);
     }
     drop_merged(r->items);
