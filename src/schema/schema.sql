@@ -18,8 +18,9 @@ CREATE TABLE store_revision (
 INSERT INTO store_revision (id, revision, history) VALUES (1, 0, lower(hex(randomblob(16))));
 
 -- The change log (src/store/change_log.h). The position is the size of this row and all before it,
--- deleted ones included. The routine position counts only the rows without events, and only those
--- have the time when they were logged. All sizes are bytes before compression.
+-- deleted ones included. Only rows without events have the time when they were logged. The routine
+-- position counts only those, and the rows of tenants. A tenant's row has its project, and a position
+-- that counts only the rows of that project. All sizes are bytes before compression.
 CREATE TABLE store_changes (
     revision INTEGER PRIMARY KEY NOT NULL,
     position INTEGER NOT NULL,
@@ -29,8 +30,12 @@ CREATE TABLE store_changes (
     routine_position INTEGER NOT NULL DEFAULT 0,
     logged_at INTEGER NOT NULL DEFAULT 0,
     formers_size INTEGER NOT NULL DEFAULT 0,
-    formers BLOB
+    formers BLOB,
+    project TEXT,
+    project_position INTEGER
 );
+CREATE INDEX store_changes_projects ON store_changes (project, project_position)
+    WHERE project IS NOT NULL;
 
 -- The requests of the last minutes. A request that is sent again is answered from here and not
 -- applied twice. There is no index on ids, because every change would write one more page; the

@@ -16,11 +16,13 @@
 #define PRUNE_ROWS_MAX 4096
 #define PRUNE_SIZE_MAX (2 * 1024 * 1024)
 
-/* Only a routine entry has a time of its own. Those from before SCHEMA_WITH_FORMERS have none. */
-#define IS_ROUTINE "(events_size = 0 OR logged_at <> 0)"
+#define IS_ROUTINE "events_size = 0"
 
 #define NEWEST(VALUE) "(SELECT " VALUE " FROM store_changes ORDER BY revision DESC LIMIT 1)"
 #define OLDEST(VALUE) "(SELECT " VALUE " FROM store_changes ORDER BY revision LIMIT 1)"
+
+#define OF_PROJECT(FUNCTION, NAME)                                                                 \
+    "(SELECT " FUNCTION "(project_position) FROM store_changes WHERE project = " NAME ")"
 
 // clang-format off
 static const struct db_stmt add_without_formers = {
@@ -37,6 +39,16 @@ static const struct db_stmt add = {
            " VALUES (?, coalesce(" NEWEST("position") ", 0) + ?, ?, ?, ?,"
            " coalesce(" NEWEST("routine_position") ", 0) + ?, ?, ?, ?)",
     .n_params = 9,
+};
+
+static const struct db_stmt add_to_share = {
+    .name = "store_changes.create_in_share",
+    .sql = "INSERT INTO store_changes (revision, position, events_size, changes_size, packed,"
+           " routine_position, logged_at, formers_size, formers, project, project_position)"
+           " VALUES (?1, coalesce(" NEWEST("position") ", 0) + ?2, ?3, ?4, ?5,"
+           " coalesce(" NEWEST("routine_position") ", 0) + ?6, ?7, ?8, ?9,"
+           " ?10, coalesce(" OF_PROJECT("max", "?10") ", 0) + ?2)",
+    .n_params = 10,
 };
 // clang-format on
 
@@ -87,7 +99,7 @@ static const struct db_stmt prune = {
 /* Finds the last row of the next part that is too old for routine entries. Its parameters are those
  * of PRUNE(), and the revision before that part. */
 #define PART                                                                                       \
-    "(SELECT revision, position, events_size, logged_at FROM store_changes WHERE revision > ?4"    \
+    "(SELECT revision, position, events_size FROM store_changes WHERE revision > ?4"               \
     " ORDER BY revision LIMIT ?1)"
 
 static const struct db_stmt find_part = {
@@ -97,6 +109,20 @@ static const struct db_stmt find_part = {
            "(SELECT min(position) FROM " PART " WHERE " IS_ROUTINE ") + ?3, position)",
     .n_params = 4,
     .n_columns = 1,
+};
+
+/* Has the parameters of PRUNE() with the size of a share, and the last revision that may go. The names
+ * come from the log's own index, because a project may be gone or renamed. */
+static const struct db_stmt prune_shares = {
+    .name = "store_changes.prune_shares",
+    .sql = "DELETE FROM store_changes WHERE revision IN (WITH RECURSIVE shares (name) AS ("
+           "SELECT min(project) FROM store_changes WHERE project IS NOT NULL UNION ALL"
+           " SELECT (SELECT min(project) FROM store_changes WHERE project > name) FROM shares"
+           " WHERE name IS NOT NULL)"
+           " SELECT revision FROM shares CROSS JOIN store_changes WHERE project = name AND"
+           " project_position <= min(" OF_PROJECT("max", "name") " - ?2, "
+           OF_PROJECT("min", "name") " + ?3) AND +revision <= ?4 LIMIT ?1)",
+    .n_params = 4,
 };
 // clang-format on
 
@@ -123,7 +149,10 @@ int change_log_add(struct db_tx *tx, int64_t schema, const struct change_entry *
                    struct error *error)
 {
     const int64_t size = (int64_t)change_entry_size(entry);
-    const bool is_routine = entry->events_size == 0 || entry->is_surplus;
+    const bool is_routine = entry->events_size == 0;
+    const struct db_stmt *stmt = entry->project != NULL          ? &add_to_share
+                                 : schema >= SCHEMA_WITH_FORMERS ? &add
+                                                                 : &add_without_formers;
     struct buffer packed = {0};
     size_t first_size;
     int rv;
@@ -145,14 +174,14 @@ int change_log_add(struct db_tx *tx, int64_t schema, const struct change_entry *
             db_integer((int64_t)entry->events_size),
             db_integer((int64_t)entry->changes.size),
             db_blob(packed.data, first_size),
-            db_integer(is_routine ? size : 0),
+            db_integer(is_routine || entry->project != NULL ? size : 0),
             db_integer(is_routine ? clock_wall_s() : 0), /* Events have their own time. */
             db_integer((int64_t)entry->formers.size),
             db_blob(packed.data + first_size, packed.size - first_size),
+            db_text(entry->project != NULL ? entry->project : ""),
         };
 
-        rv = db_exec_unread(tx, schema >= SCHEMA_WITH_FORMERS ? &add : &add_without_formers, params,
-                            error);
+        rv = db_exec_unread(tx, stmt, params, error);
     }
     buffer_close(&packed);
     return rv;
@@ -361,6 +390,7 @@ int change_log_prune(struct db_tx *tx, int64_t schema, size_t size, int64_t *thi
     const struct db_value params[] = {db_integer(PRUNE_ROWS_MAX), db_integer((int64_t)size),
                                       db_integer(PRUNE_SIZE_MAX), db_integer(*thinned)};
     const bool keeps_users = schema >= SCHEMA_WITH_FORMERS;
+    struct db_exec_result of_shares = {.rows_affected = 0};
     struct db_exec_result result;
     int64_t last = *thinned;
     int rv = keeps_users ? query_revision(tx, &find_part, params, &last, error) : ERROR_NONE;
@@ -373,11 +403,18 @@ int change_log_prune(struct db_tx *tx, int64_t schema, size_t size, int64_t *thi
 
         rv = db_exec(tx, &prune_routine, part, &result, error);
     }
+    if (rv == ERROR_NONE && schema >= SCHEMA_WITH_SHARES) {
+        const struct db_value share[] = {params[0],
+                                         db_integer((int64_t)size / CHANGE_SHARE_DIVISOR),
+                                         params[2], db_integer(last)};
+
+        rv = db_exec(tx, &prune_shares, share, &of_shares, error);
+    }
     if (rv == ERROR_NONE) {
         rv = db_exec(tx, keeps_users ? &prune : &prune_any, params, &result, error);
     }
     if (rv == ERROR_NONE) {
-        *ret_done = last == *thinned && result.rows_affected == 0;
+        *ret_done = last == *thinned && result.rows_affected == 0 && of_shares.rows_affected == 0;
         *thinned = last;
     }
     return rv;

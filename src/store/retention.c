@@ -1,7 +1,6 @@
 #include "store/retention.h"
 
 #include "base/clock.h"
-#include "base/fnv.h"
 #include "store/change_log.h"
 #include "store/journal.h"
 #include "store/schema.h"
@@ -33,42 +32,6 @@ void retention_note(struct retention *retention, int64_t revision, size_t logged
     }
     marks[n] = (struct retention_mark){now_us + RETENTION_STEP_S * SECOND_US, revision};
     retention->n_marks = n + 1;
-}
-
-static struct retention_account *find_account(struct retention *retention, const char *project)
-{
-    const uint64_t hash = fnv_add_text(FNV_START, project);
-    struct retention_account *least = &retention->accounts[0];
-
-    for (size_t i = 0; i < RETENTION_ACCOUNTS_MAX; i++) {
-        struct retention_account *account = &retention->accounts[i];
-
-        if (account->project == hash) {
-            return account;
-        }
-        least = account->full_us < least->full_us ? account : least;
-    }
-    *least = (struct retention_account){.project = hash};
-    return least;
-}
-
-bool retention_charge(struct retention *retention, const char *project, size_t size,
-                      uint64_t now_us)
-{
-    const uint64_t period_us = RETENTION_SHARE_S * SECOND_US;
-    const size_t share = retention->log_size / RETENTION_SHARES;
-    struct retention_account *account = find_account(retention, project);
-    uint64_t full_us = account->full_us > now_us ? account->full_us : now_us;
-
-    if (size >= share) {
-        return false;
-    }
-    full_us += period_us / share * size;
-    if (full_us > now_us + period_us) {
-        return false;
-    }
-    account->full_us = full_us;
-    return true;
 }
 
 static bool is_log_due(const struct retention *retention)

@@ -19,16 +19,6 @@ struct retention_mark {
     int64_t revision;
 };
 
-/* The tenants of a project may displace this part of the history a day. */
-#define RETENTION_SHARES       16
-#define RETENTION_SHARE_S      86400
-#define RETENTION_ACCOUNTS_MAX 256
-
-struct retention_account {
-    uint64_t project; /* A hash of its name. */
-    uint64_t full_us; /* From then on the project has its whole share again. */
-};
-
 /* To create it, zero everything except LOG_SIZE. */
 struct retention {
     size_t log_size; /* Bytes of the change log that are kept. */
@@ -37,16 +27,10 @@ struct retention {
     struct retention_mark marks[STORE_REQUEST_KEPT_S / RETENTION_STEP_S + 2]; /* Oldest first. */
     size_t n_marks;
     int64_t short_lived_pruned; /* Short-lived ids up to this revision are deleted. */
-    struct retention_account accounts[RETENTION_ACCOUNTS_MAX];
 };
 
 /* Notes that the database has REVISION at NOW_US, and that its log has grown by LOGGED bytes. */
 void retention_note(struct retention *retention, int64_t revision, size_t logged, uint64_t now_us);
-
-/* Takes SIZE bytes from the share of PROJECT, which grows back evenly. False: it has less, and nothing
- * is taken. Beyond RETENTION_ACCOUNTS_MAX projects, the one that has used least is forgotten. */
-bool retention_charge(struct retention *retention, const char *project, size_t size,
-                      uint64_t now_us);
 
 /* Returns when retention_prune() has work, which may be in the past; CLOCK_NEVER_US: never. */
 uint64_t retention_due_us(const struct retention *retention);

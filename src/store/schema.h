@@ -22,9 +22,9 @@
 #define SCHEMA_WITH_FLOATING         5 /* networks_addresses */
 #define SCHEMA_WITH_HTTPS            5 /* https_addresses, store_https_key */
 #define SCHEMA_WITH_RIGHTS           5 /* client_certificates; every leader checks rights. */
-#define SCHEMA_WITH_FORMERS          5 /* The last four columns of store_changes; projects_starts */
+#define SCHEMA_WITH_FORMERS          5 /* store_changes.formers and others; projects_starts */
 
-#define SCHEMA_WITH_SURPLUS   6 /* No table: every leader prunes surplus entries (change_log.h). */
+#define SCHEMA_WITH_SHARES    6 /* The columns project and project_position of store_changes */
 #define SCHEMA_WITH_ADDITIONS 6 /* No table: every member knows rules/additions.h. */
 
 /* Returns the oldest version that a program with schema VERSION serves in full. On still older ones

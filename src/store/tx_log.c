@@ -1,5 +1,4 @@
 /* tx_log.c - gives a write its revision, and stores its changes and events with its id. */
-#include "base/clock.h"
 #include "base/json_writer.h"
 #include "store/batch.h"
 #include "store/change_former.h"
@@ -136,16 +135,16 @@ void store_tx_ration(struct store_tx *tx)
     tx->is_rationed = true;
 }
 
-/* Charges ENTRY to its project. A batch that runs again charges it again, which harms no other one. */
-static bool is_surplus(struct store_tx *tx, const struct change_entry *entry)
+/* Returns the project in whose share of the log ENTRY counts, or NULL. */
+static const char *find_share(const struct store_tx *tx, const struct change_entry *entry)
 {
     struct changes changes = entry->changes;
     struct change first;
 
-    return tx->is_rationed && tx->schema >= SCHEMA_WITH_SURPLUS && entry->events_size > 0 &&
-           change_next(&changes, &first) &&
-           !retention_charge(&tx->batch->retention, first.project, change_entry_size(entry),
-                             clock_monotonic_us());
+    return tx->is_rationed && tx->schema >= SCHEMA_WITH_SHARES && entry->events_size > 0 &&
+                   change_next(&changes, &first)
+               ? first.project
+               : NULL;
 }
 
 static int add_entry(struct store_tx *tx, struct error *error)
@@ -164,7 +163,7 @@ static int add_entry(struct store_tx *tx, struct error *error)
         MIN(STORE_CHANGES_SIZE_MAX, tx->batch->retention.log_size)) {
         entry.formers = (struct changes){tx->formers.data, tx->formers.size};
     }
-    entry.is_surplus = is_surplus(tx, &entry);
+    entry.project = find_share(tx, &entry);
     tx->request->changes = (struct changes){copy, entry.changes.size};
     tx->batch->n_logged += change_entry_size(&entry);
     return change_log_add(tx->db, tx->schema, &entry, error);

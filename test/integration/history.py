@@ -474,8 +474,9 @@ def test_changes_by_the_daemon(member):
                     {"config": {"user.a": str(i) * 300000}}) for i in range(4)]
     wait_for("pruning", lambda: not member.get(f"/2.0/history?revision={flood[59]}")["items"])
     expect([len(member.get(f"/2.0/history?revision={each}")["items"])
-            for each in made + flood[-1:]], [1] * 5)
+            for each in made + flood[-1:]], [1, 1, 0, 1, 1], "the third is the loud tenant's own")
     lbctl(member, "revert", made[-1])
+    check_refused(member, flood[0], f"Revision {flood[0]} is no longer kept")
 
     step("administrators' changes do")
     for i in range(3):

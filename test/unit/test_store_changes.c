@@ -327,26 +327,35 @@ static void routine_entries_displace_no_user(void **state)
     db_conn_close(conn);
 }
 
-static void each_project_has_a_share_that_grows_back(void **state)
+/* Of 10,000 rows with 100 bytes, the first is an administrator's, and the next 9 are of the project "b".
+ * The projects "a" and "c" have the others in turn. A share has room for 5 rows. */
+static void projects_displace_only_their_own_entries(void **state)
 {
-    const uint64_t day_us = RETENTION_SHARE_S * UINT64_C(1000000);
-    struct retention retention = {.log_size = (size_t)1000 * RETENTION_SHARES};
+    static const struct db_stmt mix = {
+        .name = "mix",
+        .sql = "UPDATE store_changes SET events_size = 1, routine_position = position - 100,"
+               " project = CASE WHEN revision > 10 THEN char(97 + revision % 2 * 2)"
+               " WHEN revision > 1 THEN 'b' END,"
+               " project_position = CASE WHEN revision > 10 THEN revision / 2 * 100 ELSE position "
+               "END"};
+    struct db_conn *conn = connect_to_old_rows(*state);
+    struct retention retention = {.log_size = (size_t)500 * CHANGE_SHARE_DIVISOR};
+    struct db_exec_result result;
+    enum db_outcome outcome;
+    struct error error;
 
-    (void)state;
-    assert_false(retention_charge(&retention, "a", 1001, 1));
-    assert_true(retention_charge(&retention, "a", 600, 1));
-    assert_false(retention_charge(&retention, "a", 401, 1));
-    assert_true(retention_charge(&retention, "a", 400, 1));
-    for (int i = 0; i < 2 * RETENTION_ACCOUNTS_MAX; i++) {
-        const char name[] = {(char)('a' + i / 26), (char)('a' + i % 26), '\0'};
-
-        assert_true(retention_charge(&retention, name, 900, 1));
+    assert_int_equal(db_exec_alone(conn, &context, &mix, NULL, &result, &outcome, &error),
+                     ERROR_NONE);
+    for (int election = 0; election < 2; election++) {
+        retention.thinned = 0;
+        retention_note(&retention, N_OLD, retention.log_size, 0);
+        assert_in_range(prune(conn, &retention, 0), 1, 6);
+        assert_int_equal(integer(conn, "SELECT min(revision) FROM store_changes"), 1);
+        assert_int_equal(
+            integer(conn, "SELECT min(revision) FROM store_changes WHERE project = 'b'"), 6);
+        assert_int_equal(integer(conn, "SELECT count(*) FROM store_changes"), 1 + 5 + 80);
     }
-    assert_false(retention_charge(&retention, "a", 1, 1));
-    assert_false(retention_charge(&retention, "a", 501, 1 + day_us / 2));
-    assert_true(retention_charge(&retention, "a", 500, 1 + day_us / 2));
-    assert_true(retention_charge(&retention, "a", 999, 9 * day_us));
-    assert_false(retention_charge(&retention, "a", 2, 9 * day_us));
+    db_conn_close(conn);
 }
 
 static void former_records_decode_exactly(void **state)
@@ -428,7 +437,7 @@ int main(void)
         STORE_TEST(index_drops_pruned_ids_behind_an_old_key),
         STORE_TEST(log_keeps_its_newest_bytes),
         STORE_TEST(routine_entries_displace_no_user),
-        cmocka_unit_test(each_project_has_a_share_that_grows_back),
+        STORE_TEST(projects_displace_only_their_own_entries),
         cmocka_unit_test(former_records_decode_exactly),
         cmocka_unit_test(former_record_keeps_its_encoding),
         cmocka_unit_test(late_pruning_forgets_no_revision),
