@@ -1,6 +1,8 @@
 #include "tunnel/internal.h"
 
 #include "base/clock.h"
+#include "base/log.h"
+#include "tunnel/round_trip.h"
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -24,6 +26,11 @@
 /* How long a link waits for a look-up if the name has remembered addresses. It counts from the
  * start of the look-up, so the links don't wait for a silent name server one after the other. */
 #define LOOK_UP_PATIENCE_US 50000
+
+/* After so many repetitions, the kernel pauses for more than a second: for 2 s after a SYN's, and for at
+ * least 1.6 s after those of data. */
+#define SYN_REPEATS_MAX  1
+#define DATA_REPEATS_MAX 3
 
 static bool set_option(int fd, int level, int option, int value)
 {
@@ -117,6 +124,34 @@ void connect_ready(struct link *link)
     watch_free(link->tcp);
     link->tcp = NULL;
     try_next(link, reason);
+}
+
+/* The link keeps its deadline. After a failure it keeps its socket, too. */
+static void renew_socket(struct link *link)
+{
+    int fd = open_socket(link->tunnel, link->peer.address);
+    struct watch *tcp = fd < 0 ? NULL : watch_new(&link->tunnel->loop, fd, link_ready, link);
+
+    if (tcp != NULL) {
+        watch_free(link->tcp);
+        link->tcp = tcp;
+        watch_set(tcp, UV_WRITABLE);
+    } else if (fd >= 0) {
+        close(fd);
+    }
+}
+
+void connect_tick(struct link *link)
+{
+    if (link->state == LINK_CONNECTING &&
+        round_trip_count_repeats(link->tcp->fd) >= SYN_REPEATS_MAX) {
+        renew_socket(link);
+    } else if (link->state == LINK_OPEN && link->protocol == TUNNEL_RAFT &&
+               round_trip_count_repeats(link->tcp->fd) >= DATA_REPEATS_MAX) {
+        log_event(LOG_LEVEL_INFO, "tunnel", "Closed a connection that gets no acknowledgements",
+                  LOG_TEXT("name", link->peer.name));
+        link_close(link);
+    }
 }
 
 static void connect_to_addresses(struct link *link)

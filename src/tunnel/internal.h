@@ -230,6 +230,9 @@ void connect_abandon(struct link *link);
 void connect_restart(struct link *link);
 /* To be called when the TCP connection was made or has failed. */
 void connect_ready(struct link *link);
+/* Keeps TCP's back-off from outlasting a cut of the network by seconds. A link that connects gets a new
+ * socket, and a raft link is closed, so that the engine opens another. To be called every TUNNEL_TICK_MS. */
+void connect_tick(struct link *link);
 /* Sets the options of a TCP socket. False: see errno. */
 bool connect_set_options(const struct tunnel *tunnel, int fd);
 

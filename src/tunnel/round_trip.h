@@ -8,6 +8,9 @@
 /* False: the kernel doesn't tell it. */
 bool round_trip_measure(int fd, uint64_t *ret_rtt_us);
 
+/* Returns how often in a row the kernel has repeated a packet of FD without an answer. */
+unsigned round_trip_count_repeats(int fd);
+
 /* A packet that has waited for the end of an outage raises the kernel's smoothed time for long, and
  * its mean deviation even more. So this returns the least recent time, unless the samples agree.
  * After a lasting change they do so within a dozen samples. */

@@ -145,6 +145,7 @@ static void on_wake(uv_async_t *wake)
 static void tick_each(struct link *link, const void *arg)
 {
     (void)arg;
+    connect_tick(link);
     if (link->state != LINK_OPEN) {
         return;
     }

@@ -19,7 +19,8 @@
  *
  * All links use TCP_NODELAY: raft links are one-way streams, on which Nagle's algorithm waits
  * some 40 ms for delayed acknowledgements. TCP_USER_TIMEOUT and keep-alive end the links of a
- * peer that has vanished, or that accepts no bytes for that long.
+ * peer that has vanished, or that accepts no bytes for that long. A raft link ends sooner if its
+ * packets are lost, because a new connection finds the end of the outage first.
  *
  * A tunnel without a member directory is for clients of HTTPS. It only accepts links, which are http
  * without ALPN, and takes any certificate or none. It listens on numeric addresses only. */
