@@ -12,6 +12,7 @@
 #include "traffic/rpcs.h"
 #include "traffic/selftest/self_test.h"
 #include "traffic/sync/sync_peers.h"
+#include "traffic/tenant_watch.h"
 
 #include <signal.h>
 #include <systemd/sd-daemon.h>
@@ -39,6 +40,7 @@ struct run {
     struct metrics metrics;
     struct near_targets near_targets;
     struct gateway_check gateway_check;
+    struct tenant_watch tenant_watch;
     struct notifier notifier;
     void (*give_up)(const struct error *error);
     struct error *error;
@@ -186,6 +188,7 @@ static void serve(struct run *run)
     }
     near_targets_start(&run->near_targets, &run->loop, &run->vips);
     gateway_check_start(&run->gateway_check, &run->loop, &run->vips);
+    tenant_watch_start(&run->tenant_watch, &run->loop, &run->vips);
     run->self_test = self_test_open(&run->loop, &run->vips, run->tries, &run->witness);
     run->prepare.data = run;
     uv_prepare_start(&run->prepare, on_prepare);
@@ -201,6 +204,7 @@ static void finish(struct run *run)
     floods_close(run->floods);
     near_targets_stop(&run->near_targets);
     gateway_check_stop(&run->gateway_check);
+    tenant_watch_stop(&run->tenant_watch);
     metrics_stop(&run->metrics);
     rpcs_close(&run->rpcs);
     self_test_close(run->self_test);

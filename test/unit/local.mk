@@ -259,6 +259,8 @@ test_unit_test_traffic_streams_LINK = $(LINK) -Wl,--wrap=random_bytes,--wrap=uv_
 $(test_unit_test_traffic_streams_OBJECTS): $(client_header)
 test_unit_test_traffic_patience_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_patience_OBJECTS): $(client_header)
+test_unit_test_traffic_probe_queues_LDADD = $(traffic_test_libraries)
+$(test_unit_test_traffic_probe_queues_OBJECTS): $(client_header)
 test_unit_test_traffic_diversion_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_diversion_OBJECTS): $(client_header)
 test_unit_test_traffic_second_try_LDADD = $(traffic_test_libraries)

@@ -246,6 +246,18 @@ static void black_holes_hold_up_no_other_target(void **state)
     assert_int_equal(n_by_status[CHECK_OFFLINE], 0);
 }
 
+/* The other target is silent, too, so it needs a place in the slow queue. */
+static void a_tenant_holds_up_no_other_target(void **state)
+{
+    const struct check_settings brief = SETTINGS(NEVER_MS, 700, 1, 1);
+    struct check_settings loud = once;
+
+    (void)state;
+    loud.tenant = 1;
+    add_many("198.20.0.1", FILES_MAX / 4 + 1, IPPROTO_TCP, &loud);
+    expect(add("198.20.9.1", IPPROTO_TCP, PORT_MUTE, &brief), "Timed out");
+}
+
 /* Targets count even if they share their probes. */
 static void many_targets_stretch_the_default_interval(void **state)
 {
@@ -303,6 +315,7 @@ int main(void)
         TEST(shares_probes_and_their_status),
         TEST(blames_no_target_for_its_own_faults),
         TEST(black_holes_hold_up_no_other_target),
+        TEST(a_tenant_holds_up_no_other_target),
         TEST(many_targets_stretch_the_default_interval),
         cmocka_unit_test_setup_teardown(tls_holds_up_nothing_and_blames_no_target, set_up,
                                         tear_down_stuck_tls),

@@ -139,12 +139,29 @@ static void sources_have_a_limit(void **state)
 
     (void)state;
     for (size_t i = 0; i < PROBER_SOURCES_MAX; i++) {
-        assert_true(prober_takes_source(prober, &source));
+        assert_true(prober_takes_source(prober, 0, &source));
         add_from(&source, PORT_MUTE, &once);
         assert_true(ip_next(&source, &source));
     }
-    assert_false(prober_takes_source(prober, &source));
-    assert_true(prober_takes_source(prober, &first));
+    assert_false(prober_takes_source(prober, 0, &source));
+    assert_true(prober_takes_source(prober, 0, &first));
+}
+
+static void a_tenant_leaves_sources_to_others(void **state)
+{
+    struct check_settings settings = once;
+    struct ip source = wire_ip("192.0.2.0");
+
+    (void)state;
+    settings.tenant = 1;
+    for (size_t i = 0; i < PROBER_SOURCES_MAX / 2; i++) {
+        assert_true(prober_takes_source(prober, 1, &source));
+        add_from(&source, PORT_MUTE, &settings);
+        assert_true(ip_next(&source, &source));
+    }
+    assert_false(prober_takes_source(prober, 1, &source));
+    assert_true(prober_takes_source(prober, 2, &source));
+    assert_true(prober_takes_source(prober, 0, &source));
 }
 
 int main(void)
@@ -155,6 +172,7 @@ int main(void)
         TEST(gives_neighbours_time_to_learn_a_source),
         TEST(recovery_before_the_control_is_no_missing_way_back),
         TEST(sources_have_a_limit),
+        TEST(a_tenant_leaves_sources_to_others),
     };
 
     wire_isolate();

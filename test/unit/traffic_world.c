@@ -537,9 +537,10 @@ void prober_close(struct prober *prober, void (*closed)(void *data), void *data)
     closed(data);
 }
 
-bool prober_takes_source(const struct prober *prober, const struct ip *address)
+bool prober_takes_source(const struct prober *prober, uint64_t tenant, const struct ip *address)
 {
     (void)prober;
+    (void)tenant;
     (void)address;
     return true;
 }

@@ -1,7 +1,6 @@
 #include "traffic/checks/probe_attempt.h"
 
 #include "traffic/checks/exchange.h"
-#include "traffic/checks/patience.h"
 #include "traffic/checks/probe_connection.h"
 #include "traffic/checks/probe_hosts.h"
 #include "traffic/checks/probe_udp.h"
@@ -382,7 +381,7 @@ static void start_connection(struct probe_attempt *attempt, const struct probe_s
 {
     struct probe_subject *subject = attempt->subject;
     bool resumes = !attempt->has_control &&
-                   patience_interval_ms(settings, subject->tools->load) < TLS_RESUMPTION_MS;
+                   probe_queues_interval_ms(&subject->tools->queues, settings) < TLS_RESUMPTION_MS;
     bool is_direct = subject->key.is_direct && !attempt->has_control && !attempt->takes_own_address;
     struct probe_connection_options options = {
         .loop = subject->tools->loop,

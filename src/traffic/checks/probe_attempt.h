@@ -11,6 +11,7 @@
 
 #include "base/hash_table.h"
 #include "traffic/checks/lingering.h"
+#include "traffic/checks/probe_queues.h"
 #include "traffic/checks/probe_source.h"
 #include "traffic/checks/probe_settings.h"
 #include "traffic/checks/streams.h"
@@ -25,7 +26,7 @@ struct probe_tools {
     struct hash_table senders; /* Read-only: one entry for each listen address that is a source. */
     struct udp_prober *udp;    /* For probes from the node's address. */
     struct probe_settings settings;
-    size_t load; /* For patience_interval_ms(). The owner counts it. */
+    struct probe_queues queues; /* The owner initialises and closes them. */
 
     /* Private. */
     struct tls_thread *tls_thread;   /* NULL until it is needed. */

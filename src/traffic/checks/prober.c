@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "base/xalloc.h"
 #include "traffic/checks/alarms.h"
-#include "traffic/checks/crowd.h"
+#include "traffic/checks/crowd_table.h"
 #include "traffic/checks/patience.h"
 #include "traffic/checks/probe_attempt.h"
 #include "traffic/checks/probe_udp.h"
@@ -27,34 +27,10 @@
 #define LEARNING_MS 3500
 #define REPEAT_MS   100
 
-#define CONNECTIONS_MAX     4096 /* And at most half of the descriptors. */
-#define TLS_CONNECTIONS_MAX 512  /* Besides those, and at most a quarter as many. */
-#define QUICK_MS            500  /* A connection that takes longer belongs in the slow queue. */
-#define VOID_RETRY_MS       1000
-#define WARNING_GAP_MS      60000
-
-/* The quick and the slow queue have half of the connections each, so targets that never answer
- * can't hold up the others. Quick probes with TLS have a short queue of their own: if its thread
- * can't keep up, they wait here without a connection, and other probes pass them. */
-enum queue_kind { QUEUE_QUICK, QUEUE_SLOW, QUEUE_TLS, QUEUE_UDP, QUEUES };
-
-struct probe_queue {
-    struct queue waiting;
-    size_t n_running;
-    size_t limit;
-};
-
-struct members {
-    struct hash_entry entry;
-    struct probe_key key; /* That of its probes, without their listen address. */
-    struct queue probes;
-    struct crowd crowd;
-};
-
-struct crowd_place {
-    struct members *members;
-    struct queue link;
-};
+#define CONNECTIONS_MAX 4096 /* And at most half of the descriptors. */
+#define QUICK_MS        500  /* A connection that takes longer belongs in the slow queue. */
+#define VOID_RETRY_MS   1000
+#define WARNING_GAP_MS  60000
 
 /* It runs beside an attempt that waits, and counts in the slow queue; see patience.h. */
 struct side_probe {
@@ -96,10 +72,9 @@ struct prober {
     uv_loop_t *loop;
     struct probe_tools tools;
     struct hash_table probes;
-    struct hash_table crowds; /* Of struct members. */
+    struct hash_table crowds; /* For crowd_table.h. */
     uint32_t last_serial;
 
-    struct probe_queue queues[QUEUES];
     struct queue news; /* Probes with a result that a new subscriber lacks. */
     uv_timer_t timer;  /* For the queues and the news. */
     struct alarms alarms;
@@ -124,6 +99,16 @@ static struct probe *probe_of(struct alarm *alarm)
     return (struct probe *)(void *)((char *)alarm - offsetof(struct probe, alarm));
 }
 
+static struct probe_queues *queues_of(const struct probe *probe)
+{
+    return &probe->prober->tools.queues;
+}
+
+static uint64_t tenant_of(const struct probe *probe)
+{
+    return probe->subject.key.settings->tenant;
+}
+
 static void wake_after(struct probe *probe, uint64_t delay_ms, void (*ring)(struct alarm *alarm))
 {
     struct prober *prober = probe->prober;
@@ -135,7 +120,8 @@ static void on_turn(struct alarm *alarm)
 {
     struct probe *probe = probe_of(alarm);
 
-    queue_push(&probe->prober->queues[probe->queue].waiting, &probe->queue_link);
+    probe_queues_push(queues_of(probe), tenant_of(probe), probe->queue, &probe->queue_link,
+                      uv_now(probe->prober->loop));
     want_work(probe->prober);
 }
 
@@ -148,7 +134,7 @@ static void wait_for_turn(struct probe *probe, uint64_t turn_ms)
 
 uint32_t prober_get_interval_ms(const struct prober *prober, const struct check_settings *settings)
 {
-    return patience_interval_ms(settings, prober->tools.load);
+    return probe_queues_interval_ms(&prober->tools.queues, settings);
 }
 
 static uint32_t own_interval_ms(const struct probe *probe)
@@ -262,7 +248,7 @@ static bool is_idle(const struct probe *probe)
 static void tell_crowd(const struct probe *probe, const struct probe_result *result,
                        enum crowd_effect effect)
 {
-    struct members *members = probe->in_crowd->members;
+    struct crowd_members *members = probe->in_crowd->members;
     uint32_t interval_ms = own_interval_ms(probe);
 
     for (struct queue *at = members->probes.next; at != &members->probes; at = at->next) {
@@ -348,18 +334,17 @@ static enum queue_kind first_queue(const struct probe *probe)
     return probe->subject.key.settings->type == CHECK_HTTPS ? QUEUE_TLS : QUEUE_QUICK;
 }
 
-static void free_place(struct prober *prober, enum queue_kind kind)
+static void free_place(struct probe *probe, enum queue_kind kind)
 {
-    prober->queues[kind].n_running--;
-    if (!queue_empty(&prober->queues[kind].waiting)) {
-        want_work(prober);
+    if (probe_queues_vacate(queues_of(probe), tenant_of(probe), kind)) {
+        want_work(probe->prober);
     }
 }
 
 static void stop_side(struct probe *probe)
 {
     if (probe->side != NULL) {
-        free_place(probe->prober, QUEUE_SLOW);
+        free_place(probe, QUEUE_SLOW);
         probe_subject_close(&probe->side->subject);
         free(probe->side);
         probe->side = NULL;
@@ -369,7 +354,7 @@ static void stop_side(struct probe *probe)
 static void leave_queue(struct probe *probe)
 {
     stop_side(probe);
-    free_place(probe->prober, probe->queue);
+    free_place(probe, probe->queue);
 }
 
 static void on_done(struct probe_subject *subject, const struct probe_result *result)
@@ -448,7 +433,7 @@ static bool start_side(struct probe *probe)
         return false;
     }
     probe->side = side;
-    probe->prober->queues[QUEUE_SLOW].n_running++;
+    probe_queues_occupy(queues_of(probe), tenant_of(probe), QUEUE_SLOW);
     if (!probe_attempt_start(&side->subject, false)) {
         stop_side(probe);
     }
@@ -459,12 +444,13 @@ static bool start_side(struct probe *probe)
 static void on_side_turn(struct alarm *alarm)
 {
     struct probe *probe = probe_of(alarm);
-    const struct probe_queue *slow = &probe->prober->queues[QUEUE_SLOW];
 
     if (probe_attempt_has_ended(&probe->subject)) {
         return;
     }
-    if (slow->n_running >= slow->limit || !queue_empty(&slow->waiting) || !start_side(probe)) {
+    if (!probe_queues_have_room(queues_of(probe), tenant_of(probe), QUEUE_SLOW) ||
+        probe_queues_have_waiting(queues_of(probe), tenant_of(probe), QUEUE_SLOW) ||
+        !start_side(probe)) {
         wake_after(probe, interval_in_crowd_ms(probe), on_side_turn);
     }
 }
@@ -474,7 +460,6 @@ static void on_not_quick(struct alarm *alarm)
 {
     struct probe *probe = probe_of(alarm);
     uint64_t now_ms = uv_now(probe->prober->loop);
-    struct probe_queue *slow = &probe->prober->queues[QUEUE_SLOW];
     uint64_t end_ms = probe->started_ms + QUICK_MS + probe_attempt_own_ms(&probe->subject);
 
     if (probe_attempt_has_ended(&probe->subject)) {
@@ -486,8 +471,8 @@ static void on_not_quick(struct alarm *alarm)
     }
     leave_queue(probe);
     probe->queue = QUEUE_SLOW;
-    if (slow->n_running < slow->limit) {
-        slow->n_running++;
+    if (probe_queues_have_room(queues_of(probe), tenant_of(probe), QUEUE_SLOW)) {
+        probe_queues_occupy(queues_of(probe), tenant_of(probe), QUEUE_SLOW);
         plan_first_side(probe);
     } else {
         probe_attempt_stop(&probe->subject);
@@ -505,6 +490,11 @@ static bool needs_explanation(const struct probe *probe)
 /* Returns its share of a burst. */
 static unsigned start(struct probe *probe)
 {
+    const bool is_source_datagram = probe->queue == QUEUE_UDP && has_source(probe);
+
+    probe_queues_charge(queues_of(probe), tenant_of(probe),
+                        is_source_datagram || first_queue(probe) == QUEUE_TLS,
+                        uv_now(probe->prober->loop));
     patience_begin(&probe->patience);
     if (!probe_attempt_start(&probe->subject, needs_explanation(probe))) {
         const struct probe_result result = probe_result_of_errno(ENOMEM);
@@ -513,67 +503,32 @@ static unsigned start(struct probe *probe)
         return 1;
     }
     probe->started_ms = uv_now(probe->prober->loop);
-    probe->prober->queues[probe->queue].n_running++;
+    probe_queues_occupy(queues_of(probe), tenant_of(probe), probe->queue);
     if (probe->queue == QUEUE_QUICK || probe->queue == QUEUE_TLS) {
         wake_after(probe, QUICK_MS, on_not_quick);
     } else if (probe->queue == QUEUE_SLOW) {
         plan_first_side(probe);
     }
-    return probe->queue == QUEUE_UDP && has_source(probe) ? SOURCE_DATAGRAM_WEIGHT : 1;
+    return is_source_datagram ? SOURCE_DATAGRAM_WEIGHT : 1;
 }
 
 static void on_work(uv_timer_t *timer)
 {
     struct prober *prober = timer->data;
     unsigned n_started = 0;
-    bool has_started = true;
+    bool is_paced = false;
+    struct queue *link;
 
     while (!queue_empty(&prober->news)) {
         tell_subscribers(queue_object(prober->news.next, struct probe, news_link));
     }
-    while (has_started && n_started < BURST) {
-        has_started = false;
-        for (struct probe_queue *queue = prober->queues; queue < prober->queues + QUEUES; queue++) {
-            if (!queue_empty(&queue->waiting) && queue->n_running < queue->limit) {
-                n_started +=
-                    start(queue_object(queue_pop(&queue->waiting), struct probe, queue_link));
-                has_started = true;
-            }
-        }
+    while (n_started < BURST &&
+           (link = probe_queues_pop(&prober->tools.queues, uv_now(prober->loop), &is_paced)) !=
+               NULL) {
+        n_started += start(queue_object(link, struct probe, queue_link));
     }
-    if (n_started > 0) {
+    if (n_started > 0 || is_paced) {
         uv_timer_start(timer, on_work, BURST_PAUSE_MS, 0);
-    }
-}
-
-static void join_crowd(struct probe *probe)
-{
-    struct hash_table *crowds = &probe->prober->crowds;
-    struct probe_key key = probe->subject.key;
-    struct members *members;
-
-    key.listen = (struct ip){0};
-    members = hash_table_object(hash_table_find(crowds, &key, sizeof key), struct members, entry);
-    if (members == NULL) {
-        members = xcalloc(1, sizeof *members);
-        members->key = key;
-        queue_init(&members->probes);
-        hash_table_add(crowds, &members->entry, &members->key, sizeof key);
-    }
-    probe->in_crowd->members = members;
-    members->crowd.n_members[probe->count.status]++;
-    queue_push(&members->probes, &probe->in_crowd->link);
-}
-
-static void leave_crowd(struct probe *probe)
-{
-    struct members *members = probe->in_crowd->members;
-
-    members->crowd.n_members[probe->count.status]--;
-    queue_remove(&probe->in_crowd->link);
-    if (queue_empty(&members->probes)) {
-        hash_table_remove(&probe->prober->crowds, &members->entry);
-        free(members);
     }
 }
 
@@ -593,7 +548,9 @@ static struct probe *probe_new(struct prober *prober, const struct probe_key *ke
         xalloc_die();
     }
     if (key->is_direct) {
-        join_crowd(probe);
+        crowd_table_join(&prober->crowds, probe->in_crowd, *key, status);
+    } else if (has_source(probe)) {
+        probe_queues_add_source(queues_of(probe), tenant_of(probe), &key->listen);
     }
     probe->queue = (uint8_t)first_queue(probe);
     queue_init(&probe->subscribers);
@@ -609,10 +566,19 @@ static struct probe *probe_new(struct prober *prober, const struct probe_key *ke
     return probe;
 }
 
-bool prober_takes_source(const struct prober *prober, const struct ip *address)
+bool prober_takes_source(const struct prober *prober, uint64_t tenant, const struct ip *address)
 {
-    return prober->tools.senders.n_entries < PROBER_SOURCES_MAX ||
-           hash_table_find(&prober->tools.senders, address, sizeof *address) != NULL;
+    const size_t n_sources = prober->tools.senders.n_entries;
+
+    return hash_table_find(&prober->tools.senders, address, sizeof *address) != NULL ||
+           (n_sources < PROBER_SOURCES_MAX &&
+            (tenant == 0 || probe_queues_count_sources(&prober->tools.queues, tenant) <
+                                headcount_bound(PROBER_SOURCES_MAX, n_sources)));
+}
+
+void prober_find_behind(const struct prober *prober, struct headcount *out)
+{
+    probe_queues_find_behind(&prober->tools.queues, uv_now(prober->loop), out);
 }
 
 static void hurry(struct probe *probe)
@@ -700,7 +666,7 @@ void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
                         settings)) {
         xalloc_die();
     }
-    prober->tools.load += patience_load(key.settings);
+    probe_queues_join(&prober->tools.queues, key.settings);
     probe =
         hash_table_object(hash_table_find(&prober->probes, &key, sizeof key), struct probe, entry);
     if (probe == NULL) {
@@ -714,29 +680,37 @@ void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
     introduce(subscriber, check->status);
 }
 
-void prober_remove(struct prober *prober, struct probe_subscriber *subscriber)
+static void probe_free(struct probe *probe)
 {
-    struct probe *probe = subscriber->probe;
-
-    prober->tools.load -= patience_load(probe->subject.key.settings);
-    subscriber->probe = NULL;
-    queue_remove(&subscriber->link);
-    if (!queue_empty(&probe->subscribers)) {
-        return;
-    }
     if (probe->subject.attempt != NULL) {
         leave_queue(probe);
     }
     if (probe->subject.key.is_direct) {
-        leave_crowd(probe);
+        crowd_table_leave(&probe->prober->crowds, probe->in_crowd, probe->count.status);
+    } else if (has_source(probe)) {
+        probe_queues_remove_source(queues_of(probe), tenant_of(probe), &probe->subject.key.listen);
     }
     probe_subject_close(&probe->subject);
     queue_remove(&probe->news_link);
     queue_remove(&probe->queue_link);
-    hash_table_remove(&prober->probes, &probe->entry);
+    hash_table_remove(&probe->prober->probes, &probe->entry);
     alarm_cancel(&probe->alarm);
     free(probe->reason);
     free(probe);
+}
+
+void prober_remove(struct prober *prober, struct probe_subscriber *subscriber)
+{
+    struct probe *probe = subscriber->probe;
+    const struct check_settings settings =
+        *probe->subject.key.settings; /* It outlives the probe. */
+
+    subscriber->probe = NULL;
+    queue_remove(&subscriber->link);
+    if (queue_empty(&probe->subscribers)) {
+        probe_free(probe);
+    }
+    probe_queues_leave(&prober->tools.queues, &settings);
 }
 
 static size_t connections_limit(void)
@@ -757,11 +731,7 @@ struct prober *prober_open(uv_loop_t *loop)
         xalloc_die();
     }
     prober->loop = loop;
-    for (size_t i = 0; i < QUEUES; i++) {
-        queue_init(&prober->queues[i].waiting);
-        prober->queues[i].limit = i == QUEUE_UDP ? SIZE_MAX : connections_limit() / 2;
-    }
-    prober->queues[QUEUE_TLS].limit = MIN(TLS_CONNECTIONS_MAX, (connections_limit() + 3) / 4);
+    probe_queues_init(&prober->tools.queues, connections_limit());
     queue_init(&prober->news);
     uv_timer_init(loop, &prober->timer);
     prober->timer.data = prober;
@@ -787,11 +757,12 @@ static void on_closed(uv_handle_t *handle)
 
 void prober_close(struct prober *prober, void (*closed)(void *data), void *data)
 {
-    assert(prober->probes.n_entries == 0 && prober->tools.load == 0);
+    assert(prober->probes.n_entries == 0);
     prober->closed = closed;
     prober->closed_data = data;
     hash_table_close(&prober->probes);
     hash_table_close(&prober->crowds);
+    probe_queues_close(&prober->tools.queues);
     probe_tools_close(&prober->tools);
     prober->n_closing = 2;
     uv_close((uv_handle_t *)&prober->timer, on_closed);

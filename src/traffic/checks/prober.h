@@ -8,6 +8,7 @@
 
 #include "base/queue.h"
 #include "traffic/checks/probe_rules.h"
+#include "traffic/net/headcount.h"
 
 #include <uv.h>
 
@@ -53,8 +54,12 @@ struct prober *prober_open(uv_loop_t *loop);
 /* There must be no subscriber. */
 void prober_close(struct prober *prober, void (*closed)(void *data), void *data);
 
-/* False: ADDRESS must not be the source of a subscriber, because of PROBER_SOURCES_MAX. */
-bool prober_takes_source(const struct prober *prober, const struct ip *address);
+/* False: ADDRESS must not be the source of a subscriber, because of PROBER_SOURCES_MAX, or the
+ * headcount_bound() of TENANT among those. */
+bool prober_takes_source(const struct prober *prober, uint64_t tenant, const struct ip *address);
+
+/* Adds the tenants whose probes have waited for long to OUT (probe_queues.h). */
+void prober_find_behind(const struct prober *prober, struct headcount *out);
 
 /* The node's way to the targets may have changed. Those that are online are probed at once, each at
  * most once in its interval. */
@@ -64,7 +69,7 @@ void prober_hurry(struct prober *prober);
  * and no answer. They may have left no error for its probes. */
 void prober_note_refusal(struct prober *prober, const struct ip *address, uint16_t port);
 
-/* Returns the interval of SETTINGS, or a longer one if that is the default and the targets are many. */
+/* Returns the interval of SETTINGS, or a longer one if that is the default and their tenant has many targets. */
 uint32_t prober_get_interval_ms(const struct prober *prober, const struct check_settings *settings);
 
 /* For probe_once.h. */

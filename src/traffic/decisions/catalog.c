@@ -30,7 +30,7 @@ struct network {
     bool is_bgp;
     bool is_whole;
     bool withdraws;
-    bool is_bounded;
+    uint64_t tenant; /* See headcount.h; 0: it is none. */
     bool lacks_self_test;
     struct buffer uplink; /* The key of its uplink, if it is a served OVN network; else empty. */
     struct buffer routes; /* Of struct route. */
@@ -253,6 +253,7 @@ void catalog_close(struct catalog *catalog)
     }
     hash_table_close(&catalog->networks);
     hash_table_close(&catalog->listings);
+    catalog->n_tenants = 0;
 }
 
 /* Finds or adds the network of CHANGE. */
@@ -332,7 +333,9 @@ static void read_network(struct network *network, const struct lbstate_network *
     network->failover_ms = read_failover_ms(get(record, FAILOVER_KEY));
     network->is_whole = announce_is_whole(get(record, ANNOUNCE_KEY));
     network->is_bgp = announce_is_bgp(get(record, ANNOUNCE_KEY));
-    network->is_bounded = *get(record, "traffic.targets") != '\0';
+    if (*get(record, "traffic.targets") != '\0') {
+        network->tenant = fnv_add_text(fnv_add_text(FNV_START, network->key), record->name) | 1;
+    }
     network->withdraws = config_is_true(get(record, WITHDRAW_KEY));
     if (record->type == LBSTATE_NETWORK_TYPE_OVN) {
         if (config_is_true(get(record, "traffic.serve"))) {
@@ -369,7 +372,6 @@ static void follow_network(struct catalog *catalog, struct entry *entry)
     enum service_source source;
     bool lends_address;
 
-    entry->record.is_bounded = entry->network->is_bounded;
     if (entry->network->is_whole && entry->record.revision > catalog->whole_revision) {
         catalog->whole_revision = entry->record.revision;
     }
@@ -392,13 +394,16 @@ static void follow_network(struct catalog *catalog, struct entry *entry)
     lends_address =
         entry->network->is_whole || (entry->network->is_bgp && service->address.family == 6);
     if (source == service->source && service->is_bgp == entry->network->is_bgp &&
-        service->lends_address == lends_address && !has_other_defaults(service, is_lan)) {
+        service->tenant == entry->network->tenant && service->lends_address == lends_address &&
+        !has_other_defaults(service, is_lan)) {
         return;
     }
     service = service_copy(service);
     for (size_t i = 0; i < service->n_settings; i++) {
         check_settings_set_defaults(&service->settings[i], is_lan);
+        service->settings[i].tenant = entry->network->tenant;
     }
+    service->tenant = entry->network->tenant;
     service->source = source;
     service->is_bgp = entry->network->is_bgp;
     service->lends_address = lends_address;
@@ -414,9 +419,12 @@ static void change_network(struct catalog *catalog, struct network *network,
     buffer_close(&network->uplink);
     buffer_close(&network->routes);
     network->exists = record != NULL;
+    catalog->n_tenants -= network->tenant != 0;
+    network->tenant = 0;
     if (record != NULL) {
         read_network(network, record);
     }
+    catalog->n_tenants += network->tenant != 0;
     catalog->routes_changed |= pool_of(catalog, network) != NULL;
     for (struct queue *i = network->entries.next; i != &network->entries; i = i->next) {
         struct entry *entry = queue_object(i, struct entry, in_network);

@@ -66,7 +66,6 @@ struct catalog_record {
     bool is_whole;                /* The network has traffic.announce=bgp-routes. */
     bool is_bgp;                  /* The network has traffic.announce=bgp-routes or bgp. */
     bool withdraws;               /* A load balancer or its network has traffic.withdraw=true. */
-    bool is_bounded;              /* The network has traffic.targets. */
     uint16_t failover_ms;         /* Of its network. */
     struct stored_health *health; /* NULL: none is stored. */
     uint64_t n_reports;           /* Counts the changes of HEALTH. */
@@ -90,6 +89,8 @@ struct catalog {
     int64_t revision;       /* Of the last event. */
     int64_t whole_revision; /* Of the newest record that has had bgp-routes since the last load. */
     uint64_t history;       /* A hash of the records' history. 0: the catalog isn't loaded. */
+
+    size_t n_tenants; /* Networks with traffic.targets. */
 
     bool has_had_network; /* In that history. */
     bool is_emptied;      /* This history has had no network, but the one before had. */

@@ -373,7 +373,8 @@ void health_start_probes(struct health *health, struct prober *prober)
 {
     const struct service *service = health->service;
     bool wants_source = service->source == SOURCE_LISTEN;
-    bool has_source = wants_source && prober_takes_source(prober, &service->address);
+    bool has_source =
+        wants_source && prober_takes_source(prober, service->tenant, &service->address);
 
     assert(health->prober == NULL);
     for (size_t i = 0; i < service->n_checks; i++) {

@@ -474,8 +474,9 @@ static void add_samples(struct host_path *host_path, const struct trace *traces,
     size_t port_index = 0;
 
     /* Of direct return, only the node's own clients are traced. They say nothing of other
-     * clients. */
-    if (entry == NULL || !entry->was_held || get_service(entry)->is_direct) {
+     * clients. Those of a crowded tenant are refused on purpose. */
+    if (entry == NULL || !entry->was_held || get_service(entry)->is_direct ||
+        get_service(entry)->is_crowded) {
         return;
     }
     for (size_t i = 0; i < n; i++) {

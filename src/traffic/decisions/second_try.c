@@ -22,7 +22,7 @@
 #define JUDGED_STARTS_MAX 16
 #define RUNNING_MAX       160
 
-/* An address has a share of so many suspicions. Its further ones let those of other addresses go
+/* An address has a share of so many suspicions, and so has a tenant. Further ones let those of others go
  * first, and leave them as many of the running probes. */
 #define SHARE 16
 
@@ -45,6 +45,7 @@ struct suspicion {
     size_t check;         /* The index of KEY in the service. */
     uint16_t listen_port; /* At which clients wait, */
     bool is_sibling;      /* for another target. */
+    uint64_t tenant;
     bool is_surplus;
     bool was_spared; /* See take_result(). */
 
@@ -60,9 +61,10 @@ struct second_try {
     uv_timer_t timer;
     bool has_failed;
 
-    struct lane asked;    /* Without a verdict, */
-    struct lane judged;   /* and with one. */
-    struct queue resting; /* In the order of RESTED_MS. */
+    struct lane asked;        /* Without a verdict, */
+    struct lane judged;       /* and with one. */
+    struct queue resting;     /* In the order of RESTED_MS. */
+    struct headcount tenants; /* Their suspicions. */
 };
 
 static void start_waiting(struct second_try *second_try);
@@ -96,6 +98,8 @@ static void interrupt(struct suspicion *suspicion)
 static void suspect(struct vip *vip, const struct target *target, uint16_t listen_port,
                     bool is_sibling)
 {
+    struct headcount *tenants = &vip->vips->second_try->tenants;
+    const uint64_t tenant = vip->health->service->tenant;
     struct suspicion *suspicion;
     size_t n = 0;
 
@@ -105,13 +109,16 @@ static void suspect(struct vip *vip, const struct target *target, uint16_t liste
         }
     }
     suspicion = xmalloc(sizeof *suspicion);
-    *suspicion = (struct suspicion){.vip = vip,
-                                    .next = vip->suspicions,
-                                    .key = vip->health->service->checks[target->check],
-                                    .check = target->check,
-                                    .listen_port = listen_port,
-                                    .is_sibling = is_sibling,
-                                    .is_surplus = n >= SHARE};
+    *suspicion = (struct suspicion){
+        .vip = vip,
+        .next = vip->suspicions,
+        .key = vip->health->service->checks[target->check],
+        .check = target->check,
+        .listen_port = listen_port,
+        .is_sibling = is_sibling,
+        .tenant = tenant,
+        .is_surplus = (tenant == 0 ? n : headcount_get(tenants, tenant)) >= SHARE};
+    headcount_add(tenants, tenant, 1);
     vip->suspicions = suspicion;
     enqueue(suspicion);
 }
@@ -125,6 +132,7 @@ static void drop(struct suspicion *suspicion)
     }
     *place = suspicion->next;
     interrupt(suspicion);
+    headcount_remove_one(&suspicion->vip->vips->second_try->tenants, suspicion->tenant);
     free(suspicion);
 }
 
@@ -452,6 +460,7 @@ void second_try_close(struct second_try *second_try)
     if (second_try != NULL) {
         assert(second_try->asked.n_running + second_try->judged.n_running == 0);
         nfnetlink_close(second_try->socket);
+        headcount_close(&second_try->tenants);
         uv_close((uv_handle_t *)&second_try->timer, on_closed);
     }
 }

@@ -205,7 +205,7 @@ static const char *find_trespass(const struct vips *vips, const struct catalog_r
     const struct service *service = record->service;
     bool is_shared;
 
-    if (!record->is_bounded || service == NULL) {
+    if (service == NULL || service->tenant == 0) {
         return NULL;
     }
     is_shared =
@@ -299,6 +299,7 @@ static void remove_rules(struct vip *vip)
         return;
     }
     second_try_forget(vip);
+    findings_clear(&vip->vips->findings, &vip->findings, FINDING_CONNECTIONS);
     health_free(vip->health);
     vip->health = NULL;
     set_text(&vip->kernel_refusal, NULL);
@@ -384,6 +385,7 @@ static void update_rules(struct vip *vip, const struct facts *facts)
                            vip->reach.service_routes.odd_links != 0, &vip->are_rules_stale);
     dsr_backends_update(vip);
     second_try_follow(vip);
+    tenants_follow(vip, is_held);
     if (vip->are_rules_stale) {
         health_divert(vip->health);
         vip->are_rules_stale = false;

@@ -562,6 +562,7 @@ void vips_close(struct vips *vips)
     findings_forget(&vips->findings, &vips->barrier_findings);
     liveness_close(&vips->liveness);
     routes_close(&vips->routes);
+    tenants_close(&vips->tenants);
     catalog_close(&vips->catalog);
     target_routes_close(vips->target_routes);
     second_try_close(vips->second_try);

@@ -20,6 +20,7 @@
 #include "traffic/decisions/routes.h"
 #include "traffic/decisions/second_try.h"
 #include "traffic/decisions/state.h"
+#include "traffic/decisions/tenants.h"
 #include "traffic/decisions/ties.h"
 #include "traffic/decisions/vip_failover.h"
 #include "traffic/kernel/forwarding.h"
@@ -90,6 +91,7 @@ struct vips {
     struct liveness liveness;
     struct vip_failovers failovers;
     struct floats floats;
+    struct tenants tenants;
     struct advertisements advertisements;
     uint64_t member_id;               /* 0: unknown. */
     bool has_committed;               /* The kernel has taken or refused the first commit. */

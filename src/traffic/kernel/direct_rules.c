@@ -14,7 +14,8 @@
 #include <string.h>
 
 static_assert(DIRECT_GUARDED == 1 && DIRECT_HAS_OWN == 2 && DIRECT_HAS_PEERS == 4 &&
-                  DIRECT_LEVEL_MASK == 0xf && FRAME_PRIVATE_TYPE == 0x88b5 && RULESET_ALIVE_S == 15,
+                  DIRECT_CROWDED == 8 && DIRECT_LEVEL_MASK == 0xf && FRAME_PRIVATE_TYPE == 0x88b5 &&
+                  RULESET_ALIVE_S == 15,
               "the rules have these numbers");
 static_assert(RULESET_PROBE_HOPS == 208 && RULESET_PROBE_DETOUR == 16 &&
                   RULESET_PROBE_WINDOW == 8191,
@@ -227,9 +228,24 @@ static const char arrival_chains[] =
     "    meta l4proto != @" RULESET_ALIVE_SET " goto visit_$\n"
     "}\n"
 
+    /* Returns only for a known flow. Any other follows the hash, and gets no entry. */
+    "chain crowded_$ {\n"
+    "    meta priority & 0:1 != 0:0 jump admit_$\n"
+    "    <ttl> lt 3 drop\n"
+    "    tcp flags & syn != 0 goto unserved_$\n"
+    "   " FIND("kept") " return\n"
+    "   " FIND("flows") " return\n"
+    "   " FIND("closing") " return\n"
+    "   " FIND("opening") " return\n"
+    AWAIT_MAPS
+    "    jump choose_$\n"
+    "    goto send_$\n"
+    "}\n"
+
     "chain special_$ {\n"
     "    meta priority & 0:2 != 0:0 ether saddr @nodes goto visitor_$\n"
-    "    meta priority & 0:1 != 0:0 goto admit_$\n"
+    "    meta priority & 0:9 == 0:1 goto admit_$\n"
+    "    meta priority & 0:8 != 0:0 goto crowded_$\n"
     "}\n"
 
     /* Older kernels forward a packet whatever its TTL is. */

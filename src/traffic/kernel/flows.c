@@ -50,6 +50,7 @@ static struct flow get_flow(const struct nf_conntrack *entry)
         .source_port = ntohs(nfct_get_attr_u16(entry, ATTR_REPL_PORT_DST)),
         .awaits_client = state == TCP_CONNTRACK_SYN_RECV,
         .is_unanswered = (nfct_get_attr_u32(entry, ATTR_STATUS) & IPS_SEEN_REPLY) == 0,
+        .is_assured = (nfct_get_attr_u32(entry, ATTR_STATUS) & IPS_ASSURED) != 0,
         .is_try = is_try,
         .left_s = nfct_get_attr_u32(entry, ATTR_TIMEOUT),
     };

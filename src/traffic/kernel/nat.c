@@ -115,7 +115,11 @@ static void add_port(const struct service *service, const struct service_port *p
 {
     uint32_t pool = add_pool(service, port, port->protocol, max_slots, out);
 
-    nat_add_range(service, port, pool, false, out);
+    /* The slots of a crowded service stay, so that few elements change. */
+    nat_add_range(service, port,
+                  service->is_crowded ? make_pool(service, PICKER_NONE, port->protocol, port->first)
+                                      : pool,
+                  false, out);
     if (port->protocol == IPPROTO_UDP && !port->continues &&
         service_port_is_checked(service, port)) {
         elements_add(out, &(struct element){.address = service->address,
@@ -184,7 +188,7 @@ static void add_guard(const struct service *service, struct elements *out)
     if (nat_admits_own_clients(service)) {
         add_address(service, SET_ALLOWED, &service->address, out);
     }
-    if (service->has_default) {
+    if (service->has_default && !service->is_crowded) {
         add_guarded_default(service, out);
     }
 }
@@ -313,7 +317,7 @@ void nat_add_elements(const struct service *service, bool is_held, struct elemen
     nat_add_hold_elements(service, is_held, out);
     if (service->allowed.n_subnets > 0) {
         add_guard(service, out);
-    } else if (service->has_default) {
+    } else if (service->has_default && !service->is_crowded) {
         add_address(service, SET_DEFAULTS, &service->default_target, out);
     }
     if (get_source(service) == SOURCE_CLIENT) {

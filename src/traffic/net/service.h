@@ -102,6 +102,8 @@ struct service {
     bool closes_offline; /* Ends the flows of offline targets, and of backups that aren't in use. */
     bool has_default;    /* A forward sends all other packets to DEFAULT_TARGET. */
     struct ip default_target;
+    bool is_crowded; /* It takes no new client (tenants.h). The owner of the service sets it. */
+    uint64_t tenant; /* See headcount.h; 0: it has none. The catalog sets it. */
     struct allow_list allowed;
     struct service_port *ports; /* Ordered by protocol and port; they don't overlap. */
     size_t n_ports;

@@ -357,6 +357,7 @@ static void count_group(const struct pass *pass, const struct group *group)
         const struct service_port *port;
         const struct target *target = find_target(service, group, &port);
 
+        pass->services[i]->n_open += group->n_open;
         if (target == NULL) {
             const struct orphan orphan = {service->address, group->name.target};
 
@@ -398,6 +399,7 @@ int audit_run(struct sync_table *sync_table, struct audited *const *services, si
     *ret_audit = (struct audit){.next_s = now_s + REPEAT_S, .was_crowded = peak >= AUDIT_CROWDED};
     for (size_t i = 0; i < n_services; i++) {
         memset(services[i]->is_busy, false, services[i]->n_backends);
+        services[i]->n_open = 0;
     }
     /* Refusals were judged by the count before this audit. A new service has no such count. */
     hold_drains(services, n_services, peak);

@@ -37,6 +37,7 @@ struct audited {
     size_t n_backends;       /* Of nat_count_backends(). */
     bool *is_busy;           /* For each of those: it drains, and may have a connection. */
     size_t n_entries;        /* Its open ones, at the last audit_count(). */
+    size_t n_open;           /* Those that counted as open in the last audit_run(). */
 };
 
 /* For qsort() of pointers to struct audited. */

@@ -303,6 +303,25 @@ static void report_room(const struct conn_sync *conn_sync)
     }
 }
 
+/* The sync table drops silent connections from AUDIT_TIGHT on. */
+static void judge_tenants(const struct conn_sync *conn_sync)
+{
+    const struct round *round = &conn_sync->round;
+    struct headcount counts = {0};
+    size_t n_open = 0;
+
+    for (size_t i = 0; i < round->n_services; i++) {
+        const struct audited *audited = round->services[i];
+
+        n_open += audited->n_open;
+        if (audited->shared->service->tenant != 0) {
+            headcount_add(&counts, audited->shared->service->tenant, audited->n_open);
+        }
+    }
+    tenants_judge(conn_sync->vips, BOUND_DIRECT, &counts, AUDIT_TIGHT, n_open);
+    headcount_close(&counts);
+}
+
 static void take_results(struct conn_sync *conn_sync)
 {
     struct round *round = &conn_sync->round;
@@ -316,6 +335,7 @@ static void take_results(struct conn_sync *conn_sync)
         conn_sync->counts = round->audit.counts;
         round->audit.counts = (struct buffer){0};
         formers_note_use(&conn_sync->formers, &round->audit.orphans, note_clock_s());
+        judge_tenants(conn_sync);
     }
     for (size_t i = 0; i < round->n_services && has_read_all(round); i++) {
         const struct version *version = (const struct version *)round->services[i];
@@ -407,6 +427,7 @@ static void rest(struct conn_sync *conn_sync)
     uv_timer_stop(&conn_sync->timer);
     forget_all(conn_sync);
     report_room(conn_sync);
+    judge_tenants(conn_sync);
     conn_sync->read_revision = conn_sync->last_revision;
     conn_sync->last_revision =
         conn_sync->vips->has_committed ? conn_sync->vips->catalog.revision : 0;

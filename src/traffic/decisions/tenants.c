@@ -1,0 +1,83 @@
+#include "traffic/decisions/tenants.h"
+
+#include "traffic/decisions/vips.h"
+
+void tenants_close(struct tenants *tenants)
+{
+    for (size_t i = 0; i < TENANT_BOUNDS; i++) {
+        headcount_close(&tenants->at[i]);
+    }
+}
+
+static bool has(const struct headcount *at, uint64_t tenant)
+{
+    return headcount_get(at, tenant) > 0;
+}
+
+void tenants_set(struct vips *vips, enum tenant_bound bound, struct headcount *at)
+{
+    struct headcount *before = &vips->tenants.at[bound];
+    bool has_changed = before->table.n_entries != at->table.n_entries;
+
+    for (const struct headcount_item *i = headcount_next(at, NULL); i != NULL;
+         i = headcount_next(at, i)) {
+        has_changed |= !has(before, i->key);
+    }
+    for (struct vip *vip = has_changed ? vips_next(vips, NULL) : NULL; vip != NULL;
+         vip = vips_next(vips, vip)) {
+        const uint64_t tenant = vip->health == NULL ? 0 : vip->health->service->tenant;
+
+        if (has(before, tenant) != has(at, tenant)) {
+            vips_mark(vip);
+        }
+    }
+    headcount_close(before);
+    *before = *at;
+    *at = (struct headcount){0};
+}
+
+void tenants_judge(struct vips *vips, enum tenant_bound bound, const struct headcount *counts,
+                   size_t size, size_t n_used)
+{
+    const size_t most = headcount_bound(size, n_used);
+    struct headcount at = {0};
+
+    for (const struct headcount_item *i = headcount_next(counts, NULL); i != NULL;
+         i = headcount_next(counts, i)) {
+        if (i->n > (has(&vips->tenants.at[bound], i->key) ? most - most / 8 : most)) {
+            headcount_add(&at, i->key, 1);
+        }
+    }
+    tenants_set(vips, bound, &at);
+}
+
+void tenants_follow(struct vip *vip, bool is_held)
+{
+    const struct headcount *at = vip->vips->tenants.at;
+    struct findings *findings = &vip->vips->findings;
+    struct service *service = vip->health->service;
+    const bool is_crowded =
+        has(&at[service->is_direct ? BOUND_DIRECT : BOUND_FLOWS], service->tenant);
+
+    vip->are_rules_stale |= service->is_crowded != is_crowded;
+    service->is_crowded = is_crowded;
+    if (is_held && is_crowded) {
+        findings_set(
+            findings, &vip->findings, FINDING_CONNECTIONS, FINDING_UNSERVED,
+            "The network has used up its share of the node's connections, so new clients are "
+            "refused",
+            service->is_direct
+                ? "Find the busy address in `lbctl lb info`. The share binds networks with "
+                  "traffic.targets"
+                : "Find the busy address in `lbctl lb info`, or raise "
+                  "net.netfilter.nf_conntrack_max. The share binds networks with traffic.targets");
+    } else if (is_held && service->n_checks > 0 && has(&at[BOUND_PROBES], service->tenant)) {
+        findings_set(
+            findings, &vip->findings, FINDING_CONNECTIONS, FINDING_WARNING,
+            "The network has used up its share of the node's probes, so its health checks are late",
+            "Raise healthcheck.interval, lower healthcheck.timeout, or remove silent backends. The "
+            "share binds networks with traffic.targets");
+    } else {
+        findings_clear(findings, &vip->findings, FINDING_CONNECTIONS);
+    }
+}

@@ -1,0 +1,38 @@
+/* tenants.h - which tenants (net/headcount.h) are at a bound, and what that means for their addresses. No I/O
+ * but the log; on the loop.
+ *
+ * A tenant with more flows than headcount_bound() is *crowded*: the rules refuse its new clients, and its open
+ * connections go on. That ends an eighth below the bound, so that the rules don't change at each count. */
+#ifndef LBSTATE_TRAFFIC_TENANTS_H
+#define LBSTATE_TRAFFIC_TENANTS_H
+
+#include "traffic/net/headcount.h"
+
+struct vip;
+struct vips;
+
+enum tenant_bound {
+    BOUND_FLOWS,  /* The kernel's connection tracking. */
+    BOUND_DIRECT, /* The sync table of direct return. */
+    BOUND_PROBES,
+    TENANT_BOUNDS
+};
+
+/* A zeroed one has no tenant. */
+struct tenants {
+    struct headcount at[TENANT_BOUNDS]; /* Read-only: the tenants that are at each bound. */
+};
+
+void tenants_close(struct tenants *tenants);
+
+/* Takes over AT, the tenants that are at BOUND now, and marks the VIPs that this concerns. */
+void tenants_set(struct vips *vips, enum tenant_bound bound, struct headcount *at);
+
+/* The same for a table with SIZE places, of which N_USED are taken. COUNTS has the flows of each tenant. */
+void tenants_judge(struct vips *vips, enum tenant_bound bound, const struct headcount *counts,
+                   size_t size, size_t n_used);
+
+/* Sets IS_CROWDED of the service of VIP, which has rules, and the VIP's finding. IS_HELD: by this node. */
+void tenants_follow(struct vip *vip, bool is_held);
+
+#endif

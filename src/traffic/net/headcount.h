@@ -1,0 +1,45 @@
+/* headcount.h - counts what each tenant has of something that all share, and says how much it may have.
+ *
+ * To lbtrafficd a *tenant* is a network with traffic.targets, because a restricted client can name targets
+ * in no other. Its number is a hash of the network's names, and is never 0. No I/O. */
+#ifndef LBSTATE_TRAFFIC_HEADCOUNT_H
+#define LBSTATE_TRAFFIC_HEADCOUNT_H
+
+#include "base/hash_table.h"
+
+#include <stdbool.h>
+
+#define HEADCOUNT_SHARES 16
+
+struct headcount_item {
+    uint64_t key;
+    size_t n; /* At least 1. */
+
+    struct hash_entry entry; /* Private. */
+};
+
+/* A zeroed one is empty. */
+struct headcount {
+    struct hash_table table; /* Read-only: N_ENTRIES is the number of keys. */
+};
+
+/* Leaves HEADCOUNT empty. */
+void headcount_close(struct headcount *headcount);
+
+/* Without memory the process ends (base/xalloc.h). */
+void headcount_add(struct headcount *headcount, uint64_t key, size_t n);
+
+/* The count of KEY must be at least 1. */
+void headcount_remove_one(struct headcount *headcount, uint64_t key);
+
+size_t headcount_get(const struct headcount *headcount, uint64_t key);
+
+/* Returns the count after COUNT, or the first one for NULL, in no order. NULL: there is none. */
+const struct headcount_item *headcount_next(const struct headcount *headcount,
+                                            const struct headcount_item *count);
+
+/* Returns how many of SIZE places a tenant may have, while all users together have N_USED: as many as are
+ * free, but at least one of HEADCOUNT_SHARES. So one tenant gets a half, two get a third each, and room is left. */
+size_t headcount_bound(size_t size, size_t n_used);
+
+#endif

@@ -1,0 +1,138 @@
+"""One node: a tenant exceeds its share of flows or probes, beside others that must not notice."""
+import socket
+import struct
+
+import pytest
+
+import direct_lab
+from fixture import CHECKED, COMMAND_PAUSE_S, await_text, backend, running_site
+from lab import wait_for
+from peers import (UDP, Connections, ask, await_answer, await_outcomes, exchange, outcome,
+                   send_segment)
+
+ADDRESSES = {"loud": "192.0.2.208/28", "quiet": "192.0.2.224/28"}
+LOUD, LOUD_TOO, LOUD_DIRECT, QUIET, QUIET_DIRECT = (
+    f"192.0.2.{n}" for n in (209, 210, 211, 225, 226))
+FLOWS = "share of the node's connections"
+SYN, ACK = 2, 16
+
+# nf_conntrack_max is one setting for the whole machine, so lbtrafficd gets a file in its place.
+WITH_OWN_SIZE = 'mount --bind "$0" /proc/sys/net/netfilter/nf_conntrack_max && exec "$@"'
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(1))
+    site.size = site.lab.folder / "size"
+    site.size.write_text("1000000")
+    traffic = site.node.traffic
+    traffic.stop()
+    traffic.command = ("unshare", "--mount", "sh", "-c", WITH_OWN_SIZE, site.size, *traffic.command)
+    traffic.start()
+    site.write("POST", "networks", {"name": "lan", "type": "lan",
+                                    "config": {"ipv4.routes": "192.0.2.128/26"}})
+    for name, route in ADDRESSES.items():
+        site.write("POST", "networks", {"name": name, "type": "lan", "config": {
+            "ipv4.routes": route, "traffic.targets": "192.0.2.4/30"}})
+    site.serve(site.backends[:1], address=LOUD, network="loud")
+    site.serve(site.backends[:1], address=QUIET, network="quiet")
+    return site
+
+
+def problems(site):
+    return site.node.lbctl("status").partition("MEMBER")[0]
+
+
+def await_problem(site, words, address):
+    text = await_text("the status", lambda: problems(site), words, address)
+    assert QUIET not in text and QUIET_DIRECT not in text, text
+
+
+def await_no_problem(site, words):
+    wait_for(f"the end of {words}", lambda: words not in problems(site), COMMAND_PAUSE_S)
+
+
+def test_tracked_flows(site):
+    b1 = site.backends[0]
+    ordinary = site.serve([b1])
+    site.write("POST", "networks/loud/forwards", {
+        "listen_address": LOUD_TOO, "config": {"target_address": b1.ipv4}})
+    await_answer(site.client, LOUD_TOO, 8080)
+
+    print("Half-open connections don't count.")
+    for port in range(300):
+        send_segment(site.client, ("192.0.2.99", 2000 + port), (QUIET, 80), 1, 0, SYN)
+    with Connections(site.client, [LOUD], 80, 340) as connections:
+        site.size.write_text("640")
+        await_outcomes(site.client, LOUD, 80, {"refused"})
+        await_problem(site, FLOWS, LOUD)
+        assert outcome(ask, site.client, LOUD_TOO, 8080) == "refused"
+        await_outcomes(site.client, LOUD, 80, {"refused"}, UDP)
+        for address in ordinary, QUIET:
+            assert ask(site.client, address, 80).backend == "b1"
+
+        print("Open connections go on, also through a restart.")
+        connections.check()
+        site.node.traffic.stop()
+        site.node.traffic.start()
+        await_problem(site, FLOWS, LOUD)
+        await_outcomes(site.client, LOUD, 80, {"refused"})
+        connections.check()
+
+        print("In a table that is almost full, the tenant loses flows.")
+        with Connections(site.client, [ordinary, QUIET], 80, 4) as others:
+            site.size.write_text("360")
+            wait_for("lost connections", lambda: any(
+                outcome(exchange, each) != "b1" for each in connections.clients))
+            others.check()
+
+    site.size.write_text("1000000")
+    await_no_problem(site, FLOWS)
+    site.await_backends(LOUD, b1)
+
+
+def forge(site, address, n):
+    """Opens N direct connections, as far as the node can tell. Checksums don't matter to it."""
+    with site.client.entered():
+        raw = socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_RAW)
+    with raw:
+        for i in range(n):
+            header = struct.pack("!BxHxxxxBBxxI4s", 0x45, 40, 64, socket.IPPROTO_TCP,
+                                 0xc6120000 + i, socket.inet_aton(address))
+            for flags in SYN, ACK:
+                raw.sendto(header + struct.pack("!HHIIBBHxxxx", 2000, direct_lab.PORT, 1, 1, 5 << 4,
+                                                flags, 512), (address, 0))
+
+
+def test_direct_connections(site):
+    b1 = site.backends[0]
+    direct_lab.serve(site, [b1], address=LOUD_DIRECT, network="loud")
+    direct_lab.serve(site, [b1], address=QUIET_DIRECT, network="quiet")
+    with Connections(site.client, [LOUD_DIRECT], direct_lab.PORT, 2) as connections:
+        forge(site, LOUD_DIRECT, 120000)
+        await_outcomes(site.client, LOUD_DIRECT, direct_lab.PORT, {"refused"})
+        await_problem(site, FLOWS, LOUD_DIRECT)
+        connections.check()
+        direct_lab.await_backends(site.client, QUIET_DIRECT, b1)
+        assert ask(site.client, LOUD, 80).backend == "b1"
+    site.write("DELETE", f"networks/loud/load-balancers/{LOUD_DIRECT}")
+    direct_lab.serve(site, [b1], address="192.0.2.212", network="loud")
+
+
+def test_probes(site):
+    """A tenant has 128 places for targets that don't answer."""
+    b1, b2, _ = site.backends
+    b2.run("nft", "add table ip t; add chain ip t c { type filter hook input priority 0; };"
+           " add rule ip t c tcp dport 9000-9999 drop")
+    backends = [backend(b2, target_port=str(9000 + i), name=f"s{i}") for i in range(140)]
+    site.write("PATCH", f"networks/loud/load-balancers/{LOUD}", {
+        "config": {**CHECKED, "healthcheck.timeout": "300"}, "backends": backends,
+        "ports": [{"protocol": "tcp", "listen_port": "80",
+                   "target_backend": [each["name"] for each in backends]}]})
+    await_problem(site, "share of the node's probes", LOUD)
+    site.write("PATCH", f"networks/quiet/load-balancers/{QUIET}", {
+        "config": {**CHECKED, "healthcheck.timeout": "1"},
+        **site.targets([backend(b1), backend(b2, target_port="9000")])})
+    await_text("the health", lambda: site.node.lbctl("lb", "info", "quiet", QUIET), "Timed out")
+    site.write("DELETE", f"networks/loud/load-balancers/{LOUD}")
+    await_no_problem(site, "share of the node's probes")
