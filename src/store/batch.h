@@ -12,11 +12,12 @@ struct store_batch {
     struct worker *worker;
     struct db_tx tx; /* On a copy first, then on the engine; or on the engine only. */
     bool on_copy;    /* TX is on the copy. */
-    bool is_full;    /* It takes no more requests. */
     bool revision_known;
     int64_t revision_before; /* The store's revision, set if REVISION_KNOWN, like the next. */
     int64_t revision;        /* The same after the requests that ran so far. */
     size_t n_logged;         /* Bytes that they added to the change log. */
+    /* request_ids_hash() of each request that took a revision, from REVISION_BEFORE + 1 on. */
+    uint32_t id_hashes[STORE_BATCH_MAX];
 
     /* Kept from batch to batch. */
     int64_t schema;          /* The version that the database has. */

@@ -69,6 +69,22 @@ static int look_up(struct store_batch *batch, struct store_request *request)
     return ERROR_NONE;
 }
 
+/* True: REQUEST must wait for the next batch, because an earlier try of it may be in this one. The
+ * copy lacks that try's id and its row of the change log until the commit, so look_up() would miss
+ * it. An equal hash of another id only delays REQUEST. */
+static bool may_repeat_in_batch(const struct store_batch *batch,
+                                const struct store_request *request)
+{
+    const uint32_t hash = request_ids_hash(&batch->ids, request->id);
+
+    for (int64_t i = 0; i < batch->revision - batch->revision_before; i++) {
+        if (batch->id_hashes[i] == hash) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Calls RUN and stores the id with the result. Reads all outstanding answers of the engine before
  * it returns, so that an error is reported for this request and not for the next one. */
 static int apply(struct store_batch *batch, struct store_request *request, struct store_tx *tx)
@@ -165,15 +181,8 @@ static int run_request(struct store_batch *batch, struct store_request *request,
     worker_renew(batch->worker);
     db_tx_set_context(&batch->tx, &batch->worker->context);
     if (rv == ERROR_NONE) {
-        /* A client may send a request twice, so that both tries are in this batch. The second must
-         * return the first one's row of the change log, which the copy lacks until the commit. So it
-         * waits for the next batch. */
-        bool is_early =
-            request->replayed && batch->on_copy && request->revision > batch->revision_before;
-
-        batch->is_full = is_early || batch->recording.writes.size > RECORDING_SIZE;
         rv = db_savepoint_release(&batch->tx, error);
-        if (rv != ERROR_NONE || is_early) {
+        if (rv != ERROR_NONE) {
             worker_requeue(batch->worker, request);
             return rv;
         }
@@ -294,7 +303,6 @@ static int run_batch(struct store_batch *batch, struct error *error)
     batch->revision_known = false;
     batch->n_logged = 0;
     batch->on_copy = false;
-    batch->is_full = false;
     if (!on_engine && !batch->disagreed) {
         rv = begin_on_copy(batch, error);
     }
@@ -316,10 +324,12 @@ static int run_batch(struct store_batch *batch, struct error *error)
         db_replica_allow_deltas(worker->store->replica);
     }
     batch->disagreed = false;
-    while (!batch->is_full && n_left-- > 0 && (request = worker_take(worker)) != NULL) {
+    while (batch->recording.writes.size <= RECORDING_SIZE && n_left-- > 0 &&
+           (request = worker_take(worker)) != NULL) {
         const uint64_t client = request->client; /* REQUEST may be freed once it has run. */
 
-        if (batch->on_copy && must_run_on_engine(request)) {
+        if (batch->on_copy &&
+            (must_run_on_engine(request) || may_repeat_in_batch(batch, request))) {
             worker_requeue(worker, request); /* For the next batch. */
             break;
         }

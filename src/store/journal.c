@@ -286,7 +286,7 @@ int journal_add_request(struct db_tx *tx, int64_t schema, const struct journal_r
                                       db_integer(request->is_short_lived)};
     const struct db_stmt *stmt = schema < SCHEMA_WITH_CHANGES ? &add_request_3 : &add_request;
 
-    return db_exec_deferred(tx, stmt, params, error);
+    return db_exec_unread(tx, stmt, params, error);
 }
 
 int journal_prune(struct db_tx *tx, int64_t last, bool *ret_done, struct error *error)

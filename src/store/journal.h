@@ -69,6 +69,7 @@ MUST_CHECK int journal_get_oldest_request(struct db_tx *tx, int64_t *ret_revisio
 MUST_CHECK int journal_find_short_lived(struct db_tx *tx, int64_t from, int64_t *ret_revision,
                                         struct error *error);
 
+/* The write is deferred. On a copy, the transaction can't read the row (db_exec_unread()). */
 MUST_CHECK int journal_add_request(struct db_tx *tx, int64_t schema,
                                    const struct journal_request *request, struct error *error);
 

@@ -8,7 +8,7 @@
 #define SLOTS_MIN 1024
 #define ROWS_MAX  1000 /* Rows read at once. */
 
-static uint32_t hash_id(const struct request_ids *ids, const char *id)
+uint32_t request_ids_hash(const struct request_ids *ids, const char *id)
 {
     return fnv_fold(fnv_add_text(FNV_START ^ ids->seed, id));
 }
@@ -97,7 +97,7 @@ int request_ids_follow(struct request_ids *ids, struct db_tx *tx, int64_t schema
         for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
             const struct db_value *row = &rows.values[3 * i];
             const struct request_id_slot slot = {
-                .hash = hash_id(ids, row[1].bytes.data),
+                .hash = request_ids_hash(ids, row[1].bytes.data),
                 .revision = row[0].integer,
                 .is_short_lived = row[2].type == DB_INTEGER && row[2].integer != 0,
             };
@@ -131,7 +131,7 @@ int request_ids_follow_leader(struct request_ids *ids, struct db_tx *tx, int64_t
 int request_ids_find(struct request_ids *ids, struct db_tx *tx, int64_t schema, struct arena *arena,
                      struct journal_request *request, bool *ret_found, struct error *error)
 {
-    uint32_t hash = hash_id(ids, request->id);
+    uint32_t hash = request_ids_hash(ids, request->id);
     int rv = request_ids_follow(ids, tx, schema, error);
 
     *ret_found = false;

@@ -33,6 +33,8 @@ struct request_ids {
     int64_t short_lived_pruned; /* Set by the owner: such ids up to this revision are deleted. */
 };
 
+uint32_t request_ids_hash(const struct request_ids *ids, const char *id);
+
 /* To be called when a transaction begins on a database with REVISION. */
 void request_ids_begin(struct request_ids *ids, int64_t revision);
 

@@ -35,11 +35,17 @@ int store_tx_revision(struct store_tx *tx, int64_t *ret_revision, struct error *
                          tx->request->name);
     }
     if (tx->revision == 0) {
-        rv = batch_load_revision(tx->batch, error);
+        struct store_batch *batch = tx->batch;
+        int64_t place;
+
+        rv = batch_load_revision(batch, error);
         if (rv != ERROR_NONE) {
             return rv;
         }
-        tx->revision = ++tx->batch->revision;
+        place = batch->revision - batch->revision_before;
+        assert(place >= 0 && place < STORE_BATCH_MAX);
+        batch->id_hashes[place] = request_ids_hash(&batch->ids, tx->request->id);
+        tx->revision = ++batch->revision;
     }
     *ret_revision = tx->revision;
     return ERROR_NONE;
