@@ -4,13 +4,18 @@
 #include "base/utf8.h"
 #include "mapper/json_type.h"
 
+#include <assert.h>
 #include <string.h>
+
+/* Bytes. An item takes at least three with its comma, so a request of this size can't have too many. */
+#define REQUEST_SIZE_MAX (3 * JSON_ITEMS_MAX)
 
 /* Parses a copy of the text. Strings stay in the copy; each closing quote is replaced by a NUL. */
 struct reader {
     char *at;
     const char *end; /* A NUL is there. */
     unsigned depth;
+    bool is_request; /* Of /1.0. Else the text is a column. */
     struct arena *arena;
 };
 
@@ -58,42 +63,56 @@ static const char *read_string(struct reader *r)
     return start;
 }
 
-/* Passes `"NAME":`, and the comma before it unless it IS_FIRST. Passes nothing if that isn't there. */
-static bool take_key(struct reader *r, const char *name, bool is_first)
+/* Passes `"NAME":`. Passes nothing if that isn't there. */
+static bool take_key(struct reader *r, const char *name)
 {
     char *start = r->at;
 
-    if ((is_first || take(r, ',')) && take(r, '"') && take_word(r, name, strlen(name)) &&
-        take(r, '"') && take(r, ':')) {
+    if (take(r, '"') && take_word(r, name, strlen(name)) && take(r, '"') && take(r, ':')) {
         return true;
     }
     r->at = start;
     return false;
 }
 
-static bool read_object(struct reader *r, const struct json_type *type, void *object)
+/* Passes the name of a member of TYPE, and sets *PLACE to its index. The search begins at *PLACE,
+ * because members mostly have the table's order. */
+static bool take_member(struct reader *r, const struct json_type *type, size_t *place)
 {
-    bool is_first = true;
+    for (size_t n = 0; n < type->n_fields; n++, ++*place) {
+        *place = *place == type->n_fields ? 0 : *place;
+        if (take_key(r, type->fields[*place].name)) {
+            return true;
+        }
+    }
+    return false;
+}
 
+/* Sets bit I of *RET_GIVEN for each member I that the text has. */
+static bool read_object(struct reader *r, const struct json_type *type, void *object,
+                        uint64_t *ret_given)
+{
+    uint64_t given = 0;
+
+    assert(type->n_fields <= 64);
     if (!take(r, '{') || ++r->depth > JSON_TYPE_DEPTH_MAX) {
         return false;
     }
-    for (size_t i = 0; i < type->n_fields; i++) {
-        const struct field *field = &type->fields[i];
-
-        if (take_key(r, field->name, is_first)) {
-            is_first = false;
-            if (!read_value(r, field, object)) {
-                return false;
-            }
-        } else if (field->is_added || field->omits_empty) {
-            field_set_default(field, object);
-        } else {
+    for (size_t i = 0; !take(r, '}'); i++) {
+        if ((given != 0 && !take(r, ',')) || !take_member(r, type, &i) || (given >> i & 1) != 0 ||
+            !read_value(r, &type->fields[i], object)) {
             return false;
+        }
+        given |= UINT64_C(1) << i;
+    }
+    for (size_t i = 0; i < type->n_fields; i++) {
+        if ((given >> i & 1) == 0) {
+            field_set_default(&type->fields[i], object);
         }
     }
     r->depth--;
-    return take(r, '}');
+    *ret_given = given;
+    return true;
 }
 
 /* Reads up to 18 digits, which can't overflow. The caller refuses what follows, if it is more. */
@@ -120,7 +139,7 @@ static bool read_name(struct reader *r, const struct field *field, int *ret_valu
 static bool read_item(struct reader *r, const struct field *field, void *item)
 {
     if (field->kind == FIELD_OBJECTS) {
-        return read_object(r, field->items, item);
+        return read_object(r, field->items, item, &(uint64_t){0});
     }
     *(const char **)item = read_string(r);
     return *(const char **)item != NULL;
@@ -176,11 +195,18 @@ static bool read_map(struct reader *r, struct string_map *ret_map)
     return true;
 }
 
+/* True: in a request, FIELD has a rule that only json_type_read() knows. */
+static bool has_rule(const struct field *field)
+{
+    return field->max != 0 || field->is_read_only || field->kind == FIELD_INTEGER ||
+           field->kind == FIELD_ENUM;
+}
+
 static bool read_value(struct reader *r, const struct field *field, void *object)
 {
     void *value = field_in(field, object);
 
-    if (field->optional) {
+    if (field->optional || (r->is_request && has_rule(field))) {
         return false;
     }
     switch (field->kind) {
@@ -214,4 +240,26 @@ bool json_plain_read(const struct field *field, const char *text, size_t size, s
     }
     r.end = r.at + size;
     return read_value(&r, field, object) && r.at == r.end;
+}
+
+bool json_plain_read_request(const struct json_type *type, const char *text, size_t size,
+                             struct arena *arena, void *ret_object, uint64_t *ret_given)
+{
+    struct reader r = {.is_request = true, .arena = arena};
+    void *object;
+
+    if (size == 0 || size > REQUEST_SIZE_MAX) {
+        return false;
+    }
+    r.at = arena_memdup(arena, text, size);
+    object = arena_calloc(arena, 1, type->size);
+    if (r.at == NULL || object == NULL) {
+        return false;
+    }
+    r.end = r.at + size;
+    if (!read_object(&r, type, object, ret_given)) {
+        return false;
+    }
+    memcpy(ret_object, object, type->size);
+    return true;
 }

@@ -5,6 +5,7 @@
 #include "entity/network.mapper.h"
 #include "entity/project.mapper.h"
 #include "entity/request_body.mapper.h"
+#include "mapper/json_plain.h"
 #include "rules/config_key.h"
 #include "rules/network.h"
 
@@ -165,6 +166,11 @@ static int read_frontend(const struct mapper_kind *entity, json_t *json, enum bo
     return rv;
 }
 
+static bool is_frontend(const struct mapper_kind *entity)
+{
+    return entity->n_parents == 2;
+}
+
 static int read_kind(const struct mapper_kind *entity, json_t *json, enum body_version version,
                      struct arena *arena, void *ret_body, struct error *error)
 {
@@ -174,7 +180,7 @@ static int read_kind(const struct mapper_kind *entity, json_t *json, enum body_v
     if (entity == &network_kind) {
         return read_network(json, version, arena, ret_body, error);
     }
-    if (entity->n_parents == 2) {
+    if (is_frontend(entity)) {
         return read_frontend(entity, json, version, arena, ret_body, error);
     }
     return read_json(type_of(entity, version), json, version, arena, ret_body, NULL, error);
@@ -245,9 +251,16 @@ int body_read(const struct json_type *type, const char *text, size_t size, struc
 int body_v1(const struct mapper_kind *entity, const char *text, size_t size, struct arena *arena,
             void *ret_body, struct error *error)
 {
+    struct frontend_body body = {.version = BODY_V1};
     json_t *json = NULL;
-    int rv = parse_lenient(text, size, &json, error);
+    int rv;
 
+    if (is_frontend(entity) &&
+        json_plain_read_request(entity->v1, text, size, arena, &body, &body.given)) {
+        *(struct frontend_body *)ret_body = body;
+        return ERROR_NONE;
+    }
+    rv = parse_lenient(text, size, &json, error);
     if (rv == ERROR_NONE) {
         rv = read_kind(entity, json, BODY_V1, arena, ret_body, error);
         json_decref(json);

@@ -191,6 +191,19 @@ static void check_v2(const char *text, size_t size, struct arena *arena)
     buffer_close(&written);
 }
 
+/* body_v1() reads plain JSON without a tree, and body_read() never does. */
+static void check_same_with_tree(const char *text, size_t size, const struct frontend_body *body,
+                                 struct arena *arena)
+{
+    struct error error = ERROR_INIT;
+    struct network_load_balancer lb;
+    uint64_t given;
+
+    CHECK(body_read(&network_load_balancer_v1_0_json, text, size, arena, &lb, &given, &error) ==
+          ERROR_NONE);
+    CHECK(given == body->given && json_type_equal(&network_load_balancer_json, &lb, &body->lb));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const char *text = (const char *)data;
@@ -205,6 +218,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     rv = body_v1(&network_load_balancer_kind, text, size, &arena, &lb, &error);
     if (rv == ERROR_NONE) {
+        check_same_with_tree(text, size, &lb, &arena);
         check_map(&lb.lb.frontend.config);
         check_load_balancer(&lb.lb, &arena);
     } else {

@@ -321,8 +321,6 @@ static void columns_are_read_without_a_tree(void **state)
 
     /* What an administrator may have stored: the general reader knows what is wrong, if anything. */
     expect_boxes("[ ]", false, ERROR_NONE);
-    expect_boxes("[{}]", false, ERROR_NONE);
-    expect_boxes("[{\"flag\":true,\"text\":\"a\"}]", false, ERROR_NONE);
     expect_boxes("[" BOX_OF("a\\n") "]", false, ERROR_NONE);
     expect_boxes("[" BOX_OF("a\\\\") "]", false, ERROR_NONE);
     expect_boxes("", false, ERROR_INVALID);
@@ -347,6 +345,32 @@ static void columns_are_read_without_a_tree(void **state)
         strcat(deep, "[{\"text\":\"\",\"flag\":true,\"words\":[],\"map\":{},\"boxes\":");
     }
     expect_boxes(deep, false, ERROR_INVALID);
+}
+
+static void plain_members_may_be_missing_or_in_any_order(void **state)
+{
+    static const char text[] = "[{},{\"flag\":true,\"text\":\"a\"}]";
+    struct box box = {0};
+
+    (void)state;
+    assert_true(json_plain_read(&box_fields[4], text, strlen(text), &arena, &box));
+    assert_string_equal(json_field_print(&box_fields[4], &box, &arena),
+                        "[" EMPTY ",{\"text\":\"a\",\"flag\":true,\"words\":[],\"map\":{},"
+                        "\"boxes\":[]}]");
+}
+
+static void requests_with_a_limited_member_are_not_plain(void **state)
+{
+    static const char text[] = "{\"text\":\"abc\"}";
+    struct field field = box_fields[0];
+    const struct json_type type = {.size = sizeof(struct box), .fields = &field, .n_fields = 1};
+    struct box box;
+    uint64_t given;
+
+    (void)state;
+    assert_true(json_plain_read_request(&type, text, strlen(text), &arena, &box, &given));
+    field.max = 2;
+    assert_false(json_plain_read_request(&type, text, strlen(text), &arena, &box, &given));
 }
 
 /* The limit of nested objects isn't one of neighbours. */
@@ -385,6 +409,8 @@ int main(void)
         TEST(the_depth_is_limited),
         TEST(generated_functions_keep_the_directives_order),
         TEST(columns_are_read_without_a_tree),
+        TEST(plain_members_may_be_missing_or_in_any_order),
+        TEST(requests_with_a_limited_member_are_not_plain),
         TEST(columns_have_any_number_of_objects),
         TEST(limits_do_not_concern_columns),
     };

@@ -4,6 +4,7 @@
 #include "base/buffer.h"
 #include "base/utf8.h"
 #include "entity/network_frontend.mapper.h"
+#include "mapper/json_plain.h"
 #include "test/lib/cmocka_all.h"
 
 #include <stdio.h>
@@ -111,6 +112,73 @@ static void bodies_are_read_leniently(void **state)
         assert_string_equal(print(&arena, &body), cases[i].printed);
         arena_close(&arena);
     }
+}
+
+/* Returns whether TEXT was read without a tree. A leading blank enforces the tree. */
+static bool compare_readers(const char *text)
+{
+    struct frontend_body plain = {.version = BODY_V1};
+    struct frontend_body general;
+    struct error error = ERROR_INIT;
+    struct arena arena = {0};
+    const char *padded = arena_printf(&arena, " %s", text);
+    const bool is_plain = json_plain_read_request(&network_load_balancer_v1_0_json, text,
+                                                  strlen(text), &arena, &plain, &plain.given);
+
+    if (is_plain) {
+        assert_int_equal(
+            body_v1(&network_load_balancer_kind, padded, strlen(padded), &arena, &general, &error),
+            ERROR_NONE);
+        assert_string_equal(print(&arena, &plain), print(&arena, &general));
+        assert_true(json_type_equal(&network_load_balancer_json, &plain.lb, &general.lb));
+        assert_int_equal(plain.given, general.given);
+    }
+    arena_close(&arena);
+    return is_plain;
+}
+
+static void plain_bodies_need_no_tree(void **state)
+{
+    static const char body[] =
+        "{\"listen_address\":\"a\",\"ports\":[{\"target_backend\":[\"b1\",\"\xc3\xa9\"],"
+        "\"protocol\":\"tcp\"},{}],\"config\":{\"b\":\"2\",\"a\":\"\"},"
+        "\"backends\":[{\"target_port\":\"80\",\"name\":\"b1\"}]}\n";
+    static const char bytes[] = "{}[]\",:\\ Aa1\x01\xff";
+    char text[sizeof body];
+
+    (void)state;
+    assert_true(compare_readers(body));
+    assert_true(compare_readers("{}"));
+    assert_false(compare_readers("{\"description\":\"a\",\"description\":\"b\"}"));
+    assert_false(compare_readers("{\"location\":\"ignored\"}"));
+    assert_false(compare_readers("{,\"description\":\"a\"}"));
+    assert_false(compare_readers("{\"description\":\"a\",}"));
+    for (size_t i = 0; i < sizeof body - 1; i++) {
+        memcpy(text, body, sizeof body);
+        for (const char *byte = bytes; *byte != '\0'; byte++) {
+            text[i] = *byte;
+            compare_readers(text);
+        }
+        text[i] = '\0';
+        assert_int_equal(compare_readers(text), i == sizeof body - 2);
+        memcpy(text + i, body + i + 1, sizeof body - i - 1);
+        compare_readers(text);
+    }
+}
+
+/* The shortest body with too many items must reach the reader that counts them. */
+static void plain_bodies_have_limits_too(void **state)
+{
+    struct buffer text = {0};
+
+    (void)state;
+    buffer_append_string(&text, "{\"ports\":[{}");
+    for (size_t i = 0; i < JSON_ITEMS_MAX; i++) {
+        buffer_append_string(&text, ",{}");
+    }
+    buffer_append_string(&text, "]}");
+    assert_false(compare_readers(buffer_string(&text)));
+    buffer_close(&text);
 }
 
 static void wrong_bodies_are_refused(void **state)
@@ -465,6 +533,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(bodies_are_read_leniently),
+        cmocka_unit_test(plain_bodies_need_no_tree),
+        cmocka_unit_test(plain_bodies_have_limits_too),
         cmocka_unit_test(wrong_bodies_are_refused),
         cmocka_unit_test(broken_json_is_located),
         cmocka_unit_test(nul_bytes_are_no_ends),
