@@ -94,7 +94,7 @@ struct db_exec_result {
 
 /* Rows of a query; all memory is in the query's arena. */
 struct db_rows {
-    const char *const *columns; /* Names. */
+    const char *const *columns; /* Names. NULL for a struct db_stmt on a copy. */
     size_t n_columns;
     struct db_value *values; /* Row by row, n_rows * n_columns. */
     size_t n_rows;

@@ -299,23 +299,17 @@ static int run(struct copy *copy, const struct db_context *context, sqlite3_stmt
     return rv;
 }
 
-/* Runs STMT, whose parameters are bound, and returns its rows. */
+/* Runs STMT, whose parameters are bound, and returns its rows by way of SET. */
 static int gather(struct copy *copy, const struct db_context *context, sqlite3_stmt *stmt,
-                  const char *what, size_t max_rows, struct arena *arena, struct db_rows *ret_rows,
+                  const char *what, struct row_set *set, struct db_rows *ret_rows,
                   struct error *error)
 {
-    struct row_set set;
-    int rv;
+    int rv = run(copy, context, stmt, what, take_row, set, error);
 
-    row_set_init(&set, arena, max_rows);
-    rv = take_columns(stmt, &set, error);
     if (rv == ERROR_NONE) {
-        rv = run(copy, context, stmt, what, take_row, &set, error);
+        rv = row_set_finish(set, ret_rows, error);
     }
-    if (rv == ERROR_NONE) {
-        rv = row_set_finish(&set, ret_rows, error);
-    }
-    row_set_close(&set);
+    row_set_close(set);
     return rv;
 }
 
@@ -325,12 +319,15 @@ static int execute(struct copy *copy, const struct db_context *context, const st
                    struct arena *arena, struct db_rows *ret_rows, struct error *error)
 {
     int rv = bind(copy, statement->stmt, stmt->name, params, stmt->n_params, error);
+    struct row_set set;
 
     if (rv != ERROR_NONE) {
         return rv;
     }
+    row_set_init(&set, arena, max_rows);
+    set.n_columns = (size_t)sqlite3_column_count(statement->stmt);
     copy->watch.use = &statement->tables;
-    rv = gather(copy, context, statement->stmt, stmt->name, max_rows, arena, ret_rows, error);
+    rv = gather(copy, context, statement->stmt, stmt->name, &set, ret_rows, error);
     copy->watch.use = NULL;
     copy->written |= statement->tables.writes;
     return rv;
@@ -426,7 +423,13 @@ int copy_query_sql(struct db_conn *conn, const struct db_context *context, const
     int rv = prepare(conn->copy, name, sql, 0, &stmt, error);
 
     if (rv == ERROR_NONE) {
-        rv = gather(conn->copy, context, stmt, name, max_rows, arena, ret_rows, error);
+        struct row_set set;
+
+        row_set_init(&set, arena, max_rows);
+        rv = take_columns(stmt, &set, error);
+        if (rv == ERROR_NONE) {
+            rv = gather(conn->copy, context, stmt, name, &set, ret_rows, error);
+        }
         sqlite3_finalize(stmt);
     }
     conn_observe(conn, name, rv, rv == ERROR_NONE ? ret_rows->n_rows : 0, start_us);

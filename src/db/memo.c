@@ -1,5 +1,6 @@
 #include "db/memo.h"
 
+#include <assert.h>
 #include <string.h>
 
 /* After so many results in a row that nobody asked for again, only one in so many is kept. */
@@ -39,20 +40,13 @@ static struct db_value *copy_values(const struct db_value *values, size_t n, str
 
 static bool copy_rows(const struct db_rows *rows, struct arena *arena, struct db_rows *ret_rows)
 {
-    const char **columns = arena_calloc(arena, rows->n_columns + 1, sizeof *columns);
     struct db_value *values = copy_values(rows->values, rows->n_rows * rows->n_columns, arena);
 
-    if (columns == NULL || values == NULL) {
+    assert(rows->columns == NULL);
+    if (values == NULL) {
         return false;
     }
-    for (size_t i = 0; i < rows->n_columns; i++) {
-        columns[i] = arena_strdup(arena, rows->columns[i]);
-        if (columns[i] == NULL) {
-            return false;
-        }
-    }
     *ret_rows = *rows;
-    ret_rows->columns = columns;
     ret_rows->values = values;
     return true;
 }

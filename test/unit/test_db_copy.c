@@ -62,9 +62,6 @@ static void assert_values_equal(const struct db_rows *a, const struct db_rows *b
 {
     assert_int_equal(a->n_rows, b->n_rows);
     assert_int_equal(a->n_columns, b->n_columns);
-    for (size_t i = 0; i < a->n_columns; i++) {
-        assert_string_equal(a->columns[i], b->columns[i]);
-    }
     for (size_t i = 0; i < a->n_rows * a->n_columns; i++) {
         assert_int_equal(a->values[i].type, b->values[i].type);
         if (a->values[i].type == DB_TEXT || a->values[i].type == DB_BLOB) {
