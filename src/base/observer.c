@@ -6,12 +6,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define RECENT_BITS 8
+
 /* Sorted by name. There are some hundred statements at most. */
 struct observer {
     pthread_mutex_t mutex;
     struct observer_metrics **statements;
     size_t n_statements;
     size_t capacity;
+    struct observer_metrics *recent[1 << RECENT_BITS]; /* By the addresses of their names. */
     struct observer_metrics rest; /* For statements without memory for their names; its name is
                                        * "". */
 };
@@ -105,6 +108,19 @@ static struct observer_metrics *metrics_of(struct observer *observer, const char
     return metrics;
 }
 
+/* As metrics_of(). A write has twenty statements, so the search is skipped if NAME has the address
+ * of a name that is kept. */
+static struct observer_metrics *recent_metrics_of(struct observer *observer, const char *name)
+{
+    const uint64_t hash = (uint64_t)(uintptr_t)name * UINT64_C(0x9e3779b97f4a7c15);
+    struct observer_metrics **recent = &observer->recent[hash >> (64 - RECENT_BITS)];
+
+    if (*recent == NULL || (*recent)->name != name) {
+        *recent = metrics_of(observer, name);
+    }
+    return *recent;
+}
+
 /* The first bucket with a limit above ELAPSED_US; the last one has no limit. */
 static unsigned bucket_of(uint64_t elapsed_us)
 {
@@ -125,7 +141,7 @@ void observer_report(struct observer *observer, const char *name, enum error_cod
         return;
     }
     pthread_mutex_lock(&observer->mutex);
-    metrics = metrics_of(observer, name);
+    metrics = recent_metrics_of(observer, name);
     metrics->errors[code]++;
     metrics->rows += rows;
     metrics->total_us += elapsed_us;
