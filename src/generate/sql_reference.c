@@ -99,18 +99,40 @@ static void append_values(const struct map_columns *columns, bool keys_only, con
     }
 }
 
+/* A map sorts its pairs itself. So it needs neither ORDER BY nor IN, for which SQLite builds a
+ * temporary table on each run. */
+static void append_pairs_query(const struct reference *reference, struct buffer *sql)
+{
+    const char *table = reference->table;
+
+    buffer_printf(sql, "SELECT %s.%s, %s.key, %s.value", table, reference->column, table, table);
+    buffer_printf(sql, "\nFROM json_each(?) AS parent\nCROSS JOIN %s\nWHERE %s.%s = parent.value",
+                  table, table, reference->column);
+}
+
+static void append_items_query(struct generator *generator, const struct reference *reference,
+                               struct buffer *sql)
+{
+    struct map_columns columns = map_columns_of(generator, reference);
+
+    buffer_printf(sql, "SELECT %s, ", reference->column);
+    append_names(&columns, false, sql);
+    buffer_printf(sql, "\nFROM %s\nWHERE %s IN (SELECT value FROM json_each(?))\nORDER BY %s, ",
+                  reference->table, reference->column, reference->column);
+    append_names(&columns, true, sql);
+}
+
 static void build_map_get(struct generator *generator, struct entity *entity,
                           const struct reference *reference)
 {
-    struct map_columns columns = map_columns_of(generator, reference);
     struct buffer sql = {0};
     struct query *query;
 
-    buffer_printf(&sql, "SELECT %s, ", reference->column);
-    append_names(&columns, false, &sql);
-    buffer_printf(&sql, "\nFROM %s\nWHERE %s IN (SELECT value FROM json_each(?))\nORDER BY %s, ",
-                  reference->table, reference->column, reference->column);
-    append_names(&columns, true, &sql);
+    if (reference->items == NULL) {
+        append_pairs_query(reference, &sql);
+    } else {
+        append_items_query(generator, reference, &sql);
+    }
     query = add_to_map(generator, entity, reference, "get", &sql);
     query->json_sample = "[1]";
     query->n_params = 1;

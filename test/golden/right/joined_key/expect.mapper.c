@@ -161,10 +161,10 @@ static const struct db_stmt stmt_lantern_delete_by_house = {
 
 static const struct db_stmt stmt_lantern_config_get = {
     .name = "lantern.config_get",
-    .sql = "SELECT lantern_id, key, value "
-           "FROM lanterns_config "
-           "WHERE lantern_id IN (SELECT value FROM json_each(?)) "
-           "ORDER BY lantern_id, key",
+    .sql = "SELECT lanterns_config.lantern_id, lanterns_config.key, lanterns_config.value "
+           "FROM json_each(?) AS parent "
+           "CROSS JOIN lanterns_config "
+           "WHERE lanterns_config.lantern_id = parent.value",
     .n_params = 1,
     .n_columns = 3,
 };

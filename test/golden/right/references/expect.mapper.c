@@ -53,10 +53,10 @@ static const struct db_stmt stmt_host_delete_by_name = {
 
 static const struct db_stmt stmt_host_config_get = {
     .name = "host.config_get",
-    .sql = "SELECT host_id, key, value "
-           "FROM hosts_config "
-           "WHERE host_id IN (SELECT value FROM json_each(?)) "
-           "ORDER BY host_id, key",
+    .sql = "SELECT hosts_config.host_id, hosts_config.key, hosts_config.value "
+           "FROM json_each(?) AS parent "
+           "CROSS JOIN hosts_config "
+           "WHERE hosts_config.host_id = parent.value",
     .n_params = 1,
     .n_columns = 3,
 };
@@ -94,10 +94,10 @@ static const struct db_stmt stmt_host_config_merge = {
 
 static const struct db_stmt stmt_host_labels_get = {
     .name = "host.labels_get",
-    .sql = "SELECT host_id, key, value "
-           "FROM hosts_labels "
-           "WHERE host_id IN (SELECT value FROM json_each(?)) "
-           "ORDER BY host_id, key",
+    .sql = "SELECT hosts_labels.host_id, hosts_labels.key, hosts_labels.value "
+           "FROM json_each(?) AS parent "
+           "CROSS JOIN hosts_labels "
+           "WHERE hosts_labels.host_id = parent.value",
     .n_params = 1,
     .n_columns = 3,
 };
