@@ -86,8 +86,9 @@
  * table's columns. */
 struct network_frontend {
     int64_t id;
-    int64_t network_id;         //db: primary=yes json=no
-    const char *listen_address; //db: primary=yes
+    /* The key never changes. An update that named it would write the page of its index, too. */
+    int64_t network_id;         //db: primary=yes json=no omit=update
+    const char *listen_address; //db: primary=yes omit=update
     const char *description;
     struct string_map config; //db: marshal=json
     const char *location;     //db: ignore until=2.0 readonly=yes

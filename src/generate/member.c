@@ -97,15 +97,17 @@ static void check_coalesce(struct generator *generator, const struct member *mem
 
 static void check_omissions(struct generator *generator, const struct member *member)
 {
+    const bool lacks_key = member->is_primary && member->omit != OMIT_UPDATE;
+
     if (member->omit == 0) {
         return;
     }
-    if (member->is_primary || member->join.table != NULL || strcmp(member->name, "id") == 0 ||
+    if (lacks_key || member->join.table != NULL || strcmp(member->name, "id") == 0 ||
         member->references.text != NULL) {
         report(&generator->diagnostics, member->omit_at, "`%s` can't be omitted", member->name);
         report_note(&generator->diagnostics,
-                    "remove `omit`: all statements need the id and the natural key, none writes "
-                    "joined columns, and a method selects maps by references=X");
+                    "remove `omit`: all statements need the id, all but update need the natural "
+                    "key, none writes joined columns, and a method selects maps by references=X");
     } else if (member->omit == (OMIT_OBJECTS | OMIT_CREATE | OMIT_UPDATE)) {
         report(&generator->diagnostics, member->omit_at, "`%s` is omitted everywhere",
                member->name);

@@ -273,8 +273,12 @@ int mapper_update(struct db_tx *tx, const struct mapper *mapper, const struct db
     }
     /* The update may have changed the key, so the row is found by its new key from now on. */
     for (unsigned i = 0; i < mapper->n_keys && rv == ERROR_NONE; i++) {
-        rv =
-            row_encode_field(&mapper->columns[mapper->keys[i]], object, &arena, &new_key[i], error);
+        const struct field *column = &mapper->columns[mapper->keys[i]];
+
+        new_key[i] = key[i];
+        if ((column->omit & FIELD_OMIT_UPDATE) == 0) {
+            rv = row_encode_field(column, object, &arena, &new_key[i], error);
+        }
     }
     if (rv != ERROR_NONE) {
         goto err_after_arena;

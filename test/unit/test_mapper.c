@@ -178,8 +178,10 @@ static void what_is_there_already_conflicts(void **state)
     other.frontend.network_id = network;
     assert_fails(network_load_balancer_create(&tx, &other, &id, &last_error), ERROR_CONFLICT,
                  "This \"Network load balancer\" entry already exists");
-    assert_fails(network_load_balancer_update(&tx, network, "b", &other, &last_error),
-                 ERROR_CONFLICT, "This \"Network load balancer\" entry already exists");
+    /* The update omits the key, so it can't take that of another row. */
+    succeed(network_load_balancer_update(&tx, network, "b", &other, &last_error));
+    assert_int_equal(
+        integer("SELECT count(*) FROM networks_load_balancers WHERE listen_address = 'b'"), 1);
     assert_fails(network_rename(&tx, DEFAULT_PROJECT, "m", "n", &last_error), ERROR_CONFLICT,
                  "This \"Network\" entry already exists");
     /* The transaction lives on. */

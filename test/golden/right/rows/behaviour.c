@@ -52,6 +52,7 @@ void golden_rows(void **state)
     assert_int_equal(golden_integer("SELECT count(*) FROM changes"), 1);
 
     cart.n_wheels = 1;
+    cart.name = "ignored"; /* The update omits the key. */
     golden_succeed(cart_update(&golden.tx, "c", &cart, &golden.error));
     golden_succeed(cart_get_one(&golden.tx, "c", &golden.arena, &got, &golden.error));
     assert_int_equal(got.n_wheels, 1);

@@ -46,43 +46,43 @@ void wheel_to_json(struct json_writer *w, const struct wheel *object)
 
 static const struct db_stmt stmt_cart_objects = {
     .name = "cart.objects",
-    .sql = "SELECT carts.id, carts.name "
+    .sql = "SELECT carts.id, carts.name, carts.load "
            "FROM carts "
            "ORDER BY carts.name",
-    .n_columns = 2,
+    .n_columns = 3,
 };
 
 static const struct db_stmt stmt_cart_objects_by_name = {
     .name = "cart.objects_by_name",
-    .sql = "SELECT carts.id, carts.name "
+    .sql = "SELECT carts.id, carts.name, carts.load "
            "FROM carts "
            "WHERE carts.name = ? "
            "ORDER BY carts.name",
     .n_params = 1,
-    .n_columns = 2,
+    .n_columns = 3,
 };
 
 static const struct db_stmt stmt_cart_objects_by_name_any = {
     .name = "cart.objects_by_name_any",
-    .sql = "SELECT carts.id, carts.name "
+    .sql = "SELECT carts.id, carts.name, carts.load "
            "FROM json_each(?) AS selector "
            "CROSS JOIN carts "
            "WHERE carts.name = selector.value ->> 0",
     .n_params = 1,
-    .n_columns = 2,
+    .n_columns = 3,
 };
 
 static const struct db_stmt stmt_cart_create = {
     .name = "cart.create",
-    .sql = "INSERT INTO carts (name) "
-           "VALUES (?)",
-    .n_params = 1,
+    .sql = "INSERT INTO carts (name, load) "
+           "VALUES (?, ?)",
+    .n_params = 2,
 };
 
 static const struct db_stmt stmt_cart_update = {
     .name = "cart.update",
     .sql = "UPDATE carts "
-           "SET name = ? "
+           "SET load = ? "
            "WHERE carts.name = ?",
     .n_params = 2,
 };
@@ -145,10 +145,10 @@ static const struct db_stmt stmt_cart_wheels_merge = {
 
 static const struct db_stmt stmt_cart_config_get = {
     .name = "cart.config_get",
-    .sql = "SELECT cart_id, key, value "
-           "FROM carts_config "
-           "WHERE cart_id IN (SELECT value FROM json_each(?)) "
-           "ORDER BY cart_id, key",
+    .sql = "SELECT carts_config.cart_id, carts_config.key, carts_config.value "
+           "FROM json_each(?) AS parent "
+           "CROSS JOIN carts_config "
+           "WHERE carts_config.cart_id = parent.value",
     .n_params = 1,
     .n_columns = 3,
 };
@@ -171,6 +171,12 @@ static const struct field cart_columns[] = {
         .name = "name",
         .kind = FIELD_TEXT,
         .offset = offsetof(struct cart, name),
+        .omit = FIELD_OMIT_UPDATE,
+    },
+    {
+        .name = "load",
+        .kind = FIELD_INTEGER,
+        .offset = offsetof(struct cart, load),
     },
 };
 
@@ -210,8 +216,8 @@ static const struct mapper cart_mapper = {
     .title = "Cart",
     .object_size = sizeof(struct cart),
     .columns = cart_columns,
-    .n_columns = 2,
-    .n_stored = 1,
+    .n_columns = 3,
+    .n_stored = 2,
     .keys = cart_keys,
     .n_keys = 1,
     .references = cart_references,

@@ -45,8 +45,8 @@ int cart_get_one(struct db_tx *tx, const char *name, struct arena *arena, struct
  * deferred statements: wheels, config. ERROR_CONFLICT. */
 int cart_create(struct db_tx *tx, const struct cart *object, int64_t *ret_id, struct error *error);
 
-/* Replaces the row's values by those of OBJECT, except its id. Also updates, by
- * deferred statements: wheels. ERROR_NOT_FOUND, ERROR_CONFLICT. */
+/* Replaces the row's values by those of OBJECT, except its id, name. Also
+ * updates, by deferred statements: wheels. ERROR_NOT_FOUND, ERROR_CONFLICT. */
 int cart_update(struct db_tx *tx, const char *name, const struct cart *object, struct error *error);
 
 /* Deletes one row. ERROR_NOT_FOUND. */

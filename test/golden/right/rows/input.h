@@ -30,7 +30,8 @@ struct wheel {
 
 struct cart {
     int64_t id;
-    const char *name;     //db: primary=yes
+    const char *name; //db: primary=yes omit=update
+    int64_t load;
     struct wheel *wheels; //db: references=Wheels
     size_t n_wheels;
     struct string_map config; //db: references=Config

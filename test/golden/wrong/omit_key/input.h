@@ -14,7 +14,7 @@ struct item {
     int64_t owner_id; //db: primary=yes
     int64_t size;
     struct opt_str note;
-    const char *name; //db: primary=yes omit=update
+    const char *name; //db: primary=yes omit=create
 };
 
 struct item_filter {
