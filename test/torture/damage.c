@@ -489,9 +489,14 @@ void damage_restart_all(struct faults *faults)
 void damage_print(const struct faults *faults)
 {
     static const char *const names[FAULTS_EFFECTS] = {
-        [EFFECT_REPORTED] = "reported by verify",    [EFFECT_NEW_COPY] = "copies set aside",
-        [EFFECT_COMMAND] = "uses of --replace-copy", [EFFECT_JOIN] = "members that joined anew",
-        [EFFECT_RECOVERY] = "recoveries of a pair",  [EFFECT_BACKUP] = "backups restored",
+        [EFFECT_REPORTED] = "reported by verify",
+        [EFFECT_NEW_COPY] = "copies set aside",
+        [EFFECT_COMMAND] = "uses of --replace-copy",
+        [EFFECT_MOVE] = "files moved away",
+        [EFFECT_FETCH] = "files copied from another member",
+        [EFFECT_JOIN] = "members that joined anew",
+        [EFFECT_RECOVERY] = "recoveries of a pair",
+        [EFFECT_BACKUP] = "backups restored",
     };
 
     for (size_t i = 0; i < FAULTS_EFFECTS; i++) {

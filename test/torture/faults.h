@@ -29,6 +29,8 @@ enum faults_effect {
     EFFECT_REPORTED, /* By verify. */
     EFFECT_NEW_COPY,
     EFFECT_COMMAND, /* This and the following are an administrator's work. */
+    EFFECT_MOVE,
+    EFFECT_FETCH,
     EFFECT_JOIN,
     EFFECT_RECOVERY,
     EFFECT_BACKUP,

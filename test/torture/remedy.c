@@ -12,6 +12,7 @@
 #define AGAIN_MS    1000 /* Each verify reads all files. */
 #define REPAIRS_MAX 2
 #define TEXT_SIZE   2048
+#define MEMBERS     "state/cluster.json"
 #define SET_ASIDE   "damaged-*"
 
 /* Exits while the node is waited for. After one, the supervisor's next start may succeed. */
@@ -34,24 +35,22 @@ static void forget_refusals(struct remedy *remedy)
     remedy->seen.n_refusals[remedy->node] = remedy->faults->deaths.n_refusals[remedy->node];
 }
 
-/* FROM and TO are folders beside the node's log. */
-static int copy_folder(const struct remedy *remedy, const char *from, const char *to)
+/* FROM is a file or folder beside the log of node K, and TO is one of the damaged node. */
+static int copy(const struct remedy *remedy, unsigned k, const char *from, const char *to)
 {
+    const char *dir = remedy->faults->nodes->dir;
     char paths[2][FILES_PATH_SIZE];
-    const char *const argv[] = {"cp",     "--archive", "--no-target-directory",
-                                paths[0], paths[1],    NULL};
+    const char *const argv[] = {"cp", "-aT", paths[0], paths[1], NULL};
 
-    snprintf(paths[0], FILES_PATH_SIZE, "%s/node%u/%s", remedy->faults->nodes->dir, remedy->node,
-             from);
-    snprintf(paths[1], FILES_PATH_SIZE, "%s/node%u/%s", remedy->faults->nodes->dir, remedy->node,
-             to);
+    snprintf(paths[0], FILES_PATH_SIZE, "%s/node%u/%s", dir, k, from);
+    snprintf(paths[1], FILES_PATH_SIZE, "%s/node%u/%s", dir, remedy->node, to);
     return nodes_run(argv) == 0 ? 0 : -1;
 }
 
 int remedy_back_up(struct remedy *remedy)
 {
     remedy->has_backup = true;
-    return copy_folder(remedy, "state", "backup");
+    return copy(remedy, remedy->node, "state", "backup");
 }
 
 static int start(struct nodes *nodes, unsigned k)
@@ -85,8 +84,21 @@ static int recover_other(struct remedy *remedy)
     return nodes_wait_ready(nodes, other);
 }
 
+/* Returns the file that MESSAGE wants moved away, or NULL. */
+static const char *find_file(const char *message)
+{
+    static const char *const names[] = {"node.json", "cluster.json", "member.pem"};
+
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        if (strstr(message, "Move the file away") != NULL && strstr(message, names[i]) != NULL) {
+            return names[i];
+        }
+    }
+    return NULL;
+}
+
 /* The node is stopped. */
-static int repair(struct remedy *remedy, enum faults_effect effect)
+static int repair(struct remedy *remedy, enum faults_effect effect, const char *file)
 {
     struct nodes *nodes = remedy->faults->nodes;
     unsigned k = remedy->node;
@@ -96,11 +108,18 @@ static int repair(struct remedy *remedy, enum faults_effect effect)
     case EFFECT_COMMAND:
         printf("running lbstated --replace-copy for node%u\n", k);
         return nodes_repair(nodes, k, "--replace-copy") == 0 ? start(nodes, k) : -1;
+    case EFFECT_MOVE:
+        printf("deleting %s of node%u\n", file, k);
+        files_delete(nodes, k, file);
+        return start(nodes, k);
+    case EFFECT_FETCH:
+        printf("copying " MEMBERS " to node%u\n", k);
+        return copy(remedy, k % nodes->n_nodes + 1, MEMBERS, MEMBERS) == 0 ? start(nodes, k) : -1;
     case EFFECT_BACKUP:
         printf("restoring the backup of node%u\n", k);
         files_delete(nodes, k, "*");
         atomic_fetch_add(&nodes->n_recoveries, 1);
-        return copy_folder(remedy, "backup", "state") == 0 ? start(nodes, k) : -1;
+        return copy(remedy, k, "backup", "state") == 0 ? start(nodes, k) : -1;
     default:
         printf("letting node%u join anew\n", k);
         return nodes->n_nodes > 2 || recover_other(remedy) == 0 ? nodes_replace(nodes, k) : -1;
@@ -112,10 +131,16 @@ static enum faults_effect choose_repair(const struct remedy *remedy, const char 
 {
     bool names_manual = strstr(message, "doc/how-to/recovery.md") != NULL;
 
+    if (find_file(message) != NULL) {
+        return EFFECT_MOVE;
+    }
     if (remedy->faults->nodes->n_nodes == 1) {
         return remedy->has_backup && (names_manual || strstr(message, "backup") != NULL)
                    ? EFFECT_BACKUP
                    : FAULTS_EFFECTS;
+    }
+    if (strstr(message, "Copy the file from another member") != NULL) {
+        return EFFECT_FETCH;
     }
     if (strstr(message, "--replace-copy") != NULL) {
         return EFFECT_COMMAND;
@@ -129,6 +154,7 @@ static int answer_refusal(struct remedy *remedy)
     unsigned k = remedy->node;
     const char *message = faults->deaths.refusals[k];
     enum faults_effect effect = choose_repair(remedy, message);
+    const char *file = find_file(message);
 
     if (!remedy->has_damaged_files || effect == FAULTS_EFFECTS ||
         remedy->n_repairs++ == REPAIRS_MAX) {
@@ -143,7 +169,7 @@ static int answer_refusal(struct remedy *remedy)
         return -1;
     }
     forget_refusals(remedy);
-    return repair(remedy, effect);
+    return repair(remedy, effect, file);
 }
 
 static int answer_deaths(struct remedy *remedy)
