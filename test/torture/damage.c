@@ -116,14 +116,21 @@ static void choose(struct damage *d, const struct fault_order *order)
     }
 }
 
+static bool is_lagging(const struct damage *d)
+{
+    return d->lag != LAG_NONE && d->nodes->n_nodes > 2;
+}
+
 static void announce(const struct damage *d, const char *name)
 {
     static const char *const lags[] = {[LAG_LOG] = "log", [LAG_SNAPSHOT] = "snapshot"};
 
     printf("%s: node%u, a %s %s", name, d->node, d->is_stopped ? "stopped" : "running",
            d->node == d->leader ? "leader" : "follower");
-    if (d->lag != LAG_NONE) {
+    if (is_lagging(d)) {
         printf("; node%u catches up by %s", d->other, lags[d->lag]);
+    } else if (d->lag != LAG_NONE) {
+        printf("; node%u is killed and started", d->other);
     }
     printf("%s\n", d->restarts ? "; with a restart" : "");
     nodes_note(d->nodes, name, d->node, d->leader);
@@ -174,14 +181,9 @@ static int stop_node(struct damage *d, unsigned k, bool kills)
     return kills && kill_node(d->nodes, "kill9", k) == 0 ? 0 : nodes_stop_node(d->nodes, k);
 }
 
-static int restart_node(struct damage *d, unsigned k)
+static int restart_node(struct damage *d, unsigned k, bool kills)
 {
-    return stop_node(d, k, one_in(d, 2)) == 0 ? kill_node(d->nodes, "start", k) : -1;
-}
-
-static bool is_lagging(const struct damage *d)
-{
-    return d->lag != LAG_NONE && d->nodes->n_nodes > 2;
+    return stop_node(d, k, kills) == 0 ? kill_node(d->nodes, "start", k) : -1;
 }
 
 /* Writes to the damaged record, or to the one after it, which is mostly on the same page. */
@@ -320,13 +322,14 @@ static int let_spread(struct damage *d)
     }
     if (d->lag != LAG_NONE && !is_lagging(d)) {
         atomic_store(&d->nodes->damage.has_led, true); /* Either of the two wins. */
-        if (restart_node(d, d->other) != 0) {
+        /* It may lack a majority. At a clean stop it would then fail the writes that wait. */
+        if (restart_node(d, d->other, true) != 0) {
             return -1;
         }
     }
     fault_pass_time(rng_below(&d->rng, SPREAD_MS_MAX), INT64_MAX);
     watch_leader(d);
-    return d->restarts ? restart_node(d, d->node) : 0;
+    return d->restarts ? restart_node(d, d->node, one_in(d, 2)) : 0;
 }
 
 /* -- After the repair --------------------------------------------------------- */
