@@ -186,7 +186,8 @@ class Checks:
         self.make("torture", self.gcc(), "torture", "SEED=1", "TIME=300", "NODES=3")
         self.make("torture-five", self.gcc(self.root), "torture", "SEED=2", "TIME=300", "NODES=5")
         for nodes in 1, 2, 3, 5:
-            self.make(f"damage-{nodes}", self.gcc(self.root), "torture", f"SEED={nodes}", "TIME=150", f"NODES={nodes}",
+            self.make(f"damage-{nodes}", self.gcc(self.root), "torture", f"SEED={nodes}",
+                      "TIME=150", f"NODES={nodes}",
                       "TORTURE_FLAGS=--faults memory,flip,delete --pace 20")
         self.make("simulation", self.gcc(), "simulate", "SEED=2001")
         self.make("failover", self.gcc(), "simulate-failover", "SEED=501")
