@@ -39,52 +39,60 @@ AC_DEFUN([LBSTATE_WSLAY], [
   AC_SUBST([WSLAY_LIBS])
 ])
 
-# LBSTATE_CHECKED(PACKAGE, VERSIONS): sets lbstate_unchecked unless PACKAGE has one of VERSIONS.
+# LBSTATE_CHECKED(PACKAGE, VERSIONS): sets lbstate_checked=no unless PACKAGE has one of VERSIONS.
+# Adds what it has found to lbstate_found.
 AC_DEFUN([LBSTATE_CHECKED], [
   lbstate_version=`$PKG_CONFIG --modversion $1 2>/dev/null || echo "(missing)"`
-  AS_CASE([" $2 "], [*" $lbstate_version "*], [], [lbstate_unchecked="$1 $lbstate_version"])
+  lbstate_found="${lbstate_found:+$lbstate_found, }$1 $lbstate_version"
+  AS_CASE([" $2 "], [*" $lbstate_version "*], [], [lbstate_checked=no])
 ])
 
-# LBSTATE_ENGINE_VERSION: refuses a version of $lbstate_engine that wasn't checked.
-#
-# src/engine replaces private functions of the engine. The linker doesn't notice if another
-# version has changed their arguments, as dqlite 1.18.2 and 1.18.3 have. Before you add a version,
-# compare its source with the declarations in src/engine. dqlite 1.18.1 calls itself 1.18.0.
-AC_DEFUN([LBSTATE_ENGINE_VERSION], [
-  lbstate_unchecked=""
-  AS_IF([test "$lbstate_engine" = cowsql],
-    [LBSTATE_CHECKED([raft], [0.22.1])
-     LBSTATE_CHECKED([cowsql], [1.15.8])],
-    [LBSTATE_CHECKED([dqlite], [1.11.1 1.18.0 1.18.1])])
-  AS_IF([test -n "$lbstate_unchecked"],
-    [AC_MSG_ERROR([lbstate wasn't checked with $lbstate_unchecked: use dqlite 1.18.1 (Debian 13), or cowsql 1.15.8 with raft 0.22.1 (Debian 12 backports), and choose with --with-engine])])
-])
-
-# LBSTATE_ENGINE: chooses dqlite or cowsql, sets ENGINE_CFLAGS and ENGINE_LIBS.
+# LBSTATE_CHOOSE_ENGINE: sets lbstate_engine to the first engine that --with-engine allows, and that
+# has a version of src/engine/versions.
 #
 # dqlite before 1.18 comes with a Raft that commits entries of old terms by
 # counting replicas (forbidden by section 5.4.2 of the Raft paper), so that an
 # acknowledged write can be lost: it is taken only when it is asked for by name.
-AC_DEFUN([LBSTATE_ENGINE], [
+AC_DEFUN([LBSTATE_CHOOSE_ENGINE], [
   AC_ARG_WITH([engine],
     [AS_HELP_STRING([--with-engine=auto|dqlite|cowsql],
-      [the replication engine; auto takes dqlite 1.18.1, else cowsql 1.15.8])],
+      [the replication engine; auto takes dqlite if its version is a checked one, else cowsql])],
     [], [with_engine=auto])
-  lbstate_engine=""
-  lbstate_raft="built in"
+  . "$srcdir/src/engine/versions"
+  AC_SUBST([CONFIG_STATUS_DEPENDENCIES], ['$(top_srcdir)/src/engine/versions'])
+  lbstate_unsound=""
   AS_CASE([$with_engine],
-    [auto],
-      [PKG_CHECK_EXISTS([dqlite >= 1.18], [lbstate_engine=dqlite],
-        [PKG_CHECK_EXISTS([cowsql >= 1.15.8 raft >= 0.22.1], [lbstate_engine=cowsql],
-          [AC_MSG_ERROR([no engine with a sound Raft was found: install the Debian packages libcowsql-dev and libraft-dev (Debian 12: from its backports suite) or libdqlite-dev (Debian 13)])])])],
-    [dqlite],
-      [PKG_CHECK_EXISTS([dqlite], [lbstate_engine=dqlite],
-        [AC_MSG_ERROR([dqlite was not found: install the Debian package libdqlite-dev])])],
-    [cowsql],
-      [PKG_CHECK_EXISTS([cowsql], [lbstate_engine=cowsql],
-        [AC_MSG_ERROR([cowsql was not found: install the Debian packages libcowsql-dev and libraft-dev])])],
+    [auto], [lbstate_candidates="dqlite cowsql"],
+    [dqlite], [lbstate_candidates=dqlite lbstate_unsound=1.11.1],
+    [cowsql], [lbstate_candidates=cowsql],
     [AC_MSG_ERROR([--with-engine=$with_engine is unknown: use auto, dqlite or cowsql])])
-  LBSTATE_ENGINE_VERSION
+  lbstate_found=""
+  for lbstate_engine in $lbstate_candidates; do
+    lbstate_checked=yes
+    AS_IF([test "$lbstate_engine" = dqlite],
+      [LBSTATE_CHECKED([dqlite], [$checked_dqlite $lbstate_unsound])],
+      [LBSTATE_CHECKED([cowsql], [$checked_cowsql])
+       LBSTATE_CHECKED([raft], [$checked_raft])])
+    test "$lbstate_checked" = no || break
+  done
+  lbstate_other=""
+  test "$with_engine" = auto || lbstate_other="
+  - Leave --with-engine=$with_engine out, so that the other engine is tried."
+  AS_IF([test "$lbstate_checked" = no],
+    [AC_MSG_ERROR([no engine has a checked version. Found: $lbstate_found.
+lbstate corrects private functions of its engine, so it needs one of these:
+  dqlite: $checked_dqlite (the Debian package libdqlite-dev)
+  cowsql: $checked_cowsql, with raft: $checked_raft (libcowsql-dev and libraft-dev)
+Do one of these:$lbstate_other
+  - Run contrib/setup --demo. It installs such an engine if apt has one.
+  - Run contrib/package on Debian 12, for example in a container. Its packages and its tarball
+    contain the engine, and also run on newer systems.])])
+])
+
+# LBSTATE_ENGINE: chooses dqlite or cowsql, sets ENGINE_CFLAGS and ENGINE_LIBS.
+AC_DEFUN([LBSTATE_ENGINE], [
+  LBSTATE_CHOOSE_ENGINE
+  lbstate_raft="built in"
   PKG_CHECK_MODULES([ENGINE], [$lbstate_engine], [],
     [AC_MSG_ERROR([$lbstate_engine was found but can't be used: $ENGINE_PKG_ERRORS])])
   lbstate_engine_version=`$PKG_CONFIG --modversion $lbstate_engine`
@@ -134,20 +142,24 @@ AC_DEFUN([LBSTATE_ENGINE], [
 ])
 
 # LBSTATE_LLHTTP: Debian 13 ships libllhttp; Debian 12 ships the same parser as
-# C sources in node-llhttp, which are compiled here in strict mode.
+# C sources in node-llhttp, which are compiled here in strict mode. The static
+# library is preferred, because the shared one has another name in each release.
 AC_DEFUN([LBSTATE_LLHTTP], [
   AC_ARG_WITH([llhttp-sources],
     [AS_HELP_STRING([--with-llhttp-sources=DIR],
       [where the sources of llhttp lie when there is no libllhttp (default: /usr/share/llhttp)])],
     [], [with_llhttp_sources=/usr/share/llhttp])
   lbstate_llhttp=no
-  PKG_CHECK_MODULES([LLHTTP], [libllhttp >= 8.1], [lbstate_llhttp=library],
+  PKG_CHECK_MODULES([LLHTTP], [libllhttp >= 8.1],
+    [lbstate_llhttp=library
+     lbstate_archive=`$PKG_CONFIG --variable=libdir libllhttp`/libllhttp.a
+     AS_IF([test -f "$lbstate_archive"], [LLHTTP_LIBS="$lbstate_archive"])],
     [AS_IF([test -f "$with_llhttp_sources/llhttp.c" && test -f "$with_llhttp_sources/api.c" && test -f "$with_llhttp_sources/http.c"],
       [lbstate_llhttp=sources
        LLHTTP_SOURCES="$with_llhttp_sources"
        LLHTTP_CFLAGS="-I$with_llhttp_sources/../include/llhttp"
        LLHTTP_LIBS=""
        AC_SUBST([LLHTTP_SOURCES])],
-      [AC_MSG_ERROR([llhttp was not found: install the Debian package libllhttp-dev (Debian 13) or node-llhttp (Debian 12)])])])
+      [AC_MSG_ERROR([llhttp was not found: install the Debian package libllhttp-dev, or node-llhttp where that is missing (Debian 12)])])])
   AM_CONDITIONAL([LLHTTP_FROM_SOURCES], [test "$lbstate_llhttp" = sources])
 ])

@@ -80,6 +80,7 @@ EXTRA_DIST += \
 	src/engine/extensions/README.md \
 	src/engine/fixes/README.md \
 	src/engine/link.sh \
+	src/engine/versions \
 	src/engine/wrapped-cowsql \
 	src/engine/wrapped-dqlite \
 	src/engine/wrapped-uncorrected

@@ -10,7 +10,7 @@ n_failed=0
 # configure would run itself again under bash, which is slower.
 export CONFIG_SHELL=/bin/sh
 
-# refused NAME MESSAGE [ARGUMENT...]: configure must fail, and its last line must
+# refused NAME MESSAGE [ARGUMENT...]: configure must fail, and its error must
 # hold MESSAGE.
 refused() {
     name=$1
@@ -18,12 +18,12 @@ refused() {
     shift 2
     if /bin/sh "$configure" --cache-file="$scratch/cache" --disable-dependency-tracking "$@" >log 2>&1; then
         echo "[  FAILED  ] $name: configure succeeds"
-    elif tail -n 1 log | grep -qF -- "$message"; then
+    elif sed -n '/^configure: error: /,$p' log | grep -qF -- "$message"; then
         echo "[       OK ] $name"
         return
     else
         echo "[  FAILED  ] $name: it says"
-        tail -n 1 log
+        tail log
     fi
     n_failed=$((n_failed + 1))
 }
@@ -33,8 +33,8 @@ refused() {
 mkdir packages
 export PKG_CONFIG_LIBDIR="$scratch/packages"
 unset PKG_CONFIG_PATH
-refused no_engine "install the Debian packages libcowsql-dev and libraft-dev"
-refused no_dqlite "install the Debian package libdqlite-dev" --with-engine=dqlite
+refused no_engine "Run contrib/setup --demo"
+refused no_dqlite "Leave --with-engine=dqlite out" --with-engine=dqlite
 refused unknown_engine "--with-engine=etcd is unknown: use auto, dqlite or cowsql" --with-engine=etcd
 refused sanitize_without_list "--enable-sanitize wants a list" --enable-sanitize
 
@@ -45,19 +45,20 @@ provide() {
 }
 
 provide dqlite 1.18.2
-refused newer_dqlite "wasn't checked with dqlite 1.18.2: use dqlite 1.18.1"
-rm packages/dqlite.pc
 provide cowsql 1.15.7
 provide raft 0.22.1
-refused older_cowsql "wasn't checked with cowsql 1.15.7" --with-engine=cowsql
+refused unchecked_engines "Found: dqlite 1.18.2, cowsql 1.15.7, raft 0.22.1."
 provide cowsql 1.15.8
 provide raft 0.23.0
-refused newer_raft "wasn't checked with raft 0.23.0"
+refused newer_raft "Run contrib/package on Debian 12" --with-engine=cowsql
 
-# An engine that is there, and nothing else is.
+# Engines that are there, and nothing else is. The missing library tells which one was chosen.
+provide cowsql 1.15.9
 provide raft 0.22.1
-refused no_static_library "install the Debian package libcowsql-dev, which has the static library"
-touch packages/libcowsql.a packages/libraft.a
+refused passes_over_unchecked_dqlite "install the Debian package libcowsql-dev, which has the static library"
+provide dqlite 1.18.0
+refused prefers_dqlite "install the Debian package libdqlite-dev, which has the static library"
+touch packages/libdqlite.a
 refused no_libuv "install the Debian package libuv1-dev"
 
 [ "$n_failed" -eq 0 ]
