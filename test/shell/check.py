@@ -1,6 +1,7 @@
 """contrib/check counts each failure, runs each test somewhere, and accepts only the known skips."""
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import threading
@@ -163,12 +164,31 @@ def test_a_build_makes_only_the_programs_of_its_tests(tmp_path):
     assert "test/torture/torture" in programs
 
 
-def packages(*groups):
-    return set(subprocess.check_output([TOP / "contrib/setup", *groups, "--print"],
-                                       text=True).split())
+@pytest.fixture
+def packages(tmp_path):
+    """Returns the packages of contrib/setup on a system that has none installed. apt offers
+    OFFERS, or else Debian 13's engine."""
+    def ask(*groups, offers="libdqlite-dev=1.18.1-1"):
+        lines = "".join(f"{each.replace('=', ' | ')} | main\n" for each in offers.split())
+        for name, script in ("dpkg-query", "exit 1"), ("apt-cache", f"printf '{lines}'"):
+            (tmp_path / name).write_text(f"#!/bin/sh\n{script}\n")
+            (tmp_path / name).chmod(0o755)
+        return set(subprocess.check_output(
+            [TOP / "contrib/setup", *groups, "--print"], text=True,
+            env=os.environ | {"PATH": f"{tmp_path}:{os.environ['PATH']}"}).split())
+    return ask
 
 
-def test_levels_install_only_what_they_need():
+@pytest.mark.parametrize("offers, expected", [
+    ("libdqlite-dev=1.18.1-1 libllhttp-dev=9.2.1", {"libdqlite-dev", "libllhttp-dev"}),
+    ("libdqlite-dev=1.18.7-1", {"libcowsql-dev", "libraft-dev", "node-llhttp"}),
+], ids=["checked dqlite", "unchecked dqlite"])
+def test_setup_chooses_by_what_apt_offers(packages, offers, expected):
+    chosen = packages("--demo", offers=f"{offers} libcowsql-dev=1.15.9-2 libraft-dev=0.22.1-1+b2")
+    assert {each for each in chosen if re.search("dqlite|cowsql|raft|llhttp", each)} == expected
+
+
+def test_levels_install_only_what_they_need(packages):
     assert packages("--check") - packages("--demo") == \
         {"xz-utils", "mold", "python3-pytest", "openssl", "nftables", "iptables"}
     assert not packages("--packaging") & {"clang", "postgresql", "haproxy"}
