@@ -1,4 +1,4 @@
-"""State directories and clusters move from cowsql to dqlite.
+"""State directories and clusters move from cowsql to dqlite, and from dqlite to cowsql.
 
 The build folder has dqlite, and $LBSTATE_COWSQL_DAEMON is an lbstated with cowsql.
 """
@@ -16,38 +16,41 @@ from snapshots import catch_up_by_snapshot, make_snapshot
 DQLITE = CURRENT
 
 
-@pytest.fixture(scope="module")
-def cowsql():
+@pytest.fixture(scope="module", params=["to dqlite", "to cowsql"])
+def engines(request):
+    """Returns the old release and the new one."""
     cowsql = CURRENT._replace(lbstated=os.environ["LBSTATE_COWSQL_DAEMON"])
     for release, engine in (cowsql, "cowsql"), (DQLITE, "dqlite"):
         version = subprocess.check_output([release.lbstated, "--version"], text=True)
         assert engine in version, f"{release.lbstated} must have {engine}, but is {version}"
-    return cowsql
+    return (cowsql, DQLITE) if request.param == "to dqlite" else (DQLITE, cowsql)
 
 
 @pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGKILL], ids=lambda how: how.name)
-def test_a_state_directory(cowsql, how):
-    with running_cluster(cowsql) as cluster, Workload(cluster) as workload:
+def test_a_state_directory(engines, how):
+    old, new = engines
+    with running_cluster(old) as cluster, Workload(cluster) as workload:
         (server,) = cluster.members
         for _ in range(2):  # The second start finds snapshots of both engines.
             make_snapshot(server)
             workload.await_writes()
-            server.restart(DQLITE, how)
+            server.restart(new, how)
             workload.check()
 
 
-def test_a_running_cluster(cowsql, keep_for_test):
-    cluster = keep_for_test(running_cluster(cowsql, cowsql, cowsql))
+def test_a_running_cluster(engines, keep_for_test):
+    old, new = engines
+    cluster = keep_for_test(running_cluster(old, old, old))
     workload = keep_for_test(Workload(cluster))
     n1, n2, n3 = cluster.members
     make_snapshot(n1)
-    n1.restart(DQLITE)
+    n1.restart(new)
     workload.check_with_each_leader()
     catch_up_by_snapshot(workload, n1, leader=n2)
-    workload.kill_as_leader(n2, DQLITE)
+    workload.kill_as_leader(n2, new)
     catch_up_by_snapshot(workload, n3, leader=n1)
     workload.check_with_each_leader()
     await_verdicts(n3, "equal", "equal", "equal")
-    n3.restart(DQLITE)
+    n3.restart(new)
     workload.check_with_each_leader()
     assert not any(set_aside(member) for member in cluster.members)
