@@ -34,7 +34,9 @@ EXTRA_DIST += \
 	contrib/package \
 	contrib/package-steps \
 	contrib/package-test \
-	contrib/setup
+	contrib/setup \
+	contrib/source-test \
+	contrib/tarball
 
 # contrib/kill uses it from the build folder.
 noinst_PROGRAMS += contrib/impair-link

@@ -63,6 +63,7 @@ class Build:
     def __init__(self, archive: Archive, kind: str, root: Sequence[Argument] = (),
                  is_brief: bool = False) -> None:
         self.is_brief = is_brief
+        self.allows_warnings = False
         self.run = archive.run
         self.source = archive.source
         self.kind = kind
@@ -84,7 +85,8 @@ class Build:
             return self.is_built
         self.folder.mkdir()
         # mold links the test programs in a fraction of the time.
-        command = [*self.root, f"../{self.source.name}/configure", ONCE, "--enable-werror",
+        command = [*self.root, f"../{self.source.name}/configure", ONCE,
+                   "--disable-werror" if self.allows_warnings else "--enable-werror",
                    "LDFLAGS=-fuse-ld=mold", *OPTIONS[self.kind]]
         return self.run.prepare(f"{self.name}-configure", command, self.folder)
 

@@ -7,7 +7,9 @@ from collections.abc import Callable, Sequence
 from builds import N_CPUS, ONCE, Archive, Build
 from steps import Argument, Job
 
-HAS_DQLITE = platform.freedesktop_os_release().get("VERSION_CODENAME") != "bookworm"
+CODENAME = platform.freedesktop_os_release().get("VERSION_CODENAME")
+HAS_DQLITE = CODENAME == "trixie"  # Only Debian 13 has its checked version.
+SYSTEMS = ("bookworm", "trixie", "forky")  # From old to new.
 
 
 @dataclasses.dataclass
@@ -116,6 +118,8 @@ class Checks:
 
     def first(self) -> None:
         build = Build(self.archive, "gcc").choose(functools.partial(self.plan.has, "first"))
+        # Each new compiler has new warnings, and cmocka 2 deprecates macros that 1.1 can't replace.
+        build.allows_warnings = CODENAME not in ("bookworm", "trixie")
         if build.make():
             self.test([build])
 
@@ -168,13 +172,23 @@ class Checks:
     def packages(self) -> None:
         new, old, scratch = (self.run.work / name
                              for name in ("package", "package-previous", "package-test"))
-        steps: dict[str, list[Argument]] = {
-            "package": ["contrib/package", new, self.archive.file],
-            "package-previous": ["contrib/package", "--previous", old],
-            "package-test": ["contrib/package-test", "--systemd", "--previous", old, new, scratch]}
-        for name, command in steps.items():
-            if not self.run.check(name, command, self.top):
-                break
+        if not (self.run.check("package", ["contrib/package", new, self.archive.file], self.top) and
+                self.run.check("package-previous", ["contrib/package", "--previous", old],
+                               self.top)):
+            return
+        for codename in SYSTEMS[SYSTEMS.index(CODENAME) if CODENAME in SYSTEMS else 0:]:
+            # On Debian 13 the previous release needs a libllhttp that later systems lack.
+            previous: list[Argument] = [] if HAS_DQLITE and codename != CODENAME else [
+                "--previous", old]
+            self.run.check(f"package-test-{codename}", [
+                "contrib/package-test", "--on", codename, "--systemd", *previous, new, scratch],
+                self.top)
+
+    def systems(self) -> None:
+        for codename in reversed(SYSTEMS):
+            self.run.check(f"source-test-{codename}", [
+                "contrib/source-test", codename, self.archive.file, self.run.work / "source-test"],
+                self.top)
 
     def kernels(self) -> None:
         self.make("kernels", self.gcc(), "traffic-kernels")
@@ -209,6 +223,7 @@ for name in ("gcc", "asan", "tsan"):
 PARTS |= {
     "releases": Part(Checks.older_releases, "--tools", "--tools"),
     "packages": Part(Checks.packages, "--tools --packaging --roots"),
+    "systems": Part(Checks.systems, "--check --roots"),
     "kernels": Part(Checks.kernels, "--tools"),
     "patroni": Part(Checks.patroni, "--patroni"),
     "tortures": Part(Checks.tortures, "--tools", "--tools"),

@@ -296,7 +296,8 @@ def ten_commands(site: Site) -> None:
 def install_previous(site: Site) -> None:
     def replace(machine: Machine) -> None:
         machine.run("dpkg --purge lbstate-traffic lbstate")
-        machine.run(site.install, "/packages/previous")
+        # As in a step back, apt must remove lbctl, whose files the older lbstate has.
+        machine.run(site.install.replace(" ./lbctl_*.deb", ""), "/packages/previous")
     site.on_each(replace)
     site.type_in(f"lbctl cluster enable n1 {site.first.host.ipv4}")
     for name in NAMES[1:]:
@@ -315,9 +316,10 @@ def upgrade(site: Site) -> None:
             wait_for("the check", lambda: machine.run(check))
         versions = machine.run("""for unit in lbstated lbtrafficd; do
             /proc/$(systemctl show --property=MainPID --value $unit)/exe --version
-            done; dpkg-query -W lbstate lbstate-traffic""")
+            done; echo lbctl $(lbctl --version)
+            dpkg-query -W lbctl lbstate lbstate-traffic""")
         new = next(machine.root.glob("packages/lbstate_*.deb")).name.split("_")[1].split("-")[0]
-        assert re.findall(r"^lb[a-z-]+\s([\d.]+)", versions, re.MULTILINE) == [new] * 4, versions
+        assert re.findall(r"^lb[a-z-]+\s([\d.]+)", versions, re.MULTILINE) == [new] * 6, versions
 
 
 def reboot(site: Site) -> None:

@@ -37,6 +37,6 @@ sudo() {
 
 # The package is a link to the folder of a release.
 apt() {
-    [[ $1 == install && -d $2 ]] && systemctl stop lbstated &&
-        ln -sfn "$(readlink "$2")" "$machine/bin" && systemctl start lbstated
+    [[ $1 == install && $2 == ./lbctl_* && -d $3 ]] && systemctl stop lbstated &&
+        ln -sfn "$(readlink "$3")" "$machine/bin" && systemctl start lbstated
 }
