@@ -160,6 +160,34 @@ def test_node_that_was_cut_off_itself_takes_nothing_away(site):
     site.unless_moved(scenario)
 
 
+def test_second_interface_on_the_switch_keeps_no_address(site):
+    """The routes stay on the first interface without its carrier, so the majority is gone, too."""
+    addresses = serve_both_families(site)
+    old, new = gather(site, addresses)
+    site.lab.switch.ip(f"link add second master {site.front.name} up type veth "
+                       f"peer name eth1 netns {old.path}")
+    old.ip("link set eth1 up", "address add 192.0.2.21/24 dev eth1",
+           "address add 2001:db8::21/64 dev eth1")
+    try:
+        old.pull_cable()
+        await_only(site, addresses, [new])
+        await_check(new, True, f"{new.name} stands in for the holder, {old.name}")
+        await_check(old, False, "eth0 has no carrier")
+
+        print("A node that routes around the dead interface serves on the other one.")
+        for family in FAMILIES:
+            old.sysctl(f"net.{family}.conf.eth0.ignore_routes_with_linkdown", 1)
+        site.lab.await_serving()
+    finally:
+        old.ip("link delete eth1")
+        old.plug_in()
+        for host in (new, site.client, *site.backends):  # They know the MAC address of eth1.
+            host.ip(f"neighbour flush to {old.ipv4}")
+        for family in FAMILIES:
+            old.sysctl(f"net.{family}.conf.eth0.ignore_routes_with_linkdown", 0)
+    site.lab.await_serving()
+
+
 def test_both_machines_reboot_without_a_majority(site):
     def power_off(node):
         node.pull_cable()

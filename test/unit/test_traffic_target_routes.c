@@ -44,6 +44,11 @@ struct hop route_lookup_find_forwarded(struct route_lookup *route_lookup, const 
     return route;
 }
 
+struct hop route_lookup_find(struct route_lookup *route_lookup, const struct ip *address)
+{
+    return route_lookup_find_forwarded(route_lookup, address, NULL, 0);
+}
+
 struct hop route_lookup_find_default(struct route_lookup *route_lookup, int family)
 {
     return route;

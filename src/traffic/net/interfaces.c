@@ -130,7 +130,9 @@ static const struct interface *find_name(const struct inventory *inventory, cons
     return NULL;
 }
 
-/* Of equally narrow subnets, one on a working interface wins. */
+/* Of equally narrow subnets, one on a working interface wins. But that is of no use while the kernel
+ * sends the answers into a dead one. This holds for both families, because the other nodes ping a
+ * holder for only one of its addresses. */
 static const struct interface *find_subnet(const struct inventory *inventory,
                                            const struct ip_subnet *subnet)
 {
@@ -146,7 +148,8 @@ static const struct interface *find_subnet(const struct inventory *inventory,
             continue;
         }
         interface = inventory_find(inventory, address->interface);
-        rank = 2 * address->subnet.prefix + (fault_of(interface, subnet->address.family) ? 1 : 2);
+        rank = fault_of(interface, subnet->address.family) != NULL ? 1 : 2;
+        rank = 3 * address->subnet.prefix + (interface->keeps_route ? 3 : rank);
         if (interface->is_ethernet && rank > best_rank) {
             best = interface;
             best_rank = rank;

@@ -37,6 +37,8 @@ struct interface {
     /* Private. */
     uint32_t n_carrier_changes;
     bool was_down;
+    /* It has no carrier, and still has the route of a subnet that another interface is in, too. */
+    bool keeps_route;
 };
 
 struct interfaces;

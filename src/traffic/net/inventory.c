@@ -2,6 +2,7 @@
 
 #include "traffic/net/addresses.h"
 #include "traffic/net/export_interface.h"
+#include "traffic/net/route_lookup.h"
 #include "traffic/net/rtnetlink.h"
 
 #include <errno.h>
@@ -205,6 +206,54 @@ static int dump(uint16_t type, size_t header_size, mnl_cb_t add, struct inventor
     return rtnetlink_ask(NULL, &buffer, add, inventory);
 }
 
+static bool is_shared(const struct inventory *inventory, const struct interface_address *address)
+{
+    for (size_t i = 0; address->scope == RT_SCOPE_UNIVERSE && i < inventory->n_addresses; i++) {
+        const struct interface_address *other = &inventory->addresses[i];
+
+        if (other->interface != address->interface &&
+            other->subnet.prefix == address->subnet.prefix &&
+            ip_subnet_contains(&address->subnet, &other->subnet.address)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns an address in the other half of SUBNET, which hardly is one of this machine. */
+static struct ip pick_neighbour(const struct ip_subnet *subnet)
+{
+    struct ip neighbour = subnet->address;
+
+    if (subnet->prefix < (neighbour.family == 4 ? 32 : 128)) {
+        neighbour.bytes[subnet->prefix / 8] ^= (uint8_t)(0x80 >> subnet->prefix % 8);
+    }
+    return neighbour;
+}
+
+/* The kernel uses a route without a carrier, unless ignore_routes_with_linkdown is set. */
+static int find_kept_routes(struct inventory *inventory, struct error *error)
+{
+    struct route_lookup *routes = NULL;
+
+    for (size_t i = 0; i < inventory->n_addresses; i++) {
+        const struct interface_address *address = &inventory->addresses[i];
+        struct interface *interface = inventory_find(inventory, address->interface);
+        const struct ip neighbour = pick_neighbour(&address->subnet);
+
+        if (interface->has_carrier || !is_shared(inventory, address)) {
+            continue;
+        }
+        if (routes == NULL && route_lookup_open(&routes, error) != ERROR_NONE) {
+            return (int)error->code;
+        }
+        interface->keeps_route |=
+            route_lookup_find(routes, &neighbour).interface.index == (uint32_t)interface->index;
+    }
+    route_lookup_close(routes);
+    return ERROR_NONE;
+}
+
 int inventory_read(struct inventory *inventory, struct error *error)
 {
     int errno_value = dump(RTM_GETLINK, sizeof(struct ifinfomsg), add_interface, inventory);
@@ -220,7 +269,7 @@ int inventory_read(struct inventory *inventory, struct error *error)
         errno_value = dump(RTM_GETNETCONF, sizeof(struct netconfmsg), add_forwarding, inventory);
     }
     return errno_value == 0
-               ? ERROR_NONE
+               ? find_kept_routes(inventory, error)
                : error_errno(error, errno_value == EINTR ? ERROR_UNAVAILABLE : ERROR_IO,
                              errno_value, "Cannot read the network interfaces");
 }
