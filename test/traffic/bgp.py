@@ -1,4 +1,5 @@
 """Three nodes behind a router: traffic.announce=bgp, with BIRD on n1 and n3, and FRR on n2."""
+import contextlib
 import json
 import re
 import signal
@@ -10,7 +11,7 @@ import direct_lab
 from bgp_lab import ROUTES, RoutedSite, await_offers, await_status, read_status
 from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, backend, dropping
 from lab import Failure, running_lab, wait_for
-from peers import ATTEMPT_S, Server, ask, connect, exchange, outcome
+from peers import ATTEMPT_S, Connections, Server, ask, connect, exchange, outcome
 from routing import Bird, Frr
 
 PREFERRED, STANDBY = 0, 100  # The MEDs of the examples.
@@ -258,6 +259,29 @@ def test_node_without_the_store_gives_way_to_a_new_record(whole_site):
         site.await_backends(address, b1)
     finally:
         n3.store.start()
+    site.router.await_next_hops(route, *site.nodes)
+
+
+def test_connections_of_a_missed_backend_end_beside_nat(whole_site):
+    """A lower rank would reset the connections of NAT. All clients of the address pass n2."""
+    site, route = whole_site, ROUTES["ipv4.routes"]
+    b1, b2, _ = site.backends
+    n1, n2, _ = site.nodes
+    site.create([b2])
+    address = direct_lab.create(site, [b1, b2], config=CHECKED)
+    site.router.await_next_hops(route, *site.nodes)
+    direct_lab.await_backends(site.client, address, b1, b2)
+    with contextlib.ExitStack() as stack:
+        site.router.host.ip(f"route add {address} via {n2.ipv4} metric 1")
+        stack.callback(site.router.host.ip, f"route delete {address} metric 1")
+        direct_lab.await_backends(site.client, address, b1, b2)
+        held = stack.enter_context(Connections(site.client, [address], direct_lab.PORT, 30))
+        stack.enter_context(dropping(site, f"ether daddr {b1.mac} ip saddr {site.client.ipv4}"))
+        reject(n2, b1)  # Its probes needn't wait for their timeout.
+        stack.callback(admit, b1)
+        await_status(n1, "served", "it resets its connections to them")
+        assert [outcome(exchange, client) for client in held.clients] == [
+            "reset" if answer.backend == "b1" else "b2" for answer in held.answers]
     site.router.await_next_hops(route, *site.nodes)
 
 

@@ -485,7 +485,7 @@ static void test_only_nat_in_the_same_route_keeps_a_node_from_giving_way(void **
         expect(NULL);
         assert_int_equal(get_rank(), OFFER_PREFERRED);
     }
-    assert_lease_has("open connections hang here");
+    assert_lease_has("it resets its connections to them");
     line("load-balancer", "lan", "192.0.2.81", NULL);
     deliver(NULL);
     assert_int_equal(get_rank(), OFFER_STANDBY);

@@ -197,17 +197,23 @@ static bool report_shortfall(struct vip *vip)
     return true;
 }
 
+/* Connections that pass other nodes go on, because each node ends them only in its own rules. */
+bool advertisement_closes_missed(const struct vip *vip, const struct catalog_record *record)
+{
+    return vip->advertisement.shortfall.is_behind && vip->advertisement.rank == OFFER_PREFERRED &&
+           shares_rank_with_nat(vip, record);
+}
+
 static bool report_kept_share(struct vip *vip, const struct catalog_record *record)
 {
-    if (!vip->advertisement.shortfall.is_behind || vip->advertisement.rank != OFFER_PREFERRED ||
-        !shares_rank_with_nat(vip, record)) {
+    if (!advertisement_closes_missed(vip, record)) {
         return false;
     }
     findings_set(&vip->vips->findings, &vip->findings, FINDING_OFFER, FINDING_WARNING,
-                 "More backends fail this node's health checks than another member's, so their "
-                 "open connections hang here. The node stays preferred, because the route has NAT",
-                 "Check the node's link and routes to them, or evacuate it. That resets "
-                 "connections of NAT, so give direct return a route of its own");
+                 "More backends fail this node's health checks than another member's, so it resets "
+                 "its connections to them. The node stays preferred, because the route has NAT",
+                 "Check the node's link and routes to them. Give direct return a route of its own, "
+                 "and its connections move to other nodes instead");
     return true;
 }
 

@@ -64,6 +64,10 @@ void advertisement_forget(struct vip *vip);
  * True: all VIPs with BGP must be updated again. */
 bool advertisement_review(struct vips *vips);
 
+/* True: the router goes on sending this node connections of backends that only other nodes reach.
+ * The node must end them, or they would hang. RECORD may be NULL. */
+bool advertisement_closes_missed(const struct vip *vip, const struct catalog_record *record);
+
 /* Returns the rank of the offer that leads to VIP. */
 enum offer_rank advertisement_get_rank(const struct vip *vip);
 

@@ -376,6 +376,10 @@ static void update_rules(struct vip *vip, const struct facts *facts)
         (vip_is_answered(vip) || facts->is_routed || facts->record->service->n_checks == 0);
 
     update_health(vip, facts->record, is_probed);
+    if (vip->health->service->closes_missed != advertisement_closes_missed(vip, facts->record)) {
+        vip->health->service->closes_missed = !vip->health->service->closes_missed;
+        vip->are_rules_stale = true;
+    }
     if (facts->route != NULL) {
         vip->are_rules_stale |= service_set_parent(vip->health->service, facts->route->parent);
         vip->are_rules_stale |= note_allowed_route(vip->health->service, facts->route);

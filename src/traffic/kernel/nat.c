@@ -406,7 +406,7 @@ static bool port_keeps_flow(const struct service *service, const struct service_
         if (!goes_to(flow, target)) {
             continue;
         }
-        if ((!is_connection || service->closes_offline) &&
+        if ((!is_connection || service->closes_offline || service->closes_missed) &&
             service_target_is_offline(service, target)) {
             return false;
         }

@@ -100,6 +100,7 @@ struct service {
     bool allows_route;   /* ALLOWED has a part of its whole IPv4 route. Its owner sets it. */
     bool has_affinity;   /* A client's address alone chooses the target. */
     bool closes_offline; /* Ends the flows of offline targets, and of backups that aren't in use. */
+    bool closes_missed;  /* Ends only the former. See advertisement_closes_missed(). */
     bool has_default;    /* A forward sends all other packets to DEFAULT_TARGET. */
     struct ip default_target;
     bool is_crowded; /* It takes no new client (tenants.h). The owner of the service sets it. */
