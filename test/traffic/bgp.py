@@ -246,7 +246,8 @@ def test_whole_route_is_withdrawn_after_the_drain_of_all_nodes(whole_site):
     site.router.await_next_hops(route)
 
 
-def test_node_without_the_store_gives_way_to_a_new_record(whole_site):
+@pytest.mark.parametrize("restarts", [False, True])
+def test_node_without_the_store_gives_way_to_a_new_record(whole_site, restarts):
     site, route = whole_site, ROUTES["ipv4.routes"]
     n1, n2, n3 = site.nodes
     b1 = site.backends[0]
@@ -254,6 +255,9 @@ def test_node_without_the_store_gives_way_to_a_new_record(whole_site):
     site.router.await_next_hops(route, *site.nodes)
     n3.store.stop()
     try:
+        if restarts:
+            n3.traffic.stop()
+            n3.traffic.start()
         address = site.create([b1])
         site.router.await_next_hops(route, n1, n2)
         site.await_backends(address, b1)

@@ -14,14 +14,19 @@
 #define BACKENDS "'backends':[{'name':'a','target_address':'10.0.0.1'}]"
 #define PORTS    "'ports':[{'protocol':'tcp','listen_port':'80','target_backend':['a']}]"
 
-static void start_as(const char *holder)
+static void start_records(const char *holder, const char *keys)
 {
-    world.has_bgp = true;
     vips_set_member(&vips, 1);
-    network("lan", LAN);
+    network("lan", keys);
     put("load-balancer", BACKENDS "," PORTS);
     put("holder", holder);
     deliver(NULL);
+}
+
+static void start_as(const char *holder)
+{
+    world.has_bgp = true;
+    start_records(holder, LAN);
     assert_int_equal(world.rank, OFFER_NONE);
     finish_commit(NULL, NULL);
 }
@@ -174,6 +179,25 @@ static void test_a_stale_node_with_a_dead_link_gives_way_to_a_confirmed_one(void
     world.survey = (struct link_survey){.lacks_backends = true};
     expect_rank(OFFER_PREFERRED);
     world.survey.has_confirmed = true;
+    expect_rank(OFFER_STANDBY);
+    vips_confirm(&vips, clock_monotonic_us() + 1000000000);
+    expect_rank(OFFER_PREFERRED);
+}
+
+/* A copy without a leader may be as old as the rules. */
+static void test_a_node_without_records_gives_way_until_it_is_confirmed(void **state)
+{
+    const struct exported_address shown = {{world_ip(VIP), 28}, OFFER_PREFERRED};
+
+    (void)state;
+    world.has_bgp = true;
+    world.rank = shown.rank;
+    world.forwarding.on_adopted(&vips, &shown.subnet.address, SERVICE_PARENT_BGP);
+    assert_true(world.adopts_offer(&vips, &shown));
+    expect_rank(OFFER_PREFERRED);
+    simulated_clock_skip_to(clock_monotonic_us() + 10000000);
+    expect_rank(OFFER_STANDBY);
+    start_records(THEIRS, WHOLE_LAN);
     expect_rank(OFFER_STANDBY);
     vips_confirm(&vips, clock_monotonic_us() + 1000000000);
     expect_rank(OFFER_PREFERRED);
@@ -535,6 +559,7 @@ int main(void)
         TEST(test_a_whole_route_waits_for_the_holders_report),
         TEST(test_a_stale_node_gives_way_only_to_newer_records),
         TEST(test_a_stale_node_with_a_dead_link_gives_way_to_a_confirmed_one),
+        TEST(test_a_node_without_records_gives_way_until_it_is_confirmed),
         TEST(test_a_leaving_standby_withdraws),
         TEST(test_an_address_without_backends_is_withdrawn_only_on_request),
         TEST(test_a_withdrawal_waits_for_the_last_drain),

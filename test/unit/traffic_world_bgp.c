@@ -72,6 +72,12 @@ void offers_set(struct offers *offers, const struct exported_address *wanted)
     assert_true(world.has_bgp);
 }
 
+void offers_lower_routes(struct offers *offers)
+{
+    (void)offers;
+    world.rank = OFFER_STANDBY;
+}
+
 void offers_apply(struct offers *offers)
 {
     (void)offers;

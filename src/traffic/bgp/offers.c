@@ -265,6 +265,16 @@ void offers_set(struct offers *offers, const struct exported_address *wanted)
     queue_push(is_route(wanted) ? offers->changes.next : &offers->changes, &offer->in_changes);
 } /* NOLINT(clang-analyzer-unix.Malloc): the table owns OFFER. */
 
+void offers_lower_routes(struct offers *offers)
+{
+    for (struct offer *offer = next(offers, NULL); offer != NULL; offer = next(offers, offer)) {
+        if (is_route(&offer->wanted)) {
+            offers_set(offers, &(struct exported_address){offer->wanted.subnet, OFFER_STANDBY});
+        }
+    }
+    offers_apply(offers);
+}
+
 const char *offers_get_failure(const struct offers *offers, int family)
 {
     const struct error *failure = offers->of_bridges.code != ERROR_NONE

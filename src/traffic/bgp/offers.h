@@ -25,6 +25,9 @@ void offers_close(struct offers *offers, bool withdraws);
 /* Notes a change of the offer that has the address of WANTED. */
 void offers_set(struct offers *offers, const struct exported_address *wanted);
 
+/* Makes each preferred offer of a whole route a standby, and applies that. */
+void offers_lower_routes(struct offers *offers);
+
 /* Applies the first changes at once, and the others soon. Cheap if there are none. */
 void offers_apply(struct offers *offers);
 

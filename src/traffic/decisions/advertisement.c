@@ -509,11 +509,20 @@ static bool judge_records(struct vips *vips)
     bool was_stale = all->is_stale;
     bool gave_way = all->gives_way;
 
-    all->loaded_us = all->loaded_us != 0 ? all->loaded_us : now_us;
     all->is_stale =
-        now_us >= MAX(all->loaded_us, link_get_confirmed_until_us(vips->link)) + STALE_AFTER_US;
-    all->gives_way = all->is_stale && (gave_way || is_worse_than_others(vips));
+        now_us >= MAX(all->started_us, link_get_confirmed_until_us(vips->link)) + STALE_AFTER_US;
+    all->gives_way =
+        all->is_stale && (gave_way || !vips->catalog.is_loaded || is_worse_than_others(vips));
     return all->is_stale != was_stale || all->gives_way != gave_way;
+}
+
+/* The node has no health checks, and can't tell whether its rules lack a record. */
+void advertisement_review_adopted(struct vips *vips)
+{
+    if (vips->advertisements.n_offered > 0 && judge_records(vips) &&
+        vips->advertisements.gives_way) {
+        offers_lower_routes(vips->advertisements.offers);
+    }
 }
 
 bool advertisement_review(struct vips *vips)

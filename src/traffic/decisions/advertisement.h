@@ -36,6 +36,7 @@ struct advertisement {
 struct advertisements {
     struct offers *offers;
     struct uplinks *uplinks; /* NULL: no network has BGP. */
+    uint64_t started_us;     /* Of the daemon. */
     size_t n_offered;
     struct aggregates aggregates;
     struct queue shortfalls; /* The VIPs that are weak, or have a doubtful target. */
@@ -43,9 +44,9 @@ struct advertisements {
     /* Private. */
     size_t n_logged; /* N_OFFERED as the log has last said it. */
     bool is_stale;
-    /* It is stale, and has heard of a newer record of a whole route, or has a dead link to backends. */
+    /* It is stale, and has had no records, has heard of a newer one of a whole route, or has a dead
+     * link to backends. */
     bool gives_way;
-    uint64_t loaded_us;      /* When the records came. 0: not yet. */
     struct queue exceptions; /* The VIPs whose ranks aren't the usual ones. */
     struct queue patient;    /* Those whose PATIENCE_END_US is to come, in its order. */
 };
@@ -63,6 +64,10 @@ void advertisement_forget(struct vip *vip);
  * stale. To be called after the marked VIPs were updated, and several times a second.
  * True: all VIPs with BGP must be updated again. */
 bool advertisement_review(struct vips *vips);
+
+/* Takes the place of advertisement_review() until the catalog is loaded. A node that has had no
+ * records for too long becomes a standby for the whole routes of its last run. */
+void advertisement_review_adopted(struct vips *vips);
 
 /* True: the router goes on sending this node connections of backends that only other nodes reach.
  * The node must end them, or they would hang. RECORD may be NULL. */

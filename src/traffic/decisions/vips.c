@@ -367,6 +367,7 @@ int vips_settle(struct vips *vips, struct error *error)
 {
     if (!vips->catalog.is_loaded) {
         floats_settle(vips);
+        advertisement_review_adopted(vips);
         update_speaker(vips);
         return ERROR_NONE;
     }
@@ -491,6 +492,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
 
     /* The first commit removes what an earlier run has left, even if there are no records. */
     *vips = (struct vips){.catalog = {.data = vips, .on_changed = on_record_changed},
+                          .advertisements.started_us = clock_monotonic_us(),
                           .loop = loop,
                           .needs_commit = true};
     findings_init(&vips->findings);

@@ -27,6 +27,7 @@ void forwarding_doubt_adopted(struct forwarding *forwarding) {}
 void forwarding_note_loss(struct forwarding *forwarding, const struct ip *address) {}
 
 void offers_apply(struct offers *offers) {}
+void offers_lower_routes(struct offers *offers) {}
 const char *offers_get_failure(const struct offers *offers, int family) { return NULL; }
 const char *uplinks_get_name(const struct uplinks *uplinks, int family, const char *parent,
                              size_t number) { return NULL; }

@@ -37,12 +37,12 @@ class Knowledge:
     def keeps_clients(self, name, record):
         """Whether the router would still choose a node whose RECORD is missing or old.
 
-        For a whole route it becomes a standby, unless its lbtrafficd has never had records. The
-        others are standbys, too, if none can serve all of the route.
+        For a whole route it becomes a standby. The others are standbys, too, if none can serve all
+        of the route.
         """
         network, model = self.network, self.network.model
         return model.is_present(name) and not (
-            model.layout.has_whole_routes and network.hosts[name].traffic.process in self.loaded and
+            model.layout.has_whole_routes and
             any(all(other in network.able_nodes(each) for each in network.records.values()
                     if each.family == record.family) for other in model.majority()))
 
