@@ -241,6 +241,13 @@ bool ip_subnet_is_broadcast(const struct ip_subnet *subnet, const struct ip *ip)
     return ip->family == 4 && has_reserved_addresses(subnet) && ip_compare(&last, ip) == 0;
 }
 
+bool ip_is_link_local(const struct ip *ip)
+{
+    static const struct ip_subnet subnets[] = {{{4, {169, 254}}, 16}, {{6, {0xfe, 0x80}}, 10}};
+
+    return ip_subnet_contains(&subnets[ip->family == 6], ip);
+}
+
 const char *ip_host_fault(const struct ip *ip)
 {
     static const struct {

@@ -61,6 +61,15 @@ bool ip_subnet_has_host(const struct ip_subnet *subnet, const struct ip *ip);
  * NULL: a host can have it. */
 const char *ip_host_fault(const struct ip *ip);
 
+/* True: IP is in 169.254.0.0/16 or fe80::/10. */
+bool ip_is_link_local(const struct ip *ip);
+
+/* The same only for IPv6, where such an address says nothing of its link. */
+static inline bool ip_is_link_local6(const struct ip *ip)
+{
+    return ip->family == 6 && ip_is_link_local(ip);
+}
+
 /* Writes prefix number I, from 0, of the addresses in SUBNET: the canonical text of each of them
  * begins with one of the prefixes. Texts of nearby addresses may do so, too. So an index of texts
  * finds the addresses of a subnet. False: there are only I prefixes; there are at most 256. */

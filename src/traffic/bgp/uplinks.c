@@ -62,16 +62,9 @@ struct uplinks {
     bool have_frr;
 };
 
-static bool is_link_local(const struct ip *address)
-{
-    static const struct ip_subnet link_local = {{6, {0xfe, 0x80}}, 10};
-
-    return ip_subnet_contains(&link_local, address);
-}
-
 static bool carries(const struct ip *peer, int family)
 {
-    return peer->family == family || is_link_local(peer);
+    return peer->family == family || ip_is_link_local6(peer);
 }
 
 /* NULL: the interface of ROUTER is gone, or is no Ethernet. */
@@ -88,7 +81,7 @@ static struct router find_router(struct uplinks *uplinks, const struct peering *
     struct router router = {peering->interface, peering->peer, peering->peer};
     struct hop hop;
 
-    if (is_link_local(&peering->peer)) {
+    if (ip_is_link_local6(&peering->peer)) {
         return router;
     }
     hop = route_lookup_find(uplinks->route_lookup, &peering->peer);
@@ -305,7 +298,7 @@ static bool brings_clients(const struct uplinks *uplinks, const struct router *r
         return true;
     }
     return is_on_link(router) &&
-           (parent[0] == '\0' || has_peered(uplinks, parent) || is_link_local(&router->peer) ||
+           (parent[0] == '\0' || has_peered(uplinks, parent) || ip_is_link_local6(&router->peer) ||
             ip_compare(&router->peer, gateway) == 0);
 }
 

@@ -5,10 +5,9 @@
 /* Returns the end of a sentence about TARGET, or NULL. */
 static const char *target_fault(const struct ip *target, const uint8_t *ways, size_t at)
 {
-    static const struct ip_subnet link_local[] = {{{4, {169, 254}}, 16}, {{6, {0xfe, 0x80}}, 10}};
     const char *fault = ip_host_fault(target);
 
-    if (fault == NULL && ip_subnet_contains(&link_local[target->family == 6], target)) {
+    if (fault == NULL && ip_is_link_local(target)) {
         return "is a link-local address";
     }
     if (fault == NULL && ways != NULL && ways[at] == WAY_BROADCAST) {

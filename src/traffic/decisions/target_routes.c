@@ -49,12 +49,11 @@ struct target_routes {
 /* Without a global address on an interface, interfaces_find_own() gives that of the loopback. */
 static bool is_unnumbered(const struct target_routes *target_routes, const struct hop *hop)
 {
-    static const struct ip_subnet link_local = {{6, {0xfe, 0x80}}, 10};
     static const struct ip loopback = {6, {[15] = 1}};
     const struct interfaces *interfaces = link_get_interfaces(target_routes->link);
     struct ip own;
 
-    if (hop->source.family != 6 || !ip_subnet_contains(&link_local, &hop->gateway)) {
+    if (hop->source.family != 6 || !ip_is_link_local6(&hop->gateway)) {
         return false;
     }
     own = interfaces_find_own(interfaces, interfaces_get(interfaces, (int)hop->interface.index),

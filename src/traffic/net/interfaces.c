@@ -250,7 +250,6 @@ const struct ip_subnet *interfaces_get_subnet(const struct interfaces *interface
 struct ip interfaces_find_own(const struct interfaces *interfaces,
                               const struct interface *interface, const struct ip *near)
 {
-    static const struct ip_subnet link_local = {{6, {0xfe, 0x80}}, 10};
     struct ip best =
         near->family == 4 ? (struct ip){4, {127, 0, 0, 1}} : (struct ip){6, {[15] = 1}};
     int best_rank = -1;
@@ -261,7 +260,7 @@ struct ip interfaces_find_own(const struct interfaces *interfaces,
                    (ip_compare(&address->own, &interface->ipv4) == 0);
 
         if (address->interface == interface->index && address->own.family == near->family &&
-            !ip_subnet_contains(&link_local, &address->own) && rank > best_rank) {
+            !ip_is_link_local6(&address->own) && rank > best_rank) {
             best = address->own;
             best_rank = rank;
         }
