@@ -1,12 +1,11 @@
 """Direct return beside that of an earlier commit: the part direct-baseline."""
 import os
-import time
 
-from balancers import FEW, RECORDS, listen_address, new_lab
+from balancers import FEW, new_lab
 from direct import Many
 from report import markdown
-from traffic import CHANGE_PERIOD, LoneNode, await_all
-from traffic_baseline import RATE_TURNS, as_build, in_turns, make_row
+from traffic import LoneNode, await_all
+from traffic_baseline import RATE_TURNS, as_build, in_turns, make_row, time_changes
 
 CHANGES = 400
 
@@ -15,21 +14,8 @@ def compare_clusters(clusters: list[Many], size: int, turns: int) -> list[list[s
     for cluster in clusters:
         cluster.serve(size)
         await_all(cluster)
-    leaders = {cluster: cluster.leader() for cluster in clusters}
-    n_changes = dict.fromkeys(clusters, 0)
-
-    def change(cluster: Many) -> float:
-        """Gives a load balancer its other backends, and in the next turn its first ones again."""
-        pair, is_second = divmod(n_changes[cluster], 2)
-        changed, group = 1 + pair * 2 * size // CHANGES, 1 - is_second
-        n_changes[cluster] += 1
-        time.sleep(0.02)
-        leaders[cluster].request("PUT", f"{RECORDS}/{listen_address(changed)}",
-                                 cluster.record(changed, group))
-        return 1000 * cluster.await_answer(changed, group, CHANGE_PERIOD)
-
     return [make_row("three nodes: a change to the first connection", "ms",
-                     *in_turns(clusters, CHANGES, change)),
+                     *time_changes(clusters, CHANGES, lambda pair: 1 + pair * 2 * size // CHANGES)),
             make_row(f"three nodes: new connections to {FEW} of them", "/s",
                      *in_turns(clusters, turns, lambda cluster: cluster.rate(FEW, 1)))]
 

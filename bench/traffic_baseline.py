@@ -37,21 +37,29 @@ def make_row(text: str, unit: str, ours: list[float], theirs: list[float]) -> li
             "yes" if is_reached else "no"]
 
 
-def compare_clusters(clusters: list[Lbtraffic], turns: int) -> list[list[str]]:
+def time_changes(clusters: Sequence[Lbtraffic], turns: int,
+                 choose: Callable[[int], int]) -> list[list[float]]:
+    """Returns the milliseconds from each change to the first connection. Each pair of turns gives
+    a load balancer its other backends, and then its first ones again. CHOOSE gets the number of the
+    pair, and returns that of the load balancer."""
     leaders = {cluster: cluster.leader() for cluster in clusters}
     n_changes = dict.fromkeys(clusters, 0)
 
     def change(cluster: Lbtraffic) -> float:
-        """Gives each load balancer in turn its other backends, and then its first ones again."""
-        changed, group = 1 + n_changes[cluster] // 2 % FEW, 1 - n_changes[cluster] % 2
+        pair, is_second = divmod(n_changes[cluster], 2)
+        changed, group = choose(pair), 1 - is_second
         n_changes[cluster] += 1
         time.sleep(0.02)
         leaders[cluster].request("PUT", f"{RECORDS}/{listen_address(changed)}",
                                  cluster.record(changed, group))
         return 1000 * cluster.await_answer(changed, group, CHANGE_PERIOD)
 
+    return in_turns(clusters, turns, change)
+
+
+def compare_clusters(clusters: list[Lbtraffic], turns: int) -> list[list[str]]:
     return [make_row("changed backends to the first connection", "ms",
-                     *in_turns(clusters, CHANGES, change)),
+                     *time_changes(clusters, CHANGES, lambda pair: 1 + pair % FEW)),
             make_row(f"new connections, {FEW} load balancers", "/s",
                      *in_turns(clusters, turns, lambda cluster: cluster.rate(FEW, 1)))]
 
