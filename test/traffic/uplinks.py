@@ -278,3 +278,11 @@ def test_backend_behind_an_unnumbered_uplink_sees_the_source_of_its_route(net):
             **direct_lab.targets([backend(left.client, "ipv6")], "80")})
         await_answer(right.client, address, 80)
         assert ask(right.client, address, 80).source == lent
+
+        print("The first rules after a restart have that source, too.")
+        net.node.spawn("monitor", "stdbuf", "-oL", "nft", "monitor", "elements")
+        await_text("the monitor", net.node.log("monitor").read_text, "alive")
+        net.node.traffic.stop()
+        net.node.traffic.start()
+        await_text("lb check", lambda: net.node.lbctl("lb", "check", "lan", address), "preferred")
+        assert "lent_sources" not in net.node.log("monitor").read_text()

@@ -658,14 +658,6 @@ void target_routes_set(struct target_routes *target_routes, struct service_route
     world.service_routes = service_routes;
 }
 
-struct ip target_routes_find_lent_source(struct target_routes *target_routes,
-                                         const struct service *service)
-{
-    (void)target_routes;
-    (void)service;
-    return (struct ip){0};
-}
-
 uint32_t target_routes_find_link(struct target_routes *target_routes, const struct ip *target)
 {
     (void)target_routes;

@@ -35,11 +35,10 @@ static bool place(struct target *target, bool is_own, struct link *link,
 }
 
 bool target_places_note(struct service *service, struct link *link,
-                        struct target_routes *target_routes, bool has_odd_links, bool *is_stale)
+                        struct target_routes *target_routes, const struct service_routes *routes,
+                        bool *is_stale)
 {
     bool is_local = service->is_direct && link_is_own_address(link, &service->address);
-    struct ip lent_source =
-        has_odd_links ? target_routes_find_lent_source(target_routes, service) : (struct ip){0};
     bool has_own_target = false;
     bool has_new_bridge = false;
 
@@ -51,13 +50,13 @@ bool target_places_note(struct service *service, struct link *link,
             has_own_target |= is_own;
             if (service->is_direct) {
                 has_new_bridge |=
-                    place(target, is_own, link, target_routes, has_odd_links, is_stale);
+                    place(target, is_own, link, target_routes, routes->odd_links != 0, is_stale);
             }
         }
     }
     *is_stale |= service->has_own_target != has_own_target || service->is_local != is_local;
-    *is_stale |= ip_compare(&service->lent_source, &lent_source) != 0;
-    service->lent_source = lent_source;
+    *is_stale |= ip_compare(&service->lent_source, &routes->lent_source) != 0;
+    service->lent_source = routes->lent_source;
     service->is_local = is_local;
     service->has_own_target = has_own_target;
     return has_new_bridge;

@@ -8,11 +8,12 @@
 #include "traffic/link/link.h"
 
 /* Sets HAS_OWN_TARGET, IS_LOCAL and LENT_SOURCE. Under direct return also sets IS_OWN and INTERFACE of each target.
- * The interfaces' subnets are asked first, which is faster than the routes, unless HAS_ODD_LINKS (see
- * struct service_routes). Sets *IS_STALE if SERVICE changes. True: target_places_find_bridges() may
+ * The interfaces' subnets are asked first, which is faster than the routes, unless ROUTES has
+ * odd links. Sets *IS_STALE if SERVICE changes. True: target_places_find_bridges() may
  * find another bridge now. */
 bool target_places_note(struct service *service, struct link *link,
-                        struct target_routes *target_routes, bool has_odd_links, bool *is_stale);
+                        struct target_routes *target_routes, const struct service_routes *routes,
+                        bool *is_stale);
 
 /* Adds the bridges on which this node is a target of direct return to both lists. The other nodes
  * send it clients and probes there. */

@@ -27,7 +27,7 @@ struct memo {
     uint32_t interface; /* 0: unknown, or the route doesn't leave this node. */
     bool is_checked;    /* The link was asked whether that interface is cut off. */
     bool is_cut_off;
-    struct ip lent_source; /* See target_routes_find_lent_source(). */
+    struct ip lent_source; /* See struct service_routes. */
 };
 
 struct target_routes {
@@ -149,8 +149,8 @@ uint32_t target_routes_find_link(struct target_routes *target_routes, const stru
     return ip_compare(&memo->next_hop, target) == 0 ? memo->interface : 0;
 }
 
-struct ip target_routes_find_lent_source(struct target_routes *target_routes,
-                                         const struct service *service)
+static struct ip find_lent_source(struct target_routes *target_routes,
+                                  const struct service *service)
 {
     struct ip source = {0};
 
@@ -169,10 +169,19 @@ struct ip target_routes_find_lent_source(struct target_routes *target_routes,
     return source;
 }
 
+/* True: it has changed. */
+static bool note_lent_source(struct target_routes *target_routes,
+                             struct service_routes *service_routes)
+{
+    const struct ip before = service_routes->lent_source;
+
+    service_routes->lent_source = find_lent_source(target_routes, service_routes->service);
+    return ip_compare(&before, &service_routes->lent_source) != 0;
+}
+
 static uint64_t hash_odd_links(struct target_routes *target_routes, const struct service *service)
 {
-    const struct ip source = target_routes_find_lent_source(target_routes, service);
-    uint64_t hash = source.family == 0 ? FNV_START : fnv_add(FNV_START, &source, sizeof source);
+    uint64_t hash = FNV_START;
 
     for (size_t i = 0; service->is_direct && i < service->n_ports; i++) {
         for (size_t k = 0; k < service->ports[i].n_targets; k++) {
@@ -231,6 +240,7 @@ static bool find_ways(struct target_routes *target_routes, struct service_routes
     *ret_has_changed =
         service_routes->ways == NULL ? !is_usual : memcmp(ways, service_routes->ways, n) != 0;
     *ret_has_changed |= odd_links != service_routes->odd_links;
+    *ret_has_changed |= note_lent_source(target_routes, service_routes);
     service_routes->odd_links = odd_links;
     free(service_routes->ways);
     service_routes->ways = is_usual ? NULL : ways;
@@ -310,6 +320,9 @@ void target_routes_set(struct target_routes *target_routes, struct service_route
     target_routes_remove(service_routes);
     service_routes->service = service;
     snprintf(service_routes->parent, sizeof service_routes->parent, "%s", parent);
+    if (note_lent_source(target_routes, service_routes)) {
+        service_routes->on_changed(service_routes->data);
+    }
     if (was_usual) {
         queue_push(&target_routes->due, &service_routes->link);
         want_slice(target_routes);

@@ -37,8 +37,13 @@ struct service_routes {
 
     /* Read-only. 0: with direct return, each target on a link is in a subnet of that link's
      * interface. Otherwise a hash of the other targets' interfaces, which only
-     * target_routes_find_link() tells. With NAT, a hash of target_routes_find_lent_source(), or 0. */
+     * target_routes_find_link() tells. */
     uint64_t odd_links;
+
+    /* Read-only. For IPv6 with the source node: the source of this node's own packets to a target behind
+     * an interface without a global address. Masquerading ignores the source that a route names, and
+     * would take that of any interface. The family 0: there is no such target. */
+    struct ip lent_source;
 
     /* Private. */
     const struct service *service;
@@ -55,7 +60,8 @@ void target_routes_close(struct target_routes *target_routes);
 
 /* Follows the routes of SERVICE, which is borrowed, instead of those of an earlier service. PARENT
  * is that of the service's route. If a way was unusual, the ways are those of SERVICE when this
- * returns. Otherwise they follow soon. */
+ * returns. Otherwise they follow soon. The lent source is known at once, because a connection that
+ * begins with another source never gets an answer. */
 void target_routes_set(struct target_routes *target_routes, struct service_routes *service_routes,
                        const struct service *service, const char *parent);
 
@@ -68,12 +74,6 @@ void target_routes_repeat(struct target_routes *target_routes);
 
 /* Returns the index of the interface through which TARGET is reached without a gateway; 0: none. */
 uint32_t target_routes_find_link(struct target_routes *target_routes, const struct ip *target);
-
-/* For IPv6 with the source node: returns the source of this node's own packets to a target of SERVICE
- * behind an interface without a global address. Masquerading ignores the source that a route names, and
- * would take that of any interface. The family 0: there is no such target. */
-struct ip target_routes_find_lent_source(struct target_routes *target_routes,
-                                         const struct service *service);
 
 /* True: TARGET is on a link of this node, and has one of the N MACS. The kernel asks for a MAC
  * address that it doesn't know. */

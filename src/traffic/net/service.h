@@ -92,7 +92,7 @@ struct service {
     bool is_direct; /* Direct return. All ports are TCP, none changes, and SOURCE is the client. */
     bool has_own_target;   /* A port's target is this node. The owner of the service sets it. */
     bool is_local;         /* It is direct, and this node has ADDRESS. The same. */
-    struct ip lent_source; /* Of target_routes_find_lent_source(). The same. */
+    struct ip lent_source; /* Of struct service_routes. The same. */
     bool is_bgp;           /* Its network has traffic.announce=bgp. The catalog sets it. */
     /* The node's own clients count as coming from the listen address, although it isn't local
      * (export_routes.h). That holds behind BGP, for IPv6 and for whole routes. The catalog sets it. */
