@@ -196,8 +196,10 @@ def test_dead_uplink_of_the_holder_fails_only_with_its_default_route(keep_for_te
     router, (left, right), holder, tester = make_pair(keep_for_test(running_lab()), "bgp", CHECKED)
     cause = f"answers reach its other uplink, but not its address {tester.on(left).ipv4}"
     holder.on(left).cut_off()
-    for link, verdict in ((right, "served"), (left, "unserved")):
-        holder.ip(f"route replace default via {router.on(link).ipv4}")
+    for link, gateway, verdict in ((left, router.on(left).ipv4, "unserved"),
+                                   (right, router.on(right).ipv4, "served"),
+                                   (left, f"inet6 {link_local(router.on(left))}", "unserved")):
+        holder.ip(f"route replace 0.0.0.0/0 via {gateway} dev {holder.on(link).device}")
         await_status(tester, verdict, cause)
 
 

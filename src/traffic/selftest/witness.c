@@ -213,7 +213,10 @@ void witness_write(const struct witness *witness, const struct ip *address, stru
     char gateway[IP_TEXT_SIZE];
 
     if (way_out.gateway.family != 0) {
-        ip_format(&way_out.gateway, gateway);
+        ip_format(ip_is_link_local6(&way_out.gateway) && way_out.source.family != 0
+                      ? &way_out.source
+                      : &way_out.gateway,
+                  gateway);
         json_write_member(w, "gateway", gateway);
     }
     for (enum clients clients = CLIENTS_SERVED; clients <= CLIENTS_FAILING; clients++) {

@@ -48,7 +48,8 @@ bool witness_has_routed_client(const struct witness *witness, int family, unsign
 
 /* Writes the member "served": the ports of ADDRESS that have a self-test, and whose clients this node
  * has served within SERVED_MEMORY_MS. "failing" has those with CLIENTS_FAILING instead. "gateway" is that of
- * the default route, if there is one. */
+ * the default route, if there is one. A link-local one wouldn't tell the asker its link, so the route's
+ * source stands for it. */
 void witness_write(const struct witness *witness, const struct ip *address, struct json_writer *w);
 
 #endif
