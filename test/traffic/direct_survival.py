@@ -408,12 +408,14 @@ def test_busy_connections_outlive_a_flush(site):
     with Connections(site.client, list(addresses.values()), PORT, 40) as held:
         await_shared(site.nodes, 40)
         set_backends(site, addresses, site.client, [b2, b3])
-        await_shared(site.nodes, 40)
+        # The flush would lose an end that lbtrafficd hasn't read yet. Those come before these.
+        held.enter_context(Connections(site.client, list(addresses.values()), PORT, 2))
+        await_shared(site.nodes, 42)
         thread = start_thread(chatter, held.clients, is_over)
         try:
             for node in site.nodes:
                 node.run("nft", "flush", "ruleset")
-            await_shared(site.nodes, 40)
+            await_shared(site.nodes, 42)
         finally:
             is_over.set()
             thread.join()
