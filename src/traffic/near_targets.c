@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "traffic/diagnosis/firewall.h"
 #include "traffic/kernel/barriers.h"
 #include "traffic/kernel/sockets.h"
 #include "traffic/net/sysctl.h"
@@ -23,7 +24,8 @@ struct round {
     enum { FOLLOWER_UNKNOWN, FOLLOWER_ABSENT, FOLLOWER_RUNS } follower;
     struct examined examined[NEAR_PORTS_MAX];
     size_t n_examined;
-    struct error error; /* The first one ends the round. */
+    bool has_node_source[2]; /* By family: some record has NAT with that source. */
+    struct error error;      /* The first one ends the round. */
 };
 
 static int set_apart(struct round *round, const struct examined *port, bool has_detour)
@@ -123,6 +125,8 @@ static void visit_vip(struct round *round, struct vip *vip)
     struct vips *vips = round->near->vips;
     const struct ip *failing = NULL;
 
+    round->has_node_source[vip->address.family == 6] |=
+        service != NULL && service->source == SOURCE_NODE;
     for (size_t i = 0; service != NULL && !service->is_direct && i < service->n_ports; i++) {
         const struct service_port *port = &service->ports[i];
         const struct service_port in_use = service_port_in_use(service, port);
@@ -173,10 +177,32 @@ static void check_barriers(struct vips *vips)
     const struct barriers_gap *gap = forwarding_get_barriers_gap(vips->forwarding);
 
     if (gap != NULL) {
-        findings_set(&vips->findings, &vips->barrier_findings, FINDING_CONNECTIONS, FINDING_WARNING,
+        findings_set(&vips->findings, &vips->host_findings, FINDING_CONNECTIONS, FINDING_WARNING,
                      gap->cause, gap->remedy);
     } else {
-        findings_clear(&vips->findings, &vips->barrier_findings, FINDING_CONNECTIONS);
+        findings_clear(&vips->findings, &vips->host_findings, FINDING_CONNECTIONS);
+    }
+}
+
+/* Without any chain of the type nat, the kernel doesn't translate its flows. It then takes a backend's
+ * packet for its own, and resets the connection. */
+static void check_reloads(const struct round *round)
+{
+    struct near_targets *near = round->near;
+    struct vips *vips = near->vips;
+    const bool *has_nat = host_path_get_firewall(vips->host_path)->has_nat;
+    const bool *needs_nat = round->has_node_source;
+
+    near->was_flushed |= forwarding_take_flush(vips->forwarding);
+    near->was_flushed &= needs_nat[0] || needs_nat[1];
+    if (near->was_flushed && ((needs_nat[0] && !has_nat[0]) || (needs_nat[1] && !has_nat[1]))) {
+        findings_set(&vips->findings, &vips->host_findings, FINDING_TRANSLATION, FINDING_WARNING,
+                     "A reload of the firewall has deleted all rules. That resets busy connections "
+                     "whose backends see the node's address",
+                     "Add the table keep_nat of doc/firewalls.md to /etc/nftables.conf, and use "
+                     "`systemctl reload nftables` instead of a restart");
+    } else {
+        findings_clear(&vips->findings, &vips->host_findings, FINDING_TRANSLATION);
     }
 }
 
@@ -195,6 +221,7 @@ static void on_timer(uv_timer_t *timer)
     }
     check_bridges(vips);
     check_barriers(vips);
+    check_reloads(&round);
     if (round.error.code != ERROR_NONE && !near->has_failed) {
         log_event(LOG_LEVEL_WARNING, "traffic", "Can't examine the backends on this node",
                   LOG_TEXT("error", round.error.message));

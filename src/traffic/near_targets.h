@@ -7,7 +7,8 @@
  *   the backend's node. While conntrackd runs, the backend's flows are set apart.
  *
  * The topic's finding for all addresses is that br_netfilter is on without the rules of bridges.h. A gap
- * of barriers.h is a warning of the topic `connections`. */
+ * of barriers.h is a warning of the topic `connections`. A firewall whose reloads reset connections is one
+ * of the topic `translation`. */
 #ifndef LBSTATE_TRAFFIC_NEAR_TARGETS_H
 #define LBSTATE_TRAFFIC_NEAR_TARGETS_H
 
@@ -24,6 +25,7 @@ struct near_targets {
     uv_timer_t timer;
     struct detours detours;
     bool has_failed;
+    bool was_flushed; /* While the node has had a record with the source node. */
 };
 
 /* VIPS is borrowed. */

@@ -10,7 +10,7 @@ import struct
 import pytest
 
 import direct_lab
-from fixture import CHECKED, FAMILIES, await_text, backend, health, running_site
+from fixture import CHECKED, FAMILIES, await_text, backend, blocks, health, running_site
 from lab import LIMIT_S, wait_for
 from peers import (TCP, UDP, Connections, Server, ask, await_answer, await_flow, await_outcomes,
                    connect, exchange, open_raw, outcome, read_segment, send_segment)
@@ -308,26 +308,27 @@ def test_rebuilds_flushed_rules(site):
     await_text("the log", lambda: site.node.traffic.log.read_text()[len(logged):], "table")
 
 
-def test_reload_with_a_translation_keeps_connections(site):
-    """The manual's remedy. The rules stay away while lbtrafficd is frozen."""
+@pytest.mark.parametrize("heading", ["Reloads", "Forward only lbstate's connections"])
+def test_reload_by_the_manual_keeps_connections(site, heading):
+    """The rules stay away while lbtrafficd is frozen."""
     node, b1 = site.node, site.backends[0]
+    table = blocks("doc/firewalls.md", heading)[0]
     with Server(b1, 8090) as server:
         addresses = [site.serve([b1], family, target_port="8090", config={"traffic.source": "node"})
                      for family in FAMILIES]
+        node.run("nft", "flush", "ruleset")
+        await_text("the status", lambda: node.lbctl("status"), "Add the table keep_nat")
         with Connections(site.client, addresses, 80, 4) as connections:
             node.traffic.send(signal.SIGSTOP)
             try:
-                node.run("nft", "-f", "-", stdin="""flush ruleset
-                    table inet wall {
-                        chain out { type nat hook postrouting priority 100; oif 99 masquerade; }
-                    }
-                    """)
+                node.run("nft", "-f", "-", stdin="\n".join(["flush ruleset", *table, ""]))
                 server.push()
                 connections.check_pushed()
             finally:
                 node.traffic.send(signal.SIGCONT)
             site.await_backends(addresses[0], b1)
-            node.run("nft", "delete", "table", "inet", "wall")
+            wait_for("no warning", lambda: "keep_nat" not in node.lbctl("status"), pause_s=0.2)
+            node.run("nft", "delete", *table[0].split()[:3])
             connections.check()
 
 

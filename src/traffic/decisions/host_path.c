@@ -741,6 +741,11 @@ struct shared_ports *host_path_get_ports(struct host_path *host_path)
     return &host_path->ports;
 }
 
+const struct firewall *host_path_get_firewall(const struct host_path *host_path)
+{
+    return &host_path->readings->firewall;
+}
+
 struct route_lookup *host_path_get_routes(const struct host_path *host_path)
 {
     return host_path->route_lookup;

@@ -303,7 +303,7 @@ static int check_routes(struct vips *vips, struct error *error)
     has_changed = routes_check(&vips->routes, &vips->catalog, vips->link,
                                vips->advertisements.uplinks, vips->lifelines);
     routes_find_parents(&vips->routes, vips->link, vips->advertisements.uplinks, &parents);
-    bonds_check(&vips->findings, &vips->bond_findings, vips->link, &parents);
+    bonds_check(&vips->findings, &vips->host_findings, vips->link, &parents);
     routes_find_bridges(&vips->routes, vips->link, vips->advertisements.uplinks, &bridges);
     routes_find_entrances(&vips->routes, vips->link, vips->advertisements.uplinks, &entrances);
     for (const struct vip *i = vips_next(vips, NULL); i != NULL; i = vips_next(vips, i)) {
@@ -496,8 +496,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
                           .loop = loop,
                           .needs_commit = true};
     findings_init(&vips->findings);
-    findings_assign(&vips->findings, &vips->bond_findings, true);
-    findings_assign(&vips->findings, &vips->barrier_findings, true);
+    findings_assign(&vips->findings, &vips->host_findings, true);
     vips->findings.on_unfit = on_unfit;
     queue_init(&vips->advertisements.exceptions);
     queue_init(&vips->advertisements.shortfalls);
@@ -560,8 +559,7 @@ void vips_close(struct vips *vips)
     hash_table_close(&vips->table);
     aggregates_close(&vips->advertisements.aggregates);
     findings_forget(&vips->findings, &vips->findings.all);
-    findings_forget(&vips->findings, &vips->bond_findings);
-    findings_forget(&vips->findings, &vips->barrier_findings);
+    findings_forget(&vips->findings, &vips->host_findings);
     liveness_close(&vips->liveness);
     routes_close(&vips->routes);
     tenants_close(&vips->tenants);

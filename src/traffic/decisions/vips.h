@@ -119,11 +119,10 @@ struct vips {
 
     /* For reports.h. */
     struct findings findings;
-    /* Of bonds.h. It has no address, and so concerns all. */
-    struct address_findings bond_findings;
-    struct address_findings barrier_findings; /* The same for the gap of barriers.h. */
-    bool has_news;                            /* The next lease differs from the last. */
-    struct queue refused;                     /* The VIPs that have a refusal. */
+    /* Warnings of the host that must not replace a finding of FINDINGS.ALL. They have no address. */
+    struct address_findings host_findings;
+    bool has_news;        /* The next lease differs from the last. */
+    struct queue refused; /* The VIPs that have a refusal. */
     struct queue reports; /* The VIPs whose health differs from the stored health. */
     struct queue yielded; /* The VIPs with the state VIP_YIELDED. */
 

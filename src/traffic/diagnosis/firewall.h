@@ -15,6 +15,7 @@ struct firewall {
     uint32_t generation; /* Of nftables, before it was read. */
     bool has_legacy;     /* iptables-legacy has tables. Their changes have no generation. */
     bool has_untracking; /* Some rule exempts packets from tracking. */
+    bool has_nat[2];     /* For IPv4 and IPv6: nftables has a chain of the type nat. */
 
     /* Arrays of the structs in firewall_rules.h. */
     struct buffer chains;

@@ -616,12 +616,16 @@ static void on_chain(void *data, const struct nlmsghdr *message)
              get_text(nfnetlink_find(message, NFTA_CHAIN_TABLE)));
     snprintf(chain.name, sizeof(chain.name), "%s",
              get_text(nfnetlink_find(message, NFTA_CHAIN_NAME)));
-    if (hook == NULL || !is_for_ip(&chain) ||
-        nfnetlink_is_text(nfnetlink_find(message, NFTA_CHAIN_TYPE), "nat") ||
-        strcmp(chain.table, RULESET_TABLE) == 0 || reader->error.code != ERROR_NONE ||
+    if (hook == NULL || !is_for_ip(&chain) || strcmp(chain.table, RULESET_TABLE) == 0 ||
+        reader->error.code != ERROR_NONE ||
         ask(reader->inner, NFT_MSG_GETTABLE, &chain, NULL, on_table, &is_dormant, &reader->error) !=
             ERROR_NONE ||
         is_dormant) {
+        return;
+    }
+    if (nfnetlink_is_text(nfnetlink_find(message, NFTA_CHAIN_TYPE), "nat")) {
+        reader->firewall->has_nat[0] |= chain.family != NFPROTO_IPV6;
+        reader->firewall->has_nat[1] |= chain.family != NFPROTO_IPV4;
         return;
     }
     if (chain.family == NFPROTO_NETDEV) {

@@ -100,7 +100,8 @@ static bool buffers_equal(const struct buffer *a, const struct buffer *b)
 
 bool firewall_equals(const struct firewall *a, const struct firewall *b)
 {
-    return a->has_untracking == b->has_untracking && buffers_equal(&a->chains, &b->chains) &&
-           buffers_equal(&a->rules, &b->rules) && buffers_equal(&a->tests, &b->tests) &&
-           buffers_equal(&a->ranges, &b->ranges);
+    return a->has_untracking == b->has_untracking &&
+           memcmp(a->has_nat, b->has_nat, sizeof(a->has_nat)) == 0 &&
+           buffers_equal(&a->chains, &b->chains) && buffers_equal(&a->rules, &b->rules) &&
+           buffers_equal(&a->tests, &b->tests) && buffers_equal(&a->ranges, &b->ranges);
 }

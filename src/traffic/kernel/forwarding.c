@@ -94,6 +94,7 @@ struct forwarding {
     bool needs_keep_alive;
     bool trusts_adopted;
     bool has_failed;
+    bool was_flushed; /* Since forwarding_take_flush(). */
     bool is_running;
     struct job job;
     struct barriers barriers;                /* While a job runs, the thread owns them. */
@@ -468,6 +469,14 @@ bool forwarding_lacks_bridges(const struct forwarding *forwarding)
     return forwarding->lacks_bridges;
 }
 
+bool forwarding_take_flush(struct forwarding *forwarding)
+{
+    bool was_flushed = forwarding->was_flushed;
+
+    forwarding->was_flushed = false;
+    return was_flushed;
+}
+
 const struct barriers_gap *forwarding_get_barriers_gap(const struct forwarding *forwarding)
 {
     return forwarding->barriers_gap;
@@ -657,6 +666,8 @@ static void finish_job(uv_work_t *work, int status)
     }
     if (job->rebuilds) {
         forwarding->lacks_bridges = loader_get_bridges_failure(forwarding->loader) != NULL;
+        forwarding->was_flushed |=
+            forwarding->reported_number != 0 && !loader_has_found_table(forwarding->loader);
         note_mute(forwarding, has_failed);
     }
     if (job->rebuilds && forwarding->lacks_bridges) {

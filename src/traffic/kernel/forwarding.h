@@ -82,6 +82,9 @@ void forwarding_clamp(struct forwarding *forwarding, bool clamps);
 /* True: the kernel has refused the rules for the bridges. The log says why. */
 bool forwarding_lacks_bridges(const struct forwarding *forwarding);
 
+/* True: another program has deleted the table since the last call. */
+bool forwarding_take_flush(struct forwarding *forwarding);
+
 /* As barriers_get_gap(). */
 const struct barriers_gap *forwarding_get_barriers_gap(const struct forwarding *forwarding);
 

@@ -49,6 +49,7 @@ struct loader {
     struct buffer postponed;      /* Of struct postponed. */
     struct error bridges_error;
     struct error arp_error;
+    bool has_found_table; /* At the last rebuild. */
 
     size_t n_direct;            /* Of the loaded services. */
     struct entrances entrances; /* As they should be. */
@@ -676,6 +677,7 @@ int loader_rebuild(struct loader *loader, const struct bridges *bridges,
     struct load load = {.loader = loader, .found = &found};
     int code;
 
+    loader->has_found_table = sets_have_table(loader->socket, NFPROTO_INET);
     loader->is_in_doubt = false;
     loader->extras = extras;
     buffer_close(&loader->postponed);
@@ -711,6 +713,11 @@ const char *loader_get_bridges_failure(const struct loader *loader)
 const char *loader_get_arp_failure(const struct loader *loader)
 {
     return loader->arp_error.code == ERROR_NONE ? NULL : loader->arp_error.message;
+}
+
+bool loader_has_found_table(const struct loader *loader)
+{
+    return loader->has_found_table;
 }
 
 bool loader_has_postponed(const struct loader *loader)

@@ -74,6 +74,9 @@ MUST_CHECK int loader_clamp(struct loader *loader, bool clamps, struct error *er
  * then. The loader borrows those services until then, or until their refusal or the next rebuild. */
 bool loader_has_postponed(const struct loader *loader);
 
+/* False: the table of the family inet was missing when the last rebuild began. */
+bool loader_has_found_table(const struct loader *loader);
+
 /* True: the rules for direct return were loaded since the last call. See DIRECT_RULES_RESTORING_SET. */
 bool loader_take_direct_load(struct loader *loader);
 
