@@ -540,8 +540,9 @@ void link_excuse_forwarding(struct link *link, bool is_excused)
 const char *link_find_excused_fault(const struct link *link, const struct ip *address,
                                     const char *parent)
 {
+    const struct ip_subnet host = {*address, address->family == 4 ? 32 : 128};
     const struct interface *interface =
-        link->excuses_forwarding ? link_find_place(link, address, parent) : NULL;
+        link->excuses_forwarding ? interfaces_find(link->interfaces, &host, parent) : NULL;
 
     return interface == NULL ? NULL : interfaces_find_forwarding_fault(interface, address->family);
 }
@@ -590,56 +591,9 @@ void link_judge(struct link *link, const char *name, enum split_status verdict,
     segments_judge(&link->segments, name, verdict, hint);
 }
 
-const struct interface *link_find_interface(const struct link *link, const struct ip_subnet *route,
-                                            const char *parent)
-{
-    return interfaces_find(link->interfaces, route, parent == NULL ? "" : parent);
-}
-
-const struct interface *link_find_place(const struct link *link, const struct ip *address,
-                                        const char *parent)
-{
-    const struct ip_subnet host = {*address, address->family == 4 ? 32 : 128};
-
-    return link_find_interface(link, &host, parent);
-}
-
-const struct interface *link_locate(const struct link *link, const struct ip_subnet *subnet,
-                                    const char *parent)
-{
-    return interfaces_locate(link->interfaces, subnet, parent);
-}
-
-const struct interface *link_next_interface(const struct link *link,
-                                            const struct interface *previous)
-{
-    return interfaces_next(link->interfaces, previous);
-}
-
 void link_expect_neighbour(struct link *link, int index, const struct ip *address)
 {
     segments_expect(&link->segments, index, address);
-}
-
-const struct interface *link_get_interface(const struct link *link, int index)
-{
-    return interfaces_get(link->interfaces, index);
-}
-
-struct ip link_find_own_address(const struct link *link, const struct ip *address,
-                                const char *parent)
-{
-    return interfaces_find_own(link->interfaces, link_find_place(link, address, parent), address);
-}
-
-bool link_is_own_address(const struct link *link, const struct ip *address)
-{
-    return interfaces_have_address(link->interfaces, address);
-}
-
-bool link_is_on_loopback(const struct link *link, const struct ip *address)
-{
-    return interfaces_loop_back(link->interfaces, address);
 }
 
 int link_check_interface(const struct link *link, const struct ip_subnet *route, const char *parent,
