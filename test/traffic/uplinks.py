@@ -247,7 +247,7 @@ def test_addresses_are_offered_while_any_uplink_works(net):
     await_text("lb check", lambda: net.node.lbctl("lb", "check", "lan", ADDRESSES["ipv4"]),
                "offers the address as preferred")
     await_served(right)
-    await_status(net.node, "served")
+    await_status(net.node, "served", f"{left.cable.device} has lost its BGP sessions")
 
     # The management link leads to no router.
     net.node.lbctl("network", "unset", "lan", "parent")
@@ -256,6 +256,7 @@ def test_addresses_are_offered_while_any_uplink_works(net):
     for uplink in net.uplinks:
         uplink.cable.plug_in()
     await_served(left, right)
+    wait_for("no problem", lambda: "Problems" not in net.node.lbctl("status"), COMMAND_PAUSE_S)
 
 
 def test_backend_behind_an_ipv6_gateway_is_routed(net):

@@ -131,6 +131,12 @@ bool uplinks_lack_peering(const struct uplinks *uplinks)
     return false;
 }
 
+const char *uplinks_find_lost(const struct uplinks *uplinks)
+{
+    (void)uplinks;
+    return NULL;
+}
+
 bool uplinks_have_frr(const struct uplinks *uplinks)
 {
     (void)uplinks;

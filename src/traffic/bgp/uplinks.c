@@ -39,6 +39,13 @@ struct peer {
     uint64_t seen_us;
 };
 
+/* An interface that has had a peer on its link. */
+struct peered {
+    char name[IF_NAMESIZE];
+    uint64_t seen_us;
+    bool is_lost;
+};
+
 struct family {
     struct router gateway;   /* Of the last default route, which may have come from a router. */
     uint64_t lacks_after_us; /* Unless a session is seen until then. */
@@ -55,7 +62,7 @@ struct uplinks {
     struct route_lookup *route_lookup;
     struct router routers[PEERINGS_MAX]; /* In the order of their bytes. */
     size_t n_routers;
-    char peered[PEERINGS_MAX][IF_NAMESIZE]; /* The interfaces that have had a peer on their link. */
+    struct peered peered[PEERINGS_MAX];
     size_t n_peered;
     struct peer peers[PEERINGS_MAX]; /* Also those without a session. */
     struct family families[2];
@@ -98,23 +105,27 @@ static bool is_on_link(const struct router *router)
     return ip_compare(&router->next_hop, &router->peer) == 0;
 }
 
-static bool has_peered(const struct uplinks *uplinks, const char *name)
+/* Returns N_PEERED if NAME has had no peer. */
+static size_t find_peered(const struct uplinks *uplinks, const char *name)
 {
-    for (size_t i = 0; i < uplinks->n_peered; i++) {
-        if (strcmp(uplinks->peered[i], name) == 0) {
-            return true;
-        }
+    size_t i = 0;
+
+    while (i < uplinks->n_peered && strcmp(uplinks->peered[i].name, name) != 0) {
+        i++;
     }
-    return false;
+    return i;
 }
 
 static void note_peered(struct uplinks *uplinks, const struct router *router)
 {
     const struct interface *interface = find_interface(uplinks, router);
+    size_t i = interface == NULL ? PEERINGS_MAX : find_peered(uplinks, interface->name);
 
-    if (interface != NULL && is_on_link(router) && uplinks->n_peered < PEERINGS_MAX &&
-        !has_peered(uplinks, interface->name)) {
-        snprintf(uplinks->peered[uplinks->n_peered++], IF_NAMESIZE, "%s", interface->name);
+    if (i == uplinks->n_peered && i < PEERINGS_MAX && is_on_link(router)) {
+        snprintf(uplinks->peered[uplinks->n_peered++].name, IF_NAMESIZE, "%s", interface->name);
+    }
+    if (i < uplinks->n_peered) {
+        uplinks->peered[i].seen_us = clock_monotonic_us();
     }
 }
 
@@ -123,7 +134,7 @@ static int compare_routers(const void *a, const void *b)
     return memcmp(a, b, sizeof(struct router));
 }
 
-/* This and the next four return true after a change. */
+/* This and the next five return true after a change. */
 static bool note_peer(struct uplinks *uplinks, const struct ip *address, uint64_t now_us)
 {
     struct peer *oldest = &uplinks->peers[0];
@@ -183,6 +194,20 @@ static bool find_routers(struct uplinks *uplinks, const struct peerings *peering
     return true;
 }
 
+static bool judge_peered(struct uplinks *uplinks)
+{
+    uint64_t now_us = clock_monotonic_us();
+    bool has_changed = false;
+
+    for (struct peered *i = uplinks->peered; i < uplinks->peered + uplinks->n_peered; i++) {
+        bool was_lost = i->is_lost;
+
+        i->is_lost = now_us >= i->seen_us + RESTART_US;
+        has_changed |= i->is_lost != was_lost;
+    }
+    return has_changed;
+}
+
 static bool find_gateway(struct uplinks *uplinks, int family)
 {
     const struct hop hop = route_lookup_find_default(uplinks->route_lookup, family);
@@ -226,6 +251,7 @@ static bool look(struct uplinks *uplinks)
     route_lookup_refresh(uplinks->route_lookup);
     has_changed = is_known && find_routers(uplinks, &peerings);
     has_changed |= is_known && find_peers(uplinks, &peerings);
+    has_changed |= is_known && judge_peered(uplinks);
     for (int family = 4; family <= 6; family += 2) {
         has_changed |= find_gateway(uplinks, family);
         has_changed |= judge_family(uplinks, is_known ? &peerings : NULL, family);
@@ -298,8 +324,8 @@ static bool brings_clients(const struct uplinks *uplinks, const struct router *r
         return true;
     }
     return is_on_link(router) &&
-           (parent[0] == '\0' || has_peered(uplinks, parent) || ip_is_link_local6(&router->peer) ||
-            ip_compare(&router->peer, gateway) == 0);
+           (parent[0] == '\0' || find_peered(uplinks, parent) < uplinks->n_peered ||
+            ip_is_link_local6(&router->peer) || ip_compare(&router->peer, gateway) == 0);
 }
 
 /* Writes the routers of FAMILY that have or had a session, and returns their number. */
@@ -368,6 +394,18 @@ const char *uplinks_guess_name(const struct uplinks *uplinks, int family)
 bool uplinks_lack_peering(const struct uplinks *uplinks)
 {
     return uplinks->families[0].lacks_peering && uplinks->families[1].lacks_peering;
+}
+
+const char *uplinks_find_lost(const struct uplinks *uplinks)
+{
+    const char *lost = NULL;
+    bool has_other = false;
+
+    for (size_t i = 0; i < uplinks->n_peered; i++) {
+        has_other |= !uplinks->peered[i].is_lost;
+        lost = lost == NULL && uplinks->peered[i].is_lost ? uplinks->peered[i].name : lost;
+    }
+    return has_other ? lost : NULL;
 }
 
 enum offer_sessions uplinks_get_sessions(const struct uplinks *uplinks, int family)

@@ -58,6 +58,10 @@ const char *uplinks_guess_name(const struct uplinks *uplinks, int family);
  * uplinks_open(). False also if the kernel doesn't tell. */
 bool uplinks_lack_peering(const struct uplinks *uplinks);
 
+/* Returns an interface that has had a peer on its link, and with the same delay has no session any more,
+ * while another such interface has one. NULL: there is none. The text is valid until uplinks_close(). */
+const char *uplinks_find_lost(const struct uplinks *uplinks);
+
 /* Tells whether a session carries FAMILY, with the same delay. One over the other family may do so, too.
  * The start and the end of SESSIONS_PROVEN cause no ON_CHANGED. */
 enum offer_sessions uplinks_get_sessions(const struct uplinks *uplinks, int family);

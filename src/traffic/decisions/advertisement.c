@@ -542,6 +542,22 @@ bool advertisement_review(struct vips *vips)
     return (all->uplinks != NULL && judge_records(vips)) || has_changed;
 }
 
+void advertisement_check_uplinks(struct vips *vips)
+{
+    const struct uplinks *uplinks = vips->advertisements.uplinks;
+    const char *lost = uplinks == NULL ? NULL : uplinks_find_lost(uplinks);
+    char cause[FINDING_TEXT_MAX];
+
+    if (lost == NULL) {
+        findings_clear(&vips->findings, &vips->host_findings, FINDING_OFFER);
+        return;
+    }
+    snprintf(cause, sizeof cause, "The interface %s has lost its BGP sessions", lost);
+    findings_set(&vips->findings, &vips->host_findings, FINDING_OFFER, FINDING_WARNING, cause,
+                 "Check its cable, its switch port and the router. If it is no uplink any more, "
+                 "restart lbtrafficd");
+}
+
 enum offer_rank advertisement_get_rank(const struct vip *vip)
 {
     const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;

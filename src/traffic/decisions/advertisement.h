@@ -69,6 +69,9 @@ bool advertisement_review(struct vips *vips);
  * records for too long becomes a standby for the whole routes of its last run. */
 void advertisement_review_adopted(struct vips *vips);
 
+/* Warns of an uplink that is lost while another works. To be called when the uplinks have changed. */
+void advertisement_check_uplinks(struct vips *vips);
+
 /* True: the router goes on sending this node connections of backends that only other nodes reach.
  * The node must end them, or they would hang. RECORD may be NULL. */
 bool advertisement_closes_missed(const struct vip *vip, const struct catalog_record *record);

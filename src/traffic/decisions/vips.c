@@ -304,6 +304,7 @@ static int check_routes(struct vips *vips, struct error *error)
                                vips->advertisements.uplinks, vips->lifelines);
     routes_find_parents(&vips->routes, vips->link, vips->advertisements.uplinks, &parents);
     bonds_check(&vips->findings, &vips->host_findings, vips->link, &parents);
+    advertisement_check_uplinks(vips);
     routes_find_bridges(&vips->routes, vips->link, vips->advertisements.uplinks, &bridges);
     routes_find_entrances(&vips->routes, vips->link, vips->advertisements.uplinks, &entrances);
     for (const struct vip *i = vips_next(vips, NULL); i != NULL; i = vips_next(vips, i)) {

@@ -31,6 +31,7 @@ void offers_lower_routes(struct offers *offers) {}
 const char *offers_get_failure(const struct offers *offers, int family) { return NULL; }
 const char *uplinks_get_name(const struct uplinks *uplinks, int family, const char *parent,
                              size_t number) { return NULL; }
+const char *uplinks_find_lost(const struct uplinks *uplinks) { return NULL; }
 bool uplinks_have_frr(const struct uplinks *uplinks) { return false; }
 enum offer_sessions uplinks_get_sessions(const struct uplinks *uplinks,
                                          int family) { return SESSIONS_OWN; }
