@@ -233,6 +233,29 @@ def test_a_member_that_never_gets_through_stays_excused(site):
         b1.run("nft", "delete table inet wall")
 
 
+def test_a_firewall_that_admits_only_clients_fails_no_idle_status(site):
+    def admit(clients):
+        for node in site.nodes:
+            node.run("nft", "-f", "-", stdin=f"""add table inet wall; delete table inet wall
+                table inet wall {{ chain c {{ type filter hook forward priority 0; policy drop;
+                    ct state established accept; ip saddr {clients} accept; }}; }}""")
+
+    def scenario():
+        admit(site.client.ipv4)
+        await_problems(site.node, {address: "admits only other clients"}, "warning")
+        await_check(site.node, address, 0, "warning +connection")
+        admit(site.front.ipv4)
+        with dropping(site, to(address)):
+            await_problems(site.node, {address: "no answer comes"})
+
+    address = create(site, site.backends[:1])
+    try:
+        site.unless_moved(scenario)
+    finally:
+        for node in site.nodes:
+            node.run("nft", "delete table inet wall")
+
+
 def test_a_stateful_router_that_sees_only_the_answers(site):
     """The answers to the holder don't pass the router, so the probes work."""
     b1 = site.backends[0]

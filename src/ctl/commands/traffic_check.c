@@ -219,9 +219,9 @@ static bool has_visitor_reached(const struct check *check)
     return has_reached;
 }
 
-/* True: a member has just served real clients at the port of STEP, which has a self-test; for the link,
- * at any. The status only warns then, too. */
-static bool has_real_clients(const struct check *check, const struct step *step)
+/* True: some answer has the port of STEP, which has a self-test, in its list KEY; for the link, any
+ * port. The status only warns then, too. */
+static bool lists_port(const struct check *check, const char *key, const struct step *step)
 {
     const char *space = strrchr(step->subject, ' ');
     const char *port = space == NULL ? step->subject : space + 1;
@@ -229,10 +229,10 @@ static bool has_real_clients(const struct check *check, const struct step *step)
 
     for (size_t i = 0; i < check->n_questions && (is_link || strcmp(step->name, "connection") == 0);
          i++) {
-        const json_t *served = json_object_get(check->questions[i].answer, "served");
+        const json_t *ports = json_object_get(check->questions[i].answer, key);
 
-        for (size_t k = 0; k < json_array_size(served); k++) {
-            const char *text = json_string_value(json_array_get(served, k));
+        for (size_t k = 0; k < json_array_size(ports); k++) {
+            const char *text = json_string_value(json_array_get(ports, k));
 
             if (is_link || (text != NULL && strcmp(text, port) == 0)) {
                 return true;
@@ -295,9 +295,13 @@ static void add_answer(struct check *check, const struct traffic_question *quest
                     "Another member gets through, so check this member's link and firewall";
             }
         } else if (!is_holder && !fails_status && has_result(item, "failed") &&
-                   has_real_clients(check, &step)) {
+                   lists_port(check, "served", &step)) {
             step.result = "warning";
             step.remedy = "Real clients are served, so see what singles this member out";
+        } else if (!fails_status && has_result(item, "failed") &&
+                   strcmp(step.name, "connection") == 0 && lists_port(check, "guarded", &step)) {
+            step.result = "warning";
+            step.remedy = "The firewall admits only other clients. Let it admit the members, too";
         }
         add(check, step);
     }

@@ -297,15 +297,21 @@ static bool foresee(struct host_path_vip *entry, const struct obstacle_scene *sc
     return entry->losses == NULL || obstacles_foresee(scene, entry->losses, ret_obstacle);
 }
 
-static void examine(struct host_path *host_path, struct host_path_vip *entry)
+static struct obstacle_scene get_scene(const struct host_path *host_path,
+                                       const struct host_path_vip *entry)
 {
     const struct interface *front =
         link_find_place(host_path->vips->link, &entry->vip->address, entry->parent);
     const struct floating *floating = entry->vip->floating;
-    const struct obstacle_scene scene = {&host_path->readings->firewall, host_path->route_lookup,
-                                         get_service(entry), front == NULL ? "" : front->name,
-                                         floating != NULL &&
-                                             own_service_is_failing(&floating->service)};
+
+    return (struct obstacle_scene){&host_path->readings->firewall, host_path->route_lookup,
+                                   get_service(entry), front == NULL ? "" : front->name,
+                                   floating != NULL && own_service_is_failing(&floating->service)};
+}
+
+static void examine(struct host_path *host_path, struct host_path_vip *entry)
+{
+    const struct obstacle_scene scene = get_scene(host_path, entry);
     struct findings *findings = &host_path->vips->findings;
     struct address_findings *of = &entry->vip->findings;
     uint64_t now_us = clock_monotonic_us();
@@ -719,6 +725,25 @@ const struct finding *host_path_get_finding(const struct vip *vip)
     return !vip->host_path->blames_backends || get_service(vip->host_path)->source == SOURCE_CLIENT
                ? own
                : NULL;
+}
+
+bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16_t port)
+{
+    const struct link *link = vip->vips->link;
+    const struct host_path_vip *entry = vip->host_path;
+    const struct interface *front =
+        entry == NULL ? NULL : link_find_place(link, &vip->address, entry->parent);
+    struct obstacle_scene scene;
+    size_t port_index;
+
+    if (front == NULL) {
+        return false;
+    }
+    scene = get_scene(vip->vips->host_path, entry);
+    return obstacles_find_port_index(scene.service, protocol, port, &port_index) &&
+           obstacles_shut_out(&scene, port_index,
+                              interfaces_find_source(link_get_interfaces(link), front->index,
+                                                     vip->address.family));
 }
 
 bool host_path_catch_up(const struct vip *vip, uint64_t since_us)

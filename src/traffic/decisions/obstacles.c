@@ -299,6 +299,31 @@ static bool may_be_client(void *data, const struct ip *first, const struct ip *l
            index != route_lookup_find(path->scene->route_lookup, last).interface.index;
 }
 
+static bool has_address(void *data, const struct ip *first, const struct ip *last)
+{
+    return ip_range_contains(&(struct ip_range){*first, *last}, data);
+}
+
+bool obstacles_shut_out(const struct obstacle_scene *scene, size_t port_index, struct ip client)
+{
+    struct path path = begin_paths(scene, find_front(scene), port_index, 1);
+    struct firewall_verdict verdict;
+
+    if (!next_path(&path)) {
+        return false;
+    }
+    path.way.may_be_client = may_be_client;
+    path.way.data = &path;
+    firewall_judge(scene->firewall, &path.way, false, &verdict);
+    if (verdict.effect != FIREWALL_ADMITS_SOME) {
+        return false;
+    }
+    path.way.may_be_client = has_address;
+    path.way.data = &client;
+    firewall_judge(scene->firewall, &path.way, false, &verdict);
+    return verdict.effect == FIREWALL_BLOCKS;
+}
+
 static bool is_lasting(const struct loss *loss)
 {
     return !loss->has_served || loss->n_samples >= DOUBTING_SAMPLES;

@@ -250,6 +250,9 @@ static const char *find_excuse(const struct fault *fault, const struct vip *vip,
     if (clients == CLIENTS_SERVED || is_lasting) {
         return ". Real clients were served meanwhile";
     }
+    if (clients != CLIENTS_FAILING && fault->question.is_guarded) {
+        return ". The holder's firewall admits only other clients";
+    }
     return clients != CLIENTS_FAILING && passes_routed_clients(fault, vip)
                ? ". So routed clients get through"
                : NULL;

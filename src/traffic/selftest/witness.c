@@ -13,30 +13,30 @@
 
 /* The members of an answer. */
 static const char *const keys[] = {[CLIENTS_SERVED] = "served", [CLIENTS_FAILING] = "failing"};
+#define GUARDED_KEY "guarded"
 
 struct served_ports {
+    struct try_plan plan;
     char texts[TRY_PLAN_PORTS_MAX][TRY_PORT_TEXT_SIZE];
     enum clients clients[TRY_PLAN_PORTS_MAX];
-    size_t n;
 };
 
 static struct served_ports read_served(const struct witness *witness, const struct ip *address)
 {
     const struct catalog_record *record = catalog_find(&witness->vips->catalog, address, NULL);
     const struct vip *vip = vips_find(witness->vips, address);
-    struct served_ports served = {.n = 0};
-    struct try_plan plan = {.n_ports = 0};
+    struct served_ports served = {.plan.n_ports = 0};
 
     if (record != NULL && vip != NULL) {
-        try_plan_make(record, vip_service(vip, record), &plan);
+        try_plan_make(record, vip_service(vip, record), &served.plan);
     }
-    for (; served.n < plan.n_ports; served.n++) {
-        const struct try_port *port = &plan.ports[served.n];
+    for (size_t i = 0; i < served.plan.n_ports; i++) {
+        const struct try_port *port = &served.plan.ports[i];
         struct error error;
 
-        try_port_format(port->protocol, port->number, served.texts[served.n]);
+        try_port_format(port->protocol, port->number, served.texts[i]);
         if (served_find(witness->socket, vip->is_direct, address, port->protocol, port->number,
-                        &served.clients[served.n], &error) != ERROR_NONE) {
+                        &served.clients[i], &error) != ERROR_NONE) {
             log_event(LOG_LEVEL_DEBUG, "traffic", "Can't find out whether clients are served",
                       LOG_TEXT("error", error.message));
         }
@@ -82,10 +82,9 @@ static void send_next(struct witness *witness)
     witness->asked = question;
 }
 
-static bool lists(const json_t *answer, enum clients clients,
-                  const struct witness_question *question)
+static bool lists(const json_t *answer, const char *key, const struct witness_question *question)
 {
-    const json_t *ports = json_object_get(answer, keys[clients]);
+    const json_t *ports = json_object_get(answer, key);
 
     for (size_t i = 0; i < json_array_size(ports); i++) {
         if (matches(question, json_string_value(json_array_get(ports, i)))) {
@@ -107,10 +106,11 @@ static void on_answer(void *data, const json_t *metadata)
         if (gateway == NULL || !ip_parse(gateway, &question->gateway)) {
             question->gateway = (struct ip){0};
         }
-        question->done(question->data, lists(metadata, CLIENTS_SERVED, question) ? CLIENTS_SERVED
-                                       : lists(metadata, CLIENTS_FAILING, question)
-                                           ? CLIENTS_FAILING
-                                           : CLIENTS_UNKNOWN);
+        question->is_guarded = question->port != NULL && lists(metadata, GUARDED_KEY, question);
+        question->done(question->data,
+                       lists(metadata, keys[CLIENTS_SERVED], question)    ? CLIENTS_SERVED
+                       : lists(metadata, keys[CLIENTS_FAILING], question) ? CLIENTS_FAILING
+                                                                          : CLIENTS_UNKNOWN);
     }
     if (metadata == NULL) {
         give_up(witness);
@@ -151,8 +151,9 @@ void witness_ask(struct witness *witness, struct witness_question *question)
     const struct served_ports own = read_served(witness, &question->address);
 
     question->gateway = (struct ip){0};
+    question->is_guarded = false;
     queue_init(&question->link);
-    for (size_t i = 0; i < own.n; i++) {
+    for (size_t i = 0; i < own.plan.n_ports; i++) {
         if (own.clients[i] == CLIENTS_SERVED && matches(question, own.texts[i])) {
             question->done(question->data, CLIENTS_SERVED);
             return;
@@ -222,11 +223,21 @@ void witness_write(const struct witness *witness, const struct ip *address, stru
     for (enum clients clients = CLIENTS_SERVED; clients <= CLIENTS_FAILING; clients++) {
         json_write_key(w, keys[clients]);
         json_write_array_begin(w);
-        for (size_t i = 0; i < served.n; i++) {
+        for (size_t i = 0; i < served.plan.n_ports; i++) {
             if (served.clients[i] == clients) {
                 json_write_string(w, served.texts[i]);
             }
         }
         json_write_array_end(w);
     }
+    json_write_key(w, GUARDED_KEY);
+    json_write_array_begin(w);
+    for (size_t i = 0; i < served.plan.n_ports; i++) {
+        if (host_path_shuts_members_out(vips_find(witness->vips, address),
+                                        served.plan.ports[i].protocol,
+                                        served.plan.ports[i].number)) {
+            json_write_string(w, served.texts[i]);
+        }
+    }
+    json_write_array_end(w);
 }

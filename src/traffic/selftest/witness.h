@@ -7,7 +7,7 @@
 #include "traffic/kernel/served.h"
 #include "traffic/net/caller.h"
 
-/* Belongs to the asker, who sets all but the last two members. */
+/* Belongs to the asker, who sets the members up to DONE. */
 struct witness_question {
     struct ip address;
     uint64_t member_id; /* Who is asked. */
@@ -16,8 +16,11 @@ struct witness_question {
     /* Called once, maybe before witness_ask() returns. CLIENTS_UNKNOWN also if the member doesn't answer. */
     void (*done)(void *data, enum clients clients);
 
-    struct ip gateway; /* For DONE: that of the member's default route. The family 0: unknown. */
-    struct queue link;
+    /* For DONE. */
+    struct ip gateway; /* Of the member's default route. The family 0: unknown. */
+    bool is_guarded;   /* See host_path_shuts_members_out(). */
+
+    struct queue link; /* Private. */
 };
 
 /* Private. */
@@ -49,7 +52,7 @@ bool witness_has_routed_client(const struct witness *witness, int family, unsign
 /* Writes the member "served": the ports of ADDRESS that have a self-test, and whose clients this node
  * has served within SERVED_MEMORY_MS. "failing" has those with CLIENTS_FAILING instead. "gateway" is that of
  * the default route, if there is one. A link-local one wouldn't tell the asker its link, so the route's
- * source stands for it. */
+ * source stands for it. "guarded" has the ports of host_path_shuts_members_out(). */
 void witness_write(const struct witness *witness, const struct ip *address, struct json_writer *w);
 
 #endif
