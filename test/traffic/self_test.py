@@ -11,6 +11,7 @@ import pytest
 
 import direct_lab
 from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, backend, dropping, running_site
+from holders import await_only
 from lab import Failure, wait_for
 from needs import require_bridge_netfilter
 from peers import TCP, UDP, Server, ask, await_answer, outcome, send_segment, start_thread
@@ -354,6 +355,18 @@ def test_a_share_of_the_clients_and_a_lost_majority(site):
         with dropping(site, f"{to(b1.ipv4)} tcp dport 8080"):
             await_problems(tester, {address: "Some of its connections to tcp/80 fail"})
         await_problems(tester, {})
+
+
+def test_the_holder_hears_of_failed_tries_without_the_members_network(site):
+    address = create(site, site.backends[:1])
+    await_answer(site.client, address, 80)
+    with dropping(site, "tcp dport 8443"):
+        holder = await_only(site, [address], site.nodes)
+        site.lab.switch.run("nft", f"add rule bridge dropping c {to(address)} {OF_TRIES} drop")
+        await_problems(holder, {address: "says on the link that its self-test fails"})
+        with clients(site, {address: 80}):
+            await_problems(holder, {})
+    site.lab.await_serving()
 
 
 def test_clients_that_fail_beside_served_ones_excuse_nothing(site):

@@ -51,6 +51,8 @@ static void add_finding(struct problem_search *search, const struct search_node 
         routed != NULL ? &routed->holding : search_find_named(search, finding->address);
     const struct search_node *holder = holding == NULL ? NULL : find_holder(search, holding);
     bool fails = finding->severity != FINDING_WARNING;
+    /* A node doesn't test what it serves on a link. It passes on the complaint of a tester. */
+    bool is_complaint = routed == NULL && (tester == holder || finding->stands_in);
 
     if (holding == NULL || search_has_error(search, &holding->place) ||
         (routed == NULL && holder != NULL && holder->fails_all) ||
@@ -61,8 +63,9 @@ static void add_finding(struct problem_search *search, const struct search_node 
                      search_add(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING,
                                 finding_topic_name(FINDING_SELF_TEST),
                                 routed == NULL ? holder : NULL,
-                                search_say(search, "The self-test fails on %s. %s", tester->name,
-                                           finding->cause),
+                                is_complaint ? finding->cause
+                                             : search_say(search, "The self-test fails on %s. %s",
+                                                          tester->name, finding->cause),
                                 finding->remedy),
                      &holding->place);
 }

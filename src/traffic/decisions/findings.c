@@ -157,6 +157,8 @@ void findings_assign(struct findings *findings, struct address_findings *of, boo
 
 bool findings_fail_clients(const struct findings *findings)
 {
+    const struct queue *unserved = &findings->queues[true][FINDING_UNSERVED];
+
     for (size_t i = 0; i < FINDING_TOPICS; i++) {
         const struct finding *finding = findings->all.topics[i];
 
@@ -164,8 +166,12 @@ bool findings_fail_clients(const struct findings *findings)
             return true;
         }
     }
-    return !queue_empty(&findings->queues[true][FINDING_UNSERVED]) ||
-           !queue_empty(&findings->queues[true][FINDING_UNFIT]);
+    for (const struct queue *i = unserved->next; i != unserved; i = i->next) {
+        if (queue_object(i, struct finding, link)->topic != FINDING_SELF_TEST) {
+            return true;
+        }
+    }
+    return !queue_empty(&findings->queues[true][FINDING_UNFIT]);
 }
 
 bool findings_leave_unserved(const struct findings *findings, enum finding_topic topic)

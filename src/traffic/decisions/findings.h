@@ -63,7 +63,8 @@ void findings_forget(struct findings *findings, struct address_findings *of);
 /* The findings of addresses that are assigned to this node are logged as warnings, and sent first. */
 void findings_assign(struct findings *findings, struct address_findings *of, bool is_assigned);
 
-/* True: a finding above a warning concerns an assigned address, or all addresses. */
+/* True: a finding above a warning concerns an assigned address, or all addresses. The self-test doesn't
+ * count, because it must move no address. */
 bool findings_fail_clients(const struct findings *findings);
 
 /* True: a finding of TOPIC has the severity unserved. This visits all findings of that severity. */

@@ -235,6 +235,12 @@ static void on_usage(void *data, const struct frame *frame)
     if (vip == NULL || vip->advertisement.is_routed) {
         return;
     }
+    if (frame->kind == FRAME_COMPLAINT) {
+        if (vip->vips->on_complaint != NULL) {
+            vip->vips->on_complaint(vip->vips->complaint_data, vip, frame);
+        }
+        return;
+    }
     if (frame->kind == FRAME_HANDOVER) {
         vip_failover_on_handover(vip, frame);
         return;

@@ -117,6 +117,10 @@ struct vips {
     bool lacks_flows;
     unsigned n_flow_doubts;
 
+    /* For complaints.h. NULL: nobody listens. */
+    void (*on_complaint)(void *data, struct vip *vip, const struct frame *frame);
+    void *complaint_data;
+
     /* For reports.h. */
     struct findings findings;
     /* Warnings of the host that must not replace a finding of FINDINGS.ALL. They have no address. */

@@ -20,6 +20,7 @@ enum frame_kind {
     /* Only private. */
     FRAME_BLOCKED,     /* The address is assigned to the sender, which may not use it. */
     FRAME_HANDOVER,    /* The sender's service behind the floating address fails. */
+    FRAME_COMPLAINT,   /* The sender's self-test of the address fails, and no RPC tells that. */
     FRAME_HELLO,       /* Asks daemons whether they hear the sender. Has no address. */
     FRAME_HELLO_REPLY, /* The answer to a hello. Has no address. */
 
@@ -67,6 +68,8 @@ struct frame {
     bool is_router;         /* A claim in IPv6 of a node that forwards. Only written. */
     struct speaker speaker; /* Only private. */
     enum claim_priority priority; /* Only in a private claim or challenge. */
+    uint8_t protocol; /* This and the next only in a complaint. 0: it concerns no port. */
+    uint16_t port;
 };
 
 /* Parses an Ethernet frame without a VLAN tag. False: the frame is of another kind, or invalid. */

@@ -36,7 +36,7 @@ struct link_options {
 
     /* Another lbtrafficd serves the address of FRAME, which may be any address. With FRAME_BLOCKED
      * that daemon says that it may not serve the address. With FRAME_HANDOVER it says that its
-     * service fails. The callback may call link_release(). */
+     * service fails. A FRAME_COMPLAINT comes here, too. The callback may call link_release(). */
     void (*on_usage)(void *data, const struct frame *frame);
 
     /* Pings were sent, so silences may have grown. */
@@ -174,6 +174,10 @@ bool link_is_in_doubt(struct link *link, const struct ip *address);
 /* Sends a FRAME_HANDOVER on the interface with INDEX. False: the frame wasn't sent. None is sent
  * while the store confirms this node, because the leader then moves ADDRESS. */
 bool link_request_handover(struct link *link, const struct ip *address, int index);
+
+/* Sends a FRAME_COMPLAINT on the interface with INDEX, if that exists. */
+void link_complain(struct link *link, const struct ip *address, int index, uint8_t protocol,
+                   uint16_t port);
 
 /* The store confirms this node's addresses until UNTIL_US (monotonic). If they weren't confirmed
  * just before, they are announced again, because a neighbour may remember another holder. */

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/xalloc.h"
 #include "rules/self_test.h"
+#include "traffic/selftest/complaints.h"
 #include "traffic/selftest/misgiving.h"
 
 #include <assert.h>
@@ -102,6 +103,7 @@ struct self_test {
     struct queue ports; /* Those that have waited longest for a series come first. */
     size_t n_misgivings;
     struct link_test link;
+    struct complaints complaints;
     uint64_t clients_due_us;
     bool has_logged;
 };
@@ -258,15 +260,23 @@ static const char *find_excuse(const struct fault *fault, const struct vip *vip,
                : NULL;
 }
 
-static void take_testimony(struct self_test *test, struct fault *fault, enum clients clients)
+/* The PORT 0: the fault is that of the link. */
+static void take_testimony(struct self_test *test, struct fault *fault, enum clients clients,
+                           uint8_t protocol, uint16_t port)
 {
     const struct ip *address = &fault->question.address;
+    const struct vip *vip = vips_find(test->vips, address);
 
     fault->is_asking = false;
     fault->is_set = true;
     fault->n_excuses = MIN(fault->n_excuses + (clients == CLIENTS_SERVED), LASTING_EXCUSES);
-    fault->excuse = find_excuse(fault, vips_find(test->vips, address), clients);
+    fault->excuse = find_excuse(fault, vip, clients);
     publish(test, address);
+    if (!is_excused(fault) && !fault->question.is_answered && vip != NULL &&
+        vip->monitored.group != NULL) {
+        link_complain(test->vips->link, address, vip->monitored.group->key.interface, protocol,
+                      port);
+    }
 }
 
 /* The finding follows the answer. The caller has set the DATA, DONE and PORT of the question. */
@@ -315,7 +325,7 @@ static void on_port_testimony(void *data, enum clients clients)
 {
     struct port_test *port = data;
 
-    take_testimony(port->test, &port->fault, clients);
+    take_testimony(port->test, &port->fault, clients, port->protocol, port->number);
 }
 
 /* True: no backend fails this node's own probes, so none is known to single it out. */
@@ -543,7 +553,7 @@ static void on_link_testimony(void *data, enum clients clients)
 {
     struct self_test *test = data;
 
-    take_testimony(test, &test->link.fault, clients);
+    take_testimony(test, &test->link.fault, clients, 0, 0);
 }
 
 static void end_link_fault(struct self_test *test)
@@ -639,6 +649,7 @@ static void on_tick(uv_timer_t *timer)
     continue_round(test, now_us);
     test_link(test, now_us);
     look_for_clients(test, now_us);
+    complaints_expire(&test->complaints, now_us);
 }
 
 struct self_test *self_test_open(uv_loop_t *loop, struct vips *vips, struct tries *tries,
@@ -651,6 +662,7 @@ struct self_test *self_test_open(uv_loop_t *loop, struct vips *vips, struct trie
     test->witness = witness;
     test->link.fault.question = (struct witness_question){.data = test, .done = on_link_testimony};
     queue_init(&test->ports);
+    complaints_start(&test->complaints, vips, witness);
     uv_timer_init(loop, &test->timer);
     test->timer.data = test;
     uv_timer_start(&test->timer, on_tick, TICK_MS, TICK_MS);
@@ -667,6 +679,7 @@ void self_test_close(struct self_test *test)
     if (test == NULL) {
         return;
     }
+    complaints_stop(&test->complaints);
     end_link_fault(test);
     for (struct port_test *port = next_port(test, NULL), *next; port != NULL; port = next) {
         next = next_port(test, port);

@@ -106,6 +106,7 @@ static void on_answer(void *data, const json_t *metadata)
         if (gateway == NULL || !ip_parse(gateway, &question->gateway)) {
             question->gateway = (struct ip){0};
         }
+        question->is_answered = json_object_get(metadata, keys[CLIENTS_SERVED]) != NULL;
         question->is_guarded = question->port != NULL && lists(metadata, GUARDED_KEY, question);
         question->done(question->data,
                        lists(metadata, keys[CLIENTS_SERVED], question)    ? CLIENTS_SERVED
@@ -151,6 +152,7 @@ void witness_ask(struct witness *witness, struct witness_question *question)
     const struct served_ports own = read_served(witness, &question->address);
 
     question->gateway = (struct ip){0};
+    question->is_answered = false;
     question->is_guarded = false;
     queue_init(&question->link);
     for (size_t i = 0; i < own.plan.n_ports; i++) {
@@ -169,6 +171,24 @@ void witness_cancel(struct witness *witness, struct witness_question *question)
     if (witness->asked == question) {
         witness->asked = NULL;
     }
+}
+
+bool witness_lacks_excuse(const struct witness *witness, const struct vip *vip, uint8_t protocol,
+                          uint16_t port)
+{
+    const struct served_ports own = read_served(witness, &vip->address);
+    bool is_tested = false;
+
+    for (size_t i = 0; i < own.plan.n_ports; i++) {
+        if (port == 0 ||
+            (own.plan.ports[i].protocol == protocol && own.plan.ports[i].number == port)) {
+            if (own.clients[i] == CLIENTS_SERVED) {
+                return false;
+            }
+            is_tested = true;
+        }
+    }
+    return is_tested && (port == 0 || !host_path_shuts_members_out(vip, protocol, port));
 }
 
 struct search {

@@ -17,6 +17,7 @@ struct witness_question {
     void (*done)(void *data, enum clients clients);
 
     /* For DONE. */
+    bool is_answered;  /* By the member. */
     struct ip gateway; /* Of the member's default route. The family 0: unknown. */
     bool is_guarded;   /* See host_path_shuts_members_out(). */
 
@@ -45,6 +46,11 @@ void witness_ask(struct witness *witness, struct witness_question *question);
 
 /* Ends a question whose DONE wasn't called yet. */
 void witness_cancel(struct witness *witness, struct witness_question *question);
+
+/* True: that port of VIP has a self-test, and this node's answer wouldn't excuse failed tries there.
+ * The PORT 0: any. */
+bool witness_lacks_excuse(const struct witness *witness, const struct vip *vip, uint8_t protocol,
+                          uint16_t port);
 
 /* True: this node has served a client of an address of FAMILY behind BGP within AGE_MS. */
 bool witness_has_routed_client(const struct witness *witness, int family, unsigned age_ms);

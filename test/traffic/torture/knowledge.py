@@ -77,13 +77,14 @@ class Knowledge:
     def has_self_test(self, record, asked=None):
         """Whether a member can act as a client of RECORD, and report that to ASKED, or to any."""
         def is_heard(name):
-            return asked in (None, name) or all(
+            return asked in (None, name) or hears_complaints or all(
                 model.works("port", each, model.layout.cluster_link) for each in (asked, name))
 
         network, model = self.network, self.network.model
         present = set(filter(model.is_present, model.layout.nodes))
         testers = present & {node.name for node in network.asked_nodes()}
         holder = network.holders.get(record.address)
+        hears_complaints = asked == holder and holder in present and not record.is_routed
         if holder not in present:  # Any other may stand in.
             holder = min(testers, default=None)
         return record.allows_self_test and any(map(is_heard, testers - {holder}))
