@@ -1,6 +1,7 @@
 #include "traffic/link/segments.h"
 
 #include "rules/failover.h"
+#include "traffic/link/neighbours.h"
 
 #include <assert.h>
 #include <limits.h>
@@ -9,14 +10,10 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define NEIGHBOURS_MAX 8
-#define EXPECTED_MAX   4
-
 /* In turns. */
 #define HELLO_GAP     2
 #define BROADCAST_GAP 4
 #define VERDICT_LIFE  20 /* Longer than an election. */
-#define ROUND_MIN     10 /* So that two members have seen the same second. */
 
 /* A bit for each turn that counts. The lowest bit is the present turn. */
 #define ISOLATED_TURNS                                                                             \
@@ -30,9 +27,6 @@
     (BROADCAST_GAP / HELLO_GAP + 1) /* A daemon that hears nobody only broadcasts its hellos. */
 #define GONE_AFTER 50               /* Then only broadcast hellos reach the daemon. */
 
-#define ROUND_REQUESTS_MIN 4
-#define ROUND_HINTS_MAX    2
-
 struct daemon {
     struct mac mac;
     bool is_private;        /* The daemon has sent a private frame. */
@@ -44,11 +38,6 @@ struct daemon {
     unsigned n_quiet; /* Hellos since the daemon's last private frame, up to QUIET_AFTER. */
     /* Hellos that the daemon hasn't answered, although it has spoken after each. */
     unsigned n_ignored;
-};
-
-struct neighbour {
-    struct mac mac;
-    struct ip address;
 };
 
 struct segment {
@@ -70,24 +59,13 @@ struct segment {
     size_t n_daemons;
     bool has_lost_daemon;       /* A daemon has fallen silent, and nobody has answered since. */
     bool has_answer_after_loss; /* Until segments_take_reunion(). */
-    struct neighbour neighbours[NEIGHBOURS_MAX]; /* The last one heard comes first. */
-    size_t n_neighbours;
-    struct ip expected[EXPECTED_MAX]; /* The last one named comes first. */
-    size_t n_expected;
-    /* Requests for EXPECTED and for hints, since the last answer of any neighbour. */
-    size_t n_expected_requests;
 
     enum split_status verdict;
     unsigned verdict_life; /* Turns. */
     enum segment_fault fault;
 
-    /* Neighbours are asked in rounds, while there is a verdict or a fault, or no other daemon. */
-    enum lease_neighbours result;
-    unsigned n_round_turns;
-    unsigned n_round_requests;
-    unsigned n_round_hints;
-    bool has_round_answer;
-    struct ip hint; /* The family 0: no hint is left to ask for. */
+    /* They are asked while there is a verdict or a fault, or no other daemon. */
+    struct neighbours neighbours;
 };
 
 /* Returns the first segment for NULL, and NULL after the last segment. */
@@ -195,18 +173,10 @@ bool segments_add_backends(struct segments *segments, const struct interface *in
 void segments_expect(struct segments *segments, int index, const struct ip *address)
 {
     struct segment *segment = find(segments, index);
-    size_t at = 0;
 
-    if (segment == NULL || !segment->has_route) {
-        return;
+    if (segment != NULL && segment->has_route) {
+        neighbours_expect(&segment->neighbours, address);
     }
-    while (at < segment->n_expected && at < EXPECTED_MAX - 1 &&
-           ip_compare(&segment->expected[at], address) != 0) {
-        at++;
-    }
-    segment->n_expected += at == segment->n_expected;
-    memmove(&segment->expected[1], &segment->expected[0], at * sizeof *segment->expected);
-    segment->expected[0] = *address;
 }
 
 static bool is_watched(const struct segment *segment)
@@ -267,17 +237,6 @@ static struct daemon *add_daemon(struct segment *segment, const struct mac *mac)
     return daemon;
 }
 
-static void remove_neighbour(struct segment *segment, const struct mac *mac)
-{
-    for (size_t i = 0; i < segment->n_neighbours; i++) {
-        if (mac_equal(&segment->neighbours[i].mac, mac)) {
-            memmove(&segment->neighbours[i], &segment->neighbours[i + 1],
-                    (--segment->n_neighbours - i) * sizeof *segment->neighbours);
-            return;
-        }
-    }
-}
-
 /* A daemon or a neighbour has answered. */
 static void note_contact(struct segment *segment)
 {
@@ -288,7 +247,7 @@ static void note_contact(struct segment *segment)
 
 static void note_answer(struct segment *segment)
 {
-    segment->has_round_answer = true;
+    segment->neighbours.has_round_answer = true;
     note_contact(segment);
 }
 
@@ -309,11 +268,7 @@ static void hear_neighbour(const struct segments *segments, struct segment *segm
          segments->is_listen_address(outlet->data, address))) {
         return;
     }
-    remove_neighbour(segment, &frame->sender);
-    segment->n_neighbours += segment->n_neighbours < NEIGHBOURS_MAX;
-    memmove(&segment->neighbours[1], &segment->neighbours[0],
-            (segment->n_neighbours - 1) * sizeof *segment->neighbours);
-    segment->neighbours[0] = (struct neighbour){frame->sender, *address};
+    neighbours_add(&segment->neighbours, &frame->sender, address);
 }
 
 /* True: DAEMON is reached again. */
@@ -325,7 +280,7 @@ static bool hear_daemon(struct segment *segment, struct daemon *daemon, const st
     daemon->n_quiet = 0;
     if (!daemon->is_private) {
         daemon->is_private = true;
-        remove_neighbour(segment, &daemon->mac);
+        neighbours_remove(&segment->neighbours, &daemon->mac);
     }
     segment->has_answer_after_loss |= has_returned && daemon->silent_ms != UINT64_MAX;
     if (frame->kind == FRAME_HELLO_REPLY) {
@@ -342,16 +297,6 @@ static bool hear_daemon(struct segment *segment, struct daemon *daemon, const st
         daemon->n_unanswered = MIN(daemon->n_unanswered, SILENT_AFTER); /* The daemon isn't gone. */
     }
     return has_returned;
-}
-
-static bool is_from_expected(const struct segment *segment, const struct frame *frame)
-{
-    for (size_t i = 0; i < segment->n_expected; i++) {
-        if (ip_compare(&segment->expected[i], &frame->address) == 0) {
-            return frame->kind == FRAME_CLAIM && frame->is_unicast;
-        }
-    }
-    return false;
 }
 
 /* Without memory a daemon stays unknown until its next frame. */
@@ -384,7 +329,7 @@ bool segments_hear(struct segments *segments, const struct interface *interface,
     }
     if (daemon == NULL || !daemon->is_private) {
         hear_neighbour(segments, segment, frame, outlet);
-    } else if (is_from_expected(segment, frame)) {
+    } else if (neighbours_is_from_expected(&segment->neighbours, frame)) {
         note_answer(segment); /* A backend on a node whose lbtrafficd may be stopped. */
     }
     return false;
@@ -504,7 +449,7 @@ void segments_judge(struct segments *segments, const char *name, enum split_stat
         if (is_watched(i) && strcmp(name_of(i), name) == 0) {
             i->verdict = verdict;
             i->verdict_life = VERDICT_LIFE;
-            i->hint = hint == NULL ? (struct ip){0} : *hint;
+            i->neighbours.hint = hint == NULL ? (struct ip){0} : *hint;
         }
     }
 }
@@ -556,89 +501,6 @@ static void send_hellos(struct segment *segment, bool has_heard_all, const struc
     }
 }
 
-static void end_round(struct segment *segment, enum lease_neighbours result)
-{
-    if (result == NEIGHBOURS_UNASKED || result == NEIGHBOURS_ANSWERING) {
-        segment->n_expected_requests = 0;
-    }
-    segment->result = result;
-    segment->n_round_turns = 0;
-    segment->n_round_requests = 0;
-    segment->n_round_hints = 0;
-    segment->has_round_answer = false;
-}
-
-static bool ask_neighbour(const struct segment *segment, const struct outlet *outlet)
-{
-    const struct neighbour *neighbour =
-        &segment->neighbours[segment->n_round_requests % segment->n_neighbours];
-    const struct place place = {.address = neighbour->address, .interface = segment->interface};
-    struct frame frame = place_make_frame(&place, FRAME_REQUEST);
-
-    frame.is_unicast = true;
-    frame.receiver = neighbour->mac;
-    return outlet->send(outlet->data, segment->interface, &frame, true);
-}
-
-/* A node may have heard no neighbour yet, or only neighbours that have left. The node then asks for
- * the leader's hint, or for an expected machine. A machine that answers becomes a neighbour. */
-static bool ask_hint(struct segment *segment, const struct outlet *outlet)
-{
-    bool is_expected = segment->hint.family == 0 && segment->n_expected > 0;
-    const struct place place = {
-        .address = is_expected
-                       ? segment->expected[segment->n_expected_requests % segment->n_expected]
-                       : segment->hint,
-        .interface = segment->interface};
-    struct frame frame = place_make_frame(&place, FRAME_REQUEST);
-
-    if (place.address.family == 0 || (place.address.family == 6 && !place.interface->has_ipv6) ||
-        segment->has_round_answer || segment->n_round_hints == ROUND_HINTS_MAX ||
-        (segment->n_neighbours > 0 && segment->result != NEIGHBOURS_SILENT) ||
-        !outlet->send(outlet->data, segment->interface, &frame, true)) {
-        return false;
-    }
-    segment->hint.family = 0;
-    segment->n_round_hints++;
-    segment->n_expected_requests++;
-    return true;
-}
-
-static bool has_asked_enough(const struct segment *segment)
-{
-    return segment->has_round_answer || segment->n_neighbours == 0 ||
-           (segment->n_round_requests >= ROUND_REQUESTS_MIN &&
-            segment->n_round_requests >= segment->n_neighbours);
-}
-
-/* True: a request was sent. */
-static bool ask_neighbours(struct segment *segment, const struct outlet *outlet)
-{
-    bool is_done = has_asked_enough(segment);
-
-    if (++segment->n_round_turns < ROUND_MIN || !is_done) {
-        bool has_asked;
-
-        if (ask_hint(segment, outlet)) {
-            return true;
-        }
-        has_asked = !is_done && ask_neighbour(segment, outlet);
-        segment->n_round_requests += has_asked;
-        return has_asked;
-    }
-    if (!segment->has_round_answer) {
-        bool has_asked = segment->n_neighbours > 0 || segment->n_expected_requests >= EXPECTED_MAX;
-
-        end_round(segment, has_asked ? NEIGHBOURS_SILENT : NEIGHBOURS_NONE);
-    } else if (segment->result == NEIGHBOURS_NONE || segment->result == NEIGHBOURS_SILENT) {
-        /* If a switch has returned, the other members get a round to notice its return, too. */
-        end_round(segment, NEIGHBOURS_UNASKED);
-    } else {
-        end_round(segment, NEIGHBOURS_ANSWERING);
-    }
-    return false;
-}
-
 static bool reaches_a_daemon(const struct segment *segment)
 {
     for (size_t i = 0; i < segment->n_daemons; i++) {
@@ -661,10 +523,10 @@ static enum segment_fault find_fault(const struct segment *segment)
 {
     if (segment->verdict == SPLIT_CUT_OFF ||
         (segment->fault == SEGMENT_CUT_OFF && !reaches_a_daemon(segment) &&
-         segment->result != NEIGHBOURS_ANSWERING)) {
+         segment->neighbours.result != NEIGHBOURS_ANSWERING)) {
         return SEGMENT_CUT_OFF;
     }
-    if (segment->result == NEIGHBOURS_SILENT &&
+    if (segment->neighbours.result == NEIGHBOURS_SILENT &&
         (segment->verdict == SPLIT_TIED || is_alone(segment))) {
         return SEGMENT_DESERTED;
     }
@@ -689,9 +551,9 @@ bool segments_turn(struct segments *segments, const bool has_heard_all[N_FRAME_S
         i->fault = is_watched(i) ? find_fault(i) : SEGMENT_WORKS;
         has_changed |= i->fault != former;
         if (i->verdict == SPLIT_NONE && i->fault == SEGMENT_WORKS && !is_alone(i)) {
-            end_round(i, NEIGHBOURS_UNASKED);
+            neighbours_rest(&i->neighbours);
         } else if (has_heard_all[SOCKET_ARP] && has_heard_all[SOCKET_ND] &&
-                   ask_neighbours(i, outlet) && asker == NULL) {
+                   neighbours_ask(&i->neighbours, i->interface, outlet) && asker == NULL) {
             asker = i;
         }
         if (sends_hellos && i->n_turns % HELLO_GAP == 0) {
@@ -730,16 +592,14 @@ bool segments_are_silent(const struct segments *segments, int interface)
 {
     const struct segment *segment = find(segments, interface);
 
-    return segment != NULL && !segment->has_round_answer &&
-           (segment->result == NEIGHBOURS_SILENT || segment->n_round_turns >= ROUND_MIN);
+    return segment != NULL && neighbours_are_silent(&segment->neighbours);
 }
 
 bool segments_are_asking(const struct segments *segments, int interface)
 {
     for (const struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
-        if ((i->result != NEIGHBOURS_SILENT || i->index == interface) && i->n_round_turns > 0 &&
-            (!has_asked_enough(i) ||
-             (!i->has_round_answer && i->n_expected > 0 && i->n_round_hints < ROUND_HINTS_MAX))) {
+        if ((i->neighbours.result != NEIGHBOURS_SILENT || i->index == interface) &&
+            neighbours_need_pace(&i->neighbours)) {
             return true;
         }
     }
@@ -764,12 +624,13 @@ static void write_segment(const struct segment *segment, unsigned patience_ms,
         }
     }
     json_write_array_end(w);
-    json_write_member(w, "neighbours", lease_neighbours_name(segment->result));
-    if (segment->verdict != SPLIT_NONE && segment->n_neighbours > 0) {
+    json_write_member(w, "neighbours", lease_neighbours_name(segment->neighbours.result));
+    if (segment->verdict != SPLIT_NONE && segment->neighbours.n_known > 0) {
         char hint[IP_TEXT_SIZE];
 
         ip_format(
-            &segment->neighbours[segment->n_turns / HELLO_GAP % segment->n_neighbours].address,
+            &segment->neighbours.known[segment->n_turns / HELLO_GAP % segment->neighbours.n_known]
+                 .address,
             hint);
         json_write_member(w, "hint", hint);
     }
