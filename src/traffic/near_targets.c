@@ -196,11 +196,12 @@ static void check_reloads(const struct round *round)
     near->was_flushed |= forwarding_take_flush(vips->forwarding);
     near->was_flushed &= needs_nat[0] || needs_nat[1];
     if (near->was_flushed && ((needs_nat[0] && !has_nat[0]) || (needs_nat[1] && !has_nat[1]))) {
-        findings_set(&vips->findings, &vips->host_findings, FINDING_TRANSLATION, FINDING_WARNING,
-                     "A reload of the firewall has deleted all rules. That resets busy connections "
-                     "whose backends see the node's address",
-                     "Add the table keep_nat of doc/firewalls.md to /etc/nftables.conf, and use "
-                     "`systemctl reload nftables` instead of a restart");
+        findings_set(
+            &vips->findings, &vips->host_findings, FINDING_TRANSLATION, FINDING_WARNING,
+            "A reload of the firewall has deleted all rules. That resets busy connections "
+            "whose backends see the node's address",
+            "Add the table keep_nat of doc/how-to/firewalls.md to /etc/nftables.conf, and use "
+            "`systemctl reload nftables` instead of a restart");
     } else {
         findings_clear(&vips->findings, &vips->host_findings, FINDING_TRANSLATION);
     }

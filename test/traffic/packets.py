@@ -308,11 +308,12 @@ def test_rebuilds_flushed_rules(site):
     await_text("the log", lambda: site.node.traffic.log.read_text()[len(logged):], "table")
 
 
-@pytest.mark.parametrize("heading", ["Reloads", "Forward only lbstate's connections"])
+@pytest.mark.parametrize("heading", ["Reload without losing packets",
+                                     "Forward only lbstate's connections"])
 def test_reload_by_the_manual_keeps_connections(site, heading):
     """The rules stay away while lbtrafficd is frozen."""
     node, b1 = site.node, site.backends[0]
-    table = blocks("doc/firewalls.md", heading)[0]
+    table = blocks("doc/how-to/firewalls.md", heading)[0]
     with Server(b1, 8090) as server:
         addresses = [site.serve([b1], family, target_port="8090", config={"traffic.source": "node"})
                      for family in FAMILIES]
