@@ -36,9 +36,22 @@ struct cluster;
 
 /* What the program is to do about damage to this node's copy of the database. */
 enum cluster_remedy {
-    CLUSTER_RENEW_SNAPSHOT, /* node_request_snapshot() */
-    CLUSTER_RELOAD_COPY,    /* Restart. */
-    CLUSTER_REPLACE_COPY,   /* Stop, call set_aside(), and start again. */
+    CLUSTER_REWRITE_FILES, /* node_request_rewrite() */
+    CLUSTER_RELOAD_COPY,   /* Restart. */
+    CLUSTER_REPLACE_COPY,  /* Stop, call set_aside(), and start again. */
+};
+
+/* What the program does for copies.h. Each function gets the DATA of the options, and is called on
+ * the loop unless it says otherwise. */
+struct cluster_copy_host {
+    /* Like node_check_files(), for all files of the state directory. Called on another thread. */
+    int (*check_files)(void *data, bool reads_disk, struct error *error);
+    /* Drops what the program has made from the copy, because that has no checksums. */
+    void (*drop_caches)(void *data);
+    void (*on_damaged)(void *data, enum cluster_remedy remedy);
+    void (*withhold_snapshot)(void *data, bool is_withheld); /* node_withhold_snapshot(). */
+    uint64_t (*source)(void *data);                          /* node_source(). */
+    void (*forget_source)(void *data, uint64_t member_id);   /* node_forget_source(). */
 };
 
 struct cluster_options {
@@ -60,8 +73,7 @@ struct cluster_options {
     struct engine_leader *leader; /* node_leader(). */
     struct db_replica *replica;   /* node_replica(). NULL: the functions of copies.h aren't used. */
     bool awaits_copy;             /* node_awaited_copy(). */
-    void (*on_damaged)(void *data, enum cluster_remedy remedy);
-    void (*withhold_snapshot)(void *data, bool is_withheld); /* node_withhold_snapshot(). */
+    const struct cluster_copy_host *copy_host; /* Set with REPLICA. */
     /* Connects this node to its own HTTP server, so that requests to the leader work the same
      * way when this node leads. */
     int (*connect_self)(void *data, int *ret_fd, struct error *error);

@@ -57,10 +57,10 @@ static struct cluster_comparison *comparison_of(const struct asking *asking)
     return (struct cluster_comparison *)asking->base.task;
 }
 
-static enum copy_answer read_answer(const struct peer_request *request,
-                                    struct db_replica_report *report,
+static enum copy_answer read_answer(const struct peer_request *request, struct copy *copy,
                                     struct copy_findings *findings)
 {
+    struct db_replica_report *report = &copy->report;
     enum copy_answer answer = COPY_NO_ANSWER;
     json_int_t last_index;
     json_int_t misfit_index;
@@ -77,6 +77,7 @@ static enum copy_answer read_answer(const struct peer_request *request,
         report->last_index = (uint64_t)last_index;
         report->misfit_index = (uint64_t)misfit_index;
         report->has_digest = read_digest(root, &report->digest);
+        copy->source_id = (uint64_t)json_integer_value(json_object_get(root, "source"));
         snprintf(findings->damage, sizeof findings->damage, "%s", damage);
         snprintf(findings->set_aside, sizeof findings->set_aside, "%s", set_aside);
         answer = COPY_REPORTED;
@@ -93,7 +94,7 @@ static void on_answer(struct peer_request *request)
     struct cluster *c = m->task.cluster;
     const size_t i = (size_t)(request - asking->requests);
 
-    m->copies[i].answer = read_answer(request, &m->copies[i].report, &m->findings[i]);
+    m->copies[i].answer = read_answer(request, &m->copies[i], &m->findings[i]);
     arena_close(&request->arena);
     m->has_majority = copy_status_judge(m->copies, m->n_copies, m->n_voters, m->index);
     asking->base.busy = --asking->n_out > 0;
@@ -105,8 +106,8 @@ static void on_answer(struct peer_request *request)
 
 static void add_member(struct cluster_comparison *m, uint64_t id, enum raft_role role)
 {
-    m->ids[m->n_copies] = id;
     m->copies[m->n_copies++] = (struct copy){
+        .id = id,
         .votes = role == RAFT_VOTER,
         .answer = role == RAFT_SPARE ? COPY_NOT_ASKED : COPY_NO_ANSWER,
     };
@@ -148,7 +149,7 @@ static void ask(struct asking *asking, size_t i)
 
     peer_request_init(request);
     request->data = asking;
-    request->member_id = m->ids[i];
+    request->member_id = m->copies[i].id;
     request->method = "POST";
     request->target = TARGET;
     request->body = asking->body.data;
@@ -244,6 +245,7 @@ struct answering {
     uint64_t wait_until_us; /* 0: the question isn't decoded yet. */
     bool has_report;
     struct db_replica_report report;
+    uint64_t source_id;
 };
 
 static int read_question(struct cluster *c, const struct cluster_copy_question *question,
@@ -276,6 +278,7 @@ static int write_answer(const struct answering *a, const struct copy_findings *f
     json_write_integer_member(&w, "last_index", (int64_t)a->report.last_index);
     json_write_integer_member(&w, "misfit_index", (int64_t)a->report.misfit_index);
     write_digest(&w, &a->report);
+    json_write_integer_member(&w, "source", (int64_t)a->source_id);
     json_write_member(&w, "damage", findings->damage);
     json_write_member(&w, "set_aside", findings->set_aside);
     json_write_object_end(&w);
@@ -295,6 +298,7 @@ static void advance_answering(struct task_state *state)
     }
     if (!a->has_report) {
         a->report = db_replica_report(c->options.replica, a->index);
+        a->source_id = c->options.copy_host->source(c->options.data);
         a->has_report = a->report.last_index >= a->index || a->report.misfit_index != 0 ||
                         clock_monotonic_us() >= a->wait_until_us;
     }

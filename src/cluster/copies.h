@@ -11,7 +11,7 @@
 #include "node/set_aside.h"
 
 #define COPIES_COMPARE_S 10  /* Between two comparisons. */
-#define COPIES_CHECK_S   600 /* Between two checks of a member's own memory and snapshot. */
+#define COPIES_CHECK_S   600 /* Between two checks of a member's own memory and files. */
 
 #define COPIES_DAMAGE_SIZE 256
 
@@ -24,7 +24,7 @@ struct copy_findings {
 struct cluster_comparison {
     struct cluster_task task;
     /* Set by the caller. */
-    bool checks;       /* Each member also checks its own memory and snapshot. */
+    bool checks;       /* Each member also checks its own memory and files. */
     uint64_t begin_us; /* Monotonic; 0: at once. */
 
     /* Read-only in DONE, after success. One copy for each member, or for a standalone node. */
@@ -32,7 +32,6 @@ struct cluster_comparison {
     bool has_majority;
     size_t n_voters;
     size_t n_copies;
-    uint64_t ids[MEMBERS_MAX];
     struct copy copies[MEMBERS_MAX];
     struct copy_findings findings[MEMBERS_MAX];
 };
@@ -59,9 +58,12 @@ void cluster_answer_for_copy(struct cluster *cluster, struct cluster_copy_questi
  * node. */
 void cluster_watch_copy(struct cluster *cluster);
 
-/* Sets this member's copy aside on an administrator's request, by options.on_damaged().
+/* Sets this member's copy aside on an administrator's request, by on_damaged() of its host.
  * ERROR_CONFLICT: this member leads, or has no copy. ERROR_UNAVAILABLE: no member does. */
 MUST_CHECK int cluster_replace_copy(struct cluster *cluster, struct error *error);
+
+/* Makes a node whose files can't be stored anew refuse all requests but local reads. */
+void cluster_note_lost_files(struct cluster *cluster);
 
 /* What is wrong with this member's copy now. */
 enum copy_trouble cluster_copy_trouble(struct cluster *cluster);

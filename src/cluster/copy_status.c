@@ -1,28 +1,65 @@
 #include "cluster/copy_status.h"
 
-/* The copies with one digest. */
-struct group {
-    uint64_t digest;
-    size_t n_members;
-    size_t n_voters;
-};
-
 bool copy_status_can_compare(const struct copy *copy)
 {
     return copy->report.has_digest && copy->report.misfit_index == 0;
 }
 
-static struct group find_group(const struct copy *copies, size_t n_copies, uint64_t digest)
+static bool has_digest(const struct copy *copy, uint64_t digest)
 {
-    struct group group = {.digest = digest};
+    return copy_status_can_compare(copy) && copy->report.digest == digest;
+}
 
+static const struct copy *find_copy(const struct copy *copies, size_t n_copies, uint64_t id)
+{
     for (size_t i = 0; i < n_copies; i++) {
-        if (copy_status_can_compare(&copies[i]) && copies[i].report.digest == digest) {
-            group.n_members++;
-            group.n_voters += copies[i].votes;
+        if (copies[i].id == id) {
+            return &copies[i];
         }
     }
-    return group;
+    return NULL;
+}
+
+/* Returns the id of the member at the beginning of COPY's chain of sources. Members that have their
+ * copies from each other get the lowest of their ids. */
+static uint64_t find_origin(const struct copy *copies, size_t n_copies, const struct copy *copy)
+{
+    uint64_t lowest = UINT64_MAX;
+
+    for (size_t step = 0; step < 2 * n_copies; step++) {
+        const struct copy *source = find_copy(copies, n_copies, copy->source_id);
+
+        if (copy->source_id == 0 || source == NULL) {
+            return copy->source_id == 0 ? copy->id : copy->source_id;
+        }
+        lowest = step >= n_copies && copy->id < lowest ? copy->id : lowest;
+        copy = source;
+    }
+    return lowest;
+}
+
+/* True: no copy before number I has its digest and its origin. With ONLY_VOTERS, no voter's. */
+static bool is_first_witness(const struct copy *copies, size_t n_copies, size_t i, bool only_voters)
+{
+    const uint64_t origin = find_origin(copies, n_copies, &copies[i]);
+
+    for (size_t j = 0; j < i; j++) {
+        if ((copies[j].votes || !only_voters) && has_digest(&copies[j], copies[i].report.digest) &&
+            find_origin(copies, n_copies, &copies[j]) == origin) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static size_t count_equal(const struct copy *copies, size_t n_copies, uint64_t digest)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < n_copies; i++) {
+        n += has_digest(&copies[i], digest);
+    }
+    return n;
 }
 
 /* Returns the size of the largest group with another digest than DIGEST. The copies that can't apply
@@ -35,7 +72,7 @@ static size_t count_rivals(const struct copy *copies, size_t n_copies, uint64_t 
     for (size_t i = 0; i < n_copies; i++) {
         n_misfits += copies[i].report.misfit_index != 0;
         if (copy_status_can_compare(&copies[i]) && copies[i].report.digest != digest) {
-            size_t n = find_group(copies, n_copies, copies[i].report.digest).n_members;
+            size_t n = count_equal(copies, n_copies, copies[i].report.digest);
 
             n_rivals = n > n_rivals ? n : n_rivals;
         }
@@ -43,18 +80,49 @@ static size_t count_rivals(const struct copy *copies, size_t n_copies, uint64_t 
     return n_misfits > n_rivals ? n_misfits : n_rivals;
 }
 
-/* Returns a group without members if there is no majority. */
-static struct group find_majority(const struct copy *copies, size_t n_copies, size_t n_voters)
+/* True: the copies with DIGEST are a majority. */
+static bool is_majority(const struct copy *copies, size_t n_copies, size_t n_voters,
+                        uint64_t digest)
 {
-    for (size_t i = 0; i < n_copies; i++) {
-        const struct group group = find_group(copies, n_copies, copies[i].report.digest);
+    const size_t n_rivals = count_rivals(copies, n_copies, digest);
+    size_t n_members = 0;
+    size_t n_votes = 0;
 
-        if (group.n_voters > n_voters / 2 &&
-            group.n_members > count_rivals(copies, n_copies, group.digest)) {
-            return group;
+    for (size_t i = 0; i < n_copies; i++) {
+        if (has_digest(&copies[i], digest)) {
+            n_members += n_rivals == 0 || is_first_witness(copies, n_copies, i, false);
+            n_votes +=
+                copies[i].votes && (n_rivals == 0 || is_first_witness(copies, n_copies, i, true));
         }
     }
-    return (struct group){0};
+    return n_votes > n_voters / 2 && n_members > n_rivals;
+}
+
+/* Returns one copy of the majority; NULL: there is none. */
+static const struct copy *find_majority(const struct copy *copies, size_t n_copies, size_t n_voters)
+{
+    for (size_t i = 0; i < n_copies; i++) {
+        if (is_majority(copies, n_copies, n_voters, copies[i].report.digest)) {
+            return &copies[i];
+        }
+    }
+    return NULL;
+}
+
+bool copy_status_is_witnessed(const struct copy *copies, size_t n_copies, const struct copy *own)
+{
+    const uint64_t origin = find_origin(copies, n_copies, own);
+    bool are_all_equal = copy_status_can_compare(own);
+
+    for (size_t i = 0; i < n_copies && copy_status_can_compare(own); i++) {
+        const bool is_equal = has_digest(&copies[i], own->report.digest);
+
+        if (is_equal && find_origin(copies, n_copies, &copies[i]) != origin) {
+            return true;
+        }
+        are_all_equal = are_all_equal && (is_equal || copies[i].answer == COPY_NOT_ASKED);
+    }
+    return are_all_equal;
 }
 
 static enum copy_status judge_unanswered(enum copy_answer answer)
@@ -71,8 +139,8 @@ static enum copy_status judge_unanswered(enum copy_answer answer)
 
 bool copy_status_judge(struct copy *copies, size_t n_copies, size_t n_voters, uint64_t index)
 {
-    const struct group majority = find_majority(copies, n_copies, n_voters);
-    const bool has_majority = majority.n_members > 0;
+    const struct copy *majority = find_majority(copies, n_copies, n_voters);
+    const bool has_majority = majority != NULL;
 
     for (size_t i = 0; i < n_copies; i++) {
         struct copy *copy = &copies[i];
@@ -86,7 +154,7 @@ bool copy_status_judge(struct copy *copies, size_t n_copies, size_t n_voters, ui
         } else if (!report->has_digest) {
             copy->verdict = COPY_BEHIND;
         } else if (has_majority) {
-            copy->verdict = report->digest == majority.digest ? COPY_EQUAL : COPY_DIFFERS;
+            copy->verdict = report->digest == majority->report.digest ? COPY_EQUAL : COPY_DIFFERS;
         } else {
             copy->verdict = count_rivals(copies, n_copies, report->digest) > 0 ? COPY_DISPUTED
                                                                                : COPY_UNCONFIRMED;

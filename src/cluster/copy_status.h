@@ -20,6 +20,9 @@ enum copy_answer { COPY_NOT_ASKED, COPY_NO_ANSWER, COPY_NO_ROUTE, COPY_REPORTED 
 
 /* One member's part in a comparison. */
 struct copy {
+    uint64_t id;
+    /* The member from whose snapshot it has its copy, which no other copy has confirmed; 0: none. */
+    uint64_t source_id;
     bool votes;
     enum copy_answer answer;
     struct db_replica_report report; /* Zeros unless COPY_REPORTED. */
@@ -28,11 +31,16 @@ struct copy {
 
 /* Judges COPIES, whose digests are those after entry INDEX. N_VOTERS counts all voters. A majority
  * is a group of equal copies that has more than half of the voters, and more members than any group
- * that contradicts it. So a sole voter doesn't overrule one stand-by. True: there is a majority. */
+ * that contradicts it. So a sole voter doesn't overrule one stand-by. Against such a group, a copy
+ * and its source count as one. True: there is a majority. */
 bool copy_status_judge(struct copy *copies, size_t n_copies, size_t n_voters, uint64_t index);
 
 /* True: the majority of the judged COPIES stays one, whatever the silent members answer. */
 bool copy_status_is_final(const struct copy *copies, size_t n_copies);
+
+/* True: OWN, one of COPIES, no longer rests on the word of its source. Either a copy of another
+ * origin equals it, or all copies do. */
+bool copy_status_is_witnessed(const struct copy *copies, size_t n_copies, const struct copy *own);
 
 /* True: COPY has a digest that counts. */
 bool copy_status_can_compare(const struct copy *copy);

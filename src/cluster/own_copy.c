@@ -9,7 +9,8 @@
 /* More than all passes of a comparison take. */
 #define COMPARISON_TIMEOUT_US (10 * SECOND_US)
 
-/* After its start a member compares once a second, until it is confirmed or has tried this often. */
+/* After its start and after the leader's snapshot, a member compares once a second, until it is sure
+ * of its copy or has tried this often. */
 #define QUICK_COMPARISONS 10
 
 /* Time for a leader's last commit to arrive, after the leader has stopped writing. */
@@ -20,9 +21,23 @@ static bool has_others(struct cluster *c)
     return cluster_enabled(c) && c->members.next->next != &c->members;
 }
 
+static bool awaits_copy(struct cluster *c)
+{
+    struct own_copy *own = &c->own_copy;
+
+    own->has_arrived = own->has_arrived || db_replica_number(c->options.replica) != 0;
+    return c->options.awaits_copy && !own->has_arrived;
+}
+
 static bool engine_leads(const struct cluster *c)
 {
     return c->leader.engine_leader == c->options.own_id;
+}
+
+/* True: a majority has had an equal copy, and not just because one of them has sent it. */
+static bool is_sure(struct cluster *c)
+{
+    return c->own_copy.is_confirmed && c->options.copy_host->source(c->options.data) == 0;
 }
 
 /* A member that got a doubtful copy would vouch for it, and so give it a majority. */
@@ -30,7 +45,7 @@ static void update_sending(struct cluster *c)
 {
     const struct own_copy *own = &c->own_copy;
 
-    c->options.withhold_snapshot(
+    c->options.copy_host->withhold_snapshot(
         c->options.data, has_others(c) && (!own->may_lead || own->has_rival || own->is_given_up));
 }
 
@@ -61,7 +76,7 @@ static void on_compared(struct cluster_task *task)
     struct own_copy *own = &c->own_copy;
 
     own->compares = false;
-    own->n_unconfirmed += !own->is_confirmed;
+    own->n_unconfirmed = is_sure(c) ? 0 : own->n_unconfirmed + 1;
     if (c->closing) {
         return;
     }
@@ -101,7 +116,7 @@ bool own_copy_may_lead(struct cluster *c)
     if (!own->may_lead && !own->compares) {
         compare(c);
     }
-    return own->may_lead && !own->is_given_up;
+    return own->may_lead && !own->is_given_up && own->suspect_id == 0;
 }
 
 void own_copy_watch(struct cluster *c)
@@ -109,8 +124,8 @@ void own_copy_watch(struct cluster *c)
     struct own_copy *own = &c->own_copy;
     const uint64_t now_us = clock_monotonic_us();
     const enum copy_trouble trouble = cluster_copy_trouble(c);
-    const bool is_urgent = (!own->is_confirmed && own->n_unconfirmed < QUICK_COMPARISONS) ||
-                           trouble == COPY_TROUBLE_MISFIT || own->has_rival;
+    const bool is_urgent = (!is_sure(c) && own->n_unconfirmed < QUICK_COMPARISONS) ||
+                           trouble == COPY_TROUBLE_MISFIT || own->has_rival || own->suspect_id != 0;
 
     update_sending(c);
     if (has_others(c) && !own->compares && (is_urgent || now_us >= own->compare_us)) {
@@ -126,7 +141,7 @@ void own_copy_give_up(struct cluster *c, enum cluster_remedy remedy)
         c->own_copy.is_given_up = true;
         update_lead(c);
         db_replica_withhold(c->options.replica);
-        c->options.on_damaged(c->options.data, remedy);
+        c->options.copy_host->on_damaged(c->options.data, remedy);
     }
 }
 
@@ -190,11 +205,40 @@ static bool is_settled(const struct cluster_comparison *m)
 static const struct copy *find_own(const struct cluster *c, const struct cluster_comparison *m)
 {
     for (size_t i = 0; i < m->n_copies; i++) {
-        if (m->ids[i] == c->options.own_id) {
+        if (m->copies[i].id == c->options.own_id) {
             return &m->copies[i];
         }
     }
     return NULL;
+}
+
+/* True: this copy is a new one, and the same leader would only send it again. The member keeps it
+ * unused until another one leads. */
+static bool suspects_sender(struct cluster *c)
+{
+    struct own_copy *own = &c->own_copy;
+    const struct directory *directory;
+    const struct directory_member *sender;
+    struct leadership_view view;
+
+    leadership_get(c->leadership, &view);
+    if (!c->options.awaits_copy || own->is_confirmed || engine_leads(c)) {
+        return false;
+    }
+    if (own->suspect_id != 0 || view.member_id == 0) {
+        return view.member_id == own->suspect_id || view.member_id == 0;
+    }
+    own->suspect_id = view.member_id;
+    db_replica_withhold(c->options.replica);
+    directory = directory_get(c->options.directory);
+    sender = directory_by_id(directory, view.member_id);
+    log_event(
+        LOG_LEVEL_ERROR, "cluster",
+        "This member's new copy of the database differs from the majority's, too: waiting for "
+        "another leader. Restart the member that sent it, and check that machine's memory",
+        LOG_TEXT("suspect", sender == NULL ? "" : sender->name));
+    directory_free(directory);
+    return true;
 }
 
 /* A leader may have committed entries since the compared one that fit no other copy. Without its
@@ -203,6 +247,9 @@ static void handle_difference(struct cluster *c, const struct cluster_comparison
 {
     struct own_copy *own = &c->own_copy;
 
+    if (suspects_sender(c)) {
+        return;
+    }
     if (!engine_leads(c) || (comparison == &own->comparison && own->compares_as_leader)) {
         log_event(LOG_LEVEL_ERROR, "cluster",
                   "This member's copy of the database differs from the majority's: replacing it. "
@@ -230,7 +277,7 @@ void own_copy_decide(struct cluster *c, const struct cluster_comparison *compari
         if (copy_status_can_compare(&comparison->copies[i])) {
             const bool differs = comparison->copies[i].report.digest != own->report.digest;
 
-            set_differs(c, comparison->ids[i], differs);
+            set_differs(c, comparison->copies[i].id, differs);
             has_rival = has_rival || differs;
         }
     }
@@ -238,12 +285,17 @@ void own_copy_decide(struct cluster *c, const struct cluster_comparison *compari
         c->own_copy.has_rival = has_rival && own->verdict != COPY_EQUAL;
         update_sending(c);
     }
+    if (own->source_id != 0 &&
+        copy_status_is_witnessed(comparison->copies, comparison->n_copies, own)) {
+        c->options.copy_host->forget_source(c->options.data, own->source_id);
+    }
     if (own->verdict == COPY_DIFFERS) {
         if (is_complete || copy_status_is_final(comparison->copies, comparison->n_copies)) {
             handle_difference(c, comparison);
         }
     } else if (own->verdict == COPY_EQUAL) {
-        c->own_copy.is_confirmed = true;
+        /* A new copy that is still incomplete says nothing about the entries that follow. */
+        c->own_copy.is_confirmed = c->own_copy.is_confirmed || !awaits_copy(c);
         if (is_complete) {
             set_disputed(c, false, comparison->index);
         }
@@ -296,17 +348,19 @@ enum copy_trouble cluster_copy_trouble(struct cluster *c)
     if (c->options.replica == NULL) {
         return COPY_TROUBLE_NONE;
     }
-    own->has_arrived = own->has_arrived || db_replica_number(c->options.replica) != 0;
+    if (own->suspect_id != 0) {
+        return COPY_TROUBLE_SUSPECT;
+    }
     if (db_replica_report(c->options.replica, 0).misfit_index != 0) {
         return COPY_TROUBLE_MISFIT;
     }
-    if (own->is_given_up || (c->options.awaits_copy && !own->has_arrived)) {
+    if (own->is_given_up || awaits_copy(c)) {
         return COPY_TROUBLE_REPLACED;
     }
     if (own->is_disputed && has_others(c)) {
         return COPY_TROUBLE_DISPUTED;
     }
-    return own->findings.damage[0] != '\0' ? COPY_TROUBLE_SNAPSHOT : COPY_TROUBLE_NONE;
+    return own->has_damaged_files ? COPY_TROUBLE_FILES : COPY_TROUBLE_NONE;
 }
 
 bool cluster_copy_is_confirmed(const struct cluster *c)

@@ -11,8 +11,10 @@ struct own_copy {
     bool is_confirmed; /* A majority has had an equal one since the start. */
     bool is_disputed;
     bool has_rival;   /* The last comparison found another digest, and no majority. */
-    bool is_given_up; /* options.on_damaged() was called. */
+    bool is_given_up; /* on_damaged() was called. */
     bool has_arrived; /* The replica has shown a database since the start. */
+    /* The leader under which a new copy has differed, too. It isn't served. 0: none has. */
+    uint64_t suspect_id;
 
     /* This member's own comparisons. */
     bool compares;
@@ -21,12 +23,14 @@ struct own_copy {
     unsigned n_unconfirmed;  /* Comparisons that have ended without IS_CONFIRMED. */
     struct cluster_comparison comparison;
 
-    /* The checks of memory and snapshot (own_check.c). */
+    /* The checks of memory and files (own_check.c). */
     uint64_t check_us; /* When the next one is due; monotonic. */
     uint64_t n_checks_wanted;
     uint64_t n_checks_done;
     struct copy_findings findings; /* Of the last one. */
+    bool has_damaged_files;        /* Only a restart ends this. */
     struct file_job job;
+    bool job_reads_disk;
     struct copy_findings job_findings;
     size_t job_damaged_page; /* In memory; 0: none. */
 };
@@ -45,7 +49,7 @@ void own_copy_decide(struct cluster *cluster, const struct cluster_comparison *c
 /* Notes whether the copy of member ID has just differed from this one. */
 void own_copy_note_other(struct cluster *cluster, uint64_t id, bool differs);
 
-/* Stops serving the copy and leading, and calls options.on_damaged(). */
+/* Stops serving the copy and leading, and calls on_damaged(). */
 void own_copy_give_up(struct cluster *cluster, enum cluster_remedy remedy);
 
 /* own_check.c: starts a check, or another one after the running one. Returns the value that

@@ -9,6 +9,7 @@
 #include "daemon/damaged_start.h"
 #include "daemon/removed.h"
 #include "daemon/lost_files.h"
+#include "daemon/own_files.h"
 #include "node/set_aside.h"
 #include "node/state_stamp.h"
 
@@ -269,7 +270,8 @@ int bring_up(struct bring_up *parts, const struct daemon_settings *settings,
              struct error *error)
 {
     const struct tunnel_patience patience = {JOIN_TIMEOUT_MS, canceled, data};
-    struct node_options node_options = {.connect = tunnel_raft_connect};
+    struct node_options node_options = {
+        .connect = tunnel_raft_connect, .rewrite_files = own_files_rewrite, .rewrite_arg = parts};
     char raft_address[IDENTITY_ADDRESS_SIZE];
     int rv = open_node(parts, settings->state_dir, error);
 

@@ -204,7 +204,7 @@ static bool leads_a_cluster(const struct daemon *d)
 /* Stops the parts in this order: clients, cluster, store, and after the loop the node.
  * Leadership moves to another member first. Meanwhile this node still relays its clients'
  * requests, so they notice nothing. */
-static void stop(struct daemon *d)
+void daemon_stop(struct daemon *d)
 {
     if (d->stopping) {
         return;
@@ -256,13 +256,6 @@ static void set_heartbeat(void *data, unsigned ms)
     node_set_heartbeat(d->parts.node, ms);
 }
 
-static void withhold_snapshot(void *data, bool is_withheld)
-{
-    struct daemon *d = data;
-
-    node_withhold_snapshot(d->parts.node, is_withheld);
-}
-
 static void before_listen(void *data, const char *address)
 {
     struct daemon *d = data;
@@ -289,7 +282,7 @@ static void on_signal(uv_signal_t *handle, int signal_number)
         _exit(EXIT_FAILURE);
     }
     log_event(LOG_LEVEL_INFO, "daemon", "Stopping", LOG_INTEGER("signal", signal_number));
-    stop(d);
+    daemon_stop(d);
 }
 
 void daemon_begin_serving(struct daemon *d)
@@ -309,7 +302,7 @@ static void on_ready(struct store *store, const struct error *error, void *data)
     }
     if (error != NULL) {
         d->error = *error;
-        stop(d);
+        daemon_stop(d);
         return;
     }
     if (cluster_enabled(d->cluster)) {
@@ -396,8 +389,7 @@ static int open_cluster(struct daemon *d, struct error *error)
         .leader = node_leader(d->parts.node),
         .replica = node_replica(d->parts.node),
         .awaits_copy = node_awaited_copy(d->parts.node),
-        .on_damaged = membership_on_damaged,
-        .withhold_snapshot = withhold_snapshot,
+        .copy_host = &daemon_copy_host,
         .connect_self = connect_self,
         .before_listen = before_listen,
         .on_removed = membership_on_removed,
@@ -581,7 +573,7 @@ static int run(const struct daemon_settings *settings, bool *ret_again, struct e
         d.error = *error;
     }
     if (rv != ERROR_NONE || d.interrupted) {
-        stop(&d);
+        daemon_stop(&d);
     }
     uv_run(&d.loop, UV_RUN_DEFAULT);
     free(d.notices);

@@ -1,4 +1,4 @@
-/* daemon_internal.h - shared by daemon.c and membership.c. All functions run on the main thread. */
+/* daemon_internal.h - shared by daemon.c, membership.c and copy_host.c. All functions run on the main thread. */
 #ifndef LBSTATE_DAEMON_DAEMON_INTERNAL_H
 #define LBSTATE_DAEMON_DAEMON_INTERNAL_H
 
@@ -59,6 +59,9 @@ struct daemon {
 /* Reports that the daemon is ready. */
 void daemon_begin_serving(struct daemon *d);
 
+/* Hands leadership over, and stops. */
+void daemon_stop(struct daemon *d);
+
 /* The first and the last step of stopping. Each step starts the next one. */
 void daemon_stop_serving(struct daemon *d);
 void daemon_close_store(struct daemon *d);
@@ -76,13 +79,21 @@ void membership_on_removed(void *data);
 /* Member MEMBER_ID continues without this one. DATA is the daemon. */
 void membership_on_given_up(void *data, uint64_t member_id);
 
-/* The on_damaged of struct cluster_options. DATA is the daemon. */
-void membership_on_damaged(void *data, enum cluster_remedy remedy);
+/* Stops all parts, and starts them again. */
+void membership_restart(struct daemon *d);
 
 /* Checks that a joining server has no records of its own, then calls daemon_close_store(). */
 void membership_check_holdings(struct daemon *d);
 
 /* Writes the files with which the node starts again as a member. The loop must have ended. */
 void membership_prepare_restart(struct daemon *d);
+
+/* copy_host.c */
+
+/* Its DATA is the daemon. */
+extern const struct cluster_copy_host daemon_copy_host;
+
+/* Checks and compares the copy, and acts on what the node reports. To be called once a second. */
+void copy_host_tick(struct daemon *d);
 
 #endif

@@ -63,12 +63,14 @@ static int await_leader(const struct bring_up *parts, const struct directory *di
             return rv;
         }
         if (clock_monotonic_us() >= deadline_us) {
-            return error_set(error, ERROR_UNAVAILABLE,
-                             "The log is damaged: the newest snapshot in %s/" ENGINE_FOLDER
-                             " can't be used, and no other member leads. Start the other members: "
-                             "this one then gets a new copy at its next start. If they have no "
-                             "majority, or have removed this member, see doc/how-to/recovery.md",
-                             node_state_dir(parts->node)->path);
+            return error_set(
+                error, ERROR_UNAVAILABLE,
+                "The log is damaged: the newest snapshot in %s/" ENGINE_FOLDER
+                " can't be used, and no other member leads. Start the other members: "
+                "this one then gets a new copy at its next start. If they run but need "
+                "its vote, as in a pair, stop this service and run `lbstated "
+                "--replace-copy` as its user. Otherwise see doc/how-to/recovery.md",
+                node_state_dir(parts->node)->path);
         }
         uv_sleep(PAUSE_MS);
     }

@@ -138,5 +138,8 @@ int main(int argc, char **argv)
     if (action == DAEMON_REINSTATE) {
         return run_repair(recover_reinstate, &settings);
     }
+    if (action == DAEMON_REPLACE_COPY) {
+        return run_repair(recover_replace_copy, &settings);
+    }
     return run_daemon(&settings);
 }

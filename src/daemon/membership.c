@@ -1,9 +1,7 @@
-/* Stops or restarts the daemon when this node leaves a cluster, becomes a member of one, or needs
- * another copy of the database. */
+/* Stops or restarts the daemon when this node leaves a cluster, or becomes a member of one. */
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/stop_limit.h"
-#include "cluster/copies.h"
 #include "cluster/switch_over.h"
 #include "daemon/daemon_internal.h"
 #include "daemon/removed.h"
@@ -12,9 +10,8 @@
 
 #define HOLDINGS_TIMEOUT_US (20 * UINT64_C(1000000))
 #define TICK_MS             1000
-#define DOUBT_US            (5 * UINT64_C(1000000)) /* Beyond the next tick, also if that is late. */
 
-static void restart(struct daemon *d)
+void membership_restart(struct daemon *d)
 {
     d->restarting = true;
     d->stopping = true;
@@ -56,7 +53,7 @@ void membership_on_removed(void *data)
     if (cluster_enabled(d->cluster)) {
         stop_as_removed(d);
     } else {
-        restart(d);
+        membership_restart(d);
     }
 }
 
@@ -73,21 +70,6 @@ void membership_on_given_up(void *data, uint64_t member_id)
     }
 }
 
-void membership_on_damaged(void *data, enum cluster_remedy remedy)
-{
-    struct daemon *d = data;
-
-    if (remedy == CLUSTER_RENEW_SNAPSHOT) {
-        node_request_snapshot(d->parts.node);
-        return;
-    }
-    d->replaces_copy = remedy == CLUSTER_REPLACE_COPY;
-    if (!d->stopping) {
-        d->is_damaged = true;
-        restart(d);
-    }
-}
-
 static void on_enable_checked(void *data, struct directory *directory)
 {
     struct daemon *d = data;
@@ -99,16 +81,7 @@ static void on_enable_checked(void *data, struct directory *directory)
     } else {
         log_event(LOG_LEVEL_INFO, "daemon", "Enabling the cluster was interrupted: completing it");
         d->enabled = directory;
-        restart(d);
-    }
-}
-
-/* Only a comparison shows damage in a copy without a checksum. Until then the leader carries out the
- * linearizable reads. */
-static void doubt_unchecked_copy(struct daemon *d)
-{
-    if (node_started_unchecked(d->parts.node) && !cluster_copy_is_confirmed(d->cluster)) {
-        d->api.lags_until_us = clock_monotonic_us() + DOUBT_US;
+        membership_restart(d);
     }
 }
 
@@ -116,9 +89,8 @@ static void on_tick(uv_timer_t *timer)
 {
     struct daemon *d = timer->data;
 
-    cluster_watch_copy(d->cluster);
-    doubt_unchecked_copy(d);
-    if (cluster_enabled(d->cluster)) {
+    copy_host_tick(d);
+    if (!d->stopping && cluster_enabled(d->cluster)) {
         notice_checker_tick(d->notices);
         resume_tick(&d->resume);
         restored_tick(&d->restored);

@@ -33,6 +33,13 @@ MUST_CHECK int recover_undo(const struct daemon_settings *settings, struct error
  * state_dir_open(). */
 MUST_CHECK int recover_reinstate(const struct daemon_settings *settings, struct error *error);
 
+/* -- recover_replace.c ------------------------------------------------------- */
+
+/* lbstated --replace-copy: sets the damaged or missing log of a stopped member aside, so that its next
+ * start gets a new copy. Nothing is changed after ERROR_CONFLICT: the service runs; ERROR_FORBIDDEN:
+ * the log is intact, or a write could be lost. Also the errors of node_open() and set_aside_at(). */
+MUST_CHECK int recover_replace_copy(const struct daemon_settings *settings, struct error *error);
+
 /* -- recover_compare.c ------------------------------------------------------- */
 
 /* What another member says about its log. */
@@ -41,6 +48,7 @@ struct recover_answer {
     uint64_t leader;
     uint64_t last_index;
     uint64_t last_term;
+    bool awaits_copy;             /* Those two are the end of a log that it has set aside. */
     uint64_t voters[MEMBERS_MAX]; /* From its log. */
     size_t n_voters;
 };
@@ -52,6 +60,14 @@ MUST_CHECK int recover_compare(const struct engine_log *log, uint64_t own_id,
                                const struct directory *directory,
                                const struct recover_answer *answers, bool accept_loss,
                                struct error *error);
+
+/* Finds the floor (engine/extensions/floor.h) for a node that doesn't know what it has acknowledged.
+ * The arguments are those of recover_compare(). ERROR_FORBIDDEN: the members that answer may lack a
+ * committed entry. */
+MUST_CHECK int recover_find_floor(const struct engine_log *log, uint64_t own_id,
+                                  const struct directory *directory,
+                                  const struct recover_answer *answers,
+                                  struct engine_floor *ret_floor, struct error *error);
 
 /* -- recover_records.c ------------------------------------------------------- */
 

@@ -63,6 +63,8 @@ const char daemon_help[] =
     "      --undo-recovery        returns to the state before the last --recover, and keeps\n"
     "                             the current one in a folder. Asks for confirmation\n"
     "      --reinstate            lets a member start again that a recovery has stopped\n"
+    "      --replace-copy         sets the damaged log of a stopped member aside, if the\n"
+    "                             other members have every write. It then gets a new copy\n"
     "      --yes                  with --recover or --undo-recovery: doesn't ask\n"
     "      --accept-loss          with --recover: recovers also if writes are lost, because\n"
     "                             another log is longer or this one is damaged. With\n"
@@ -313,6 +315,7 @@ static const struct option options[] = {
     {"recover", no_argument, NULL, 'r'},
     {"undo-recovery", no_argument, NULL, 'u'},
     {"reinstate", no_argument, NULL, 'i'},
+    {"replace-copy", no_argument, NULL, 'p'},
     {"yes", no_argument, NULL, 'y'},
     {"accept-loss", no_argument, NULL, 'l'},
     {"help", no_argument, NULL, 'h'},
@@ -334,14 +337,16 @@ static int refuse_option(const char *argument, struct error *error)
 
 static bool is_repair(enum daemon_action action)
 {
-    return action == DAEMON_RECOVER || action == DAEMON_UNDO_RECOVERY || action == DAEMON_REINSTATE;
+    return action == DAEMON_RECOVER || action == DAEMON_UNDO_RECOVERY ||
+           action == DAEMON_REINSTATE || action == DAEMON_REPLACE_COPY;
 }
 
 static int choose_repair(enum daemon_action *action, enum daemon_action repair, struct error *error)
 {
     if (is_repair(*action) && *action != repair) {
-        return error_set(error, ERROR_INVALID,
-                         "Only one of --recover, --undo-recovery and --reinstate can be used");
+        return error_set(
+            error, ERROR_INVALID,
+            "Only one of --recover, --undo-recovery, --reinstate and --replace-copy can be used");
     }
     *action = *action == DAEMON_RUN ? repair : *action;
     return ERROR_NONE;
@@ -388,6 +393,9 @@ static int read_options(int argc, char **argv, bool second_pass, struct daemon_s
             break;
         case 'i':
             rv = choose_repair(action, DAEMON_REINSTATE, error);
+            break;
+        case 'p':
+            rv = choose_repair(action, DAEMON_REPLACE_COPY, error);
             break;
         case 'y':
             settings->recover_yes = true;
@@ -456,7 +464,8 @@ int daemon_settings_read(int argc, char **argv, struct daemon_settings *ret_sett
         rv = read_options(argc, argv, true, &settings, &action, error);
     }
     if (rv == ERROR_NONE &&
-        (action == DAEMON_RUN || action == DAEMON_CHECK || action == DAEMON_REINSTATE) &&
+        (action == DAEMON_RUN || action == DAEMON_CHECK || action == DAEMON_REINSTATE ||
+         action == DAEMON_REPLACE_COPY) &&
         (settings.recover_yes || settings.recover_accept_loss)) {
         rv = error_set(error, ERROR_INVALID,
                        "--%s can only be used with --recover or --undo-recovery",

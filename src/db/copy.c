@@ -29,6 +29,7 @@ struct copy {
     struct db_recording *recording; /* NULL: the copy is read-only. */
     struct db_exec_result result;   /* Of the last write. */
     struct table_watch watch;
+    struct image_check check;
     uint64_t written;                 /* Tables that may differ from those of IMAGE. */
     const struct db_context *context; /* Of the running statement; NULL: none runs. */
     uint32_t free_id;                 /* The id of the next statement. */
@@ -591,6 +592,12 @@ void db_copy_record(struct db_conn *conn, struct db_recording *recording)
     assert(conn->copy->n_ids == 0);
     conn->copy->recording = recording;
     table_watch_start(&conn->copy->watch, conn->copy->db);
+    image_file_check(conn->copy->db, &conn->copy->check);
+}
+
+bool db_copy_has_read_damage(const struct db_conn *conn)
+{
+    return conn->copy->check.is_damaged;
 }
 
 void copy_close(struct copy *copy)

@@ -33,6 +33,10 @@ void db_copy_move(struct db_conn *conn, struct db_image *image);
  * be rolled back in the end, because an image never changes. */
 void db_copy_record(struct db_conn *conn, struct db_recording *recording);
 
+/* True: CONN, a copy that records, has read a page that has changed in memory, since it got its
+ * image. Its results and its recording may then be wrong. */
+bool db_copy_has_read_damage(const struct db_conn *conn);
+
 /* Runs SQL, which creates temporary views, within TX on a copy. The rollback of TX removes them.
  * Errors as of db_conn_query_sql(). */
 MUST_CHECK int db_copy_define(struct db_tx *tx, const char *sql, struct error *error);

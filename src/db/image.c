@@ -24,6 +24,7 @@
 #define HEADER_SIZE 100
 
 #define VERSION_WITHOUT_LOG 1
+#define VERSION_WITH_LOG    2
 
 /* SQLite never uses the page at this offset. The engine leaves it uninitialized. */
 #define LOCK_PAGE_OFFSET ((size_t)1 << 30)
@@ -126,15 +127,15 @@ static struct leaf *own_leaf(struct db_image *image, size_t i)
 }
 
 /* Returns the checksum of the bytes of page NUMBER that are equal on all members. */
-static uint32_t sum_page(const struct db_image *image, size_t number, const char *data)
+static uint32_t sum_page(size_t page_size, size_t number, const char *data)
 {
     char header[HEADER_SIZE];
 
-    if ((number - 1) * image->page_size == LOCK_PAGE_OFFSET) {
+    if ((number - 1) * page_size == LOCK_PAGE_OFFSET) {
         return 0;
     }
     if (number > 1) {
-        return crc32_add(0, data, image->page_size);
+        return crc32_add(0, data, page_size);
     }
     memcpy(header, data, sizeof header);
     header[HEADER_WRITE_VERSION] = 0;
@@ -142,20 +143,25 @@ static uint32_t sum_page(const struct db_image *image, size_t number, const char
     memset(header + HEADER_CHANGE_COUNTER, 0, sizeof(uint32_t));
     memset(header + HEADER_VALID_FOR, 0, sizeof(uint32_t));
     return crc32_add(crc32_add(0, header, sizeof header), data + sizeof header,
-                     image->page_size - sizeof header);
+                     page_size - sizeof header);
 }
 
-/* Returns what PAGE adds to the digest. A page of zeros counts like one that was never written,
+static uint32_t sum_of(const struct page *page)
+{
+    return page == NULL ? 0 : page->sum;
+}
+
+/* Returns what a page adds to the digest. A page of zeros counts like one that was never written,
  * because a snapshot of the engine doesn't tell them apart. Each step is reversible, so another
  * checksum or number always gives another share. */
-static uint64_t share_of(const struct page *page, size_t number)
+static uint64_t share_of(uint32_t sum, size_t number)
 {
     uint64_t share;
 
-    if (page == NULL || page->sum == 0) {
+    if (sum == 0) {
         return 0;
     }
-    share = ((uint64_t)number << 32 | page->sum) * UINT64_C(0x9e3779b97f4a7c15);
+    share = ((uint64_t)number << 32 | sum) * UINT64_C(0x9e3779b97f4a7c15);
     share = (share ^ share >> 32) * UINT64_C(0x9e3779b97f4a7c15);
     return share ^ share >> 32;
 }
@@ -172,7 +178,7 @@ static uint64_t add_shares(const struct db_image *image)
     uint64_t digest = 0;
 
     for (size_t number = 1; number <= image->n_pages; number++) {
-        digest += share_of(find_page(image, number), number);
+        digest += share_of(sum_of(find_page(image, number)), number);
     }
     return digest;
 }
@@ -190,9 +196,9 @@ static char *set_page(struct db_image *image, size_t number, const void *data)
     }
     atomic_init(&page->n_references, 1);
     memcpy(page->data, data, image->page_size);
-    page->sum = sum_page(image, number, page->data);
+    page->sum = sum_page(image->page_size, number, page->data);
     place = &leaf->pages[(number - 1) % LEAF_PAGES];
-    image->digest += share_of(page, number) - share_of(*place, number);
+    image->digest += share_of(page->sum, number) - share_of(sum_of(*place), number);
     unref_page(*place);
     *place = page;
     return page->data;
@@ -353,12 +359,48 @@ uint64_t db_image_digest(const struct db_image *image)
     return image->digest;
 }
 
+uint64_t db_image_digest_of(const struct db_pages *pages)
+{
+    const size_t n_stated = word_at(pages->pages[0], HEADER_N_PAGES);
+    uint64_t digest = 0;
+
+    for (size_t number = 1; number <= pages->n_pages && number <= n_stated; number++) {
+        const char *page = pages->pages[number - 1];
+
+        if (page != NULL) {
+            digest += share_of(sum_page(pages->page_size, number, page), number);
+        }
+    }
+    return digest;
+}
+
+bool db_image_has_page(const struct db_image *image, size_t number, const void *data)
+{
+    return number > image->n_pages ||
+           sum_of(find_page(image, number)) == sum_page(image->page_size, number, data);
+}
+
+void db_image_copy_page(const struct db_image *image, size_t number, char *out)
+{
+    const char *page = db_image_page(image, number);
+
+    if (page == NULL) {
+        memset(out, 0, image->page_size);
+        return;
+    }
+    memcpy(out, page, image->page_size);
+    if (number == 1) {
+        out[HEADER_WRITE_VERSION] = VERSION_WITH_LOG;
+        out[HEADER_READ_VERSION] = VERSION_WITH_LOG;
+    }
+}
+
 size_t db_image_find_damage(const struct db_image *image)
 {
     for (size_t number = 1; number <= image->n_pages; number++) {
-        const struct page *page = find_page(image, number);
+        const void *page = db_image_page(image, number);
 
-        if (page != NULL && page->sum != sum_page(image, number, page->data)) {
+        if (page != NULL && !db_image_has_page(image, number, page)) {
             return number;
         }
     }

@@ -43,6 +43,16 @@ const void *db_image_page(const struct db_image *image, size_t number);
  * engines and the ways by which they got the pages. A commit updates it from its own pages only. */
 uint64_t db_image_digest(const struct db_image *image);
 
+/* Returns the digest that an image of PAGES would have. PAGES includes page 1. */
+uint64_t db_image_digest_of(const struct db_pages *pages);
+
+/* True: DATA has the checksum with which page NUMBER went into the digest, or that page is past the
+ * end. */
+bool db_image_has_page(const struct db_image *image, size_t number, const void *data);
+
+/* Copies page NUMBER to OUT, as a database with a write-ahead log has it. */
+void db_image_copy_page(const struct db_image *image, size_t number, char *out);
+
 /* Reads all pages. Returns the number of the first one that has changed in memory since it went into
  * the digest; 0: none has. */
 size_t db_image_find_damage(const struct db_image *image);

@@ -8,7 +8,21 @@
 struct file {
     sqlite3_file base;
     const struct db_image *image; /* NULL while the connection is opened: an empty file. */
+    struct image_check *check;    /* NULL: pages aren't checked. */
 };
+
+/* SQLite asks for a page again and again, so a transaction checks each one about once. */
+static const char *get_page(const struct file *file, size_t number)
+{
+    const char *page = db_image_page(file->image, number);
+    struct image_check *check = file->check;
+
+    if (check != NULL && page != NULL && check->checked[number % IMAGE_CHECK_SLOTS] != number) {
+        check->checked[number % IMAGE_CHECK_SLOTS] = (uint32_t)number;
+        check->is_damaged = check->is_damaged || !db_image_has_page(file->image, number, page);
+    }
+    return page;
+}
 
 static int close_file(sqlite3_file *base)
 {
@@ -31,7 +45,7 @@ static int read_file(sqlite3_file *base, void *buffer, int size, sqlite3_int64 o
     if (start + (size_t)size > page_size) {
         return SQLITE_IOERR_READ;
     }
-    page = db_image_page(image, (size_t)offset / page_size + 1);
+    page = get_page((struct file *)base, (size_t)offset / page_size + 1);
     if (page == NULL) {
         memset(buffer, 0, (size_t)size);
     } else {
@@ -116,7 +130,8 @@ static int fetch(sqlite3_file *base, sqlite3_int64 offset, int size, void **ret_
     if ((size_t)size == page_size && (size_t)offset % page_size == 0 &&
         (size_t)offset + page_size <= db_image_size(image)) {
         /* SQLite doesn't write to pages that it reads in place. */
-        *ret_data = (void *)(uintptr_t)db_image_page(image, (size_t)offset / page_size + 1);
+        *ret_data =
+            (void *)(uintptr_t)get_page((struct file *)base, (size_t)offset / page_size + 1);
     }
     return SQLITE_OK;
 }
@@ -251,12 +266,35 @@ static int register_vfs(void)
     return rv;
 }
 
-void image_file_set(sqlite3 *db, const struct db_image *image)
+static struct file *file_of(sqlite3 *db)
 {
     struct file *file = NULL;
 
     sqlite3_file_control(db, "main", SQLITE_FCNTL_FILE_POINTER, &file);
+    return file;
+}
+
+void image_file_set(sqlite3 *db, const struct db_image *image)
+{
+    struct file *file = file_of(db);
+
     file->image = image;
+    if (file->check != NULL && image != NULL) {
+        /* SQLite itself drops its copies of pages only if the image is another one. */
+        if (db_image_number(image) == file->check->image_number) {
+            sqlite3_db_release_memory(db);
+        }
+        *file->check = (struct image_check){.image_number = db_image_number(image)};
+    }
+}
+
+void image_file_check(sqlite3 *db, struct image_check *check)
+{
+    struct file *file = file_of(db);
+
+    check->image_number = db_image_number(file->image);
+    file->check = check;
+    image_file_set(db, file->image);
 }
 
 int image_file_open(const struct db_image *image, sqlite3 **ret_db)

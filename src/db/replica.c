@@ -30,6 +30,7 @@ struct db_replica {
     struct db_digests digests;
 
     atomic_bool allows_deltas;
+    atomic_bool has_damage;
     bool is_hidden;
     struct db_image *image;      /* Only the engine's thread uses it and IS_HIDDEN. */
     pthread_mutex_t watch_mutex; /* Guards the watchers, and is held while they are called. */
@@ -173,6 +174,21 @@ const void *db_replica_page(struct db_replica *replica, uint64_t number)
     return number <= db_image_size(image) / db_image_page_size(image)
                ? db_image_page(image, (size_t)number)
                : NULL;
+}
+
+const struct db_image *db_replica_peek(struct db_replica *replica)
+{
+    return replica->image;
+}
+
+void db_replica_note_damage(struct db_replica *replica)
+{
+    atomic_store(&replica->has_damage, true);
+}
+
+bool db_replica_take_damage(struct db_replica *replica)
+{
+    return atomic_exchange(&replica->has_damage, false);
 }
 
 void db_replica_allow_deltas(struct db_replica *replica)

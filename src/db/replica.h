@@ -32,6 +32,10 @@ bool db_replica_load(struct db_replica *replica, const void *data, size_t size);
  * page. REPLICA isn't empty. */
 const void *db_replica_page(struct db_replica *replica, uint64_t number);
 
+/* Returns the newest image, also if the replica only looks empty. It is borrowed until the next
+ * change. NULL: the replica is empty. */
+const struct db_image *db_replica_peek(struct db_replica *replica);
+
 /* A hidden replica takes changes, but looks empty to the functions below. */
 void db_replica_hide(struct db_replica *replica, bool is_hidden);
 
@@ -66,6 +70,10 @@ struct db_replica_report db_replica_report(struct db_replica *replica, uint64_t 
 
 /* Makes the replica look empty until db_replica_clear(), because it is damaged. */
 void db_replica_withhold(struct db_replica *replica);
+
+/* Notes that a page has changed in memory. The second function returns true once for that. */
+void db_replica_note_damage(struct db_replica *replica);
+bool db_replica_take_damage(struct db_replica *replica);
 
 /* Notes that all members, now and later, can apply changes that are replicated as deltas. */
 void db_replica_allow_deltas(struct db_replica *replica);

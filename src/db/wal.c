@@ -139,23 +139,45 @@ static int check_frames(struct log *log, uint32_t *ret_n_pages, struct error *er
 
 /* A new page is in the log, or it is free and a page of the log lists its number in 4 bytes. The
  * only other one is SQLite's unused page at 1 GiB, for which a list's header leaves room. */
-static uint64_t count_pages_max(const struct log *log, const struct db_file *database)
+static uint64_t count_pages_max(const struct log *log, size_t n_pages_before)
 {
-    return database->size / log->page_size + (uint64_t)log->n_frames * (log->page_size / 4);
+    return n_pages_before + (uint64_t)log->n_frames * (log->page_size / 4);
 }
 
-static void write_pages(const struct log *log, struct db_file *database, uint32_t n_pages)
+/* Opens and checks the log of a database that has *N_PAGES pages, and updates that number. */
+static int read_log(struct log *log, const void *data, size_t size, uint32_t page_size,
+                    size_t *n_pages, struct error *error)
 {
-    for (size_t i = 0; i < log->n_frames; i++) {
-        const uint8_t *frame = log->frames + i * log->frame_size;
-        uint32_t page = word_at(frame, FRAME_PAGE);
+    uint32_t n_after = 0;
+    int rv;
 
-        /* Skips pages past the end of the file, which a later transaction truncated. */
-        if (page <= n_pages) {
-            memcpy(database->data + (size_t)(page - 1) * log->page_size, frame + FRAME_HEADER_SIZE,
-                   log->page_size);
-        }
+    if (size == 0) {
+        *log = (struct log){.n_frames = 0};
+        return ERROR_NONE;
     }
+    rv = open_log(log, data, size, page_size, error);
+    if (rv != ERROR_NONE || log->n_frames == 0) {
+        return rv;
+    }
+    rv = check_frames(log, &n_after, error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    if (n_after > count_pages_max(log, *n_pages)) {
+        return corrupt(error, "its log is too short for the size that it states");
+    }
+    *n_pages = n_after;
+    return ERROR_NONE;
+}
+
+/* Returns the page of frame I. NULL: it is past N_PAGES, because a later transaction truncated the
+ * file. */
+static const char *find_page(const struct log *log, size_t i, size_t n_pages, size_t *ret_number)
+{
+    const uint8_t *frame = log->frames + i * log->frame_size;
+
+    *ret_number = word_at(frame, FRAME_PAGE);
+    return *ret_number <= n_pages ? (const char *)frame + FRAME_HEADER_SIZE : NULL;
 }
 
 void db_files_close(struct db_files *files)
@@ -169,23 +191,17 @@ int wal_apply(struct db_file *database, const void *log_data, size_t size, struc
 {
     struct log log;
     uint32_t page_size = 0;
-    uint32_t n_pages = 0;
+    size_t n_pages;
     size_t database_size;
     int rv = check_database(database, &page_size, error);
 
-    if (rv != ERROR_NONE || size == 0) {
-        return rv;
-    }
-    rv = open_log(&log, log_data, size, page_size, error);
-    if (rv != ERROR_NONE || log.n_frames == 0) {
-        return rv;
-    }
-    rv = check_frames(&log, &n_pages, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
-    if (n_pages > count_pages_max(&log, database)) {
-        return corrupt(error, "its log is too short for the size that it states");
+    n_pages = database->size / page_size;
+    rv = read_log(&log, log_data, size, page_size, &n_pages, error);
+    if (rv != ERROR_NONE) {
+        return rv;
     }
     if (__builtin_mul_overflow(n_pages, page_size, &database_size)) {
         return error_no_memory(error);
@@ -200,6 +216,43 @@ int wal_apply(struct db_file *database, const void *log_data, size_t size, struc
         database->data = data;
     }
     database->size = database_size;
-    write_pages(&log, database, n_pages);
+    for (size_t i = 0; i < log.n_frames; i++) {
+        size_t number;
+        const char *page = find_page(&log, i, n_pages, &number);
+
+        if (page != NULL) {
+            memcpy(database->data + (number - 1) * page_size, page, page_size);
+        }
+    }
+    return ERROR_NONE;
+}
+
+int wal_overlay(struct db_pages *pages, const void *log_data, size_t size, struct error *error)
+{
+    struct log log;
+    size_t n_pages = pages->n_pages;
+    int rv = read_log(&log, log_data, size, (uint32_t)pages->page_size, &n_pages, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    if (n_pages > pages->n_pages) {
+        const char **more = reallocarray(pages->pages, n_pages, sizeof *more);
+
+        if (more == NULL) {
+            return error_no_memory(error);
+        }
+        memset(more + pages->n_pages, 0, (n_pages - pages->n_pages) * sizeof *more);
+        pages->pages = more;
+    }
+    pages->n_pages = n_pages;
+    for (size_t i = 0; i < log.n_frames; i++) {
+        size_t number;
+        const char *page = find_page(&log, i, n_pages, &number);
+
+        if (page != NULL) {
+            pages->pages[number - 1] = page;
+        }
+    }
     return ERROR_NONE;
 }

@@ -33,4 +33,15 @@ void db_files_close(struct db_files *files);
 MUST_CHECK int wal_apply(struct db_file *database, const void *log, size_t size,
                          struct error *error);
 
+/* The pages of a database, which stay where they are. */
+struct db_pages {
+    const char **pages; /* From malloc(). NULL for a page that was never written. */
+    size_t n_pages;
+    size_t page_size; /* In bytes. */
+};
+
+/* Like wal_apply(), but copies no page: PAGES then points into LOG for the pages that it has. */
+MUST_CHECK int wal_overlay(struct db_pages *pages, const void *log, size_t size,
+                           struct error *error);
+
 #endif

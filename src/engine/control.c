@@ -186,6 +186,9 @@ int __wrap_raft_start(struct raft *raft)
         own->raft = raft;
         engine_guard_term(raft);
         engine_guard_database(raft);
+        engine_guard_entries(raft);
+        engine_guard_files(raft);
+        engine_load_source(own);
         engine_load_floor(own);
     }
     log_memory_load_begin();
@@ -272,6 +275,9 @@ int __wrap_raft_start(struct raft *raft)
         own->raft = raft;
         engine_guard_term(raft);
         engine_guard_database(raft);
+        engine_guard_entries(raft);
+        engine_guard_files(raft);
+        engine_load_source(own);
         engine_load_floor(own);
         real_send = raft->io->send;
         raft->io->send = send_message;

@@ -14,6 +14,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/uio.h>
 
 struct engine_control;
 
@@ -39,6 +40,15 @@ struct engine_follower {
     /* Returns the follower's page NUMBER, from 2, which is valid until the next change. NULL: it was
      * never written. May be NULL, together with ALLOWS_DELTAS: the node then can't apply deltas. */
     const void *(*page)(void *data, uint64_t number);
+
+    /* For memory_check.c, which does nothing if these three are NULL. HAS_PAGE is true if PAGE has
+     * the checksum of the follower's page NUMBER. DIGEST returns a checksum of its whole database.
+     * HAS_DIGEST is true if the database that consists of PAGES and their write-ahead LOG has that
+     * checksum; it is called on any thread, and false also if there is no memory. */
+    bool (*has_page)(void *data, uint64_t number, const void *page);
+    uint64_t (*digest)(void *data);
+    bool (*has_digest)(const struct iovec *pages, size_t n_pages, struct iovec log,
+                       uint64_t digest);
 
     /* True: every member can apply entries with deltas (entries.c). */
     bool (*allows_deltas)(void *data);
@@ -117,6 +127,45 @@ void engine_control_set_latency(struct engine_control *control, unsigned latency
  * applied, the leader uses the engine's own, shorter interval. Thread-safe. May be called before
  * the engine starts. */
 void engine_control_set_heartbeat(struct engine_control *control, unsigned ms);
+
+/* An entry of Raft's log. */
+struct engine_entry {
+    uint64_t term;
+    uint8_t type;
+    struct iovec data;
+};
+
+/* What a node has in memory beside its database. All of it is valid during the call only. */
+struct engine_contents {
+    uint64_t term;       /* The current one. */
+    uint64_t index;      /* Of the last entry that the follower has. */
+    uint64_t index_term; /* Of that entry. */
+    uint64_t configuration_index;
+    struct iovec configuration;         /* As of INDEX, in the engine's encoding. */
+    const struct engine_entry *entries; /* Those after INDEX. */
+    size_t n_entries;
+    uint64_t source_id; /* See source.h. */
+};
+
+/* Stores the node's whole state, so that its next start needs none of its present files. Called on
+ * the engine's thread. False: it failed, and has logged why. */
+typedef bool engine_rewrite_cb(void *data, const struct engine_contents *contents);
+
+/* Makes the node call REWRITE a second after its files are gone, or after a request. Then the process
+ * ends with status 75. After a failure the node goes on, and tries again every 10 s. A node that
+ * stops meanwhile calls REWRITE at once. To be called before the engine starts. */
+void engine_control_on_rewrite(struct engine_control *control, engine_rewrite_cb *rewrite,
+                               void *data);
+
+/* These three are thread-safe. The second one looks only at files that the engine has open. */
+void engine_control_request_rewrite(struct engine_control *control);
+bool engine_control_files_are_gone(const struct engine_control *control);
+bool engine_control_has_failed_rewrite(const struct engine_control *control);
+
+/* Returns the member of source.h; 0: there is none. The second function forgets it, if it is still
+ * ID. Thread-safe. */
+uint64_t engine_control_source(const struct engine_control *control);
+void engine_control_forget_source(struct engine_control *control, uint64_t id);
 
 /* Makes the node store a snapshot as soon as it has applied an entry that its last one lacks.
  * Thread-safe. */

@@ -150,6 +150,7 @@ struct raft_io_snapshot_put;
 struct sm;
 
 typedef void (*raft_io_append_cb)(struct raft_io_append *request, int status);
+typedef void (*raft_io_close_cb)(struct raft_io *io);
 typedef void (*raft_io_recv_cb)(struct raft_io *io, struct raft_message *message);
 typedef void (*raft_io_send_cb)(struct raft_io_send *request, int status);
 typedef void (*raft_io_snapshot_get_cb)(struct raft_io_snapshot_get *request,
@@ -165,7 +166,8 @@ struct raft_io {
     void *data;
     void *impl;
     char errmsg[RAFT_ERRMSG_BUF_SIZE];
-    engine_function init, close;
+    engine_function init;
+    void (*close)(struct raft_io *io, raft_io_close_cb closed);
     int (*load)(struct raft_io *io, raft_term *ret_term, raft_id *ret_vote,
                 struct raft_snapshot **ret_snapshot, raft_index *ret_start,
                 struct raft_entry *ret_entries[], size_t *ret_n_entries);

@@ -18,6 +18,7 @@ void engine_fail(const char *action, const char *reason)
         "The engine can't continue: ending the process. Check the memory, the disk and the "
         "limit of open files, then start it again",
         LOG_TEXT("action", action), LOG_TEXT("reason", reason));
+    engine_rewrite_at_end(engine_state());
     _exit(EX_TEMPFAIL);
 }
 

@@ -18,6 +18,7 @@ libcorrections_a_SOURCES = \
 	src/engine/extensions/pages.c \
 	src/engine/extensions/progress.h \
 	src/engine/extensions/snapshot_sum.h \
+	src/engine/extensions/source.h \
 	src/engine/extensions/writes.c \
 	src/engine/raft_types.h \
 	src/engine/state.h
@@ -38,9 +39,12 @@ libcorrections_a_SOURCES += \
 	src/engine/extensions/flushed.h \
 	src/engine/extensions/log_size.c \
 	src/engine/extensions/log_writes.c \
+	src/engine/extensions/memory_check.c \
 	src/engine/extensions/misfit.c \
 	src/engine/extensions/progress.c \
+	src/engine/extensions/rewrite.c \
 	src/engine/extensions/snapshot_sum.c \
+	src/engine/extensions/source.c \
 	src/engine/failure.c \
 	src/engine/fixes/append.c \
 	src/engine/fixes/catch_up.c \

@@ -104,7 +104,9 @@ void *raft_calloc(size_t n, size_t size);
 raft_index raft_last_index(struct raft *raft);
 int raft_barrier(struct raft *raft, struct raft_barrier *request,
                  void (*done)(struct raft_barrier *, int));
-const struct raft_entry *logGet(struct raft_log *log, raft_index index);
+int membershipFetchLastCommittedConfiguration(struct raft *raft,
+                                              struct raft_configuration *ret_configuration);
+void raft_configuration_close(struct raft_configuration *configuration);
 const char *raft_errmsg(struct raft *raft);
 const char *raft_strerror(int code);
 void progressAbortSnapshot(struct raft *raft, unsigned i);
@@ -144,6 +146,9 @@ struct db;
 #define PROGRESS_SNAPSHOT 2 /* The member is being sent a snapshot. */
 
 void snapshotDestroy(struct raft_snapshot *snapshot);
+int configurationEncode(const struct raft_configuration *configuration,
+                        struct raft_buffer *ret_encoded);
+const struct raft_entry *logGet(struct raft_log *log, raft_index index);
 raft_index logLastIndex(struct raft_log *log);
 raft_index logSnapshotIndex(struct raft_log *log);
 raft_term logTermOf(struct raft_log *log, raft_index index);
@@ -152,6 +157,15 @@ int progressState(struct raft *raft, unsigned i);
 raft_index progressMatchIndex(const struct raft *raft, unsigned i);
 unsigned configurationVoterCount(const struct raft_configuration *configuration);
 unsigned configurationIndexOf(const struct raft_configuration *configuration, raft_id id);
+
+static inline struct raft_log *engine_log_of(const struct raft *raft)
+{
+#if defined(LBSTATE_ENGINE_COWSQL)
+    return raft->legacy.log;
+#else
+    return raft->log;
+#endif
+}
 
 /* Returns the term of the entry at INDEX; 0: the log doesn't have it. */
 static inline raft_term engine_term_of(const struct raft *raft, raft_index index)

@@ -28,6 +28,13 @@ struct raft_update;
 /* Why entries.c has refused an entry. */
 enum entry_fault { ENTRY_FAULT_NONE, ENTRY_FAULT_MISFIT, ENTRY_FAULT_UNKNOWN_FORMAT };
 
+/* The checksum of an entry of the log, from the moment it was appended. */
+struct entry_sum {
+    uint64_t index;
+    uint32_t term; /* Its low bits. */
+    uint32_t crc;
+};
+
 struct engine_control {
     /* Set by any thread. */
     atomic_uint latency_ms;     /* The latency set last; 0: none was set. */
@@ -36,6 +43,9 @@ struct engine_control {
     atomic_bool wants_snapshot; /* See engine_control_request_snapshot(). */
     atomic_bool withholds_snapshot;
     atomic_bool started_unchecked;
+    atomic_bool wants_rewrite;
+    atomic_bool has_failed_rewrite;
+    atomic_uint_least64_t source_id; /* See source.h. */
 
     struct engine_follower follower; /* changed is NULL if there is no follower. */
 
@@ -58,6 +68,20 @@ struct engine_control {
     sqlite3_vfs *vfs; /* Has the database; NULL until that exists. */
     bool is_followed; /* The follower has the database as it is now. */
     char *expanded;   /* The entry of deltas that was applied last, with whole pages. */
+
+    /* Used by memory_check.c only. */
+    sqlite3_io_methods checked_methods; /* The engine's, but for xRead. */
+    const sqlite3_io_methods *methods;  /* The engine's; NULL: none was replaced yet. */
+    struct entry_sum entry_sums[LOG_SIZE_ENTRIES];
+
+    /* Used by rewrite.c only. The first three are set before the engine starts. */
+    engine_rewrite_cb *rewrite; /* May be NULL. */
+    void *rewrite_data;
+    unsigned n_lost_before;  /* Writes to deleted files in this process. */
+    uint64_t rewrite_due_ms; /* By the loop's clock; 0: none is planned. */
+    bool is_closing;
+
+    uint64_t stored_source_id; /* Used by source.c only. */
 
     /* Used by committed.c only. */
     uint64_t
@@ -111,6 +135,9 @@ void engine_pages_changed(struct engine_control *control, sqlite3_vfs *vfs, cons
  * memory. */
 bool engine_make_followed(struct engine_control *control);
 
+/* pages.c: like engine_fail(), for a PART of the node's state that has changed in memory. */
+_Noreturn void engine_fail_damaged(const char *part);
+
 /* writes.c: adds the function of db/recording_format.h to DB. Returns SQLite's error code. */
 int engine_add_functions(sqlite3 *db);
 
@@ -142,6 +169,58 @@ void engine_sum_end(void);
 /* Computes the checksum, if BUFFERS are those of engine_sum_begin(). To be called before they are
  * written, on any thread. */
 void engine_sum_fill(const uv_buf_t buffers[], unsigned n_buffers);
+
+/* -- memory_check.c: each check ends the process if it fails -- */
+
+/* Like sqlite3_step(). Checks each page that the statement reads for a write. */
+int engine_step_checked(sqlite3_stmt *statement);
+
+/* To be called before a checkpoint of DB. */
+void engine_check_wal(sqlite3 *db);
+
+/* To be called when Raft's log has got ENTRY as its last one. */
+void engine_note_entry(struct engine_control *control, uint64_t term,
+                       const struct raft_buffer *entry);
+void engine_check_entry(const struct engine_control *control, uint64_t index,
+                        const struct raft_entry *entry);
+
+/* Checks each entry that Raft sends. To be called once, before Raft starts. */
+void engine_guard_entries(struct raft *raft);
+
+/* What a snapshot of the node's own database must be. Zeros: it isn't checked. */
+struct snapshot_check {
+    const struct engine_follower *follower;
+    uint64_t digest;
+};
+
+/* To be called as soon as the engine has taken a snapshot. */
+struct snapshot_check engine_expect_snapshot(void);
+
+/* BUFFERS are those of the engine. May be called on any thread. */
+void engine_check_snapshot(const struct snapshot_check *check, const uv_buf_t buffers[],
+                           unsigned n_buffers);
+
+/* -- rewrite.c -- */
+
+/* To be called once, before Raft starts. */
+void engine_guard_files(struct raft *raft);
+
+/* To be called at each tick. Ends the process after a rewrite. */
+void engine_watch_files(struct engine_control *control);
+
+/* To be called before the process ends because of an error. CONTROL may be NULL. */
+void engine_rewrite_at_end(struct engine_control *control);
+
+/* Notes that a segment of the log was deleted while the engine wrote it. May be called on any
+ * thread. */
+void engine_note_lost_write(void);
+
+/* -- source.c -- */
+
+/* To be called before Raft starts; before the leader's snapshot is stored; and at each tick. */
+void engine_load_source(struct engine_control *control);
+void engine_begin_source(struct engine_control *control);
+void engine_keep_source(struct engine_control *control);
 
 /* -- misfit.c -- */
 

@@ -70,6 +70,42 @@ void engine_control_set_heartbeat(struct engine_control *control, unsigned ms)
     (void)ms;
 }
 
+void engine_control_on_rewrite(struct engine_control *control, engine_rewrite_cb *rewrite,
+                               void *data)
+{
+    (void)control;
+    (void)rewrite;
+    (void)data;
+}
+
+void engine_control_request_rewrite(struct engine_control *control)
+{
+    atomic_store(&control->has_failed_rewrite, true);
+}
+
+bool engine_control_files_are_gone(const struct engine_control *control)
+{
+    (void)control;
+    return false;
+}
+
+bool engine_control_has_failed_rewrite(const struct engine_control *control)
+{
+    return atomic_load(&control->has_failed_rewrite);
+}
+
+uint64_t engine_control_source(const struct engine_control *control)
+{
+    (void)control;
+    return 0;
+}
+
+void engine_control_forget_source(struct engine_control *control, uint64_t id)
+{
+    (void)control;
+    (void)id;
+}
+
 void engine_control_request_snapshot(struct engine_control *control)
 {
     (void)control;

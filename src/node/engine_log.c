@@ -198,7 +198,7 @@ static int choose_snapshot(struct engine_log *log, int folder_fd, enum engine_lo
         char reason[160] = "";
         int rv = ERROR_NONE;
 
-        if (depth != ENGINE_LOG_ENTRIES) {
+        if (depth != ENGINE_LOG_ENTRIES && depth != ENGINE_LOG_SUMS) {
             rv = engine_snapshot_check(folder_fd, file->name, snapshot_depth_of(depth), reason,
                                        sizeof reason, error);
         }
@@ -309,7 +309,8 @@ static int read_closed(struct chain *chain, size_t i, struct error *error)
         chain->next += n_wanted; /* The snapshot has a newer configuration. */
         return ERROR_NONE;
     }
-    rv = engine_segment_read(chain->folder_fd, file->name, false, chain->depth == ENGINE_LOG_ALL,
+    rv = engine_segment_read(chain->folder_fd, file->name, false,
+                             chain->depth == ENGINE_LOG_SUMS || chain->depth == ENGINE_LOG_ALL,
                              &segment, error);
     if (rv != ERROR_NONE) {
         return rv;
@@ -449,6 +450,7 @@ static int read_end(struct chain *chain, struct error *error)
     return ERROR_NONE;
 }
 
+/* To be called before the files are listed, so that a running engine isn't ahead of the list. */
 static int read_flushed(struct chain *chain, struct error *error)
 {
     int fd = openat(chain->folder_fd, ENGINE_COMMITTED_FILE, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
@@ -459,39 +461,37 @@ static int read_flushed(struct chain *chain, struct error *error)
                    : error_errno(error, ERROR_IO, errno, "Failed opening " ENGINE_COMMITTED_FILE);
     }
     chain->log->floor = engine_read_floor(fd);
-    /* A running engine may be ahead of the list of files. */
+    chain->log->flushed_index = engine_read_flushed(fd, ENGINE_FLUSHED_OFFSET);
+    /* A single reading of a running engine's folder may miss a file that is being renamed. */
     if (chain->depth != ENGINE_LOG_POSITION) {
-        chain->flushed = engine_read_flushed(fd, ENGINE_FLUSHED_OFFSET);
+        chain->flushed = chain->log->flushed_index;
         chain->closed = engine_read_flushed(fd, ENGINE_CLOSED_OFFSET);
     }
     close(fd);
     return ERROR_NONE;
 }
 
-static int read_segments(struct engine_log *log, int folder_fd, enum engine_log_depth depth,
-                         struct error *error)
+static int read_segments(struct chain *chain, struct error *error)
 {
-    struct chain chain = {
-        .log = log, .folder_fd = folder_fd, .depth = depth, .next = log->snapshot_index + 1};
+    struct engine_log *log = chain->log;
     uint64_t snapshot_term = log->last_term;
-    int rv = read_flushed(&chain, error);
+    int rv;
 
-    if (rv == ERROR_NONE) {
-        rv = read_all_closed(&chain, error);
-    }
-    if (rv == ERROR_NONE && !chain.broken) {
-        rv = read_end(&chain, error);
+    chain->next = log->snapshot_index + 1;
+    rv = read_all_closed(chain, error);
+    if (rv == ERROR_NONE && !chain->broken) {
+        rv = read_end(chain, error);
     }
     if (rv != ERROR_NONE) {
         return rv;
     }
-    if (chain.next <= log->snapshot_index) {
+    if (chain->next <= log->snapshot_index) {
         /* All entries end before the snapshot. Either a crash came between the installation of the
          * snapshot and the removal of the old entries, or the entries between them are damaged. */
-        skip_files(&chain, log->n_files, log->snapshot_index + 1);
+        skip_files(chain, log->n_files, log->snapshot_index + 1);
         log->last_term = snapshot_term;
     }
-    log->last_index = chain.next - 1;
+    log->last_index = chain->next - 1;
     if (!engine_is_below(log->floor, log->last_term, log->last_index)) {
         log->floor = (struct engine_floor){0};
     }
@@ -639,6 +639,7 @@ int engine_log_read(int state_dir_fd, const char *folder, enum engine_log_depth 
     struct engine_log log = {.files = NULL};
     int rv;
     int fd = openat(state_dir_fd, folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    struct chain chain = {.log = &log, .folder_fd = fd, .depth = depth};
 
     if (fd < 0 && errno == ENOENT) {
         *ret_log = log;
@@ -647,12 +648,15 @@ int engine_log_read(int state_dir_fd, const char *folder, enum engine_log_depth 
     if (fd < 0) {
         return error_errno(error, ERROR_IO, errno, "Failed opening the folder %s", folder);
     }
-    rv = list_files(&log, fd, error);
+    rv = read_flushed(&chain, error);
+    if (rv == ERROR_NONE) {
+        rv = list_files(&log, fd, error);
+    }
     if (rv == ERROR_NONE) {
         rv = choose_snapshot(&log, fd, depth, error);
     }
     if (rv == ERROR_NONE && depth != ENGINE_LOG_SNAPSHOT) {
-        rv = read_segments(&log, fd, depth, error);
+        rv = read_segments(&chain, error);
     }
     if (rv == ERROR_NONE && depth != ENGINE_LOG_SNAPSHOT) {
         rv = check_metadata(&log, fd, error);

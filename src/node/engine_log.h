@@ -12,6 +12,8 @@
 
 #include "base/error.h"
 #include "base/log.h"
+#include "db/image.h"
+#include "engine/control.h"
 #include "engine/extensions/floor.h"
 #include "node/identity.h"
 
@@ -19,11 +21,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* From ENGINE_LOG_ENTRIES on, the engine must not be running. */
+/* From ENGINE_LOG_ENTRIES on, a running engine may cause findings that don't repeat. */
 enum engine_log_depth {
     ENGINE_LOG_POSITION, /* Only the last index and term. Not for engine_log_copy(). */
     ENGINE_LOG_SNAPSHOT, /* Only the newest snapshot, with its checksum. Not for a copy either. */
     ENGINE_LOG_ENTRIES,  /* The position, even if a snapshot is damaged. Not for a copy either. */
+    ENGINE_LOG_SUMS,     /* The same, with the checksums of all entries. */
     ENGINE_LOG_MEMBERS,  /* The position and the members. */
     ENGINE_LOG_START,    /* Also all damage that the engine doesn't report itself. */
     ENGINE_LOG_ALL,      /* Also the checksums of all entries. */
@@ -45,6 +48,7 @@ struct engine_log {
     uint64_t last_index; /* The last usable entry; 0: there is none. */
     uint64_t last_term;
     uint64_t snapshot_index;   /* The newest usable snapshot; 0: there is none. */
+    uint64_t flushed_index;    /* Committed, and once in these files; 0: unknown. */
     bool damaged;              /* The engine must not start on it. */
     bool lost;                 /* Entries after the usable ones are lost. */
     struct engine_floor floor; /* Zeros unless the node still waits for a new copy. */
@@ -86,6 +90,19 @@ MUST_CHECK int engine_log_cut(struct engine_log *log, int state_dir_fd, const ch
  * vote, and FLOOR. The files are on disk when this returns. ERROR_IO, ERROR_NO_SPACE. */
 MUST_CHECK int engine_log_make_empty(const struct engine_log *log, struct engine_floor floor,
                                      int state_dir_fd, const char *to, struct error *error);
+
+/* Fills the empty folder TO with a snapshot of IMAGE and the rest of CONTENTS. The node doesn't vote
+ * again in its term. The files are on disk when this returns. ERROR_IO, ERROR_NO_SPACE,
+ * ERROR_NO_MEMORY. */
+MUST_CHECK int engine_log_write(const struct engine_contents *contents,
+                                const struct db_image *image, int state_dir_fd, const char *to,
+                                struct error *error);
+
+/* Checks that a start would accept the files in FOLDER, whose engine runs. With READS_DISK, bytes in
+ * the kernel's cache don't count. ERROR_CORRUPT: the message names the file and its damage.
+ * ERROR_BUSY: the files changed too fast. ERROR_NO_MEMORY; ERROR_IO: out of descriptors. */
+MUST_CHECK int engine_log_verify(const struct state_dir *dir, const char *folder, bool reads_disk,
+                                 struct error *error);
 
 /* Checks the log before a start and logs the findings. Removes what a crash has left
  * unfinished, and the unused space of open segments. ERROR_CORRUPT: the engine must not start; the message names the

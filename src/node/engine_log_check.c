@@ -116,8 +116,9 @@ int engine_log_check(const struct state_dir *dir, const char *folder, enum engin
         rv = error_set(
             error, ERROR_CORRUPT,
             "The log is damaged: %s/%s, entry %" PRIu64
-            ": %s. If this node is a member of a cluster, remove it there with --force, move its "
-            "state directory aside and join again. Otherwise restore a backup%s. See \"Damaged "
+            ": %s. If this node is a member of a cluster, run `lbstated --replace-copy` as its "
+            "user. "
+            "Otherwise restore a backup%s. See \"Damaged "
             "log\" in "
             "doc/how-to/recovery.md",
             folder, worst->file, worst->entry, worst->text,

@@ -5,7 +5,6 @@
 #include "node/engine_snapshot.h"
 
 #include <assert.h>
-#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -15,39 +14,6 @@
 #include <unistd.h>
 
 #define CHUNK_SIZE ((size_t)256 * 1024)
-
-static int write_all(int fd, const char *data, size_t size, const char *name, struct error *error)
-{
-    while (size > 0) {
-        ssize_t n = write(fd, data, size);
-
-        if (n < 0 && errno != EINTR) {
-            return error_errno(error, ERROR_IO, errno, "Failed writing %s", name);
-        }
-        if (n > 0) {
-            data += n;
-            size -= (size_t)n;
-        }
-    }
-    return ERROR_NONE;
-}
-
-static int create(int folder_fd, const char *name, int *ret_fd, struct error *error)
-{
-    *ret_fd = openat(folder_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    return *ret_fd >= 0 ? ERROR_NONE
-                        : error_errno(error, ERROR_IO, errno, "Failed making %s", name);
-}
-
-/* Syncs and closes FD. RV is the result of writing; an error is passed on. */
-static int finish(int fd, int rv, const char *name, struct error *error)
-{
-    if (rv == ERROR_NONE && fsync(fd) != 0) {
-        rv = error_errno(error, ERROR_IO, errno, "Failed writing %s", name);
-    }
-    close(fd);
-    return rv;
-}
 
 /* Copies the first SIZE bytes; UINT64_MAX: all. */
 static int copy_bytes(int from_fd, int to_fd, uint64_t size, const char *name, struct error *error)
@@ -65,7 +31,7 @@ static int copy_bytes(int from_fd, int to_fd, uint64_t size, const char *name, s
             rv = error_errno(error, ERROR_IO, errno, "Failed reading %s", name);
         }
         if (n > 0) {
-            rv = write_all(to_fd, chunk, (size_t)n, name, error);
+            rv = engine_file_write(to_fd, chunk, (size_t)n, name, error);
             size -= (uint64_t)n;
         }
     }
@@ -83,9 +49,10 @@ static int copy_file(int from, const char *name, int to, const char *new_name, u
     if (from_fd < 0) {
         return error_errno(error, ERROR_IO, errno, "Failed opening %s", name);
     }
-    rv = create(to, new_name, &to_fd, error);
+    rv = engine_file_create(to, new_name, &to_fd, error);
     if (rv == ERROR_NONE) {
-        rv = finish(to_fd, copy_bytes(from_fd, to_fd, size, name, error), new_name, error);
+        rv = engine_file_finish(to_fd, copy_bytes(from_fd, to_fd, size, name, error), new_name,
+                                error);
     }
     close(from_fd);
     return rv;
@@ -112,7 +79,9 @@ static int append_split(const struct engine_log_file *file, int from, int to, co
         int fd = openat(to, name, O_WRONLY | O_APPEND | O_CLOEXEC);
 
         rv = fd < 0 ? error_errno(error, ERROR_IO, errno, "Failed opening %s", name)
-                    : finish(fd, write_all(fd, batch.data, batch.size, name, error), name, error);
+                    : engine_file_finish(fd,
+                                         engine_file_write(fd, batch.data, batch.size, name, error),
+                                         name, error);
     }
     buffer_close(&batch);
     return rv;
@@ -140,20 +109,6 @@ static int copy_usable(const struct engine_log_file *file, int from, int to, str
     return rv == ERROR_NONE && file->n_split > 0 ? append_split(file, from, to, name, error) : rv;
 }
 
-static int write_metadata(const struct engine_log *log, uint64_t vote, int to, struct error *error)
-{
-    const uint64_t words[ENGINE_METADATA_WORDS] = {
-        htole64(ENGINE_FORMAT), htole64(1),
-        htole64(log->term > log->last_term ? log->term : log->last_term), htole64(vote)};
-    int fd;
-    int rv = create(to, "metadata1", &fd, error);
-
-    return rv != ERROR_NONE
-               ? rv
-               : finish(fd, write_all(fd, (const char *)words, sizeof words, "metadata1", error),
-                        "metadata1", error);
-}
-
 int engine_log_copy(const struct engine_log *log, int state_dir_fd, const char *from,
                     const char *to, struct error *error)
 {
@@ -167,7 +122,8 @@ int engine_log_copy(const struct engine_log *log, int state_dir_fd, const char *
         rv = copy_usable(&log->files[i], from_fd, to_fd, error);
     }
     if (rv == ERROR_NONE) {
-        rv = write_metadata(log, 0, to_fd, error);
+        rv = engine_file_write_metadata(log->term > log->last_term ? log->term : log->last_term, 0,
+                                        to_fd, error);
     }
     if (rv == ERROR_NONE && fsync(to_fd) != 0) {
         rv = error_errno(error, ERROR_IO, errno, "Failed writing %s", to);
@@ -207,35 +163,4 @@ int engine_log_cut(struct engine_log *log, int state_dir_fd, const char *folder,
         close(fd);
     }
     return rv;
-}
-
-static int write_floor(struct engine_floor floor, int to, struct error *error)
-{
-    int fd;
-    int rv = create(to, ENGINE_COMMITTED_FILE, &fd, error);
-
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    if (!engine_write_floor(fd, floor)) {
-        rv = error_errno(error, ERROR_IO, errno, "Failed writing " ENGINE_COMMITTED_FILE);
-    }
-    return finish(fd, rv, ENGINE_COMMITTED_FILE, error);
-}
-
-int engine_log_make_empty(const struct engine_log *log, struct engine_floor floor, int state_dir_fd,
-                          const char *to, struct error *error)
-{
-    int fd = openat(state_dir_fd, to, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    int rv;
-
-    if (fd < 0) {
-        return error_errno(error, ERROR_IO, errno, "Failed opening %s", to);
-    }
-    /* The engine asserts that there is no vote without a term. */
-    rv = write_metadata(log, log->term == 0 && log->last_term == 0 ? 0 : ENGINE_NOBODY, fd, error);
-    if (rv == ERROR_NONE) {
-        rv = write_floor(floor, fd, error);
-    }
-    return finish(fd, rv, to, error);
 }

@@ -35,4 +35,16 @@ struct engine_log_file {
 /* A vote for an id that no member has keeps a node from voting in that term. */
 #define ENGINE_NOBODY UINT64_MAX
 
+/* engine_log_write.c. NAME is for messages. All return ERROR_IO or ERROR_NO_SPACE. */
+MUST_CHECK int engine_file_create(int folder_fd, const char *name, int *ret_fd,
+                                  struct error *error);
+MUST_CHECK int engine_file_write(int fd, const void *bytes, size_t size, const char *name,
+                                 struct error *error);
+
+/* Syncs and closes FD. RV is the result of writing; an error is passed on. */
+MUST_CHECK int engine_file_finish(int fd, int rv, const char *name, struct error *error);
+
+MUST_CHECK int engine_file_write_metadata(uint64_t term, uint64_t vote, int folder_fd,
+                                          struct error *error);
+
 #endif

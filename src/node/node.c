@@ -7,6 +7,7 @@
 #include "node/connect.h"
 #include "node/engine.h"
 #include "node/engine_log.h"
+#include "node/follower.h"
 #include "node/handover.h"
 #include "node/identity.h"
 #include "node/recovery.h"
@@ -37,6 +38,8 @@ struct node {
     struct engine_control *control;
     struct db_replica *replica;
     struct engine_leader leader;
+    int (*rewrite_files)(void *arg, struct error *error);
+    void *rewrite_arg;
 };
 
 const char *node_engine_version(void)
@@ -126,10 +129,10 @@ static int check_identity(const struct state_dir *dir, const struct node_options
         rv = error_set(error, ERROR_CORRUPT,
                        "%s/" ENGINE_FOLDER
                        " is empty, but node.json says that node %llu keeps its data there. If the "
-                       "node is a member of a cluster, it can't return with its old id: remove it "
-                       "there with --force, move %s aside and join again. Otherwise restore it "
+                       "node is a member of a cluster, run `lbstated --replace-copy` as its user. "
+                       "Otherwise restore the folder "
                        "from a backup, or remove node.json to start without data",
-                       dir->path, (unsigned long long)identity->id, dir->path);
+                       dir->path, (unsigned long long)identity->id);
     }
     return rv;
 }
@@ -245,41 +248,6 @@ static unsigned latency_at_start(unsigned latency_ms)
 #endif
 }
 
-static bool on_changed(void *data, const unsigned long *numbers, const void *pages, size_t n_pages)
-{
-    return db_replica_change(data, numbers, pages, n_pages);
-}
-
-static bool on_loaded(void *data, const void *database, size_t size)
-{
-    return db_replica_load(data, database, size);
-}
-
-static const void *get_page(void *data, uint64_t number)
-{
-    return db_replica_page(data, number);
-}
-
-static bool allows_deltas(void *data)
-{
-    return db_replica_allows_deltas(data);
-}
-
-static void on_hide(void *data, bool is_hidden)
-{
-    db_replica_hide(data, is_hidden);
-}
-
-static void on_applied(void *data, uint64_t index)
-{
-    db_replica_set_applied(data, index);
-}
-
-static void on_misfit(void *data, uint64_t index)
-{
-    db_replica_set_misfit(data, index);
-}
-
 static void on_event(enum log_level level, const char *message, const struct log_field *fields)
 {
     if (log_enabled(level)) {
@@ -287,19 +255,49 @@ static void on_event(enum log_level level, const char *message, const struct log
     }
 }
 
+static int store_contents(struct node *node, const struct engine_contents *contents,
+                          struct error *error)
+{
+    struct identity identity = node->identity;
+    int rv = state_dir_check_path(&node->dir, error);
+
+    if (rv == ERROR_NONE && db_replica_report(node->replica, 0).last_index != contents->index) {
+        rv = error_set(error, ERROR_BUSY, "An entry is half applied");
+    }
+    if (rv == ERROR_NONE) {
+        rv = node->rewrite_files(node->rewrite_arg, error);
+    }
+    if (rv == ERROR_NONE) {
+        identity.bootstrapped = true;
+        rv = identity_save(&node->dir, &identity, error);
+    }
+    return rv == ERROR_NONE
+               ? set_aside_rewrite(&node->dir, contents, db_replica_peek(node->replica), error)
+               : rv;
+}
+
+static bool rewrite(void *data, const struct engine_contents *contents)
+{
+    struct node *node = data;
+    struct error error;
+
+    if (store_contents(node, contents, &error) != ERROR_NONE) {
+        log_event(node_has_failed_rewrite(node) ? LOG_LEVEL_DEBUG : LOG_LEVEL_ERROR, "node",
+                  "This node's files are damaged or gone, and it failed to store them anew. See "
+                  "doc/how-to/damage.md",
+                  LOG_TEXT("reason", error.message));
+        return false;
+    }
+    log_event(LOG_LEVEL_ERROR, "node",
+              "This node's files were damaged or gone: stored them anew from memory, and ending "
+              "the process. No write is lost. Check the disk",
+              LOG_TEXT("state_dir", node->dir.path), LOG_INTEGER("entry", contents->index));
+    return true;
+}
+
 static int make_control(struct node *node, const struct node_options *options, struct error *error)
 {
-    const struct engine_follower follower = {
-        .data = node->replica,
-        .changed = on_changed,
-        .loaded = on_loaded,
-        .page = get_page,
-        .allows_deltas = allows_deltas,
-        .hide = on_hide,
-        .applied = on_applied,
-        .misfit = on_misfit,
-        .survives_misfit = options->survives_misfit,
-    };
+    const struct engine_follower follower = follower_of(node->replica, options->survives_misfit);
     int folder_fd = openat(node->dir.fd, ENGINE_FOLDER, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int rv = ERROR_NONE;
 
@@ -312,6 +310,11 @@ static int make_control(struct node *node, const struct node_options *options, s
     }
     if (folder_fd >= 0) {
         close(folder_fd);
+    }
+    if (rv == ERROR_NONE && options->rewrite_files != NULL) {
+        node->rewrite_files = options->rewrite_files;
+        node->rewrite_arg = options->rewrite_arg;
+        engine_control_on_rewrite(node->control, rewrite, node);
     }
     return rv;
 }
@@ -488,9 +491,41 @@ void node_announce_commits(struct node *node)
     engine_control_announce_commits(node->control);
 }
 
-void node_request_snapshot(struct node *node)
+int node_check_files(const struct node *node, bool reads_disk, struct error *error)
 {
-    engine_control_request_snapshot(node->control);
+    struct identity identity;
+    int rv = state_dir_check_path(&node->dir, error);
+
+    if (rv == ERROR_NONE && engine_control_files_are_gone(node->control)) {
+        rv = error_set(error, ERROR_CORRUPT, "files in " ENGINE_FOLDER " were deleted");
+    }
+    if (rv == ERROR_NONE) {
+        rv = identity_load(&node->dir, &identity, error);
+    }
+    if (rv == ERROR_NOT_FOUND) {
+        rv = error_set(error, ERROR_CORRUPT, IDENTITY_FILE " is missing");
+    }
+    return rv == ERROR_NONE ? engine_log_verify(&node->dir, ENGINE_FOLDER, reads_disk, error) : rv;
+}
+
+void node_request_rewrite(struct node *node)
+{
+    engine_control_request_rewrite(node->control);
+}
+
+bool node_has_failed_rewrite(const struct node *node)
+{
+    return engine_control_has_failed_rewrite(node->control);
+}
+
+uint64_t node_source(const struct node *node)
+{
+    return engine_control_source(node->control);
+}
+
+void node_forget_source(struct node *node, uint64_t member_id)
+{
+    engine_control_forget_source(node->control, member_id);
 }
 
 void node_withhold_snapshot(struct node *node, bool is_withheld)

@@ -37,6 +37,12 @@ struct node_options {
     void *connect_arg;
 
     bool survives_misfit; /* See struct engine_follower. */
+
+    /* With this function the node stores its files anew if they are gone, and ends the process (see
+     * engine_control_on_rewrite()). The function stores the caller's own files in the state directory.
+     * It is called on the engine's thread. May be NULL. */
+    int (*rewrite_files)(void *arg, struct error *error);
+    void *rewrite_arg;
 };
 
 #define NODE_LATENCY_MS_DEFAULT 50
@@ -92,8 +98,19 @@ void node_set_heartbeat(struct node *node, unsigned ms);
  * same restrictions apply. */
 void node_announce_commits(struct node *node);
 
-/* Makes the node store a new snapshot after its next entry. The same restrictions apply. */
-void node_request_snapshot(struct node *node);
+/* Reads the files of the running node as a start would. May be called on any thread, but not during
+ * node_halt(). READS_DISK and the errors are those of engine_log_verify(). */
+MUST_CHECK int node_check_files(const struct node *node, bool reads_disk, struct error *error);
+
+/* Makes the node store its files anew and end the process, as if they were gone. The second function
+ * returns true if its last attempt has failed. The restrictions of node_set_latency() apply. */
+void node_request_rewrite(struct node *node);
+bool node_has_failed_rewrite(const struct node *node);
+
+/* The member from whose snapshot the node has its database (engine/extensions/source.h); 0: none.
+ * The same restrictions apply. */
+uint64_t node_source(const struct node *node);
+void node_forget_source(struct node *node, uint64_t member_id);
 
 /* While IS_WITHHELD, the node sends no snapshot to other members. The same restrictions apply. */
 void node_withhold_snapshot(struct node *node, bool is_withheld);

@@ -15,7 +15,10 @@
 /* The folder without entries, until it takes the place of ENGINE_FOLDER. */
 #define NEW_FOLDER ENGINE_FOLDER ".new"
 
-/* A part of a new copy, until it is deleted. */
+/* The complete folder from the node's memory, until the next start. */
+#define REWRITTEN_FOLDER ENGINE_FOLDER ".rewritten"
+
+/* A part of a new copy or of REWRITTEN_FOLDER. A start deletes it. */
 #define DROPPED_FOLDER ENGINE_FOLDER ".dropped"
 
 #define NAME_FORMAT SET_ASIDE_PREFIX "%Y%m%dT%H%M%SZ"
@@ -97,31 +100,6 @@ static int move_folder(const struct state_dir *dir, const char *from, const char
                : ERROR_NONE;
 }
 
-/* NEW_FOLDER is complete before ENGINE_FOLDER is moved. */
-int set_aside_finish(const struct state_dir *dir, struct error *error)
-{
-    int rv = state_dir_has(dir, NEW_FOLDER) && !state_dir_has(dir, ENGINE_FOLDER)
-                 ? move_folder(dir, NEW_FOLDER, ENGINE_FOLDER, error)
-                 : remove_folder(dir, NEW_FOLDER, error);
-
-    return rv == ERROR_NONE ? remove_folder(dir, DROPPED_FOLDER, error) : rv;
-}
-
-/* Moves ENGINE_FOLDER to NAME, and puts a folder with FLOOR in its place. */
-static int replace(const struct state_dir *dir, const struct engine_log *log,
-                   struct engine_floor floor, const char *name, struct error *error)
-{
-    int rv = state_dir_make_folder(dir, NEW_FOLDER, error);
-
-    if (rv == ERROR_NONE) {
-        rv = engine_log_make_empty(log, floor, dir->fd, NEW_FOLDER, error);
-    }
-    if (rv == ERROR_NONE) {
-        rv = move_folder(dir, ENGINE_FOLDER, name, error);
-    }
-    return rv == ERROR_NONE ? set_aside_finish(dir, error) : rv;
-}
-
 /* Chooses a name that is higher than all earlier ones, whatever the clock says, and makes room. */
 static int choose_name(const struct state_dir *dir, char ret_name[SET_ASIDE_NAME_SIZE],
                        struct error *error)
@@ -136,6 +114,72 @@ static int choose_name(const struct state_dir *dir, char ret_name[SET_ASIDE_NAME
     }
     format_name(now > kept.newest ? now : kept.newest + 1, ret_name);
     return rv;
+}
+
+static int take_rewritten(const struct state_dir *dir, struct error *error)
+{
+    char name[SET_ASIDE_NAME_SIZE];
+    int rv = ERROR_NONE;
+
+    if (state_dir_has(dir, ENGINE_FOLDER)) {
+        rv = choose_name(dir, name, error);
+        if (rv == ERROR_NONE) {
+            rv = move_folder(dir, ENGINE_FOLDER, name, error);
+        }
+    }
+    return rv == ERROR_NONE ? move_folder(dir, REWRITTEN_FOLDER, ENGINE_FOLDER, error) : rv;
+}
+
+/* NEW_FOLDER is complete before ENGINE_FOLDER is moved. */
+int set_aside_finish(const struct state_dir *dir, struct error *error)
+{
+    int rv = state_dir_has(dir, REWRITTEN_FOLDER) ? take_rewritten(dir, error) : ERROR_NONE;
+
+    if (rv == ERROR_NONE) {
+        rv = state_dir_has(dir, NEW_FOLDER) && !state_dir_has(dir, ENGINE_FOLDER)
+                 ? move_folder(dir, NEW_FOLDER, ENGINE_FOLDER, error)
+                 : remove_folder(dir, NEW_FOLDER, error);
+    }
+    return rv == ERROR_NONE ? remove_folder(dir, DROPPED_FOLDER, error) : rv;
+}
+
+int set_aside_rewrite(const struct state_dir *dir, const struct engine_contents *contents,
+                      const struct db_image *image, struct error *error)
+{
+    struct error ignored; /* The next start removes the folder, too. */
+    int rv = state_dir_make_folder(dir, DROPPED_FOLDER, error);
+
+    if (rv == ERROR_NONE) {
+        rv = engine_log_write(contents, image, dir->fd, DROPPED_FOLDER, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = move_folder(dir, DROPPED_FOLDER, REWRITTEN_FOLDER, error);
+    }
+    if (rv != ERROR_NONE) {
+        /* The node goes on, so the folder would be outdated at the next start. */
+        (void)renameat(dir->fd, REWRITTEN_FOLDER, dir->fd, DROPPED_FOLDER);
+        (void)remove_folder(dir, DROPPED_FOLDER, &ignored);
+    }
+    return rv;
+}
+
+/* Moves ENGINE_FOLDER to NAME, and puts a folder with FLOOR in its place. */
+static int replace(const struct state_dir *dir, const struct engine_log *log,
+                   struct engine_floor floor, const char *name, struct error *error)
+{
+    /* Without ENGINE_FOLDER, an incomplete NEW_FOLDER would pass for a complete one. */
+    int rv = state_dir_make_folder(dir, ENGINE_FOLDER, error);
+
+    if (rv == ERROR_NONE) {
+        rv = state_dir_make_folder(dir, NEW_FOLDER, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = engine_log_make_empty(log, floor, dir->fd, NEW_FOLDER, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = move_folder(dir, ENGINE_FOLDER, name, error);
+    }
+    return rv == ERROR_NONE ? set_aside_finish(dir, error) : rv;
 }
 
 /* Spares an ordinary start another reading of its log. */
@@ -160,9 +204,10 @@ static int read_end(const struct state_dir *dir, struct engine_log *ret_log, str
 
     if (rv == ERROR_NONE && ret_log->damaged) {
         engine_log_close(ret_log);
-        return error_set(error, ERROR_CORRUPT,
-                         "The log is damaged, so this member can't get a new copy by itself. See "
-                         "\"Damaged log\" in doc/how-to/recovery.md");
+        return error_set(
+            error, ERROR_CORRUPT,
+            "The log is damaged, so this member can't get a new copy by itself. Run "
+            "`lbstated --replace-copy`. See \"Damaged log\" in doc/how-to/recovery.md");
     }
     return rv;
 }
@@ -183,27 +228,38 @@ bool set_aside_would_repair(const struct state_dir *dir)
     return true;
 }
 
-int set_aside(const struct state_dir *dir, struct error *error)
+int set_aside_at(const struct state_dir *dir, const struct engine_log *log,
+                 struct engine_floor floor, struct error *error)
 {
     char name[SET_ASIDE_NAME_SIZE];
-    struct engine_floor floor;
-    struct engine_log log;
-    int rv = read_end(dir, &log, error);
+    int rv = choose_name(dir, name, error);
 
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    floor = log.floor.term != 0 ? log.floor : (struct engine_floor){log.last_term, log.last_index};
-    rv = choose_name(dir, name, error);
     if (rv == ERROR_NONE) {
-        rv = replace(dir, &log, floor, name, error);
+        rv = replace(dir, log, floor, name, error);
     }
     if (rv == ERROR_NONE) {
         log_event(LOG_LEVEL_WARNING, "node",
                   "Set this member's copy of the database aside: getting a new one from the leader",
                   LOG_TEXT("state_dir", dir->path), LOG_TEXT("folder", name));
     }
-    engine_log_close(&log);
+    return rv;
+}
+
+int set_aside(const struct state_dir *dir, struct error *error)
+{
+    struct engine_log log;
+    int rv =
+        set_aside_finish(dir, error); /* The engine may have rewritten its files at its stop. */
+
+    if (rv == ERROR_NONE) {
+        rv = read_end(dir, &log, error);
+    }
+    if (rv == ERROR_NONE) {
+        const struct engine_floor end = {log.last_term, log.last_index};
+
+        rv = set_aside_at(dir, &log, log.floor.term != 0 ? log.floor : end, error);
+        engine_log_close(&log);
+    }
     return rv;
 }
 

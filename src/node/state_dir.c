@@ -209,6 +209,18 @@ void state_dir_close(struct state_dir *dir)
     free(dir->path);
 }
 
+int state_dir_check_path(const struct state_dir *dir, struct error *error)
+{
+    struct stat named;
+    struct stat opened;
+
+    if (stat(dir->path, &named) != 0 || fstat(dir->fd, &opened) != 0 ||
+        named.st_dev != opened.st_dev || named.st_ino != opened.st_ino) {
+        return error_set(error, ERROR_CORRUPT, "%s was deleted, moved or unmounted", dir->path);
+    }
+    return ERROR_NONE;
+}
+
 bool state_dir_has(const struct state_dir *dir, const char *name)
 {
     return faccessat(dir->fd, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0;

@@ -33,6 +33,9 @@ MUST_CHECK int state_dir_open(const char *path, struct state_dir *ret_dir, struc
 /* Releases the lock. */
 void state_dir_close(struct state_dir *dir);
 
+/* Checks that the path still leads to the directory. ERROR_CORRUPT: it doesn't. */
+MUST_CHECK int state_dir_check_path(const struct state_dir *dir, struct error *error);
+
 /* True: the directory has a file, folder or link NAME. */
 bool state_dir_has(const struct state_dir *dir, const char *name);
 

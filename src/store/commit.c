@@ -5,6 +5,7 @@
  * revision differs, and the batch runs again. */
 #include "base/clock.h"
 #include "base/log.h"
+#include "db/copy.h"
 #include "store/batch.h"
 #include "store/journal.h"
 
@@ -159,8 +160,8 @@ static int commit_engine(struct store_batch *batch, enum db_outcome *ret_outcome
     return db_tx_commit(&batch->tx, ret_outcome, error);
 }
 
-/* The engine refused writes that succeeded on the copy: another member led in between, or the copy
- * differs. The requests run again, on the engine. */
+/* The writes on the copy don't count: another member led in between, or the copy differs from the
+ * engine's database. The requests run again, on the engine. */
 static int rerun_on_engine(struct store_batch *batch, const struct error *error)
 {
     log_event(LOG_LEVEL_WARNING, "store",
@@ -175,9 +176,16 @@ int batch_commit(struct store_batch *batch, struct error *error)
 {
     enum db_outcome outcome = DB_NOT_APPLIED;
     bool fits = true;
-    int rv = batch->on_copy ? commit_copy(batch, &fits, &outcome, error)
-                            : commit_engine(batch, &outcome, error);
+    int rv;
 
+    if (batch->on_copy && db_copy_has_read_damage(batch->copy)) {
+        db_tx_rollback(&batch->tx);
+        db_replica_note_damage(batch->worker->store->replica);
+        error_set(error, ERROR_CORRUPT, "A page has changed in memory");
+        return rerun_on_engine(batch, error);
+    }
+    rv = batch->on_copy ? commit_copy(batch, &fits, &outcome, error)
+                        : commit_engine(batch, &outcome, error);
     if (!fits) {
         error_set(error, ERROR_BUSY, "Its revision differs");
     }

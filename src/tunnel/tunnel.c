@@ -416,6 +416,16 @@ void tunnel_get_address(struct tunnel *tunnel, char ret_address[MEMBER_ADDRESS_M
     pthread_mutex_unlock(&tunnel->listen_lock);
 }
 
+struct certificate *tunnel_get_certificate(struct tunnel *tunnel)
+{
+    struct certificate *certificate;
+
+    pthread_mutex_lock(&tunnel->lock);
+    certificate = certificate_ref(tunnel->certificate);
+    pthread_mutex_unlock(&tunnel->lock);
+    return certificate;
+}
+
 void tunnel_set_certificate(struct tunnel *tunnel, struct certificate *certificate)
 {
     struct certificate *old;

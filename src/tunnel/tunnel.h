@@ -125,6 +125,9 @@ void tunnel_get_address(struct tunnel *tunnel, char ret_address[MEMBER_ADDRESS_M
 /* New handshakes show CERTIFICATE; takes a reference. Open links stay. */
 void tunnel_set_certificate(struct tunnel *tunnel, struct certificate *certificate);
 
+/* Returns a reference to that certificate. Thread-safe. */
+struct certificate *tunnel_get_certificate(struct tunnel *tunnel);
+
 /* Closes the links of the clients with FINGERPRINT; NULL: of all clients. They pass no more bytes to
  * this process, and send its bytes for GRACE_MS at most. Thread-safe; doesn't wait. */
 void tunnel_close_clients(struct tunnel *tunnel, const char *fingerprint, unsigned grace_ms);

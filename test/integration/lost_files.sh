@@ -124,7 +124,7 @@ for k in 1 2; do
 
     closed=("$state"/engine/0*)
     mv "${closed[-1]}" "$work/segment"
-    refuses 'entries are missing.*join again'
+    refuses 'entries are missing.*lbstated --replace-copy'
     mv "$work/segment" "${closed[-1]}"
 
     spoil node.json 20

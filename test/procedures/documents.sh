@@ -179,9 +179,17 @@ damaged_log() {
     ! ASAN_OPTIONS=${ASAN_OPTIONS-}:fast_unwind_on_malloc=0 on n1 systemctl start lbstated ||
         die "a damaged log is served"
     await_log n1 'The log is damaged'
-    must block n1 'Damaged log' 1
+    must block n1 'Damaged log' 2
     write n1 b
     has n1 a b
+}
+
+lost_log() {
+    start n1 n3
+    write n1 b
+    rm -r "$(state_of n2)/engine"
+    must block n2 'Damaged log' 1
+    has n2 a b
 }
 
 full_disk() {
@@ -263,6 +271,6 @@ provide group 'lbstate:x:0:'
 renew n1 n2 n3
 make_cluster
 run_cases '' backup_and_restore upgrade majority_lost undo reinstate state_directory_lost \
-    damaged_log full_disk all_machines_lost rehearsal pair
+    damaged_log lost_log full_disk all_machines_lost rehearsal pair
 missing=$(comm -23 <(ls "$work/blocks") <(ls "$work/done"))
 [[ -z $missing ]] || die "these blocks weren't run: $missing"

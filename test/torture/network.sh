@@ -137,7 +137,7 @@ said 'all rules hold'
 
 # One of each. A run ends its fault whatever the time. On a slow machine, a short run may begin none,
 # or no operation.
-for kind in late flip unresolve; do
+for kind in late flip memory unresolve; do
     for time_s in 2 10 120; do
         if timeout 600 test/torture/torture --dir "$dir" --seed 4 --time "$time_s" --clients 1 --watchers 1 \
             --faults "$kind" --min-ops 1 >"$work/out" 2>&1; then

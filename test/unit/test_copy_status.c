@@ -54,6 +54,7 @@ static size_t make_copies(const char *letters, struct copy copies[COPIES_MAX])
 
     for (size_t i = 0; letters[i] != '\0'; i++) {
         copies[i] = make_copy(letters[i]);
+        copies[i].id = i + 1;
         n_voters += copies[i].votes;
     }
     return n_voters;
@@ -105,6 +106,42 @@ static void only_a_majority_decides(void **state)
     }
 }
 
+/* SOURCES has the number of each copy's source, from 1; 0: none. WITNESSED has a letter for each. */
+static void a_copy_is_no_second_witness_for_its_source(void **state)
+{
+    static const struct {
+        const char *letters;
+        const char *sources;
+        bool has_majority;
+        const char *witnessed;
+    } cases[] = {
+        {"AAB", "000", true, "yyn"},       {"AAB", "010", false, "nnn"},
+        {"AAB", "030", true, "yyn"},       {"AAM", "010", false, "nnn"},
+        {"AAS", "010", true, "nnn"},       {"AAA", "011", true, "yyy"},
+        {"AAx", "010", true, "yyn"},       {"AAB", "210", false, "nnn"},
+        {"SAAB", "0110", false, "nnnn"},   {"AAABB", "01200", false, "nnnyy"},
+        {"AAAAB", "01000", true, "yyyyn"}, {"AAASB", "09900", false, "yyynn"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct copy copies[COPIES_MAX];
+        const size_t n_copies = strlen(cases[i].letters);
+        const size_t n_voters = make_copies(cases[i].letters, copies);
+        char witnessed[COPIES_MAX + 1] = "";
+
+        for (size_t j = 0; j < n_copies; j++) {
+            copies[j].source_id = (uint64_t)(cases[i].sources[j] - '0');
+        }
+        for (size_t j = 0; j < n_copies; j++) {
+            witnessed[j] = copy_status_is_witnessed(copies, n_copies, &copies[j]) ? 'y' : 'n';
+        }
+        assert_int_equal(copy_status_judge(copies, n_copies, n_voters, INDEX),
+                         cases[i].has_majority);
+        assert_string_equal(witnessed, cases[i].witnessed);
+    }
+}
+
 static void a_majority_is_final_if_silent_members_cant_outnumber_it(void **state)
 {
     static const struct {
@@ -151,6 +188,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_a_majority_decides),
+        cmocka_unit_test(a_copy_is_no_second_witness_for_its_source),
         cmocka_unit_test(a_majority_is_final_if_silent_members_cant_outnumber_it),
         cmocka_unit_test(a_newer_entry_is_chosen_only_if_it_helps),
         cmocka_unit_test(unknown_trouble_counts_as_none),

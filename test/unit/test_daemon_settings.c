@@ -58,6 +58,9 @@ static void options_are_read(void **state)
     assert_int_equal(action, DAEMON_UNDO_RECOVERY);
     assert_int_equal(READ("--reinstate"), ERROR_NONE);
     assert_int_equal(action, DAEMON_REINSTATE);
+    assert_int_equal(READ("--replace-copy"), ERROR_NONE);
+    assert_int_equal(action, DAEMON_REPLACE_COPY);
+    assert_int_equal(READ("--replace-copy", "--accept-loss"), ERROR_INVALID);
     assert_int_equal(READ("--recover", "--undo-recovery"), ERROR_INVALID);
     assert_int_equal(READ("--accept-loss", "--recover", "--yes"), ERROR_NONE);
     assert_int_equal(action, DAEMON_RECOVER);

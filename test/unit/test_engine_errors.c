@@ -375,13 +375,12 @@ static void unreadable_snapshot_is_read_again(void)
     assert_snapshot_is_sent(20, 2);
 }
 
-static void missing_snapshot_is_read_again(void)
+static void missing_snapshot_is_replaced(void)
 {
     lead_with_snapshot();
     rename_files("snapshot", "away");
     reject_heartbeat();
-    rename_files("away", "snapshot");
-    assert_snapshot_is_sent(20, 2);
+    assert_snapshot_is_sent(21, 3);
 }
 
 static void member_is_removed_while_its_snapshot_is_read(void)
@@ -431,7 +430,7 @@ int main(void)
         RIG_TEST(newer_snapshot_is_sent_with_its_own_term, 0, ""),
         RIG_TEST(lost_snapshot_is_sent_again, 0, ""),
         RIG_TEST(unreadable_snapshot_is_read_again, 0, "Failed reading the snapshot"),
-        RIG_TEST(missing_snapshot_is_read_again, 0, "Failed reading the snapshot"),
+        RIG_TEST(missing_snapshot_is_replaced, 0, "Failed reading the snapshot"),
         RIG_TEST(member_is_removed_while_its_snapshot_is_read, 0, ""),
         RIG_TEST(node_stops_while_a_snapshot_is_read, 0, ""),
     };

@@ -469,7 +469,7 @@ static void identity_without_data_is_refused(void **state)
     write_file(f->dir, "node.json",
                "{\"version\": 1, \"id\": 7, \"address\": \"@lbstate-seven\", "
                "\"bootstrapped\": true}");
-    assert_start_fails(f->dir, ERROR_CORRUPT, "node 7 keeps", "join again");
+    assert_start_fails(f->dir, ERROR_CORRUPT, "node 7 keeps", "--replace-copy");
     assert_int_equal(start_as(f->dir, 7, "@lbstate-seven", &node, &error), ERROR_CORRUPT);
 }
 

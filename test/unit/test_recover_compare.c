@@ -90,9 +90,48 @@ static void a_cluster_that_can_go_on_is_not_given_up(void **state)
     directory_free(directory);
 }
 
+/* ANSWERS has a letter for n2 and each later voter: L leads, F follows, W waits for a new copy, and S
+ * is silent. The log of member nK ends with entry 100 + K. */
+static void a_log_is_replaced_only_if_the_others_have_every_write(void **state)
+{
+    static const struct {
+        const char *answers;
+        uint64_t flushed_index;
+        uint64_t floor_index; /* 0: refused. */
+    } examples[] = {
+        {"F", 102, 102}, {"F", 103, 0},  {"S", 0, 0},      {"W", 0, 0},
+        {"FF", 0, 103},  {"LS", 0, 0},   {"LW", 0, 0},     {"LFFS", 0, 104},
+        {"FFFS", 0, 0},  {"LFSS", 0, 0}, {"FFFF", 0, 105}, {"LFFW", 0, 104},
+    };
+    struct directory *directory = make_directory();
+
+    (void)state;
+    for (size_t i = 0; i < sizeof examples / sizeof examples[0]; i++) {
+        const struct engine_log log = {.flushed_index = examples[i].flushed_index};
+        const char *letters = examples[i].answers;
+        struct recover_answer answers[N_MEMBERS] = {0};
+        struct engine_floor floor = {0};
+        struct error error = ERROR_INIT;
+
+        for (size_t k = 2; k - 2 < strlen(letters); k++) {
+            if (letters[k - 2] != 'S') {
+                answers[k - 1] = make_answer(7, 100 + k);
+                answers[k - 1].n_voters = strlen(letters) + 1;
+                answers[k - 1].leader = letters[k - 2] == 'L' ? k : 0;
+                answers[k - 1].awaits_copy = letters[k - 2] == 'W';
+            }
+        }
+        assert_int_equal(recover_find_floor(&log, 1, directory, answers, &floor, &error),
+                         examples[i].floor_index == 0 ? ERROR_FORBIDDEN : ERROR_NONE);
+        assert_int_equal(floor.index, examples[i].floor_index);
+    }
+    directory_free(directory);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_log_is_replaced_only_if_the_others_have_every_write),
         cmocka_unit_test(the_later_term_counts_before_the_length),
         cmocka_unit_test(the_best_of_several_is_named),
         cmocka_unit_test(a_cluster_that_can_go_on_is_not_given_up),

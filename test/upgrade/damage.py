@@ -1,15 +1,17 @@
-"""Damages the snapshots of members, and looks at what they serve."""
+"""Damages the files of members, and looks at what they serve."""
 import json
 import os
 import subprocess
 
-from cluster import LIMIT_S, Failure, step, wait_for
+from cluster import CURRENT, LIMIT_S, Failure, step, wait_for
 
 LOAD_BALANCERS = "/1.0/networks/lan0/load-balancers"
 RIGHT = "10.10.10.11"
 WRONG = "10.10.10.13"
 SUM_MARK = b"lbsum 1\0"
 SUM_SIZE = 16
+LOCAL = "?consistency=local"
+TEMPORARY = 75  # The exit status after which systemd starts the daemon again.
 
 
 def create_records(member):
@@ -44,13 +46,17 @@ def newest_snapshot(member, folder="engine"):
     return member.state / folder / max(names, key=lambda name: int(name.split("-")[2]))
 
 
+def write_large_entry(writer):
+    patch(writer, "/1.0/projects/default", {"config": {"user.x": os.urandom(200000).hex()}})
+
+
 def make_snapshots(writer, members):
     """Writes large entries until each of MEMBERS has a new snapshot."""
     before = {member: newest_snapshot(member) for member in members}
     for _ in range(5000):
         if all(newest_snapshot(member) != path for member, path in before.items()):
             return
-        patch(writer, "/1.0/projects/default", {"config": {"user.x": os.urandom(200000).hex()}})
+        write_large_entry(writer)
     raise AssertionError("no snapshot was made")
 
 
@@ -70,6 +76,13 @@ def flip_bit(member, keep_checksum):
         file.write(WRONG[-1].encode())
         if not keep_checksum:
             file.truncate(len(data) - SUM_SIZE)
+
+
+def supervise(member, message):
+    """Waits until MEMBER ends with MESSAGE, and starts it again."""
+    member.daemon.reap(TEMPORARY)
+    assert any(message in line for line in member.daemon.last_lines(20))
+    member.start(CURRENT, ready=False)
 
 
 def set_aside(member):

@@ -124,6 +124,31 @@ def test_a_damaged_leader_ends_no_intact_member(keep_for_test):
     assert neighbour(n2) == "still served" and n2.leads()
     assert "This member leads" in lbctl(n2, "cluster", "replace-copy").stderr
     n1.lbctl("cluster", "replace-copy")
-    wait_for("n3 to follow the new majority", lambda: set_aside(n3))
+    wait_for("the new copy of n1", lambda: set_aside(n1) and n1.is_ready())
+    if not set_aside(n3):
+        await_verdicts(n1, "disputed", "disputed", "misfit")
+        n3.lbctl("cluster", "replace-copy")
     await_verdicts(n1, "equal", "equal", "equal")
     assert [neighbour(member, LOCAL) for member in cluster.members] == ["still served"] * 3
+
+
+def test_a_copy_from_the_damaged_member_doesnt_outvote_the_intact_one(keep_for_test):
+    cluster = keep_for_test(running_cluster(CURRENT, CURRENT, CURRENT))
+    n1, n2, n3 = cluster.members
+    create_records(n1)
+    make_snapshots(n1, cluster.members)  # The first entries leave the logs.
+    restart_with_damage(cluster, n1)
+    flip_bit(n3, keep_checksum=True)
+    n2.start(CURRENT)
+    n1.take_lead()
+    n3.start(CURRENT)
+    await_verdicts(n1, "disputed", "disputed", "behind")
+
+    step("Without the intact member, the leader sends its snapshot")
+    n2.stop()
+    wait_for("the damaged copy on n3", lambda: target(n3, LOCAL) == WRONG)
+    n3.restart(CURRENT)
+    n2.start(CURRENT)
+    await_verdicts(n2, "disputed", "disputed", "disputed")
+    await_log(n2, "no majority agrees")
+    assert (target(n2, LOCAL), set_aside(n2)) == (RIGHT, [])

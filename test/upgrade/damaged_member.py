@@ -2,7 +2,7 @@
 from cluster import CURRENT, running_cluster, step, wait_for
 from damage import (RIGHT, WRONG, await_log, await_verdicts, change_neighbour, create_records,
                     flip_bit, has_checksum, lbctl, make_snapshots, metric, neighbour,
-                    newest_snapshot, run, set_aside, target, verify)
+                    newest_snapshot, run, set_aside, supervise, target, verify)
 
 LOCAL = "?consistency=local"
 
@@ -61,14 +61,11 @@ def test_a_damaged_member_gets_a_new_copy(keep_for_test):
 
     step("The snapshot of a running member is replaced from its memory")
     make_snapshots(n1, cluster.members)
-    damaged = newest_snapshot(n2)
     flip_bit(n2, keep_checksum=True)
     assert "checksum doesn't match" in wait_for("a check", lambda: verify(n3))["n2"]["damage"]
-    change_neighbour(n1, "third")
-    wait_for("a new snapshot", lambda: newest_snapshot(n2) != damaged)
-    wait_for("the end of the damage", lambda: verify(n3)["n2"]["damage"] == "")
-    n2.restart(CURRENT)
-    assert (target(n2, LOCAL), len(set_aside(n2))) == (RIGHT, 1)
+    supervise(n2, "stored them anew")
+    await_new_copy(n2, 2)
+    assert "Set this member's copy" not in n2.log.read_text().partition("stored them anew")[2]
 
     step("Without a leader a damaged member changes nothing")
     for member in cluster.members:

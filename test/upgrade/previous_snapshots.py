@@ -1,7 +1,8 @@
 """The previous release and this tree read each other's snapshots, and compare their copies."""
 from cluster import CURRENT, running_cluster, step, wait_for
-from damage import (RIGHT, await_verdicts, create_records, flip_bit, has_checksum, make_snapshots,
-                    newest_snapshot, set_aside, target)
+from damage import (RIGHT, await_log, await_verdicts, create_records, flip_bit, has_checksum,
+                    make_snapshots, newest_snapshot, set_aside, target)
+from memory import FLIPPED, TEXT, change_text, find_places
 from programs import build_release
 
 LOCAL = "?consistency=local"
@@ -34,3 +35,24 @@ def test_snapshots_and_copies_are_shared():
         n1.restart(CURRENT)
         await_verdicts(n1, "equal", "equal", "equal")
         assert not set_aside(n1) and not set_aside(n2)
+
+
+def test_a_repair_that_doesnt_help_stops():
+    """The previous release doesn't check the entries that it sends."""
+    old = build_release()
+    with running_cluster(old, CURRENT, CURRENT) as cluster:
+        n1, n2, n3 = cluster.members
+        n1.take_lead()
+        n3.stop()
+        create_records(n1)
+        await_verdicts(n2, "equal", "equal", "silent")
+        change_text(n1, list(find_places(n1)), TEXT, FLIPPED)
+        n3.start(CURRENT, ready=False)
+        await_log(n3, '"suspect":"n1"')
+        assert len(set_aside(n3)) == 1
+        assert "restart the leader" in n3.lbctl("status")
+
+        n1.restart(CURRENT)
+        n2.take_lead()
+        await_verdicts(n2, "equal", "equal", "equal")
+        assert (target(n3, LOCAL), len(set_aside(n3))) == (RIGHT, 2)

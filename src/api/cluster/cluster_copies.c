@@ -53,7 +53,7 @@ struct verification {
 static void write_copy(struct json_writer *w, const struct directory *directory,
                        const struct cluster_comparison *comparison, size_t i)
 {
-    const struct directory_member *member = directory_by_id(directory, comparison->ids[i]);
+    const struct directory_member *member = directory_by_id(directory, comparison->copies[i].id);
     const struct copy *copy = &comparison->copies[i];
     char digest[17] = "";
 

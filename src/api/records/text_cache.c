@@ -58,16 +58,23 @@ struct text_cache *text_cache_new(void)
     return cache;
 }
 
+void text_cache_clear(struct text_cache *cache)
+{
+    for (size_t i = 0; i < N_BUCKETS; i++) {
+        pthread_mutex_lock(&cache->mutex);
+        while (cache->buckets[i] != NULL) {
+            drop(cache, &cache->buckets[i]);
+        }
+        pthread_mutex_unlock(&cache->mutex);
+    }
+}
+
 void text_cache_free(struct text_cache *cache)
 {
     if (cache == NULL) {
         return;
     }
-    for (size_t i = 0; i < N_BUCKETS; i++) {
-        while (cache->buckets[i] != NULL) {
-            drop(cache, &cache->buckets[i]);
-        }
-    }
+    text_cache_clear(cache);
     pthread_mutex_destroy(&cache->mutex);
     free(cache);
 }

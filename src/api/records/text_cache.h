@@ -29,6 +29,8 @@ struct text_cache;
 struct text_cache *text_cache_new(void);
 void text_cache_free(struct text_cache *cache); /* CACHE may be NULL. */
 
+void text_cache_clear(struct text_cache *cache); /* May be called on any thread. */
+
 /* These may be called on any thread. CACHE may be NULL: nothing is kept. */
 
 /* Appends the text of KEY to OUT, which records a lack of memory. False: the text isn't kept. */

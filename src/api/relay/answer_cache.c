@@ -230,6 +230,11 @@ struct answer_cache *answer_cache_new(void)
     return cache;
 }
 
+void answer_cache_clear(struct answer_cache *cache)
+{
+    shrink(cache, 0);
+}
+
 void answer_cache_free(struct answer_cache *cache)
 {
     if (cache != NULL) {

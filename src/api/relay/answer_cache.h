@@ -79,6 +79,8 @@ struct answer_cache;
 struct answer_cache *answer_cache_new(void);
 void answer_cache_free(struct answer_cache *cache); /* CACHE may be NULL. */
 
+void answer_cache_clear(struct answer_cache *cache);
+
 /* Takes the caller's reference. ANSWER replaces the response to the same target, unless that is of
  * a newer image. */
 void answer_cache_add(struct answer_cache *cache, const struct answer *answer);

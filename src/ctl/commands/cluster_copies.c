@@ -86,8 +86,11 @@ static int judge(const json_t *members, struct lbstate_error *error)
         const char *problem = is_damaged(member) ? "is damaged" : find_verdict(member)->problem;
 
         if (problem != NULL) {
+            const char *name = member_text(member, "server_name");
+
+            /* A server without a cluster has that name. */
             buffer_printf(&problems, "%s%s %s", problems.size > 0 ? ", " : "",
-                          member_text(member, "server_name"), problem);
+                          strcmp(name, "none") == 0 ? "this server" : name, problem);
         }
     }
     xalloc_check_buffer(&problems);

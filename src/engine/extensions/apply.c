@@ -109,8 +109,10 @@ static void release_memory(const struct engine_control *control)
 int __wrap_sqlite3_wal_checkpoint_v2(sqlite3 *db, const char *name, int mode, int *ret_log,
                                      int *ret_checkpointed)
 {
-    int rv = __real_sqlite3_wal_checkpoint_v2(db, name, mode, ret_log, ret_checkpointed);
+    int rv;
 
+    engine_check_wal(db);
+    rv = __real_sqlite3_wal_checkpoint_v2(db, name, mode, ret_log, ret_checkpointed);
     if (rv == SQLITE_OK) {
         wal.n_pages = 0;
         release_memory(engine_state());

@@ -12,6 +12,8 @@ static void on_tick(uv_timer_t *timer)
 {
     struct engine_control *control = engine_state();
 
+    engine_watch_files(control);
+    engine_keep_source(control);
     engine_progress_update(control);
     control->tick(timer);
 }

@@ -65,20 +65,38 @@ static size_t pages_offset(size_t n_pages)
     return sizeof(struct head) + n_pages * sizeof(uint64_t);
 }
 
+static uint64_t number_at(const char *entry, size_t i)
+{
+    uint64_t number;
+
+    memcpy(&number, entry + pages_offset(i), sizeof number);
+    return le64toh(number);
+}
+
 /* Returns the base for page I of ENTRY. The follower's page 1 differs from the engine's, so that
  * one has none. */
 static const char *find_base(const struct engine_follower *follower, const char *entry, size_t i)
 {
     static const char zeros[DELTA_PAGE_SIZE];
     const char *base;
-    uint64_t number;
 
-    memcpy(&number, entry + pages_offset(i), sizeof number);
-    if (le64toh(number) <= 1) {
+    if (number_at(entry, i) <= 1) {
         return NULL;
     }
-    base = follower->page(follower->data, le64toh(number));
+    base = follower->page(follower->data, number_at(entry, i));
     return base != NULL ? base : zeros;
+}
+
+/* A base that has changed in memory would make intact members blame each other for a misfit. */
+static void check_bases(const struct engine_follower *follower, const char *entry, size_t n_pages)
+{
+    for (size_t i = 0; follower->has_page != NULL && i < n_pages; i++) {
+        const char *base = find_base(follower, entry, i);
+
+        if (base != NULL && !follower->has_page(follower->data, number_at(entry, i), base)) {
+            engine_fail_damaged("a page of the replica");
+        }
+    }
 }
 
 /* Leaves ENTRY as it is if deltas save nothing, or if there is no memory. */
@@ -123,6 +141,7 @@ int __wrap_command__encode(int type, const void *command, struct raft_buffer *re
     if (n_pages > 0 && control != NULL && control->is_followed &&
         control->follower.allows_deltas != NULL &&
         control->follower.allows_deltas(control->follower.data)) {
+        check_bases(&control->follower, ret_entry->base, n_pages);
         shrink(&control->follower, ret_entry, n_pages);
     }
     return rv;
@@ -178,6 +197,7 @@ int __wrap_command__decode(const struct raft_buffer *entry, int *ret_type, void 
         return SQLITE_NOMEM;
     }
     if (!expand(&control->follower, entry, n_pages, whole.base)) {
+        check_bases(&control->follower, entry->base, n_pages);
         control->entry_fault = ENTRY_FAULT_MISFIT;
         return SQLITE_CORRUPT;
     }

@@ -10,13 +10,6 @@
 static __thread uint64_t recorded;
 
 /* After a failure the older record stays until the next call. */
-static bool write_record(int fd, off_t offset, uint64_t index)
-{
-    const struct engine_flushed record = {.index = index, .inverted = ~index};
-
-    return pwrite(fd, &record, sizeof record, offset) == (ssize_t)sizeof record;
-}
-
 void engine_keep_flushed(struct engine_control *control, uint64_t applied)
 {
     uint64_t index = applied < control->raft->last_stored ? applied : control->raft->last_stored;
@@ -24,14 +17,15 @@ void engine_keep_flushed(struct engine_control *control, uint64_t applied)
     if (recorded == 0 && index > 0) {
         recorded = engine_read_flushed(control->committed_fd, ENGINE_FLUSHED_OFFSET);
     }
-    if (index > recorded && write_record(control->committed_fd, ENGINE_FLUSHED_OFFSET, index)) {
+    if (index > recorded &&
+        engine_write_flushed(control->committed_fd, ENGINE_FLUSHED_OFFSET, index)) {
         recorded = index;
     }
 }
 
 void engine_keep_loaded(const struct engine_control *control)
 {
-    write_record(control->committed_fd, ENGINE_CLOSED_OFFSET, control->raft->last_stored);
+    engine_write_flushed(control->committed_fd, ENGINE_CLOSED_OFFSET, control->raft->last_stored);
 }
 
 void engine_keep_closed(const char *folder, const char *segment)
@@ -44,7 +38,7 @@ void engine_keep_closed(const char *folder, const char *segment)
     }
     fd = openat(folder_fd, ENGINE_COMMITTED_FILE, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
     if (fd >= 0) {
-        write_record(fd, ENGINE_CLOSED_OFFSET, engine_closed_segment_end(segment));
+        engine_write_flushed(fd, ENGINE_CLOSED_OFFSET, engine_closed_segment_end(segment));
         close(fd);
     }
     close(folder_fd);

@@ -11,6 +11,7 @@
 #ifndef LBSTATE_ENGINE_FLUSHED_H
 #define LBSTATE_ENGINE_FLUSHED_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <unistd.h>
 
@@ -30,6 +31,14 @@ static inline uint64_t engine_read_flushed(int fd, off_t offset)
     ssize_t size = pread(fd, &record, sizeof record, offset);
 
     return size == (ssize_t)sizeof record && record.inverted == ~record.index ? record.index : 0;
+}
+
+/* Doesn't flush the file. False: see errno. Any thread. */
+static inline bool engine_write_flushed(int fd, off_t offset, uint64_t index)
+{
+    const struct engine_flushed record = {.index = index, .inverted = ~index};
+
+    return pwrite(fd, &record, sizeof record, offset) == (ssize_t)sizeof record;
 }
 
 #endif

@@ -8,9 +8,11 @@
  * of libuv's pool submits each write and waits for it. This file lets that test fail, and carries
  * out the thread's write directly, with the same flags. */
 #include "engine/raft_types.h"
+#include "engine/state.h"
 
 #include <assert.h>
 #include <errno.h>
+#include <sys/stat.h>
 #include <sys/uio.h>
 
 /* Of this thread's last write: the number of bytes, or a negative errno value. */
@@ -32,6 +34,7 @@ int __wrap_UvOsIoDestroy(aio_context_t context)
 int __wrap_UvOsIoSubmit(aio_context_t context, long n_requests, struct iocb **requests)
 {
     const struct iocb *request = requests[0];
+    struct stat status;
 
     (void)context;
     if ((request->aio_rw_flags & RWF_NOWAIT) != 0) {
@@ -45,6 +48,9 @@ int __wrap_UvOsIoSubmit(aio_context_t context, long n_requests, struct iocb **re
                      (int)request->aio_nbytes, request->aio_offset, request->aio_rw_flags);
     } while (result < 0 && errno == EINTR);
     result = result < 0 ? -errno : result;
+    if (fstat((int)request->aio_fildes, &status) == 0 && status.st_nlink == 0) {
+        engine_note_lost_write();
+    }
     return 0;
 }
 

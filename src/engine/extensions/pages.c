@@ -1,9 +1,12 @@
 /* Passes changes of the database to the follower (control.h): the changed pages after each entry
  * that the engine applies, and the whole database when the engine restores a snapshot. */
+#include "engine/extensions/events.h"
 #include "engine/raft_types.h"
 #include "engine/state.h"
 
 #include <string.h>
+#include <sysexits.h>
+#include <unistd.h>
 
 static bool has_follower(const struct engine_control *control, const char *filename)
 {
@@ -42,6 +45,15 @@ void engine_report_applied(struct engine_control *control, uint64_t index)
     if (control->follower.applied != NULL && control->is_followed && control->misfit_index == 0) {
         control->follower.applied(control->follower.data, index);
     }
+}
+
+void engine_fail_damaged(const char *part)
+{
+    engine_event(LOG_LEVEL_ERROR,
+                 "This node's copy of the database has changed in memory: ending the process, so "
+                 "that the next start loads it again. Check the memory of this machine",
+                 LOG_TEXT("part", part));
+    _exit(EX_TEMPFAIL);
 }
 
 int __wrap_VfsRestore(sqlite3_vfs *vfs, const char *filename, const void *data, size_t size)

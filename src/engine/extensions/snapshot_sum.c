@@ -14,9 +14,10 @@
 #define SNAPSHOT_PREFIX "snapshot-"
 
 /* The snapshot that is being stored. The engine writes one at a time. */
-static __thread struct {
+static __thread struct stored {
+    struct snapshot_sum sum; /* First, so that its buffer leads the worker to the rest. */
+    struct snapshot_check check;
     struct raft_snapshot snapshot; /* Owns only the list of its buffers. */
-    struct snapshot_sum sum;
 } stored;
 
 static bool ends_with_sum(const char *data, size_t size)
@@ -60,6 +61,7 @@ const struct raft_snapshot *engine_sum_begin(const struct raft_snapshot *snapsho
     memcpy(buffers, snapshot->bufs, n_buffers * sizeof *buffers);
     buffers[n_buffers] = (struct raft_buffer){.base = &stored.sum, .len = sizeof stored.sum};
     stored.sum = (struct snapshot_sum){.mark = SNAPSHOT_SUM_MARK};
+    stored.check = engine_expect_snapshot();
     stored.snapshot = *snapshot;
     stored.snapshot.bufs = buffers;
     stored.snapshot.n_bufs = n_buffers + 1;
@@ -74,11 +76,11 @@ void engine_sum_end(void)
 
 void engine_sum_fill(const uv_buf_t buffers[], unsigned n_buffers)
 {
-    struct snapshot_sum *sum;
+    struct stored *own;
     uint32_t crc = 0;
 
-    if (n_buffers < 2 || buffers[n_buffers - 1].len != sizeof *sum ||
-        !ends_with_sum(buffers[n_buffers - 1].base, sizeof *sum)) {
+    if (n_buffers < 2 || buffers[n_buffers - 1].len != sizeof own->sum ||
+        !ends_with_sum(buffers[n_buffers - 1].base, sizeof own->sum)) {
         return;
     }
     for (unsigned i = 0; i + 1 < n_buffers; i++) {
@@ -86,8 +88,10 @@ void engine_sum_fill(const uv_buf_t buffers[], unsigned n_buffers)
             crc = crc32_add(crc, buffers[i].base, buffers[i].len);
         }
     }
-    sum = (void *)buffers[n_buffers - 1].base;
-    sum->crc = htole64(crc);
+    own = (void *)buffers[n_buffers - 1].base;
+    own->sum.crc = htole64(crc);
+    /* In this order a bit that flips at any time fails either this check or the checksum. */
+    engine_check_snapshot(&own->check, buffers, n_buffers - 1);
 }
 
 /* Runs on the worker pool, except at the start. */

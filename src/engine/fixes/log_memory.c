@@ -108,6 +108,7 @@ int __wrap_logAppend(ENTRY_PARAMETERS)
     if (rv == 0 && control != NULL) {
         control->log = log;
         log_size_add(&control->log_size, logLastIndex(log), n_bytes);
+        engine_note_entry(control, term, &ENTRY_BUFFER);
     }
     return rv;
 }

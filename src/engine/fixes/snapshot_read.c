@@ -5,7 +5,7 @@
  * the member's address is freed memory.
  *
  * After a failed read, cowsql frees pointers that it never set, and dqlite waits for 30 s. If the
- * files are gone, both report success. */
+ * files are gone, both report success, or send an older snapshot. */
 #include "engine/extensions/events.h"
 #include "engine/raft_types.h"
 #include "engine/state.h"
@@ -16,6 +16,7 @@ static __thread struct {
     unsigned n_running;
     raft_time ended_ms; /* Of the last one, by Raft's clock. */
     bool has_failed;    /* The last one. */
+    raft_index newest;  /* The node's snapshot when the last one began. */
 } reads;
 
 bool engine_snapshot_is_recent(const struct raft *raft)
@@ -83,7 +84,7 @@ static int prepare(struct raft *raft, struct raft_io_snapshot_get *request,
 static void on_read(struct raft_io_snapshot_get *request, struct raft_snapshot *snapshot,
                     int status)
 {
-    if (status == 0 && snapshot->n_bufs == 0) {
+    if (status == 0 && (snapshot->n_bufs == 0 || snapshot->index < reads.newest)) {
         status = RAFT_NOTFOUND;
     }
     if (status != 0 && !reads.has_failed) {
@@ -91,7 +92,8 @@ static void on_read(struct raft_io_snapshot_get *request, struct raft_snapshot *
                      "Failed reading the snapshot for a member that lags: trying again",
                      LOG_TEXT("reason", raft_strerror(status)));
     }
-    if ((status == RAFT_CORRUPT || status == RAFT_MALFORMED) && engine_state() != NULL) {
+    if ((status == RAFT_CORRUPT || status == RAFT_MALFORMED || status == RAFT_NOTFOUND) &&
+        engine_state() != NULL) {
         engine_control_request_snapshot(engine_state()); /* Only the file is damaged. */
     }
     reads.has_failed = status != 0;
@@ -115,6 +117,7 @@ int __wrap_UvSnapshotGet(struct raft_io *io, struct raft_io_snapshot_get *reques
 
     reads.raft = io->data;
     reads.done = done;
+    reads.newest = logSnapshotIndex(engine_log_of(reads.raft));
     rv = __real_UvSnapshotGet(io, request, on_read);
     reads.n_running += rv == 0;
     return rv;

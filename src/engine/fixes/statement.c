@@ -89,7 +89,7 @@ int __wrap_sqlite3_step(sqlite3_stmt *statement)
         rolled_back = NULL;
     }
     started_ms = 0;
-    rv = __real_sqlite3_step(statement);
+    rv = engine_step_checked(statement);
     if (in_transaction && rv != SQLITE_ROW && rv != SQLITE_DONE &&
         sqlite3_get_autocommit(db) != 0 && !is_begin_or_rollback(statement)) {
         rolled_back = db;

@@ -7,6 +7,9 @@
 #include "engine/raft_types.h"
 #include "engine/state.h"
 
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
 #include <string.h>
 
 /* The engine cancels its requests when it stops. */
@@ -161,6 +164,9 @@ int __wrap_UvSnapshotPut(struct raft_io *io, unsigned trailing,
     if (control != NULL) {
         atomic_store(&control->wants_snapshot, false);
     }
+    if (control != NULL && trailing == 0) {
+        engine_begin_source(control);
+    }
     put.io = io;
     put.snapshot = engine_sum_begin(snapshot);
     put.done = done;
@@ -174,6 +180,14 @@ int __wrap_UvSnapshotPut(struct raft_io *io, unsigned trailing,
 
 /* -- The log ------------------------------------------------------------------ */
 
+static bool is_deleted(const char *folder, const char *name)
+{
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof path, "%s/%s", folder, name);
+    return access(path, F_OK) != 0 && errno == ENOENT;
+}
+
 /* A segment that stays open before a closed one is a gap at the next start. This runs in the worker
  * pool, except at the start, where the engine reports the error. */
 int __wrap_UvFsTruncateAndRenameFile(const char *folder, size_t size, const char *from,
@@ -181,6 +195,10 @@ int __wrap_UvFsTruncateAndRenameFile(const char *folder, size_t size, const char
 {
     int rv = __real_UvFsTruncateAndRenameFile(folder, size, from, to, message);
 
+    if (rv != 0 && engine_state() == NULL && is_deleted(folder, from)) {
+        engine_note_lost_write(); /* The process would end with the only copy of the entries. */
+        return 0;
+    }
     if (rv != 0 && engine_state() == NULL) {
         engine_fail("closing a segment of the log", message);
     }

@@ -1,0 +1,73 @@
+/* lbstated --replace-copy. */
+#include "daemon/recover_state.h"
+#include "node/set_aside.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+/* A log that can't be read is as damaged as one with a wrong checksum. */
+static int read_damaged_log(struct recovery *r, struct error *error)
+{
+    int rv = recover_read_log(r, error);
+
+    if (rv == ERROR_IO) {
+        printf("This node's log can't be read: %s\n", error->message);
+        error_clear(error);
+        return ERROR_NONE;
+    }
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    recover_describe_log(r);
+    if (!r->log.damaged && r->log.last_index > 0) {
+        return error_set(error, ERROR_FORBIDDEN,
+                         "The files of this member are intact. To replace its copy nevertheless, "
+                         "start it and run `lbctl cluster replace-copy`");
+    }
+    return ERROR_NONE;
+}
+
+static int find_floor(const struct recovery *r, struct engine_floor *ret_floor, struct error *error)
+{
+    struct recover_answer *answers;
+    int rv;
+
+    if (r->directory->n_members <= 1) {
+        return error_set(
+            error, ERROR_FORBIDDEN,
+            "This node knows no other member that could send a copy. Restore a backup, "
+            "or see \"Damaged log\" in doc/how-to/recovery.md");
+    }
+    answers = calloc(MEMBERS_MAX, sizeof *answers);
+    rv = answers == NULL ? error_no_memory(error) : recover_ask(r, answers, error);
+    if (rv == ERROR_NONE) {
+        rv = recover_find_floor(&r->log, node_id(r->node), r->directory, answers, ret_floor, error);
+    }
+    free(answers);
+    return rv;
+}
+
+int recover_replace_copy(const struct daemon_settings *settings, struct error *error)
+{
+    struct recovery r = {.settings = settings};
+    struct engine_floor floor = {0};
+    int rv = recover_open(&r, error);
+
+    if (rv == ERROR_NONE) {
+        rv = read_damaged_log(&r, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = find_floor(&r, &floor, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = set_aside_at(node_state_dir(r.node), &r.log, floor, error);
+    }
+    if (rv == ERROR_NONE) {
+        printf(
+            "\nDone. The other members have every write. Start the service: it gets a new copy.\n"
+            "The damaged files are in the newest folder %s/" SET_ASIDE_PREFIX "TIME.\n",
+            node_state_dir(r.node)->path);
+    }
+    recover_close(&r);
+    return rv;
+}
