@@ -12,7 +12,6 @@ static const struct {
     [COPY_TROUBLE_DISPUTED] = {"disputed", "Copies differ: run `lbctl cluster verify`"},
     [COPY_TROUBLE_REPLACED] = {"replaced", "Its copy was damaged: getting a new one"},
     [COPY_TROUBLE_MISFIT] = {"misfit", "An entry doesn't fit its copy: run `lbctl cluster verify`"},
-    [COPY_TROUBLE_SUSPECT] = {"suspect", "The leader's new copy differs, too: restart the leader"},
 };
 
 const char *copy_trouble_name(enum copy_trouble trouble)
@@ -37,6 +36,5 @@ const char *copy_trouble_describe(enum copy_trouble trouble)
 
 bool copy_trouble_blocks(enum copy_trouble trouble)
 {
-    return trouble == COPY_TROUBLE_REPLACED || trouble == COPY_TROUBLE_MISFIT ||
-           trouble == COPY_TROUBLE_SUSPECT;
+    return trouble == COPY_TROUBLE_REPLACED || trouble == COPY_TROUBLE_MISFIT;
 }

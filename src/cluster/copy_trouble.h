@@ -10,7 +10,6 @@ enum copy_trouble {
     COPY_TROUBLE_DISPUTED, /* It differs from another one, and no majority agrees. */
     COPY_TROUBLE_REPLACED, /* It is being replaced. */
     COPY_TROUBLE_MISFIT,   /* An entry doesn't fit it. */
-    COPY_TROUBLE_SUSPECT,  /* It was replaced, and differs again. */
 };
 
 /* Convert to and from the word in an answer to a heartbeat. NAME may be NULL or unknown. */

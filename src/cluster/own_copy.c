@@ -34,6 +34,15 @@ static bool engine_leads(const struct cluster *c)
     return c->leader.engine_leader == c->options.own_id;
 }
 
+/* 0: this member knows none. */
+static uint64_t find_leader(const struct cluster *c)
+{
+    struct leadership_view view;
+
+    leadership_get(c->leadership, &view);
+    return engine_leads(c) ? c->options.own_id : view.member_id;
+}
+
 /* True: a majority has had an equal copy, and not just because one of them has sent it. */
 static bool is_sure(struct cluster *c)
 {
@@ -125,8 +134,11 @@ void own_copy_watch(struct cluster *c)
     const uint64_t now_us = clock_monotonic_us();
     const enum copy_trouble trouble = cluster_copy_trouble(c);
     const bool is_urgent = (!is_sure(c) && own->n_unconfirmed < QUICK_COMPARISONS) ||
-                           trouble == COPY_TROUBLE_MISFIT || own->has_rival || own->suspect_id != 0;
+                           trouble == COPY_TROUBLE_MISFIT || own->has_rival;
 
+    if (own->suspect_id != 0 && find_leader(c) != 0 && find_leader(c) != own->suspect_id) {
+        own_copy_give_up(c, CLUSTER_REPLACE_COPY);
+    }
     update_sending(c);
     if (has_others(c) && !own->compares && (is_urgent || now_us >= own->compare_us)) {
         compare(c);
@@ -212,26 +224,25 @@ static const struct copy *find_own(const struct cluster *c, const struct cluster
     return NULL;
 }
 
-/* True: this copy is a new one, and the same leader would only send it again. The member keeps it
- * unused until another one leads. */
+/* True: this copy is a new one, and its sender would only send it again. The member keeps it unused
+ * until another one leads. A copy that was made from entries alone has no source. */
 static bool suspects_sender(struct cluster *c)
 {
     struct own_copy *own = &c->own_copy;
+    const uint64_t source_id = c->options.copy_host->source(c->options.data);
     const struct directory *directory;
     const struct directory_member *sender;
-    struct leadership_view view;
 
-    leadership_get(c->leadership, &view);
     if (!c->options.awaits_copy || own->is_confirmed || engine_leads(c)) {
         return false;
     }
-    if (own->suspect_id != 0 || view.member_id == 0) {
-        return view.member_id == own->suspect_id || view.member_id == 0;
+    if (own->suspect_id != 0 || find_leader(c) == 0) {
+        return true;
     }
-    own->suspect_id = view.member_id;
+    own->suspect_id = source_id != 0 ? source_id : find_leader(c);
     db_replica_withhold(c->options.replica);
     directory = directory_get(c->options.directory);
-    sender = directory_by_id(directory, view.member_id);
+    sender = directory_by_id(directory, own->suspect_id);
     log_event(
         LOG_LEVEL_ERROR, "cluster",
         "This member's new copy of the database differs from the majority's, too: waiting for "
@@ -348,13 +359,10 @@ enum copy_trouble cluster_copy_trouble(struct cluster *c)
     if (c->options.replica == NULL) {
         return COPY_TROUBLE_NONE;
     }
-    if (own->suspect_id != 0) {
-        return COPY_TROUBLE_SUSPECT;
-    }
     if (db_replica_report(c->options.replica, 0).misfit_index != 0) {
         return COPY_TROUBLE_MISFIT;
     }
-    if (own->is_given_up || awaits_copy(c)) {
+    if (own->is_given_up || own->suspect_id != 0 || awaits_copy(c)) {
         return COPY_TROUBLE_REPLACED;
     }
     if (own->is_disputed && has_others(c)) {

@@ -13,7 +13,7 @@ struct own_copy {
     bool has_rival;   /* The last comparison found another digest, and no majority. */
     bool is_given_up; /* on_damaged() was called. */
     bool has_arrived; /* The replica has shown a database since the start. */
-    /* The leader under which a new copy has differed, too. It isn't served. 0: none has. */
+    /* The member that has sent a new copy which differs, too, and isn't served; 0: none. */
     uint64_t suspect_id;
 
     /* This member's own comparisons. */

@@ -1,5 +1,6 @@
 #include "daemon/own_files.h"
 
+#include "node/state_file.h"
 #include "node/state_stamp.h"
 
 static int check_key(const struct state_dir *dir, struct error *error)
@@ -40,6 +41,9 @@ int own_files_check(const struct bring_up *parts, bool reads_disk, struct error 
     }
     if (rv == ERROR_NONE) {
         rv = check_directory(dir, directory, error);
+    }
+    if (rv != ERROR_NONE && state_file_is_unusable(error)) {
+        error->code = rv = ERROR_CORRUPT;
     }
     directory_free(directory);
     return rv;

@@ -49,6 +49,7 @@ struct recover_answer {
     uint64_t last_index;
     uint64_t last_term;
     bool awaits_copy;             /* Those two are the end of a log that it has set aside. */
+    uint64_t term;                /* Its current one; 0: its release doesn't tell. */
     uint64_t voters[MEMBERS_MAX]; /* From its log. */
     size_t n_voters;
 };

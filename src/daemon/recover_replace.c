@@ -2,17 +2,33 @@
 #include "daemon/recover_state.h"
 #include "node/set_aside.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
-/* A log that can't be read is as damaged as one with a wrong checksum. */
+static uint64_t read_flushed_index(const struct state_dir *dir)
+{
+    const int fd = openat(dir->fd, ENGINE_FOLDER "/" ENGINE_COMMITTED_FILE, O_RDONLY | O_CLOEXEC);
+    uint64_t index = 0;
+
+    if (fd >= 0) {
+        index = engine_read_flushed(fd, ENGINE_FLUSHED_OFFSET);
+        close(fd);
+    }
+    return index;
+}
+
+/* A log on a bad sector is as damaged as one with a wrong checksum. */
 static int read_damaged_log(struct recovery *r, struct error *error)
 {
     int rv = recover_read_log(r, error);
 
-    if (rv == ERROR_IO) {
+    if (rv == ERROR_IO && strstr(error->message, strerror(EIO)) != NULL) {
         printf("This node's log can't be read: %s\n", error->message);
         error_clear(error);
+        r->log.flushed_index = read_flushed_index(node_state_dir(r->node));
         return ERROR_NONE;
     }
     if (rv != ERROR_NONE) {
@@ -27,7 +43,8 @@ static int read_damaged_log(struct recovery *r, struct error *error)
     return ERROR_NONE;
 }
 
-static int find_floor(const struct recovery *r, struct engine_floor *ret_floor, struct error *error)
+/* Also raises the node's term to the highest one in which it may have voted. */
+static int find_floor(struct recovery *r, struct engine_floor *ret_floor, struct error *error)
 {
     struct recover_answer *answers;
     int rv;
@@ -42,6 +59,9 @@ static int find_floor(const struct recovery *r, struct engine_floor *ret_floor, 
     rv = answers == NULL ? error_no_memory(error) : recover_ask(r, answers, error);
     if (rv == ERROR_NONE) {
         rv = recover_find_floor(&r->log, node_id(r->node), r->directory, answers, ret_floor, error);
+    }
+    for (size_t i = 0; rv == ERROR_NONE && i < r->directory->n_members; i++) {
+        r->log.term = answers[i].term > r->log.term ? answers[i].term : r->log.term;
     }
     free(answers);
     return rv;
@@ -63,10 +83,9 @@ int recover_replace_copy(const struct daemon_settings *settings, struct error *e
         rv = set_aside_at(node_state_dir(r.node), &r.log, floor, error);
     }
     if (rv == ERROR_NONE) {
-        printf(
-            "\nDone. The other members have every write. Start the service: it gets a new copy.\n"
-            "The damaged files are in the newest folder %s/" SET_ASIDE_PREFIX "TIME.\n",
-            node_state_dir(r.node)->path);
+        printf("\nDone. Start the service: it gets a new copy from the leader.\n"
+               "The damaged files are in the newest folder %s/" SET_ASIDE_PREFIX "TIME.\n",
+               node_state_dir(r.node)->path);
     }
     recover_close(&r);
     return rv;

@@ -119,12 +119,13 @@ static void read_answer(const struct peer_request *request, struct recover_answe
 
     if (root != NULL && json_unpack(root, "{s:I, s:I, s:I, s:o}", "leader", &leader, "last_index",
                                     &index, "last_term", &term, "voters", &voters) == 0) {
-        *answer = (struct recover_answer){.known = true,
-                                          .leader = (uint64_t)leader,
-                                          .last_index = (uint64_t)index,
-                                          .last_term = (uint64_t)term,
-                                          .awaits_copy =
-                                              json_is_true(json_object_get(root, "awaits_copy"))};
+        *answer = (struct recover_answer){
+            .known = true,
+            .leader = (uint64_t)leader,
+            .last_index = (uint64_t)index,
+            .last_term = (uint64_t)term,
+            .term = (uint64_t)json_integer_value(json_object_get(root, "term")),
+            .awaits_copy = json_is_true(json_object_get(root, "awaits_copy"))};
         for (size_t i = 0; i < json_array_size(voters) && i < MEMBERS_MAX; i++) {
             answer->voters[answer->n_voters++] =
                 (uint64_t)json_integer_value(json_array_get(voters, i));

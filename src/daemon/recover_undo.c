@@ -5,6 +5,7 @@
 #include "base/buffer.h"
 #include "daemon/removed.h"
 #include "node/recovery.h"
+#include "node/set_aside.h"
 #include "node/state_file.h"
 
 #include <errno.h>
@@ -158,7 +159,10 @@ int recover_undo(const struct daemon_settings *settings, struct error *error)
         return rv;
     }
     /* Repeating an interrupted command must not undo a second recovery. */
-    rv = recovery_finish_undo(&dir, kept, error);
+    rv = set_aside_finish(&dir, error);
+    if (rv == ERROR_NONE) {
+        rv = recovery_finish_undo(&dir, kept, error);
+    }
     if (rv == ERROR_NONE && kept[0] == '\0') {
         rv = undo_newest(&dir, settings, kept, error);
     }

@@ -148,7 +148,8 @@ struct engine_contents {
 };
 
 /* Stores the node's whole state, so that its next start needs none of its present files. Called on
- * the engine's thread. False: it failed, and has logged why. */
+ * the engine's thread. CONTENTS is NULL if the memory lacks a part, as while a new copy arrives.
+ * False: it failed, and has logged why. */
 typedef bool engine_rewrite_cb(void *data, const struct engine_contents *contents);
 
 /* Makes the node call REWRITE a second after its files are gone, or after a request. Then the process
@@ -161,6 +162,10 @@ void engine_control_on_rewrite(struct engine_control *control, engine_rewrite_cb
 void engine_control_request_rewrite(struct engine_control *control);
 bool engine_control_files_are_gone(const struct engine_control *control);
 bool engine_control_has_failed_rewrite(const struct engine_control *control);
+
+/* True: PATH, relative to FOLDER_FD, is the node's file of flushed.h. Thread-safe. */
+bool engine_control_uses_file(const struct engine_control *control, int folder_fd,
+                              const char *path);
 
 /* Returns the member of source.h; 0: there is none. The second function forgets it, if it is still
  * ID. Thread-safe. */

@@ -89,6 +89,14 @@ bool engine_control_files_are_gone(const struct engine_control *control)
     return false;
 }
 
+bool engine_control_uses_file(const struct engine_control *control, int folder_fd, const char *path)
+{
+    (void)control;
+    (void)folder_fd;
+    (void)path;
+    return true;
+}
+
 bool engine_control_has_failed_rewrite(const struct engine_control *control)
 {
     return atomic_load(&control->has_failed_rewrite);

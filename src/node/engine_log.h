@@ -47,6 +47,7 @@ struct engine_log_file;
 struct engine_log {
     uint64_t last_index; /* The last usable entry; 0: there is none. */
     uint64_t last_term;
+    uint64_t term;             /* The node's current one, from the engine's metadata. */
     uint64_t snapshot_index;   /* The newest usable snapshot; 0: there is none. */
     uint64_t flushed_index;    /* Committed, and once in these files; 0: unknown. */
     bool damaged;              /* The engine must not start on it. */
@@ -62,7 +63,6 @@ struct engine_log {
     /* Private. */
     struct engine_log_file *files; /* Snapshots, closed segments, open segments; each in order. */
     size_t n_files;
-    uint64_t term;             /* From the engine's metadata. */
     const char *sole_metadata; /* The file that is left if the other one is lost; else NULL. */
 };
 

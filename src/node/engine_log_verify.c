@@ -4,10 +4,9 @@
  * takes time, and may see parts of several states. So damage counts only if the next reading finds it
  * at the same place. */
 #include "node/engine_log.h"
-#include "node/state_dir.h"
+#include "node/state_file.h"
 
 #include <dirent.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -40,11 +39,6 @@ static void drop_cache(const struct state_dir *dir, const char *folder)
     closedir(files);
 }
 
-static bool is_lack_of_descriptors(const struct error *error)
-{
-    return strstr(error->message, strerror(EMFILE)) != NULL;
-}
-
 /* ERROR_CORRUPT also for a file that can't be read. RET_PLACE then gets a text that stays the same
  * while the log grows. */
 static int read_once(const struct state_dir *dir, const char *folder, enum engine_log_depth depth,
@@ -53,7 +47,7 @@ static int read_once(const struct state_dir *dir, const char *folder, enum engin
     struct engine_log log;
     int rv = engine_log_read(dir->fd, folder, depth, &log, error);
 
-    if (rv == ERROR_NO_MEMORY || (rv != ERROR_NONE && is_lack_of_descriptors(error))) {
+    if (rv != ERROR_NONE && !state_file_is_unusable(error)) {
         return rv;
     }
     if (rv != ERROR_NONE) {

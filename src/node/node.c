@@ -261,9 +261,6 @@ static int store_contents(struct node *node, const struct engine_contents *conte
     struct identity identity = node->identity;
     int rv = state_dir_check_path(&node->dir, error);
 
-    if (rv == ERROR_NONE && db_replica_report(node->replica, 0).last_index != contents->index) {
-        rv = error_set(error, ERROR_BUSY, "An entry is half applied");
-    }
     if (rv == ERROR_NONE) {
         rv = node->rewrite_files(node->rewrite_arg, error);
     }
@@ -271,9 +268,14 @@ static int store_contents(struct node *node, const struct engine_contents *conte
         identity.bootstrapped = true;
         rv = identity_save(&node->dir, &identity, error);
     }
-    return rv == ERROR_NONE
-               ? set_aside_rewrite(&node->dir, contents, db_replica_peek(node->replica), error)
-               : rv;
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    if (contents == NULL || db_replica_report(node->replica, 0).last_index != contents->index) {
+        return error_set(error, ERROR_UNAVAILABLE,
+                         "Its memory has no complete copy of the database");
+    }
+    return set_aside_rewrite(&node->dir, contents, db_replica_peek(node->replica), error);
 }
 
 static bool rewrite(void *data, const struct engine_contents *contents)
@@ -496,8 +498,10 @@ int node_check_files(const struct node *node, bool reads_disk, struct error *err
     struct identity identity;
     int rv = state_dir_check_path(&node->dir, error);
 
-    if (rv == ERROR_NONE && engine_control_files_are_gone(node->control)) {
-        rv = error_set(error, ERROR_CORRUPT, "files in " ENGINE_FOLDER " were deleted");
+    if (rv == ERROR_NONE && (engine_control_files_are_gone(node->control) ||
+                             !engine_control_uses_file(node->control, node->dir.fd,
+                                                       ENGINE_FOLDER "/" ENGINE_COMMITTED_FILE))) {
+        rv = error_set(error, ERROR_CORRUPT, "files in " ENGINE_FOLDER " were deleted or moved");
     }
     if (rv == ERROR_NONE) {
         rv = identity_load(&node->dir, &identity, error);
@@ -684,6 +688,11 @@ void node_halt(struct node *node, unsigned timeout_ms)
     }
     hand_over(node, timeout_ms);
     stop_engine(node);
+    /* The engine may have rewritten its files, and an older release wouldn't find them. */
+    if (set_aside_finish(&node->dir, &error) != ERROR_NONE) {
+        log_event(LOG_LEVEL_WARNING, "node", "Failed putting the new files in place",
+                  LOG_TEXT("reason", error.message));
+    }
     watchdog_stop(watchdog);
     log_event(LOG_LEVEL_INFO, "node", "Stopped the node", LOG_INTEGER("id", node->identity.id));
 }

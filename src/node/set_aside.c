@@ -248,12 +248,8 @@ int set_aside_at(const struct state_dir *dir, const struct engine_log *log,
 int set_aside(const struct state_dir *dir, struct error *error)
 {
     struct engine_log log;
-    int rv =
-        set_aside_finish(dir, error); /* The engine may have rewritten its files at its stop. */
+    int rv = read_end(dir, &log, error);
 
-    if (rv == ERROR_NONE) {
-        rv = read_end(dir, &log, error);
-    }
     if (rv == ERROR_NONE) {
         const struct engine_floor end = {log.last_term, log.last_index};
 

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #define READ_SIZE 4096
@@ -94,4 +95,11 @@ int state_file_replace(const struct state_dir *dir, const char *name, const char
 err_after_open:
     close(fd);
     return rv;
+}
+
+/* The text of ENFILE begins with that of EMFILE. */
+bool state_file_is_unusable(const struct error *error)
+{
+    return error->code != ERROR_NO_MEMORY && error->code != ERROR_BUSY &&
+           strstr(error->message, strerror(EMFILE)) == NULL;
 }

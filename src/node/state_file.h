@@ -22,4 +22,7 @@ MUST_CHECK int state_file_replace(const struct state_dir *dir, const char *name,
  * adds the next step to its message. Returns its code. */
 int state_file_advise(struct error *error);
 
+/* True: ERROR, the failure of reading a file, would also be that of the next start. */
+bool state_file_is_unusable(const struct error *error);
+
 #endif

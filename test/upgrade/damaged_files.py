@@ -50,6 +50,7 @@ def test_a_running_server_stores_its_files_anew(keep_for_test):
             (lambda: flip_in_log(server, "0*", RIGHT), "checksum of a batch"),
             (lambda: flip_in_log(server, "open-*", "BEFORE-DAMAGE"), "checksum of a batch"),
             (lambda: delete(server, "engine/snapshot-*"), "entries"),
+            (lambda: (server.state / "engine").rename(server.state / "away"), "deleted or moved"),
             (lambda: delete(server, "engine/metadata*"), "term and vote are missing"),
             (lambda: delete(server, "member.pem"), "member.pem is missing")]:
         step(f"Verify finds: {finding}")
@@ -62,6 +63,7 @@ def test_a_running_server_stores_its_files_anew(keep_for_test):
         assert verify(server)["none"]["damage"] == ""
 
     for pattern in "engine/open-*", "engine", "*":
+        change_neighbour(server, "a segment is open")
         step(f"{pattern} is deleted, and the server notices that by itself")
         delete(server, pattern)
         change_neighbour(server, pattern)
@@ -105,6 +107,18 @@ def test_all_members_lose_their_files(keep_for_test):
     n3.daemon.kill()
     assert "was deleted, moved or unmounted" in n3.log.read_text()
     change_neighbour(n1, "goes on")
+
+
+def test_a_spare_stores_its_key_anew(keep_for_test):
+    cluster = keep_for_test(running_cluster(CURRENT, CURRENT, CURRENT))
+    spare = cluster.add_spare(CURRENT)
+    key = (spare.state / "member.pem").read_bytes()
+    delete(spare, "*")
+    spare.daemon.reap(75)
+    assert (spare.state / "member.pem").read_bytes() == key
+    assert replace_copy(spare).returncode == 0
+    spare.start(CURRENT)
+    spare.lbctl("project", "create", "through-the-spare")
 
 
 def test_an_entry_that_isnt_committed_is_stored_anew(keep_for_test):

@@ -50,7 +50,8 @@ def test_a_repair_that_doesnt_help_stops():
         n3.start(CURRENT, ready=False)
         await_log(n3, '"suspect":"n1"')
         assert len(set_aside(n3)) == 1
-        assert "restart the leader" in n3.lbctl("status")
+        wait_for("n3 to be blocked",
+                 lambda: n2.get("/1.0/cluster/members/n3")["status"] == "Blocked")
 
         n1.restart(CURRENT)
         n2.take_lead()

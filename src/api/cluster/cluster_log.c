@@ -45,6 +45,7 @@ static void respond(struct log_call *l)
         (int64_t)(l->log.floor.term != 0 ? l->log.floor.index : l->log.last_index));
     json_write_integer_member(
         &w, "last_term", (int64_t)(l->log.floor.term != 0 ? l->log.floor.term : l->log.last_term));
+    json_write_integer_member(&w, "term", (int64_t)l->log.term);
     json_write_bool_member(&w, "awaits_copy", l->log.floor.term != 0);
     json_write_key(&w, "voters");
     json_write_array_begin(&w);

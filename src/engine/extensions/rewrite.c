@@ -43,6 +43,15 @@ bool engine_control_files_are_gone(const struct engine_control *control)
            (fstat(control->committed_fd, &status) == 0 && status.st_nlink == 0);
 }
 
+bool engine_control_uses_file(const struct engine_control *control, int folder_fd, const char *path)
+{
+    struct stat named;
+    struct stat opened;
+
+    return fstatat(folder_fd, path, &named, 0) == 0 && fstat(control->committed_fd, &opened) == 0 &&
+           named.st_dev == opened.st_dev && named.st_ino == opened.st_ino;
+}
+
 bool engine_control_has_failed_rewrite(const struct engine_control *control)
 {
     return atomic_load(&control->has_failed_rewrite);
@@ -133,7 +142,8 @@ static bool pass_contents(struct engine_control *control)
 
 static bool rewrite(struct engine_control *control)
 {
-    const bool is_stored = has_whole_state(control) && pass_contents(control);
+    const bool is_stored = has_whole_state(control) ? pass_contents(control)
+                                                    : control->rewrite(control->rewrite_data, NULL);
 
     atomic_store(&control->has_failed_rewrite, !is_stored);
     return is_stored;
