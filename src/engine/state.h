@@ -187,6 +187,11 @@ void engine_check_entry(const struct engine_control *control, uint64_t index,
 /* Checks each entry that Raft sends. To be called once, before Raft starts. */
 void engine_guard_entries(struct raft *raft);
 
+/* To be called before DATA is written at OFFSET of the segment with the number INODE, and after a
+ * segment was closed. Both may be called on any thread. */
+void engine_check_log_write(uint64_t inode, uint64_t offset, const struct iovec *data);
+void engine_forget_log_write(void);
+
 /* What a snapshot of the node's own database must be. Zeros: it isn't checked. */
 struct snapshot_check {
     const struct engine_follower *follower;

@@ -366,13 +366,21 @@ static int compare_all(struct faults *faults, const char *when)
     return rv;
 }
 
-/* The clients wait: the last node couldn't tell them the outcome of their writes. */
-static int term_all(struct faults *faults, const char *targets)
+/* Unless it kills, the clients wait: the last node couldn't tell them the outcome of their writes. A damaged node may
+ * exit before its signal, if it first uses the damaged page as the next leader. */
+static int stop_all(struct faults *faults, const char *targets, bool kills)
 {
-    int rv;
+    int rv = 0;
 
+    if (kills && nodes_kill(faults->nodes, "kill9", targets) == 0) {
+        return 0;
+    }
     pthread_rwlock_wrlock(&faults->plan->working);
-    rv = nodes_kill(faults->nodes, "term", targets);
+    if (kills || nodes_kill(faults->nodes, "term", targets) != 0) {
+        for (unsigned k = 1; rv == 0 && k <= faults->nodes->n_nodes; k++) {
+            rv = nodes_stop_node(faults->nodes, k);
+        }
+    }
     pthread_rwlock_unlock(&faults->plan->working);
     return rv;
 }
@@ -390,7 +398,7 @@ static int restart_all(struct faults *faults, bool kills)
     for (unsigned k = 1; k <= nodes->n_nodes; k++) {
         atomic_store(&nodes->excused[k], true);
     }
-    rv = kills ? nodes_kill(nodes, "kill9", targets) : term_all(faults, targets);
+    rv = stop_all(faults, targets, kills);
     if (rv != 0 || nodes_kill(nodes, "start", targets) != 0 || remedy_await_intact(&remedy) != 0 ||
         remedy_clean_up(&remedy, 0) != 0) {
         return -1;

@@ -1,9 +1,9 @@
 """A bit flips in the memory of a member. No other member gets the wrong record."""
 import pytest
 from cluster import CURRENT, running_cluster, step, wait_for
-from damage import (LOAD_BALANCERS, LOCAL, RIGHT, WRONG, await_log, await_verdicts,
-                    change_neighbour, create_records, make_snapshots, neighbour, newest_snapshot,
-                    patch, set_aside, supervise, target, verify, write_large_entry)
+from damage import (LOAD_BALANCERS, LOCAL, RIGHT, TEMPORARY, WRONG, await_log, await_verdicts,
+                    change_neighbour, create_records, lbctl, make_snapshots, neighbour,
+                    newest_snapshot, patch, set_aside, supervise, target, verify, write_large_entry)
 from memory import FLIPPED, TEXT, change_text, find_places
 
 
@@ -100,3 +100,22 @@ def test_a_check_ends_wrong_answers(cluster):
     flip(n2, in_replica=False)
     assert target(n2, LOCAL) == WRONG
     assert_all_are_right(cluster)
+
+
+def test_a_damaged_buffer_overwrites_no_acknowledged_entry(keep_for_test):
+    """The engine writes the log's last block again with each entry."""
+    (server,) = keep_for_test(running_cluster(CURRENT)).members
+    create_records(server)
+    for n in range(1000):
+        change_neighbour(server, str(n))
+        segment = max(server.state.glob("engine/open-*"), key=lambda path: path.stat().st_mtime_ns)
+        end = segment.read_bytes()[:1 << 20].rstrip(b"\0")
+        if len(end) % 512 > 200:  # In the last block, whatever its size.
+            break
+    before = end[-150:]
+    for i, place in enumerate(list(find_places(server, before))):  # Each copy gets another flip.
+        change_text(server, [place], before, bytes([before[0] ^ (i + 1)]) + before[1:])
+    lbctl(server, "project", "create", "next")
+    server.daemon.reap(TEMPORARY)
+    server.start(CURRENT)
+    assert (target(server), neighbour(server)) == (RIGHT, str(n))

@@ -11,8 +11,8 @@ FLIPPED = b'"target_address":"%s"' % WRONG.encode()
 REGION_SIZE_MAX = 1 << 28  # A sanitizer's own regions are larger.
 
 
-def find_places(member):
-    """Yields where the backend's address is in the daemon's memory."""
+def find_places(member, text=TEXT):
+    """Yields where TEXT is in the daemon's memory."""
     with open(f"/proc/{member.process.pid}/maps") as maps, \
             open(f"/proc/{member.process.pid}/mem", "rb", 0) as memory:
         for region, rights, *rest in map(str.split, maps.readlines()):
@@ -23,7 +23,7 @@ def find_places(member):
                     data = os.pread(memory.fileno(), end - start, start)
                 except OSError:  # The daemon has freed the region.
                     continue
-                yield from (start + found.start() for found in re.finditer(re.escape(TEXT), data))
+                yield from (start + found.start() for found in re.finditer(re.escape(text), data))
 
 
 def change_text(member, places, before, after):

@@ -34,7 +34,9 @@ int __wrap_UvOsIoDestroy(aio_context_t context)
 int __wrap_UvOsIoSubmit(aio_context_t context, long n_requests, struct iocb **requests)
 {
     const struct iocb *request = requests[0];
-    struct stat status;
+    const struct iovec *data = (const struct iovec *)(uintptr_t)request->aio_buf;
+    const int fd = (int)request->aio_fildes;
+    struct stat status = {0};
 
     (void)context;
     if ((request->aio_rw_flags & RWF_NOWAIT) != 0) {
@@ -42,15 +44,17 @@ int __wrap_UvOsIoSubmit(aio_context_t context, long n_requests, struct iocb **re
         return -EOPNOTSUPP;
     }
     assert(n_requests == 1 && request->aio_lio_opcode == IOCB_CMD_PWRITEV);
-    do {
-        result =
-            pwritev2((int)request->aio_fildes, (const struct iovec *)(uintptr_t)request->aio_buf,
-                     (int)request->aio_nbytes, request->aio_offset, request->aio_rw_flags);
-    } while (result < 0 && errno == EINTR);
-    result = result < 0 ? -errno : result;
-    if (fstat((int)request->aio_fildes, &status) == 0 && status.st_nlink == 0) {
+    if (fstat(fd, &status) == 0 && status.st_nlink == 0) {
         engine_note_lost_write();
     }
+    if (request->aio_nbytes == 1) {
+        engine_check_log_write(status.st_ino, (uint64_t)request->aio_offset, data);
+    }
+    do {
+        result = pwritev2(fd, data, (int)request->aio_nbytes, request->aio_offset,
+                          request->aio_rw_flags);
+    } while (result < 0 && errno == EINTR);
+    result = result < 0 ? -errno : result;
     return 0;
 }
 

@@ -10,6 +10,7 @@
 #include "engine/state.h"
 
 #include <endian.h>
+#include <pthread.h>
 #include <string.h>
 
 /* SQLite's write-ahead log: a header, then for each page a header that begins with its number. */
@@ -190,6 +191,55 @@ void engine_guard_entries(struct raft *raft)
 {
     real_send = raft->io->send;
     raft->io->send = send_checked;
+}
+
+/* -- The end of the log --------------------------------------------------------- */
+
+/* The engine writes whole blocks of at most this size. So it keeps the last one in memory, and writes
+ * its acknowledged entries again with the next ones. */
+#define BLOCK_SIZE_MAX 4096
+
+/* The end of the last write in this process, without the zeros that fill its block. */
+static struct {
+    pthread_mutex_t mutex;
+    uint64_t inode;
+    uint64_t offset;
+    size_t size;
+    char bytes[BLOCK_SIZE_MAX];
+} written = {.mutex = PTHREAD_MUTEX_INITIALIZER};
+
+void engine_check_log_write(uint64_t inode, uint64_t offset, const struct iovec *data)
+{
+    const char *bytes = data->iov_base;
+    const size_t begin = data->iov_len > BLOCK_SIZE_MAX ? data->iov_len - BLOCK_SIZE_MAX : 0;
+    size_t end = data->iov_len;
+
+    pthread_mutex_lock(&written.mutex);
+    if (inode == written.inode && offset >= written.offset &&
+        offset < written.offset + written.size) {
+        const size_t skipped = (size_t)(offset - written.offset);
+
+        if (written.size - skipped <= data->iov_len &&
+            memcmp(bytes, written.bytes + skipped, written.size - skipped) != 0) {
+            engine_fail_damaged("the last block of the log");
+        }
+    }
+    while (end > begin && bytes[end - 1] == 0) {
+        end--;
+    }
+    written.inode = inode;
+    written.offset = offset + begin;
+    written.size = end - begin;
+    memcpy(written.bytes, bytes + begin, written.size);
+    pthread_mutex_unlock(&written.mutex);
+}
+
+/* The segment may be deleted next, and a new one get its inode. */
+void engine_forget_log_write(void)
+{
+    pthread_mutex_lock(&written.mutex);
+    written.size = 0;
+    pthread_mutex_unlock(&written.mutex);
 }
 
 /* -- Snapshots ------------------------------------------------------------------ */

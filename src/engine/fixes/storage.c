@@ -195,6 +195,7 @@ int __wrap_UvFsTruncateAndRenameFile(const char *folder, size_t size, const char
 {
     int rv = __real_UvFsTruncateAndRenameFile(folder, size, from, to, message);
 
+    engine_forget_log_write();
     if (rv != 0 && engine_state() == NULL && is_deleted(folder, from)) {
         engine_note_lost_write(); /* The process would end with the only copy of the entries. */
         return 0;
