@@ -3,7 +3,6 @@
 #include "base/buffer.h"
 #include "base/fnv.h"
 #include "base/xalloc.h"
-#include "traffic/checks/probe_rules.h"
 #include "rules/config_key.h"
 #include "rules/failover.h"
 #include "rules/mode.h"
@@ -11,7 +10,6 @@
 #include "rules/text.h"
 #include "rules/ties.h"
 
-#include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -203,19 +201,6 @@ unsigned catalog_get_patience_ms(const struct catalog *catalog)
     return longest_ms - FAILOVER_SILENT_MS;
 }
 
-static void clear_service(struct catalog_record *record)
-{
-    free(record->backends);
-    free(record->fault);
-    free(record->own_check);
-    service_release(record->service);
-    record->n_backends = 0;
-    record->backends = NULL;
-    record->fault = NULL;
-    record->own_check = NULL;
-    record->service = NULL;
-}
-
 static void remove_entry(struct catalog *catalog, struct entry *entry)
 {
     queue_remove(&entry->in_network);
@@ -224,7 +209,7 @@ static void remove_entry(struct catalog *catalog, struct entry *entry)
         hash_table_remove(&catalog->listings, &entry->listing->in_catalog);
         free(entry->listing);
     }
-    clear_service(&entry->record);
+    catalog_record_clear_service(&entry->record);
     free(entry->record.health);
     free(entry);
 }
@@ -490,35 +475,6 @@ static struct entry *add_entry(struct catalog *catalog, struct network *network,
     return entry;
 }
 
-static const char *append_text(char **next, const char *text)
-{
-    size_t size = strlen(text) + 1;
-    const char *copy = memcpy(*next, text, size);
-
-    *next += size;
-    return copy;
-}
-
-static void read_backends(struct catalog_record *record, const struct lbstate_load_balancer *lb)
-{
-    size_t size = 0;
-    char *next;
-
-    for (size_t i = 0; i < lb->n_backends; i++) {
-        size += sizeof *record->backends + strlen(lb->backends[i].name) + 1;
-    }
-    record->backends = xmalloc(size);
-    record->n_backends = lb->n_backends;
-    next = (char *)(record->backends + lb->n_backends);
-    for (size_t i = 0; i < lb->n_backends; i++) {
-        const struct lbstate_backend *backend = &lb->backends[i];
-
-        record->backends[i] = (struct catalog_backend){
-            append_text(&next, backend->name), service_backend_state(backend),
-            service_backend_weight(backend), backend->backup};
-    }
-}
-
 static void read_withdrawal(struct entry *entry, const struct lbstate_load_balancer *lb)
 {
     const char *value = service_config_get(lb->config, lb->n_config, WITHDRAW_KEY);
@@ -539,39 +495,6 @@ static void read_keys(struct entry *entry, const struct lbstate_pair *config, si
     entry->record.has_self_test = !config_is_false(self_test);
 }
 
-/* ERROR_INVALID. */
-static int read_own_check(struct catalog_record *record, const struct lbstate_address *address,
-                          struct error *error)
-{
-    struct check_settings settings;
-    struct check_config config;
-    size_t size = sizeof settings;
-    char *next;
-
-    check_config_init(&config);
-    for (size_t i = 0; i < address->n_config; i++) {
-        check_config_add(&config, address->config[i].key, address->config[i].value);
-    }
-    if (!check_config_is_on(&config, NULL)) {
-        return ERROR_NONE;
-    }
-    settings = check_config_read(&config, NULL);
-    if (settings.port == 0) {
-        return error_set(error, ERROR_INVALID, "Its health check has no valid healthcheck.port");
-    }
-    for (size_t i = 0; i < N_CHECK_TEXTS; i++) {
-        size += settings.texts[i] == NULL ? 0 : strlen(settings.texts[i]) + 1;
-    }
-    record->own_check = xmalloc(size);
-    next = (char *)(record->own_check + 1);
-    for (size_t i = 0; i < N_CHECK_TEXTS; i++) {
-        settings.texts[i] =
-            settings.texts[i] == NULL ? NULL : append_text(&next, settings.texts[i]);
-    }
-    *record->own_check = settings;
-    return ERROR_NONE;
-}
-
 static void read_record(struct catalog *catalog, struct entry *entry,
                         const struct lbstate_change *change)
 {
@@ -579,7 +502,7 @@ static void read_record(struct catalog *catalog, struct entry *entry,
     struct error error;
     int rv;
 
-    clear_service(record);
+    catalog_record_clear_service(record);
     entry->kind = change->kind;
     entry->inherits_withdrawal = record->withdraws = false;
     record->version = ++catalog->last_version;
@@ -587,7 +510,7 @@ static void read_record(struct catalog *catalog, struct entry *entry,
     if (record->is_floating) {
         record->revision = change->record.address->revision;
         read_keys(entry, change->record.address->config, change->record.address->n_config);
-        rv = read_own_check(record, change->record.address, &error);
+        rv = catalog_record_read_own_check(record, change->record.address, &error);
     } else if (change->kind == LBSTATE_KIND_FORWARD) {
         record->revision = change->record.forward->revision;
         read_keys(entry, change->record.forward->config, change->record.forward->n_config);
@@ -596,7 +519,7 @@ static void read_record(struct catalog *catalog, struct entry *entry,
         record->revision = change->record.load_balancer->revision;
         read_keys(entry, change->record.load_balancer->config,
                   change->record.load_balancer->n_config);
-        read_backends(record, change->record.load_balancer);
+        catalog_record_read_backends(record, change->record.load_balancer);
         read_withdrawal(entry, change->record.load_balancer);
         rv = service_from_load_balancer(change->record.load_balancer, &record->service, &error);
     }
@@ -605,62 +528,6 @@ static void read_record(struct catalog *catalog, struct entry *entry,
     } else {
         record->fault = xstrdup(error.message);
     }
-}
-
-static struct service_check read_check(const struct lbstate_health_target *target)
-{
-    struct service_check check = {
-        .protocol = strcmp(target->protocol, "tcp") == 0 ? IPPROTO_TCP : IPPROTO_UDP,
-        .first = (uint16_t)target->port,
-        .last = (uint16_t)target->last_port,
-        .listen_port = (uint16_t)target->listen_port,
-        .status = target->status == LBSTATE_HEALTH_STATUS_ONLINE    ? CHECK_ONLINE
-                  : target->status == LBSTATE_HEALTH_STATUS_OFFLINE ? CHECK_OFFLINE
-                                                                    : CHECK_UNKNOWN,
-        .has_other_role = target->other_role,
-    };
-
-    if (probe_cause_parse(target->cause) == CAUSE_SLOW) {
-        check.status = CHECK_ONLINE;
-        check.is_too_slow = true;
-    }
-    if (!ip_parse(target->address, &check.address)) {
-        check.address = (struct ip){0};
-    }
-    return check;
-}
-
-static void read_health(struct catalog_record *record, const struct lbstate_health *health)
-{
-    struct stored_health *stored;
-    size_t size = sizeof *stored;
-    char *next;
-
-    for (size_t i = 0; i < health->n_targets; i++) {
-        size += sizeof *stored->targets + strlen(health->targets[i].reason) + 1;
-    }
-    for (size_t i = 0; i < health->n_drained; i++) {
-        size += sizeof *stored->drained + strlen(health->drained[i]) + 1;
-    }
-    stored = xmalloc(size);
-    stored->record_revision = health->record_revision;
-    stored->targets = (void *)(stored + 1);
-    stored->n_targets = health->n_targets;
-    stored->drained = (void *)(stored->targets + health->n_targets);
-    stored->n_drained = health->n_drained;
-    next = (char *)(stored->drained + health->n_drained);
-    for (size_t i = 0; i < health->n_targets; i++) {
-        const struct lbstate_health_target *target = &health->targets[i];
-        enum probe_cause cause = probe_cause_parse(target->cause);
-
-        cause = cause != CAUSE_NONE ? cause : probe_cause_of_old_reason(target->reason);
-        stored->targets[i] = (struct stored_target){
-            read_check(target), (uint8_t)cause, target->since, append_text(&next, target->reason)};
-    }
-    for (size_t i = 0; i < health->n_drained; i++) {
-        stored->drained[i] = append_text(&next, health->drained[i]);
-    }
-    record->health = stored;
 }
 
 /* Returns CATALOG_MEMBERS_MAX if ID has no name. */
@@ -732,7 +599,7 @@ static void change_entry(struct catalog *catalog, struct network *network,
         entry->record.health = NULL;
         entry->record.n_reports++;
         if (change->record.health != NULL) {
-            read_health(&entry->record, change->record.health);
+            catalog_record_read_health(&entry->record, change->record.health);
         }
     } else if (change->kind == entry->kind) {
         catalog->routes_changed |= find_stray_route(catalog, &address) != NULL;

@@ -6,7 +6,7 @@
 #include "base/hash_table.h"
 #include "base/queue.h"
 #include "lbstate/watch.h"
-#include "traffic/net/service.h"
+#include "traffic/decisions/catalog_record.h"
 
 /* A valid parent fits with its VLAN. No interface has so long a name, so a truncated name matches
  * none. */
@@ -20,55 +20,6 @@ struct route {
     uint16_t is_stray;
     uint8_t is_bgp;   /* 1: the route's network has traffic.announce=bgp or bgp-routes. */
     uint8_t is_whole; /* 1: it has bgp-routes. */
-};
-
-struct catalog_backend {
-    const char *name; /* In the allocation of the array. */
-    enum target_state state;
-    uint16_t weight;
-    bool is_backup;
-};
-
-struct stored_target {
-    struct service_check check; /* With the status. An invalid address has the family 0. */
-    uint8_t cause;              /* An enum probe_cause. */
-    int64_t since;
-    const char *reason;
-};
-
-/* A struct lbstate_health in a third of its size, in one allocation. */
-struct stored_health {
-    int64_t record_revision;
-    struct stored_target *targets;
-    size_t n_targets;
-    const char **drained; /* Names of backends. */
-    size_t n_drained;
-};
-
-/* A load balancer, forward or floating address. */
-struct catalog_record {
-    const char *project;
-    const char *network;
-    int64_t revision;
-    int64_t version; /* Differs whenever SERVICE may differ; SQL keeps the revision. */
-
-    struct service *service; /* NULL: the address floats, or there is a FAULT. */
-    char *fault;             /* Why the record can't be served. */
-    bool is_floating;
-    bool has_self_test; /* By its key or that of its network; it also takes a health check. */
-    struct check_settings *own_check; /* Of a floating address, with its texts. NULL: none. */
-    struct catalog_backend *backends; /* A forward has none. */
-    size_t n_backends;
-    struct ip with; /* The key traffic.with. The family 0: none. */
-
-    uint64_t holder; /* A member's id; 0: none. */
-    bool is_stranded;
-    bool is_whole;                /* The network has traffic.announce=bgp-routes. */
-    bool is_bgp;                  /* The network has traffic.announce=bgp-routes or bgp. */
-    bool withdraws;               /* A load balancer or its network has traffic.withdraw=true. */
-    uint16_t failover_ms;         /* Of its network. */
-    struct stored_health *health; /* NULL: none is stored. */
-    uint64_t n_reports;           /* Counts the changes of HEALTH. */
 };
 
 #define CATALOG_MEMBERS_MAX 64

@@ -1,0 +1,139 @@
+#include "traffic/decisions/catalog_record.h"
+
+#include "base/xalloc.h"
+#include "traffic/checks/probe_rules.h"
+
+#include <netinet/in.h>
+#include <stdlib.h>
+#include <string.h>
+
+void catalog_record_clear_service(struct catalog_record *record)
+{
+    free(record->backends);
+    free(record->fault);
+    free(record->own_check);
+    service_release(record->service);
+    record->n_backends = 0;
+    record->backends = NULL;
+    record->fault = NULL;
+    record->own_check = NULL;
+    record->service = NULL;
+}
+
+static const char *append_text(char **next, const char *text)
+{
+    size_t size = strlen(text) + 1;
+    const char *copy = memcpy(*next, text, size);
+
+    *next += size;
+    return copy;
+}
+
+void catalog_record_read_backends(struct catalog_record *record,
+                                  const struct lbstate_load_balancer *lb)
+{
+    size_t size = 0;
+    char *next;
+
+    for (size_t i = 0; i < lb->n_backends; i++) {
+        size += sizeof *record->backends + strlen(lb->backends[i].name) + 1;
+    }
+    record->backends = xmalloc(size);
+    record->n_backends = lb->n_backends;
+    next = (char *)(record->backends + lb->n_backends);
+    for (size_t i = 0; i < lb->n_backends; i++) {
+        const struct lbstate_backend *backend = &lb->backends[i];
+
+        record->backends[i] = (struct catalog_backend){
+            append_text(&next, backend->name), service_backend_state(backend),
+            service_backend_weight(backend), backend->backup};
+    }
+}
+
+int catalog_record_read_own_check(struct catalog_record *record,
+                                  const struct lbstate_address *address, struct error *error)
+{
+    struct check_settings settings;
+    struct check_config config;
+    size_t size = sizeof settings;
+    char *next;
+
+    check_config_init(&config);
+    for (size_t i = 0; i < address->n_config; i++) {
+        check_config_add(&config, address->config[i].key, address->config[i].value);
+    }
+    if (!check_config_is_on(&config, NULL)) {
+        return ERROR_NONE;
+    }
+    settings = check_config_read(&config, NULL);
+    if (settings.port == 0) {
+        return error_set(error, ERROR_INVALID, "Its health check has no valid healthcheck.port");
+    }
+    for (size_t i = 0; i < N_CHECK_TEXTS; i++) {
+        size += settings.texts[i] == NULL ? 0 : strlen(settings.texts[i]) + 1;
+    }
+    record->own_check = xmalloc(size);
+    next = (char *)(record->own_check + 1);
+    for (size_t i = 0; i < N_CHECK_TEXTS; i++) {
+        settings.texts[i] =
+            settings.texts[i] == NULL ? NULL : append_text(&next, settings.texts[i]);
+    }
+    *record->own_check = settings;
+    return ERROR_NONE;
+}
+
+static struct service_check read_check(const struct lbstate_health_target *target)
+{
+    struct service_check check = {
+        .protocol = strcmp(target->protocol, "tcp") == 0 ? IPPROTO_TCP : IPPROTO_UDP,
+        .first = (uint16_t)target->port,
+        .last = (uint16_t)target->last_port,
+        .listen_port = (uint16_t)target->listen_port,
+        .status = target->status == LBSTATE_HEALTH_STATUS_ONLINE    ? CHECK_ONLINE
+                  : target->status == LBSTATE_HEALTH_STATUS_OFFLINE ? CHECK_OFFLINE
+                                                                    : CHECK_UNKNOWN,
+        .has_other_role = target->other_role,
+    };
+
+    if (probe_cause_parse(target->cause) == CAUSE_SLOW) {
+        check.status = CHECK_ONLINE;
+        check.is_too_slow = true;
+    }
+    if (!ip_parse(target->address, &check.address)) {
+        check.address = (struct ip){0};
+    }
+    return check;
+}
+
+void catalog_record_read_health(struct catalog_record *record, const struct lbstate_health *health)
+{
+    struct stored_health *stored;
+    size_t size = sizeof *stored;
+    char *next;
+
+    for (size_t i = 0; i < health->n_targets; i++) {
+        size += sizeof *stored->targets + strlen(health->targets[i].reason) + 1;
+    }
+    for (size_t i = 0; i < health->n_drained; i++) {
+        size += sizeof *stored->drained + strlen(health->drained[i]) + 1;
+    }
+    stored = xmalloc(size);
+    stored->record_revision = health->record_revision;
+    stored->targets = (void *)(stored + 1);
+    stored->n_targets = health->n_targets;
+    stored->drained = (void *)(stored->targets + health->n_targets);
+    stored->n_drained = health->n_drained;
+    next = (char *)(stored->drained + health->n_drained);
+    for (size_t i = 0; i < health->n_targets; i++) {
+        const struct lbstate_health_target *target = &health->targets[i];
+        enum probe_cause cause = probe_cause_parse(target->cause);
+
+        cause = cause != CAUSE_NONE ? cause : probe_cause_of_old_reason(target->reason);
+        stored->targets[i] = (struct stored_target){
+            read_check(target), (uint8_t)cause, target->since, append_text(&next, target->reason)};
+    }
+    for (size_t i = 0; i < health->n_drained; i++) {
+        stored->drained[i] = append_text(&next, health->drained[i]);
+    }
+    record->health = stored;
+}
