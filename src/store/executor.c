@@ -360,7 +360,8 @@ static int clean(struct worker *worker, struct store_batch *batch, struct error 
         rv = retention_prune(&batch->retention, worker->conn, &worker->context, batch->schema,
                              now_us, error);
         batch->ids.short_lived_pruned = batch->retention.short_lived_pruned;
-        /* Due at 0: the log is too large. Writes wait, or they could outrun the pruning. */
+        /* Due at 0: the log is too large. Writes wait, or they could outrun the pruning. After
+         * an error, worker_pause() lets them go first. */
         worker->cleanup_us =
             retention_due_us(&batch->retention) == 0 ? 0 : clock_monotonic_us() + PRUNING_PAUSE_US;
     } else if (batch->has_leftovers) {

@@ -105,6 +105,7 @@ void store_fixture_begin_open(struct store_fixture *f)
 {
     const struct store_options options = {.loop = &f->loop,
                                           .engine_address = proxy_address(f->proxy),
+                                          .observer = f->observer,
                                           .replica = f->no_replica != NULL ? f->no_replica
                                                                            : node_replica(f->node)};
     struct error error = ERROR_INIT;

@@ -17,6 +17,7 @@ struct store_fixture {
     struct node *node;
     struct proxy *proxy;
     struct db_replica *no_replica; /* NULL: the store has the node's. */
+    struct observer *observer;     /* For the next store; the test owns it. May be NULL. */
     struct store *store;           /* NULL: none is open. */
     uv_loop_t loop;
     bool ready;

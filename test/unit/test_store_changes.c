@@ -421,6 +421,49 @@ static void late_pruning_forgets_no_revision(void **state)
     }
 }
 
+static void count_failed_prunings(const struct observer_metrics *metrics, void *data)
+{
+    for (size_t i = 1; i < ERROR_CODE_MAX && strstr(metrics->name, ".prune") != NULL; i++) {
+        *(uint64_t *)data += metrics->errors[i];
+    }
+}
+
+static void await_failed_prunings(struct observer *observer, uint64_t n)
+{
+    const uint64_t end_us = clock_monotonic_us() + TIMEOUT_MS * UINT64_C(1000);
+
+    for (uint64_t n_failed = 0; n_failed < n; uv_sleep(10)) {
+        assert_true(clock_monotonic_us() < end_us);
+        n_failed = 0;
+        observer_each(observer, count_failed_prunings, &n_failed);
+    }
+}
+
+/* Writes wait for the pruning of a log that is too large, but only while that succeeds. */
+static void writes_go_on_while_pruning_fails(void **state)
+{
+    struct store_fixture *f = *state;
+    struct buffer contents = {0};
+
+    buffer_printf(&contents,
+                  "%sUPDATE store_changes SET position = 100 * position;\n"
+                  "CREATE TRIGGER stuck BEFORE DELETE ON store_changes"
+                  " BEGIN SELECT RAISE(ABORT, 'stuck'); END;\n",
+                  old_rows);
+    store_fixture_create(f, schema_of_program.version, schema_of_program.sql,
+                         buffer_string(&contents));
+    buffer_close(&contents);
+    f->observer = observer_new();
+    store_fixture_open(f);
+    for (uint64_t n = 1; n <= 2; n++) {
+        await_failed_prunings(f->observer, n);
+        perform(f, "one", "x", ERROR_NONE);
+    }
+    assert_int_equal(store_fixture_revision(f), N_OLD + 2);
+    store_fixture_close(f, 0);
+    observer_free(f->observer);
+}
+
 #define STORE_TEST(FUNCTION)                                                                       \
     cmocka_unit_test_setup_teardown(FUNCTION, store_fixture_set_up, store_fixture_tear_down)
 
@@ -438,6 +481,7 @@ int main(void)
         STORE_TEST(log_keeps_its_newest_bytes),
         STORE_TEST(routine_entries_displace_no_user),
         STORE_TEST(projects_displace_only_their_own_entries),
+        STORE_TEST(writes_go_on_while_pruning_fails),
         cmocka_unit_test(former_records_decode_exactly),
         cmocka_unit_test(former_record_keeps_its_encoding),
         cmocka_unit_test(late_pruning_forgets_no_revision),
