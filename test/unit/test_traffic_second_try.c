@@ -1,4 +1,4 @@
-/* When the second try starts its quick probes, on simulated time. Two addresses have one port each. */
+/* When the second try starts its quick probes, on simulated time. Each address has one port. */
 #include "test/lib/cmocka_all.h"
 #include "traffic/checks/probe_once.h"
 #include "traffic/decisions/second_try.h"
@@ -8,6 +8,7 @@
 #include <netinet/in.h>
 #include <string.h>
 
+#define N_BALANCERS   20
 #define N_TARGETS_MAX 300
 #define TICK_MS       100
 
@@ -35,7 +36,7 @@ struct balancer {
     struct probe_once backends[N_TARGETS_MAX];
 };
 
-static struct balancer balancers[2];
+static struct balancer balancers[N_BALANCERS];
 static struct vips vips;
 static uv_loop_t loop;
 static uint64_t now_ms;
@@ -72,7 +73,7 @@ int __wrap_doubts_read(struct mnl_socket *socket, bool is_direct,
     (void)socket;
     (void)is_direct;
     (void)error;
-    for (struct balancer *each = balancers; each < balancers + 2; each++) {
+    for (struct balancer *each = balancers; each < balancers + N_BALANCERS; each++) {
         for (size_t i = 0; i < each->port.n_targets; i++) {
             if (each->backends[i].is_doubted) {
                 visit(data, &(struct doubt){.address = each->service.address,
@@ -172,7 +173,7 @@ static void fire(uv_handle_t *timer, void *data)
 static void step(void)
 {
     now_ms += 10;
-    for (struct balancer *each = balancers; each < balancers + 2; each++) {
+    for (struct balancer *each = balancers; each < balancers + N_BALANCERS; each++) {
         for (size_t i = 0; i < each->port.n_targets; i++) {
             if (each->backends[i].options.done != NULL && each->backends[i].end_ms <= now_ms) {
                 end_probe(&each->backends[i]);
@@ -225,19 +226,20 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
     (void)state;
-    second_try_forget(&balancers[0].vip);
-    second_try_forget(&balancers[1].vip);
+    for (size_t i = 0; i < N_BALANCERS; i++) {
+        second_try_forget(&balancers[i].vip);
+    }
     second_try_close(vips.second_try);
     hash_table_close(&vips.table);
     uv_run(&loop, UV_RUN_DEFAULT);
     return uv_loop_close(&loop);
 }
 
-static struct probe_once *make_silent_crowd(void)
+static struct probe_once *make_silent_crowd(uint8_t number, size_t n_targets)
 {
-    struct probe_once *crowd = make_balancer(0, N_TARGETS_MAX);
+    struct probe_once *crowd = make_balancer(number, n_targets);
 
-    for (size_t i = 0; i < N_TARGETS_MAX; i++) {
+    for (size_t i = 0; i < n_targets; i++) {
         behave(&crowd[i], DROPS);
     }
     return crowd;
@@ -245,7 +247,7 @@ static struct probe_once *make_silent_crowd(void)
 
 static void an_address_has_a_limit_of_suspects(void **state)
 {
-    const struct probe_once *crowd = make_silent_crowd();
+    const struct probe_once *crowd = make_silent_crowd(0, N_TARGETS_MAX);
     size_t n_probed = 0;
     size_t n_silent = 0;
 
@@ -260,13 +262,11 @@ static void an_address_has_a_limit_of_suspects(void **state)
 }
 
 /* The crowd's probes take 800 ms each, so they reach the limits of starts and of running probes. */
-static void a_crowd_of_suspects_delays_no_other_address(void **state)
+static void expect_no_delay_beside_crowd(void)
 {
     struct probe_once *other = make_balancer(1, 2);
 
-    (void)state;
     connect_ms = 200;
-    make_silent_crowd();
     while (now_ms < 10000) {
         behave(other, REFUSES);
         assert_in_range(await_verdict(other, DOUBT_REFUSING), 0, TICK_MS + connect_ms);
@@ -274,6 +274,24 @@ static void a_crowd_of_suspects_delays_no_other_address(void **state)
         assert_in_range(await_verdict(other, DOUBT_NONE), 0, 500 + 2 * TICK_MS + connect_ms);
         run_for(500 + TICK_MS);
     }
+}
+
+static void a_crowd_of_suspects_delays_no_other_address(void **state)
+{
+    (void)state;
+    make_silent_crowd(0, N_TARGETS_MAX);
+    expect_no_delay_beside_crowd();
+}
+
+/* Each of the tenant's addresses stays within the share of an address. */
+static void many_addresses_of_a_tenant_delay_no_other_address(void **state)
+{
+    (void)state;
+    for (uint8_t number = 2; number < N_BALANCERS; number++) {
+        make_silent_crowd(number, 16);
+        balancers[number].service.tenant = 1;
+    }
+    expect_no_delay_beside_crowd();
 }
 
 /* Each backend stops when the other is back, at any time between that one's probes. */
@@ -318,6 +336,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(an_address_has_a_limit_of_suspects),
         TEST(a_crowd_of_suspects_delays_no_other_address),
+        TEST(many_addresses_of_a_tenant_delay_no_other_address),
         TEST(a_rolling_restart_always_leaves_a_target),
         TEST(all_dead_targets_are_known_before_the_second_syn),
     };
