@@ -16,12 +16,19 @@
 
 #define TRIMMED_PART 8
 
+/* The flows that an address loses in a pass. */
+enum trimming {
+    TRIM_NONE,
+    TRIM_CLOSED,
+    TRIM_OPEN /* The closed ones, and one in TRIMMED_PART of the others. */
+};
+
 struct counted {
     struct ip address; /* First, for compare(). */
     uint64_t tenant;
-    size_t n_seen;
-    size_t n_deleted;
-    bool is_trimmed;
+    size_t n_open; /* These two count the flows that the last pass has left. */
+    size_t n_closed;
+    enum trimming trimming;
 };
 
 static void on_tick(uv_timer_t *timer);
@@ -36,6 +43,14 @@ static size_t count_addresses(const struct tenant_watch *watch)
     return watch->addresses.size / sizeof(struct counted);
 }
 
+static bool is_trimmed(struct tenant_watch *watch, enum trimming trimming, const struct flow *flow)
+{
+    if (!flow->is_open) {
+        return trimming != TRIM_NONE;
+    }
+    return trimming == TRIM_OPEN && ++watch->n_candidates % TRIMMED_PART == 0;
+}
+
 static bool keeps_flow(void *data, const struct flow *flow)
 {
     struct tenant_watch *watch = data;
@@ -44,13 +59,86 @@ static bool keeps_flow(void *data, const struct flow *flow)
                                             count_addresses(watch), sizeof *counted, compare)
                                   : NULL;
 
-    if (counted != NULL && counted->n_seen++ % TRIMMED_PART == 0 && counted->is_trimmed) {
-        counted->n_deleted++;
-        watch->n_deleted++;
-        return false;
+    if (counted != NULL) {
+        if (is_trimmed(watch, counted->trimming, flow)) {
+            watch->n_deleted++;
+            return false;
+        }
+        counted->n_open += flow->is_open;
+        counted->n_closed += !flow->is_open;
     }
     watch->n_assured += flow->is_assured;
     return true;
+}
+
+/* Errors of flows_filter(). */
+static int run_pass(struct tenant_watch *watch)
+{
+    struct counted *all = (void *)watch->addresses.data;
+
+    for (size_t i = 0; i < count_addresses(watch); i++) {
+        all[i].n_open = all[i].n_closed = 0;
+    }
+    watch->n_assured = 0;
+    return flows_filter(keeps_flow, watch, &watch->error);
+}
+
+static void count_tenants(const struct tenant_watch *watch, struct headcount *out)
+{
+    const struct counted *all = (const void *)watch->addresses.data;
+
+    for (size_t i = 0; i < count_addresses(watch); i++) {
+        headcount_add(out, all[i].tenant, all[i].n_open + all[i].n_closed);
+    }
+}
+
+/* Returns the tenant with the most flows. 0: none has more than N_FLOWS. */
+static uint64_t find_largest(const struct tenant_watch *watch, size_t n_flows)
+{
+    struct headcount counts = {0};
+    uint64_t largest = 0;
+
+    count_tenants(watch, &counts);
+    for (const struct headcount_item *i = headcount_next(&counts, NULL); i != NULL;
+         i = headcount_next(&counts, i)) {
+        if (i->n > n_flows) {
+            n_flows = i->n;
+            largest = i->key;
+        }
+    }
+    headcount_close(&counts);
+    return largest;
+}
+
+/* Chooses the flows that the next pass deletes. False: none. */
+static bool plan_trimming(struct tenant_watch *watch)
+{
+    struct counted *all = (void *)watch->addresses.data;
+    const size_t reserve = watch->table_size / HEADCOUNT_SHARES;
+    const size_t n_usable = watch->table_size - reserve;
+    const uint64_t tenant = watch->n_assured > n_usable ? find_largest(watch, reserve) : 0;
+    size_t n_open = 0;
+    size_t n_closed = 0;
+    size_t n_in_use = 0;
+    bool needs_open;
+
+    for (size_t i = 0; i < count_addresses(watch); i++) {
+        if (all[i].tenant == tenant) {
+            n_open += all[i].n_open;
+            n_closed += all[i].n_closed;
+            n_in_use += all[i].n_open > 0;
+        }
+    }
+    needs_open = watch->n_assured - n_closed > n_usable && n_open > reserve;
+    for (size_t i = 0; i < count_addresses(watch); i++) {
+        if (all[i].tenant == tenant) {
+            /* The quiet addresses together have less than half of the open flows. */
+            const bool is_quiet = 2 * all[i].n_open * n_in_use < n_open;
+
+            all[i].trimming = needs_open && !is_quiet ? TRIM_OPEN : TRIM_CLOSED;
+        }
+    }
+    return tenant != 0;
 }
 
 static void count_flows(uv_work_t *work)
@@ -60,30 +148,20 @@ static void count_flows(uv_work_t *work)
     int code;
 
     qsort(watch->addresses.data, count_addresses(watch), sizeof(struct counted), compare);
-    code = flows_filter(keeps_flow, watch, &watch->error);
+    code = run_pass(watch);
+    if (code == ERROR_NONE && plan_trimming(watch)) {
+        code = run_pass(watch);
+    }
     assert(code == (int)watch->error.code);
     watch->cost_ms = (clock_thread_cpu_us() - start_us) / 1000;
 }
 
 static void take_counts(struct tenant_watch *watch)
 {
-    const struct counted *all = (const void *)watch->addresses.data;
-    const size_t reserve = watch->table_size / HEADCOUNT_SHARES;
-    const bool is_tight = watch->n_assured + reserve > watch->table_size;
     struct headcount counts = {0};
-    size_t most = reserve;
 
-    for (size_t i = 0; i < count_addresses(watch); i++) {
-        headcount_add(&counts, all[i].tenant, all[i].n_seen - all[i].n_deleted);
-    }
+    count_tenants(watch, &counts);
     tenants_judge(watch->vips, BOUND_FLOWS, &counts, watch->table_size, watch->n_assured);
-    for (const struct headcount_item *i = headcount_next(&counts, NULL); i != NULL && is_tight;
-         i = headcount_next(&counts, i)) {
-        if (i->n > most) {
-            most = i->n;
-            watch->trimmed = i->key;
-        }
-    }
     headcount_close(&counts);
 }
 
@@ -126,8 +204,7 @@ static void list_addresses(struct tenant_watch *watch)
         const uint64_t tenant = vip->health == NULL ? 0 : vip->health->service->tenant;
 
         if (tenant != 0) {
-            const struct counted counted = {
-                .address = vip->address, .tenant = tenant, .is_trimmed = tenant == watch->trimmed};
+            const struct counted counted = {.address = vip->address, .tenant = tenant};
 
             buffer_append(&watch->addresses, &counted, sizeof counted);
         }
@@ -139,7 +216,7 @@ static void list_addresses(struct tenant_watch *watch)
 static void watch_flows(struct tenant_watch *watch, size_t size, size_t n_flows)
 {
     const bool has_crowded = watch->vips->tenants.at[BOUND_FLOWS].table.n_entries > 0;
-    const bool is_urgent = n_flows >= watch->alarming_flows || watch->trimmed != 0;
+    const bool is_urgent = n_flows >= watch->alarming_flows || watch->n_deleted > 0;
 
     if (!has_crowded && n_flows <= size / 2) {
         watch->alarming_flows = 0;
@@ -149,15 +226,13 @@ static void watch_flows(struct tenant_watch *watch, size_t size, size_t n_flows)
         return;
     }
     list_addresses(watch);
-    watch->trimmed = 0;
+    watch->n_deleted = 0;
     if (count_addresses(watch) == 0) {
         tenants_set(watch->vips, BOUND_FLOWS, &(struct headcount){0});
         return;
     }
     watch->alarming_flows = n_flows + headcount_bound(size, n_flows) / 4;
     watch->table_size = size;
-    watch->n_assured = 0;
-    watch->n_deleted = 0;
     error_clear(&watch->error);
     uv_timer_stop(&watch->timer);
     uv_queue_work(watch->timer.loop, &watch->work, count_flows, finish_count);

@@ -4,7 +4,8 @@
  * Flows are counted only while a tenant can be at its bound, so the table must be half full. Only assured
  * flows count: the kernel gives the place of any other to a new one, and a flood of forged SYNs must not shut
  * a tenant's clients out. A tenant may open flows faster than they are counted. So while the table is almost
- * full, each count deletes an eighth of the flows of the largest tenant, if that is beyond its bound.
+ * full, each count deletes the closed flows of the largest tenant, if that is beyond its bound. If those are
+ * too few, the count also deletes an eighth of the open flows at the tenant's busy addresses.
  *
  * All functions run on the loop; the flows are read in libuv's thread pool. */
 #ifndef LBSTATE_TRAFFIC_TENANT_WATCH_H
@@ -18,7 +19,6 @@ struct tenant_watch {
     uv_timer_t timer;  /* Isn't active while flows are counted. */
     uint64_t rested_ms;
     size_t alarming_flows; /* So many end the rest. */
-    uint64_t trimmed;      /* The tenant that loses flows in the next count; 0: none. */
     bool has_failed;
 
     /* While flows are counted, the thread owns these. */
@@ -26,6 +26,7 @@ struct tenant_watch {
     struct buffer addresses; /* Of tenants, sorted. */
     size_t table_size;
     size_t n_assured;
+    size_t n_candidates; /* Open flows that might have been deleted. It wraps. */
     size_t n_deleted;
     uint64_t cost_ms;
     struct error error;

@@ -1,4 +1,5 @@
 """One node: a tenant exceeds its share of flows or probes, beside others that must not notice."""
+import re
 import socket
 import struct
 
@@ -17,7 +18,29 @@ FLOWS = "share of the node's connections"
 SYN, ACK = 2, 16
 
 # nf_conntrack_max is one setting for the whole machine, so lbtrafficd gets a file in its place.
-WITH_OWN_SIZE = 'mount --bind "$0" /proc/sys/net/netfilter/nf_conntrack_max && exec "$@"'
+# With so few descriptors it has 256 places for slow probes.
+SMALL = 'mount --bind "$0" /proc/sys/net/netfilter/nf_conntrack_max && ulimit -n 1024 && exec "$@"'
+
+
+def write(site, method, project, path, body=None):
+    """Each tenant's project has one network, with the project's name."""
+    return site.write(method, f"networks/{project}/{path}?project={project}", body)
+
+
+def serve(site, project, address):
+    b1 = site.backends[0]
+    write(site, "POST", project, "load-balancers", {
+        "listen_address": address, **site.targets([backend(b1)])})
+    site.await_backends(address, b1)
+
+
+def serve_direct(site, project, address):
+    b1 = site.backends[0]
+    direct_lab.prepare(b1, address)
+    write(site, "POST", project, "load-balancers", {
+        "listen_address": address, "config": direct_lab.DIRECT,
+        **direct_lab.targets([direct_lab.direct_backend(b1, "ipv4")])})
+    direct_lab.await_backends(site.client, address, b1)
 
 
 @pytest.fixture(scope="module")
@@ -27,15 +50,16 @@ def shared_site(keep):
     site.size.write_text("1000000")
     traffic = site.node.traffic
     traffic.stop()
-    traffic.command = ("unshare", "--mount", "sh", "-c", WITH_OWN_SIZE, site.size, *traffic.command)
+    traffic.command = ("unshare", "--mount", "sh", "-c", SMALL, site.size, *traffic.command)
     traffic.start()
     site.write("POST", "networks", {"name": "lan", "type": "lan",
                                     "config": {"ipv4.routes": "192.0.2.128/26"}})
     for name, route in ADDRESSES.items():
-        site.write("POST", "networks", {"name": name, "type": "lan", "config": {
+        site.node.lbctl("project", "create", name, "features.networks=true", "restricted=true")
+        site.write("POST", f"networks?project={name}", {"name": name, "type": "lan", "config": {
             "ipv4.routes": route, "traffic.targets": "192.0.2.4/30"}})
-    site.serve(site.backends[:1], address=LOUD, network="loud")
-    site.serve(site.backends[:1], address=QUIET, network="quiet")
+    serve(site, "loud", LOUD)
+    serve(site, "quiet", QUIET)
     return site
 
 
@@ -52,17 +76,22 @@ def await_no_problem(site, words):
     wait_for(f"the end of {words}", lambda: words not in problems(site), COMMAND_PAUSE_S)
 
 
+def list_flows(site, address, *options):
+    return site.node.run("conntrack", "-L", "-p", "tcp", "-d", address, *options)
+
+
 def test_tracked_flows(site):
     b1 = site.backends[0]
     ordinary = site.serve([b1])
-    site.write("POST", "networks/loud/forwards", {
+    write(site, "POST", "loud", "forwards", {
         "listen_address": LOUD_TOO, "config": {"target_address": b1.ipv4}})
     await_answer(site.client, LOUD_TOO, 8080)
 
     print("Half-open connections don't count.")
     for port in range(300):
         send_segment(site.client, ("192.0.2.99", 2000 + port), (QUIET, 80), 1, 0, SYN)
-    with Connections(site.client, [LOUD], 80, 340) as connections:
+    with Connections(site.client, [LOUD], 80, 340) as connections, \
+            Connections(site.client, [LOUD_TOO], 8080, 16) as few:
         site.size.write_text("640")
         await_outcomes(site.client, LOUD, 80, {"refused"})
         await_problem(site, FLOWS, LOUD)
@@ -79,11 +108,27 @@ def test_tracked_flows(site):
         await_outcomes(site.client, LOUD, 80, {"refused"})
         connections.check()
 
-        print("In a table that is almost full, the tenant loses flows.")
+        print("An administrator's network has no share, although it has traffic.targets.")
+        site.node.lbctl("project", "set", "loud", "restricted=false")
+        site.await_backends(LOUD, b1)
+        await_no_problem(site, FLOWS)
+        for _ in range(300):
+            assert ask(site.client, LOUD, 80).backend == "b1"
+
         with Connections(site.client, [ordinary, QUIET], 80, 4) as others:
-            site.size.write_text("360")
-            wait_for("lost connections", lambda: any(
-                outcome(exchange, each) != "b1" for each in connections.clients))
+            print("In a table that is almost full, a tenant loses its closed flows.")
+            site.node.lbctl("project", "set", "loud", "restricted=true")
+            wait_for("hundreds of deleted flows", lambda: re.search(
+                r'beyond its share","deleted":\d{3}', site.node.traffic.log.read_text()))
+            assert "ASSURED" not in list_flows(site, LOUD, "--state", "TIME_WAIT")
+            connections.check()
+
+            print("If that isn't enough, its busy address loses open ones.")
+            site.size.write_text("300")
+            wait_for("room in the table", lambda: list_flows(site, LOUD).count("ASSURED") < 280)
+            n_kept = sum(outcome(exchange, each) == "b1" for each in connections.clients)
+            assert 0 < n_kept < 280
+            few.check()
             others.check()
 
     site.size.write_text("1000000")
@@ -104,35 +149,50 @@ def forge(site, address, n):
                                                 flags, 512), (address, 0))
 
 
+def gets_entry(site, address):
+    """A new connection must be served. Its entry is read after its end, in a map that is small."""
+    with Connections(site.client, [address], direct_lab.PORT, 1) as connection:
+        connection.check()
+        port = connection.clients[0].getsockname()[1]
+    key = f" . {port:#x} . 0x{socket.inet_aton(address).hex()} . "
+    return key in site.node.run("nft", "list", "map", "netdev", "lbstate", "closing_ip")
+
+
 def test_direct_connections(site):
     b1 = site.backends[0]
-    direct_lab.serve(site, [b1], address=LOUD_DIRECT, network="loud")
-    direct_lab.serve(site, [b1], address=QUIET_DIRECT, network="quiet")
+    serve_direct(site, "loud", LOUD_DIRECT)
+    serve_direct(site, "quiet", QUIET_DIRECT)
     with Connections(site.client, [LOUD_DIRECT], direct_lab.PORT, 2) as connections:
         forge(site, LOUD_DIRECT, 120000)
-        await_outcomes(site.client, LOUD_DIRECT, direct_lab.PORT, {"refused"})
         await_problem(site, FLOWS, LOUD_DIRECT)
+        assert re.search(f"Warning.*{FLOWS}", problems(site)), problems(site)
+
+        print("New clients are served without an entry.")
+        wait_for("a connection without an entry", lambda: not gets_entry(site, LOUD_DIRECT))
+        assert ask(site.node, LOUD_DIRECT, direct_lab.PORT).backend == "b1"
         connections.check()
-        direct_lab.await_backends(site.client, QUIET_DIRECT, b1)
+        wait_for("an entry of the other tenant", lambda: gets_entry(site, QUIET_DIRECT))
         assert ask(site.client, LOUD, 80).backend == "b1"
-    site.write("DELETE", f"networks/loud/load-balancers/{LOUD_DIRECT}")
-    direct_lab.serve(site, [b1], address="192.0.2.212", network="loud")
+    write(site, "DELETE", "loud", f"load-balancers/{LOUD_DIRECT}")
+    serve_direct(site, "loud", "192.0.2.212")
+    wait_for("an entry", lambda: gets_entry(site, "192.0.2.212"))
 
 
 def test_probes(site):
-    """A tenant has 128 places for targets that don't answer."""
+    """A lone tenant gets half of the places for targets that don't answer."""
     b1, b2, _ = site.backends
     b2.run("nft", "add table ip t; add chain ip t c { type filter hook input priority 0; };"
            " add rule ip t c tcp dport 9000-9999 drop")
     backends = [backend(b2, target_port=str(9000 + i), name=f"s{i}") for i in range(140)]
-    site.write("PATCH", f"networks/loud/load-balancers/{LOUD}", {
+    write(site, "PATCH", "loud", f"load-balancers/{LOUD}", {
         "config": {**CHECKED, "healthcheck.timeout": "300"}, "backends": backends,
         "ports": [{"protocol": "tcp", "listen_port": "80",
                    "target_backend": [each["name"] for each in backends]}]})
     await_problem(site, "share of the node's probes", LOUD)
-    site.write("PATCH", f"networks/quiet/load-balancers/{QUIET}", {
+    write(site, "PATCH", "quiet", f"load-balancers/{QUIET}", {
         "config": {**CHECKED, "healthcheck.timeout": "1"},
         **site.targets([backend(b1), backend(b2, target_port="9000")])})
-    await_text("the health", lambda: site.node.lbctl("lb", "info", "quiet", QUIET), "Timed out")
-    site.write("DELETE", f"networks/loud/load-balancers/{LOUD}")
+    await_text("the health", lambda: site.node.lbctl("lb", "info", "quiet", QUIET, "--project=quiet"),
+               "Timed out")
+    write(site, "DELETE", "loud", f"load-balancers/{LOUD}")
     await_no_problem(site, "share of the node's probes")

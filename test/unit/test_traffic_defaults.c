@@ -100,11 +100,48 @@ static void an_ovn_network_has_the_declared_default(void **state)
     catalog_close(&catalog);
 }
 
+static void set_restricted(struct catalog *catalog, const char *value)
+{
+    struct lbstate_pair key = {"restricted", value};
+    struct lbstate_project project = {.name = "default", .config = &key, .n_config = 1};
+
+    add(catalog, (struct lbstate_change){.kind = LBSTATE_KIND_PROJECT,
+                                         .network = "",
+                                         .name = "default",
+                                         .record.project = &project});
+}
+
+static void only_a_restricted_project_has_shares(void **state)
+{
+    struct catalog catalog = {.on_changed = ignore_change};
+    const struct catalog_record *record;
+
+    (void)state;
+    add_network(&catalog, "other", LBSTATE_NETWORK_TYPE_LAN,
+                (struct lbstate_pair){"ipv4.routes", "198.51.100.0/24"});
+    add_network(&catalog, "lan", LBSTATE_NETWORK_TYPE_LAN,
+                (struct lbstate_pair){"traffic.targets", "10.0.0.0/8"});
+    record = add_load_balancer(&catalog, "lan");
+    assert_true(record->has_bounded_targets);
+    assert_int_equal(record->service->tenant, 0);
+    assert_int_equal(catalog.n_tenants, 0);
+
+    set_restricted(&catalog, "true");
+    assert_int_not_equal(record->service->tenant, 0);
+    assert_int_equal(catalog.n_tenants, 1);
+
+    set_restricted(&catalog, "false");
+    assert_int_equal(record->service->tenant, 0);
+    assert_int_equal(catalog.n_tenants, 0);
+    catalog_close(&catalog);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_lan_has_the_declared_defaults),
         cmocka_unit_test(an_ovn_network_has_the_declared_default),
+        cmocka_unit_test(only_a_restricted_project_has_shares),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -84,23 +84,41 @@ static void expect_behind(uint64_t now_ms, size_t n)
     headcount_close(&behind);
 }
 
-static void a_tenant_has_a_sixteenth_of_the_places(void **state)
+/* Returns how many places TENANT has got. */
+static size_t occupy_all(uint64_t tenant)
 {
-    size_t n_running = 0;
+    size_t n = 0;
+
+    for (; probe_queues_have_room(&queues, tenant, QUEUE_SLOW); n++) {
+        probe_queues_occupy(&queues, tenant, QUEUE_SLOW);
+    }
+    return n;
+}
+
+static void a_tenant_has_a_sixteenth_and_the_spare_places(void **state)
+{
     bool is_paced;
 
     (void)state;
+    assert_int_equal(occupy_all(LOUD), 1024);
     push_all(QUEUE_SLOW);
-    for (; probe_queues_pop(&queues, 0, &is_paced) != NULL; n_running++) {
-        probe_queues_occupy(&queues, LOUD, QUEUE_SLOW);
-    }
-    assert_int_equal(n_running, 128);
+    assert_null(probe_queues_pop(&queues, 0, &is_paced));
     assert_false(is_paced);
     expect_others_start(QUEUE_SLOW, 0);
     expect_behind(PROBE_QUEUES_BEHIND_MS - 1, 0);
     expect_behind(PROBE_QUEUES_BEHIND_MS, 1);
-    for (size_t i = 0; i < n_running; i++) {
-        assert_int_equal(probe_queues_vacate(&queues, LOUD, QUEUE_SLOW), i == 0);
+
+    assert_int_equal(occupy_all(QUIET), 128);
+    for (size_t i = 0; i < 1024; i++) {
+        /* The last of these makes a spare place. */
+        assert_int_equal(probe_queues_vacate(&queues, LOUD, QUEUE_SLOW), i <= 128);
+    }
+    assert_int_equal(occupy_all(ORDINARY), 2048 - 128);
+    for (size_t i = 0; i < 2048; i++) {
+        /* Only the tenant may wait for the place that leaves half of them free. */
+        assert_int_equal(
+            probe_queues_vacate(&queues, i < 2048 - 128 ? ORDINARY : QUIET, QUEUE_SLOW),
+            i == 0 || i == 1024);
     }
 }
 
@@ -137,7 +155,8 @@ static void a_tenant_stretches_only_its_own_interval(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_tenant_has_a_sixteenth_of_the_places, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_tenant_has_a_sixteenth_and_the_spare_places, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(a_tenant_has_a_pace, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_tenant_stretches_only_its_own_interval, set_up,
                                         tear_down),

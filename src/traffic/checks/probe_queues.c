@@ -141,12 +141,19 @@ void probe_queues_push(struct probe_queues *queues, uint64_t tenant, enum queue_
     }
 }
 
+/* While half of the places are free, a tenant may take more than its share. */
+static bool has_spare_places(const struct probe_queues *queues, enum queue_kind kind)
+{
+    return queues->n_running[kind] < queues->limits[kind] / 2;
+}
+
 static bool has_room(const struct probe_queues *queues, const struct line *line)
 {
     const size_t limit = queues->limits[line->kind];
 
     return queues->n_running[line->kind] < limit &&
-           (line->share->tenant == 0 || line->n_running < MAX(limit / HEADCOUNT_SHARES, 1));
+           (line->share->tenant == 0 || has_spare_places(queues, line->kind) ||
+            line->n_running < MAX(limit / HEADCOUNT_SHARES, 1));
 }
 
 struct queue *probe_queues_pop(struct probe_queues *queues, uint64_t now_ms, bool *ret_is_paced)
@@ -210,11 +217,12 @@ bool probe_queues_vacate(struct probe_queues *queues, uint64_t tenant, enum queu
 {
     struct line *line = &get_share(queues, tenant)->lines[kind];
     const bool was_full = !has_room(queues, line);
+    const bool had_spare_places = has_spare_places(queues, kind);
 
     assert(line->n_running > 0);
     line->n_running--;
     queues->n_running[kind]--;
-    return was_full;
+    return was_full || has_spare_places(queues, kind) != had_spare_places;
 }
 
 void probe_queues_find_behind(const struct probe_queues *queues, uint64_t now_ms,

@@ -28,6 +28,7 @@ struct network {
     bool is_bgp;
     bool is_whole;
     bool withdraws;
+    bool has_bounded_targets;
     uint64_t tenant; /* See headcount.h; 0: it is none. */
     bool lacks_self_test;
     struct buffer uplink; /* The key of its uplink, if it is a served OVN network; else empty. */
@@ -238,6 +239,7 @@ void catalog_close(struct catalog *catalog)
     }
     hash_table_close(&catalog->networks);
     hash_table_close(&catalog->listings);
+    headcount_close(&catalog->restricted);
     catalog->n_tenants = 0;
 }
 
@@ -318,9 +320,7 @@ static void read_network(struct network *network, const struct lbstate_network *
     network->failover_ms = read_failover_ms(get(record, FAILOVER_KEY));
     network->is_whole = announce_is_whole(get(record, ANNOUNCE_KEY));
     network->is_bgp = announce_is_bgp(get(record, ANNOUNCE_KEY));
-    if (*get(record, "traffic.targets") != '\0') {
-        network->tenant = fnv_add_text(fnv_add_text(FNV_START, network->key), record->name) | 1;
-    }
+    network->has_bounded_targets = *get(record, "traffic.targets") != '\0';
     network->withdraws = config_is_true(get(record, WITHDRAW_KEY));
     if (record->type == LBSTATE_NETWORK_TYPE_OVN) {
         if (config_is_true(get(record, "traffic.serve"))) {
@@ -360,6 +360,7 @@ static void follow_network(struct catalog *catalog, struct entry *entry)
     if (entry->network->is_whole && entry->record.revision > catalog->whole_revision) {
         catalog->whole_revision = entry->record.revision;
     }
+    entry->record.has_bounded_targets = entry->network->has_bounded_targets;
     if (entry->inherits_withdrawal) {
         entry->record.withdraws = entry->network->withdraws;
     }
@@ -397,20 +398,17 @@ static void follow_network(struct catalog *catalog, struct entry *entry)
     entry->record.version = ++catalog->last_version;
 }
 
-static void change_network(struct catalog *catalog, struct network *network,
-                           const struct lbstate_network *record)
+/* Passes a change of NETWORK or of its project on to its entries. */
+static void update_entries(struct catalog *catalog, struct network *network)
 {
-    catalog->routes_changed |= pool_of(catalog, network) != NULL;
-    buffer_close(&network->uplink);
-    buffer_close(&network->routes);
-    network->exists = record != NULL;
+    const uint64_t project = fnv_add_text(FNV_START, network->key);
+    const char *name = network->key + strlen(network->key) + 1;
+    const bool is_tenant = network->exists && network->has_bounded_targets &&
+                           headcount_get(&catalog->restricted, project) > 0;
+
     catalog->n_tenants -= network->tenant != 0;
-    network->tenant = 0;
-    if (record != NULL) {
-        read_network(network, record);
-    }
-    catalog->n_tenants += network->tenant != 0;
-    catalog->routes_changed |= pool_of(catalog, network) != NULL;
+    network->tenant = is_tenant ? fnv_add_text(project, name) | 1 : 0;
+    catalog->n_tenants += is_tenant;
     for (struct queue *i = network->entries.next; i != &network->entries; i = i->next) {
         struct entry *entry = queue_object(i, struct entry, in_network);
 
@@ -420,6 +418,45 @@ static void change_network(struct catalog *catalog, struct network *network,
         follow_network(catalog, entry);
     }
     note_entries(catalog, network);
+}
+
+/* RECORD is NULL for a delete. */
+static void change_project(struct catalog *catalog, const char *name,
+                           const struct lbstate_project *record)
+{
+    const uint64_t project = fnv_add_text(FNV_START, name);
+    const bool is_restricted =
+        record != NULL &&
+        config_is_true(service_config_get(record->config, record->n_config, "restricted"));
+
+    if (is_restricted == (headcount_get(&catalog->restricted, project) > 0)) {
+        return;
+    }
+    if (is_restricted) {
+        headcount_add(&catalog->restricted, project, 1);
+    } else {
+        headcount_remove_one(&catalog->restricted, project);
+    }
+    for (struct network *network = next_network(catalog, NULL); network != NULL;
+         network = next_network(catalog, network)) {
+        if (strcmp(network->key, name) == 0) {
+            update_entries(catalog, network);
+        }
+    }
+}
+
+static void change_network(struct catalog *catalog, struct network *network,
+                           const struct lbstate_network *record)
+{
+    catalog->routes_changed |= pool_of(catalog, network) != NULL;
+    buffer_close(&network->uplink);
+    buffer_close(&network->routes);
+    network->exists = record != NULL;
+    if (record != NULL) {
+        read_network(network, record);
+    }
+    catalog->routes_changed |= pool_of(catalog, network) != NULL;
+    update_entries(catalog, network);
     if (network->type == LBSTATE_NETWORK_TYPE_OVN) {
         return;
     }
@@ -612,7 +649,11 @@ static void apply_change(struct catalog *catalog, const struct lbstate_change *c
 {
     struct network *network;
 
-    if (change->kind == LBSTATE_KIND_PROJECT || change->kind == LBSTATE_KIND_UNKNOWN) {
+    if (change->kind == LBSTATE_KIND_PROJECT) {
+        change_project(catalog, change->project, change->record.project);
+        return;
+    }
+    if (change->kind == LBSTATE_KIND_UNKNOWN) {
         return;
     }
     network = get_network(catalog, change);

@@ -38,7 +38,8 @@ struct catalog_record {
     struct service *service; /* NULL: the address floats, or there is a FAULT. */
     char *fault;             /* Why the record can't be served. */
     bool is_floating;
-    bool has_self_test; /* By its key or that of its network; it also takes a health check. */
+    bool has_bounded_targets; /* Its network has traffic.targets. */
+    bool has_self_test;       /* By its key or that of its network; it also takes a health check. */
     struct check_settings *own_check; /* Of a floating address, with its texts. NULL: none. */
     struct catalog_backend *backends; /* A forward has none. */
     size_t n_backends;

@@ -2,6 +2,8 @@
 
 #include "traffic/decisions/vips.h"
 
+#define WHO_HAS_SHARES "The share binds the networks of restricted projects"
+
 void tenants_close(struct tenants *tenants)
 {
     for (size_t i = 0; i < TENANT_BOUNDS; i++) {
@@ -61,22 +63,25 @@ void tenants_follow(struct vip *vip, bool is_held)
 
     vip->are_rules_stale |= service->is_crowded != is_crowded;
     service->is_crowded = is_crowded;
-    if (is_held && is_crowded) {
+    if (is_held && is_crowded && service->is_direct) {
+        findings_set(findings, &vip->findings, FINDING_CONNECTIONS, FINDING_WARNING,
+                     "The network has used up its share of the node's connections, so a change of "
+                     "backends may reset new ones",
+                     "Find the busy address in `lbctl lb info`. If it is a flood, filter it before "
+                     "the nodes, or set traffic.allow. " WHO_HAS_SHARES);
+    } else if (is_held && is_crowded) {
         findings_set(
             findings, &vip->findings, FINDING_CONNECTIONS, FINDING_UNSERVED,
             "The network has used up its share of the node's connections, so new clients are "
             "refused",
-            service->is_direct
-                ? "Find the busy address in `lbctl lb info`. The share binds networks with "
-                  "traffic.targets"
-                : "Find the busy address in `lbctl lb info`, or raise "
-                  "net.netfilter.nf_conntrack_max. The share binds networks with traffic.targets");
+            "Find the busy address in `lbctl lb info`, or raise "
+            "net.netfilter.nf_conntrack_max. " WHO_HAS_SHARES);
     } else if (is_held && service->n_checks > 0 && has(&at[BOUND_PROBES], service->tenant)) {
         findings_set(
             findings, &vip->findings, FINDING_CONNECTIONS, FINDING_WARNING,
             "The network has used up its share of the node's probes, so its health checks are late",
-            "Raise healthcheck.interval, lower healthcheck.timeout, or remove silent backends. The "
-            "share binds networks with traffic.targets");
+            "Raise healthcheck.interval, lower healthcheck.timeout, or remove silent "
+            "backends. " WHO_HAS_SHARES);
     } else {
         findings_clear(findings, &vip->findings, FINDING_CONNECTIONS);
     }

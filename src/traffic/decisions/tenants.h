@@ -1,8 +1,9 @@
 /* tenants.h - which tenants (net/headcount.h) are at a bound, and what that means for their addresses. No I/O
  * but the log; on the loop.
  *
- * A tenant with more flows than headcount_bound() is *crowded*: the rules refuse its new clients, and its open
- * connections go on. That ends an eighth below the bound, so that the rules don't change at each count. */
+ * A tenant with more flows than headcount_bound() is *crowded*. That ends an eighth below the bound, so that
+ * the rules don't change at each count. Its open connections go on. With NAT the rules refuse its new clients.
+ * Anybody can forge connections of direct return, so there new clients follow the hash, and get no entry. */
 #ifndef LBSTATE_TRAFFIC_TENANTS_H
 #define LBSTATE_TRAFFIC_TENANTS_H
 

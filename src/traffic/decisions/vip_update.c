@@ -205,7 +205,7 @@ static const char *find_trespass(const struct vips *vips, const struct catalog_r
     const struct service *service = record->service;
     bool is_shared;
 
-    if (service == NULL || service->tenant == 0) {
+    if (service == NULL || !record->has_bounded_targets) {
         return NULL;
     }
     is_shared =

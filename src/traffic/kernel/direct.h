@@ -15,7 +15,7 @@
 #define DIRECT_GUARDED   1U /* It has allowed subnets. */
 #define DIRECT_HAS_OWN   2U /* It has a target on this node, */
 #define DIRECT_HAS_PEERS 4U /* and other nodes balance it at the same time. */
-#define DIRECT_CROWDED   8U /* It takes no new connection. */
+#define DIRECT_CROWDED   8U /* Its new connections get no entry. */
 
 /* These bits are zero in the id of a target, and in no pool. */
 #define DIRECT_LEVEL_MASK 0xfU

@@ -57,6 +57,9 @@ static const struct word {
 #define DELETE(MAP) " delete @" MAP "_$ { <flow> : meta priority }"
 #define END_KEPT    FIND("kept") " add @ended_$ { <flow> : meta priority }" DELETE("kept")
 
+/* A client may use its port again, so a SYN ends what the maps know. */
+#define FORGET "   " END_KEPT "\n   " DELETE("flows") DELETE("closing") DELETE("opening") "\n"
+
 #define AWAIT_MAPS "    meta l4proto @" DIRECT_RULES_RESTORING_SET " drop\n"
 
 #define WAY "$ daddr . tcp dport . meta priority"
@@ -93,10 +96,8 @@ static const char flow_chains[] =
     " update @failing_$ { $ daddr . meta l4proto . tcp dport }\n"
     "}\n"
 
-    /* A client may use its port again, so a SYN ends what the maps know. */
     "chain first_$ {\n"
-    "   " END_KEPT "\n"
-    "   " DELETE("flows") DELETE("closing") DELETE("opening") "\n"
+    FORGET
     "    jump choose_$\n"
     "   " UPDATE("opening") "\n"
     "    jump count_$\n"
@@ -228,11 +229,20 @@ static const char arrival_chains[] =
     "    meta l4proto != @" RULESET_ALIVE_SET " goto visit_$\n"
     "}\n"
 
-    /* Returns only for a known flow. Any other follows the hash, and gets no entry. */
+    /* Without an entry the handshake isn't seen, so it raises no doubt about the target. */
+    "chain first_crowded_$ {\n"
+    FORGET
+    "    jump choose_$\n"
+    "    jump count_$\n"
+    "    goto send_$\n"
+    "}\n"
+
+    /* Returns only for a known flow or an invalid SYN. Any other follows the hash, and gets no entry. */
     "chain crowded_$ {\n"
     "    meta priority & 0:1 != 0:0 jump admit_$\n"
     "    <ttl> lt 3 drop\n"
-    "    tcp flags & syn != 0 goto unserved_$\n"
+    "    tcp flags & (fin | syn | rst | ack) == syn goto first_crowded_$\n"
+    "    tcp flags & syn != 0 return\n"
     "   " FIND("kept") " return\n"
     "   " FIND("flows") " return\n"
     "   " FIND("closing") " return\n"

@@ -114,11 +114,11 @@ static void add_port(const struct service *service, const struct service_port *p
                      size_t max_slots, struct elements *out)
 {
     uint32_t pool = add_pool(service, port, port->protocol, max_slots, out);
+    const bool refuses = service->is_crowded && !service->is_direct;
 
     /* The slots of a crowded service stay, so that few elements change. */
     nat_add_range(service, port,
-                  service->is_crowded ? make_pool(service, PICKER_NONE, port->protocol, port->first)
-                                      : pool,
+                  refuses ? make_pool(service, PICKER_NONE, port->protocol, port->first) : pool,
                   false, out);
     if (port->protocol == IPPROTO_UDP && !port->continues &&
         service_port_is_checked(service, port)) {

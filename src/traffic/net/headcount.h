@@ -1,7 +1,8 @@
 /* headcount.h - counts what each tenant has of something that all share, and says how much it may have.
  *
- * To lbtrafficd a *tenant* is a network with traffic.targets, because a restricted client can name targets
- * in no other. Its number is a hash of the network's names, and is never 0. No I/O. */
+ * To lbtrafficd a *tenant* is a network with traffic.targets in a project with restricted=true. A restricted
+ * client can change neither key, and can name no target without the first one. A tenant's number is a hash of
+ * the network's names, and is never 0. No I/O. */
 #ifndef LBSTATE_TRAFFIC_HEADCOUNT_H
 #define LBSTATE_TRAFFIC_HEADCOUNT_H
 
