@@ -14,6 +14,7 @@ from damage import await_verdicts, set_aside
 from snapshots import catch_up_by_snapshot, make_snapshot
 
 DQLITE = CURRENT
+ENDS = [signal.SIGKILL] if os.environ.get("LBSTATE_BRIEF") else [signal.SIGTERM, signal.SIGKILL]
 
 
 @pytest.fixture(scope="module", params=["to dqlite", "to cowsql"])
@@ -26,7 +27,7 @@ def engines(request):
     return (cowsql, DQLITE) if request.param == "to dqlite" else (DQLITE, cowsql)
 
 
-@pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGKILL], ids=lambda how: how.name)
+@pytest.mark.parametrize("how", ENDS, ids=lambda how: how.name)
 def test_a_state_directory(engines, how):
     old, new = engines
     with running_cluster(old) as cluster, Workload(cluster) as workload:
