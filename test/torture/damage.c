@@ -99,9 +99,12 @@ static void choose(struct damage *d, const struct fault_order *order)
     d->record = rng_below(&d->rng, d->faults->others.n_judged);
     d->floods = !d->is_stopped && one_in(d, 8);
     if (n_nodes == 1 && d->files != NULL) {
-        /* A single server can't know that it had a state directory. And it would lose writes if it
-         * were stopped before it has stored its state anew. */
-        d->is_stopped = d->is_stopped && d->files[0] != '\0';
+        /* Without the directory itself, a single server can only be exported. It would lose writes
+         * if it were killed before it has stored its state anew. */
+        if (d->files[0] == '\0') {
+            d->files = "*";
+            d->is_stopped = false;
+        }
         d->restarts = false;
     }
     /* Only a leader sends entries and snapshots. */
@@ -424,23 +427,13 @@ static int check(struct damage *d)
     return restart_all(d->faults, one_in(d, 2));
 }
 
-/* Returns as nodes_kill(). A single server that lacks its files exits when it needs one, and its writes
- * are then lost. So only this fault writes until verify has told it. */
+/* Returns as nodes_kill(). */
 static int damage_and_repair(struct damage *d)
 {
-    bool holds_clients = d->nodes->n_nodes == 1 && d->kind == DAMAGE_DELETE && !d->is_stopped;
-    int rv;
+    int rv = d->kind == DAMAGE_MEMORY ? damage_row_in_memory(d) : damage_files(d);
 
-    if (holds_clients) {
-        d->floods = false;
-        pthread_rwlock_wrlock(&d->faults->plan->working);
-    }
-    rv = d->kind == DAMAGE_MEMORY ? damage_row_in_memory(d) : damage_files(d);
     if (rv == 0) {
         rv = let_spread(d) == 0 ? remedy_await_intact(&d->remedy) : -1;
-    }
-    if (holds_clients) {
-        pthread_rwlock_unlock(&d->faults->plan->working);
     }
     return rv;
 }
