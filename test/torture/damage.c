@@ -388,8 +388,9 @@ static int stop_all(struct faults *faults, const char *targets, bool kills)
     return rv;
 }
 
-/* All nodes have passed verify. They stop together, so that each has only its own files. */
-static int restart_all(struct faults *faults, bool kills)
+/* All nodes have passed verify. They stop together, so that each has only its own files. Verify
+ * doesn't read the engine's own memory, so node FLIPPED may exit until it has stopped; 0: none may. */
+static int restart_all(struct faults *faults, bool kills, unsigned flipped)
 {
     struct nodes *nodes = faults->nodes;
     char targets[] = "1,2,3,4,5,6,7,8,9";
@@ -402,6 +403,8 @@ static int restart_all(struct faults *faults, bool kills)
         atomic_store(&nodes->excused[k], true);
     }
     rv = stop_all(faults, targets, kills);
+    deaths_look(&faults->deaths, stdout);
+    remedy.seen.n_refusals[flipped] = faults->deaths.n_refusals[flipped];
     if (rv != 0 || nodes_kill(nodes, "start", targets) != 0 || remedy_await_intact(&remedy) != 0 ||
         remedy_clean_up(&remedy, 0) != 0) {
         return -1;
@@ -424,7 +427,7 @@ static int check(struct damage *d)
         remedy_clean_up(&d->remedy, NEW_COPIES_MAX) != 0) {
         return -1;
     }
-    return restart_all(d->faults, one_in(d, 2));
+    return restart_all(d->faults, one_in(d, 2), d->kind == DAMAGE_MEMORY ? d->node : 0);
 }
 
 /* Returns as nodes_kill(). */
@@ -483,7 +486,7 @@ void damage_restart_all(struct faults *faults)
     uint64_t after[CLIENT_KEYS_MAX] = {0};
 
     if (client_read_values(faults->plan, 1, false, before) != 0 ||
-        restart_all(faults, false) != 0 || !client_wait_converged(faults->plan, PATIENT_MS) ||
+        restart_all(faults, false, 0) != 0 || !client_wait_converged(faults->plan, PATIENT_MS) ||
         client_read_values(faults->plan, 1, false, after) != 0 ||
         memcmp(before, after, sizeof before) != 0) {
         fault_wrong(faults, "at the end of the run, the nodes don't return with their records");
