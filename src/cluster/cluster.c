@@ -274,6 +274,7 @@ void cluster_get_status(struct cluster *c, uint64_t member_id, struct cluster_st
     if (member_id != c->options.own_id) {
         tunnel_get_status(c->options.tunnel, member_id, &link);
         ret_status->rtt_us = link.rtt_us;
+        ret_status->is_cloned = clock_monotonic_us() < link.cloned_until_us;
         snprintf(ret_status->failure, sizeof ret_status->failure, "%s",
                  member->failure[0] != '\0' ? member->failure : link.failure);
     }

@@ -137,6 +137,7 @@ struct cluster_status {
     /* Why the member doesn't keep up with the log, and what to do; "" if it does, or is a spare. */
     char stall[CLUSTER_STALL_SIZE];
     enum copy_trouble copy_trouble;
+    bool is_cloned;     /* Two servers have lately connected under its key. */
     uint64_t n_lacking; /* Entries of the log that a voter or stand-by hasn't stored. */
 };
 void cluster_get_status(struct cluster *cluster, uint64_t member_id,

@@ -13,8 +13,10 @@
 #include "node/set_aside.h"
 #include "node/state_stamp.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 /* -- This member's key -------------------------------------------------------- */
 
@@ -265,9 +267,9 @@ static int apply_cluster_address(struct bring_up *parts, const struct daemon_set
     return rv;
 }
 
-int bring_up(struct bring_up *parts, const struct daemon_settings *settings,
-             struct endpoint *endpoint, bool (*canceled)(void *data), void *data,
-             struct error *error)
+static int start_parts(struct bring_up *parts, const struct daemon_settings *settings,
+                       struct endpoint *endpoint, bool (*canceled)(void *data), void *data,
+                       struct error *error)
 {
     const struct tunnel_patience patience = {JOIN_TIMEOUT_MS, canceled, data};
     struct node_options node_options = {
@@ -320,6 +322,24 @@ int bring_up(struct bring_up *parts, const struct daemon_settings *settings,
     parts->former_notifier =
         former_notifier_start(node_state_dir(parts->node), parts->tunnel, &parts->former);
     return apply_cluster_address(parts, settings, error);
+}
+
+/* Files get another owner if root restores or repairs them. */
+int bring_up(struct bring_up *parts, const struct daemon_settings *settings,
+             struct endpoint *endpoint, bool (*canceled)(void *data), void *data,
+             struct error *error)
+{
+    int rv = start_parts(parts, settings, endpoint, canceled, data, error);
+
+    if (rv == ERROR_IO && strcasestr(error->message, strerror(EACCES)) != NULL) {
+        const struct error cause = *error;
+
+        rv = error_set(
+            error, ERROR_IO,
+            "%.700s. All files must belong to this service's user: run `chown -R %u:%u %s`",
+            cause.message, (unsigned)geteuid(), (unsigned)getegid(), settings->state_dir);
+    }
+    return rv;
 }
 
 void bring_down(struct bring_up *parts, unsigned node_stop_ms, bool replaces_copy,

@@ -404,7 +404,8 @@ static int open_cluster(struct daemon *d, struct error *error)
         /* Perhaps this machine doesn't have the address yet. */
         return error_set(error, ERROR_UNAVAILABLE,
                          "%.700s. If the address of this member has changed, set the new one with "
-                         "--cluster-address or the setting cluster-address",
+                         "--cluster-address or the setting cluster-address. If this machine is a "
+                         "clone of a member, move its state directory aside instead",
                          reason);
     }
     if (rv == ERROR_NONE) {

@@ -43,10 +43,11 @@ static int decode(const struct state_dir *dir, json_t *root, struct identity *re
         return state_file_advise(error);
     }
     if (version != IDENTITY_VERSION) {
-        return error_set(error, ERROR_CORRUPT,
-                         "%s/" IDENTITY_FILE
-                         " has version %lld, but this version of lbstated reads only %d",
-                         dir->path, (long long)version, IDENTITY_VERSION);
+        error_set(error, ERROR_CORRUPT,
+                  "%s/" IDENTITY_FILE " has version %lld, but this version of lbstated reads only "
+                  "%d. Unless a newer lbstated has run here, the file is damaged",
+                  dir->path, (long long)version, IDENTITY_VERSION);
+        return state_file_advise(error);
     }
     if (id <= 0) {
         error_set(error, ERROR_CORRUPT, "%s/" IDENTITY_FILE " has the invalid id %lld", dir->path,

@@ -501,7 +501,8 @@ int node_check_files(const struct node *node, bool reads_disk, struct error *err
     if (rv == ERROR_NONE && (engine_control_files_are_gone(node->control) ||
                              !engine_control_uses_file(node->control, node->dir.fd,
                                                        ENGINE_FOLDER "/" ENGINE_COMMITTED_FILE))) {
-        rv = error_set(error, ERROR_CORRUPT, "files in " ENGINE_FOLDER " were deleted or moved");
+        rv = error_set(error, ERROR_CORRUPT,
+                       "files in " ENGINE_FOLDER " were deleted or moved, or have another owner");
     }
     if (rv == ERROR_NONE) {
         rv = identity_load(&node->dir, &identity, error);

@@ -6,6 +6,7 @@
  * such packets, too, because of keep-alive. */
 #include "tunnel/internal.h"
 
+#include "base/clock.h"
 #include "base/log.h"
 
 #include <netinet/in.h>
@@ -16,6 +17,9 @@
 #define OVERLAP_MS 2000
 
 #define WARNING_INTERVAL_MS 60000
+
+/* A clone's links come and go. */
+#define CLONED_US (15 * UINT64_C(1000000))
 
 /* Returns the loop's time of the last packet from the peer; 0: the connection is closing. */
 static uint64_t heard_at_ms(const struct link *link)
@@ -37,8 +41,14 @@ static void compare(const struct link *older, const struct link *newer)
     struct remote *remote = newer->remote;
     uint64_t now_ms = uv_now(&newer->tunnel->loop);
 
-    if (strcmp(older->instance, newer->instance) == 0 || now_ms < remote->next_clone_warning_ms ||
+    if (strcmp(older->instance, newer->instance) == 0 ||
         heard_at_ms(older) < newer->opened_ms + OVERLAP_MS) {
+        return;
+    }
+    pthread_mutex_lock(&newer->tunnel->lock);
+    remote->status.cloned_until_us = clock_monotonic_us() + CLONED_US;
+    pthread_mutex_unlock(&newer->tunnel->lock);
+    if (now_ms < remote->next_clone_warning_ms) {
         return;
     }
     remote->next_clone_warning_ms = now_ms + WARNING_INTERVAL_MS;

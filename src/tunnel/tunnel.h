@@ -179,10 +179,11 @@ int tunnel_raft_connect(void *arg, const char *raft_address, int *ret_fd);
 
 /* The state of the connections to a member. */
 struct tunnel_status {
-    unsigned n_links;  /* Open links, incoming and outgoing. */
-    uint64_t rtt_us;   /* See round_trip.h; 0: not measured yet. */
-    char failure[256]; /* Why the last attempt to connect failed; "": it didn't. */
-    bool refused;      /* The last attempt failed because the member doesn't know our key. */
+    unsigned n_links;         /* Open links, incoming and outgoing. */
+    uint64_t rtt_us;          /* See round_trip.h; 0: not measured yet. */
+    char failure[256];        /* Why the last attempt to connect failed; "": it didn't. */
+    bool refused;             /* The last attempt failed because the member doesn't know our key. */
+    uint64_t cloned_until_us; /* Until then two processes count as using its key; monotonic. */
 };
 void tunnel_get_status(struct tunnel *tunnel, uint64_t member_id, struct tunnel_status *ret_status);
 

@@ -132,6 +132,7 @@ start_daemon n3
 await_ready n3
 start_daemon n6 --cluster-address "$net.60:$port"
 await 'Two servers run as the same member.*"member":"n3"' cat "$work/n1.log" "$work/n2.log"
+await 'Two servers run as n3' lb n1 status
 stop_daemon n6
 on 1 "$net.31:$port" "$net.33:$port" "$net.32:$port"
 

@@ -40,6 +40,11 @@ void daemon_stop_serving(struct daemon *d)
     fail();
 }
 
+void copy_host_tick(struct daemon *daemon)
+{
+    (void)daemon;
+}
+
 void daemon_close_store(struct daemon *d)
 {
     (void)d;

@@ -1,4 +1,6 @@
 """The log of a member is damaged or deleted. No acknowledged write is lost."""
+import json
+import os
 import shutil
 import signal
 
@@ -83,6 +85,7 @@ def test_a_running_server_stores_its_files_anew(keep_for_test):
     await_log(server, "failed to store them anew")
     wait_for("a refusal", lambda: "lbctl export --local" in lbctl(
         server, "project", "set", "default", "user.a=b").stderr)
+    assert "leader" not in lbctl(server, "project", "list").stderr
     assert "Its files are damaged" in lbctl(server, "status").stdout
     assert RIGHT in server.lbctl("export", "--local")
     assert "this server is damaged" in lbctl(server, "cluster", "verify").stderr
@@ -192,3 +195,18 @@ def test_one_command_makes_a_pair_serve_again(keep_for_test, damage):
     await_verdicts(n1, "equal", "equal")
     assert (target(n1, LOCAL), neighbour(n1, LOCAL)) == (RIGHT, "last")
     change_neighbour(n1, "again")
+
+
+def test_a_start_names_the_way_out(keep_for_test):
+    (server,) = keep_for_test(running_cluster(CURRENT)).members
+    server.stop()
+    identity = server.state / "node.json"
+    text = identity.read_text()
+    identity.write_text(json.dumps(json.loads(text) | {"version": 3}))
+    command = [CURRENT.lbstated, "--state-dir", server.state, "--socket", server.socket]
+    assert "Move the file away" in run(*command).stderr
+    identity.write_text(text)
+
+    (server.state / "engine/committed").chmod(0)
+    unprivileged = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"]
+    assert "chown -R" in run(*(unprivileged if os.geteuid() == 0 else []), *command).stderr

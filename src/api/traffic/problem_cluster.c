@@ -34,8 +34,14 @@ static void check_members(struct problem_search *search)
             search_add(
                 search, PROBLEM_WARNING, TOPIC_MEMBER, node,
                 search_say(search, "lbstated on %s doesn't answer", node->name),
-                "Start it, or repair its network; `lbctl cluster list` has details. If it runs but "
-                "has lost its state, it must join anew: see doc/how-to/replace-node.md");
+                "Start it, or repair its network; `lbctl cluster list` has details. If it is lost "
+                "for good, or has lost its state, see doc/how-to/replace-node.md");
+        } else if (node->seen->is_cloned) {
+            search_add(
+                search, PROBLEM_WARNING, TOPIC_MEMBER, node,
+                search_say(search, "Two servers run as %s, which can lose writes", node->name),
+                "Stop the clone, and move its state directory aside. The leader's log has "
+                "both addresses");
         } else if (node->seen->copy_trouble != COPY_TROUBLE_NONE) {
             search_add(search, PROBLEM_WARNING, "copy", node,
                        copy_trouble_describe(node->seen->copy_trouble),

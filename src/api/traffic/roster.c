@@ -199,6 +199,7 @@ void roster_take_own(struct roster *roster, struct api_call *call)
         member->leads = status.leads;
         member->votes = status.in_raft && status.role == RAFT_VOTER;
         member->copy_trouble = status.copy_trouble;
+        member->is_cloned = status.is_cloned;
         member->is_lease_known = true;
         take_entry(member, leases == NULL ? NULL : leases_find(leases, member->id),
                    &call->http->arena);

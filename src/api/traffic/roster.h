@@ -25,6 +25,7 @@ struct roster_member {
     bool is_new; /* This lbstated has just started, so its lbtrafficd may not have found it yet. */
     bool never_had_traffic; /* No lbtrafficd is known to have run there. */
     enum copy_trouble copy_trouble;
+    bool is_cloned;
     bool is_lease_known;       /* If so, and LEASE is NULL, its lbtrafficd doesn't run. */
     const struct lease *lease; /* May be NULL. */
     int64_t age_ms;            /* Of LEASE. */
