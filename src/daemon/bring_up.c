@@ -140,7 +140,8 @@ static int choose_identity(struct bring_up *parts, const struct daemon_settings 
             error, ERROR_FORBIDDEN,
             "State directory %s is empty, but the setting cluster-address belongs to a member of a "
             "cluster. If the data is lost, remove the member (lbctl cluster remove --force) and "
-            "join again (lbstated --join). To start a new cluster, remove the setting",
+            "join again (see doc/how-to/replace-node.md). To start a new cluster, remove the "
+            "setting",
             settings->state_dir);
     }
     return ERROR_NONE;
