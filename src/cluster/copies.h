@@ -62,7 +62,7 @@ void cluster_watch_copy(struct cluster *cluster);
  * ERROR_CONFLICT: this member leads, or has no copy. ERROR_UNAVAILABLE: no member does. */
 MUST_CHECK int cluster_replace_copy(struct cluster *cluster, struct error *error);
 
-/* Makes a node whose files can't be stored anew refuse all requests but local reads. */
+/* Notes that this node's files are damaged or gone, without waiting for the next check. */
 void cluster_note_lost_files(struct cluster *cluster);
 
 /* What is wrong with this member's copy now. */

@@ -96,10 +96,6 @@ uint64_t own_copy_check(struct cluster *c)
 void cluster_note_lost_files(struct cluster *c)
 {
     c->own_copy.has_damaged_files = true;
-    cluster_suspend(c, "This server's files are damaged or gone, and it can't store them anew. "
-                       "Don't stop it before you have saved the records with "
-                       "`lbctl export --local FILE`. Then see doc/how-to/damage.md");
-    leadership_limit_waits(c->leadership, clock_monotonic_us());
 }
 
 void cluster_watch_copy(struct cluster *c)

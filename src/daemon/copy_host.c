@@ -92,6 +92,11 @@ static void stop_acknowledging(struct daemon *d)
 {
     if (is_alone(d)) {
         cluster_note_lost_files(d->cluster);
+        cluster_suspend(d->cluster,
+                        "This server's files are damaged or gone, and it can't store them anew. "
+                        "Don't stop it before you have saved the records with "
+                        "`lbctl export --local FILE`. Then see doc/how-to/damage.md");
+        leadership_limit_waits(cluster_leadership(d->cluster), clock_monotonic_us());
         return;
     }
     /* A new start would make the state directory anew, and run without records. */
