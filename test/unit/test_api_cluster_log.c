@@ -75,9 +75,9 @@ static void the_end_of_the_log_and_the_voters_are_told(void **state)
     struct loop_answer answer = world_perform(&w, "GET", "/internal/cluster/log", NULL, NULL);
     assert_int_equal(answer.status, 200);
     json = json_loads(answer.body, 0, NULL);
-    wanted = json_pack("{s:i, s:I, s:I, s:[i,i,i]}", "leader", 3, "last_index",
-                       (json_int_t)log.last_index, "last_term", (json_int_t)log.last_term, "voters",
-                       1, 3, 5);
+    wanted = json_pack("{s:i, s:I, s:I, s:I, s:b, s:[i,i,i]}", "leader", 3, "last_index",
+                       (json_int_t)log.last_index, "last_term", (json_int_t)log.last_term, "term",
+                       (json_int_t)log.term, "awaits_copy", false, "voters", 1, 3, 5);
     assert_true(json_equal(json, wanted));
     json_decref(json);
     json_decref(wanted);
