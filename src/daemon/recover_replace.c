@@ -56,7 +56,10 @@ static int find_floor(struct recovery *r, struct engine_floor *ret_floor, struct
             "or see \"Damaged log\" in doc/how-to/recovery.md");
     }
     answers = calloc(MEMBERS_MAX, sizeof *answers);
-    rv = answers == NULL ? error_no_memory(error) : recover_ask(r, answers, error);
+    if (answers == NULL) {
+        return error_no_memory(error);
+    }
+    rv = recover_ask(r, answers, error);
     if (rv == ERROR_NONE) {
         rv = recover_find_floor(&r->log, node_id(r->node), r->directory, answers, ret_floor, error);
     }

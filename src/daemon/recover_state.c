@@ -170,8 +170,12 @@ int recover_ask(const struct recovery *r, struct recover_answer *answers, struct
     struct peer_request *requests = calloc(r->directory->n_members + 1, sizeof *requests);
     struct tunnel *tunnel = NULL;
     size_t n = 0;
-    int rv = requests == NULL ? error_no_memory(error) : tunnel_start(&options, &tunnel, error);
+    int rv;
 
+    if (requests == NULL) {
+        return error_no_memory(error);
+    }
+    rv = tunnel_start(&options, &tunnel, error);
     for (size_t i = 0; i < r->directory->n_members && rv == ERROR_NONE; i++) {
         if (r->directory->members[i].id != node_id(r->node)) {
             peer_request_init(&requests[n]);

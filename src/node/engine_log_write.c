@@ -56,7 +56,7 @@ static int write_file(int folder_fd, const char *name, const struct iovec *parts
     int fd;
     int rv = engine_file_create(folder_fd, name, &fd, error);
 
-    if (rv != ERROR_NONE) {
+    if (fd < 0) {
         return rv;
     }
     for (size_t i = 0; i < n_parts && rv == ERROR_NONE; i++) {
@@ -85,7 +85,7 @@ static int write_records(int folder_fd, struct records records, struct error *er
     int fd;
     int rv = engine_file_create(folder_fd, ENGINE_COMMITTED_FILE, &fd, error);
 
-    if (rv != ERROR_NONE) {
+    if (fd < 0) {
         return rv;
     }
     if (!engine_write_floor(fd, records.floor) ||
@@ -157,7 +157,7 @@ static int write_database(int folder_fd, const char *name, const struct db_image
     int fd;
     int rv = engine_file_create(folder_fd, name, &fd, error);
 
-    if (rv != ERROR_NONE) {
+    if (fd < 0) {
         return rv;
     }
     rv = engine_file_write(fd, &head, sizeof head, name, error);
@@ -217,7 +217,7 @@ static int write_segment(int folder_fd, const struct engine_contents *contents, 
     snprintf(name, sizeof name, "%016" PRIu64 "-%016" PRIu64, contents->index + 1,
              contents->index + contents->n_entries);
     rv = engine_file_create(folder_fd, name, &fd, error);
-    if (rv != ERROR_NONE) {
+    if (fd < 0) {
         return rv;
     }
     rv = engine_file_write(fd, &format, sizeof format, name, error);
@@ -235,11 +235,14 @@ int engine_log_write(const struct engine_contents *contents, const struct db_ima
     int fd;
     int rv = begin_folder(state_dir_fd, to, contents->term, records, &fd, error);
 
+    if (fd < 0) {
+        return rv;
+    }
     if (rv == ERROR_NONE) {
         rv = write_snapshot(fd, contents, image, error);
     }
     if (rv == ERROR_NONE && contents->n_entries > 0) {
         rv = write_segment(fd, contents, error);
     }
-    return fd < 0 ? rv : engine_file_finish(fd, rv, to, error);
+    return engine_file_finish(fd, rv, to, error);
 }

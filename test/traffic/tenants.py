@@ -159,7 +159,6 @@ def gets_entry(site, address):
 
 
 def test_direct_connections(site):
-    b1 = site.backends[0]
     serve_direct(site, "loud", LOUD_DIRECT)
     serve_direct(site, "quiet", QUIET_DIRECT)
     with Connections(site.client, [LOUD_DIRECT], direct_lab.PORT, 2) as connections:
@@ -192,7 +191,8 @@ def test_probes(site):
     write(site, "PATCH", "quiet", f"load-balancers/{QUIET}", {
         "config": {**CHECKED, "healthcheck.timeout": "1"},
         **site.targets([backend(b1), backend(b2, target_port="9000")])})
-    await_text("the health", lambda: site.node.lbctl("lb", "info", "quiet", QUIET, "--project=quiet"),
+    await_text("the health",
+               lambda: site.node.lbctl("lb", "info", "quiet", QUIET, "--project=quiet"),
                "Timed out")
     write(site, "DELETE", "loud", f"load-balancers/{LOUD}")
     await_no_problem(site, "share of the node's probes")
