@@ -380,7 +380,14 @@ static void missing_snapshot_is_replaced(void)
     lead_with_snapshot();
     rename_files("snapshot", "away");
     reject_heartbeat();
-    assert_snapshot_is_sent(21, 3);
+    rig_tick(1);
+    assert_int_equal(rig_remove(4), 0); /* A snapshot needs a further entry. */
+    for (unsigned i = 0; i < 20 && rig.sent[3].n_snapshots == 0; i++) {
+        rig_respond(2, 0, raft_last_index(rig.raft));
+        rig_tick(RIG_ELECTION_MS / 4);
+        rig_respond(3, rig.sent[3].previous, 1);
+    }
+    assert_in_range(rig.sent[3].snapshot_index, 21, 22);
 }
 
 static void member_is_removed_while_its_snapshot_is_read(void)

@@ -24,14 +24,18 @@ def flip_in_log(member, pattern, text):
     raise AssertionError(f"no segment has {text}")
 
 
+def remove(path):
+    """A running daemon may make or rename a file meanwhile."""
+    while path.is_dir():
+        shutil.rmtree(path, ignore_errors=True)
+    path.unlink(missing_ok=True)
+
+
 def delete(member, pattern):
     paths = list(member.state.glob(pattern))
     assert paths
     for path in paths:
-        if path.is_dir():
-            shutil.rmtree(path)
-        else:
-            path.unlink()
+        remove(path)
 
 
 def replace_copy(member):
@@ -81,7 +85,7 @@ def test_a_running_server_stores_its_files_anew(keep_for_test):
     assert neighbour(server) == "*"
 
     step("Without its state directory it takes no writes, and keeps the records for an export")
-    shutil.rmtree(server.state)
+    remove(server.state)
     await_log(server, "failed to store them anew")
     wait_for("a refusal", lambda: "lbctl export --local" in lbctl(
         server, "project", "set", "default", "user.a=b").stderr)
@@ -105,7 +109,7 @@ def test_all_members_lose_their_files(keep_for_test):
     assert [neighbour(member, LOCAL) for member in cluster.members] == ["kept"] * 3
 
     step("A member without its state directory stops")
-    shutil.rmtree(n3.state)
+    remove(n3.state)
     wait_for("the end of n3", lambda: n3.process.poll() is not None)
     n3.daemon.kill()
     assert "was deleted, moved or unmounted" in n3.log.read_text()
