@@ -188,14 +188,17 @@ int flip_in_memory(struct rng *rng, const struct nodes *nodes, unsigned k,
 {
     char path[32];
     int process_fd;
+    bool runs;
     int fd;
     int rv = -1;
 
     snprintf(path, sizeof path, "/proc/%d", (int)nodes_pid(nodes, k));
     process_fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (process_fd < 0 || !is_daemon(process_fd, nodes, k)) {
+    runs = process_fd >= 0 && is_daemon(process_fd, nodes, k);
+    fd = runs ? openat(process_fd, "mem", O_RDWR | O_CLOEXEC) : -1;
+    if (!runs) {
         fprintf(stderr, "flip: node%u doesn't run\n", k);
-    } else if ((fd = openat(process_fd, "mem", O_RDWR | O_CLOEXEC)) < 0) {
+    } else if (fd < 0) {
         rv = errno == EACCES || errno == EPERM ? NODES_CANNOT : -1;
         fprintf(stderr, "flip: can't open the memory of node%u: %s\n", k, strerror(errno));
     } else {
