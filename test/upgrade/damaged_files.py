@@ -24,6 +24,11 @@ def flip_in_log(member, pattern, text):
     raise AssertionError(f"no segment has {text}")
 
 
+def has_entry(member, pattern, text):
+    """An entry has only the words that differ, so the ends of TEXT may be missing."""
+    return any(text[8:-8].encode() in path.read_bytes() for path in member.state.glob(pattern))
+
+
 def remove(path):
     """A running daemon may make or rename a file meanwhile."""
     while path.is_dir():
@@ -132,17 +137,25 @@ def test_an_entry_that_isnt_committed_is_stored_anew(keep_for_test):
     cluster = keep_for_test(running_cluster(CURRENT, CURRENT, CURRENT))
     n1, n2, n3 = cluster.members
     create_records(n1)
-    n1.take_lead()
-    for member in n2, n3:
-        member.daemon.send(signal.SIGSTOP)
-    lbctl(n1, "--timeout", "1", "project", "create", "pending")
+
+    def append_alone():
+        """A slow leader may step down before it has got the request."""
+        for member in n2, n3:
+            member.daemon.send(signal.SIGCONT)
+        n1.take_lead()
+        text = os.urandom(16).hex()
+        for member in n2, n3:
+            member.daemon.send(signal.SIGSTOP)
+        lbctl(n1, "--timeout", "1", "project", "create", f"p{text}")
+        return has_entry(n1, "engine/open-*", text) and text
+
+    text = wait_for("an entry that only n1 has", append_alone)
     for member in n2, n3:
         member.stop(signal.SIGKILL)
-    before = n1.get("/internal/cluster/log")
     delete(n1, "engine")
     supervise(n1, REWRITTEN)
-    assert wait_for("n1", lambda: n1.get("/internal/cluster/log"))["last_index"] \
-        >= before["last_index"]
+    assert target(n1, LOCAL) == RIGHT
+    assert has_entry(n1, "engine/0*", text)
     for member in n2, n3:
         member.start(CURRENT, ready=False)
     await_verdicts(n1, "equal", "equal", "equal")
