@@ -5,6 +5,7 @@
 #include "cluster/copies.h"
 #include "daemon/daemon_internal.h"
 #include "daemon/own_files.h"
+#include "store/store.h"
 
 #define DOUBT_US (5 * UINT64_C(1000000)) /* Beyond the next tick, also if that is late. */
 
@@ -19,6 +20,7 @@ static void drop_caches(void *data)
 {
     struct daemon *d = data;
 
+    store_drop_results(d->store);
     answer_cache_clear(d->answers);
     text_cache_clear(d->texts);
 }

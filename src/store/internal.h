@@ -103,6 +103,7 @@ struct store {
     char *engine_address;
     size_t log_size;
     uint64_t size_limit;
+    atomic_uint n_drops;     /* Calls of store_drop_results(). */
     atomic_bool is_restored; /* As in struct store_options. */
     void (*on_new_history)(void *data);
 

@@ -25,8 +25,9 @@ struct reading {
     struct db_image *image; /* The one that CONN reads; NULL: none. */
     int64_t revision;       /* Of IMAGE. */
     char history[STORE_HISTORY_SIZE];
-    int64_t schema;  /* The version of the last image. */
-    uint32_t cookie; /* db_image_schema() of that image. */
+    int64_t schema;   /* The version of the last image. */
+    uint32_t cookie;  /* db_image_schema() of that image. */
+    unsigned n_drops; /* The store's, when the image was taken. */
 };
 
 static void release_image(struct reading *reading)
@@ -92,10 +93,12 @@ static int renew(struct worker *worker, struct reading *reading, struct error *e
 {
     struct store *store = worker->store;
     struct db_image *newest = db_replica_take(store->replica);
+    const unsigned n_drops = atomic_load(&store->n_drops);
     int rv = ERROR_NONE;
 
-    if (reading->conn != NULL && db_conn_broken(reading->conn)) {
+    if (reading->n_drops != n_drops || (reading->conn != NULL && db_conn_broken(reading->conn))) {
         release_image(reading);
+        reading->n_drops = n_drops;
     }
     if (newest == NULL) {
         release_image(reading);

@@ -143,6 +143,11 @@ void store_fail(struct store *store, uint64_t epoch, const struct error *error)
     pthread_mutex_unlock(&store->mutex);
 }
 
+void store_drop_results(struct store *store)
+{
+    atomic_fetch_add(&store->n_drops, 1);
+}
+
 void store_set_leads(struct store *store, bool leads)
 {
     pthread_mutex_lock(&store->mutex);

@@ -281,6 +281,9 @@ MUST_CHECK int store_take_image(struct store_request *request, struct store_tx *
  * it. */
 void store_set_leads(struct store *store, bool leads);
 
+/* Makes the readers forget the results that they keep (db/memo.h), before their next request. */
+void store_drop_results(struct store *store);
+
 /* Cancels REQUEST. DONE is still called, soon but never before this function returns, with
  * ERROR_CANCELED if nothing was done. A COMMIT that is under way or got no answer isn't
  * stopped, but a write that it didn't apply isn't tried again. May be called until DONE was called. */
