@@ -60,52 +60,93 @@ static uint32_t add_by_tables(uint32_t crc, const uint8_t *bytes, size_t size)
 
 /* Carry-less multiplication is ten times as fast as the tables. Multiplying 128 bits by x^N modulo
  * the polynomial moves them N bits ahead, where they are added to the data. */
-#define BLOCK_SIZE 64
+#define LANE_SIZE  16
 #define N_LANES    4
+#define BLOCK_SIZE (N_LANES * LANE_SIZE)
 #define CARRY_LESS __attribute__((target("pclmul,ssse3")))
+#define WIDE       __attribute__((target("vpclmulqdq,avx2")))
 
-/* x^512 and x^576 modulo the polynomial: they move the two halves of a lane by one block. */
-#define X_512 0xe6228b11
-#define X_576 0x8833794c
+/* Few blocks gain little by wide instructions. So each processor runs both loops, and tests them. */
+#define WIDE_BLOCKS_MIN 16
+
+/* x^(N+64) and x^N modulo the polynomial: they move the two halves of a lane by N bits. */
+#define BY_LANE  _mm_set_epi64x(0xc5b9cd4c, 0xe8a45605)
+#define BY_BLOCK _mm_set_epi64x(0x8833794c, 0xe6228b11)
 
 /* Turns 16 bytes, highest bit first, into a number, or back. */
-CARRY_LESS static __m128i reverse(__m128i lane)
-{
-    return _mm_shuffle_epi8(lane,
-                            _mm_set_epi8(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15));
-}
+#define REVERSAL _mm_set_epi8(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15)
 
 CARRY_LESS static __m128i load_lane(const uint8_t *bytes)
 {
     __m128i lane;
 
     memcpy(&lane, bytes, sizeof lane);
-    return reverse(lane);
+    return _mm_shuffle_epi8(lane, REVERSAL);
 }
 
-/* Folds N_BLOCKS blocks into one with the same checksum. */
-CARRY_LESS static uint32_t add_blocks(uint32_t crc, const uint8_t *bytes, size_t n_blocks)
+CARRY_LESS static __m128i fold(__m128i lane, __m128i factors, __m128i next)
 {
-    const __m128i factors = _mm_set_epi64x(X_576, X_512);
-    __m128i lanes[N_LANES];
+    return _mm_clmulepi64_si128(lane, factors, 0x00) ^ _mm_clmulepi64_si128(lane, factors, 0x11) ^
+           next;
+}
 
-    for (size_t i = 0; i < N_LANES; i++) {
-        lanes[i] = load_lane(bytes + 16 * i);
-    }
-    lanes[0] = _mm_xor_si128(lanes[0], _mm_set_epi32((int)crc, 0, 0, 0));
-    while (--n_blocks > 0) {
-        bytes += BLOCK_SIZE;
+/* Folds LANES into the N_BLOCKS blocks that follow them. */
+CARRY_LESS static void fold_blocks(__m128i lanes[N_LANES], const uint8_t *bytes, size_t n_blocks)
+{
+    for (; n_blocks > 0; n_blocks--, bytes += BLOCK_SIZE) {
         for (size_t i = 0; i < N_LANES; i++) {
-            __m128i moved = _mm_xor_si128(_mm_clmulepi64_si128(lanes[i], factors, 0x00),
-                                          _mm_clmulepi64_si128(lanes[i], factors, 0x11));
-
-            lanes[i] = _mm_xor_si128(moved, load_lane(bytes + 16 * i));
+            lanes[i] = fold(lanes[i], BY_BLOCK, load_lane(bytes + LANE_SIZE * i));
         }
     }
-    for (size_t i = 0; i < N_LANES; i++) {
-        lanes[i] = reverse(lanes[i]);
+}
+
+WIDE static __m256i fold_pair(__m256i pair, const uint8_t *bytes)
+{
+    const __m256i factors = _mm256_broadcastsi128_si256(BY_BLOCK);
+    __m256i next;
+
+    memcpy(&next, bytes, sizeof next);
+    return _mm256_clmulepi64_epi128(pair, factors, 0x00) ^
+           _mm256_clmulepi64_epi128(pair, factors, 0x11) ^
+           _mm256_shuffle_epi8(next, _mm256_broadcastsi128_si256(REVERSAL));
+}
+
+/* As fold_blocks(), with two lanes in each instruction. */
+WIDE static void fold_blocks_wide(__m128i lanes[N_LANES], const uint8_t *bytes, size_t n_blocks)
+{
+    __m256i first = _mm256_set_m128i(lanes[1], lanes[0]);
+    __m256i second = _mm256_set_m128i(lanes[3], lanes[2]);
+
+    for (; n_blocks > 0; n_blocks--, bytes += BLOCK_SIZE) {
+        first = fold_pair(first, bytes);
+        second = fold_pair(second, bytes + sizeof first);
     }
-    return add_by_tables(0, (const uint8_t *)lanes, sizeof lanes);
+    memcpy(&lanes[0], &first, sizeof first);
+    memcpy(&lanes[2], &second, sizeof second);
+}
+
+/* Folds N_BLOCKS blocks into one lane with the same checksum. */
+CARRY_LESS static uint32_t add_blocks(uint32_t crc, const uint8_t *bytes, size_t n_blocks)
+{
+    __m128i lanes[N_LANES];
+    __m128i last;
+
+    for (size_t i = 0; i < N_LANES; i++) {
+        lanes[i] = load_lane(bytes + LANE_SIZE * i);
+    }
+    lanes[0] ^= _mm_set_epi32((int)crc, 0, 0, 0);
+    if (n_blocks >= WIDE_BLOCKS_MIN && __builtin_cpu_supports("vpclmulqdq") &&
+        __builtin_cpu_supports("avx2")) {
+        fold_blocks_wide(lanes, bytes + BLOCK_SIZE, n_blocks - 1);
+    } else {
+        fold_blocks(lanes, bytes + BLOCK_SIZE, n_blocks - 1);
+    }
+    last = lanes[0];
+    for (size_t i = 1; i < N_LANES; i++) {
+        last = fold(last, BY_LANE, lanes[i]);
+    }
+    last = _mm_shuffle_epi8(last, REVERSAL);
+    return add_by_tables(0, (const uint8_t *)&last, sizeof last);
 }
 
 #endif

@@ -550,13 +550,13 @@ static void idle_node_ticks_seldom(void **state)
 
 static void checksums_are_the_engines(void **state)
 {
-    enum { SIZE_MAX_TRIED = 100 };
+    enum { SIZE_MAX_TRIED = 4200 }; /* Longer data takes other instructions. */
     unsigned char data[SIZE_MAX_TRIED + 8];
     unsigned before = 0;
 
     (void)state;
     for (size_t i = 0; i < sizeof data; i++) {
-        data[i] = (unsigned char)(i * 167 + 13);
+        data[i] = (unsigned char)(i * 167 + i / 256 + 13);
     }
     for (size_t size = 0; size <= SIZE_MAX_TRIED; size++) {
         const unsigned char *start = data + size % 8; /* Aligned or not. */
