@@ -12,6 +12,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 
@@ -36,7 +37,7 @@ int __wrap_UvOsIoSubmit(aio_context_t context, long n_requests, struct iocb **re
     const struct iocb *request = requests[0];
     const struct iovec *data = (const struct iovec *)(uintptr_t)request->aio_buf;
     const int fd = (int)request->aio_fildes;
-    struct stat status = {0};
+    struct statx status = {0};
 
     (void)context;
     if ((request->aio_rw_flags & RWF_NOWAIT) != 0) {
@@ -44,11 +45,13 @@ int __wrap_UvOsIoSubmit(aio_context_t context, long n_requests, struct iocb **re
         return -EOPNOTSUPP;
     }
     assert(n_requests == 1 && request->aio_lio_opcode == IOCB_CMD_PWRITEV);
-    if (fstat(fd, &status) == 0 && status.st_nlink == 0) {
+    /* After fstat() has read the file's times, Linux gives the write a new one, and flushes that, too. */
+    if (statx(fd, "", AT_EMPTY_PATH, STATX_INO | STATX_NLINK, &status) == 0 &&
+        status.stx_nlink == 0) {
         engine_note_lost_write();
     }
     if (request->aio_nbytes == 1) {
-        engine_check_log_write(status.st_ino, (uint64_t)request->aio_offset, data);
+        engine_check_log_write(status.stx_ino, (uint64_t)request->aio_offset, data);
     }
     do {
         result = pwritev2(fd, data, (int)request->aio_nbytes, request->aio_offset,

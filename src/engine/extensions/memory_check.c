@@ -210,6 +210,7 @@ static struct {
 
 void engine_check_log_write(uint64_t inode, uint64_t offset, const struct iovec *data)
 {
+    static const char zeros[32];
     const char *bytes = data->iov_base;
     const size_t begin = data->iov_len > BLOCK_SIZE_MAX ? data->iov_len - BLOCK_SIZE_MAX : 0;
     size_t end = data->iov_len;
@@ -223,6 +224,10 @@ void engine_check_log_write(uint64_t inode, uint64_t offset, const struct iovec 
             memcmp(bytes, written.bytes + skipped, written.size - skipped) != 0) {
             engine_fail_damaged("the last block of the log");
         }
+    }
+    while (end - begin >= sizeof zeros &&
+           memcmp(bytes + end - sizeof zeros, zeros, sizeof zeros) == 0) {
+        end -= sizeof zeros;
     }
     while (end > begin && bytes[end - 1] == 0) {
         end--;
