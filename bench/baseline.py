@@ -13,7 +13,7 @@ from report import OPERATIONS, Key, Results, markdown
 from systems import Baseline, BenchError, Cluster, Lbstate
 
 LOG_CHANGES = 40000  # More than the change log holds.
-TOLERANCE = 0.1
+TOLERANCE = 0.05
 
 
 def make_row(results: Results, key: Key) -> list[str]:
