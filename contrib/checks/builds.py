@@ -23,10 +23,12 @@ OPTIONS = {
     "asan": [*CLANG, "--enable-sanitize=address,undefined"],
     "tsan": [*CLANG, "--enable-sanitize=thread"],
 }
-# With a sanitizer, clang needs three times as long to optimize a file. Tests spend little time in
-# these folders, so CI doesn't optimize them.
-COLD_FOLDERS = ("src/cluster", "src/ctl/commands", "src/daemon", "test/golden", "test/integration",
-                "test/unit")
+# A compiler needs three times as long to optimize a file. Tests spend little time in these folders,
+# so a brief build doesn't optimize them. gcc still optimizes all of src/, for its warnings.
+COLD_TESTS = ("test/golden", "test/integration", "test/unit")
+COLD_SOURCES = ("src/api/cluster", "src/client", "src/cluster", "src/ctl", "src/daemon",
+                "src/traffic/bgp", "src/traffic/diagnosis", "src/traffic/ondemand",
+                "src/traffic/selftest")
 SIMULATIONS = "test/simulation/"
 
 
@@ -57,7 +59,7 @@ class Archive:
 class Build:
     """A build of KIND (gcc, asan or tsan). ROOT is a command that runs another one in Debian 13.
 
-    IS_BRIEF saves time: see COLD_FOLDERS, and LBSTATE_BRIEF in test/README.md.
+    IS_BRIEF saves time: see COLD_TESTS, and LBSTATE_BRIEF in test/README.md.
     """
 
     def __init__(self, archive: Archive, kind: str, root: Sequence[Argument] = (),
@@ -113,7 +115,7 @@ class Build:
         programs = sorted(set(self.tests) & set(self.variable("test_programs")))
         tools = [tool for tool in self.variable("test_tools")
                  if simulates or not tool.startswith(SIMULATIONS)]
-        cold = COLD_FOLDERS if self.is_brief and self.kind != "gcc" else ()
+        cold = COLD_TESTS + (() if self.kind == "gcc" else COLD_SOURCES) if self.is_brief else ()
         return [*(f"--eval={folder}/%.o: private CFLAGS += -O0" for folder in cold), "check",
                 "TESTS=", "check_LIBRARIES=", f"check_PROGRAMS={' '.join(programs + tools)}"]
 

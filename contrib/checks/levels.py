@@ -117,7 +117,8 @@ class Checks:
     # -- Levels
 
     def first(self) -> None:
-        build = Build(self.archive, "gcc").choose(functools.partial(self.plan.has, "first"))
+        build = Build(self.archive, "gcc", is_brief=True)
+        build.choose(functools.partial(self.plan.has, "first"))
         # Each new compiler has new warnings, and cmocka 2 deprecates macros that 1.1 can't replace.
         build.allows_warnings = CODENAME not in ("bookworm", "trixie")
         if build.make():

@@ -14,10 +14,12 @@ from damage import await_verdicts, set_aside
 from snapshots import catch_up_by_snapshot, make_snapshot
 
 DQLITE = CURRENT
-ENDS = [signal.SIGKILL] if os.environ.get("LBSTATE_BRIEF") else [signal.SIGTERM, signal.SIGKILL]
+IS_BRIEF = bool(os.environ.get("LBSTATE_BRIEF"))
+ENDS = [signal.SIGKILL] if IS_BRIEF else [signal.SIGTERM, signal.SIGKILL]
+DIRECTIONS = ["to cowsql", "to dqlite"]
 
 
-@pytest.fixture(scope="module", params=["to dqlite", "to cowsql"])
+@pytest.fixture(scope="module", params=DIRECTIONS)
 def engines(request):
     """Returns the old release and the new one."""
     cowsql = CURRENT._replace(lbstated=os.environ["LBSTATE_COWSQL_DAEMON"])
@@ -39,7 +41,9 @@ def test_a_state_directory(engines, how):
             workload.check()
 
 
+@pytest.mark.parametrize("engines", DIRECTIONS[:1] if IS_BRIEF else DIRECTIONS, indirect=True)
 def test_a_running_cluster(engines, keep_for_test):
+    """In either direction, each engine leads and sends a snapshot to the other."""
     old, new = engines
     cluster = keep_for_test(running_cluster(old, old, old))
     workload = keep_for_test(Workload(cluster))
