@@ -184,6 +184,17 @@ class Trial:
         if check:
             section(f"{shlex.join(check.args)}: exit code {check.returncode}",
                     [check.stdout + check.stderr])
+        # A try begins at a router of BGP, and a client before it.
+        for name, family in itertools.product(self.layout.routers, ("-4", "-6")):
+            section(f"ip {family} route on {name}",
+                    [network.hosts[name].attempt("ip", family, "route").stdout])
+        failing = {each.record for each in self.judge.attempts
+                   if not each.answer and each.client is not network.outsider}
+        for record, node in itertools.product(failing, network.asked_nodes()[:1]):
+            result = node.attempt(network.lab.build / "lbctl", "--socket", node.socket,
+                                  record.kind.replace("load-balancer", "lb"), "check", "lan",
+                                  record.address)
+            section(shlex.join(result.args), [result.stdout + result.stderr])
 
     def command(self):
         """Returns the command that repeats this network alone."""
