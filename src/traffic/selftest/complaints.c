@@ -5,11 +5,21 @@
 /* A tester complains after each series. One of silent tries takes 5 s with its pause and its question. */
 #define MEMORY_US UINT64_C(7000000)
 
+/* A tester without the store goes on with its last records, and may try what is closed to it by now. */
+static bool is_current(const struct vip *vip, const struct speaker *tester)
+{
+    const struct catalog *catalog = &vip->vips->catalog;
+    const struct catalog_record *record = catalog_find(catalog, &vip->address, NULL);
+
+    return record != NULL && record->has_self_test && tester->history == catalog->history &&
+           tester->revision >= (uint64_t)record->revision;
+}
+
 static void hear(void *data, struct vip *vip, const struct frame *frame)
 {
     struct complaints *complaints = data;
 
-    if (vip->state < VIP_HOLDER || frame->speaker.history != vip->vips->catalog.history ||
+    if (vip->state < VIP_HOLDER || !is_current(vip, &frame->speaker) ||
         (complaints->until_us != 0 && ip_compare(&complaints->address, &vip->address) != 0) ||
         !witness_lacks_excuse(complaints->witness, vip, frame->protocol, frame->port)) {
         return;
