@@ -494,13 +494,19 @@ static void test_a_dead_backend_or_a_weak_node_changes_no_offer(void **state)
 
 static void test_only_nat_in_the_same_route_keeps_a_node_from_giving_way(void **state)
 {
+    const struct ip address = world_ip("192.0.2.82"); /* It doesn't carry the route's offer. */
+
     (void)state;
     miss_a_direct_backend("'type':'lan','config':{'ipv4.routes':'192.0.2.80/28,192.0.2.96/"
                           "28','traffic.announce':'bgp-routes'}");
     line("load-balancer", "lan", "192.0.2.81", BACKENDS "," PORTS);
     line("load-balancer", "lan", "192.0.2.97", BACKENDS "," PORTS);
+    line("load-balancer", "lan", "192.0.2.82", DIRECT);
     deliver(NULL);
     finish_commit(NULL, NULL);
+    world_probe("10.0.0.1", CHECK_ONLINE, "");
+    world_probe("10.0.0.2", CHECK_OFFLINE, "Timed out");
+    expect(NULL);
     for (uint64_t s = 1; s <= 20; s++) {
         json_t *told = json_object();
 
@@ -513,6 +519,13 @@ static void test_only_nat_in_the_same_route_keeps_a_node_from_giving_way(void **
     line("load-balancer", "lan", "192.0.2.81", NULL);
     deliver(NULL);
     assert_int_equal(get_rank(), OFFER_STANDBY);
+    assert_false(vips_find(&vips, &address)->health->service->closes_missed);
+
+    line("load-balancer", "lan", "192.0.2.81", BACKENDS "," PORTS);
+    deliver(NULL);
+    finish_commit(NULL, NULL);
+    assert_int_equal(get_rank(), OFFER_PREFERRED);
+    assert_true(vips_find(&vips, &address)->health->service->closes_missed);
 }
 
 static void expect_told(const char *text)

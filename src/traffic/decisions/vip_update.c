@@ -611,6 +611,9 @@ void vip_update(struct vip *vip)
         vip_remove(vip);
     } else if (vip_is_answered(vip) != was_answered && held != NULL && held->n_checks > 0) {
         vips_mark(vip); /* To start or stop its probes. */
+    } else if (held != NULL &&
+               held->closes_missed != advertisement_closes_missed(vip, facts.record)) {
+        vips_mark(vip); /* Its rank has changed after its rules. */
     }
 }
 
