@@ -235,17 +235,19 @@ def test_a_member_that_never_gets_through_stays_excused(site):
 
 
 def test_a_firewall_that_admits_only_clients_fails_no_idle_status(site):
-    def admit(clients):
+    def admit(others):
+        """As usual, the rules of a node don't name its own address."""
         for node in site.nodes:
+            clients = ", ".join(host.ipv4 for host in others if host is not node)
             node.run("nft", "-f", "-", stdin=f"""add table inet wall; delete table inet wall
                 table inet wall {{ chain c {{ type filter hook forward priority 0; policy drop;
-                    ct state established accept; ip saddr {clients} accept; }}; }}""")
+                    ct state established accept; ip saddr {{ {clients} }} accept; }}; }}""")
 
     def scenario():
-        admit(site.client.ipv4)
+        admit([site.client])
         await_problems(site.node, {address: "admits only other clients"}, "warning")
         await_check(site.node, address, 0, "warning +connection")
-        admit(site.front.ipv4)
+        admit([site.client, *site.nodes])
         with dropping(site, to(address)):
             await_problems(site.node, {address: "no answer comes"})
 

@@ -733,17 +733,26 @@ bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16
     const struct host_path_vip *entry = vip->host_path;
     const struct interface *front =
         entry == NULL ? NULL : link_find_place(link, &vip->address, entry->parent);
+    size_t n_members;
+    const struct ip *members = lifelines_get_members(vip->vips->lifelines, &n_members);
+    struct ip sources[LIFELINES_MEMBERS_MAX + 1];
+    size_t n = 0;
     struct obstacle_scene scene;
     size_t port_index;
 
     if (front == NULL) {
         return false;
     }
+    sources[n++] =
+        interfaces_find_source(link_get_interfaces(link), front->index, vip->address.family);
+    for (size_t i = 0; i < n_members; i++) {
+        if (link_find_place(link, &members[i], "") == front) {
+            sources[n++] = members[i];
+        }
+    }
     scene = get_scene(vip->vips->host_path, entry);
     return obstacles_find_port_index(scene.service, protocol, port, &port_index) &&
-           obstacles_shut_out(&scene, port_index,
-                              interfaces_find_source(link_get_interfaces(link), front->index,
-                                                     vip->address.family));
+           obstacles_shut_out(&scene, port_index, sources, n);
 }
 
 bool host_path_catch_up(const struct vip *vip, uint64_t since_us)

@@ -41,8 +41,8 @@ void host_path_forget(struct vip *vip);
  * Their failures count only for the source `client`, which no probe can have. */
 const struct finding *host_path_get_finding(const struct vip *vip);
 
-/* True: the firewall admits certain clients to that port of VIP, but not the members. This node's own
- * address stands for theirs. */
+/* True: the firewall admits certain clients to that port of VIP, but none of the members' cluster
+ * addresses on its link. This node's own address there stands for their other ones. */
 bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16_t port);
 
 /* True: the finding on VIP reflects the host at SINCE_US or later. Otherwise this brings the next

@@ -299,13 +299,27 @@ static bool may_be_client(void *data, const struct ip *first, const struct ip *l
            index != route_lookup_find(path->scene->route_lookup, last).interface.index;
 }
 
-static bool has_address(void *data, const struct ip *first, const struct ip *last)
+struct sources {
+    const struct ip *all;
+    size_t n;
+};
+
+static bool has_source(void *data, const struct ip *first, const struct ip *last)
 {
-    return ip_range_contains(&(struct ip_range){*first, *last}, data);
+    const struct sources *sources = data;
+
+    for (size_t i = 0; i < sources->n; i++) {
+        if (ip_range_contains(&(struct ip_range){*first, *last}, &sources->all[i])) {
+            return true;
+        }
+    }
+    return false;
 }
 
-bool obstacles_shut_out(const struct obstacle_scene *scene, size_t port_index, struct ip client)
+bool obstacles_shut_out(const struct obstacle_scene *scene, size_t port_index,
+                        const struct ip *sources, size_t n_sources)
 {
+    struct sources tested = {sources, n_sources};
     struct path path = begin_paths(scene, find_front(scene), port_index, 1);
     struct firewall_verdict verdict;
 
@@ -318,8 +332,8 @@ bool obstacles_shut_out(const struct obstacle_scene *scene, size_t port_index, s
     if (verdict.effect != FIREWALL_ADMITS_SOME) {
         return false;
     }
-    path.way.may_be_client = has_address;
-    path.way.data = &client;
+    path.way.may_be_client = has_source;
+    path.way.data = &tested;
     firewall_judge(scene->firewall, &path.way, false, &verdict);
     return verdict.effect == FIREWALL_BLOCKS;
 }

@@ -44,8 +44,9 @@ bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *lo
 bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
                        const struct loss *loss, struct obstacle *ret_obstacle);
 
-/* True: the firewall admits certain clients to PORT_INDEX, and surely not CLIENT. */
-bool obstacles_shut_out(const struct obstacle_scene *scene, size_t port_index, struct ip client);
+/* True: the firewall admits certain clients to PORT_INDEX, and surely none of SOURCES. */
+bool obstacles_shut_out(const struct obstacle_scene *scene, size_t port_index,
+                        const struct ip *sources, size_t n_sources);
 
 /* Names the missing default route, for which clients are certainly stranded. Their sources may be forged,
  * so it is an error only if the node has HAD_ROUTE. */

@@ -8,10 +8,8 @@
 
 #define INTERVAL_MS 1000
 
-#define MEMBER_ADDRESSES_MAX 256 /* Four for each member of the largest cluster. */
-
 struct ip_list {
-    struct ip all[MEMBER_ADDRESSES_MAX + 2]; /* With room for the two default gateways. */
+    struct ip all[LIFELINES_MEMBERS_MAX + 2]; /* With room for the two default gateways. */
     size_t n;
 };
 
@@ -100,7 +98,7 @@ void lifelines_read_members(struct lifelines *lifelines, const json_t *metadata)
     const json_t *texts = json_object_get(metadata, "member_addresses");
     struct ip_list found = {.n = 0};
 
-    for (size_t i = 0; i < json_array_size(texts) && found.n < MEMBER_ADDRESSES_MAX; i++) {
+    for (size_t i = 0; i < json_array_size(texts) && found.n < LIFELINES_MEMBERS_MAX; i++) {
         const char *text = json_string_value(json_array_get(texts, i));
 
         /* An address with a zone is link-local, and no listen address. */
@@ -110,6 +108,12 @@ void lifelines_read_members(struct lifelines *lifelines, const json_t *metadata)
         find_gateways(lifelines);
         lifelines->on_changed(lifelines->data);
     }
+}
+
+const struct ip *lifelines_get_members(const struct lifelines *lifelines, size_t *ret_n)
+{
+    *ret_n = lifelines->members.n;
+    return lifelines->members.all;
 }
 
 static const struct ip *find(const struct ip_list *list, const struct ip_subnet *subnet)

@@ -10,6 +10,8 @@
 #include <jansson.h>
 #include <uv.h>
 
+#define LIFELINES_MEMBERS_MAX 256 /* Addresses: four for each member of the largest cluster. */
+
 struct lifelines;
 
 /* ON_CHANGED: one of the two searches may have another result. ERROR_IO, ERROR_NO_MEMORY. */
@@ -22,6 +24,9 @@ void lifelines_close(struct lifelines *lifelines);
 /* Takes the addresses of the members from the METADATA of a response of lbstated; one of release 0.3.0
  * has none, and changes nothing. Cheap if they are the same as before. Otherwise it calls ON_CHANGED. */
 void lifelines_read_members(struct lifelines *lifelines, const json_t *metadata);
+
+/* Returns the members' addresses, at most LIFELINES_MEMBERS_MAX. They are valid until the loop goes on. */
+const struct ip *lifelines_get_members(const struct lifelines *lifelines, size_t *ret_n);
 
 /* These return an address in SUBNET, or NULL. It is valid until the loop goes on. The gateways are those
  * of the default routes, and of the routes to the members. */
