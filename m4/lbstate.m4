@@ -126,7 +126,9 @@ AC_DEFUN([LBSTATE_ENGINE], [
   for lbstate_name in $lbstate_archives; do
     lbstate_archive=`$PKG_CONFIG --variable=libdir $lbstate_name`/lib$lbstate_name.a
     AS_IF([test -f "$lbstate_archive"], [],
-      [AC_MSG_ERROR([$lbstate_archive was not found: install the Debian package lib$lbstate_name-dev, which has the static library])])
+      [AC_MSG_ERROR([$lbstate_archive was not found: install the Debian package lib$lbstate_name-dev, which has the static library.
+If this system has no such package, build lib$lbstate_name with --enable-static and add its pkgconfig folder to
+PKG_CONFIG_PATH, or use the tarball that contrib/package builds on Debian 12.])])
     ENGINE_ARCHIVES="$ENGINE_ARCHIVES $lbstate_archive"
   done
   LIBS=""

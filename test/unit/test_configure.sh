@@ -56,6 +56,10 @@ refused newer_raft "Run contrib/package on Debian 12" --with-engine=cowsql
 provide cowsql 1.15.9
 provide raft 0.22.1
 refused passes_over_unchecked_dqlite "install the Debian package libcowsql-dev, which has the static library"
+grep -q "or use the tarball" log || {
+    echo "[  FAILED  ] no_static_library: it names no way out for other systems"
+    n_failed=$((n_failed + 1))
+}
 provide dqlite 1.18.0
 refused prefers_dqlite "install the Debian package libdqlite-dev, which has the static library"
 touch packages/libdqlite.a
