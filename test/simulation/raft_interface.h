@@ -9,8 +9,6 @@
 #define LOG_OF(RAFT)      ((RAFT)->legacy.log)
 #define IO_FUNCTION(NAME) (NAME)
 
-const struct raft_entry *logGet(struct raft_log *log, raft_index index);
-
 #else
 
 #include "test/simulation/dqlite_interface.h"
