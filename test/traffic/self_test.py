@@ -366,6 +366,9 @@ def test_the_holder_hears_of_failed_tries_without_the_members_network(site):
         holder = await_only(site, [address], site.nodes)
         site.lab.switch.run("nft", f"add rule bridge dropping c {to(address)} {OF_TRIES} drop")
         await_problems(holder, {address: "says on the link that its self-test fails"})
+        result = attempt_lbctl(holder, "lb", "check", "lan", address)
+        assert re.search("^failed .*says on the link", result.stdout, re.MULTILINE), result
+        assert result.returncode == 1
         with clients(site, {address: 80}):
             await_problems(holder, {})
     site.lab.await_serving()

@@ -55,6 +55,8 @@ static void write_steps(const struct ondemand_check *e)
     }
     if (e->is_visitor) {
         steps_write_connections(w, vips, address, &e->visit);
+    } else {
+        steps_write_complaint(w, vips, address);
     }
 }
 

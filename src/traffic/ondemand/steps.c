@@ -574,3 +574,12 @@ void steps_write_floating_standby(struct json_writer *w, const struct vips *vips
         write_service(w, vip, probes, false);
     }
 }
+
+void steps_write_complaint(struct json_writer *w, const struct vips *vips, const struct ip *address)
+{
+    const struct vip *vip = vips_find(vips, address);
+
+    if (vip != NULL) {
+        say_topic(&(struct step){w, "connection", NULL}, vip, FINDING_SELF_TEST);
+    }
+}
