@@ -135,6 +135,17 @@ def await_copy(node, address):
         "GET", "/internal/traffic/status?consistency=local")["addresses"]))
 
 
+def await_no_former_holder(node):
+    """NODE serves the addresses of a member that was given up. Its status never denies that."""
+    def attempt():
+        status = node.request("GET", "/internal/traffic/status")
+        causes = [problem["cause"] for problem in status["problems"]]
+        has_lease = (status["members"][0].get("lease") or {}).get("fresh")
+        assert not (has_lease and any("No member holds" in cause for cause in causes)), causes
+        return all(each["member"] == node.name for each in status["addresses"])
+    wait_for("the leader to record the moves", attempt)
+
+
 def destroy(node):
     node.pull_cable()
     for daemon in node.traffic, node.store:
@@ -202,6 +213,8 @@ def test_replacement(machines):
     machines.await_clients(n1)
     n_logged = len(n1.traffic.log.read_text())
     machines.follow(n1, FORCE if machines.third else RECOVER)
+    if not machines.third:
+        await_no_former_holder(n1)
     machines.add_address()
     machines.await_clients(n1)
     counts = re.findall(r'"Holding addresses","addresses":(\d+),"before":(\d+)',

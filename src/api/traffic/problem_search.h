@@ -9,6 +9,13 @@
 
 #define TOPIC_HOLDER "holder"
 #define TOPIC_MEMBER "member"
+#define TOPIC_START  "start"
+
+#define START_CAUSE  "lbstated on %s has just started, and has no report of lbtrafficd yet"
+#define START_REMEDY "Ask again in a moment"
+
+#define REPAIR_SERVICE                                                                             \
+    "Start or repair the service on a member; `lbctl address info` has each member's reason"
 
 /* What is known of one member's lbtrafficd. */
 struct search_node {

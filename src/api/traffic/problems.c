@@ -5,7 +5,7 @@
 #include "api/traffic/problem_offers.h"
 #include "api/traffic/problem_self_tests.h"
 #include "api/traffic/problem_ties.h"
-#include "records/traffic_records.h"
+#include "api/traffic/problem_unassigned.h"
 #include "store/schema.h"
 
 #include <inttypes.h>
@@ -13,9 +13,6 @@
 #include <sys/param.h>
 
 #define SEE_LOG "See `journalctl -u lbtrafficd` on %s"
-
-#define REPAIR_SERVICE                                                                             \
-    "Start or repair the service on a member; `lbctl address info` has each member's reason"
 
 /* Gives PROBLEM, which may be NULL, the addresses of NODE. */
 static void add_holdings(struct problem_search *search, struct traffic_problem *problem,
@@ -33,126 +30,6 @@ static void add_holdings(struct problem_search *search, struct traffic_problem *
     }
     problem->n_addresses +=
         node->n_assigned - (only_stranded ? node->n_held : 0) - (int64_t)holdings.n;
-}
-
-/* -- Addresses without a holder -------------------------------------------- */
-
-/* Returns why NODE, which runs, doesn't take ADDRESS. The reason is NULL if nothing speaks against
- * it. */
-static struct lease_refusal find_obstacle(const struct search_node *node, const char *address)
-{
-    struct ip ip;
-
-    if (node->body->failure[0] != '\0') {
-        return (struct lease_refusal){.reason = node->body->failure};
-    }
-    for (size_t i = 0; i < node->body->n_refused && ip_parse(address, &ip); i++) {
-        if (ip_compare(&node->seen->lease->refused[i], &ip) == 0) {
-            return node->body->refused[i];
-        }
-    }
-    return (struct lease_refusal){.reason = node->stored->is_evacuated ? "It is evacuated" : NULL};
-}
-
-/* Returns what the previous release's lbtrafficd would misread at PLACE. NULL: nothing. */
-static const char *find_misread(struct problem_search *search, const struct traffic_place *place)
-{
-    const char *name = NULL;
-    struct network network;
-    int64_t id = 0;
-
-    if (search->rv == ERROR_NONE) {
-        search->rv = traffic_records_find_network(search->tx, place->project, place->network, &id,
-                                                  search->error);
-    }
-    if (search->rv == ERROR_NONE) {
-        search->rv = traffic_records_get_network(search->tx, id, &network, search->error);
-    }
-    if (search->rv == ERROR_NONE) {
-        search->rv = traffic_records_find_misread(search->tx, &network, place->address, &name,
-                                                  search->error);
-    }
-    return name;
-}
-
-/* PLACE is NULL for addresses that aren't listed. */
-static struct traffic_problem *explain_no_holder(struct problem_search *search,
-                                                 const struct traffic_place *place)
-{
-    const char *address = place != NULL ? place->address : "";
-    const char *cause = "No member holds the address, because no lbtrafficd runs";
-    const char *remedy = "Install lbstate-traffic, and run `systemctl start lbtrafficd`";
-    const char *reasons = "No member can take the address";
-    const char *last_reason = "";
-
-    if (search->request->is_own_view || !search->request->roster.has_leader) {
-        return search_add(search, PROBLEM_ERROR, TOPIC_HOLDER, NULL,
-                          "No member holds the address, and only a leader can assign it",
-                          "Start enough members for a majority");
-    }
-    for (size_t i = 0; i < search->n_nodes; i++) {
-        const struct search_node *node = &search->nodes[i];
-        const struct lease_refusal obstacle =
-            node->is_running ? find_obstacle(node, address) : (struct lease_refusal){0};
-        const char *misread = place != NULL && node->is_running && node->body->level < LEASE_LEVEL
-                                  ? find_misread(search, place)
-                                  : NULL;
-
-        if (obstacle.reason != NULL) {
-            if (strcmp(obstacle.reason, last_reason) != 0) {
-                reasons = search_say(search, "%s. On %s: %s", reasons, node->name, obstacle.reason);
-                last_reason = obstacle.reason;
-            }
-            cause = reasons;
-            remedy = node->stored->is_evacuated ? "Run `lbctl cluster restore` for a member"
-                     : obstacle.by_check        ? REPAIR_SERVICE
-                                         : "Correct that; `lbtrafficd --check` tests the host";
-        } else if (node->is_running && node->body->level < LEASE_LEVEL_MIN) {
-            cause = search_say(
-                search,
-                "No member can take the address. The lbtrafficd of %s is too old for this lbstated",
-                node->name);
-            remedy = "Upgrade the package lbstate-traffic";
-        } else if (misread != NULL) {
-            cause = search_say(
-                search, "No member can take the address. The lbtrafficd of %s is too old for %s",
-                node->name, misread);
-            remedy = "Upgrade the package lbstate-traffic, or do without that setting";
-        } else if (node->is_running) {
-            return search_add(
-                search, PROBLEM_ERROR, TOPIC_HOLDER, NULL, "No member holds the address yet",
-                "Wait a moment. If it stays so, see the logs of lbtrafficd and the leader");
-        }
-    }
-    return search_add(search, PROBLEM_ERROR, TOPIC_HOLDER, NULL, cause, remedy);
-}
-
-/* Addresses beyond the summary's list count for the cause of the last one in it. */
-static void check_unassigned(struct problem_search *search)
-{
-    const struct traffic_summary *summary = &search->request->summary.summary;
-    struct traffic_problem *problem = NULL;
-    int64_t n = summary->n_addresses - summary->n_routed;
-
-    for (size_t i = 0; i < search->n_nodes; i++) {
-        n -= search->nodes[i].n_assigned;
-    }
-    search->request->problems.n_unheld += MAX(n, 0);
-    for (size_t i = 0; i < summary->n_listed_addresses; i++) {
-        const struct traffic_listed_address *listed = &summary->addresses[i];
-
-        if (listed->member[0] == '\0' && !listed->is_routed) {
-            problem = explain_no_holder(search, &listed->place);
-            search_add_place(search, problem, &listed->place);
-            n--;
-        }
-    }
-    if (n > 0 && problem == NULL) {
-        problem = explain_no_holder(search, NULL);
-    }
-    if (n > 0 && problem != NULL) {
-        problem->n_addresses += n;
-    }
 }
 
 /* -- One member ------------------------------------------------------------ */
@@ -249,12 +126,8 @@ static bool check_presence(struct problem_search *search, struct search_node *no
     }
     if (node->seen->is_new && !node->is_unheard) {
         problems->n_unknown += n_uncovered;
-        add_for_all(
-            search, PROBLEM_UNKNOWN, "start", node,
-            search_say(search,
-                       "lbstated on %s has just started, and has no report of lbtrafficd yet",
-                       node->name),
-            "Ask again in a moment");
+        add_for_all(search, PROBLEM_UNKNOWN, TOPIC_START, node,
+                    search_say(search, START_CAUSE, node->name), START_REMEDY);
         return false;
     }
     if (node->is_unheard) {
@@ -715,7 +588,7 @@ int problems_find(struct store_request *request, struct store_tx *tx, struct err
     /* Without served records, a cluster needs no lbtrafficd. */
     if (r->summary.summary.n_addresses > 0) {
         search_prepare_named(&search);
-        check_unassigned(&search);
+        problem_unassigned_check(&search);
         problem_evacuation_check(&search);
         for (size_t i = 0; i < search.n_nodes; i++) {
             check_lbtrafficd(&search, &search.nodes[i]);
