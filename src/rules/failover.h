@@ -42,6 +42,9 @@
 /* A new address is probed twice, and is free this long after each. */
 #define FAILOVER_PROBE_GAP_MS 100
 
+/* Before a first request for a hand-over, and between two. */
+#define FAILOVER_HANDOVER_GAP_MS 500
+
 /* For each node that comes earlier in the line of stand-ins. */
 #define FAILOVER_TURN_MS 500
 

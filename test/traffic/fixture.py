@@ -34,14 +34,18 @@ class Site:
 
     FRONT is the link of the client and the listen addresses, BACK that of the backends, and
     CLUSTER_LINK that of the members. The last two are FRONT, unless the options of their names ask
-    for further links. The nodes are on all, and the backends have no gateway.
+    for further links; CLUSTER_LINK may also be "back". The nodes are on all, and the backends have
+    no gateway.
     """
 
     def __init__(self, lab, n_nodes, back=False, cluster_link=False):
         self.lab = lab
         self.front = lab.lan
         self.back = lab.add_link("back") if back else self.front
-        self.cluster_link = lab.add_link("cluster") if cluster_link else self.front
+        if cluster_link == "back":
+            self.cluster_link = self.back
+        else:
+            self.cluster_link = lab.add_link("cluster") if cluster_link else self.front
         self.nodes = lab.add_cluster(n_nodes, links=lab.links, cluster_link=self.cluster_link)
         self.node = self.nodes[0]
         self.client = lab.add_host("client", 100)

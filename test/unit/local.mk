@@ -297,6 +297,10 @@ test_unit_test_traffic_complaints_SOURCES = test/unit/test_traffic_complaints.c 
 	$(vips_fixture_sources)
 test_unit_test_traffic_complaints_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_complaints_OBJECTS): $(client_header)
+test_unit_test_traffic_handover_SOURCES = test/unit/test_traffic_handover.c $(vips_fixture_sources)
+test_unit_test_traffic_handover_LDADD = $(traffic_test_libraries)
+test_unit_test_traffic_handover_LINK = $(LINK) -Wl,--wrap=clock_monotonic_us
+$(test_unit_test_traffic_handover_OBJECTS): $(client_header)
 test_unit_test_traffic_floats_SOURCES = test/unit/test_traffic_floats.c $(traffic_watch_sources)
 test_unit_test_traffic_floats_LDADD = $(traffic_test_libraries)
 test_unit_test_traffic_floats_LINK = $(LINK) -Wl,--wrap=clock_monotonic_us

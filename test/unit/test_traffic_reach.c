@@ -261,6 +261,28 @@ static void a_node_that_fails_only_as_the_holder_backs_off(void **state)
     }
 }
 
+/* Without a leader the stored health stays online, and a new holder begins with it. */
+static void a_node_that_hands_over_repeatedly_backs_off(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        store("", "");
+        hold();
+        after(0);
+        probe(DOWN, "");
+        assert_int_equal(after(0), NONE);
+        assert_true(reach.lacks_port);
+        facts.handover = HANDOVER_REQUESTED;
+        lose();
+        store("", "");
+        assert_int_equal(after(0), FINDING_UNFIT);
+        facts.handover = HANDOVER_NONE;
+        probe("", "");
+        assert_int_equal(after(4), i == 0 ? NONE : FINDING_UNFIT);
+    }
+    assert_int_equal(after(1), NONE);
+}
+
 static void without_checks_the_routes_decide(void **state)
 {
     (void)state;
@@ -337,6 +359,7 @@ int main(void)
         TEST(a_missing_way_back_moves_nothing),
         TEST(an_earlier_holder_stays_unfit_until_its_probes_pass),
         TEST(a_node_that_fails_only_as_the_holder_backs_off),
+        TEST(a_node_that_hands_over_repeatedly_backs_off),
         TEST(without_checks_the_routes_decide),
         TEST(a_first_port_without_any_way_back_decides),
         TEST(a_later_port_without_any_way_back_decides),

@@ -25,6 +25,7 @@ struct traffic_world {
     bool shows_acd; /* In the transcript. A new address is then blocked at first. */
     bool is_blocked;
     bool is_in_doubt;
+    bool is_deaf;                   /* Each other daemon. */
     struct placed_address floating; /* The one that the kernel has. The interface 0: none. */
     unsigned lifetime_s;            /* Its last one. */
     unsigned vouch_s;               /* The same. */

@@ -20,7 +20,8 @@ static void check_members(struct problem_search *search)
             search_say(
                 search,
                 "No leader answered in time, and this member reaches %zu of %zu members. Without a "
-                "%s no record can change, and only a silent holder's addresses move",
+                "%s no record can change, and addresses leave only a holder that is silent or has "
+                "lost its backends",
                 n_online, search->n_nodes, n_online < search->n_nodes ? "majority" : "leader"),
             n_online < search->n_nodes
                 ? "Start the missing members, or ask them for the status if they are only cut off. "

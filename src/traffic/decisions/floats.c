@@ -230,6 +230,11 @@ bool floats_passes(const struct vip *vip)
     return vip->floating->passes;
 }
 
+bool floats_fails(const struct vip *vip)
+{
+    return fails(vip->floating);
+}
+
 bool floats_has_other_role(const struct vip *vip)
 {
     return own_service_has_other_role(&vip->floating->service);
@@ -295,8 +300,6 @@ void floats_update(struct vip *vip, const struct route *route)
     int index = found == NULL ? 0 : found->index;
 
     set_interface(floating, vip_is_answered(vip) ? index : 0);
-    floating->handover_on =
-        fails(floating) && vip->conflict_check.usage == USAGE_SERVED ? index : 0;
     report(vip);
 }
 
@@ -330,14 +333,6 @@ void floats_on_announcing(struct vip *vip)
     if (vip->floating != NULL && vip->floating->interface != 0 && !vip->floating->is_added) {
         add(vip->floating);
     }
-}
-
-bool floats_awaits_handover(const struct vip *vip)
-{
-    const struct floating *floating = vip->floating;
-
-    return floating != NULL && floating->handover_on != 0 && floating->handover_us != 0 &&
-           clock_monotonic_us() - floating->handover_us < 2 * TURN_US;
 }
 
 /* What a review does with the addresses that stay. */
@@ -429,15 +424,9 @@ static void expire(struct floating *floating, uint64_t *end_us, uint64_t now_us)
 
 static void take_turn(struct floating *floating, uint64_t now_us)
 {
-    struct vip *vip = floating->vip;
-
     look(floating);
     expire(floating, &floating->retry_us, now_us);
     expire(floating, &floating->grace_end_us, now_us);
-    if (floating->handover_on != 0 && fails(floating) &&
-        link_request_handover(vip->vips->link, &vip->address, floating->handover_on)) {
-        floating->handover_us = now_us;
-    }
 }
 
 static bool has_any(const struct floats *floats)

@@ -26,8 +26,6 @@ struct floating {
     struct vip *vip;
     struct queue link;
     bool is_vouched; /* The address has the long lifetime, which relies on the kernel's silence. */
-    int handover_on; /* The interface on which a hand-over may be requested; 0: none. */
-    uint64_t handover_us;
     unsigned patience_ms; /* What the network's traffic.failover_ms has above the default. */
     bool passes;
     uint64_t grace_end_us; /* Until then the node still takes the address. 0: no such time. */
@@ -72,6 +70,9 @@ bool floats_is_ready(const struct vip *vip);
 /* True: the node has an interface for VIP, and its service passes now. */
 bool floats_passes(const struct vip *vip);
 
+/* True: its service is offline. Without a result it neither passes nor fails. */
+bool floats_fails(const struct vip *vip);
+
 /* True: its service fails only because it has another role. */
 bool floats_has_other_role(const struct vip *vip);
 
@@ -80,7 +81,7 @@ bool floats_has_other_role(const struct vip *vip);
  * `backends`. */
 void floats_update(struct vip *vip, const struct route *route);
 
-/* The node no longer answers for VIP. Here and in the next three functions, VIP needn't be a
+/* The node no longer answers for VIP. Here and in the next two functions, VIP needn't be a
  * floating address. */
 void floats_release(struct vip *vip);
 
@@ -90,9 +91,6 @@ void floats_on_gained(struct vip *vip);
 
 /* Neighbours are about to learn that this node has the address of VIP. */
 void floats_on_announcing(struct vip *vip);
-
-/* True: the node has just asked the other daemons to take the address of VIP. */
-bool floats_awaits_handover(const struct vip *vip);
 
 /* Changes the interfaces, and renews the addresses if a renewal is due. To be called at least ten
  * times a second. May mark VIPs. */

@@ -35,6 +35,7 @@ struct port_state {
     size_t n_failing;     /* Cut, or down with a last probe of this holder that has failed. */
     size_t n_other_role;  /* These count as down and failing, too. */
     size_t n_usable;      /* Not offline. */
+    size_t n_passing;     /* Usable, with a last probe of this holder that has passed. */
     size_t n_reached;     /* By the standby probe. */
     const struct ip *cut;
     enum way cut_way;
@@ -52,8 +53,9 @@ struct summary {
     /* The port has a usable target, and the standby probe reaches none. */
     struct port_state missed;
     size_t n_down_ports;
-    bool is_better; /* The standby probe reaches a port that is down at the holder. */
-    bool has_closed_port;
+    bool is_better;          /* The standby probe reaches a port that is down at the holder. */
+    bool has_unpassed_port;  /* A checked port has no passing target. */
+    bool has_unreached_port; /* The standby probe reaches no target of a checked port. */
     bool has_hope; /* A port is down, but the holder's last probes of it haven't all failed. */
     struct port_state without_way_back;
     struct port_state unproven;
@@ -89,6 +91,7 @@ static void add_checked(struct port_state *state, const struct reach *reach,
             is_offline || (!health->lacks_listen_source && outcome != PROBE_SILENT));
     is_cut = state->n_cut > n_cut;
     state->n_usable += !is_offline;
+    state->n_passing += !is_offline && (outcome == PROBE_ANSWERED || outcome == PROBE_SILENT);
     state->n_other_role += !is_cut && service_target_has_other_role(health->service, target);
     state->n_down += fails_here && !lacks_way_back;
     state->n_holder_down += fails_holder && !lacks_way_back;
@@ -134,7 +137,8 @@ static void add_port(struct summary *summary, const struct port_state *state, bo
     summary->n_down_ports += is_down;
     summary->has_hope |= is_down && state->n_failing < state->n_active;
     summary->is_better |= is_down && state->n_stored_up == 0 && state->n_reached > 0;
-    summary->has_closed_port |= is_checked && state->n_usable == 0;
+    summary->has_unpassed_port |= is_checked && state->n_passing == 0;
+    summary->has_unreached_port |= is_checked && state->n_reached == 0;
 }
 
 static struct summary summarize(const struct reach *reach, const struct health *health)
@@ -296,9 +300,10 @@ static void judge_holder(struct reach *reach, const struct reach_facts *facts,
     bool is_failing = summary->failing.n_active > 0 && !summary->has_hope;
     bool is_unfit;
 
-    if (!is_cut && !is_failing) {
+    reach->lacks_port = is_cut || is_failing;
+    if (!reach->lacks_port) {
         reach->unfit_us = 0;
-        reach->n_losses = summary->has_closed_port ? reach->n_losses : 0;
+        reach->n_losses = summary->has_unpassed_port ? reach->n_losses : 0;
     } else if (is_cut ? reach->unfit_us == 0 : has_stored_news(reach, facts, summary)) {
         reach->unfit_us = facts->now_us + NOTICE_US;
         reach->n_down_ports = summary->n_down_ports;
@@ -350,11 +355,13 @@ static void judge_other(struct reach *reach, const struct reach_facts *facts,
     }
 }
 
-static void note_loss(struct reach *reach, uint64_t now_us)
+static void note_loss(struct reach *reach, const struct reach_facts *facts)
 {
     reach->unfit_us = 0;
+    reach->has_failed |= facts->handover == HANDOVER_REQUESTED && !reach->is_cut;
     if (reach->has_failed && reach->n_losses++ > 0) {
-        reach->barred_us = now_us + (BARRED_US << 2 * MIN(reach->n_losses - 2, BARRED_STEPS_MAX));
+        reach->barred_us =
+            facts->now_us + (BARRED_US << 2 * MIN(reach->n_losses - 2, BARRED_STEPS_MAX));
     }
 }
 
@@ -364,29 +371,49 @@ static void stop_standby_probe(struct reach *reach)
     reach->standby_probe = NULL;
 }
 
+static bool needs_standby_probe(const struct reach *reach, const struct reach_facts *facts,
+                                const struct summary *summary)
+{
+    return !facts->is_held &&
+           (summary->down.n_active > 0 || reach->has_failed ||
+            (facts->handover == HANDOVER_ASKED && facts->health->service->n_checks > 0));
+}
+
+static enum standby_occasion find_occasion(const struct reach *reach,
+                                           const struct reach_facts *facts)
+{
+    if (facts->handover == HANDOVER_ASKED) {
+        return reach->was_asked ? STANDBY_STILL_ASKED : STANDBY_ASKED;
+    }
+    return reach->were_ports_up && facts->is_confirmed ? STANDBY_REPORTED : STANDBY_STORED;
+}
+
 /* The earlier standby probe ends last, so that the prober keeps the targets that the new probe has,
  * too. */
 static void update_standby_probe(struct reach *reach, const struct reach_facts *facts,
                                  bool is_outdated, struct summary *summary)
 {
     const struct service *service = facts->health->service;
+    enum standby_occasion occasion = find_occasion(reach, facts);
     struct standby_probe *before;
 
-    if (reach->standby_probe != NULL && !is_outdated &&
-        !standby_probe_follow_store(reach->standby_probe, facts->health)) {
+    /* Passes from before a request may also be from before the failure. */
+    if (occasion == STANDBY_ASKED ||
+        (reach->standby_probe != NULL && !is_outdated &&
+         !standby_probe_follow_store(reach->standby_probe, facts->health))) {
         stop_standby_probe(reach);
     }
     before = reach->standby_probe;
     reach->standby_probe = is_outdated ? NULL : before;
     reach->has_failed &= service->n_checks > 0;
     *summary = summarize(reach, facts->health);
-    if (reach->standby_probe == NULL && !facts->is_held &&
-        (summary->down.n_active > 0 || reach->has_failed)) {
-        reach->standby_probe = standby_probe_new(
-            facts->prober, facts->health, reach->were_ports_up && facts->is_confirmed,
-            reach->service_routes.on_changed, reach->service_routes.data);
+    if (reach->standby_probe == NULL && needs_standby_probe(reach, facts, summary)) {
+        reach->standby_probe =
+            standby_probe_new(facts->prober, facts->health, occasion,
+                              reach->service_routes.on_changed, reach->service_routes.data);
     }
     reach->were_ports_up = summary->down.n_active == 0;
+    reach->was_asked = facts->handover == HANDOVER_ASKED;
     if (is_outdated) {
         standby_probe_free(before);
     }
@@ -413,17 +440,19 @@ void reach_update(struct reach *reach, const struct reach_facts *facts, struct f
                           facts->parent);
     }
     if (reach->was_held && !facts->is_held) {
-        note_loss(reach, facts->now_us);
+        note_loss(reach, facts);
     }
     reach->was_held = facts->is_held;
     health_note_stored(facts->health, facts->record);
     update_standby_probe(reach, facts, is_outdated, &summary);
     reach->is_cut = summary.cut.n_active > 0;
+    reach->lacks_port = false;
+    reach->reaches_all = reach->was_asked && !reach->is_cut && !summary.has_unreached_port;
     if (is_taken && summary.down.n_active > 0) {
         health_doubt_offline(facts->health); /* The fault may have been the earlier holder's. */
     }
     (facts->is_held ? judge_holder : judge_other)(reach, facts, &summary, &finding);
-    if (facts->is_held || (summary.down.n_active == 0 && !reach->has_failed)) {
+    if (!needs_standby_probe(reach, facts, &summary)) {
         stop_standby_probe(reach);
     }
     if (finding.remedy == NULL) {
@@ -443,4 +472,7 @@ void reach_stop(struct reach *reach)
     reach->unfit_us = 0;
     reach->is_waiting = false;
     reach->is_cut = false;
+    reach->lacks_port = false;
+    reach->reaches_all = false;
+    reach->was_asked = false;
 }

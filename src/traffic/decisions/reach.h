@@ -4,6 +4,7 @@
 #define LBSTATE_TRAFFIC_REACH_H
 
 #include "traffic/decisions/findings.h"
+#include "traffic/decisions/handover.h"
 #include "traffic/decisions/health.h"
 #include "traffic/decisions/standby_probe.h"
 #include "traffic/decisions/target_routes.h"
@@ -19,16 +20,22 @@ struct reach {
     /* Read-only. */
     bool is_waiting; /* Time alone will change the finding. */
     bool is_cut;     /* The kernel has no working route to the backends of some port. */
+    /* The node has the address, and reaches no backend of some port. Unlike the finding, this
+     * doesn't wait for the store. */
+    bool lacks_port;
+    bool reaches_all; /* The node is asked for a hand-over, and reaches a backend of each port. */
+    /* The node's probes have made it unfit as the holder or cost it the address, and haven't passed
+     * since. */
+    bool has_failed;
 
     /* Private. */
     bool was_held;
-    bool were_ports_up; /* At the last update. */
+    bool was_asked;
+    bool were_ports_up; /* At the last update, as are the two above. */
     int64_t version;    /* Of the record that SERVICE_ROUTES and STANDBY_PROBE have. */
     struct standby_probe *standby_probe;
     uint64_t unfit_us;   /* From then on a closed port makes this holder unfit. 0: no port does. */
     size_t n_down_ports; /* That UNFIT_US has waited for, and that are still down. */
-    /* The node's probes have made it unfit as the holder, and haven't passed since. */
-    bool has_failed;
     /* Losses of the address by HAS_FAILED, since the node last served all ports. */
     unsigned n_losses;
     uint64_t barred_us; /* Until then the node stays unfit after such a loss. */
@@ -41,7 +48,8 @@ struct reach_facts {
     bool is_held;
     bool is_confirmed; /* RECORD is up to date. */
     bool stands_in;    /* Only with IS_HELD. */
-    uint64_t now_us;   /* Monotonic. */
+    enum handover_state handover;
+    uint64_t now_us; /* Monotonic. */
 
     struct target_routes *target_routes;
     struct prober *prober;

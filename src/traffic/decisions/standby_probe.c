@@ -1,12 +1,16 @@
 #include "traffic/decisions/standby_probe.h"
 
 #include "base/xalloc.h"
+#include "rules/failover.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
 
 /* A probe that passed after a repeated SYN might only have met the target's recovery. */
 #define CONNECT_MS 1000
+
+/* A result that is shared with another address must be renewed before the next request. */
+#define ASKED_CONNECT_MS (FAILOVER_HANDOVER_GAP_MS * 4 / 5)
 
 /* The gap between the SYNs of a probe that the holder began before a recovery. */
 #define HOLDER_DELAY_MS 4000
@@ -38,7 +42,7 @@ static void on_status(struct probe_subscriber *subscriber, enum check_status sta
 /* The holder withdraws its finding at its first probe that passes. A standby probe needs several
  * passes, which span more time. The holder may have stretched a default interval to its maximum. */
 static struct check_settings settings_of(const struct service *service,
-                                         const struct service_check *check)
+                                         const struct service_check *check, bool is_asked)
 {
     struct check_settings settings = service->settings[check->settings];
     uint32_t connect_ms = probe_connect_ms(&settings);
@@ -49,14 +53,17 @@ static struct check_settings settings_of(const struct service *service,
     settings.n_successes = 3 + (MIN(connect_ms, HOLDER_DELAY_MS) - 1) / settings.interval_ms;
     settings.n_failures = 1;
     settings.prompt_ms = 0; /* It would shorten the gaps between the passes. */
-    settings.connect_ms = MIN(connect_ms, CONNECT_MS);
+    settings.connect_ms = MIN(connect_ms, is_asked ? ASKED_CONNECT_MS : CONNECT_MS);
     return settings;
 }
 
 struct standby_probe *standby_probe_new(struct prober *prober, const struct health *health,
-                                        bool is_prompt, void (*on_changed)(void *data), void *data)
+                                        enum standby_occasion occasion,
+                                        void (*on_changed)(void *data), void *data)
 {
     const struct service *service = health->service;
+    bool is_asked = occasion == STANDBY_ASKED || occasion == STANDBY_STILL_ASKED;
+    bool is_prompt = occasion == STANDBY_ASKED || occasion == STANDBY_REPORTED;
     struct standby_probe *standby_probe =
         xcalloc(1, sizeof *standby_probe + service->n_checks * sizeof *standby_probe->targets);
 
@@ -67,20 +74,22 @@ struct standby_probe *standby_probe_new(struct prober *prober, const struct heal
         struct probe_subscriber *subscriber =
             &standby_probe->targets[standby_probe->n_targets].subscriber;
         struct service_check check = service->checks[standby_probe->n_targets];
-        const struct check_settings settings = settings_of(service, &check);
+        const struct check_settings settings = settings_of(service, &check, is_asked);
+        bool is_stored_offline = health_is_stored_offline(health, standby_probe->n_targets);
 
         *subscriber = (struct probe_subscriber){
             .data = standby_probe,
             .destination = service->is_direct ? &service->address : NULL,
-            .expects_answer = check.status == CHECK_OFFLINE,
+            .expects_answer = is_asked || check.status == CHECK_OFFLINE,
             .on_status = on_status,
         };
-        check.status = is_prompt || !health_is_stored_offline(health, standby_probe->n_targets)
-                           ? CHECK_UNKNOWN
-                           : CHECK_OFFLINE;
-        standby_probe->targets[standby_probe->n_targets].was_stored_offline =
-            health_is_stored_offline(health, standby_probe->n_targets);
+        check.status =
+            !is_prompt && (is_asked || is_stored_offline) ? CHECK_OFFLINE : CHECK_UNKNOWN;
+        standby_probe->targets[standby_probe->n_targets].was_stored_offline = is_stored_offline;
         prober_add(prober, subscriber, &check, &settings);
+        if (is_asked) {
+            prober_hurry_one(subscriber);
+        }
     }
     return standby_probe;
 }

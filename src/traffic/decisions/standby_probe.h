@@ -7,11 +7,20 @@
 
 struct standby_probe;
 
+/* Why the probes begin. If the holder probes again at the same time, the first result decides.
+ * Otherwise a target that may be offline must pass several times. */
+enum standby_occasion {
+    STANDBY_STORED,      /* The store has had the failures for a while. */
+    STANDBY_REPORTED,    /* The holder has just reported them, and probes again now. */
+    STANDBY_ASKED,       /* It has just asked for a hand-over, and probes again now. */
+    STANDBY_STILL_ASKED, /* It has asked for a while. Any target may be offline there. */
+};
+
 /* HEALTH has noted the stored statuses, and isn't kept. ON_CHANGED is called when a result of
- * standby_probe_reaches() changes. IS_PROMPT: the holder has just reported the failures, and probes
- * again now. Only then does the first result decide for an offline target. */
+ * standby_probe_reaches() changes. */
 struct standby_probe *standby_probe_new(struct prober *prober, const struct health *health,
-                                        bool is_prompt, void (*on_changed)(void *data), void *data);
+                                        enum standby_occasion occasion,
+                                        void (*on_changed)(void *data), void *data);
 
 /* STANDBY_PROBE may be NULL. */
 void standby_probe_free(struct standby_probe *standby_probe);

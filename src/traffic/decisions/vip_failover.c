@@ -233,6 +233,21 @@ static void take(struct vip *vip, const struct silence *silence, enum takeover t
                               (is_machine || silence->voice_ms >= FAILOVER_SILENT_MS);
 }
 
+/* A floating address has a refusal where its service fails. A load balancer has only findings. */
+static bool would_serve(struct vip *vip)
+{
+    struct tie_facts facts;
+
+    if (vip->floating != NULL ? !floats_passes(vip) : !vip->reach.reaches_all) {
+        return false;
+    }
+    if (vip->vips->n_tied > 0) {
+        ties_gather(vip->vips, describe);
+    }
+    facts = vip->vips->n_tied > 0 ? ties_get(vip) : describe(vip);
+    return !facts.is_refused && (vip->floating != NULL || !facts.is_unfit);
+}
+
 /* If several nodes take the address, their contest leaves one of them. */
 void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
 {
@@ -240,8 +255,7 @@ void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
     struct vip_failover *s = &vip->failover;
 
     /* Only a node that doesn't have the address watches it. */
-    if (vip->floating == NULL || vip->monitored.group == NULL || vip_is_wanted(vip) ||
-        vip->refusal != NULL || !floats_passes(vip) || !vips_is_willing(vips) ||
+    if (vip->monitored.group == NULL || vip_is_wanted(vip) || !vips_is_willing(vips) ||
         frame->speaker.revision > (uint64_t)vips->catalog.revision) {
         return;
     }
@@ -249,13 +263,13 @@ void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
     if (liveness_id_of(frame) != vip->monitored.group->key.member_id) {
         return;
     }
-    if (vips->n_tied > 0) {
-        ties_gather(vips, describe);
-        if (ties_get(vip).is_refused) {
-            return;
-        }
+    handover_note_request(vip);
+    if (!would_serve(vip)) {
+        return;
     }
-    take_from(vip, liveness_id_of(frame), "Its service fails the health check");
+    take_from(vip, liveness_id_of(frame),
+              vip->floating != NULL ? "Its service fails the health check"
+                                    : "That node reaches no backend of a port");
     s->is_urgent = true;
     s->is_handed_over = !vip->is_assigned;
     vip->conflict_check.usage = USAGE_SERVED;
@@ -263,7 +277,9 @@ void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
 
 void vip_failover_on_handover_taken(struct vip *vip, const struct frame *frame)
 {
-    yield(vip, frame, "The service of this node fails the health check");
+    yield(vip, frame,
+          vip->floating != NULL ? "The service of this node fails the health check"
+                                : "This node reaches no backend of a port");
 }
 
 /* An evacuated node is the last resort. That node's own service may be stopped for the
@@ -418,12 +434,14 @@ static bool has_unwilling_successor(const struct vip *vip)
            !silence.speaker.is_stopping;
 }
 
-/* True: the successor of the floating VIP answers, and this node's own service fails. */
+/* True: the successor of VIP answers, and this node's own service or its way to the backends fails. */
 static bool is_better_off(const struct vip *vip)
 {
+    bool fails =
+        vip->floating != NULL ? !floats_passes(vip) : vip->reach.is_cut || vip->reach.has_failed;
     struct silence silence;
 
-    return vip->floating != NULL && !floats_passes(vip) && vip->monitored.group != NULL &&
+    return fails && vip->monitored.group != NULL &&
            get_silence(vip->vips, vip->monitored.group, &silence) &&
            silence.daemon_ms < FAILOVER_SILENT_MS;
 }

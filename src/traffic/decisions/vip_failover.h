@@ -57,8 +57,7 @@ void vip_failover_watch(struct vip *vip, const struct catalog_record *record,
 void vip_failover_on_yielded(struct vip *vip, const struct frame *frame);
 bool vip_failover_on_usage(struct vip *vip, const struct frame *frame);
 
-/* With FRAME, another daemon asks for a hand-over of the floating address of VIP. If this node
- * takes the address, VIP is marked. */
+/* With FRAME, another daemon asks for a hand-over of the address of VIP. May mark VIP. */
 void vip_failover_on_handover(struct vip *vip, const struct frame *frame);
 
 /* FRAME announces the address that this node is handing over. */

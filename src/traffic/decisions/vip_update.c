@@ -67,6 +67,7 @@ struct vip *vip_add(struct vips *vips, const struct ip *address)
     queue_init(&vip->in_refused);
     queue_init(&vip->in_reports);
     queue_init(&vip->in_waiting);
+    queue_init(&vip->handover.link);
     queue_init(&vip->advertisement.in_exceptions);
     queue_init(&vip->advertisement.in_patient);
     queue_init(&vip->advertisement.shortfall.link);
@@ -81,6 +82,7 @@ void vip_remove(struct vip *vip)
     queue_remove(&vip->in_refused);
     queue_remove(&vip->in_reports);
     queue_remove(&vip->in_waiting);
+    handover_forget(vip);
     reach_stop(&vip->reach);
     liveness_remove(&vip->vips->liveness, &vip->monitored);
     host_path_forget(vip);
@@ -520,6 +522,7 @@ static void update_reach(struct vip *vip, const struct facts *facts)
         .is_held = vip->is_held && facts->is_mine,
         .is_confirmed = link_is_confirmed(vips->link),
         .stands_in = vip_stands_in(vip),
+        .handover = vip->handover.state,
         .now_us = clock_monotonic_us(),
         .target_routes = vips->target_routes,
         .prober = vips->prober,
@@ -542,6 +545,20 @@ static void update_floating(struct vip *vip, struct facts *facts)
     if (facts->has_interface) {
         facts->refusal = floats_get_refusal(vip, facts->record->holder != 0 && !facts->is_assigned);
     }
+}
+
+/* A pulled load balancer would be pulled again after its hand-over. */
+static void update_handover(struct vip *vip, const struct facts *facts)
+{
+    bool fails = facts->is_floating
+                     ? floats_fails(vip) && vip->conflict_check.usage == USAGE_SERVED
+                     : vip_is_answered(vip) && vip->reach.lacks_port && !vip->failover.is_pulled;
+    const struct interface *interface =
+        fails && facts->is_mine && facts->has_interface
+            ? link_find_place(vip->vips->link, &vip->address, facts->route->parent)
+            : NULL;
+
+    handover_want(vip, interface == NULL ? 0 : interface->index);
 }
 
 static void update_awaited_flows(struct vip *vip, const struct facts *facts)
@@ -589,6 +606,7 @@ void vip_update(struct vip *vip)
     if (facts.is_floating) {
         floats_update(vip, facts.is_mine && facts.has_interface ? facts.route : NULL);
     }
+    update_handover(vip, &facts);
     assert(!vip->is_held || vip->health != NULL);
     held = vip->is_held ? vip->health->service : NULL;
     open_ports_check(&vips->findings, &vip->findings, held);

@@ -245,7 +245,7 @@ static void on_usage(void *data, const struct frame *frame)
         vip_failover_on_handover(vip, frame);
         return;
     }
-    if (frame->kind == FRAME_CLAIM && !frame->is_private && floats_awaits_handover(vip)) {
+    if (handover_is_granted(vip, frame)) {
         vip_failover_on_handover_taken(vip, frame);
         vips_mark(vip);
     } else if (vip_failover_on_usage(vip, frame)) {
@@ -390,6 +390,7 @@ int vips_settle(struct vips *vips, struct error *error)
     update_marked(vips);
     floats_settle(vips);
     update_marked(vips);
+    handovers_settle(vips);
     /* The first rules after a restart must already have each hook that the records need. */
     if (vips->catalog.routes_changed && check_routes(vips, error) != ERROR_NONE) {
         return (int)error->code;
@@ -508,6 +509,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
     queue_init(&vips->advertisements.exceptions);
     queue_init(&vips->advertisements.shortfalls);
     queue_init(&vips->advertisements.patient);
+    handovers_init(&vips->handovers);
     floats_init(&vips->floats);
     queue_init(&vips->refused);
     queue_init(&vips->reports);

@@ -13,6 +13,7 @@
 #include "traffic/decisions/conflict_check.h"
 #include "traffic/decisions/findings.h"
 #include "traffic/decisions/floats.h"
+#include "traffic/decisions/handover.h"
 #include "traffic/decisions/health.h"
 #include "traffic/decisions/host_path.h"
 #include "traffic/decisions/liveness.h"
@@ -41,6 +42,7 @@ struct vip {
     bool was_heard;    /* Such a try has got any answer, maybe from another address. */
     struct health *health; /* NULL: the kernel has no rules for the address. */
     struct vip_failover failover;
+    struct handover handover;
     struct vip_tie tie;
     struct conflict_check conflict_check;
     char *kernel_refusal;
@@ -90,6 +92,7 @@ struct vips {
     struct vip_states states;
     struct liveness liveness;
     struct vip_failovers failovers;
+    struct handovers handovers;
     struct floats floats;
     struct tenants tenants;
     struct advertisements advertisements;

@@ -19,7 +19,7 @@ enum frame_kind {
 
     /* Only private. */
     FRAME_BLOCKED,     /* The address is assigned to the sender, which may not use it. */
-    FRAME_HANDOVER,    /* The sender's service behind the floating address fails. */
+    FRAME_HANDOVER,    /* The sender's clients fail, and it asks for a successor. */
     FRAME_COMPLAINT,   /* The sender's self-test of the address fails, and no RPC tells that. */
     FRAME_HELLO,       /* Asks daemons whether they hear the sender. Has no address. */
     FRAME_HELLO_REPLY, /* The answer to a hello. Has no address. */

@@ -36,7 +36,7 @@ struct link_options {
 
     /* Another lbtrafficd serves the address of FRAME, which may be any address. With FRAME_BLOCKED
      * that daemon says that it may not serve the address. With FRAME_HANDOVER it says that its
-     * service fails. A FRAME_COMPLAINT comes here, too. The callback may call link_release(). */
+     * clients fail. A FRAME_COMPLAINT comes here, too. The callback may call link_release(). */
     void (*on_usage)(void *data, const struct frame *frame);
 
     /* Pings were sent, so silences may have grown. */

@@ -401,8 +401,8 @@ static const char *find_refusal(const struct node *node, const struct address *a
         if (is_unknown_to_holder(known, address)) {
             return "refusal: no leader, and the holder hasn't learnt of the address";
         }
-        if (holder != NULL && !address->is_floating) {
-            return "refusal: no leader, and the holder answers";
+        if (holder != NULL && has_dead_port(address)) {
+            return "refusal: no leader, and a port is down at each node";
         }
     }
     FOR_GROUP(tied, known, address) {
