@@ -40,7 +40,6 @@ int raft_configuration_add(struct raft_configuration *configuration, raft_id id,
                            const char *address, int role);
 int raft_configuration_encode(const struct raft_configuration *configuration,
                               struct raft_buffer *ret_buffer);
-void raft_configuration_close(struct raft_configuration *configuration);
 int raft_add(struct raft *raft, struct raft_change *request, raft_id id, const char *address,
              raft_change_cb done);
 int raft_assign(struct raft *raft, struct raft_change *request, raft_id id, int role,
