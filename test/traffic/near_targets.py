@@ -1,5 +1,6 @@
 """Three nodes that are backends, too: published ports, chains of listen addresses, conntrackd."""
 import contextlib
+import itertools
 import types
 
 import pytest
@@ -132,6 +133,21 @@ def test_held_listen_address_is_no_backend_of_a_load_balancer(site):
             site.write("PATCH", f"networks/lan/load-balancers/{outer}", {"config": CHECKED})
             for target in site.await_health(n1, outer, health([], [host], family)).values():
                 assert "a second time" in target["reason"], target
+
+
+def test_the_holder_is_the_backend_of_a_client_with_a_small_mtu(site):
+    """A node learns such an MTU from its other connections. Its server sees another address."""
+    node = site.node
+    with only_on(site, node), Server(node, 8081):
+        for family, source in itertools.product(FAMILIES, ("listen", "node")):
+            route = f"{getattr(site.client, family)} dev eth0 mtu lock 1280"
+            address = site.serve([node], family, target_port="8081",
+                                 config={"traffic.source": source})
+            node.ip(f"route add {route}")
+            with connect(site.client, address, 80) as client:
+                client.sendall(b"PAD 20000\n")
+                assert client.makefile("rb").readline().startswith(b" " * 20000 + b"n1")
+            node.ip(f"route delete {route}")
 
 
 def test_connections_to_the_nodes_survive_with_conntrackd(site):

@@ -291,10 +291,13 @@ static const char shared_chains[] =
     "    masquerade\n"
     "}\n"
 
+    /* The server's socket gets a route over the loopback interface. With IPv4 it then never learns of
+     * a smaller MTU that this node knows for the client, so its segments must fit any usual one. */
     "chain source_input {\n"
     "    type nat hook input priority 90; policy accept;\n"
     "    ct status ! dnat accept\n"
     "    jump source\n"
+    "    ip protocol tcp tcp option maxseg size set 1240\n"
     "    goto from_target\n"
     "}\n"
 
