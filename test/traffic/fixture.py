@@ -24,6 +24,12 @@ class NeedlessMove(Exception):
     """An address has moved, although the machine has held up no daemon."""
 
 
+def set_multipath_as_package(node):
+    text = (TOP / "contrib/debian/50-lbstate-traffic.conf").read_text()
+    for name, value in re.findall(r"^-?(\S+multipath\S+) = (\S+)$", text, re.MULTILINE):
+        node.sysctl(name, value)
+
+
 def backend(host, family="ipv4", target_port="8080", **fields):
     return {"name": host.name, "target_address": getattr(host, family),
             "target_port": target_port, **fields}

@@ -1,10 +1,11 @@
 """One node with a front and a back link: the sources that backends see, ports, and bridges."""
 import contextlib
+import select
 import socket
 
 import pytest
 
-from fixture import FAMILIES, await_text, running_site
+from fixture import FAMILIES, await_text, running_site, set_multipath_as_package
 from lab import LIMIT_S, wait_for
 from needs import is_root, require_bridge_netfilter
 from peers import (TCP, UDP, Connections, Server, ask, await_flow, await_outcomes, connect,
@@ -69,6 +70,31 @@ def test_node_serves_backends_without_a_way_back(site):
         for host in (site.client, site.node):
             await_source(host, address, own)
             await_source(host, forward, own, port=8080)
+
+
+def test_node_keeps_a_flow_whose_client_changes_its_flow_label(site):
+    """Linux changes the label after a loss, and gives each new socket another one."""
+    target, hosts = "2001:db8:eeee::1", (site.near, site.backends[0])
+    set_multipath_as_package(site.node)
+    site.node.ip(f"route add {target} " + " ".join(f"nexthop via {host.ipv6}" for host in hosts))
+    address = site.free_address("ipv6")
+    site.write("POST", "networks/lan/forwards", {
+        "listen_address": address, "config": {"target_address": target, **NODE}})
+    with contextlib.ExitStack() as stack:
+        receivers = []
+        for host in hosts:
+            host.ip(f"address add {target}/128 dev lo")
+            receivers.append(stack.enter_context(host.make_socket(target, UDP)))
+            receivers[-1].bind((target, 9000))
+        wait_for("an answer", lambda: sees(site.client, address, 8080, TCP))
+        sources = set()
+        for _ in range(24):
+            with connect_from(site, (site.client.ipv6, 40000), address, 9000, UDP) as client:
+                client.send(b"?")
+            ready = select.select(receivers, [], [], LIMIT_S)[0]
+            assert ready, "the node has dropped a datagram"
+            sources.add(ready[0].recvfrom(1)[1])
+    assert len(sources) == 1
 
 
 def test_node_serves_a_backend_on_the_holder(site):

@@ -9,7 +9,7 @@ import socket
 import ssl
 import struct
 
-from fixture import ROUTES
+from fixture import ROUTES, set_multipath_as_package
 from lab import Failure, has_bridge_netfilter, wait_for
 from layout import BGP_ROUTES, CHECKED, RESPONSE_S
 from model import Model
@@ -65,6 +65,7 @@ class Network:
                     host.sysctl(f"net.ipv4.conf.{device}.send_redirects", 0)
         lab.cleanup.callback(self.close_servers)
         for node in lab.nodes:
+            set_multipath_as_package(node)
             self.load_firewall(node.name)
             node.traffic.start()
         bgp_config = {f"{family}.routes": route for family, route in BGP_ROUTES.items()} | {
