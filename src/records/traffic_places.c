@@ -6,6 +6,7 @@
 #include "rules/mode.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 enum { COLUMN_PROJECT, COLUMN_NETWORK, COLUMN_ADDRESS, COLUMN_MEMBER_ID, COLUMN_STRANDED };
 enum { COLUMN_NETWORK_ID = COLUMN_STRANDED + 1, N_COLUMNS };
@@ -111,6 +112,27 @@ const struct traffic_holding *traffic_places_find(const struct traffic_holdings 
                : bsearch(&key, holdings->all, holdings->n, sizeof key, compare_holdings);
 }
 
+static int compare_to_report(const void *address, const void *report)
+{
+    return strcmp(address, ((const struct health_report *)report)->health.listen_address);
+}
+
+static int get_health(struct store_tx *tx, const struct unstored_health *unstored,
+                      int64_t network_id, const char *address, struct traffic_health *ret_health,
+                      struct error *error)
+{
+    const struct health_report *report =
+        unstored->n_reports == 0 ? NULL
+                                 : bsearch(address, unstored->reports, unstored->n_reports,
+                                           sizeof *report, compare_to_report);
+
+    if (report == NULL) {
+        return store_health_get(tx, network_id, address, ret_health, error);
+    }
+    *ret_health = report->health;
+    return ERROR_NONE;
+}
+
 /* A record that doesn't decode is skipped: its holder refuses it. */
 static int examine(const struct store_tx *outer, const struct db_value *row,
                    struct traffic_closed_search *search, struct error *error)
@@ -128,7 +150,7 @@ static int examine(const struct store_tx *outer, const struct db_value *row,
     rv =
         network_load_balancer_get_one(tx.db, network_id, holding.place.address, &arena, &lb, error);
     if (rv == ERROR_NONE) {
-        rv = store_health_get(&tx, network_id, holding.place.address, &health, error);
+        rv = get_health(&tx, search->unstored, network_id, holding.place.address, &health, error);
     }
     if (rv == ERROR_NONE && load_balancer_find_closed_port(&lb, &health, &port)) {
         search->found(search->data, &holding, &port);

@@ -35,7 +35,8 @@ const struct traffic_holding *traffic_places_find(const struct traffic_holdings 
                                                   const char *address);
 
 struct traffic_closed_search {
-    const char *member_ids; /* A JSON array. */
+    const char *member_ids;                 /* A JSON array. */
+    const struct unstored_health *unstored; /* Ordered by the text of the address. */
     void *data;
     void (*found)(void *data, const struct traffic_holding *holding,
                   const struct closed_port *port);
@@ -43,7 +44,7 @@ struct traffic_closed_search {
 };
 
 /* Reports the first port without a usable backend of each load balancer that the members hold, going
- * by the stored health. */
+ * by the stored health. A port that has one by the unstored health is left out. */
 MUST_CHECK int traffic_places_closed(struct store_tx *tx, struct traffic_closed_search *search,
                                      struct error *error);
 

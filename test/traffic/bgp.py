@@ -9,7 +9,7 @@ import pytest
 
 import direct_lab
 from bgp_lab import ROUTES, RoutedSite, await_offers, await_status, read_status
-from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, backend, dropping
+from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, backend, dropping, health
 from lab import Failure, running_lab, wait_for
 from peers import ATTEMPT_S, Connections, Server, ask, connect, exchange, outcome
 from routing import Bird, Frr
@@ -332,6 +332,22 @@ def test_traffic_and_checks_go_on_without_the_store(site):
         await_status(n1, "served", "n3 may still announce addresses")
     n3.store.start()
     site.router.await_next_hops(direct, *site.nodes)
+
+
+def test_a_standby_sees_the_repair_that_the_store_has_missed(site):
+    b1 = site.backends[0]
+    address = site.create([b1], target_port="8081", config=CHECKED)
+    site.await_health(site.node, address, health([], [b1], "ipv4"))
+    holder = site.holder(address)
+    survivor, other = set(site.nodes) - {holder}
+    with contextlib.ExitStack() as stack:
+        for node in holder, other:
+            node.store.stop(signal.SIGKILL)
+            stack.callback(node.store.start)
+        await_status(survivor, "unserved", "No leader answered", "no usable backend")
+        with Server(b1, 8081):
+            await_status(survivor, "served", "No leader answered")
+    site.lab.await_serving()
 
 
 def test_standby_cannot_vouch_for_an_unchecked_address(site):

@@ -492,7 +492,8 @@ static void on_closed_port(void *data, const struct traffic_holding *holding,
  * holders whose lease is missing, unless their newer word on the link is that no clients fail. */
 static void check_stored_ports(struct problem_search *search)
 {
-    struct traffic_closed_search closed = {.data = search, .found = on_closed_port};
+    struct traffic_closed_search closed = {
+        .unstored = &search->request->roster.unstored, .data = search, .found = on_closed_port};
     const char *ids = NULL;
 
     for (size_t i = 0; i < search->n_nodes; i++) {

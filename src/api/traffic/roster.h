@@ -45,7 +45,7 @@ struct roster {
     /* Also ask each running lbtrafficd for the health that it can't store. roster_complete() sets this
      * if there is no leader. */
     bool asks_health;
-    struct unstored_health unstored; /* The result: at most one report for each address. */
+    struct unstored_health unstored; /* The result: one report for an address, in their order. */
 
     /* Private. */
     struct api_call *call;
