@@ -33,6 +33,7 @@ void ties_gather(struct vips *vips, struct tie_facts (*describe)(const struct vi
             struct vip_tie *joined = find_root(&i->tie);
 
             joined->parent = root;
+            root->facts.is_shared |= joined != root;
             root->facts.is_refused |= joined->facts.is_refused;
             root->facts.is_unfit |= joined->facts.is_unfit;
             root->facts.is_taken |= joined->facts.is_taken;

@@ -12,8 +12,9 @@ struct vips;
 struct tie_facts {
     bool is_refused; /* This node can't serve the address. */
     bool is_unfit;
-    bool is_taken; /* This node stands in for the address, because its holder is silent. */
-    bool pulls;    /* IS_TAKEN, and the node is sure that its own link isn't the dead one. */
+    bool is_shared; /* The group has several addresses. ties_gather() sets it. */
+    bool is_taken;  /* This node stands in for the address, because its holder is silent. */
+    bool pulls;     /* IS_TAKEN, and the node is sure that its own link isn't the dead one. */
 };
 
 /* Embedded in struct vip, and zeroed at first. All members are private. */

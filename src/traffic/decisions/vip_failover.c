@@ -233,7 +233,10 @@ static void take(struct vip *vip, const struct silence *silence, enum takeover t
                               (is_machine || silence->voice_ms >= FAILOVER_SILENT_MS);
 }
 
-/* A floating address has a refusal where its service fails. A load balancer has only findings. */
+/* A floating address has a refusal where its service fails. A load balancer has only findings.
+ *
+ * A tied load balancer isn't taken alone: another node may stand in for its gateway at the same time, and
+ * stand-ins don't pull from each other. */
 static bool would_serve(struct vip *vip)
 {
     struct tie_facts facts;
@@ -245,7 +248,7 @@ static bool would_serve(struct vip *vip)
         ties_gather(vip->vips, describe);
     }
     facts = vip->vips->n_tied > 0 ? ties_get(vip) : describe(vip);
-    return !facts.is_refused && (vip->floating != NULL || !facts.is_unfit);
+    return !facts.is_refused && (vip->floating != NULL || (!facts.is_unfit && !facts.is_shared));
 }
 
 /* If several nodes take the address, their contest leaves one of them. */
