@@ -164,6 +164,18 @@ def test_dead_host_is_offline_for_udp(site):
         site.unless_moved(outage)
 
 
+def move_without_revival(site, address, dead):
+    """The next holder of ADDRESS must not take the silence of the host DEAD for a pass."""
+    former = site.holder(address)
+    former.lbctl("cluster", "evacuate", former.name)
+    holder = site.holder(address)
+    assert holder is not former
+    wait_for("its kernel to give up",
+             lambda: "lladdr" not in holder.run("ip", "neighbour", "show", dead), pause_s=0.2)
+    assert f'online","address":"{address}","target":"{dead}"' not in holder.traffic.log.read_text()
+    former.lbctl("cluster", "restore", former.name)
+
+
 def test_host_that_died_before_its_first_check_is_offline_for_udp(site):
     """So the next holder finds a backend that ran on the last one: only the kernel remembers it."""
     b1 = site.backends[0]
@@ -173,8 +185,8 @@ def test_host_that_died_before_its_first_check_is_offline_for_udp(site):
         dead, fixed = (str(ipaddress.ip_address(alive) + offset) for offset in (70, 71))
         for node in site.lab.nodes:
             node.sysctl(f"net.{family}.neigh.eth1.base_reachable_time_ms", 3600000)
-            node.ip(f"neighbour add {dead} lladdr 02:00:00:00:00:70 dev eth1 nud reachable"
-                    f"{' router' if family == 'ipv6' else ''}",
+            node.ip(f"neighbour add {dead} lladdr 02:00:00:00:00:70 dev eth1 nud "
+                    f"{'reachable router' if family == 'ipv6' else 'stale'}",
                     f"neighbour add {fixed} lladdr 02:00:00:00:00:71 dev eth1 nud permanent")
         address = site.free_address(family)
         site.write("POST", "networks/lan/load-balancers", {
@@ -187,6 +199,7 @@ def test_host_that_died_before_its_first_check_is_offline_for_udp(site):
         expected[address] = {(dead, "udp"): "offline", (fixed, "udp"): "online"}
     for address, statuses in expected.items():
         site.await_health(site.node, address, statuses)
+        move_without_revival(site, address, next(iter(statuses))[0])
     for node in site.lab.nodes:
         assert node.run("ip", "neighbour", "show", "nud", "permanent").count("00:71") == 2
         for family in FAMILIES:

@@ -126,6 +126,21 @@ static int open_socket(struct probe_hosts *hosts, bool is_ipv6)
     return 0;
 }
 
+/* A node that takes over from a dead one has never had a reply from it, so its silence proves nothing.
+ * But every host answers on its link. */
+static void doubt(struct probe_host *host)
+{
+    struct probe_hosts *hosts = host->hosts;
+    struct error error;
+
+    host->was_doubted = true;
+    if ((hosts->route_lookup == NULL &&
+         route_lookup_open(&hosts->route_lookup, &error) != ERROR_NONE) ||
+        !route_lookup_doubt_neighbour(hosts->route_lookup, &host->address)) {
+        log_event(LOG_LEVEL_DEBUG, "prober", "Can't probe a neighbour; its entry will expire");
+    }
+}
+
 int probe_host_ping(struct probe_host *host, uint64_t since_ms)
 {
     struct probe_hosts *hosts = host->hosts;
@@ -149,33 +164,25 @@ int probe_host_ping(struct probe_host *host, uint64_t since_ms)
     }
     host->pinged_ms = uv_now(hosts->loop);
     host->owes_reply = true;
-    return 0;
-}
-
-/* A node that takes over from a dead one has never had a reply from it, so its silence proves nothing.
- * But when it fails to answer on the link, probes get the kernel's errors. */
-static void doubt(struct probe_host *host)
-{
-    struct probe_hosts *hosts = host->hosts;
-    struct error error;
-
-    host->was_doubted = true;
-    if ((hosts->route_lookup == NULL &&
-         route_lookup_open(&hosts->route_lookup, &error) != ERROR_NONE) ||
-        !route_lookup_doubt_neighbour(hosts->route_lookup, &host->address)) {
-        log_event(LOG_LEVEL_DEBUG, "prober", "Can't probe a neighbour; its entry will expire");
+    if (host->habit == HOST_UNKNOWN && !host->was_doubted) {
+        doubt(host);
     }
+    return 0;
 }
 
 bool probe_host_is_dead(struct probe_host *host, uint64_t since_ms, bool is_expected)
 {
     struct echo_socket *socket = host->hosts->sockets[host->address.family == 6];
+    struct route_lookup *routes = host->hosts->route_lookup;
 
     if (socket != NULL) {
         read_replies(socket);
     }
-    if (host->habit == HOST_UNKNOWN && !host->was_doubted) {
-        doubt(host);
+    if (host->habit == HOST_UNKNOWN && routes != NULL) {
+        route_lookup_refresh(routes);
+        if (route_lookup_awaits_neighbour(routes, &host->address)) {
+            return true;
+        }
     }
     return host->heard_ms <= since_ms && host->habit != HOST_IGNORES_PINGS &&
            (is_expected || host->habit == HOST_SHOULD_REPLY);

@@ -1,7 +1,8 @@
 /* probe_hosts.h - tells a dead host from one whose UDP port is only silent.
  *
  * The host gets an echo request from the node's address. Many hosts ignore those. So no reply counts
- * only against a host that has replied before, or whose TCP ports have fallen silent, too. */
+ * only against a host that has replied before, whose TCP ports have fallen silent, too, or that doesn't
+ * answer on the link either. */
 #ifndef LBSTATE_TRAFFIC_PROBE_HOSTS_H
 #define LBSTATE_TRAFFIC_PROBE_HOSTS_H
 
@@ -26,12 +27,12 @@ void probe_host_release(struct probe_host *host);
 void probe_hosts_note_tcp(struct probe_hosts *hosts, const struct probe_target *target,
                           bool has_answered);
 
-/* Sends an echo request, unless one was sent after SINCE_MS, by the loop's clock. Returns 0 or an
- * errno value. */
+/* Sends an echo request, unless one was sent after SINCE_MS, by the loop's clock. If nothing is known of
+ * HOST, the kernel also asks for it on the link, once. Returns 0 or an errno value. */
 int probe_host_ping(struct probe_host *host, uint64_t since_ms);
 
 /* True: HOST should have answered after SINCE_MS, and hasn't. IS_EXPECTED: the caller has its own
- * reason to expect an answer. If nothing is known of HOST, the kernel asks for it on the link, once. */
+ * reason to expect an answer. */
 bool probe_host_is_dead(struct probe_host *host, uint64_t since_ms, bool is_expected);
 
 #endif

@@ -381,9 +381,10 @@ bool route_lookup_doubt_neighbour(struct route_lookup *route_lookup, const struc
     if (answer == NULL) {
         return false;
     }
-    /* In any other state the kernel asks by itself. Other flags mark another program's entry. */
+    /* In any other state the kernel asks already. Other flags mark another program's entry. */
     neighbour = mnl_nlmsg_get_payload(answer);
-    if (answer->nlmsg_type != RTM_NEWNEIGH || neighbour->ndm_state != NUD_REACHABLE ||
+    if (answer->nlmsg_type != RTM_NEWNEIGH ||
+        (neighbour->ndm_state & (NUD_REACHABLE | NUD_STALE | NUD_DELAY)) == 0 ||
         (neighbour->ndm_flags & ~NTF_ROUTER) != 0) {
         return true;
     }
@@ -391,7 +392,8 @@ bool route_lookup_doubt_neighbour(struct route_lookup *route_lookup, const struc
     return answer != NULL && ((const struct nlmsgerr *)mnl_nlmsg_get_payload(answer))->error == 0;
 }
 
-bool route_lookup_lacks_neighbour(struct route_lookup *route_lookup, const struct ip *address)
+static bool has_neighbour_state(struct route_lookup *route_lookup, const struct ip *address,
+                                unsigned states)
 {
     alignas(struct nlmsghdr) char buffer[BUFFER_SIZE];
     struct hop hop = route_lookup_find(route_lookup, address);
@@ -406,5 +408,15 @@ bool route_lookup_lacks_neighbour(struct route_lookup *route_lookup, const struc
         return false;
     }
     neighbour = mnl_nlmsg_get_payload(answer);
-    return (neighbour->ndm_state & (NUD_INCOMPLETE | NUD_FAILED)) != 0;
+    return (neighbour->ndm_state & states) != 0;
+}
+
+bool route_lookup_lacks_neighbour(struct route_lookup *route_lookup, const struct ip *address)
+{
+    return has_neighbour_state(route_lookup, address, NUD_INCOMPLETE | NUD_FAILED);
+}
+
+bool route_lookup_awaits_neighbour(struct route_lookup *route_lookup, const struct ip *address)
+{
+    return has_neighbour_state(route_lookup, address, NUD_INCOMPLETE | NUD_FAILED | NUD_PROBE);
 }

@@ -88,4 +88,7 @@ bool route_lookup_doubt_neighbour(struct route_lookup *route_lookup, const struc
 /* True: ADDRESS is on a link of this host, and the kernel has asked for it without an answer so far. */
 bool route_lookup_lacks_neighbour(struct route_lookup *route_lookup, const struct ip *address);
 
+/* The same, or the kernel still uses an old answer while it asks again. */
+bool route_lookup_awaits_neighbour(struct route_lookup *route_lookup, const struct ip *address);
+
 #endif
