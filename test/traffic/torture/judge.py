@@ -177,10 +177,16 @@ class Judge:
     def find_moves(self):
         """Returns the address, the old and the new holder of each move since the last call."""
         network = self.network
-        if len(network.layout.nodes) == 1 or not network.model.majority():
+        if len(network.layout.nodes) == 1 or not network.asked_nodes():
             return []
+        node = network.asked_nodes()[0]
         try:
-            records = network.asked_nodes()[0].records("holder")
+            if not network.model.majority():  # The leader's last move may have come just before.
+                status = node.request("GET", "/internal/traffic/status?consistency=local")
+                network.holders |= {each["listen_address"]: each["member"]
+                                    for each in status["addresses"] if each["member"]}
+                return []
+            records = node.records("holder")
         except Failure:  # It is starting.
             return []
         new = {address: record["member"] for address, record in records.items()}

@@ -133,7 +133,7 @@ class Knowledge:
         return record.is_direct and any(
             not model.has_way_back(node, record, backend) or
             not (record.is_checked or model.reaches(node, record, backend))
-            for node in nodes for backend in model.in_use(node, record))
+            for node in nodes for backend in model.in_use(node, record) or record.active)
 
     def may_close_on_purpose(self, record):
         """A forward's default target may close a port on purpose. The nodes assume that if it is
