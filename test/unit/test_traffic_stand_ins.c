@@ -294,6 +294,23 @@ static void a_daemon_is_not_deaf_when_the_link_begins_to_drop_private_frames(voi
     segments_close(&segments);
 }
 
+/* Behind BGP, a route is on the default route's interface until a session shows the uplink. */
+static void a_link_without_hellos_tells_nothing_of_other_daemons(void **state)
+{
+    const struct ip_subnet route = {{.family = 4, .bytes = {192, 0, 2, 128}}, 25};
+    const struct speaker confirmed = {.history = 7, .member_id = 2, .is_confirmed = true};
+    struct segments segments;
+
+    (void)state;
+    segments_init(&segments);
+    assert_true(segments_add_route(&segments, &interface, &route, ""));
+    hear_answer(&segments, &confirmed, 2);
+    assert_true(segments_survey(&segments, 7).has_confirmed);
+    segments_clear_routes(&segments);
+    assert_false(segments_survey(&segments, 7).has_confirmed);
+    segments_close(&segments);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -302,6 +319,7 @@ int main(void)
         cmocka_unit_test(a_daemon_is_deaf_while_it_speaks_and_ignores_hellos),
         cmocka_unit_test(a_daemon_is_not_deaf_when_the_link_begins_to_drop_private_frames),
         cmocka_unit_test(a_node_stays_isolated_for_a_moment_after_a_repair),
+        cmocka_unit_test(a_link_without_hellos_tells_nothing_of_other_daemons),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

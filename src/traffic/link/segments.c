@@ -184,6 +184,11 @@ static bool is_watched(const struct segment *segment)
     return segment->has_route || segment->back_name[0] != '\0';
 }
 
+static bool needs_hellos(const struct segment *segment)
+{
+    return is_watched(segment) || segment->has_address;
+}
+
 static const char *name_of(const struct segment *segment)
 {
     return segment->has_route ? segment->name : segment->back_name;
@@ -423,7 +428,8 @@ struct link_survey segments_survey(const struct segments *segments, uint64_t his
     for (const struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
         survey.lacks_backends |=
             i->back_name[0] != '\0' && segments_is_isolated(segments, i->index);
-        for (size_t k = 0; k < i->n_daemons; k++) {
+        /* Without hellos, a daemon's last word may be of any age. */
+        for (size_t k = 0; k < i->n_daemons && needs_hellos(i); k++) {
             const struct speaker *other = &i->daemons[k].speaker;
 
             if (is_reached(&i->daemons[k]) && other->history == history) {
@@ -541,7 +547,7 @@ bool segments_turn(struct segments *segments, const bool has_heard_all[N_FRAME_S
 
     for (struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
         enum segment_fault former = i->fault;
-        bool sends_hellos = is_watched(i) || i->has_address;
+        bool sends_hellos = needs_hellos(i);
 
         if (i->verdict_life == 0 || !is_watched(i)) {
             i->verdict = SPLIT_NONE;
