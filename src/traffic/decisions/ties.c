@@ -9,6 +9,22 @@ void ties_set(struct vip *vip, const struct ip *with)
     vip->vips->n_tied += vip->tie.with.family != 0;
 }
 
+bool ties_has_partner(const struct vip *vip)
+{
+    const struct vips *vips = vip->vips;
+
+    if (vip->tie.with.family != 0 && vips_find(vips, &vip->tie.with) != NULL) {
+        return true;
+    }
+    for (const struct vip *i = vips->n_tied == 0 ? NULL : vips_next(vips, NULL); i != NULL;
+         i = vips_next(vips, i)) {
+        if (i->tie.with.family != 0 && ip_compare(&i->tie.with, &vip->address) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Halves the path, so that a long chain of keys is walked once. */
 static struct vip_tie *find_root(struct vip_tie *tie)
 {

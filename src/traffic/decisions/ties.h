@@ -27,6 +27,9 @@ struct vip_tie {
 /* WITH is the address that the record of VIP names, or NULL. */
 void ties_set(struct vip *vip, const struct ip *with);
 
+/* True: another address is in the group of VIP. With any ties, the time may grow with all VIPs. */
+bool ties_has_partner(const struct vip *vip);
+
 /* Finds the groups, and sums up what DESCRIBE says of their VIPs. The time grows with the number of
  * all VIPs. */
 void ties_gather(struct vips *vips, struct tie_facts (*describe)(const struct vip *vip));
