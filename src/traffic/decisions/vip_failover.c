@@ -175,6 +175,10 @@ bool vip_failover_on_usage(struct vip *vip, const struct frame *frame)
     if (vip_is_answered(vip) || s->holder == 0) {
         return false;
     }
+    /* The holder answers pings for an address while this node loads the rules to pull it. */
+    if (s->is_pulled && frame->is_private && frame->priority < PRIORITY_PULLED) {
+        return false;
+    }
     /* A holder that is about to answer gives way only to a stand-in that has met its probe. */
     if (vip_is_wanted(vip)) {
         if (vip->is_assigned && !(is_stand_in && !vip->is_held)) {
