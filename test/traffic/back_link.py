@@ -37,8 +37,9 @@ def count_handovers(site):
 
 
 def test_addresses_follow_the_carrier(site):
-    addresses = [site.serve(site.backends[:1], "ipv4", config=BRIEF),
-                 site.serve(site.backends[:1], "ipv6", config=FROM_NODE)]
+    first = site.serve(site.backends[:1], "ipv4", config=BRIEF)
+    addresses = [first, site.serve(site.backends[:1], "ipv6", config=FROM_NODE),
+                 site.serve(site.backends[:1], "ipv6", config=FROM_NODE | {"traffic.with": first})]
     old, new = gather(site, addresses)
     old.on(site.back).pull_cable()
     await_handover(site, addresses, new)

@@ -269,6 +269,17 @@ static void start_tied(void)
     world.parent_silence = gone_for(0);
 }
 
+static void hear_of(const char *address, uint64_t member_id, enum frame_kind kind,
+                    const char *transcript)
+{
+    struct frame frame = frame_from(member_id, PRIORITY_HOLDER);
+
+    frame.address = world_ip(address);
+    frame.kind = kind;
+    world.link.on_usage(&vips, &frame);
+    expect(transcript);
+}
+
 static void test_tied_addresses_are_taken_only_if_all_can_be_served(void **state)
 {
     const struct ip gateway = world_ip(GATEWAY);
@@ -296,10 +307,28 @@ static void test_a_tied_address_follows_from_a_link_that_works(void **state)
     tick(gone_for(3000), "");
     world.parent_silence.speaker.is_confirmed = false;
     tick(gone_for(3000), "translate " GATEWAY "\ncommit\n");
+    /* The holder answers the ping of the same turn. */
+    hear_of(GATEWAY, 2, FRAME_CLAIM, "");
     finish_commit(NULL, "at once pulled stand in " GATEWAY " eth1\n");
 
     yield_to(2, NULL);
     tick(gone_for(0), "release " GATEWAY "\npass " GATEWAY "\ncommit\n");
+}
+
+static void test_a_tied_address_is_handed_over_while_its_group_is_together(void **state)
+{
+    (void)state;
+    start_tied();
+    tick(gone_for(0), "");
+    hear_of(VIP, 2, FRAME_HANDOVER, "");
+    world.parent_silence = gone_for(300);
+    hear_of(VIP, 2, FRAME_HANDOVER, "");
+    world.parent_silence = gone_for(0);
+    hear_of(GATEWAY, 3, FRAME_CLAIM, NULL);
+    hear_of(VIP, 2, FRAME_HANDOVER, "");
+    hear_of(GATEWAY, 2, FRAME_CLAIM, NULL);
+    hear_of(VIP, 2, FRAME_HANDOVER, NULL);
+    finish_commit(NULL, "at once stand in " VIP "\n");
 }
 
 static void test_a_restarted_stand_in_goes_on(void **state)
@@ -369,6 +398,7 @@ int main(void)
         TEST(test_some_nodes_wait_or_stand_back),
         TEST(test_tied_addresses_are_taken_only_if_all_can_be_served),
         TEST(test_a_tied_address_follows_from_a_link_that_works),
+        TEST(test_a_tied_address_is_handed_over_while_its_group_is_together),
         RESTART_TEST(test_a_restarted_stand_in_goes_on),
         TEST(test_a_holder_leaves_its_address_to_a_stand_in_with_a_lease),
         TEST(test_each_other_holder_is_observed_by_one_address),

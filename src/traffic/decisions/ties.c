@@ -9,22 +9,6 @@ void ties_set(struct vip *vip, const struct ip *with)
     vip->vips->n_tied += vip->tie.with.family != 0;
 }
 
-bool ties_has_partner(const struct vip *vip)
-{
-    const struct vips *vips = vip->vips;
-
-    if (vip->tie.with.family != 0 && vips_find(vips, &vip->tie.with) != NULL) {
-        return true;
-    }
-    for (const struct vip *i = vips->n_tied == 0 ? NULL : vips_next(vips, NULL); i != NULL;
-         i = vips_next(vips, i)) {
-        if (i->tie.with.family != 0 && ip_compare(&i->tie.with, &vip->address) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Halves the path, so that a long chain of keys is walked once. */
 static struct vip_tie *find_root(struct vip_tie *tie)
 {
@@ -33,6 +17,19 @@ static struct vip_tie *find_root(struct vip_tie *tie)
         tie = tie->parent;
     }
     return tie;
+}
+
+static void add_facts(struct tie_facts *sum, struct tie_facts facts)
+{
+    if (sum->machine_id == 0) {
+        sum->machine_id = facts.machine_id;
+    }
+    sum->is_parting |=
+        facts.is_parting || (facts.machine_id != 0 && facts.machine_id != sum->machine_id);
+    sum->is_refused |= facts.is_refused;
+    sum->is_unfit |= facts.is_unfit;
+    sum->is_taken |= facts.is_taken;
+    sum->pulls |= facts.pulls;
 }
 
 void ties_gather(struct vips *vips, struct tie_facts (*describe)(const struct vip *vip))
@@ -49,11 +46,7 @@ void ties_gather(struct vips *vips, struct tie_facts (*describe)(const struct vi
             struct vip_tie *joined = find_root(&i->tie);
 
             joined->parent = root;
-            root->facts.is_shared |= joined != root;
-            root->facts.is_refused |= joined->facts.is_refused;
-            root->facts.is_unfit |= joined->facts.is_unfit;
-            root->facts.is_taken |= joined->facts.is_taken;
-            root->facts.pulls |= joined->facts.pulls;
+            add_facts(&root->facts, joined->facts);
         }
     }
 }

@@ -12,9 +12,11 @@ struct vips;
 struct tie_facts {
     bool is_refused; /* This node can't serve the address. */
     bool is_unfit;
-    bool is_shared; /* The group has several addresses. ties_gather() sets it. */
-    bool is_taken;  /* This node stands in for the address, because its holder is silent. */
-    bool pulls;     /* IS_TAKEN, and the node is sure that its own link isn't the dead one. */
+    bool is_taken; /* This node stands in for the address, because its holder is silent. */
+    bool pulls;    /* IS_TAKEN, and the node is sure that its own link isn't the dead one. */
+
+    uint64_t machine_id; /* The other machine that has the address. 0: none. */
+    bool is_parting;     /* That machine is falling silent, or the group has two such machines. */
 };
 
 /* Embedded in struct vip, and zeroed at first. All members are private. */
@@ -26,9 +28,6 @@ struct vip_tie {
 
 /* WITH is the address that the record of VIP names, or NULL. */
 void ties_set(struct vip *vip, const struct ip *with);
-
-/* True: another address is in the group of VIP. With any ties, the time may grow with all VIPs. */
-bool ties_has_partner(const struct vip *vip);
 
 /* Finds the groups, and sums up what DESCRIBE says of their VIPs. The time grows with the number of
  * all VIPs. */

@@ -11,6 +11,9 @@
 /* A confirmed holder waits this long for the leader to give the next address to its stand-in. */
 #define HAND_OVER_US UINT64_C(3000000)
 
+/* The first request for a hand-over finds this much silence for each address on the dead link. */
+#define FALLING_SILENT_MS (FAILOVER_HANDOVER_GAP_MS - 2 * PINGS_INTERVAL_MS)
+
 enum takeover vip_failover_judge(const struct silence *silence, unsigned failover_ms, bool is_unfit)
 {
     const struct line *line = &silence->line;
@@ -121,6 +124,7 @@ void vip_failover_watch(struct vip *vip, const struct catalog_record *record,
     s->has_spoken = false;
     if (route == NULL || (vip->is_assigned ? vip->state != VIP_YIELDED
                                            : vip->state == VIP_IDLE || vips->member_id == 0)) {
+        s->is_offered = false;
         liveness_remove(&vips->liveness, &vip->monitored);
         return;
     }
@@ -205,6 +209,13 @@ static bool is_unfit(const struct address_findings *of)
     return false;
 }
 
+/* False: the silence of GROUP allows no judgement now. */
+static bool get_silence(const struct vips *vips, const struct liveness_group *group,
+                        struct silence *ret_silence)
+{
+    return !group->restarts && link_get_silence(vips->link, group->pinged, ret_silence);
+}
+
 static struct tie_facts describe(const struct vip *vip)
 {
     const struct liveness_group *group = vip->monitored.group;
@@ -215,9 +226,18 @@ static struct tie_facts describe(const struct vip *vip)
     };
     struct silence silence;
 
-    facts.pulls = facts.is_taken && vip->state == VIP_STAND_IN && vip->vips->n_tied > 0 &&
-                  group != NULL && link_get_silence(vip->vips->link, group->pinged, &silence) &&
-                  silence.daemon_ms >= FAILOVER_PULL_MS && !silence.line.is_isolated;
+    if (vip->vips->n_tied == 0 || group == NULL) {
+        return facts;
+    }
+    if (vip_is_wanted(vip)) {
+        facts.pulls = facts.is_taken && vip->state == VIP_STAND_IN &&
+                      link_get_silence(vip->vips->link, group->pinged, &silence) &&
+                      silence.daemon_ms >= FAILOVER_PULL_MS && !silence.line.is_isolated;
+    } else {
+        facts.machine_id = group->key.member_id;
+        facts.is_parting =
+            get_silence(vip->vips, group, &silence) && silence.daemon_ms >= FALLING_SILENT_MS;
+    }
     return facts;
 }
 
@@ -237,25 +257,6 @@ static void take(struct vip *vip, const struct silence *silence, enum takeover t
                               (is_machine || silence->voice_ms >= FAILOVER_SILENT_MS);
 }
 
-/* A floating address has a refusal where its service fails. A load balancer has only findings.
- *
- * A tied load balancer isn't taken alone: another node may stand in for its gateway at the same time, and
- * stand-ins don't pull from each other. */
-static bool would_serve(struct vip *vip)
-{
-    struct tie_facts facts;
-
-    if (vip->floating != NULL ? !floats_passes(vip) : !vip->reach.reaches_all) {
-        return false;
-    }
-    if (vip->vips->n_tied > 0) {
-        ties_gather(vip->vips, describe);
-    }
-    facts = vip->vips->n_tied > 0 ? ties_get(vip) : describe(vip);
-    return !facts.is_refused && (vip->floating != NULL || (!facts.is_unfit && !facts.is_shared));
-}
-
-/* If several nodes take the address, their contest leaves one of them. */
 void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
 {
     struct vips *vips = vip->vips;
@@ -271,15 +272,53 @@ void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
         return;
     }
     handover_note_request(vip);
-    if (!would_serve(vip)) {
-        return;
-    }
-    take_from(vip, liveness_id_of(frame),
+    s->is_offered = vip->floating != NULL ? floats_passes(vip) : vip->reach.reaches_all;
+    vips->failovers.has_offers |= s->is_offered;
+}
+
+/* A floating address has a refusal where its service fails. A load balancer has only findings.
+ *
+ * Another node may be about to stand in for an address of a parting group. That node gets the others,
+ * too, because stand-ins don't pull from each other. */
+static bool would_serve(struct vip *vip)
+{
+    struct tie_facts facts = vip->vips->n_tied > 0 ? ties_get(vip) : describe(vip);
+
+    return !facts.is_refused && !facts.is_parting && (vip->floating != NULL || !facts.is_unfit);
+}
+
+/* If several nodes take the address, their contest leaves one of them. */
+static void grant(struct vip *vip)
+{
+    take_from(vip, vip->monitored.group->key.member_id,
               vip->floating != NULL ? "Its service fails the health check"
                                     : "That node reaches no backend of a port");
-    s->is_urgent = true;
-    s->is_handed_over = !vip->is_assigned;
+    vip->failover.is_urgent = true;
+    vip->failover.is_handed_over = !vip->is_assigned;
     vip->conflict_check.usage = USAGE_SERVED;
+}
+
+/* Requests come in bursts, for which the groups are gathered once. */
+void vip_failover_grant(struct vips *vips)
+{
+    if (!vips->failovers.has_offers) {
+        return;
+    }
+    vips->failovers.has_offers = false;
+    if (vips->n_tied > 0) {
+        ties_gather(vips, describe);
+    }
+    for (const struct liveness_group *i = vips->liveness.groups; i != NULL; i = i->next) {
+        for (struct queue *k = i->addresses.next; k != &i->addresses; k = k->next) {
+            struct vip *vip = queue_object(k, struct vip, monitored.in_group);
+            bool is_offered = vip->failover.is_offered;
+
+            vip->failover.is_offered = false;
+            if (is_offered && !vip_is_wanted(vip) && would_serve(vip)) {
+                grant(vip);
+            }
+        }
+    }
 }
 
 void vip_failover_on_handover_taken(struct vip *vip, const struct frame *frame)
@@ -367,13 +406,6 @@ static void report_lacking_kernel(struct vips *vips, const struct liveness_group
     findings_set(&vips->findings, &vips->findings.all, FINDING_LINK, FINDING_WARNING, cause,
                  "Give each node an address of that family on the link, and let the firewalls pass "
                  "40 echo requests a second between the nodes");
-}
-
-/* False: the silence of GROUP allows no judgement now. */
-static bool get_silence(const struct vips *vips, const struct liveness_group *group,
-                        struct silence *ret_silence)
-{
-    return !group->restarts && link_get_silence(vips->link, group->pinged, ret_silence);
 }
 
 static bool needs_look(const struct liveness_group *group, const struct silence *silence)

@@ -18,6 +18,7 @@ struct vip_failover {
     bool is_pulled;
 
     /* Private. */
+    bool is_offered;     /* Until vip_failover_grant(): a request has come, and the checks pass. */
     bool is_handed_over; /* So a holder that lives doesn't answer for the address. */
     bool has_spoken;     /* See liveness_set(). */
     uint64_t holder;
@@ -28,6 +29,7 @@ struct vip_failovers {
     bool has_silence; /* Set by the owner: see on_silence() of the link. */
 
     /* Private. */
+    bool has_offers;
     size_t n_yielded;       /* At the last confirmation. */
     uint64_t takes_back_us; /* The end of the wait for the leader. */
 };
@@ -59,6 +61,10 @@ bool vip_failover_on_usage(struct vip *vip, const struct frame *frame);
 
 /* With FRAME, another daemon asks for a hand-over of the address of VIP. May mark VIP. */
 void vip_failover_on_handover(struct vip *vip, const struct frame *frame);
+
+/* Takes those of the requested addresses that this node would serve, and marks their VIPs. No VIP may be
+ * marked before. */
+void vip_failover_grant(struct vips *vips);
 
 /* FRAME announces the address that this node is handing over. */
 void vip_failover_on_handover_taken(struct vip *vip, const struct frame *frame);

@@ -386,6 +386,8 @@ int vips_settle(struct vips *vips, struct error *error)
         mark_routed(vips);
     }
     update_marked(vips);
+    vip_failover_grant(vips);
+    update_marked(vips);
     vip_failover_take(vips);
     update_marked(vips);
     floats_settle(vips);

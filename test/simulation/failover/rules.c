@@ -404,10 +404,6 @@ static const char *find_refusal(const struct node *node, const struct address *a
         if (holder != NULL && has_dead_port(address)) {
             return "refusal: no leader, and a port is down at each node";
         }
-        if (holder != NULL && !address->is_floating &&
-            group_of(known, address) != 1U << address->index) {
-            return "refusal: no leader, and the load balancer is tied";
-        }
     }
     FOR_GROUP(tied, known, address) {
         if (!can_serve(node, tied) || (tied != address && holder != NULL && has_dead_port(tied))) {
