@@ -328,7 +328,23 @@ static void test_a_tied_address_is_handed_over_while_its_group_is_together(void 
     hear_of(VIP, 2, FRAME_HANDOVER, "");
     hear_of(GATEWAY, 2, FRAME_CLAIM, NULL);
     hear_of(VIP, 2, FRAME_HANDOVER, NULL);
+    hear_of(VIP, 2, FRAME_CLAIM, ""); /* The holder answers a ping while the rules load. */
     finish_commit(NULL, "at once stand in " VIP "\n");
+}
+
+static void test_a_stand_in_hands_over_only_its_whole_group(void **state)
+{
+    (void)state;
+    start_tied();
+    tick(gone_for(0), "");
+    hear_of(VIP, 3, FRAME_CLAIM, NULL);
+    hear_of(GATEWAY, 3, FRAME_CLAIM, NULL);
+    hear_of(VIP, 3, FRAME_HANDOVER, "");
+    hear_of(VIP, 3, FRAME_HANDOVER, "");
+    hear_of(GATEWAY, 3, FRAME_HANDOVER, "");
+    hear_of(VIP, 3, FRAME_HANDOVER, NULL);
+    hear_of(GATEWAY, 3, FRAME_HANDOVER, NULL);
+    finish_commit(NULL, "at once stand in " VIP "\nat once stand in " GATEWAY " eth1\n");
 }
 
 static void test_a_restarted_stand_in_goes_on(void **state)
@@ -399,6 +415,7 @@ int main(void)
         TEST(test_tied_addresses_are_taken_only_if_all_can_be_served),
         TEST(test_a_tied_address_follows_from_a_link_that_works),
         TEST(test_a_tied_address_is_handed_over_while_its_group_is_together),
+        TEST(test_a_stand_in_hands_over_only_its_whole_group),
         RESTART_TEST(test_a_restarted_stand_in_goes_on),
         TEST(test_a_holder_leaves_its_address_to_a_stand_in_with_a_lease),
         TEST(test_each_other_holder_is_observed_by_one_address),

@@ -19,19 +19,6 @@ static struct vip_tie *find_root(struct vip_tie *tie)
     return tie;
 }
 
-static void add_facts(struct tie_facts *sum, struct tie_facts facts)
-{
-    if (sum->machine_id == 0) {
-        sum->machine_id = facts.machine_id;
-    }
-    sum->is_parting |=
-        facts.is_parting || (facts.machine_id != 0 && facts.machine_id != sum->machine_id);
-    sum->is_refused |= facts.is_refused;
-    sum->is_unfit |= facts.is_unfit;
-    sum->is_taken |= facts.is_taken;
-    sum->pulls |= facts.pulls;
-}
-
 void ties_gather(struct vips *vips, struct tie_facts (*describe)(const struct vip *vip))
 {
     for (struct vip *i = vips_next(vips, NULL); i != NULL; i = vips_next(vips, i)) {
@@ -46,7 +33,11 @@ void ties_gather(struct vips *vips, struct tie_facts (*describe)(const struct vi
             struct vip_tie *joined = find_root(&i->tie);
 
             joined->parent = root;
-            add_facts(&root->facts, joined->facts);
+            root->facts.is_refused |= joined->facts.is_refused;
+            root->facts.is_unfit |= joined->facts.is_unfit;
+            root->facts.is_taken |= joined->facts.is_taken;
+            root->facts.pulls |= joined->facts.pulls;
+            root->facts.would_stay |= joined->facts.would_stay;
         }
     }
 }

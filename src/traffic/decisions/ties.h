@@ -14,9 +14,8 @@ struct tie_facts {
     bool is_unfit;
     bool is_taken; /* This node stands in for the address, because its holder is silent. */
     bool pulls;    /* IS_TAKEN, and the node is sure that its own link isn't the dead one. */
-
-    uint64_t machine_id; /* The other machine that has the address. 0: none. */
-    bool is_parting;     /* That machine is falling silent, or the group has two such machines. */
+    /* Another machine has the address, or is about to. It wouldn't follow a hand-over to this node. */
+    bool would_stay;
 };
 
 /* Embedded in struct vip, and zeroed at first. All members are private. */

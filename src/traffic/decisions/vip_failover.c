@@ -179,8 +179,9 @@ bool vip_failover_on_usage(struct vip *vip, const struct frame *frame)
     if (vip_is_answered(vip) || s->holder == 0) {
         return false;
     }
-    /* The holder answers pings for an address while this node loads the rules to pull it. */
-    if (s->is_pulled && frame->is_private && frame->priority < PRIORITY_PULLED) {
+    /* The holder answers pings for an address while this node loads the rules to take it. */
+    if ((s->is_pulled || s->is_handed_over) && frame->is_private &&
+        frame->priority < PRIORITY_PULLED) {
         return false;
     }
     /* A holder that is about to answer gives way only to a stand-in that has met its probe. */
@@ -216,6 +217,11 @@ static bool get_silence(const struct vips *vips, const struct liveness_group *gr
     return !group->restarts && link_get_silence(vips->link, group->pinged, ret_silence);
 }
 
+static bool passes(const struct vip *vip)
+{
+    return vip->floating != NULL ? floats_passes(vip) : vip->reach.reaches_all;
+}
+
 static struct tie_facts describe(const struct vip *vip)
 {
     const struct liveness_group *group = vip->monitored.group;
@@ -233,9 +239,11 @@ static struct tie_facts describe(const struct vip *vip)
         facts.pulls = facts.is_taken && vip->state == VIP_STAND_IN &&
                       link_get_silence(vip->vips->link, group->pinged, &silence) &&
                       silence.daemon_ms >= FAILOVER_PULL_MS && !silence.line.is_isolated;
+    } else if (vip->failover.successor != 0) {
+        /* Nobody pulls from a stand-in, so that must hand each address over. */
+        facts.would_stay = vip->handover.state != HANDOVER_ASKED || !passes(vip);
     } else {
-        facts.machine_id = group->key.member_id;
-        facts.is_parting =
+        facts.would_stay =
             get_silence(vip->vips, group, &silence) && silence.daemon_ms >= FALLING_SILENT_MS;
     }
     return facts;
@@ -272,19 +280,16 @@ void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
         return;
     }
     handover_note_request(vip);
-    s->is_offered = vip->floating != NULL ? floats_passes(vip) : vip->reach.reaches_all;
+    s->is_offered = passes(vip);
     vips->failovers.has_offers |= s->is_offered;
 }
 
-/* A floating address has a refusal where its service fails. A load balancer has only findings.
- *
- * Another node may be about to stand in for an address of a parting group. That node gets the others,
- * too, because stand-ins don't pull from each other. */
+/* A floating address has a refusal where its service fails. A load balancer has only findings. */
 static bool would_serve(struct vip *vip)
 {
     struct tie_facts facts = vip->vips->n_tied > 0 ? ties_get(vip) : describe(vip);
 
-    return !facts.is_refused && !facts.is_parting && (vip->floating != NULL || !facts.is_unfit);
+    return !facts.is_refused && (vip->floating != NULL || (!facts.is_unfit && !facts.would_stay));
 }
 
 /* If several nodes take the address, their contest leaves one of them. */
