@@ -160,14 +160,15 @@ def test_node_that_was_cut_off_itself_takes_nothing_away(site):
     site.unless_moved(scenario)
 
 
-def test_second_interface_on_the_switch_keeps_no_address(site):
+@pytest.mark.parametrize("remedy", ["sysctl", "route"])
+def test_second_interface_on_the_switch_keeps_no_address(site, remedy):
     """The routes stay on the first interface without its carrier, so the majority is gone, too."""
     addresses = serve_both_families(site)
     old, new = gather(site, addresses)
     site.lab.switch.ip(f"link add second master {site.front.name} up type veth "
                        f"peer name eth1 netns {old.path}")
     old.ip("link set eth1 up", "address add 192.0.2.21/24 dev eth1",
-           "address add 2001:db8::21/64 dev eth1")
+           "address add 2001:db8::21/64 dev eth1 nodad")
     try:
         old.pull_cable()
         await_only(site, addresses, [new])
@@ -175,8 +176,13 @@ def test_second_interface_on_the_switch_keeps_no_address(site):
         await_check(old, False, "eth0 has no carrier")
 
         print("A node that routes around the dead interface serves on the other one.")
-        for family in FAMILIES:
-            old.sysctl(f"net.{family}.conf.eth0.ignore_routes_with_linkdown", 1)
+        if remedy == "route":
+            old.ip("route prepend 192.0.2.0/24 dev eth1",
+                   "route add 2001:db8::/64 dev eth1 metric 1")
+        else:
+            for family in FAMILIES:
+                old.sysctl(f"net.{family}.conf.eth0.ignore_routes_with_linkdown", 1)
+        new.ip("neighbour flush all")  # It knows former MAC addresses of the other node.
         site.lab.await_serving()
     finally:
         old.ip("link delete eth1")

@@ -593,6 +593,7 @@ static void take_reading(void *data, const struct host_reading *reading)
         take_traces(host_path, &reading->traces);
     }
     if (route_changes != 0) {
+        link_note_routes(host_path->vips->link);
         follow_default_route(host_path, 4);
         follow_default_route(host_path, 6);
     }

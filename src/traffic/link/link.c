@@ -383,6 +383,20 @@ static void on_reload_due(uv_timer_t *timer)
     link->options.on_interfaces(link->options.data);
 }
 
+static void schedule_reload(struct link *link)
+{
+    if (!uv_is_active((uv_handle_t *)&link->reload_timer)) {
+        uv_timer_start(&link->reload_timer, on_reload_due, RELOAD_DELAY_MS, 0);
+    }
+}
+
+void link_note_routes(struct link *link)
+{
+    if (interfaces_depend_on_routes(link->interfaces)) {
+        schedule_reload(link);
+    }
+}
+
 static void on_notifications(uv_poll_t *poll, int status, int events)
 {
     struct link *link = poll->data;
@@ -391,9 +405,8 @@ static void on_notifications(uv_poll_t *poll, int status, int events)
     if (status < 0) {
         uv_poll_start(poll, UV_READABLE, on_notifications); /* The queue has overflowed. */
     }
-    if (interfaces_read_notifications(link->interfaces) &&
-        !uv_is_active((uv_handle_t *)&link->reload_timer)) {
-        uv_timer_start(&link->reload_timer, on_reload_due, RELOAD_DELAY_MS, 0);
+    if (interfaces_read_notifications(link->interfaces)) {
+        schedule_reload(link);
     }
 }
 

@@ -95,6 +95,9 @@ const char *link_find_excused_fault(const struct link *link, const struct ip *ad
 MUST_CHECK int link_check_interface(const struct link *link, const struct ip_subnet *route,
                                     const char *parent, struct error *error);
 
+/* To be called after the kernel's routes have changed. They may choose between two interfaces. */
+void link_note_routes(struct link *link);
+
 /* The result is valid until link_close(), and always up to date. */
 const struct interfaces *link_get_interfaces(const struct link *link);
 

@@ -102,6 +102,16 @@ bool interfaces_read_notifications(struct interfaces *interfaces)
     return inventory_watch_read(interfaces->watch, &interfaces->now);
 }
 
+bool interfaces_depend_on_routes(const struct interfaces *interfaces)
+{
+    for (size_t i = 0; i < interfaces->now.n_interfaces; i++) {
+        if (interfaces->now.interfaces[i].has_spare) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns the end of a sentence about the interface. NULL: it can exchange frames. */
 static const char *fault_of(const struct interface *interface, int family)
 {

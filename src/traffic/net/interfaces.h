@@ -37,8 +37,8 @@ struct interface {
     /* Private. */
     uint32_t n_carrier_changes;
     bool was_down;
-    /* It has no carrier, and still has the route of a subnet that another interface is in, too. */
-    bool keeps_route;
+    bool has_spare;   /* It has no carrier, and another interface is in one of its subnets, too. */
+    bool keeps_route; /* It still has the route of such a subnet. */
 };
 
 struct interfaces;
@@ -51,6 +51,9 @@ void interfaces_close(struct interfaces *interfaces);
  * interfaces_read_notifications(), and if that returns true, soon interfaces_reload(). */
 int interfaces_fd(const struct interfaces *interfaces);
 bool interfaces_read_notifications(struct interfaces *interfaces);
+
+/* True: a change of the routes needs interfaces_reload(), too. It causes no notification. */
+bool interfaces_depend_on_routes(const struct interfaces *interfaces);
 
 /* Reads the interfaces again. Pointers to the former ones stay valid only if it fails, or if
  * nothing has changed. ERROR_UNAVAILABLE: they changed meanwhile. ERROR_IO, ERROR_NO_MEMORY. */

@@ -247,6 +247,7 @@ static int find_kept_routes(struct inventory *inventory, struct error *error)
         if (routes == NULL && route_lookup_open(&routes, error) != ERROR_NONE) {
             return (int)error->code;
         }
+        interface->has_spare = true;
         interface->keeps_route |=
             route_lookup_find(routes, &neighbour).interface.index == (uint32_t)interface->index;
     }
