@@ -88,7 +88,8 @@ def test_commands_change_it(server):
     equal(lbctl(server, f"address set lan {FIRST} healthcheck.port=0", 1),
           'Error: Failed updating floating address: Option "healthcheck.port": Expected a port '
           'from 1 to 65535, not "0"\n')
-    contains(lbctl(server, f"address check lan {FIRST}", 1), "No member holds the address")
+    contains(lbctl(server, f"address check lan {FIRST}", 1), "No member holds the address",
+             "the leader is about to assign it, so check again")
     contains(lbctl(server, "address create lan 198.18.200.9/24", 1), "without a prefix length")
     contains(lbctl(server, "address create ovn0 198.18.0.1", 1),
              "does not support floating addresses", "type lan")

@@ -180,6 +180,8 @@ static void add_holder(struct check *check)
         step.remedy = "Use a network of the type lan, or set traffic.serve=true";
     } else if (!json_is_object(holder)) {
         step.detail = "No member holds the address";
+        step.remedy = "Just after a start or a restore, the leader is about to assign it, so check "
+                      "again. Otherwise `lbctl status` names the cause";
     } else if (check->stand_in != NULL && strcmp(check->stand_in, step.member) != 0) {
         step.member = check->stand_in;
         step.result = "warning";
