@@ -170,7 +170,7 @@ static bool explain_losses(struct host_path *host_path, struct host_path_vip *en
         struct obstacle obstacle;
         bool is_explained;
 
-        if (loss->n_samples < LOSS_SAMPLES || now_us - loss->last_us > LOSS_MEMORY_US) {
+        if (!loss_is_certain(loss, now_us)) {
             continue;
         }
         is_explained = obstacles_explain(scene, port_index, loss, &obstacle);
@@ -728,6 +728,12 @@ const struct finding *host_path_get_finding(const struct vip *vip)
                : NULL;
 }
 
+static bool drops_all_clients(const struct loss *loss)
+{
+    return loss->kind == LOSS_REQUESTS && !loss->has_served &&
+           loss_is_certain(loss, clock_monotonic_us());
+}
+
 bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16_t port)
 {
     const struct link *link = vip->vips->link;
@@ -753,7 +759,9 @@ bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16
     }
     scene = get_scene(vip->vips->host_path, entry);
     return obstacles_find_port_index(scene.service, protocol, port, &port_index) &&
-           obstacles_shut_out(&scene, port_index, sources, n);
+           obstacles_shut_out(&scene, port_index, sources, n) &&
+           !(entry->losses != NULL && drops_all_clients(&entry->losses[port_index]) &&
+             obstacles_admit_to_any_port(&scene, port_index));
 }
 
 bool host_path_catch_up(const struct vip *vip, uint64_t since_us)

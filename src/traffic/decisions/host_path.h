@@ -42,7 +42,8 @@ void host_path_forget(struct vip *vip);
 const struct finding *host_path_get_finding(const struct vip *vip);
 
 /* True: the firewall admits certain clients to that port of VIP, but none of the members' cluster
- * addresses on its link. This node's own address there stands for their other ones. */
+ * addresses on its link. This node's own address there stands for their other ones. False if
+ * the admitted ones may be just administrators, while the node drops clients and has served none. */
 bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16_t port);
 
 /* True: the finding on VIP reflects the host at SINCE_US or later. Otherwise this brings the next

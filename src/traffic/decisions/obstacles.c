@@ -11,6 +11,9 @@
  * rules are blamed only after so many samples without a served client. */
 #define DOUBTING_SAMPLES 8
 
+/* Hardly any rule names this port. */
+#define UNUSED_PORT 4
+
 #define CLIENT_LOOKUPS_MAX   32
 #define PORT_INDEX_TEXT_SIZE 40
 
@@ -316,6 +319,16 @@ static bool has_source(void *data, const struct ip *first, const struct ip *last
     return false;
 }
 
+static bool admits_some(struct path *path)
+{
+    struct firewall_verdict verdict;
+
+    path->way.may_be_client = may_be_client;
+    path->way.data = path;
+    firewall_judge(path->scene->firewall, &path->way, false, &verdict);
+    return verdict.effect == FIREWALL_ADMITS_SOME;
+}
+
 bool obstacles_shut_out(const struct obstacle_scene *scene, size_t port_index,
                         const struct ip *sources, size_t n_sources)
 {
@@ -323,19 +336,25 @@ bool obstacles_shut_out(const struct obstacle_scene *scene, size_t port_index,
     struct path path = begin_paths(scene, find_front(scene), port_index, 1);
     struct firewall_verdict verdict;
 
-    if (!next_path(&path)) {
-        return false;
-    }
-    path.way.may_be_client = may_be_client;
-    path.way.data = &path;
-    firewall_judge(scene->firewall, &path.way, false, &verdict);
-    if (verdict.effect != FIREWALL_ADMITS_SOME) {
+    if (!next_path(&path) || !admits_some(&path)) {
         return false;
     }
     path.way.may_be_client = has_source;
     path.way.data = &tested;
     firewall_judge(scene->firewall, &path.way, false, &verdict);
     return verdict.effect == FIREWALL_BLOCKS;
+}
+
+bool obstacles_admit_to_any_port(const struct obstacle_scene *scene, size_t port_index)
+{
+    struct path path = begin_paths(scene, find_front(scene), port_index, 1);
+
+    if (!next_path(&path)) {
+        return false;
+    }
+    path.way.listen_port = UNUSED_PORT;
+    path.way.target_port = UNUSED_PORT;
+    return admits_some(&path);
 }
 
 static bool is_lasting(const struct loss *loss)

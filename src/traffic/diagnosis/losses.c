@@ -76,6 +76,11 @@ bool loss_add_sample(struct loss *loss, uint8_t protocol, unsigned stages, uint6
     return false;
 }
 
+bool loss_is_certain(const struct loss *loss, uint64_t now_us)
+{
+    return loss->n_samples >= LOSS_SAMPLES && now_us - loss->last_us <= LOSS_MEMORY_US;
+}
+
 void stranded_add_sample(struct stranded *stranded, unsigned stages, uint64_t now_us)
 {
     if (!has(stages, TRACE_UNROUTED) || stranded->n_served == STRANDED_REFUTATIONS ||

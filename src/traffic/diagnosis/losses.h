@@ -34,6 +34,9 @@ struct loss {
  * the sample shows that the port works. */
 bool loss_add_sample(struct loss *loss, uint8_t protocol, unsigned stages, uint64_t now_us);
 
+/* True: enough samples have shown LOSS, and the last one is recent. */
+bool loss_is_certain(const struct loss *loss, uint64_t now_us);
+
 /* A client repeats its SYN within this time. */
 #define STRANDED_MEMORY_US UINT64_C(10000000)
 
