@@ -180,14 +180,14 @@ def test_tries_reach_no_server_and_are_not_counted(site):
         wait_for("tries without ARP", tries_cause_no_arp)
         with pytest.raises(BlockingIOError):
             listener.accept()
-    for address in addresses:
-        def read_figures():
-            row, = json.loads(site.node.lbctl("lb", "info", "lan", address, "-f", "json"))[
-                "backends"]
-            return row["total_connections"] is not None and row
-        row = wait_for("the figures", read_figures, COMMAND_PAUSE_S)
-        assert (row["open_connections"], row["total_connections"]) == (0, 0), address
-    await_problems(site.node, {})
+        for address in addresses:
+            def read_figures():
+                row, = json.loads(site.node.lbctl("lb", "info", "lan", address, "-f", "json"))[
+                    "backends"]
+                return row["total_connections"] is not None and row
+            row = wait_for("the figures", read_figures, COMMAND_PAUSE_S)
+            assert (row["open_connections"], row["total_connections"]) == (0, 0), address
+        await_problems(site.node, {})
 
 
 def test_a_try_for_an_address_that_the_node_lacks_causes_no_arp(site):
