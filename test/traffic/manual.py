@@ -114,12 +114,12 @@ def two_ports_and_hosts(site):
         for port, target_port in (80, 8080), (443, 8443):
             assert {wait_for("an answer", lambda: ask(site.client, "192.0.2.82", port)).port
                     for _ in range(8)} == {target_port}
-    await_outcomes(site.client, "192.0.2.82", 9000, {"b3"})
-    assert f"{ADDRESS} 192.0.2.82" in site.shell(site.node, listing)
-    site.shell(site.node, drain)
-    site.await_backends("192.0.2.82", b2)
-    site.shell(site.node, enable)
-    site.await_backends("192.0.2.82", b1, b2)
+        await_outcomes(site.client, "192.0.2.82", 9000, {"b3"})
+        assert f"{ADDRESS} 192.0.2.82" in site.shell(site.node, listing)
+        site.shell(site.node, drain)
+        site.await_backends("192.0.2.82", b2)
+        site.shell(site.node, enable)
+        site.await_backends("192.0.2.82", b1, b2)
 
 
 def options_are_accepted(site):
