@@ -24,6 +24,8 @@ debian_root_install() (
         printf '%s\n' "$output" | tail -n 20 >&2
         exit 1
     fi
+    # A mirror may be a snapshot whose index has expired. The root accepts that only if the machine does.
+    apt-config dump Acquire::Check-Valid-Until >"$2/etc/apt/apt.conf.d/mirror"
     # The folder is temporary, so dpkg needn't flush each file.
     echo force-unsafe-io >"$2/etc/dpkg/dpkg.cfg.d/unsafe-io"
     printf '127.0.0.1 localhost\n::1 localhost\n' >"$2/etc/hosts"
