@@ -246,7 +246,7 @@ bool search_has_finding(const struct search_node *node, const struct lease_findi
 }
 
 /* False: TEXT is "", which stands for all addresses. */
-static bool canonicalize(const char *text, char ret_address[IP_TEXT_SIZE])
+static bool respell_address(const char *text, char ret_address[IP_TEXT_SIZE])
 {
     struct ip ip;
 
@@ -261,7 +261,7 @@ static void write_address(struct json_writer *w, const char *text)
 {
     char address[IP_TEXT_SIZE];
 
-    if (canonicalize(text, address)) {
+    if (respell_address(text, address)) {
         json_write_string(w, address);
     }
 }
@@ -298,7 +298,7 @@ const struct traffic_holding *search_find_named(const struct problem_search *sea
 {
     char address[IP_TEXT_SIZE];
 
-    return canonicalize(text, address) ? traffic_places_find(&search->named, address) : NULL;
+    return respell_address(text, address) ? traffic_places_find(&search->named, address) : NULL;
 }
 
 const struct routed_address *search_find_routed(const struct problem_search *search,
@@ -306,5 +306,5 @@ const struct routed_address *search_find_routed(const struct problem_search *sea
 {
     char address[IP_TEXT_SIZE];
 
-    return canonicalize(text, address) ? traffic_routed_find(&search->routed, address) : NULL;
+    return respell_address(text, address) ? traffic_routed_find(&search->routed, address) : NULL;
 }
