@@ -9,6 +9,9 @@
 
 #include <cmocka.h>
 
+/* cmocka 2 has a macro with the name of many fixtures' teardown. */
+#undef stop
+
 /* A failed assertion doesn't return, but cmocka 1.1 doesn't tell the static analyzer. */
 #ifdef __clang_analyzer__
 #define ANALYZER_ASSUME(condition)       ((condition) ? (void)0 : __builtin_abort())

@@ -83,7 +83,7 @@ def test_node_keeps_a_flow_whose_client_changes_its_flow_label(site):
     with contextlib.ExitStack() as stack:
         receivers = []
         for host in hosts:
-            host.ip(f"address add {target}/128 dev lo")
+            host.ip(f"address add {target}/128 dev lo nodad")
             receivers.append(stack.enter_context(host.make_socket(target, UDP)))
             receivers[-1].bind((target, 9000))
         wait_for("an answer", lambda: sees(site.client, address, 8080, TCP))

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static const uint8_t secret[JOIN_SECRET_SIZE] = "thirty-two bytes of a join token";
+static const uint8_t secret[JOIN_SECRET_SIZE + 1] = "thirty-two bytes of a join token";
 
 struct fixture {
     char *path;

@@ -19,8 +19,8 @@
 
 extern char **environ;
 
-static const uint8_t secret[JOIN_SECRET_SIZE] = "thirty-two bytes of a join token";
-static const uint8_t other_secret[JOIN_SECRET_SIZE] = "thirty-two bytes of another one.";
+static const uint8_t secret[JOIN_SECRET_SIZE + 1] = "thirty-two bytes of a join token";
+static const uint8_t other_secret[JOIN_SECRET_SIZE + 1] = "thirty-two bytes of another one.";
 
 static int set_up(void **state)
 {
