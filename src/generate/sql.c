@@ -65,16 +65,22 @@ static void build_objects(struct generator *generator, struct entity *entity,
 }
 
 /* As build_objects(), for several selectors at once: the parameter is a JSON array with an array of
- * values for each. CROSS JOIN makes SQLite start with the selectors, not with the table. Rows are
- * ordered, because the runtime merges those of several kinds of selectors. */
+ * values for each. CROSS JOIN makes SQLite start with the selectors, not with the table. But newer
+ * versions then put no joined table before the entity's, which a selector of a joined column needs.
+ * Rows are ordered, because the runtime merges those of several kinds of selectors. */
 static void build_objects_any(struct generator *generator, struct entity *entity,
                               struct statement *statement)
 {
     struct buffer sql = {0};
+    bool selects_joined = false;
     struct query *query;
 
+    for (size_t i = 0; i < statement->n_fields; i++) {
+        selects_joined |= statement->fields[i]->join.table != NULL;
+    }
     append_columns(entity, &sql);
-    buffer_printf(&sql, "\nFROM json_each(?) AS selector\nCROSS JOIN %s", entity->table);
+    buffer_printf(&sql, "\nFROM json_each(?) AS selector\n%s %s",
+                  selects_joined ? "JOIN" : "CROSS JOIN", entity->table);
     clause_joins(entity, entity->columns, entity->n_columns, &sql);
     for (size_t i = 0; i < statement->n_fields; i++) {
         buffer_append_string(&sql, i == 0 ? "\nWHERE " : " AND ");

@@ -77,7 +77,7 @@ static const struct db_stmt stmt_parcel_objects_by_country_any = {
            "countries.name, towns.name, streets.name, senders.name, mothers.name, "
            "coalesce(people.name, 'unknown') "
            "FROM json_each(?) AS selector "
-           "CROSS JOIN parcels "
+           "JOIN parcels "
            "JOIN streets ON streets.id = parcels.street_id "
            "LEFT JOIN people AS senders ON senders.id = parcels.sender_id "
            "LEFT JOIN people AS mothers ON mothers.id = senders.mother_id "

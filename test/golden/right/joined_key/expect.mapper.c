@@ -30,7 +30,7 @@ static const struct db_stmt stmt_lantern_objects_by_house_any = {
     .sql = "SELECT lanterns.id, lanterns.name, lanterns.watts, lanterns.changed_at, "
            "houses.name, rooms.name "
            "FROM json_each(?) AS selector "
-           "CROSS JOIN lanterns "
+           "JOIN lanterns "
            "JOIN rooms ON rooms.id = lanterns.room_id "
            "JOIN houses ON houses.id = rooms.house_id "
            "WHERE houses.name = selector.value ->> 0",
@@ -56,7 +56,7 @@ static const struct db_stmt stmt_lantern_objects_by_house_and_room_and_name_any 
     .sql = "SELECT lanterns.id, lanterns.name, lanterns.watts, lanterns.changed_at, "
            "houses.name, rooms.name "
            "FROM json_each(?) AS selector "
-           "CROSS JOIN lanterns "
+           "JOIN lanterns "
            "JOIN rooms ON rooms.id = lanterns.room_id "
            "JOIN houses ON houses.id = rooms.house_id "
            "WHERE houses.name = selector.value ->> 0 AND rooms.name = selector.value ->> 1 "

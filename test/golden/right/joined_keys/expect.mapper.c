@@ -43,7 +43,7 @@ static const struct db_stmt stmt_price_objects_by_shop_and_season_and_town_any =
     .sql = "SELECT prices.id, prices.shop_id, prices.note, shops.name, seasons.number, "
            "towns.name "
            "FROM json_each(?) AS selector "
-           "CROSS JOIN prices "
+           "JOIN prices "
            "JOIN shops ON shops.id = prices.shop_id "
            "JOIN seasons ON seasons.word = prices.season_word "
            "JOIN towns ON towns.id = shops.town_id "
@@ -250,7 +250,7 @@ static const struct db_stmt stmt_folder_objects_by_parent_and_name_any = {
     .name = "folder.objects_by_parent_and_name_any",
     .sql = "SELECT folders.id, folders.name, folders.word, parents.word "
            "FROM json_each(?) AS selector "
-           "CROSS JOIN folders "
+           "JOIN folders "
            "JOIN folders AS parents ON parents.id = folders.parent_id "
            "WHERE parents.word = selector.value ->> 0 "
            "AND folders.name = selector.value ->> 1",
