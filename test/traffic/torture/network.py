@@ -322,12 +322,11 @@ class Network:
             else:
                 continue
             table = record.target_port
-            # Linux ignores the port when it notes the MTU of an IPv4 path, and takes another route.
-            misses_mtu = self.layout.mtu and (record.family, link) == ("ipv4", "back")
-            mtu = f"mtu {self.layout.mtu}" if misses_mtu else ""
-            commands = [f"route {verb} default via {gateway} dev eth0 table {table} {mtu}"] + [
-                f"rule {verb} to {getattr(client, record.family)} sport {record.target_port} "
-                f"table {table}" for client in self.clients]
+            # Linux ignores the port when it notes the MTU of an IPv4 path, but not the socket's
+            # mark. The reset of a closed port has no mark.
+            commands = [f"route {verb} default via {gateway} dev eth0 table {table}"] + [
+                f"rule {verb} to {getattr(client, record.family)} {match} {table} table {table}"
+                for client in self.clients for match in ("sport", "fwmark")]
             self.hosts[name].run("ip", option, "-batch", "-", stdin="\n".join(commands) + "\n")
 
     def update_servers(self):
@@ -338,11 +337,16 @@ class Network:
         for number, record in self.records.items():
             for name in record.backends:
                 if (number, name) not in self.servers and self.model.works("server", number, name):
-                    is_published = name in self.layout.published and not record.is_floating
-                    offset = PUBLISHED_OFFSET if is_published else 0
-                    self.servers[number, name] = Server(self.hosts[name],
-                                                        record.target_port + offset, self.tls)
+                    self.servers[number, name] = self.start_server(record, name)
         self.update_accepted()
+
+    def start_server(self, record, name):
+        is_published = name in self.layout.published and not record.is_floating
+        server = Server(self.hosts[name], record.target_port + PUBLISHED_OFFSET * is_published,
+                        self.tls)
+        if name not in self.layout.nodes:  # For route_answers().
+            server.sockets[0].setsockopt(socket.SOL_SOCKET, socket.SO_MARK, record.target_port)
+        return server
 
     def update_accepted(self):
         """Each server of a direct record has the listen address on lo, and hides it from ARP."""
