@@ -3,6 +3,7 @@ import collections
 import concurrent.futures
 import contextlib
 import pathlib
+import re
 import signal
 import socket
 import struct
@@ -112,17 +113,16 @@ def test_affinity(site):
 
 
 def test_preserves_the_source(site):
+    """A redirect would tell the backend that the client is its neighbour."""
     b3 = site.backends[2]
     for family in FAMILIES:
         client = getattr(site.client, family)
         route = f"{client} via {getattr(site.node, family)}"
-        # A redirect would tell the backend that the client is its neighbour.
-        b3.sysctl(f"net.{family}.conf.all.accept_redirects", 0)
-        b3.sysctl(f"net.{family}.conf.eth0.accept_redirects", 0)
         b3.ip(f"route add {route}")
         address = site.serve([b3], family, config={"traffic.preserve_source": "true"})
         for kind in (TCP, UDP):
             assert ask(site.client, address, 80, kind).source == client
+        assert re.search(r"Icmp6InRedirects\s+0\n", b3.run("cat", "/proc/net/snmp6"))
         b3.ip(f"route delete {route}")
 
 

@@ -317,8 +317,11 @@ static const char shared_chains[] =
     "    ip6 hoplimit " TRY_HOPS_TEXT " ip6 daddr != @held_ip6 goto screen_early_ip6\n"
     "}\n"
 
+    /* A backend that has followed a redirect answers its client past the translation. For IPv4 the
+     * kernel drops the redirects of translated flows. For IPv6 it doesn't, and has no setting. */
     "chain screen_output {\n"
     "    type filter hook output priority -90; policy accept;\n"
+    "    icmpv6 type nd-redirect drop\n"
     "    meta priority & ffff:0 == fffd:0 goto question\n"
     "    ct status dnat accept\n"
     "    meta nfproto @" RULESET_ALIVE_SET " goto screen\n"
