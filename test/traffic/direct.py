@@ -694,14 +694,22 @@ def list_nodes(node):
     return node.run("nft", "list", "set", "netdev", "lbstate", "nodes")
 
 
-def test_a_node_serves_what_another_has_balanced(site):
-    """Both nodes balance, but the router uses only the first. The second is a backend,
-    and the listen addresses are in no subnet."""
+@pytest.fixture
+def routed_pair(site):
+    """Both nodes balance the addresses of the network "routed", which are in no subnet."""
     grow(site)
-    first, second = site.nodes
     site.write("POST", "networks", {"name": "routed", "type": "lan", "config": {
         "traffic.announce": "bgp", "ipv4.routes": "203.0.113.0/24",
         "ipv6.routes": "2001:db8:ff::/120"}})
+    yield site.nodes
+    for record in site.write("GET", "networks/routed/load-balancers")["items"]:
+        site.write("DELETE", f"networks/routed/load-balancers/{record['listen_address']}")
+    site.write("DELETE", "networks/routed")
+
+
+def test_a_node_serves_what_another_has_balanced(site, routed_pair):
+    """The router uses only the first node. The second is a backend."""
+    first, second = routed_pair
     with Server(second, PORT):
         for family, address, link, is_bridge in (("ipv4", "203.0.113.1", site.front, False),
                                                  ("ipv6", "2001:db8:ff::1", site.back, False),
@@ -724,6 +732,31 @@ def test_a_node_serves_what_another_has_balanced(site):
                 getattr(site.far, family)}
             assert count(second, "connections", address) == before
             site.write("DELETE", f"networks/routed/load-balancers/{address}")
+
+
+def test_a_bridge_passes_what_another_node_has_balanced(site, routed_pair):
+    """The backend is a guest of the second node's bridge. So is a client, which that node
+    translates."""
+    require_bridge_netfilter()
+    first, second = routed_pair
+    if (back := second.on(site.back)).device == back.name:
+        back.put_on_bridge()
+    second.set_bridge_netfilter(True)
+    server, client = guests = [site.lab.add_host(f"guest{n}", n, site.back) for n in (8, 9)]
+    for guest in guests:
+        site.lab.switch.ip(f"link set {guest.port} netns {second.path}")
+        second.ip(f"link set {guest.port} master {back.device} up")
+    server.route(site.router.on(site.back))
+    client.route(back)
+    with Server(server, PORT):
+        for family, address in zip(FAMILIES, ("203.0.113.3", "2001:db8:ff::3")):
+            site.router.ip(f"route add {address} via {getattr(first, family)}")
+            prepare(server, address)
+            site.write("POST", "networks/routed/load-balancers", {
+                "listen_address": address, "config": {**DIRECT, **PATIENT},
+                **targets([direct_backend(server, family)])})
+            await_direct(client, address, getattr(back, family))
+            await_direct(site.far, address)
 
 
 def test_a_table_without_its_daemon_balances_nothing_again(site):

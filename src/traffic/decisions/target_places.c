@@ -10,7 +10,7 @@ static const struct interface *locate(const struct link *link, const struct targ
 }
 
 /* The rules know the other nodes by their answers to this node's hellos. So the link of a target on
- * this node needs hellos. True: such a target has come to a bridge. */
+ * this node needs hellos. True: the target has come to a bridge. */
 static bool place(struct target *target, bool is_own, struct link *link,
                   struct target_routes *target_routes, bool has_odd_links, bool *is_stale)
 {
@@ -31,7 +31,7 @@ static bool place(struct target *target, bool is_own, struct link *link,
     if (is_own && interface != NULL && !link_check_backends(link, interface->index, &is_cut_off)) {
         xalloc_die();
     }
-    return has_moved && is_own && interface != NULL && interface->is_bridge;
+    return has_moved && interface != NULL && interface->is_bridge;
 }
 
 bool target_places_note(struct service *service, struct link *link,
@@ -48,9 +48,9 @@ bool target_places_note(struct service *service, struct link *link,
             bool is_own = link_is_own_address(link, &target->address);
 
             has_own_target |= is_own;
-            if (service->is_direct) {
-                has_new_bridge |=
-                    place(target, is_own, link, target_routes, routes->odd_links != 0, is_stale);
+            if (service->is_direct &&
+                place(target, is_own, link, target_routes, routes->odd_links != 0, is_stale)) {
+                has_new_bridge |= is_own || service->is_bgp;
             }
         }
     }
@@ -65,14 +65,19 @@ bool target_places_note(struct service *service, struct link *link,
 void target_places_find_bridges(const struct service *service, const struct link *link,
                                 struct entrances *entrances, struct bridges *bridges)
 {
-    for (size_t i = 0; service->is_direct && service->has_own_target && i < service->n_ports; i++) {
+    if (!service->is_direct || !(service->has_own_target || service->is_bgp)) {
+        return;
+    }
+    for (size_t i = 0; i < service->n_ports; i++) {
         for (size_t j = 0; j < service->ports[i].n_targets; j++) {
             const struct target *target = &service->ports[i].targets[j];
-            const struct interface *interface = target->is_own ? locate(link, target) : NULL;
+            const struct interface *interface = locate(link, target);
 
-            if (interface != NULL && interface->is_bridge) {
+            if (target->is_own && interface != NULL && interface->is_bridge) {
                 entrances_add(entrances, interface);
                 bridges_add(bridges, interface);
+            } else if (service->is_bgp) {
+                bridges_add_crossing(bridges, interface);
             }
         }
     }

@@ -16,7 +16,7 @@ bool target_places_note(struct service *service, struct link *link,
                         bool *is_stale);
 
 /* Adds the bridges on which this node is a target of direct return to both lists. The other nodes
- * send it clients and probes there. */
+ * send it clients and probes there. Behind BGP, the bridges to the other targets become crossings. */
 void target_places_find_bridges(const struct service *service, const struct link *link,
                                 struct entrances *entrances, struct bridges *bridges);
 

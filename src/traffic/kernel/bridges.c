@@ -82,6 +82,26 @@ void bridges_add(struct bridges *bridges, const struct interface *interface)
     bridges->n++;
 }
 
+void bridges_add_crossing(struct bridges *bridges, const struct interface *interface)
+{
+    struct crossing *all = bridges->crossings;
+    size_t at = 0;
+
+    if (interface == NULL || !interface->is_bridge || bridges->n_crossings == BRIDGES_MAX) {
+        return;
+    }
+    while (at < bridges->n_crossings && all[at].index < interface->index) {
+        at++;
+    }
+    if (at < bridges->n_crossings && all[at].index == interface->index) {
+        return;
+    }
+    memmove(&all[at + 1], &all[at], (bridges->n_crossings - at) * sizeof *all);
+    all[at] = (struct crossing){.index = interface->index};
+    mac_format(&interface->mac, all[at].mac);
+    bridges->n_crossings++;
+}
+
 static void write_match(const struct bridges *bridges, struct buffer *text)
 {
     buffer_append_string(text, "    iif {");
@@ -100,11 +120,21 @@ void bridges_write_exceptions(const struct bridges *bridges, struct buffer *text
         {"chain refuse {\n", "$ daddr @passed_$ ^ accept\n}\n"},
     };
 
-    for (size_t i = 0; bridges->n > 0 && i < sizeof rules / sizeof rules[0]; i++) {
-        for (size_t k = 0; k < 2; k++) {
-            rule_text_expand(text, &rule_families[k], rules[i][0]);
-            write_match(bridges, text);
-            rule_text_expand(text, &rule_families[k], rules[i][1]);
+    for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
+        for (const struct rule_family *family = rule_families; family < rule_families + 2;
+             family++) {
+            if (bridges->n > 0) {
+                rule_text_expand(text, family, rules[i][0]);
+                write_match(bridges, text);
+                rule_text_expand(text, family, rules[i][1]);
+            }
+            /* br_netfilter gives a frame for another machine the packet type of one for this node. */
+            for (size_t k = 0; k < bridges->n_crossings; k++) {
+                rule_text_expand(text, family, rules[i][0]);
+                buffer_printf(text, "    iif %d ether daddr != %s ", bridges->crossings[k].index,
+                              bridges->crossings[k].mac);
+                rule_text_expand(text, family, rules[i][1]);
+            }
         }
     }
     if (bridges->n > 0) {

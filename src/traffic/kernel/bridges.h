@@ -13,17 +13,28 @@
 
 #define BRIDGES_MAX 256 /* The kernel allows 1,024 base chains for a hook. */
 
-/* A zeroed list is empty. It has no padding. */
+/* Zeroed lists are empty. They have no padding. */
 struct bridges {
     struct bridge {
         int index;
         char name[INTERFACE_NAME_SIZE];
     } all[BRIDGES_MAX]; /* Ordered by index. */
     size_t n;
+
+    /* Through these, other nodes send packets of direct return to backends. The node has no hook there,
+     * because it translates for its guests. */
+    struct crossing {
+        int index;
+        char mac[MAC_TEXT_SIZE + 2];
+    } crossings[BRIDGES_MAX]; /* Ordered by index. */
+    size_t n_crossings;
 };
 
 /* Adds INTERFACE if it is a bridge, the list has room, and nft can quote its name. It may be NULL. */
 void bridges_add(struct bridges *bridges, const struct interface *interface);
+
+/* Adds INTERFACE to the crossings if it is a bridge, and the list has room. It may be NULL. */
+void bridges_add_crossing(struct bridges *bridges, const struct interface *interface);
 
 /* Appends the rules that leave the packets for direct return and the answers to tries alone while they are in
  * BRIDGES. They must come before all other rules of the table. */
