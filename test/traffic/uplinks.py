@@ -225,6 +225,27 @@ def test_node_that_loses_members_and_backends_at_once_leaves_the_whole_route(kee
     wait_for("both nodes again", lambda: leads_to(lost, other), COMMAND_PAUSE_S)
 
 
+def test_dead_link_of_a_holder_without_the_store_lowers_only_its_own_addresses(keep_for_test):
+    lab = keep_for_test(running_lab())
+    router, (left, _), lost, _ = make_pair(lab, "bgp", {})
+    b2, healthy = lab.add_host("b2", 5, left), "198.18.0.2"
+    Server(b2, 8080)
+    lost.request("POST", "/2.0/networks/lan/load-balancers", {
+        "listen_address": healthy, "config": {"traffic.prefer": lost.name},
+        **direct_lab.targets([backend(b2)], "80")})
+
+    def is_only_preferred(*addresses):
+        outcome(ask, router, ADDRESSES["ipv4"], 80, TCP, timeout_s=0.1)
+        shown = lost.run("ip", "-4", "address", "show", "lbstate0")
+        return set(re.findall(r"peer ([\d.]+)/", shown)) == set(addresses)
+
+    wait_for("both addresses", lambda: is_only_preferred(ADDRESSES["ipv4"], healthy))
+    lost.on(lab.lan).cut_off()
+    wait_for("only the address of the other link", lambda: is_only_preferred(healthy))
+    await_outcomes(router, healthy, 80, {"b2"})
+    assert is_only_preferred(healthy)
+
+
 def test_one_session_carries_both_families(net):
     await_served(*net.uplinks)
     assert await_status(net.node, "served")["problems"] == []

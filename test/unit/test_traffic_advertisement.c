@@ -167,6 +167,20 @@ static void test_a_stale_node_gives_way_only_to_newer_records(void **state)
     expect_rank(OFFER_PREFERRED);
 }
 
+/* The node stays a standby after the repair of both. */
+static void lose_another_link_and_then_that_of_the_backends(void)
+{
+    world.survey.has_confirmed = true;
+    world.avoids_dead_links = true;
+    expect_rank(OFFER_PREFERRED);
+    world.survey.n_isolated = 2;
+    world.avoids_dead_links = false;
+    expect_rank(OFFER_STANDBY);
+    world.survey.n_isolated = 0;
+    world.avoids_dead_links = true;
+    expect_rank(OFFER_STANDBY);
+}
+
 static void test_a_stale_node_with_a_dead_link_gives_way_to_a_confirmed_one(void **state)
 {
     (void)state;
@@ -176,10 +190,9 @@ static void test_a_stale_node_with_a_dead_link_gives_way_to_a_confirmed_one(void
     world.survey = (struct link_survey){.has_confirmed = true};
     simulated_clock_skip_to(clock_monotonic_us() + 1010000000);
     expect_rank(OFFER_PREFERRED);
-    world.survey = (struct link_survey){.lacks_backends = true};
+    world.survey = (struct link_survey){.n_isolated = 1};
     expect_rank(OFFER_PREFERRED);
-    world.survey.has_confirmed = true;
-    expect_rank(OFFER_STANDBY);
+    lose_another_link_and_then_that_of_the_backends();
     vips_confirm(&vips, clock_monotonic_us() + 1000000000);
     expect_rank(OFFER_PREFERRED);
 }
@@ -197,10 +210,9 @@ static void test_a_stale_holder_of_nat_gives_way_on_a_dead_link_to_backends(void
     simulated_clock_skip_to(clock_monotonic_us() + 1010000000);
     expect_rank(OFFER_PREFERRED);
     /* The dead link may be another node's, and the newer record concerns only whole routes. */
-    world.survey = (struct link_survey){.lacks_backends = true, .whole_revision = UINT32_MAX};
+    world.survey = (struct link_survey){.n_isolated = 1, .whole_revision = UINT32_MAX};
     expect_rank(OFFER_PREFERRED);
-    world.survey.has_confirmed = true;
-    expect_rank(OFFER_STANDBY);
+    lose_another_link_and_then_that_of_the_backends();
     vips_confirm(&vips, clock_monotonic_us() + 1000000000);
     expect_rank(OFFER_PREFERRED);
 }

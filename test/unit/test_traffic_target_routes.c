@@ -83,6 +83,16 @@ bool link_check_backends(struct link *link, int index, bool *ret_is_cut_off)
     return true;
 }
 
+struct segments *link_get_segments(struct link *link)
+{
+    return NULL;
+}
+
+bool segments_is_isolated(const struct segments *segments, int interface)
+{
+    return false;
+}
+
 void link_expect_neighbour(struct link *link, int index, const struct ip *address)
 {
 }

@@ -40,6 +40,7 @@ struct traffic_world {
     struct ip gateway;
     struct ip bgp_neighbour;
     struct link_survey survey;
+    bool avoids_dead_links; /* The route to each target. */
 
     struct buffer transcript;
     struct forwarding_options forwarding; /* The test calls the callbacks. */

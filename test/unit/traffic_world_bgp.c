@@ -45,6 +45,14 @@ struct link_survey segments_survey(const struct segments *segments, uint64_t his
     return world.survey;
 }
 
+bool target_routes_cross_dead_link(struct target_routes *target_routes,
+                                   const struct service_routes *service_routes)
+{
+    (void)target_routes;
+    (void)service_routes;
+    return !world.avoids_dead_links;
+}
+
 const struct interfaces *link_get_interfaces(const struct link *link)
 {
     (void)link;

@@ -150,6 +150,19 @@ static bool is_hidden(const struct vip *vip, const struct catalog_record *record
            link_is_on_loopback(vips->link, &vip->address);
 }
 
+/* The result lasts until the node is confirmed: its clients stop failing once they go elsewhere. */
+static void update_cut_off(struct vip *vip)
+{
+    const struct advertisements *all = &vip->vips->advertisements;
+
+    if (!all->is_stale) {
+        vip->advertisement.is_cut_off = false;
+    } else if (!vip->advertisement.is_cut_off && all->n_dead_links > 0) {
+        vip->advertisement.is_cut_off =
+            target_routes_cross_dead_link(vip->vips->target_routes, &vip->reach.service_routes);
+    }
+}
+
 /* An unfit holder still offers, because the other nodes may have the same fault. */
 static enum offer_rank choose_rank(const struct vip *vip, const struct catalog_record *record)
 {
@@ -161,8 +174,7 @@ static enum offer_rank choose_rank(const struct vip *vip, const struct catalog_r
         return OFFER_NONE;
     }
     /* Without checks, a stale holder has no other way to leave backends that it has lost. */
-    if (vip->is_assigned && record->service->n_checks == 0 &&
-        vip->vips->advertisements.is_cut_off) {
+    if (vip->is_assigned && record->service->n_checks == 0 && vip->advertisement.is_cut_off) {
         return OFFER_STANDBY;
     }
     if (vip->is_assigned) {
@@ -405,7 +417,8 @@ static enum aggregate_share judge_share(const struct vip *vip, const struct cata
     }
     /* With NAT, the usual rank of a standby is also that of one that lacks a port. */
     return is_willing(vip->vips) && rank == get_usual_rank(vip, record) &&
-                   !lacks_port(vip, record) && !vip->vips->advertisements.gives_way
+                   !lacks_port(vip, record) && !vip->vips->advertisements.gives_way &&
+                   !vip->advertisement.is_cut_off
                ? SHARE_FULL
                : SHARE_WEAK;
 }
@@ -455,6 +468,7 @@ void advertisement_update(struct vip *vip, const struct catalog_record *record,
     }
     update_withdrawal(vip, can_serve ? record : NULL);
     update_patience(vip, can_serve ? record : NULL);
+    update_cut_off(vip);
     if (record != NULL && can_serve) {
         /* An adopted offer stays as it is until the node knows better. */
         rank = vips->member_id == 0 ? advertisement->rank : choose_rank(vip, record);
@@ -498,10 +512,12 @@ void advertisement_forget(struct vip *vip)
 }
 
 /* The leader can't tell a stale node that its link to backends without checks is dead. */
-static bool lacks_backends(struct vips *vips, const struct link_survey *survey)
+static size_t count_dead_links(struct vips *vips, const struct link_survey *survey)
 {
-    return survey->lacks_backends &&
-           (survey->has_confirmed || findings_leave_unserved(&vips->findings, FINDING_PASSAGE));
+    return survey->n_isolated > 0 && (survey->has_confirmed ||
+                                      findings_leave_unserved(&vips->findings, FINDING_PASSAGE))
+               ? survey->n_isolated
+               : 0;
 }
 
 static bool judge_records(struct vips *vips)
@@ -510,7 +526,7 @@ static bool judge_records(struct vips *vips)
     uint64_t now_us = clock_monotonic_us();
     bool was_stale = all->is_stale;
     bool gave_way = all->gives_way;
-    bool was_cut_off = all->is_cut_off;
+    size_t n_dead_before = all->n_dead_links;
     struct link_survey survey = {0};
 
     all->is_stale =
@@ -518,11 +534,11 @@ static bool judge_records(struct vips *vips)
     if (all->is_stale) {
         survey = segments_survey(link_get_segments(vips->link), vips->catalog.history);
     }
-    all->is_cut_off = all->is_stale && (was_cut_off || lacks_backends(vips, &survey));
-    all->gives_way = all->is_stale && (gave_way || !vips->catalog.is_loaded || all->is_cut_off ||
+    all->n_dead_links = count_dead_links(vips, &survey);
+    all->gives_way = all->is_stale && (gave_way || !vips->catalog.is_loaded ||
                                        survey.whole_revision > (uint64_t)vips->catalog.revision);
     return all->is_stale != was_stale || all->gives_way != gave_way ||
-           all->is_cut_off != was_cut_off;
+           all->n_dead_links > n_dead_before;
 }
 
 /* The node has no health checks, and can't tell whether its rules lack a record. */

@@ -23,6 +23,8 @@ struct advertisement {
     uint64_t n_reports; /* Of the record, when the probes last started or were compared. */
     uint64_t holder;
     bool knows_holder;
+    /* The node is stale, and has meanwhile found the link to one of the address' backends dead. */
+    bool is_cut_off;
     bool is_withdrawn;                    /* By traffic.withdraw. */
     bool awaits_others;                   /* It would be, but other nodes may have connections. */
     struct aggregate_member in_aggregate; /* Only with bgp-routes. */
@@ -44,11 +46,9 @@ struct advertisements {
     /* Private. */
     size_t n_logged; /* N_OFFERED as the log has last said it. */
     bool is_stale;
-    /* The node is stale, and has had no records, has heard of a newer record of a whole route, or
-     * IS_CUT_OFF. */
+    /* The node is stale, and has had no records, or has heard of a newer record of a whole route. */
     bool gives_way;
-    /* The node is stale, and has meanwhile found a link to backends dead. */
-    bool is_cut_off;
+    size_t n_dead_links;     /* To backends. 0 unless the node is stale. */
     struct queue exceptions; /* The VIPs whose ranks aren't the usual ones. */
     struct queue patient;    /* Those whose PATIENCE_END_US is to come, in its order. */
 };

@@ -338,6 +338,38 @@ void target_routes_set(struct target_routes *target_routes, struct service_route
     }
 }
 
+static bool is_behind_dead_link(struct target_routes *target_routes, const struct service *service,
+                                const struct ip *target, uint32_t front)
+{
+    const struct memo *memo = look_up(target_routes, target, &service->address, front);
+
+    return segments_is_isolated(link_get_segments(target_routes->link), (int)memo->interface);
+}
+
+bool target_routes_cross_dead_link(struct target_routes *target_routes,
+                                   const struct service_routes *service_routes)
+{
+    const struct service *service = service_routes->service;
+    uint32_t front;
+
+    if (service == NULL) {
+        return false;
+    }
+    front = find_listen_interface(target_routes, service_routes);
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t k = 0; k < service->ports[i].n_targets; k++) {
+            const struct target *target = &service->ports[i].targets[k];
+
+            if (target->state == TARGET_ACTIVE &&
+                is_behind_dead_link(target_routes, service, &target->address, front)) {
+                return true;
+            }
+        }
+    }
+    return service->has_default &&
+           is_behind_dead_link(target_routes, service, &service->default_target, front);
+}
+
 bool target_routes_has_mac(struct target_routes *target_routes, const struct ip *target,
                            const struct mac *macs, size_t n)
 {

@@ -75,6 +75,11 @@ void target_routes_repeat(struct target_routes *target_routes);
 /* Returns the index of the interface through which TARGET is reached without a gateway; 0: none. */
 uint32_t target_routes_find_link(struct target_routes *target_routes, const struct ip *target);
 
+/* True: the route to an active target leaves through an interface on which nobody answers; see
+ * segments_is_isolated(). False if SERVICE_ROUTES isn't set. */
+bool target_routes_cross_dead_link(struct target_routes *target_routes,
+                                   const struct service_routes *service_routes);
+
 /* True: TARGET is on a link of this node, and has one of the N MACS. The kernel asks for a MAC
  * address that it doesn't know. */
 bool target_routes_has_mac(struct target_routes *target_routes, const struct ip *target,

@@ -426,8 +426,7 @@ struct link_survey segments_survey(const struct segments *segments, uint64_t his
     struct link_survey survey = {0};
 
     for (const struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
-        survey.lacks_backends |=
-            i->back_name[0] != '\0' && segments_is_isolated(segments, i->index);
+        survey.n_isolated += i->back_name[0] != '\0' && segments_is_isolated(segments, i->index);
         /* Without hellos, a daemon's last word may be of any age. */
         for (size_t k = 0; k < i->n_daemons && needs_hellos(i); k++) {
             const struct speaker *other = &i->daemons[k].speaker;

@@ -89,7 +89,7 @@ struct line segments_get_line(const struct segments *segments, int interface, ui
 struct link_survey {
     uint64_t whole_revision; /* The highest of the daemons that answer, or 0. */
     bool has_confirmed;      /* The store confirms one of them. */
-    bool lacks_backends;     /* An interface of segments_add_backends() is isolated. */
+    size_t n_isolated;       /* Of the interfaces of segments_add_backends(). */
 };
 
 /* Only the daemons with HISTORY count. */
