@@ -757,6 +757,8 @@ def test_a_bridge_passes_what_another_node_has_balanced(site, routed_pair):
                 **targets([direct_backend(server, family)])})
             await_direct(client, address, getattr(back, family))
             await_direct(site.far, address)
+    second.run("nft", "--check", "-f", "-",
+               stdin="flush ruleset\n" + second.run("nft", "list ruleset"))
 
 
 def test_a_table_without_its_daemon_balances_nothing_again(site):

@@ -10,9 +10,9 @@ static const struct interface *locate(const struct link *link, const struct targ
 }
 
 /* The rules know the other nodes by their answers to this node's hellos. So the link of a target on
- * this node needs hellos. True: the target has come to a bridge. */
+ * this node needs hellos. True: the target's place has changed. */
 static bool place(struct target *target, bool is_own, struct link *link,
-                  struct target_routes *target_routes, bool has_odd_links, bool *is_stale)
+                  struct target_routes *target_routes, bool has_odd_links)
 {
     const struct interface *interface = locate(link, target);
     uint32_t index = interface != NULL && !has_odd_links
@@ -25,18 +25,36 @@ static bool place(struct target *target, bool is_own, struct link *link,
         index = (uint32_t)interface->index;
     }
     has_moved = target->is_own != is_own || target->interface != index;
-    *is_stale |= has_moved;
     target->is_own = is_own;
     target->interface = index;
     if (is_own && interface != NULL && !link_check_backends(link, interface->index, &is_cut_off)) {
         xalloc_die();
     }
-    return has_moved && interface != NULL && interface->is_bridge;
+    return has_moved;
+}
+
+/* Returns the bridge of a TARGET of direct return if other nodes send it packets there, or NULL. */
+static const struct interface *find_bridge(const struct service *service,
+                                           const struct target *target, const struct link *link)
+{
+    const struct interface *interface =
+        target->is_own || service->is_bgp ? link_get_interface(link, (int)target->interface) : NULL;
+
+    return interface != NULL && interface->is_bridge ? interface : NULL;
+}
+
+static bool lacks_bridge(const struct bridges *known, const struct service *service,
+                         const struct target *target, const struct link *link)
+{
+    const struct interface *bridge = find_bridge(service, target, link);
+
+    return bridge != NULL && !bridges_have(known, bridge->index) &&
+           (target->is_own || !bridges_have_crossing(known, bridge->index));
 }
 
 bool target_places_note(struct service *service, struct link *link,
                         struct target_routes *target_routes, const struct service_routes *routes,
-                        bool *is_stale)
+                        const struct bridges *known, bool *is_stale)
 {
     bool is_local = service->is_direct && link_is_own_address(link, &service->address);
     bool has_own_target = false;
@@ -49,8 +67,9 @@ bool target_places_note(struct service *service, struct link *link,
 
             has_own_target |= is_own;
             if (service->is_direct &&
-                place(target, is_own, link, target_routes, routes->odd_links != 0, is_stale)) {
-                has_new_bridge |= is_own || service->is_bgp;
+                place(target, is_own, link, target_routes, routes->odd_links != 0)) {
+                *is_stale = true;
+                has_new_bridge |= lacks_bridge(known, service, target, link);
             }
         }
     }
@@ -65,19 +84,16 @@ bool target_places_note(struct service *service, struct link *link,
 void target_places_find_bridges(const struct service *service, const struct link *link,
                                 struct entrances *entrances, struct bridges *bridges)
 {
-    if (!service->is_direct || !(service->has_own_target || service->is_bgp)) {
-        return;
-    }
-    for (size_t i = 0; i < service->n_ports; i++) {
+    for (size_t i = 0; service->is_direct && i < service->n_ports; i++) {
         for (size_t j = 0; j < service->ports[i].n_targets; j++) {
             const struct target *target = &service->ports[i].targets[j];
-            const struct interface *interface = locate(link, target);
+            const struct interface *bridge = find_bridge(service, target, link);
 
-            if (target->is_own && interface != NULL && interface->is_bridge) {
-                entrances_add(entrances, interface);
-                bridges_add(bridges, interface);
-            } else if (service->is_bgp) {
-                bridges_add_crossing(bridges, interface);
+            if (bridge != NULL && target->is_own) {
+                entrances_add(entrances, bridge);
+                bridges_add(bridges, bridge);
+            } else if (bridge != NULL) {
+                bridges_add_crossing(bridges, bridge);
             }
         }
     }

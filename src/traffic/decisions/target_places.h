@@ -9,11 +9,11 @@
 
 /* Sets HAS_OWN_TARGET, IS_LOCAL and LENT_SOURCE. Under direct return also sets IS_OWN and INTERFACE of each target.
  * The interfaces' subnets are asked first, which is faster than the routes, unless ROUTES has
- * odd links. Sets *IS_STALE if SERVICE changes. True: target_places_find_bridges() may
- * find another bridge now. */
+ * odd links. Sets *IS_STALE if SERVICE changes. True: target_places_find_bridges() would
+ * now find a bridge that KNOWN lacks. */
 bool target_places_note(struct service *service, struct link *link,
                         struct target_routes *target_routes, const struct service_routes *routes,
-                        bool *is_stale);
+                        const struct bridges *known, bool *is_stale);
 
 /* Adds the bridges on which this node is a target of direct return to both lists. The other nodes
  * send it clients and probes there. Behind BGP, the bridges to the other targets become crossings. */

@@ -388,7 +388,7 @@ static void update_rules(struct vip *vip, const struct facts *facts)
     }
     vips->catalog.routes_changed |=
         target_places_note(vip->health->service, vips->link, vips->target_routes,
-                           &vip->reach.service_routes, &vip->are_rules_stale);
+                           &vip->reach.service_routes, &vips->bridges, &vip->are_rules_stale);
     dsr_backends_update(vip);
     second_try_follow(vip);
     tenants_follow(vip, is_held);

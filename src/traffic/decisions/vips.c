@@ -294,7 +294,6 @@ static int follow_uplinks(struct vips *vips, struct error *error)
 
 static int check_routes(struct vips *vips, struct error *error)
 {
-    struct bridges bridges = {0};
     struct entrances parents = {0};
     struct entrances entrances = {0};
     bool has_changed;
@@ -311,15 +310,16 @@ static int check_routes(struct vips *vips, struct error *error)
     routes_find_parents(&vips->routes, vips->link, vips->advertisements.uplinks, &parents);
     bonds_check(&vips->findings, &vips->host_findings, vips->link, &parents);
     advertisement_check_uplinks(vips);
-    routes_find_bridges(&vips->routes, vips->link, vips->advertisements.uplinks, &bridges);
+    vips->bridges = (struct bridges){0};
+    routes_find_bridges(&vips->routes, vips->link, vips->advertisements.uplinks, &vips->bridges);
     routes_find_entrances(&vips->routes, vips->link, vips->advertisements.uplinks, &entrances);
     for (const struct vip *i = vips_next(vips, NULL); i != NULL; i = vips_next(vips, i)) {
         if (i->health != NULL) {
-            target_places_find_bridges(i->health->service, vips->link, &entrances, &bridges);
+            target_places_find_bridges(i->health->service, vips->link, &entrances, &vips->bridges);
         }
     }
     forwarding_set_entrances(vips->forwarding, &entrances);
-    forwarding_set_bridges(vips->forwarding, &bridges);
+    forwarding_set_bridges(vips->forwarding, &vips->bridges);
     vips->catalog.routes_changed = false;
     vips->has_news = true;
     if (has_changed) {

@@ -89,6 +89,7 @@ struct vips {
     struct host_path *host_path;
     struct second_try *second_try;
     struct routes routes;
+    struct bridges bridges; /* As the rules have them. */
     struct vip_states states;
     struct liveness liveness;
     struct vip_failovers failovers;

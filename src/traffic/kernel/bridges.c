@@ -82,23 +82,40 @@ void bridges_add(struct bridges *bridges, const struct interface *interface)
     bridges->n++;
 }
 
-void bridges_add_crossing(struct bridges *bridges, const struct interface *interface)
+bool bridges_have(const struct bridges *bridges, int index)
+{
+    for (size_t i = 0; i < bridges->n; i++) {
+        if (bridges->all[i].index == index) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool bridges_have_crossing(const struct bridges *bridges, int index)
+{
+    for (size_t i = 0; i < bridges->n_crossings; i++) {
+        if (bridges->crossings[i].index == index) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void bridges_add_crossing(struct bridges *bridges, const struct interface *bridge)
 {
     struct crossing *all = bridges->crossings;
-    size_t at = 0;
+    size_t at = bridges->n_crossings;
 
-    if (interface == NULL || !interface->is_bridge || bridges->n_crossings == BRIDGES_MAX) {
+    if (at == BRIDGES_MAX || bridges_have(bridges, bridge->index) ||
+        bridges_have_crossing(bridges, bridge->index)) {
         return;
     }
-    while (at < bridges->n_crossings && all[at].index < interface->index) {
-        at++;
+    for (; at > 0 && all[at - 1].index > bridge->index; at--) {
+        all[at] = all[at - 1];
     }
-    if (at < bridges->n_crossings && all[at].index == interface->index) {
-        return;
-    }
-    memmove(&all[at + 1], &all[at], (bridges->n_crossings - at) * sizeof *all);
-    all[at] = (struct crossing){.index = interface->index};
-    mac_format(&interface->mac, all[at].mac);
+    all[at] = (struct crossing){.index = bridge->index};
+    mac_format(&bridge->mac, all[at].mac);
     bridges->n_crossings++;
 }
 

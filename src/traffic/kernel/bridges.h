@@ -33,8 +33,11 @@ struct bridges {
 /* Adds INTERFACE if it is a bridge, the list has room, and nft can quote its name. It may be NULL. */
 void bridges_add(struct bridges *bridges, const struct interface *interface);
 
-/* Adds INTERFACE to the crossings if it is a bridge, and the list has room. It may be NULL. */
-void bridges_add_crossing(struct bridges *bridges, const struct interface *interface);
+/* Adds BRIDGE to the crossings, unless the other list has it already or there is no room. */
+void bridges_add_crossing(struct bridges *bridges, const struct interface *bridge);
+
+bool bridges_have(const struct bridges *bridges, int index);
+bool bridges_have_crossing(const struct bridges *bridges, int index);
 
 /* Appends the rules that leave the packets for direct return and the answers to tries alone while they are in
  * BRIDGES. They must come before all other rules of the table. */
