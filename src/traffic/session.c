@@ -23,6 +23,9 @@
 /* Enough for an election and the moves. Without a majority the shutdown is delayed by this time. */
 #define HAND_OVER_MS 5000
 
+/* A stop waits so long for the kernel to drop an address that has lingered. */
+#define LAST_COMMIT_MS 2000
+
 static uint64_t after_ms(uint64_t start_us, uint64_t ms)
 {
     return start_us + ms * 1000;
@@ -185,12 +188,17 @@ static bool has_reports(const struct session *session)
     return !session->health.is_busy && !queue_empty(&session->vips->reports);
 }
 
+static bool awaits_kernel(const struct session *session)
+{
+    return vips_linger(session->vips) && clock_monotonic_us() < session->leaves_us;
+}
+
 static void end_leaving(struct session *session, uint64_t now_us)
 {
     size_t n_assigned = session->vips->n_assigned;
 
     if (session->stop == SESSION_LEFT && session->revision >= session->left_revision &&
-        n_assigned == 0) {
+        n_assigned == 0 && !awaits_kernel(session)) {
         log_event(LOG_LEVEL_INFO, "traffic", "Gave up all addresses");
         session->has_left = true;
     } else if (now_us >= session->leaves_us) {
@@ -241,6 +249,7 @@ void session_stop(struct session *session)
 {
     if (session->stop == SESSION_RUNNING) {
         session->stop = SESSION_STOP_WANTED;
+        session->leaves_us = after_ms(clock_monotonic_us(), LAST_COMMIT_MS);
         session->vips->is_stopping = true;
     }
 }
@@ -256,7 +265,8 @@ void session_leave(struct session *session)
 
 bool session_has_stopped(const struct session *session)
 {
-    return session->has_left || (session->stop == SESSION_STOP_SENT && !session->lease.is_busy);
+    return session->has_left || (session->stop == SESSION_STOP_SENT && !session->lease.is_busy &&
+                                 !awaits_kernel(session));
 }
 
 int session_open(struct session *session, uv_loop_t *loop, const char *socket, struct vips *vips,

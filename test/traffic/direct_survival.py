@@ -2,6 +2,7 @@
 import collections
 import contextlib
 import json
+import re
 import signal
 import socket
 import threading
@@ -20,6 +21,7 @@ from peers import (ATTEMPT_S, Connections, Server, ask, await_answer, connect, e
 PAUSE_S = 0.2
 PATIENCE_S = 2.5
 RESTORING_S = 10  # The lifetime of the element in the set `restoring`.
+LINGERING_S = 3  # For so long a holder that is a backend goes on after a move.
 TCP_REPAIR = 19  # Such a socket closes without a packet.
 ROUTED = {"ipv4": "203.0.113.80", "ipv6": "2001:db8:113::80"}
 
@@ -421,6 +423,50 @@ def test_busy_connections_outlive_a_flush(site):
             thread.join()
         held.check()
         wait_for("lbtrafficd to end the restoring", lambda: ends_restoring_early(site.node))
+    await_shared(site.nodes, 0)
+
+
+def test_connections_outlive_a_move_between_backends(site):
+    """The client is the last to hear of the move, and the old holder has the address on lo."""
+    def holds(node):
+        return f"{address} :" in node.run("nft", "list map netdev lbstate held_ip")
+
+    def survives_a_move():
+        old = site.holder(address)
+        site.client.ip(f"neighbour replace {address} lladdr {old.mac} dev eth0 nud permanent")
+        with Connections(site.client, [address], PORT, 12) as held:
+            await_shared(site.nodes, 12)
+            started = time.monotonic()
+            old.lbctl("cluster", "evacuate", old.name)
+            wait_for("the new holder", lambda: site.holder(address) is not old and
+                     holds(site.holder(address)))
+            for client in held.clients:
+                client.send(b" ")
+            is_in_time = time.monotonic() - started < LINGERING_S
+            site.client.ip(f"neighbour delete {address} dev eth0")
+            wait_for("the end of the old rules", lambda: not holds(old), PAUSE_S)
+            old.lbctl("cluster", "restore", old.name)
+            if is_in_time:
+                held.check()
+        return is_in_time
+
+    with contextlib.ExitStack() as stack:
+        for node in site.nodes:
+            stack.enter_context(Server(node, PORT))
+        address = direct_lab.serve(site, site.nodes)
+        wait_for("a move within the old holder's time", survives_a_move)
+
+        print("A restart after an evacuation doesn't find the address.")
+        old = site.holder(address)
+        wait_for("the holder's rules", lambda: holds(old))
+        old.lbctl("cluster", "evacuate", old.name)
+        wait_for("the move", lambda: re.findall(r'"Holding addresses","addresses":(\d+)',
+                                                old.traffic.log.read_text())[-1] == "0")
+        old.traffic.stop()
+        assert not holds(old)
+        old.traffic.start()
+        old.lbctl("cluster", "restore", old.name)
+        site.lab.await_serving()
     await_shared(site.nodes, 0)
 
 

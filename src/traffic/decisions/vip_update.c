@@ -8,10 +8,14 @@
 #include "traffic/decisions/oddities.h"
 #include "traffic/decisions/open_ports.h"
 #include "traffic/decisions/target_places.h"
+#include "traffic/kernel/barriers.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+
+/* Longer than the next holder needs to load its rules, and to announce the address. */
+#define LINGERING_US UINT64_C(3000000)
 
 /* What is known of an address. */
 struct facts {
@@ -67,6 +71,7 @@ struct vip *vip_add(struct vips *vips, const struct ip *address)
     queue_init(&vip->in_refused);
     queue_init(&vip->in_reports);
     queue_init(&vip->in_waiting);
+    queue_init(&vip->in_lingering);
     queue_init(&vip->handover.link);
     queue_init(&vip->advertisement.in_exceptions);
     queue_init(&vip->advertisement.in_patient);
@@ -82,6 +87,7 @@ void vip_remove(struct vip *vip)
     queue_remove(&vip->in_refused);
     queue_remove(&vip->in_reports);
     queue_remove(&vip->in_waiting);
+    queue_remove(&vip->in_lingering);
     handover_forget(vip);
     reach_stop(&vip->reach);
     liveness_remove(&vip->vips->liveness, &vip->monitored);
@@ -296,7 +302,9 @@ static void update_health(struct vip *vip, const struct catalog_record *record, 
 static void remove_rules(struct vip *vip)
 {
     vip->is_held = false;
+    vip->is_balanced = false;
     queue_remove(&vip->in_commit);
+    queue_remove(&vip->in_lingering);
     if (vip->health == NULL) {
         return;
     }
@@ -365,6 +373,25 @@ static bool note_allowed_route(struct service *service, const struct route *rout
     return service->allows_route != allowed;
 }
 
+/* Clients come to this node until the next holder has announced the address. If the node has the
+ * address as a backend of direct return, it would reset the other backends' connections meanwhile. So
+ * it goes on balancing for a moment. */
+static void update_lingering(struct vip *vip, const struct facts *facts, bool is_held)
+{
+    struct service *service = vip->health->service;
+    bool lingers;
+
+    if (vip->is_held && !is_held && !facts->is_routed && barriers_are_needed(service)) {
+        vip->lingers_until_us = clock_monotonic_us() + LINGERING_US;
+        queue_push(&vip->vips->lingering, &vip->in_lingering);
+    } else if (is_held) {
+        queue_remove(&vip->in_lingering);
+    }
+    lingers = !queue_empty(&vip->in_lingering);
+    vip->are_rules_stale |= service->lingers != lingers;
+    service->lingers = lingers;
+}
+
 /* An interface that is down doesn't end the translation, so that the flows survive its restart.
  * Such an interface ends the probes, which would blame the targets. The probes also wait until
  * neighbours get answers. */
@@ -392,6 +419,7 @@ static void update_rules(struct vip *vip, const struct facts *facts)
     dsr_backends_update(vip);
     second_try_follow(vip);
     tenants_follow(vip, is_held);
+    update_lingering(vip, facts, is_held);
     if (vip->are_rules_stale) {
         health_divert(vip->health);
         vip->are_rules_stale = false;
@@ -407,7 +435,11 @@ static void update_rules(struct vip *vip, const struct facts *facts)
         vip->commit = must_wait ? UINT64_MAX : 0;
         enqueue(&vips->uncommitted, &vip->in_commit, must_wait);
         vips->needs_commit = true;
-        forwarding_hold(vips->forwarding, &vip->address, is_held);
+    }
+    if (vip->is_balanced != (is_held || vip->health->service->lingers)) {
+        vip->is_balanced = !vip->is_balanced;
+        vips->needs_commit = true;
+        forwarding_hold(vips->forwarding, &vip->address, vip->is_balanced);
     }
 }
 

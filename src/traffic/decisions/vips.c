@@ -10,6 +10,7 @@
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* Longer than the timeouts of the recipes, so that a former primary which hangs has its result. */
 #define HESITATION_US UINT64_C(3500000)
@@ -127,6 +128,9 @@ static void on_committed(void *data, uint64_t number, const char *failure)
 
     vips->has_news |= !vips->has_committed;
     vips->has_committed = true;
+    if (number >= vips->lingering_commit) {
+        vips->lingering_commit = 0;
+    }
     if (strcmp(vips->failure, log_text_or_empty(failure)) != 0) {
         if (failure != NULL) {
             log_event(LOG_LEVEL_ERROR, "traffic", "The kernel refuses the rules",
@@ -269,6 +273,7 @@ static void commit(struct vips *vips)
         queue_object(i, struct vip, in_commit)->commit = number;
     }
     queue_move(&vips->committed, &vips->uncommitted);
+    vips->lingering_commit = MIN(vips->lingering_commit, number);
     vips->needs_commit = false;
 }
 
@@ -370,6 +375,21 @@ static bool hesitates(struct vips *vips)
     return false;
 }
 
+/* A stop ends it at once, because the next run would take the address for one that this node holds. */
+static void end_lingering(struct vips *vips)
+{
+    while (!queue_empty(&vips->lingering)) {
+        struct vip *vip = queue_object(vips->lingering.next, struct vip, in_lingering);
+
+        if (vip->lingers_until_us > clock_monotonic_us() && !vips->is_stopping) {
+            return;
+        }
+        queue_remove(&vip->in_lingering);
+        vips->lingering_commit = UINT64_MAX;
+        vips_mark(vip);
+    }
+}
+
 int vips_settle(struct vips *vips, struct error *error)
 {
     if (!vips->catalog.is_loaded) {
@@ -397,6 +417,8 @@ int vips_settle(struct vips *vips, struct error *error)
     if (vips->catalog.routes_changed && check_routes(vips, error) != ERROR_NONE) {
         return (int)error->code;
     }
+    update_marked(vips);
+    end_lingering(vips);
     update_marked(vips);
     offers_apply(vips->advertisements.offers);
     if (vips->needs_commit && !hesitates(vips)) {
@@ -520,6 +542,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
     queue_init(&vips->committed);
     queue_init(&vips->yielded);
     queue_init(&vips->waiting);
+    queue_init(&vips->lingering);
     rv = forwarding_open(&forwarding, &vips->forwarding, error);
     rv = rv != ERROR_NONE ? rv : link_open(&link, &vips->link, error);
     rv = rv != ERROR_NONE ? rv : lifelines_open(loop, on_neighbours, vips, &vips->lifelines, error);

@@ -53,7 +53,9 @@ struct vip {
     int64_t traced_version; /* Of its record; 0 without one. */
     /* The commit that takes IS_HELD to the kernel. 0: done. UINT64_MAX: the next. */
     uint64_t commit;
-    bool is_held; /* The kernel was told to translate the address' packets. */
+    bool is_held;     /* The node is to translate the address' packets. */
+    bool is_balanced; /* As the kernel was told: IS_HELD, or the VIP lingers after that. */
+    uint64_t lingers_until_us;
     bool are_rules_stale;
     bool is_direct;                 /* The VIP counts in N_DIRECT. */
     bool is_routed_nat;             /* The same for N_ROUTED_NAT. */
@@ -75,6 +77,7 @@ struct vip {
     struct queue in_refused;
     struct queue in_reports;
     struct queue in_waiting;
+    struct queue in_lingering;
 };
 
 struct vips {
@@ -138,9 +141,11 @@ struct vips {
     uv_loop_t *loop;
     struct hash_table table;
     struct queue marked;
-    struct queue uncommitted; /* Held VIPs that wait for the next commit. */
-    struct queue committed;   /* Held VIPs that wait for the kernel; oldest first. */
-    struct queue waiting;     /* VIPs that wait for time to pass. Each confirmation marks them. */
+    struct queue uncommitted;  /* Held VIPs that wait for the next commit. */
+    struct queue committed;    /* Held VIPs that wait for the kernel; oldest first. */
+    struct queue waiting;      /* VIPs that wait for time to pass. Each confirmation marks them. */
+    struct queue lingering;    /* VIPs whose LINGERS_UNTIL_US is to come, in its order. */
+    uint64_t lingering_commit; /* That ends the last lingering. 0: done. UINT64_MAX: the next. */
     bool needs_commit;
     bool doubts_health;    /* See vips_doubt_health(). */
     uint64_t hesitates_us; /* Until then the first commit may wait for probes. 0: it doesn't. */
@@ -162,6 +167,12 @@ void vips_close(struct vips *vips);
 /* Acts on all that has happened; cheap if nothing has. The kernel isn't changed before the catalog
  * is loaded. The errors are those of uplinks_open(); VIPS can then only be closed. */
 MUST_CHECK int vips_settle(struct vips *vips, struct error *error);
+
+/* True: the node still balances an address that it has given up, until the clients have turned away. */
+static inline bool vips_linger(const struct vips *vips)
+{
+    return !queue_empty(&vips->lingering) || vips->lingering_commit != 0;
+}
 
 /* NULL: this node knows no record with ADDRESS. Until vips_settle() has run, the result may lag
  * behind the catalog. */

@@ -220,8 +220,8 @@ static const char arrival_chains[] =
     "}\n"
 
     /* What other nodes have balanced is for this node's own backend. Without BGP that is so only if
-     * this table has outlived its daemon: otherwise the other nodes send their own clients here. The
-     * probes of release 0.3.0 have a TTL of 2. */
+     * the address lingers here after a move, or this table has outlived its daemon: otherwise the other
+     * nodes send their own clients here. The probes of release 0.3.0 have a TTL of 2. */
     "chain visitor_$ {\n"
     "    <ttl> 2 goto visit_$\n"
     "    meta priority & 0:1 != 0:0 jump admit_$\n"
