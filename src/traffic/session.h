@@ -22,7 +22,7 @@ struct session {
     /* Private. */
     struct vips *vips;
     enum session_ending stop;
-    uint64_t leaves_us;    /* The end of the wait for the moves. */
+    uint64_t leaves_us;    /* The end of the wait for the moves, and for the kernel. */
     int64_t left_revision; /* No address is assigned to this node after it. */
     bool has_left;
     uv_timer_t timer; /* Only wakes the loop. */
