@@ -291,6 +291,25 @@ def test_connections_of_a_missed_backend_end_beside_nat(whole_site):
     site.router.await_next_hops(route, *site.nodes)
 
 
+def test_unfit_standby_cannot_tell_whether_it_gets_clients(whole_site):
+    site = whole_site
+    n1, n2, n3 = site.nodes
+    address = site.serve([site.backends[0]], config=CHECKED)
+    site.router.await_next_hops(ROUTES["ipv4.routes"], *site.nodes)
+    await_offers(n1, address, {"n1", "n2", "n3"})
+    with contextlib.ExitStack() as stack:
+        for node in n2, n3:
+            node.store.stop(signal.SIGKILL)
+            stack.callback(node.store.start)
+        n1.run("nft", "add table inet wall; add chain inet wall forward "
+               "{ type filter hook forward priority 0; policy drop; }")
+        stack.callback(n1.run, "nft", "delete table inet wall")
+        status = await_status(n1, "unknown", "The firewall drops",
+                              "whether the router sends clients to this member")
+        assert status["unknown_addresses"] == 1, status
+    site.lab.await_serving()
+
+
 def test_traffic_and_checks_go_on_without_the_store(site):
     b1, b2, _ = site.backends
     n1, n2, n3 = site.nodes

@@ -478,8 +478,9 @@ def test_a_cluster(cluster, node):
     wait_for("the metric", lambda: '{severity="error"} 1' in metrics(
         n4, "lbstate_traffic_problems"))
     other.stop()
-    status = await_verdict(n4, "unserved", "lbtrafficd is silent on the holder, n2")
-    assert status["unheld_addresses"] == N_ADDRESSES, status
+    status = await_verdict(n4, "unknown", "lbtrafficd is silent on the holder, n2. It is unknown "
+                           "whether a member that sends no report, such as n1, stands in")
+    assert (status["unheld_addresses"], status["unknown_addresses"]) == (0, N_ADDRESSES), status
     n2.stop(signal.SIGKILL)
     await_verdict(n4, "unknown")
     assert f"0 without a working holder, {N_ADDRESSES} unknown" in n4.lbctl("status")

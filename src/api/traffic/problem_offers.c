@@ -68,7 +68,7 @@ static void survey(const struct problem_search *search, const struct routed_addr
     is_address = ip_parse(routed->holding.place.address, &out->address);
     for (size_t i = 0; i < search->n_nodes && is_address; i++) {
         const struct search_node *node = &search->nodes[i];
-        bool is_known = node->is_running || (node->seen->is_online && node->seen->is_lease_known);
+        bool is_known = search_knows_daemon(node);
 
         out->routes[i] = find_route(node, &out->address);
         if (out->routes[i] != NULL && out->routes[i]->fault[0] == '\0' &&
@@ -99,6 +99,41 @@ static bool ends_offer(const struct lease_finding *finding)
            (finding->topic == FINDING_OFFER || finding->topic == FINDING_CONFLICT);
 }
 
+/* A standby gets no clients while the holder may be preferred. Without checks it can't tell how they
+ * fare, and without a leader the holder stays. */
+static bool is_out_of_sight(const struct problem_search *search, const struct offerers *offerers,
+                            const struct routed_address *routed)
+{
+    return offerers->best == OFFER_STANDBY && offerers->is_holder_unknown &&
+           search->request->is_own_view && !routed->is_direct && !routed->is_checked;
+}
+
+/* NODE has the best known offer, and FINDING says that clients fail there. An unfit node is only a
+ * standby, so without a leader the router may use a sound member that sends no report. */
+static void add_fault(struct problem_search *search, const struct offerers *offerers,
+                      const struct search_node *node, const struct lease_finding *finding,
+                      const struct routed_address *routed)
+{
+    const struct traffic_place *place = &routed->holding.place;
+    bool is_uncertain = finding->severity == FINDING_UNFIT && offerers->best == OFFER_STANDBY &&
+                        offerers->unknown != NULL && search->request->is_own_view;
+
+    search_add_place(search,
+                     search_add(search, is_uncertain ? PROBLEM_WARNING : PROBLEM_ERROR,
+                                finding_topic_name(finding->topic), node, finding->cause,
+                                finding->remedy),
+                     place);
+    if (is_uncertain && !is_out_of_sight(search, offerers, routed)) {
+        search->request->problems.n_unknown += search_add_place(
+            search,
+            search_add(search, PROBLEM_UNKNOWN, TOPIC, node,
+                       "It is unknown whether the router sends clients to this member, which has a "
+                       "fault, or to one that sends no report",
+                       "Correct the fault that the warning names"),
+            place);
+    }
+}
+
 /* All nodes probe, so they would repeat what the holder says of the backends. */
 void problem_offers_add_finding(struct problem_search *search, const struct search_node *node,
                                 const struct lease_finding *finding,
@@ -121,10 +156,13 @@ void problem_offers_add_finding(struct problem_search *search, const struct sear
             (finding->topic != FINDING_BACKENDS || node == offerers.holder) &&
             (finding->topic == FINDING_CONFLICT ||
              gets_clients(&offerers, (size_t)(node - search->nodes)));
+    if (fails) {
+        add_fault(search, &offerers, node, finding, routed);
+        return;
+    }
     search_add_place(search,
-                     search_add(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING,
-                                finding_topic_name(finding->topic), node, finding->cause,
-                                finding->remedy),
+                     search_add(search, PROBLEM_WARNING, finding_topic_name(finding->topic), node,
+                                finding->cause, finding->remedy),
                      &routed->holding.place);
 }
 
@@ -160,10 +198,7 @@ static void check_member(struct problem_search *search, const struct offerers *o
             break; /* Those that concern all addresses come first. */
         }
         if (finding->severity != FINDING_WARNING) {
-            search_add_place(search,
-                             search_add(search, PROBLEM_ERROR, finding_topic_name(finding->topic),
-                                        node, finding->cause, finding->remedy),
-                             place);
+            add_fault(search, offerers, node, finding, routed);
         }
     }
 }
@@ -218,15 +253,6 @@ static struct traffic_problem *explain_no_offer(struct problem_search *search,
     search->request->problems.n_unheld++;
     snprintf(cause, sizeof cause, "No member announces the address: %s", reason);
     return search_add(search, PROBLEM_ERROR, TOPIC, NULL, cause, remedy);
-}
-
-/* A standby gets no clients while the holder may be preferred. Without checks it can't tell how they
- * fare, and without a leader the holder stays. */
-static bool is_out_of_sight(const struct problem_search *search, const struct offerers *offerers,
-                            const struct routed_address *routed)
-{
-    return offerers->best == OFFER_STANDBY && offerers->is_holder_unknown &&
-           search->request->is_own_view && !routed->is_direct && !routed->is_checked;
 }
 
 static struct traffic_problem *explain_out_of_sight(struct problem_search *search,

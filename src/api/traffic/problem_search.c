@@ -74,7 +74,7 @@ bool search_has_error(const struct problem_search *search, const struct traffic_
     return false;
 }
 
-void search_add_place(struct problem_search *search, struct traffic_problem *problem,
+bool search_add_place(struct problem_search *search, struct traffic_problem *problem,
                       const struct traffic_place *place)
 {
     struct counted_place *counted;
@@ -82,12 +82,12 @@ void search_add_place(struct problem_search *search, struct traffic_problem *pro
 
     make_key(problem, place, &key);
     if (problem == NULL || hash_table_find(&search->counted, &key, sizeof key) != NULL) {
-        return;
+        return false;
     }
     counted = arena_alloc(search->tx->arena, sizeof *counted);
     if (counted == NULL) {
         search_lack_memory(search);
-        return;
+        return false;
     }
     memcpy(&counted->key, &key, sizeof key);
     hash_table_add(&search->counted, &counted->entry, &counted->key, sizeof key);
@@ -95,6 +95,7 @@ void search_add_place(struct problem_search *search, struct traffic_problem *pro
     if (problem->n_places < PROBLEM_PLACES_MAX) {
         problem->places[problem->n_places++] = *place;
     }
+    return true;
 }
 
 /* -- What is known --------------------------------------------------------- */
@@ -230,6 +231,11 @@ void search_prepare_nodes(struct problem_search *search)
     for (size_t i = 0; i < search->n_nodes; i++) {
         find_stand_ins(search, &search->nodes[i]);
     }
+}
+
+bool search_knows_daemon(const struct search_node *node)
+{
+    return node->is_running || (node->seen->is_online && node->seen->is_lease_known);
 }
 
 bool search_has_finding(const struct search_node *node, const struct lease_finding *finding)

@@ -73,6 +73,9 @@ const struct traffic_holding *search_find_named(const struct problem_search *sea
 const struct routed_address *search_find_routed(const struct problem_search *search,
                                                 const char *text);
 
+/* True: it is known whether the lbtrafficd of NODE runs. */
+bool search_knows_daemon(const struct search_node *node);
+
 /* True: NODE, which may be NULL, runs, and has a finding with the address and cause of FINDING. */
 bool search_has_finding(const struct search_node *node, const struct lease_finding *finding);
 
@@ -88,8 +91,9 @@ struct traffic_problem *search_add(struct problem_search *search, enum problem_s
                                    const char *topic, const struct search_node *node,
                                    const char *cause, const char *remedy);
 
-/* Gives PROBLEM, which may be NULL, the address of PLACE, unless it has that one. */
-void search_add_place(struct problem_search *search, struct traffic_problem *problem,
+/* Gives PROBLEM, which may be NULL, the address of PLACE, unless it has that one. True: it is new
+ * there. */
+bool search_add_place(struct problem_search *search, struct traffic_problem *problem,
                       const struct traffic_place *place);
 
 /* True: an error has the address of PLACE. */

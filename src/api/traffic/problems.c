@@ -99,6 +99,21 @@ static void check_missing_daemon(struct problem_search *search, const struct sea
                          start_remedy(search, node)));
 }
 
+/* Returns a member that may stand in for HOLDER unnoticed, or NULL. Its lbtrafficd needs no lbstated
+ * for that, and only an lbtrafficd that listens for HOLDER on the link would hear of it. */
+static const struct search_node *find_unseen_stand_in(const struct problem_search *search,
+                                                      const struct search_node *holder)
+{
+    for (size_t i = 0; i < search->n_nodes && search->request->is_own_view; i++) {
+        const struct search_node *node = &search->nodes[i];
+
+        if (node != holder && !holder->is_unheard && !search_knows_daemon(node)) {
+            return node;
+        }
+    }
+    return NULL;
+}
+
 /* Returns false if NODE isn't known to answer for any address. */
 static bool check_presence(struct problem_search *search, struct search_node *node)
 {
@@ -133,7 +148,19 @@ static bool check_presence(struct problem_search *search, struct search_node *no
     if (node->is_unheard) {
         cause = search_say(search, "The holder, %s, doesn't answer on the link", node->name);
     } else if (node->seen->is_online && node->seen->is_lease_known) {
+        const struct search_node *unseen = find_unseen_stand_in(search, node);
+
         cause = search_say(search, "lbtrafficd is silent on the holder, %s", node->name);
+        if (unseen != NULL) {
+            problems->n_unknown += n_uncovered;
+            add_for_all(search, PROBLEM_UNKNOWN, TOPIC_HOLDER, node,
+                        search_say(search,
+                                   "%s. It is unknown whether a member that sends no report, such "
+                                   "as %s, stands in",
+                                   cause, unseen->name),
+                        start_remedy(search, node));
+            return false;
+        }
     } else if (node->n_held == 0) {
         cause = search_say(search, "The holder, %s, is lost, and no other member can take over",
                            node->name);

@@ -62,10 +62,12 @@ class Knowledge:
 
     def may_say_unknown(self, asked):
         """Without a majority, a member hears of other holders by its lbtrafficd on their link.
-        Behind BGP it has only its own health checks of a record with NAT."""
+        Behind BGP it has only its own health checks of a record with NAT. And if it can't serve a
+        record, it can't tell whether the router uses another member."""
         model = self.network.model
         return not model.majority() and (not model.is_present(asked) or any(
-            record.is_routed and not record.is_direct and not record.is_checked
+            record.is_routed and (not model.could_serve(asked, record) or
+                                  not (record.is_direct or record.is_checked))
             for record in self.network.records.values()))
 
     def sees_only_itself(self, asked):
