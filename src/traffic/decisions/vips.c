@@ -375,7 +375,7 @@ static bool hesitates(struct vips *vips)
     return false;
 }
 
-/* A stop ends it at once, because the next run would take the address for one that this node holds. */
+/* A stop ends all lingering at once: the next run would adopt each address that the rules hold. */
 static void end_lingering(struct vips *vips)
 {
     while (!queue_empty(&vips->lingering)) {

@@ -141,11 +141,12 @@ struct vips {
     uv_loop_t *loop;
     struct hash_table table;
     struct queue marked;
-    struct queue uncommitted;  /* Held VIPs that wait for the next commit. */
-    struct queue committed;    /* Held VIPs that wait for the kernel; oldest first. */
-    struct queue waiting;      /* VIPs that wait for time to pass. Each confirmation marks them. */
-    struct queue lingering;    /* VIPs whose LINGERS_UNTIL_US is to come, in its order. */
-    uint64_t lingering_commit; /* That ends the last lingering. 0: done. UINT64_MAX: the next. */
+    struct queue uncommitted; /* Held VIPs that wait for the next commit. */
+    struct queue committed;   /* Held VIPs that wait for the kernel; oldest first. */
+    struct queue waiting;     /* VIPs that wait for time to pass. Each confirmation marks them. */
+    struct queue lingering;   /* VIPs whose LINGERS_UNTIL_US is to come, in its order. */
+    /* The commit that takes the last VIP which has lingered from the kernel. As vip.commit. */
+    uint64_t lingering_commit;
     bool needs_commit;
     bool doubts_health;    /* See vips_doubt_health(). */
     uint64_t hesitates_us; /* Until then the first commit may wait for probes. 0: it doesn't. */

@@ -101,7 +101,7 @@ struct service {
     bool has_affinity;   /* A client's address alone chooses the target. */
     bool closes_offline; /* Ends the flows of offline targets, and of backups that aren't in use. */
     bool closes_missed;  /* Ends only the former. See advertisement_closes_missed(). */
-    bool lingers;        /* It is direct, and another node has just taken it. Its owner sets it. */
+    bool lingers;        /* This node has just given the address up; see vips_linger(). */
     bool has_default;    /* A forward sends all other packets to DEFAULT_TARGET. */
     struct ip default_target;
     bool is_crowded; /* Its tenant is (tenants.h). The owner of the service sets it. */

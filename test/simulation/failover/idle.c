@@ -50,7 +50,8 @@ void lifelines_close(struct lifelines *lifelines) {}
 
 uint32_t target_routes_find_link(struct target_routes *target_routes,
                                  const struct ip *target) { return 0; }
-bool target_routes_cross_dead_link(struct target_routes *target_routes, const struct service_routes *service_routes) { return false; }
+bool target_routes_cross_dead_link(struct target_routes *target_routes,
+                                   const struct service_routes *service_routes) { return false; }
 bool target_routes_has_mac(struct target_routes *target_routes, const struct ip *target,
                            const struct mac *macs, size_t n) { return false; }
 void target_routes_repeat(struct target_routes *target_routes) {}
