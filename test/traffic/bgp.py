@@ -292,22 +292,27 @@ def test_connections_of_a_missed_backend_end_beside_nat(whole_site):
 
 
 def test_unfit_standby_cannot_tell_whether_it_gets_clients(whole_site):
+    """A holder goes on offering, and without a leader it stays the holder."""
+    def break_the_holder():
+        holder = site.holder(address)
+        await_offers(holder, address, {"n1", "n2", "n3"})
+        with contextlib.ExitStack() as stack:
+            stack.callback(site.lab.await_serving)
+            for node in set(site.nodes) - {holder}:
+                node.store.stop(signal.SIGKILL)
+                stack.callback(node.store.start)
+            if read_status(holder)["addresses"][0]["member"] != holder.name:
+                raise Failure("the address has moved meanwhile")
+            holder.run("nft", "add table inet wall; add chain inet wall forward "
+                       "{ type filter hook forward priority 0; policy drop; }")
+            stack.callback(holder.run, "nft", "delete table inet wall")
+            return await_status(holder, "unknown", "The firewall drops",
+                                "It is unknown whether the router uses")
+
     site = whole_site
-    n1, n2, n3 = site.nodes
     address = site.serve([site.backends[0]], config=CHECKED)
     site.router.await_next_hops(ROUTES["ipv4.routes"], *site.nodes)
-    await_offers(n1, address, {"n1", "n2", "n3"})
-    with contextlib.ExitStack() as stack:
-        for node in n2, n3:
-            node.store.stop(signal.SIGKILL)
-            stack.callback(node.store.start)
-        n1.run("nft", "add table inet wall; add chain inet wall forward "
-               "{ type filter hook forward priority 0; policy drop; }")
-        stack.callback(n1.run, "nft", "delete table inet wall")
-        status = await_status(n1, "unknown", "The firewall drops",
-                              "whether the router sends clients to this member")
-        assert status["unknown_addresses"] == 1, status
-    site.lab.await_serving()
+    assert wait_for("a lone holder", break_the_holder)["unknown_addresses"] == 1
 
 
 def test_traffic_and_checks_go_on_without_the_store(site):
@@ -365,7 +370,7 @@ def test_a_standby_sees_the_repair_that_the_store_has_missed(site):
         for node in holder, other:
             node.store.stop(signal.SIGKILL)
             stack.callback(node.store.start)
-        await_status(survivor, "unserved", "No leader answered", "no usable backend")
+        await_status(survivor, "unknown", "No leader answered", "no usable backend")
         with Server(b1, 8081):
             await_status(survivor, "served", "No leader answered")
     site.lab.await_serving()

@@ -116,11 +116,14 @@ def test_the_ports_of_a_holder_without_a_lease_are_judged_by_the_records(keep_fo
     add("udp/80 has no usable backend: all are drained", [{"state": "drain"}, {}], names=["a"])
     add("udp/80 has no usable backend: it has none", [], names=[])
     add(None, [{}, {}])
-    found = {place["listen_address"]: problem["cause"]
+    found = {place["listen_address"]: problem
              for problem in find_port_problems_of_lost_holder(cluster, len(reports), reports)
              for place in problem["places"]}
     assert found.keys() == expected.keys(), found
-    assert all(cause in found[name] for name, cause in expected.items()), found
+    for name, cause in expected.items():
+        assert cause in found[name]["cause"], found
+        # An offline backend may have returned since the last leader.
+        assert found[name]["severity"] == ("unknown" if "offline" in cause else "error"), found
 
 
 def test_an_empty_server_names_the_failure_of_its_lbtrafficd(keep_for_test):
@@ -477,10 +480,18 @@ def test_a_cluster(cluster, node):
     assert await_verdict(n4, "unserved", f"n2 refuses {FIRST}")["unheld_addresses"] == 1
     wait_for("the metric", lambda: '{severity="error"} 1' in metrics(
         n4, "lbstate_traffic_problems"))
+
+    step("a holder that is off its link wouldn't hear of a stand-in")
+    other.set(refused=[], findings=[finding("unfit", cause="No carrier") | {"topic": "link"}])
+    await_verdict(n4, "unknown", "No carrier. It is unknown whether n1")
+    other.set(findings=[], failure="No nftables")
+    await_verdict(n4, "unknown", "No nftables. It is unknown whether n1")
     other.stop()
     status = await_verdict(n4, "unknown", "lbtrafficd is silent on the holder, n2. It is unknown "
-                           "whether a member that sends no report, such as n1, stands in")
+                           "whether n1, which sends no report, stands in")
     assert (status["unheld_addresses"], status["unknown_addresses"]) == (0, N_ADDRESSES), status
+    wait_for("the metric", lambda: '{severity="error"} 0' in metrics(
+        n4, "lbstate_traffic_problems"))
     n2.stop(signal.SIGKILL)
     await_verdict(n4, "unknown")
     assert f"0 without a working holder, {N_ADDRESSES} unknown" in n4.lbctl("status")

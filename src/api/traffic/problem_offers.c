@@ -99,39 +99,35 @@ static bool ends_offer(const struct lease_finding *finding)
            (finding->topic == FINDING_OFFER || finding->topic == FINDING_CONFLICT);
 }
 
-/* A standby gets no clients while the holder may be preferred. Without checks it can't tell how they
- * fare, and without a leader the holder stays. */
-static bool is_out_of_sight(const struct problem_search *search, const struct offerers *offerers,
-                            const struct routed_address *routed)
+/* Gives PROBLEM, which is of the unknown ones or NULL, the address of PLACE, and counts that once. */
+static void add_unknown_place(struct problem_search *search, struct traffic_problem *problem,
+                              const struct traffic_place *place)
 {
-    return offerers->best == OFFER_STANDBY && offerers->is_holder_unknown &&
-           search->request->is_own_view && !routed->is_direct && !routed->is_checked;
+    search->request->problems.n_unknown += !search_has_problem(search, PROBLEM_UNKNOWN, place);
+    search_add_place(search, problem, place);
 }
 
-/* NODE has the best known offer, and FINDING says that clients fail there. An unfit node is only a
- * standby, so without a leader the router may use a sound member that sends no report. */
+/* NODE has the best known offer, and FINDING says that clients fail there. If NODE is only a standby,
+ * the router may use a sound member that sends no report. */
 static void add_fault(struct problem_search *search, const struct offerers *offerers,
                       const struct search_node *node, const struct lease_finding *finding,
-                      const struct routed_address *routed)
+                      const struct traffic_place *place)
 {
-    const struct traffic_place *place = &routed->holding.place;
-    bool is_uncertain = finding->severity == FINDING_UNFIT && offerers->best == OFFER_STANDBY &&
-                        offerers->unknown != NULL && search->request->is_own_view;
+    const char *topic = finding_topic_name(finding->topic);
+    char cause[ERROR_MESSAGE_SIZE];
 
-    search_add_place(search,
-                     search_add(search, is_uncertain ? PROBLEM_WARNING : PROBLEM_ERROR,
-                                finding_topic_name(finding->topic), node, finding->cause,
-                                finding->remedy),
-                     place);
-    if (is_uncertain && !is_out_of_sight(search, offerers, routed)) {
-        search->request->problems.n_unknown += search_add_place(
-            search,
-            search_add(search, PROBLEM_UNKNOWN, TOPIC, node,
-                       "It is unknown whether the router sends clients to this member, which has a "
-                       "fault, or to one that sends no report",
-                       "Correct the fault that the warning names"),
+    if (finding->topic == FINDING_CONFLICT || offerers->best != OFFER_STANDBY ||
+        offerers->unknown == NULL || !search_lacks_leader(search)) {
+        search_add_place(
+            search, search_add(search, PROBLEM_ERROR, topic, node, finding->cause, finding->remedy),
             place);
+        return;
     }
+    snprintf(cause, sizeof cause,
+             "%s. It is unknown whether the router uses %s instead, which sends no report",
+             finding->cause, offerers->unknown->name);
+    add_unknown_place(
+        search, search_add(search, PROBLEM_UNKNOWN, topic, node, cause, finding->remedy), place);
 }
 
 /* All nodes probe, so they would repeat what the holder says of the backends. */
@@ -157,7 +153,7 @@ void problem_offers_add_finding(struct problem_search *search, const struct sear
             (finding->topic == FINDING_CONFLICT ||
              gets_clients(&offerers, (size_t)(node - search->nodes)));
     if (fails) {
-        add_fault(search, &offerers, node, finding, routed);
+        add_fault(search, &offerers, node, finding, &routed->holding.place);
         return;
     }
     search_add_place(search,
@@ -198,7 +194,7 @@ static void check_member(struct problem_search *search, const struct offerers *o
             break; /* Those that concern all addresses come first. */
         }
         if (finding->severity != FINDING_WARNING) {
-            add_fault(search, offerers, node, finding, routed);
+            add_fault(search, offerers, node, finding, place);
         }
     }
 }
@@ -255,6 +251,15 @@ static struct traffic_problem *explain_no_offer(struct problem_search *search,
     return search_add(search, PROBLEM_ERROR, TOPIC, NULL, cause, remedy);
 }
 
+/* A standby gets no clients while the holder may be preferred. Without checks it can't tell how they
+ * fare, and without a leader the holder stays. */
+static bool is_out_of_sight(const struct problem_search *search, const struct offerers *offerers,
+                            const struct routed_address *routed)
+{
+    return offerers->best == OFFER_STANDBY && offerers->is_holder_unknown &&
+           search_lacks_leader(search) && !routed->is_direct && !routed->is_checked;
+}
+
 static struct traffic_problem *explain_out_of_sight(struct problem_search *search,
                                                     const struct search_node *holder,
                                                     struct words *words)
@@ -266,7 +271,6 @@ static struct traffic_problem *explain_out_of_sight(struct problem_search *searc
                        "address has no health checks",
                        holder->name);
     }
-    search->request->problems.n_unknown++;
     return search_add(search, PROBLEM_UNKNOWN, TOPIC, holder, words->out_of_sight,
                       "Run `lbctl status` on that member, or test the address from a client");
 }
@@ -287,6 +291,7 @@ static void check_sessions(struct problem_search *search, const struct offerers 
             "There is no BGP session over IPv4, and the self-test through the router fails",
             "There is no BGP session over IPv6, and the self-test through the router fails"}};
     bool has[SESSIONS_PROVEN + 1] = {false};
+    enum problem_severity severity = PROBLEM_WARNING;
 
     for (size_t i = 0; i < search->n_nodes; i++) {
         const struct lease_offer_route *route = offerers->routes[i];
@@ -301,15 +306,20 @@ static void check_sessions(struct problem_search *search, const struct offerers 
     }
     if (!has[SESSIONS_OWN] && problem_self_tests_fail(search, place->address)) {
         verdict = FAILING;
+        severity = PROBLEM_ERROR;
     } else if (!has[SESSIONS_OWN] && has[SESSIONS_LOST]) {
-        verdict = LOST;
+        /* A member that sends no report may still have such a session. */
+        bool is_uncertain = offerers->unknown != NULL && search_lacks_leader(search);
+
+        verdict = is_uncertain ? DOUBTED : LOST;
+        severity = is_uncertain ? PROBLEM_UNKNOWN : PROBLEM_ERROR;
     }
     for (size_t i = 0; i < search->n_nodes; i++) {
         if (offerers->ranks[i] != OFFER_NONE && offerers->routes[i]->sessions != SESSIONS_OWN) {
             search_add_place(
                 search,
-                search_add(search, verdict == DOUBTED ? PROBLEM_WARNING : PROBLEM_ERROR, TOPIC,
-                           &search->nodes[i], causes[verdict][offerers->address.family == 6],
+                search_add(search, severity, TOPIC, &search->nodes[i],
+                           causes[verdict][offerers->address.family == 6],
                            "Repair that session. If one session carries both families, a client or "
                            "a passed self-test ends this problem; see doc/how-to/bgp.md"),
                 place);
@@ -331,7 +341,7 @@ static void check_address(struct problem_search *search, const struct routed_add
     if (offerers.best == OFFER_NONE) {
         search_add_place(search, explain_no_offer(search, &offerers, place->address), place);
     } else if (is_out_of_sight(search, &offerers, routed)) {
-        search_add_place(
+        add_unknown_place(
             search,
             explain_out_of_sight(search, offerers.holder, &words[offerers.holder - search->nodes]),
             place);

@@ -59,14 +59,15 @@ static void make_key(const struct traffic_problem *problem, const struct traffic
     snprintf(key->address, sizeof key->address, "%s", place->address);
 }
 
-bool search_has_error(const struct problem_search *search, const struct traffic_place *place)
+bool search_has_problem(const struct problem_search *search, enum problem_severity severity,
+                        const struct traffic_place *place)
 {
-    const struct problem_list *errors = &search->request->problems.lists[PROBLEM_ERROR];
+    const struct problem_list *list = &search->request->problems.lists[severity];
 
-    for (size_t i = 0; i < errors->n_listed; i++) {
+    for (size_t i = 0; i < list->n_listed; i++) {
         struct counted_key key;
 
-        make_key(errors->listed[i], place, &key);
+        make_key(list->listed[i], place, &key);
         if (hash_table_find(&search->counted, &key, sizeof key) != NULL) {
             return true;
         }
@@ -74,7 +75,7 @@ bool search_has_error(const struct problem_search *search, const struct traffic_
     return false;
 }
 
-bool search_add_place(struct problem_search *search, struct traffic_problem *problem,
+void search_add_place(struct problem_search *search, struct traffic_problem *problem,
                       const struct traffic_place *place)
 {
     struct counted_place *counted;
@@ -82,12 +83,12 @@ bool search_add_place(struct problem_search *search, struct traffic_problem *pro
 
     make_key(problem, place, &key);
     if (problem == NULL || hash_table_find(&search->counted, &key, sizeof key) != NULL) {
-        return false;
+        return;
     }
     counted = arena_alloc(search->tx->arena, sizeof *counted);
     if (counted == NULL) {
         search_lack_memory(search);
-        return false;
+        return;
     }
     memcpy(&counted->key, &key, sizeof key);
     hash_table_add(&search->counted, &counted->entry, &counted->key, sizeof key);
@@ -95,10 +96,19 @@ bool search_add_place(struct problem_search *search, struct traffic_problem *pro
     if (problem->n_places < PROBLEM_PLACES_MAX) {
         problem->places[problem->n_places++] = *place;
     }
-    return true;
 }
 
 /* -- What is known --------------------------------------------------------- */
+
+bool search_lacks_leader(const struct problem_search *search)
+{
+    return search->request->is_own_view || !search->request->roster.has_leader;
+}
+
+bool search_knows_daemon(const struct search_node *node)
+{
+    return node->is_running || (node->seen->is_online && node->seen->is_lease_known);
+}
 
 static void listen_to(struct search_node *node, const struct search_node *witness)
 {
@@ -136,20 +146,26 @@ static int64_t count_stood_in(const struct problem_search *search, const struct 
     return n;
 }
 
+/* True: NODE, which runs, has lost a link of its addresses, or can't serve at all. */
+static bool is_off_link(const struct search_node *node)
+{
+    for (size_t i = 0; i < node->body->n_findings; i++) {
+        const struct lease_finding *finding = &node->body->findings[i];
+
+        if (finding->topic == FINDING_LINK && finding->severity != FINDING_WARNING) {
+            return true;
+        }
+    }
+    return node->body->failure[0] != '\0';
+}
+
 /* Returns how many of its addresses NODE serves itself, as far as its link is concerned. */
 static int64_t count_own(const struct search_node *node)
 {
     if (!node->is_running) {
         return node->is_heard && !node->says_failing ? node->n_assigned : 0;
     }
-    for (size_t i = 0; i < node->body->n_findings; i++) {
-        const struct lease_finding *finding = &node->body->findings[i];
-
-        if (finding->topic == FINDING_LINK && finding->severity != FINDING_WARNING) {
-            return 0;
-        }
-    }
-    if (node->body->failure[0] != '\0') {
+    if (is_off_link(node)) {
         return 0;
     }
     return node->body->answered < 0 ? node->n_assigned : node->body->answered;
@@ -175,6 +191,21 @@ static void find_stand_ins(struct problem_search *search, struct search_node *ho
     holder->is_covered = n_most > 0 && holder->n_covered + n_own >= holder->n_assigned;
     holder->is_idle = holder->is_covered && n_own == 0;
     holder->has_one_stand_in = n_most > 0 && n_most >= holder->n_covered;
+}
+
+/* An lbtrafficd stands in without its lbstated. Only the holder, and those that listen for the holder
+ * on the link, would hear of that. */
+static void find_unseen_stand_in(const struct problem_search *search, struct search_node *holder)
+{
+    if (!search_lacks_leader(search) || holder->is_heard || holder->is_unheard ||
+        (holder->is_running && !is_off_link(holder))) {
+        return;
+    }
+    for (size_t i = 0; i < search->n_nodes && holder->unseen_stand_in == NULL; i++) {
+        if (&search->nodes[i] != holder && !search_knows_daemon(&search->nodes[i])) {
+            holder->unseen_stand_in = &search->nodes[i];
+        }
+    }
 }
 
 /* No holder answers for such an address on a link. */
@@ -230,12 +261,8 @@ void search_prepare_nodes(struct problem_search *search)
     }
     for (size_t i = 0; i < search->n_nodes; i++) {
         find_stand_ins(search, &search->nodes[i]);
+        find_unseen_stand_in(search, &search->nodes[i]);
     }
-}
-
-bool search_knows_daemon(const struct search_node *node)
-{
-    return node->is_running || (node->seen->is_online && node->seen->is_lease_known);
 }
 
 bool search_has_finding(const struct search_node *node, const struct lease_finding *finding)

@@ -43,6 +43,9 @@ struct search_node {
     bool has_failing_stand_in;          /* That sends no report, but says so on the link. */
 
     bool replaces; /* It stands in for such a member. */
+
+    /* A member that may stand in for this one, without any report of that. NULL: there is none. */
+    const struct search_node *unseen_stand_in;
 };
 
 struct problem_search {
@@ -73,6 +76,9 @@ const struct traffic_holding *search_find_named(const struct problem_search *sea
 const struct routed_address *search_find_routed(const struct problem_search *search,
                                                 const char *text);
 
+/* True: this member answers from its own copy, and no leader has the last word. */
+bool search_lacks_leader(const struct problem_search *search);
+
 /* True: it is known whether the lbtrafficd of NODE runs. */
 bool search_knows_daemon(const struct search_node *node);
 
@@ -91,12 +97,12 @@ struct traffic_problem *search_add(struct problem_search *search, enum problem_s
                                    const char *topic, const struct search_node *node,
                                    const char *cause, const char *remedy);
 
-/* Gives PROBLEM, which may be NULL, the address of PLACE, unless it has that one. True: it is new
- * there. */
-bool search_add_place(struct problem_search *search, struct traffic_problem *problem,
+/* Gives PROBLEM, which may be NULL, the address of PLACE, unless it has that one. */
+void search_add_place(struct problem_search *search, struct traffic_problem *problem,
                       const struct traffic_place *place);
 
-/* True: an error has the address of PLACE. */
-bool search_has_error(const struct problem_search *search, const struct traffic_place *place);
+/* True: a problem of SEVERITY has the address of PLACE. */
+bool search_has_problem(const struct problem_search *search, enum problem_severity severity,
+                        const struct traffic_place *place);
 
 #endif

@@ -54,7 +54,7 @@ static void add_finding(struct problem_search *search, const struct search_node 
     /* A node doesn't test what it serves on a link. It passes on the complaint of a tester. */
     bool is_complaint = routed == NULL && (tester == holder || finding->stands_in);
 
-    if (holding == NULL || search_has_error(search, &holding->place) ||
+    if (holding == NULL || search_has_problem(search, PROBLEM_ERROR, &holding->place) ||
         (routed == NULL && holder != NULL && holder->fails_all) ||
         (routed != NULL && fails && is_excused_elsewhere(search, finding->address))) {
         return;

@@ -52,7 +52,7 @@ static struct traffic_problem *explain_no_holder(struct problem_search *search,
     const char *reasons = "No member can take the address";
     const char *last_reason = "";
 
-    if (search->request->is_own_view || !search->request->roster.has_leader) {
+    if (search_lacks_leader(search)) {
         return search_add(search, PROBLEM_ERROR, TOPIC_HOLDER, NULL,
                           "No member holds the address, and only a leader can assign it",
                           "Start enough members for a majority");

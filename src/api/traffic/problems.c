@@ -34,6 +34,30 @@ static void add_holdings(struct problem_search *search, struct traffic_problem *
 
 /* -- One member ------------------------------------------------------------ */
 
+/* Like search_add() for a fault of the holder NODE. An error is uncertain if a member may stand in. */
+static struct traffic_problem *add_fault(struct problem_search *search,
+                                         enum problem_severity severity, const char *topic,
+                                         const struct search_node *node, const char *cause,
+                                         const char *remedy)
+{
+    if (severity == PROBLEM_ERROR && node->unseen_stand_in != NULL) {
+        severity = PROBLEM_UNKNOWN;
+        cause = search_say(search, "%s. It is unknown whether %s, which sends no report, stands in",
+                           cause, node->unseen_stand_in->name);
+    }
+    return search_add(search, severity, topic, node, cause, remedy);
+}
+
+/* The holder NODE doesn't serve N of its addresses, and no stand-in is known to. */
+static void count_unheld(struct problem_search *search, const struct search_node *node, int64_t n)
+{
+    if (node->unseen_stand_in != NULL) {
+        search->request->problems.n_unknown += n;
+    } else {
+        search->request->problems.n_unheld += n;
+    }
+}
+
 /* Adds a problem that concerns all addresses of NODE. If it serves none, it is a warning. */
 static void add_for_all(struct problem_search *search, enum problem_severity severity,
                         const char *topic, struct search_node *node, const char *cause,
@@ -42,7 +66,7 @@ static void add_for_all(struct problem_search *search, enum problem_severity sev
     if (severity == PROBLEM_WARNING || node->n_assigned == 0 || node->is_idle) {
         search_add(search, node->replaces ? severity : PROBLEM_WARNING, topic, node, cause, remedy);
     } else {
-        add_holdings(search, search_add(search, severity, topic, node, cause, remedy), node, false);
+        add_holdings(search, add_fault(search, severity, topic, node, cause, remedy), node, false);
         node->is_explained = true;
         node->fails_all = true;
     }
@@ -99,21 +123,6 @@ static void check_missing_daemon(struct problem_search *search, const struct sea
                          start_remedy(search, node)));
 }
 
-/* Returns a member that may stand in for HOLDER unnoticed, or NULL. Its lbtrafficd needs no lbstated
- * for that, and only an lbtrafficd that listens for HOLDER on the link would hear of it. */
-static const struct search_node *find_unseen_stand_in(const struct problem_search *search,
-                                                      const struct search_node *holder)
-{
-    for (size_t i = 0; i < search->n_nodes && search->request->is_own_view; i++) {
-        const struct search_node *node = &search->nodes[i];
-
-        if (node != holder && !holder->is_unheard && !search_knows_daemon(node)) {
-            return node;
-        }
-    }
-    return NULL;
-}
-
 /* Returns false if NODE isn't known to answer for any address. */
 static bool check_presence(struct problem_search *search, struct search_node *node)
 {
@@ -122,7 +131,7 @@ static bool check_presence(struct problem_search *search, struct search_node *no
     const char *cause;
 
     if (node->is_running && node->body->failure[0] != '\0') {
-        problems->n_unheld += n_uncovered;
+        count_unheld(search, node, n_uncovered);
         add_for_all(
             search, PROBLEM_ERROR, TOPIC_HOLDER, node,
             search_say(search, "%s can serve no address: %s", node->name, node->body->failure),
@@ -148,19 +157,7 @@ static bool check_presence(struct problem_search *search, struct search_node *no
     if (node->is_unheard) {
         cause = search_say(search, "The holder, %s, doesn't answer on the link", node->name);
     } else if (node->seen->is_online && node->seen->is_lease_known) {
-        const struct search_node *unseen = find_unseen_stand_in(search, node);
-
         cause = search_say(search, "lbtrafficd is silent on the holder, %s", node->name);
-        if (unseen != NULL) {
-            problems->n_unknown += n_uncovered;
-            add_for_all(search, PROBLEM_UNKNOWN, TOPIC_HOLDER, node,
-                        search_say(search,
-                                   "%s. It is unknown whether a member that sends no report, such "
-                                   "as %s, stands in",
-                                   cause, unseen->name),
-                        start_remedy(search, node));
-            return false;
-        }
     } else if (node->n_held == 0) {
         cause = search_say(search, "The holder, %s, is lost, and no other member can take over",
                            node->name);
@@ -175,7 +172,7 @@ static bool check_presence(struct problem_search *search, struct search_node *no
             search_say(search, "Run `lbctl status` on %s", node->name));
         return false;
     }
-    problems->n_unheld += n_uncovered;
+    count_unheld(search, node, n_uncovered);
     add_for_all(search, PROBLEM_ERROR, TOPIC_HOLDER, node, cause, start_remedy(search, node));
     return false;
 }
@@ -220,9 +217,9 @@ static void check_refusals(struct problem_search *search, struct search_node *no
                     (holds &&
                      !lease_is_unfit(node->seen->lease, &node->seen->lease->refused[i])))) {
             search_add_place(search,
-                             search_add(search, holds ? PROBLEM_ERROR : PROBLEM_WARNING,
-                                        TOPIC_HOLDER, node, describe_refusal(search, node, refusal),
-                                        refusal->by_check ? REPAIR_SERVICE : remedy),
+                             add_fault(search, holds ? PROBLEM_ERROR : PROBLEM_WARNING,
+                                       TOPIC_HOLDER, node, describe_refusal(search, node, refusal),
+                                       refusal->by_check ? REPAIR_SERVICE : remedy),
                              &holding->place);
         }
         node->n_refused += holds;
@@ -319,9 +316,9 @@ static void add_link_finding(struct problem_search *search, struct search_node *
     if (repeats_closed_port(failing, finding)) {
         return;
     }
-    problem = search_add(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING,
-                         finding_topic_name(finding->topic), fails ? failing : node, finding->cause,
-                         finding->remedy);
+    problem = add_fault(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING,
+                        finding_topic_name(finding->topic), fails ? failing : node, finding->cause,
+                        finding->remedy);
     if (problem != NULL) {
         problem_add_member(problem, node->stored->name);
     }
@@ -371,28 +368,28 @@ static void check_answers(struct problem_search *search, struct search_node *nod
         node->is_running && node->body->answered >= 0 ? node->n_assigned - node->body->answered : 0;
     struct traffic_problem *problem;
 
-    search->request->problems.n_unheld +=
-        MAX(MAX(MAX(n_stranded, n_missing), node->n_refused) - node->n_covered, 0);
+    count_unheld(search, node,
+                 MAX(MAX(MAX(n_stranded, n_missing), node->n_refused) - node->n_covered, 0));
     if (node->is_explained) {
         return;
     }
     if (n_stranded > 0) {
         problem =
-            search_add(search, PROBLEM_ERROR, TOPIC_HOLDER, node,
-                       search_say(search,
-                                  "The holder, %s, doesn't serve the address, and no other member "
-                                  "can take over",
-                                  node->name),
-                       search_say(search, SEE_LOG, node->name));
+            add_fault(search, PROBLEM_ERROR, TOPIC_HOLDER, node,
+                      search_say(search,
+                                 "The holder, %s, doesn't serve the address, and no other member "
+                                 "can take over",
+                                 node->name),
+                      search_say(search, SEE_LOG, node->name));
         add_holdings(search, problem, node, true);
     } else if (n_missing > 0) {
         problem =
-            search_add(search, PROBLEM_ERROR, TOPIC_HOLDER, node,
-                       search_say(search,
-                                  "lbtrafficd on %s doesn't answer for %" PRId64 " of its %" PRId64
-                                  " addresses yet",
-                                  node->name, n_missing, node->n_assigned),
-                       search_say(search, "Wait a moment. " SEE_LOG " if it stays so", node->name));
+            add_fault(search, PROBLEM_ERROR, TOPIC_HOLDER, node,
+                      search_say(search,
+                                 "lbtrafficd on %s doesn't answer for %" PRId64 " of its %" PRId64
+                                 " addresses yet",
+                                 node->name, n_missing, node->n_assigned),
+                      search_say(search, "Wait a moment. " SEE_LOG " if it stays so", node->name));
         if (problem != NULL) {
             problem->n_addresses = n_missing;
         }
@@ -509,12 +506,17 @@ static void on_closed_port(void *data, const struct traffic_holding *holding,
     struct problem_search *search = data;
     char cause[CLOSED_PORT_TEXT_SIZE];
     const char *remedy = closed_port_describe(port, cause);
+    /* Without a leader the stored health ages, and the holder may have seen a repair. */
+    bool may_be_old = search_lacks_leader(search) && (port->has_offline || port->has_other_role);
 
     for (size_t i = 0; i < search->n_nodes; i++) {
-        if (search->nodes[i].stored->id == holding->member_id) {
+        const struct search_node *node = &search->nodes[i];
+        bool is_uncertain = may_be_old && !node->says_failing;
+
+        if (node->stored->id == holding->member_id) {
             search_add_place(search,
-                             search_add(search, PROBLEM_ERROR, finding_topic_name(FINDING_PORT),
-                                        &search->nodes[i], cause, remedy),
+                             search_add(search, is_uncertain ? PROBLEM_UNKNOWN : PROBLEM_ERROR,
+                                        finding_topic_name(FINDING_PORT), node, cause, remedy),
                              &holding->place);
         }
     }
