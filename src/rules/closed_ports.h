@@ -21,6 +21,9 @@ struct closed_port {
 const char *closed_port_describe(const struct closed_port *port,
                                  char ret_cause[CLOSED_PORT_TEXT_SIZE]);
 
+/* True: CAUSE, which closed_port_describe() has written, depends on no health check. */
+bool closed_port_is_by_record(const char *cause);
+
 /* The cause of a finding of the topic `backends` is these words, with the name of a port between them.
  * A lease has no code for it, because a leader of release 0.3.0 refuses new members. */
 #define CLOSED_PORT_UNREACHED_START "No backend of "

@@ -58,6 +58,7 @@ const membersOf = ({member, members = [member]}) =>
 const keyOfPlace = place => keyOf(place.project, place.network, place.listen_address);
 
 const isError = fault => fault.severity === "error";
+const failsCheck = fault => fault.severity !== "warning";
 
 // Returns what the filter searches: lower-case words, each between blanks.
 const searchText = words => ` ${words.filter(Boolean).join(" ").toLowerCase()} `;
@@ -279,14 +280,14 @@ export class Addresses {
             return entry.faults;
         }
         const reported = [...new Set([...listed || [], ...problems])];
-        return [...reported, ...reported.some(isError) ? [] : entry.faults];
+        return [...reported, ...reported.some(failsCheck) ? [] : entry.faults];
     }
 
     // Returns the problems of the status, the errors of the entries and the failing hosts, the
-    // worst first. If the status has errors, those of the entries would repeat them.
+    // worst first. If the status fails, the entries' errors would repeat or contradict it.
     allProblems() {
         const own = new Map();
-        for (const entry of this.problems.some(isError) ? [] : this.sorted) {
+        for (const entry of this.problems.some(failsCheck) ? [] : this.sorted) {
             for (const fault of entry.faults.filter(isError)) {
                 const key = `${fault.cause} ${fault.remedy}`;
                 own.set(key, own.get(key) || {...fault, addresses: 0, places: []});

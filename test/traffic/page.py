@@ -468,7 +468,8 @@ def test_claims_only_what_the_stored_health_shows(page):
             equal(("drained" in text, "drained on n1" in text), (True, is_limited))
 
 
-def test_takes_problems_and_sorts_once(page):
+@pytest.mark.parametrize("severity", ["error", "unknown"])
+def test_takes_problems_and_sorts_once(page, severity):
     result = page.run("""import('/ui/addresses.js').then(({Addresses}) => {
         const all = new Addresses();
         const place = {project: "default", network: "lan"};
@@ -485,12 +486,12 @@ def test_takes_problems_and_sorts_once(page):
         const own = all.allProblems().map(each => [each.addresses, each.places[0].listen_address]);
         Array.prototype.sort = sort;
         all.setStatus({problems: [{member: "n2", members: ["n2", "n1"]}, {member: "n3"}].map(
-            found => ({...found, severity: "error", cause: "c", addresses: 1,
+            found => ({...found, severity: "SEVERITY", cause: "c", addresses: 1,
                        places: [{...place, listen_address: "192.0.2.1"}]}))});
         return [nSorts, own, all.allProblems().map(each => [each.severity, each.members]),
                 all.faultsOf(all.sorted[0]).length];
-    })""")
-    equal(result, [1, [[200, "192.0.2.1"]], [["error", ["n2", "n1"]], ["error", ["n3"]]], 2])
+    })""".replace("SEVERITY", severity))
+    equal(result, [1, [[200, "192.0.2.1"]], [[severity, ["n2", "n1"]], [severity, ["n3"]]], 2])
 
 
 def test_names_dead_hosts(page):

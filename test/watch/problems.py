@@ -482,8 +482,13 @@ def test_a_cluster(cluster, node):
         n4, "lbstate_traffic_problems"))
 
     step("a holder that is off its link wouldn't hear of a stand-in")
-    other.set(refused=[], findings=[finding("unfit", cause="No carrier") | {"topic": "link"}])
+    no_link = finding("unfit", cause="No carrier") | {"topic": "link"}
+    no_backend = finding("unserved", address(1), "Port tcp/80 has no usable backend: it has none")
+    other.set(refused=[], findings=[no_link])
     await_verdict(n4, "unknown", "No carrier. It is unknown whether n1")
+    other.set(findings=[no_link, no_backend | {"topic": "port"}])
+    error, = problems(await_verdict(n4, "unserved", "it has none"), "error")
+    assert error["cause"].endswith("it has none"), error
     other.set(findings=[], failure="No nftables")
     await_verdict(n4, "unknown", "No nftables. It is unknown whether n1")
     other.stop()

@@ -99,14 +99,6 @@ static bool ends_offer(const struct lease_finding *finding)
            (finding->topic == FINDING_OFFER || finding->topic == FINDING_CONFLICT);
 }
 
-/* Gives PROBLEM, which is of the unknown ones or NULL, the address of PLACE, and counts that once. */
-static void add_unknown_place(struct problem_search *search, struct traffic_problem *problem,
-                              const struct traffic_place *place)
-{
-    search->request->problems.n_unknown += !search_has_problem(search, PROBLEM_UNKNOWN, place);
-    search_add_place(search, problem, place);
-}
-
 /* NODE has the best known offer, and FINDING says that clients fail there. If NODE is only a standby,
  * the router may use a sound member that sends no report. */
 static void add_fault(struct problem_search *search, const struct offerers *offerers,
@@ -116,8 +108,8 @@ static void add_fault(struct problem_search *search, const struct offerers *offe
     const char *topic = finding_topic_name(finding->topic);
     char cause[ERROR_MESSAGE_SIZE];
 
-    if (finding->topic == FINDING_CONFLICT || offerers->best != OFFER_STANDBY ||
-        offerers->unknown == NULL || !search_lacks_leader(search)) {
+    if (search_is_common(finding) || offerers->best != OFFER_STANDBY || offerers->unknown == NULL ||
+        !search_lacks_leader(search)) {
         search_add_place(
             search, search_add(search, PROBLEM_ERROR, topic, node, finding->cause, finding->remedy),
             place);
@@ -126,7 +118,7 @@ static void add_fault(struct problem_search *search, const struct offerers *offe
     snprintf(cause, sizeof cause,
              "%s. It is unknown whether the router uses %s instead, which sends no report",
              finding->cause, offerers->unknown->name);
-    add_unknown_place(
+    search_add_place(
         search, search_add(search, PROBLEM_UNKNOWN, topic, node, cause, finding->remedy), place);
 }
 
@@ -229,7 +221,6 @@ static struct traffic_problem *explain_no_offer(struct problem_search *search,
     char cause[ERROR_MESSAGE_SIZE];
 
     if (offerers->unknown != NULL) {
-        search->request->problems.n_unknown++;
         return search_add(search, PROBLEM_UNKNOWN,
                           offerers->unknown->seen->is_new ? "start" : TOPIC, offerers->unknown,
                           "It is unknown whether this member offers the address, and no other one "
@@ -281,10 +272,14 @@ static struct traffic_problem *explain_out_of_sight(struct problem_search *searc
 static void check_sessions(struct problem_search *search, const struct offerers *offerers,
                            const struct traffic_place *place)
 {
-    enum { DOUBTED, LOST, FAILING } verdict = DOUBTED;
+    enum { DOUBTED, UNSEEN, LOST, FAILING } verdict = DOUBTED;
     static const char *const causes[][2] = {
         [DOUBTED] = {"There is no BGP session over IPv4, so the router may lack the address",
                      "There is no BGP session over IPv6, so the router may lack the address"},
+        [UNSEEN] =
+            {"There is no BGP session over IPv4 any more, unless a member without a report has one",
+             "There is no BGP session over IPv6 any more, unless a member without a report has "
+             "one"},
         [LOST] = {"There is no BGP session over IPv4 any more, and no client gets through",
                   "There is no BGP session over IPv6 any more, and no client gets through"},
         [FAILING] = {
@@ -308,10 +303,9 @@ static void check_sessions(struct problem_search *search, const struct offerers 
         verdict = FAILING;
         severity = PROBLEM_ERROR;
     } else if (!has[SESSIONS_OWN] && has[SESSIONS_LOST]) {
-        /* A member that sends no report may still have such a session. */
         bool is_uncertain = offerers->unknown != NULL && search_lacks_leader(search);
 
-        verdict = is_uncertain ? DOUBTED : LOST;
+        verdict = is_uncertain ? UNSEEN : LOST;
         severity = is_uncertain ? PROBLEM_UNKNOWN : PROBLEM_ERROR;
     }
     for (size_t i = 0; i < search->n_nodes; i++) {
@@ -341,7 +335,7 @@ static void check_address(struct problem_search *search, const struct routed_add
     if (offerers.best == OFFER_NONE) {
         search_add_place(search, explain_no_offer(search, &offerers, place->address), place);
     } else if (is_out_of_sight(search, &offerers, routed)) {
-        add_unknown_place(
+        search_add_place(
             search,
             explain_out_of_sight(search, offerers.holder, &words[offerers.holder - search->nodes]),
             place);
@@ -353,6 +347,7 @@ static void check_address(struct problem_search *search, const struct routed_add
                                     "See the other problems. A leader will name another holder"),
                          place);
     }
+    search->request->problems.n_unknown += search_has_problem(search, PROBLEM_UNKNOWN, place);
 }
 
 void problem_offers_check(struct problem_search *search)

@@ -1,6 +1,7 @@
 #include "api/traffic/problem_search.h"
 
 #include "rules/assignment.h"
+#include "rules/closed_ports.h"
 
 #include <stdio.h>
 #include <sys/param.h>
@@ -263,6 +264,12 @@ void search_prepare_nodes(struct problem_search *search)
         find_stand_ins(search, &search->nodes[i]);
         find_unseen_stand_in(search, &search->nodes[i]);
     }
+}
+
+bool search_is_common(const struct lease_finding *finding)
+{
+    return finding->topic == FINDING_CONFLICT ||
+           (finding->topic == FINDING_PORT && closed_port_is_by_record(finding->cause));
 }
 
 bool search_has_finding(const struct search_node *node, const struct lease_finding *finding)

@@ -82,6 +82,9 @@ bool search_lacks_leader(const struct problem_search *search);
 /* True: it is known whether the lbtrafficd of NODE runs. */
 bool search_knows_daemon(const struct search_node *node);
 
+/* True: the clients would also fail by FINDING if another node served them. */
+bool search_is_common(const struct lease_finding *finding);
+
 /* True: NODE, which may be NULL, runs, and has a finding with the address and cause of FINDING. */
 bool search_has_finding(const struct search_node *node, const struct lease_finding *finding);
 

@@ -302,6 +302,7 @@ static void add_link_finding(struct problem_search *search, struct search_node *
                              const struct lease_finding *finding,
                              const struct traffic_holding *holding)
 {
+    const char *topic = finding_topic_name(finding->topic);
     const struct search_node *failing = NULL;
     struct traffic_problem *problem;
     bool fails = finding->severity != FINDING_WARNING;
@@ -316,9 +317,12 @@ static void add_link_finding(struct problem_search *search, struct search_node *
     if (repeats_closed_port(failing, finding)) {
         return;
     }
-    problem = add_fault(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING,
-                        finding_topic_name(finding->topic), fails ? failing : node, finding->cause,
-                        finding->remedy);
+    if (fails && !search_is_common(finding)) {
+        problem = add_fault(search, PROBLEM_ERROR, topic, failing, finding->cause, finding->remedy);
+    } else {
+        problem = search_add(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING, topic,
+                             fails ? failing : node, finding->cause, finding->remedy);
+    }
     if (problem != NULL) {
         problem_add_member(problem, node->stored->name);
     }
@@ -514,10 +518,16 @@ static void on_closed_port(void *data, const struct traffic_holding *holding,
         bool is_uncertain = may_be_old && !node->says_failing;
 
         if (node->stored->id == holding->member_id) {
-            search_add_place(search,
-                             search_add(search, is_uncertain ? PROBLEM_UNKNOWN : PROBLEM_ERROR,
-                                        finding_topic_name(FINDING_PORT), node, cause, remedy),
-                             &holding->place);
+            search_add_place(
+                search,
+                search_add(
+                    search, is_uncertain ? PROBLEM_UNKNOWN : PROBLEM_ERROR,
+                    finding_topic_name(FINDING_PORT), node,
+                    is_uncertain
+                        ? search_say(search, "%s. It is unknown whether that still holds", cause)
+                        : cause,
+                    remedy),
+                &holding->place);
         }
     }
 }
