@@ -21,7 +21,7 @@ from peers import (ATTEMPT_S, Connections, Server, ask, await_answer, connect, e
 PAUSE_S = 0.2
 PATIENCE_S = 2.5
 RESTORING_S = 10  # The lifetime of the element in the set `restoring`.
-LINGERING_S = 3  # For so long a holder that is a backend goes on after a move.
+LAST_COMMIT_S = 2  # For so long a stop waits for the kernel.
 TCP_REPAIR = 19  # Such a socket closes without a packet.
 ROUTED = {"ipv4": "203.0.113.80", "ipv6": "2001:db8:113::80"}
 
@@ -426,47 +426,58 @@ def test_busy_connections_outlive_a_flush(site):
     await_shared(site.nodes, 0)
 
 
-def test_connections_outlive_a_move_between_backends(site):
-    """The client is the last to hear of the move, and the old holder has the address on lo."""
-    def holds(node):
-        return f"{address} :" in node.run("nft", "list map netdev lbstate held_ip")
+@pytest.fixture
+def serving_nodes(site):
+    with contextlib.ExitStack() as stack:
+        for node in site.nodes:
+            stack.enter_context(Server(node, PORT))
+        yield site.nodes
 
+
+def test_connections_outlive_a_move_between_backends(site, serving_nodes):
+    """The client is the last to hear of the move, and the old holder has the address on lo."""
     def survives_a_move():
+        address = direct_lab.serve(site, serving_nodes)
         old = site.holder(address)
         site.client.ip(f"neighbour replace {address} lladdr {old.mac} dev eth0 nud permanent")
         with Connections(site.client, [address], PORT, 12) as held:
             await_shared(site.nodes, 12)
-            started = time.monotonic()
             old.lbctl("cluster", "evacuate", old.name)
-            wait_for("the new holder", lambda: site.holder(address) is not old and
-                     holds(site.holder(address)))
+            wait_for("the new holder", lambda: (new := site.holder(address)) is not old and
+                     holds(new, address))
             for client in held.clients:
                 client.send(b" ")
-            is_in_time = time.monotonic() - started < LINGERING_S
+            is_in_time = holds(old, address)
             site.client.ip(f"neighbour delete {address} dev eth0")
-            wait_for("the end of the old rules", lambda: not holds(old), PAUSE_S)
+            wait_for("the end of the old rules", lambda: not holds(old, address), PAUSE_S)
             old.lbctl("cluster", "restore", old.name)
             if is_in_time:
                 held.check()
+        site.delete(address)  # No node has seen the end of a connection that was reset.
         return is_in_time
 
-    with contextlib.ExitStack() as stack:
-        for node in site.nodes:
-            stack.enter_context(Server(node, PORT))
-        address = direct_lab.serve(site, site.nodes)
-        wait_for("a move within the old holder's time", survives_a_move)
+    wait_for("a move while the old holder lingers", survives_a_move)
 
-        print("A restart after an evacuation doesn't find the address.")
+
+def test_a_stop_ends_the_lingering(site, serving_nodes):
+    """The next run would adopt the address."""
+    def stops_in_time():
         old = site.holder(address)
-        wait_for("the holder's rules", lambda: holds(old))
+        wait_for("the holder's rules", lambda: holds(old, address))
         old.lbctl("cluster", "evacuate", old.name)
         wait_for("the move", lambda: re.findall(r'"Holding addresses","addresses":(\d+)',
                                                 old.traffic.log.read_text())[-1] == "0")
+        started = time.monotonic()
         old.traffic.stop()
-        assert not holds(old)
+        is_in_time = time.monotonic() - started < LAST_COMMIT_S
+        assert not (is_in_time and holds(old, address))
         old.traffic.start()
         old.lbctl("cluster", "restore", old.name)
         site.lab.await_serving()
+        return is_in_time
+
+    address = direct_lab.serve(site, serving_nodes)
+    wait_for("a stop that the kernel keeps up with", stops_in_time)
     await_shared(site.nodes, 0)
 
 
