@@ -401,10 +401,20 @@ def test_standby_cannot_vouch_for_an_unchecked_address(site):
     await_status(site.node, "served")
 
 
+def await_sessions(site):
+    """A node can miss only a session that it has seen."""
+    def has_both(node):
+        routes = node.request("GET", "/internal/traffic/lease")["lease"]["offer_routes"]
+        return {route["sessions"] for route in routes} == {"own"}
+
+    wait_for("the sessions", lambda: all(map(has_both, site.nodes)), COMMAND_PAUSE_S)
+
+
 def test_self_test_decides_on_a_family_without_a_session(site):
     b1, router = site.backends[0], site.router
     address = site.serve([b1], "ipv6", config=CHECKED)
     unchecked = site.serve([b1], "ipv6")
+    await_sessions(site)
     router.bird.ask('disable "*_ipv6"')
     try:
         await_status(site.node, "unserved", "no BGP session over IPv6, and the self-test",
@@ -419,6 +429,22 @@ def test_self_test_decides_on_a_family_without_a_session(site):
         router.host.ip(f"route delete {address} metric 1")
     finally:
         router.bird.ask('enable "*_ipv6"')
+
+
+def test_lost_session_proves_nothing_of_members_without_a_report(site):
+    n1, n2, n3 = site.nodes
+    await_holder_preferred(site, site.create([site.backends[0]], "ipv6"), *site.nodes)
+    await_sessions(site)
+    with contextlib.ExitStack() as stack:
+        stack.callback(site.lab.await_serving)
+        site.router.bird.ask('disable "*_ipv6"')
+        stack.callback(site.router.bird.ask, 'enable "*_ipv6"')
+        await_status(n1, "unserved", "no BGP session over IPv6 any more, and no client")
+        for node in n2, n3:
+            node.store.stop(signal.SIGKILL)
+            stack.callback(node.store.start)
+        status = await_status(n1, "unknown", "unless a member without a report has one")
+        assert status["unknown_addresses"] == 1, status
 
 
 def test_own_connection_of_lb_check_proves_the_other_session(site):
