@@ -29,6 +29,7 @@ struct fixture {
     struct api api;
     char directory[64];
     char socket[96];
+    unsigned timeout_ms; /* Of the next requests. */
 };
 
 static void on_store_closed(void *data)
@@ -97,7 +98,7 @@ static int set_up(void **state)
 }
 
 /* The proxy may have a fault by then. */
-static void start(struct fixture *f, unsigned timeout_ms)
+static void start(struct fixture *f)
 {
     const struct event_socket_limits limits = {.subscribers = 8,
                                                .queue_size = 65536,
@@ -126,7 +127,8 @@ static void start(struct fixture *f, unsigned timeout_ms)
                           .loop = &f->loop,
                           .state_dir = f->directory,
                           .engine = "test 1",
-                          .timeout_ms = timeout_ms};
+                          .timeout_ms = PATIENCE_MS};
+    f->timeout_ms = PATIENCE_MS;
     assert_non_null(f->api.observer);
     assert_non_null(f->api.requests);
     events_init(&f->api.events, "none");
@@ -166,8 +168,8 @@ static int send_request(struct fixture *f, const char *method, const char *path,
     assert_int_equal(connect(fd, (struct sockaddr *)&address, sizeof address), 0);
     size = snprintf(request, sizeof request,
                     "%s %s HTTP/1.1\r\nHost: lbstate\r\nConnection: close\r\n"
-                    "Content-Length: %zu\r\n\r\n%s",
-                    method, path, strlen(body), body);
+                    "Lbstate-Timeout-Ms: %u\r\nContent-Length: %zu\r\n\r\n%s",
+                    method, path, f->timeout_ms, strlen(body), body);
     ws_send_raw(fd, request, (size_t)size);
     return fd;
 }
@@ -231,12 +233,17 @@ static void unknown_outcome_is_told(void **state)
     struct fixture *f = *state;
     char *answer;
 
-    start(f, 1000);
+    start(f);
     wait_until_ready(f);
     expect_known(create(f, "p0"), 201);
     expect_known(create(f, "p0"), 409);
     proxy_set_fault(f->proxy, PROXY_HOLD, STORE_COMMIT, 0);
-    answer = create(f, "p1");
+    /* On a slow machine the time ends before the commit is sent. */
+    f->timeout_ms = 1000;
+    while (status_of(answer = create(f, "p1")) == 503 && f->timeout_ms < PATIENCE_MS) {
+        expect_known(answer, 503);
+        f->timeout_ms *= 2;
+    }
     assert_int_equal(status_of(answer), 500);
     assert_non_null(strstr(answer, "\r\nLbstate-Outcome: unknown\r\n"));
     free(answer);
@@ -252,7 +259,7 @@ static void lost_answer_makes_one_event(void **state)
     char *text;
     int fd;
 
-    start(f, PATIENCE_MS);
+    start(f);
     wait_until_ready(f);
     fd = ws_connect(f->socket, "/1.0/events?all-projects=true", NULL);
     assert_true(fd >= 0);
@@ -301,7 +308,7 @@ static void change_of_a_client_that_hung_up_is_made_once_or_never(void **state)
     unsigned n_heard = 0;
     int fd;
 
-    start(f, PATIENCE_MS);
+    start(f);
     wait_until_ready(f);
     fd = ws_connect(f->socket, "/1.0/events?all-projects=true", NULL);
     assert_true(fd >= 0);
@@ -365,7 +372,7 @@ static void metrics_are_told_before_the_store_is_ready(void **state)
     char *text;
 
     proxy_cut(f->proxy, true);
-    start(f, PATIENCE_MS);
+    start(f);
     text = scrape(f);
     assert_true(prometheus_value(text, "lbstate_ready") == 0);
     assert_true(prometheus_value(text, "lbstate_http_connections") == 1);
