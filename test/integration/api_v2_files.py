@@ -208,14 +208,10 @@ def test_plans_have_a_limit(member):
     for address in addresses:
         transact(member, [apply_lb({**large, "listen_address": address})])
     deletions = [lb_op("delete", address) for address in addresses]
-    problem = expect(413, member, "POST", TRANSACTIONS,
-                     {"dry_run": True, "explain": True, "operations": deletions}).body
-    for deletion in deletions:
-        transact(member, [deletion])
-    if "s of CPU time" in problem["detail"]:
-        pytest.skip("the limit of CPU time comes before that of the plan")
+    problem = refused(413, "operations[18]", member, "POST", TRANSACTIONS,
+                      {"dry_run": True, "explain": True, "operations": deletions})
     assert "The plan has more than 16 MiB" in problem["detail"], problem
-    equal(problem["field"], "operations[18]")
+    transact(member, deletions)
 
 
 def owned(member, owner, limit=1000):
