@@ -101,8 +101,7 @@ def judge_status(knowledge, attempts, check, asked):
         return not knowledge.leaves_no_trace(record) or knowledge.has_self_test(record, asked)
 
     def is_allowed(problem):
-        return ((problem.startswith("Unknown") and knowledge.may_say_unknown(asked)) or
-                (f" on {asked}: " in problem and knowledge.sees_only_itself(asked)))
+        return problem.startswith("Unknown") and knowledge.may_say_unknown(asked)
 
     network = knowledge.network
     failing = find_failing(network, attempts)

@@ -70,12 +70,6 @@ class Knowledge:
                                   not (record.is_direct or record.is_checked))
             for record in self.network.records.values()))
 
-    def sees_only_itself(self, asked):
-        """It has lost the clients' link and the other members, and so can't hear of a stand-in."""
-        model = self.network.model
-        return not model.majority() and not any(
-            model.works("port", asked, link) for link in ("front", model.layout.cluster_link))
-
     def has_self_test(self, record, asked=None):
         """Whether a member can act as a client of RECORD, and report that to ASKED, or to any."""
         def is_heard(name):
