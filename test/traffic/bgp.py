@@ -402,7 +402,7 @@ def test_standby_cannot_vouch_for_an_unchecked_address(site):
 
 
 def await_sessions(site):
-    """A node can miss only a session that it has seen."""
+    """A node reports a session as lost only if it has seen that session."""
     def has_both(node):
         routes = node.request("GET", "/internal/traffic/lease")["lease"]["offer_routes"]
         return {route["sessions"] for route in routes} == {"own"}

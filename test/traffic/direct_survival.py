@@ -460,7 +460,7 @@ def test_connections_outlive_a_move_between_backends(site, serving_nodes):
 
 
 def test_a_stop_ends_the_lingering(site, serving_nodes):
-    """The next run would adopt the address."""
+    """Otherwise the next run of lbtrafficd would adopt the address."""
     def stops_in_time():
         old = site.holder(address)
         wait_for("the holder's rules", lambda: holds(old, address))

@@ -195,7 +195,7 @@ static void find_stand_ins(struct problem_search *search, struct search_node *ho
 }
 
 /* An lbtrafficd stands in without its lbstated. Only the holder, and those that listen for the holder
- * on the link, would hear of that. */
+ * on the link, would hear of such a stand-in. */
 static void find_unseen_stand_in(const struct problem_search *search, struct search_node *holder)
 {
     if (!search_lacks_leader(search) || holder->is_heard || holder->is_unheard ||

@@ -44,7 +44,7 @@ struct search_node {
 
     bool replaces; /* It stands in for such a member. */
 
-    /* A member that may stand in for this one, without any report of that. NULL: there is none. */
+    /* A member that may stand in for this member, although no lease says so. NULL: there is none. */
     const struct search_node *unseen_stand_in;
 };
 
@@ -76,13 +76,13 @@ const struct traffic_holding *search_find_named(const struct problem_search *sea
 const struct routed_address *search_find_routed(const struct problem_search *search,
                                                 const char *text);
 
-/* True: this member answers from its own copy, and no leader has the last word. */
+/* True: this member knows no leader, or answers from its own copy because none has answered. */
 bool search_lacks_leader(const struct problem_search *search);
 
 /* True: it is known whether the lbtrafficd of NODE runs. */
 bool search_knows_daemon(const struct search_node *node);
 
-/* True: the clients would also fail by FINDING if another node served them. */
+/* True: the fault that FINDING names would hit the clients at any node. */
 bool search_is_common(const struct lease_finding *finding);
 
 /* True: NODE, which may be NULL, runs, and has a finding with the address and cause of FINDING. */

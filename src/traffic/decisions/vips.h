@@ -145,7 +145,7 @@ struct vips {
     struct queue committed;   /* Held VIPs that wait for the kernel; oldest first. */
     struct queue waiting;     /* VIPs that wait for time to pass. Each confirmation marks them. */
     struct queue lingering;   /* VIPs whose LINGERS_UNTIL_US is to come, in its order. */
-    /* The commit that takes the last VIP which has lingered from the kernel. As vip.commit. */
+    /* The commit that ends the last lingering in the kernel. 0: done. UINT64_MAX: the next. */
     uint64_t lingering_commit;
     bool needs_commit;
     bool doubts_health;    /* See vips_doubt_health(). */
