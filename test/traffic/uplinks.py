@@ -326,6 +326,30 @@ def test_loose_filter_of_an_unnumbered_uplink_fails_the_status(net):
     await_served(left, right)
 
 
+def test_uplink_with_only_a_labelled_address_has_a_loose_mode(net):
+    left, right = net.uplinks
+    node, address, device = net.node, ADDRESSES["ipv4"], right.cable.device
+    gateway = link_local(left.bird.host.on(left.cable.link))
+    outside, = right.client.interfaces
+    node.ip(f"address add 198.18.9.1/32 dev {device} label {device}:1")
+    await_served(left, right)
+    node.sysctl("net.ipv4.conf.all.rp_filter", 1)
+    node.ip(f"route add {right.client.ipv4} via inet6 {gateway} dev {left.cable.device}")
+    with knocking(left.client, address), knocking(right.client, address):
+        status = await_status(node, "unserved", f"rp_filter of {device} drops")
+        command = re.search('Run "(.*?)"', status["problems"][0]["remedy"])[1]
+        assert command == f"sysctl -w net/ipv4/conf/{device}/rp_filter=2"
+        node.run("sh", "-c", command)
+        assert await_status(node, "served")["problems"] == []
+    for name in ("all", device):
+        node.sysctl(f"net.ipv4.conf.{name}.rp_filter", 0)
+    # An interface loses its IPv4 routes with its last IPv4 address.
+    node.ip(f"route delete {right.client.ipv4}", f"address delete 198.18.9.1/32 dev {device}",
+            f"route replace {outside.ipv4} via inet6 "
+            f"{link_local(right.bird.host.on(right.cable.link))} dev {device}")
+    await_served(left, right)
+
+
 def test_backend_behind_an_ipv6_gateway_is_routed(net):
     net.node.request("POST", "/2.0/networks/lan/load-balancers", {
         "listen_address": "198.18.0.2", "config": {**direct_lab.DIRECT, **CHECKED},

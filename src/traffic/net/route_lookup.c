@@ -11,7 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <unistd.h>
 
 #define N_CACHED    64
 #define BUFFER_SIZE 8192
@@ -110,19 +109,33 @@ unsigned route_lookup_refresh(struct route_lookup *route_lookup)
     return changes;
 }
 
-/* REQUEST has the interface's name. False also if the kernel doesn't tell. */
-static bool lacks_ipv4(struct ifreq request)
+static int stop_at_address(const struct nlmsghdr *message, void *data)
 {
-    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    bool lacks;
+    (void)message;
+    *(bool *)data = true;
+    return MNL_CB_STOP;
+}
 
-    if (fd < 0) {
-        return false;
+/* False also if the kernel doesn't tell. SIOCGIFADDR would miss an address with a label such as eth0:1.
+ * With strict checks, the kernel lists only the addresses of the interface INDEX. */
+static bool lacks_ipv4(uint32_t index)
+{
+    struct mnl_socket *socket = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
+    union rtnetlink_buffer buffer;
+    struct ifaddrmsg *header = rtnetlink_begin(&buffer, RTM_GETADDR, NLM_F_DUMP, sizeof(*header));
+    bool has_address = false;
+    bool is_known;
+    int on = 1;
+
+    header->ifa_family = AF_INET;
+    header->ifa_index = index;
+    is_known = socket != NULL &&
+               mnl_socket_setsockopt(socket, NETLINK_GET_STRICT_CHK, &on, sizeof(on)) == 0 &&
+               rtnetlink_ask(&socket, &buffer, stop_at_address, &has_address) == 0;
+    if (socket != NULL) {
+        mnl_socket_close(socket);
     }
-    request.ifr_addr.sa_family = AF_UNSPEC;
-    lacks = ioctl(fd, SIOCGIFADDR, &request) != 0 && errno == EADDRNOTAVAIL;
-    close(fd);
-    return lacks;
+    return is_known && !has_address;
 }
 
 static struct hop describe(struct route_lookup *route_lookup, uint32_t index)
@@ -146,7 +159,7 @@ static struct hop describe(struct route_lookup *route_lookup, uint32_t index)
         ioctl(mnl_socket_get_fd(route_lookup->requests), SIOCGIFFLAGS, &request) == 0 &&
         (request.ifr_flags & IFF_RUNNING) != 0;
     filter = sysctl_read_ipv4(hop.interface.name, "rp_filter");
-    hop.lacks_loose_mode = filter > 0 && lacks_ipv4(request);
+    hop.lacks_loose_mode = filter > 0 && lacks_ipv4(index);
     hop.has_strict_filter = filter == 1 || hop.lacks_loose_mode;
     hop.refuses_forwarding = sysctl_read("ipv4/conf/%s/forwarding", hop.interface.name) == 0;
     *cached = hop;
