@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/stop_limit.h"
 #include "base/xalloc.h"
+#include "traffic/boot_check.h"
 #include "traffic/filter_check.h"
 #include "traffic/gateway_check.h"
 #include "traffic/kernel/floods.h"
@@ -42,6 +43,7 @@ struct run {
     struct near_targets near_targets;
     struct gateway_check gateway_check;
     struct filter_check filter_check;
+    struct boot_check boot_check;
     struct tenant_watch tenant_watch;
     struct notifier notifier;
     void (*give_up)(const struct error *error);
@@ -191,6 +193,7 @@ static void serve(struct run *run)
     near_targets_start(&run->near_targets, &run->loop, &run->vips);
     gateway_check_start(&run->gateway_check, &run->loop, &run->vips);
     filter_check_start(&run->filter_check, &run->loop, &run->vips);
+    boot_check_start(&run->boot_check, &run->loop, &run->vips.findings);
     tenant_watch_start(&run->tenant_watch, &run->loop, &run->vips);
     run->self_test = self_test_open(&run->loop, &run->vips, run->tries, &run->witness);
     run->prepare.data = run;
@@ -208,6 +211,7 @@ static void finish(struct run *run)
     near_targets_stop(&run->near_targets);
     gateway_check_stop(&run->gateway_check);
     filter_check_stop(&run->filter_check);
+    boot_check_stop(&run->boot_check);
     tenant_watch_stop(&run->tenant_watch);
     metrics_stop(&run->metrics);
     rpcs_close(&run->rpcs);

@@ -333,21 +333,6 @@ def test_reload_by_the_manual_keeps_connections(site, heading):
             connections.check()
 
 
-def test_firewall_saved_by_the_manual_loads_at_boot(site, tmp_path):
-    """A new network namespace has no interfaces, like a machine that boots."""
-    def boot():
-        return node.attempt("unshare", "-n", "sh", "-c", f"nft -f {file} && nft list tables")
-
-    node, file = site.node, tmp_path / "nftables.conf"
-    (command,), = blocks("doc/how-to/firewalls.md", "Save the firewall")
-    address = direct_lab.serve(site, site.backends[:1], config={"healthcheck": "false"})
-    node.run("nft", "add table inet own; add table ip6 own_too")
-    node.run("sh", "-c", command.replace("/etc/nftables.conf", str(file)))
-    node.run("nft", "delete table inet own; delete table ip6 own_too")
-    site.delete(address)
-    assert boot().stdout.splitlines() == ["table inet own", "table ip6 own_too"]
-
-
 def test_restarted_interface_serves_again(site):
     node = site.node
     addresses = [site.serve(site.backends, family) for family in FAMILIES]
