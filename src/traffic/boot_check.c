@@ -69,7 +69,7 @@ static void report(uv_work_t *work, int status)
                      "The file " SAVED_FIREWALL " includes lbstate's tables, which name "
                      "interfaces. If an interface is missing at boot, nft may refuse the whole "
                      "file, and the node starts without a firewall",
-                     "Save the firewall without the tables named lbstate: "
+                     "Delete the tables named lbstate from the file: \"Save the firewall\" in "
                      "doc/how-to/firewalls.md has the command");
     } else {
         findings_clear(check->findings, &check->of_host, FINDING_PASSAGE);

@@ -7,9 +7,10 @@ from lab import wait_for
 
 SAVED = "/etc/nftables.conf"
 WARNING = f"{SAVED} includes lbstate's tables"
+SAVE, REPAIR = range(2)  # The manual's commands.
 # The chain of the administrator must not be taken for one of lbstate.
-OWN_TABLES = """table inet own {}
-table netdev own_too {
+OWN_TABLES = """table inet filter {}
+table netdev own {
     chain early { type filter hook ingress device lo priority 0; }
 }
 """
@@ -31,21 +32,35 @@ def shared_site(keep):
     return site
 
 
-def save_by_the_manual(site):
-    (command,), = blocks("doc/how-to/firewalls.md", "Save the firewall")
-    site.node.run("sh", "-c", command.replace(SAVED, str(site.saved)))
+def follow_the_manual(site, number, file):
+    (command,) = blocks("doc/how-to/firewalls.md", "Save the firewall")[number]
+    site.node.run("sh", "-c", command.replace(SAVED, str(file)))
+
+
+def list_tables_after_boot(site, file):
+    """A new network namespace has only lo, like a machine that boots."""
+    return site.node.run("unshare", "-n", "sh", "-c",
+                         f"nft -f {file} && nft list tables").splitlines()
 
 
 def serve_direct(site):
     return direct_lab.serve(site, site.backends[:1], config={"healthcheck": "false"})
 
 
-def test_firewall_saved_by_the_manual_loads_at_boot(site):
-    """A new network namespace has only lo, like a machine that boots."""
+def test_firewall_saved_by_the_manual_loads_at_boot(site, tmp_path):
+    file = tmp_path / "nftables.conf"
     serve_direct(site)
-    save_by_the_manual(site)
-    tables = site.node.run("unshare", "-n", "sh", "-c", f"nft -f {site.saved} && nft list tables")
-    assert tables.splitlines() == ["table inet own", "table netdev own_too"]
+    follow_the_manual(site, SAVE, file)
+    assert list_tables_after_boot(site, file) == ["table inet filter"]
+
+
+def test_repair_keeps_tables_that_the_boot_has_not_loaded(site, tmp_path):
+    file = tmp_path / "nftables.conf"
+    serve_direct(site)
+    file.write_text(site.node.run("nft", "list ruleset") + "table ip unloaded {\n}\n")
+    follow_the_manual(site, REPAIR, file)
+    assert list_tables_after_boot(site, file) == [
+        "table inet filter", "table netdev own", "table ip unloaded"]
 
 
 def test_status_warns_of_saved_chains_that_name_interfaces(site):
@@ -66,7 +81,7 @@ def test_status_warns_of_saved_chains_that_name_interfaces(site):
 
     save_and_await_warning(with_direct_return)
     wait_for("a status that passes", lambda: node.lbctl("status", "--check"), pause_s=0.2)
-    save_by_the_manual(site)
+    follow_the_manual(site, SAVE, site.saved)
     await_no_warning()
 
     print("Without a bridge, the tables for NAT name no interface.")
