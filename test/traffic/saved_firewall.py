@@ -54,6 +54,14 @@ def test_firewall_saved_by_the_manual_loads_at_boot(site, tmp_path):
     assert list_tables_after_boot(site, file) == ["table inet filter"]
 
 
+def test_saving_a_missing_table_keeps_the_file(site, tmp_path):
+    file = tmp_path / "nftables.conf"
+    file.write_text(OWN_TABLES)
+    (command,) = blocks("doc/how-to/firewalls.md", "Save the firewall")[SAVE]
+    site.node.attempt("unshare", "-n", "sh", "-c", command.replace(SAVED, str(file)))
+    assert file.read_text() == OWN_TABLES
+
+
 def test_repair_keeps_tables_that_the_boot_has_not_loaded(site, tmp_path):
     file = tmp_path / "nftables.conf"
     serve_direct(site)
