@@ -17,7 +17,7 @@ struct setting {
 
 struct addition {
     const char *name; /* A general key of checks also stands for its port forms. */
-    /* For a key of which the previous release knows some values. NULL: the whole key is new. */
+    /* For a key of which release 0.3.0 knows some values. NULL: the whole key is new. */
     bool (*is_new_value)(const char *value);
     /* For a key. True: an older lbtrafficd would serve the record wrongly. NULL: it never would. */
     bool (*misleads)(const struct setting *setting);
@@ -47,7 +47,7 @@ static const struct addition additions[] = {
     {0},
 };
 
-/* NULL: the previous release knows PAIR, or no release does. */
+/* NULL: release 0.3.0 knows PAIR, or no release does. */
 static const struct addition *find_pair(const struct string_pair *pair)
 {
     const char *key = check_key_general(pair->key);

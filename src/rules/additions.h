@@ -1,5 +1,5 @@
-/* additions.h - the keys, values and fields that the previous release, 0.3.0, doesn't know. Each is
- * one row in additions.c, with these effects:
+/* additions.h - the keys, values and fields that release 0.3.0 doesn't know. Each is one row in
+ * additions.c, with these effects:
  *
  * - A request that has it gets 503 until the cluster has SCHEMA_WITH_ADDITIONS.
  * - An lbtrafficd below LEASE_LEVEL doesn't hold an address whose record it would misread.
@@ -22,7 +22,7 @@ bool additions_in_fields(enum record_kind kind, const struct network_frontend *r
 /* True: a target of HEALTH has a new field. */
 bool additions_in_health(const struct traffic_health *health);
 
-/* Returns what the previous release's lbtrafficd would misread in RECORD, a frontend of KIND, or in
+/* Returns what the lbtrafficd of release 0.3.0 would misread in RECORD, a frontend of KIND, or in
  * the config of its network. It is a string literal, such as "traffic.failover_ms". NULL: nothing. */
 const char *additions_find_misread(enum record_kind kind, const struct network_frontend *record,
                                    const struct string_map *network_config);

@@ -391,7 +391,7 @@ static void readiness_needs_a_leader_and_its_consent(void **state)
     assert_non_null(strstr(buffer_string(&answer), "\"stalled\":true"));
     assert_int_equal(cluster_check_ready(w.cluster, &error), ERROR_UNAVAILABLE);
     assert_string_equal(error.message, "Member \"n1\" is blocked. Catching up");
-    world_pass(&w, 5000); /* As under a leader of the previous release. */
+    world_pass(&w, 5000); /* As under a leader of an older release. */
     assert_int_equal(cluster_check_ready(w.cluster, &error), ERROR_NONE);
     buffer_close(&answer);
     world_close(&w);

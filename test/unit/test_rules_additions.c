@@ -1,4 +1,4 @@
-/* What the previous release doesn't know. */
+/* What release 0.3.0 doesn't know. */
 #include "rules/additions.h"
 #include "test/lib/cmocka_all.h"
 
@@ -32,7 +32,7 @@ static void only_a_long_failover_is_new(void **state)
     }
 }
 
-static void what_the_previous_release_knows_misleads_nobody(void **state)
+static void what_the_old_release_knows_misleads_nobody(void **state)
 {
     struct string_pair pairs[] = {{"tcp.443.healthcheck", "true"}, {"traffic.mode", "direct"}};
     struct network_load_balancer_backend backend = {.name = "a", .backup = true};
@@ -50,7 +50,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_a_long_failover_is_new),
-        cmocka_unit_test(what_the_previous_release_knows_misleads_nobody),
+        cmocka_unit_test(what_the_old_release_knows_misleads_nobody),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -347,7 +347,7 @@ static void version_1_does_not_show_them(void **state)
 #define STORED_BACKENDS                                                                            \
     "[" STORED("a", ",'weight':5") "," STORED("b", ",'state':'drain'") "," STORED("c", "") "]"
 
-/* The previous release refuses a column with a member that it doesn't know. */
+/* An older release refuses a column with a member that it doesn't know. */
 static void columns_and_exports_omit_defaults(void **state)
 {
     const struct field *column = json_type_find(&network_load_balancer_json, "backends");

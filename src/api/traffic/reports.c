@@ -159,7 +159,7 @@ void handle_traffic_health_post(struct api_call *call)
         response_error(call, &error);
         return;
     }
-    /* A member of the previous release couldn't read the stored record. */
+    /* A member of release 0.3.0 couldn't read the stored record. */
     for (size_t i = 0; i < r->n_reports; i++) {
         if (additions_in_health(&reports[i].health)) {
             call->min_schema = SCHEMA_WITH_ADDITIONS;
