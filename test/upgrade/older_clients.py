@@ -7,9 +7,9 @@ import subprocess
 import pytest
 
 from cluster import CURRENT, running_cluster, wait_for
-from programs import LAST_0_1_0, LAST_0_2_0, build_library, build_release
+from programs import LAST_0_1_0, LAST_0_2_0, LAST_0_3_0, build_library, build_release
 
-RELEASES = {"0.1.0": [LAST_0_1_0], "0.2.0": [LAST_0_2_0], "previous": []}
+RELEASES = {"0.1.0": [LAST_0_1_0], "0.2.0": [LAST_0_2_0], "0.3.0": [LAST_0_3_0], "previous": []}
 ADDRESS = "198.18.0.1"
 TARGET = f"/2.0/networks/lan/load-balancers/{ADDRESS}"
 # No field has its default. test_the_record_has_each_field demands each new one.

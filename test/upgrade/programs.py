@@ -12,7 +12,8 @@ NEXT = CURRENT._replace(lbstated="test/upgrade/lbstated-next")
 # The last commit with each version.
 LAST_0_1_0 = "7c8247d"
 LAST_0_2_0 = "91ce0af9"
-PREVIOUS_SCHEMA = 5  # That of the commit which build-release names.
+LAST_0_3_0 = "7136f579"
+PREVIOUS_SCHEMA = 6  # That of the commit which build-release names.
 
 
 def build(*arguments):

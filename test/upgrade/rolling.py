@@ -2,9 +2,11 @@
 import itertools
 import signal
 
-from checks import WEIGHTED, apply_weighted, await_program_schema, await_refusal, check_watch
-from cluster import CURRENT, LIMIT_S, step
+from checks import (WEIGHTED, apply_weighted, await_listed, await_program_schema, await_refusal,
+                    check_watch)
+from cluster import CURRENT, LIMIT_S, step, wait_for
 from programs import NEXT
+from remote_common import Remote, enable_https, make_certificate, trust
 from snapshots import catch_up_by_snapshot, snapshots
 
 weights = itertools.count(2)
@@ -17,6 +19,25 @@ def check_version_2(cluster):
         apply_weighted(writer, weight)
         record = reader.get(WEIGHTED)
         assert (record["owner"], record["backends"][0]["weight"]) == ("web", weight), record
+
+
+def add_tenants(cluster):
+    """Returns a client of n1 and one of n2, which have the rights of a tenant."""
+    n1, n2, _ = cluster.members
+    certificate = make_certificate(cluster.folder, "tenant")
+    trust(n1, certificate, restricted=True)
+    for member in n1, n2:
+        enable_https(member)
+    return [Remote(member, certificate) for member in (n1, n2)]
+
+
+def check_rights(tenants):
+    """Each member relays the request with the tenant's rights, or judges it as the leader."""
+    for tenant in tenants:
+        assert tenant.get("/1.0")["auth"] == "trusted"
+        status, body = wait_for("a verdict", lambda: (answer := tenant.request(
+            "POST", "/1.0/networks", {"name": "gained", "type": "lan"}))[0] < 500 and answer)
+        assert status == 403, body
 
 
 def exchange_snapshots(workload):
@@ -33,6 +54,19 @@ def exchange_snapshots(workload):
     workload.check()
     assert snapshots(n4)
     cluster.make_spare(n4)
+
+
+def lead_with_each_release(workload, tenants):
+    """n2 has the old release, and n1 this tree."""
+    cluster = workload.cluster
+    n1, n2, _, _ = cluster.members
+    for leader in n2, n1:
+        leader.take_lead()
+        workload.check()
+        check_version_2(cluster)
+        check_rights(tenants)
+    await_listed(n1, "VERSION")
+    assert "(schema" not in n1.lbctl("cluster", "list", "--format", "csv")
 
 
 def step_back_and_forth(workload, old):
@@ -55,7 +89,7 @@ def upgrade_last_member(workload, schema, history):
     """Upgrades n3. The cluster must then have SCHEMA, and still HISTORY."""
     cluster = workload.cluster
     n1, _, n3, _ = cluster.members
-    step("All members are new. Watchers resume from before the update")
+    step("All members are new. Watchers resume from before the last upgrade")
     since = n3.get("/2.0")["revision"]
     n_before = n3.count("SELECT COUNT(*) FROM networks_load_balancers"
                         f" WHERE revision <= {since} AND listen_address LIKE '198.18.%'")

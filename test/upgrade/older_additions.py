@@ -1,10 +1,10 @@
-"""What the previous release doesn't know waits for its last member (src/rules/additions.c)."""
+"""What release 0.3.0 doesn't know waits for its last member (src/rules/additions.c)."""
 import json
 
 from checks import await_program_schema, await_refusal
 from cluster import CURRENT, running_cluster, step, wait_for
 from leases import HEALTH, LEASE, LEVEL
-from programs import build_release
+from programs import LAST_0_3_0, build_release
 
 KEY = "traffic.failover_ms"
 LAN = {"name": "lan", "type": "lan", "config": {"ipv4.routes": "198.18.0.0/24"}}
@@ -44,7 +44,7 @@ def send(member, *request):
 
 
 def test_additions_wait_for_the_last_old_member(keep_for_test):
-    released = build_release()
+    released = build_release(LAST_0_3_0)
     old, new = keep_for_test(running_cluster(released, released)).members
     assert send(old, "POST", "/2.0/networks", LAN) == 201
     new.restart(CURRENT)
