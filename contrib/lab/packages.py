@@ -295,14 +295,10 @@ def ten_commands(site: Site) -> None:
 
 def install_previous(site: Site) -> None:
     def replace(machine: Machine) -> None:
-        machine.run("dpkg --purge lbstate-traffic lbstate")
-        # As in a step back, apt must remove lbctl, whose files the older lbstate has.
-        machine.run(site.install.replace(" ./lbctl_*.deb", ""), "/packages/previous")
+        machine.run("dpkg --purge lbstate-traffic lbstate lbctl")
+        machine.run(site.install, "/packages/previous")
     site.on_each(replace)
-    site.type_in(f"lbctl cluster enable n1 {site.first.host.ipv4}")
-    for name in NAMES[1:]:
-        site.type_in(f"lbctl cluster add --quiet {name} | ssh {name} lbctl cluster join -")
-    for line in site.set_up[-2:]:
+    for line in site.set_up:
         site.type_in(line)
 
 
