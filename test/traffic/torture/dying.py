@@ -7,8 +7,8 @@ import time
 
 from clients import LOSSY_TIMEOUT_S
 from peers import connect, exchange, start_thread
-from promises import REFUSAL_S, SECOND_TRY_S
-from stalls import ENOUGH_S
+from promises import HIDDEN_S, MOVE_S, REFUSAL_S, SECOND_TRY_S
+from stalls import WINDOW_S
 
 PERIOD_S = 0.04  # Between two clients of a record.
 BEFORE_S = 0.1  # They begin so long before the fault,
@@ -19,7 +19,8 @@ ACCEPTED, REFUSED = "accepted", "Connection refused"
 # Each client must be served, or else refused.
 Demand = collections.namedtuple("Demand", "record is_served")
 # OUTCOME is the backend that has answered, ACCEPTED, or an error. SECONDS is the time to connect.
-Visit = collections.namedtuple("Visit", "client outcome seconds")
+# BEGAN and ENDED are times of the wall clock, which the stalls have, too.
+Visit = collections.namedtuple("Visit", "outcome seconds began ended")
 
 
 def is_settled(network, record, holder):
@@ -52,6 +53,46 @@ def find_demands(network, facts, attempts):
     return demands
 
 
+def explain_outcome(judge, address, visit):
+    """Returns the stall that explains the wrong outcome of VISIT, or None.
+
+    A move ends connections. Without one, a stall can only delay the probe of the dead backend,
+    until the refusals are no longer hidden. The probe is due before the client's second SYN.
+    """
+    total = judge.excuses.total(visit.began, visit.ended + WINDOW_S)
+    if visit.outcome == REFUSED and visit.seconds >= HIDDEN_S and total.seconds >= SECOND_TRY_S:
+        return total
+    return judge.excuses.for_move(visit.began - MOVE_S, visit.ended + MOVE_S, address)
+
+
+def explain_wait(judge, address, visit, limit_s):
+    """Returns the stall that explains why VISIT has waited longer than LIMIT_S, or None."""
+    total = judge.excuses.total(visit.began, visit.ended + WINDOW_S)
+    late_s = visit.seconds - limit_s - total.seconds
+    if late_s <= 0:
+        return total
+    if late_s <= judge.move_s:
+        return judge.excuses.for_move(visit.began - MOVE_S, visit.ended, address)
+    return None
+
+
+def judge_visits(judge, demand, visits, extra_s):
+    """Raises Violation unless each visit is right, or a stall explains that visit."""
+    record = demand.record
+    wanted = {ACCEPTED, *(record.active if demand.is_served else [REFUSED])}
+    limit_s = (SECOND_TRY_S if demand.is_served else REFUSAL_S) + judge.margin_s + extra_s
+    outcomes = collections.Counter(each.outcome for each in visits)
+    text = (f"the patient clients of {record.address} got {dict(outcomes)}, and waited for up "
+            f"to {max(each.seconds for each in visits):.1f} s of {limit_s:.0f} s")
+    print(f"         {text}", flush=True)
+    text += f"; each must {'get another backend' if demand.is_served else 'be refused'}"
+    for visit in visits:
+        if visit.outcome not in wanted:
+            judge.excuse(text, explain_outcome(judge, record.address, visit))
+        if visit.seconds > limit_s:
+            judge.excuse(text, explain_wait(judge, record.address, visit, limit_s))
+
+
 class Dying:
     """The clients begin when it is entered, and the block causes the fault."""
 
@@ -63,7 +104,6 @@ class Dying:
         self.is_over = threading.Event()
 
     def __enter__(self):
-        self.start = time.time()  # The clock of the stalls.
         self.sender = start_thread(self.send_clients)
         self.network.lab.cleanup.callback(self.sender.join)
         self.network.lab.cleanup.callback(self.is_over.set)
@@ -85,7 +125,7 @@ class Dying:
         """A client that began before the fault may have reached the backend, which then died."""
         is_early = not self.died
         record = demand.record
-        begin = time.monotonic()
+        began, begin = time.time(), time.monotonic()
         with contextlib.ExitStack() as stack:
             try:
                 try:
@@ -97,32 +137,13 @@ class Dying:
             except OSError as error:
                 is_accepted = is_early and isinstance(error, ConnectionResetError)
                 outcome = ACCEPTED if is_accepted else error.strerror or str(error)
-        self.visits[demand].append(Visit(client, outcome, seconds))
+        self.visits[demand].append(Visit(outcome, seconds, began, time.time()))
 
     def check(self, judge):
-        """Waits for all clients, and returns the complaints. Call it after the judge's rounds."""
+        """Waits for all clients, and judges them. Call it after the judge's rounds."""
         self.sender.join()
         for thread in self.threads:
             thread.join()
-        return [complaint for demand, visits in self.visits.items()
-                if (complaint := self.judge_visits(demand, visits, judge))]
-
-    def judge_visits(self, demand, visits, judge):
-        record, network = demand.record, self.network
-        wanted = {ACCEPTED, *(record.active if demand.is_served else [REFUSED])}
-        limit_s = (SECOND_TRY_S if demand.is_served else REFUSAL_S) + judge.margin_s
-        limit_s += 0 if network.model.works("lossy") else LOSSY_TIMEOUT_S
-        longest_s = max(each.seconds for each in visits)
-        outcomes = collections.Counter(each.outcome for each in visits)
-        text = (f"the patient clients of {record.address} got {dict(outcomes)}, and waited for up "
-                f"to {longest_s:.1f} s of {limit_s:.0f} s")
-        print(f"         {text}", flush=True)
-        is_right = set(outcomes) <= wanted
-        if is_right and longest_s <= limit_s:
-            return None
-        is_stalled = judge.stalls.longest(self.start).counted_s >= ENOUGH_S or (
-            is_right and longest_s - limit_s <= judge.stalls.total_s(self.start))
-        if is_stalled:
-            judge.allowances.add("second try")
-            return None
-        return f"{text}; each must {'get another backend' if demand.is_served else 'be refused'}"
+        extra_s = 0 if self.network.model.works("lossy") else LOSSY_TIMEOUT_S
+        for demand, visits in self.visits.items():
+            judge_visits(judge, demand, visits, extra_s)

@@ -1,19 +1,23 @@
 """Watches clients, status and holders after a fault, until the rules hold and go on holding."""
 import collections
+import datetime
 import itertools
+import json
 import re
 import time
 
 import clients
+from excuses import CAUSE_S, RECORDED_S, Excuses, Move
+from holders import TAKEN
 from knowledge import Knowledge
 from lab import LIMIT_S, Failure
-from stalls import ENOUGH_S
+from scenarios import Void
+from stalls import INTERVAL_S, WINDOW_S
 
 ROUND_S = 0.5
 MIN_ROUNDS = 3
 MAX_RETURNS = 1  # Of an address to a node that it has left since the fault.
 MAX_CONTRADICTION_S = 20
-ALLOWANCES = ("recovery", "contradiction", "circle", "second try")  # What a stall may explain.
 
 
 class Violation(Exception):
@@ -118,7 +122,7 @@ def judge_status(knowledge, attempts, check, asked):
 class Judge:
     def __init__(self, network, stalls, margin_s):
         self.network = network
-        self.stalls = stalls
+        self.excuses = Excuses(stalls, self.list_moves)
         self.margin_s = margin_s
         self.promised_until = 0  # An earlier step may promise a move that is still to come.
         self.turns = itertools.count()
@@ -129,7 +133,25 @@ class Judge:
         self.contradiction_s = 0  # The longest of this step.
         self.last_complaints = []  # Of this step.
         self.is_unnoticeable = False  # Clients fail, and the last status rightly passed.
-        self.allowances = set()  # The ALLOWANCES that this step has needed.
+        self.moves = []  # Each Move that the store has recorded.
+        self.move_s = 0  # What the manual promises for a move in this step.
+        self.upset = None  # The one long stall of this step after which the time began anew.
+        self.void = None  # For the first thing of this step that a stall has explained.
+
+    def excuse(self, what, stall):
+        """Makes the step void. Raises Violation if there is no STALL that explains WHAT."""
+        if not stall:
+            raise Violation(what)
+        self.void = self.void or Void(what, stall)
+
+    def list_moves(self):
+        """The store doesn't record a brief stand-in, so the logs count, too."""
+        events = [json.loads(line) for node in self.network.lab.nodes
+                  for line in node.traffic.log.read_text().splitlines()
+                  if TAKEN in line and line.endswith("}")]
+        return self.moves + [
+            Move(each["address"], datetime.datetime.fromisoformat(each["time"]).timestamp())
+            for each in events]
 
     def look(self, began):
         """Returns the complaints of one round."""
@@ -161,17 +183,28 @@ class Judge:
         """Rule 8. Each member has its own time, so the right status of another one ends none."""
         since = self.contradicted.setdefault(name, began)
         self.contradiction_s = max(self.contradiction_s, began - since)
-        if (late_s := began - since - MAX_CONTRADICTION_S) <= 0:
-            return
-        if not self.is_stalled(since, late_s, began - MAX_CONTRADICTION_S):
-            raise Violation(f"for {began - since:.1f} s, {complaint}")
-        self.allowances.add("contradiction")
+        if began > (due := since + MAX_CONTRADICTION_S):
+            self.excuse(f"for {began - since:.1f} s, {complaint}",
+                        self.explain_delay(since, due, began))
 
-    def is_stalled(self, start, late_s, last_start):
-        """Short stalls since START add up. A long one is a fault of its own, and the time begins
-        anew, so one since LAST_START explains any delay."""
-        return (late_s <= self.stalls.total_s(start) or
-                self.stalls.longest(last_start).counted_s >= ENOUGH_S)
+    def explain_delay(self, start, due, began):
+        """Returns the stall that explains a complaint in a round that BEGAN after DUE, or None.
+
+        The stalls since START add their length. One long stall in a step is a fault of its own.
+        It gets the margin, and the time for a move if an address has moved after it.
+        """
+        excuses = self.excuses
+        if began <= due + (total := excuses.total(start)).seconds:
+            return total
+        self.upset = (self.upset or
+                      excuses.for_move(began - self.move_s - self.margin_s, time.time()) or
+                      excuses.long_stall(began - self.margin_s))
+        if not self.upset:
+            return None
+        end = self.upset.end
+        has_moved = bool(excuses.for_move(end - WINDOW_S, end + CAUSE_S))
+        due = end + self.margin_s + self.move_s * has_moved
+        return self.upset if began <= due + excuses.total(end + INTERVAL_S).seconds else None
 
     def find_moves(self):
         """Returns the address, the old and the new holder of each move since the last call."""
@@ -192,33 +225,38 @@ class Judge:
         moves = [(address, old, new[address]) for address, old in network.holders.items()
                  if new.get(address, old) != old]
         network.holders |= new
+        self.moves += [Move(address, records[address]["since"]) for address, _, _ in moves]
         if moves and not network.layout.is_bgp:
             network.missed_move |= network.model.broken & {
                 ("port", name, "front") for name in network.layout.backends
                 if name not in network.layout.nodes}
         return moves
 
-    def check_in_time(self, start, began, promise_s, complaints):
-        """Raises Violation if the round that BEGAN should have had no COMPLAINTS."""
-        late_s = began - self.promised_until - self.margin_s
-        if late_s <= 0:
+    def check_in_time(self, start, began, complaints):
+        """The round that BEGAN has had COMPLAINTS. Raises Violation if that is too late."""
+        if began <= (due := self.promised_until + self.margin_s):
             return
-        last_start = began - promise_s - self.margin_s
-        held_s, stall = self.stalls.total_s(start), self.stalls.longest(last_start)
-        if not self.is_stalled(start, late_s, last_start) or began - start > LIMIT_S:
-            raise Violation(
-                f"after {began - start:.1f} s, " + "; ".join(complaints) + ". The manual promises "
-                f"{self.promised_until - start:.1f} s, the margin is {self.margin_s} s, and stalls "
-                f"add {held_s:.1f} s; at most, {stall}")
-        if "recovery" not in self.allowances:
-            print(f"         late, but stalls add {held_s:.1f} s, and {stall}", flush=True)
-        self.allowances.add("recovery")
+        stall = began - start <= LIMIT_S and self.explain_delay(start, due, began)
+        self.excuse(f"after {began - start:.1f} s, {'; '.join(complaints)}. The manual promises "
+                    f"{self.promised_until - start:.1f} s, and the margin is {self.margin_s} s",
+                    stall)
 
-    def await_agreement(self, promise_s, hold_s):
+    def check_circle(self, path, address, since):
+        """PATH has the holders of ADDRESS after SINCE. Returns whether it is a circle."""
+        if len(path) - len(set(path)) <= MAX_RETURNS:
+            return False
+        self.excuse(f"{address} moves in circles: {', '.join(path)}",
+                    self.excuses.for_move(since, time.time(), address))
+        return True
+
+    def await_agreement(self, promise_s, move_s, hold_s):
         """Returns the seconds until the first of the rounds without a complaint that last HOLD_S.
 
-        Raises Violation if those haven't begun in time, or if an address circles.
+        Raises Violation if those haven't begun in time, or if an address circles. If a stall
+        explains that, it sets self.void instead.
         """
+        self.move_s = move_s
+        self.upset = self.void = None
         start = time.time()  # The clock of the stalls.
         self.promised_until = max(self.promised_until, start + promise_s)
         self.contradicted.clear()
@@ -232,17 +270,11 @@ class Judge:
             complaints = self.look(began)
             for address, old, new in self.find_moves():
                 left[address].append(old)
-                path = [*left[address], new]
-                if len(path) - len(set(path)) > MAX_RETURNS:
-                    stall = self.stalls.longest(since[address])
-                    if stall.counted_s < ENOUGH_S:
-                        raise Violation(f"{address} moves in circles: {', '.join(path)}")
-                    print(f"         {address} moves in circles, but {stall}", flush=True)
-                    self.allowances.add("circle")
+                if self.check_circle([*left[address], new], address, since[address]):
                     del left[address]
-                    since[address] = began
+                    since[address] = time.time() + RECORDED_S
             if complaints:
-                self.check_in_time(start, began, promise_s, complaints)
+                self.check_in_time(start, began, complaints)
                 self.last_complaints = complaints
                 agreed.clear()
             else:

@@ -20,6 +20,7 @@ LONGER_CHECK_S = int(CHECKED["healthcheck.failure_count"]) * (
 # help.
 SECOND_TRY_S = 1
 REFUSAL_S = 3
+HIDDEN_S = 1.5  # For so long the holder's kernel hides a backend's refusals.
 # doc/reference/floating-addresses.md: the address leaves the interface of a dead or frozen
 # lbtrafficd.
 EXPIRY_S = 8

@@ -17,12 +17,13 @@ sys.path[1:1] = [str(TOP / "test/traffic"), str(TOP / "contrib/lab")]
 import clients  # noqa: E402
 import faults  # noqa: E402
 from dying import Dying, find_demands  # noqa: E402
-from judge import ALLOWANCES, Judge, Violation  # noqa: E402
+from judge import Judge, Violation  # noqa: E402
 from lab import Failure, running_lab  # noqa: E402
 from lasting import Lasting  # noqa: E402
 from layout import CHECKS, KINDS, SETUPS, SOURCES, UPLINKS, draw_layout  # noqa: E402
 from network import Network  # noqa: E402
 from promises import find_promise  # noqa: E402
+from scenarios import note_passed, note_void, repeat_if_void  # noqa: E402
 from stalls import Stalls  # noqa: E402
 
 MAX_FAULTS = 2  # At a time.
@@ -30,10 +31,12 @@ N_RECORDS = 3  # At the start.
 QUIET_SHARE = 0.08
 DYING = "dying-backend"
 DYING_SHARE = 0.25  # Of the faults. Few records suit that kind, so it is tried first.
+MAX_VOID_PERCENT = 5
+FRAME = ("start", "end")  # They are judged like steps, but prove nothing about a fault.
 
 Fault = collections.namedtuple("Fault", "kind plan rest")
 Recovery = collections.namedtuple(
-    "Recovery", "seconds promised_s kind contradiction_s is_unnoticeable allowances")
+    "Recovery", "seconds promised_s kind contradiction_s is_unnoticeable is_void")
 
 
 class Trial:
@@ -47,6 +50,7 @@ class Trial:
                                   options.kinds, options.setups, options.uplinks)
         self.faults = []
         self.steps = []
+        self.began = time.time()  # Of the last step.
         self.dying = None  # The patient clients of this step.
         # At the end of the last step, or for a moment in this one. At first, these didn't run.
         self.broken = set(itertools.product(("lbtrafficd", "speaker"), self.layout.nodes))
@@ -88,6 +92,7 @@ class Trial:
             self.settle("end", self.options.hold)
 
     def note(self, kind, text):
+        self.began = time.time()
         self.steps.append(f"{time.strftime('%T')} {kind} {text}")
         print(self.steps[-1], flush=True)
 
@@ -140,7 +145,8 @@ class Trial:
         promise_s = find_promise(self.network, self.judge.knowledge, self.broken)
         self.broken = set(self.network.model.broken)
         self.network.missed_move &= self.broken
-        delay_s = self.judge.await_agreement(promise_s, hold_s)
+        move_s = find_promise(self.network, self.judge.knowledge, self.broken)
+        delay_s = self.judge.await_agreement(promise_s, move_s, hold_s)
         check = self.judge.check
         print(f"         agreed after {delay_s:.1f} s of {promise_s:.0f} s; status --check "
               f"{'has nobody to ask' if not check else 'fails' if check.returncode else 'passes'}",
@@ -153,13 +159,22 @@ class Trial:
         self.check_dying()
         self.check_lasting()
         self.recoveries.append(Recovery(delay_s, promise_s, kind, judge.contradiction_s,
-                                        judge.is_unnoticeable, set(judge.allowances)))
-        judge.allowances.clear()
+                                        judge.is_unnoticeable, bool(judge.void)))
+        self.note_outcome(kind, judge.void)
+
+    def note_outcome(self, kind, void):
+        name = f"seed {self.options.seed}, network {self.index}, {kind}"
+        if void and self.options.network is not None:
+            raise void  # repeat_if_void() counts it.
+        if void:
+            note_void(name, void)
+        elif kind not in FRAME:
+            note_passed(name)
 
     def check_dying(self):
         dying, self.dying = self.dying, None
-        if dying and (complaints := dying.check(self.judge)):
-            raise Violation("; ".join(complaints))
+        if dying:
+            dying.check(self.judge)
 
     def check_lasting(self):
         if complaints := self.lasting.check():
@@ -175,6 +190,9 @@ class Trial:
 
         network, check = self.network, self.judge.check
         section(f"network {self.index} of seed {self.options.seed} has failed", [error])
+        excuses = self.judge.excuses
+        section("stalls in the last step",
+                [excuses.total(self.began), excuses.stalls.longest(self.began)])
         section("layout", [self.layout])
         section("records", [f"{record}; holder {network.holders.get(record.address, 'unknown')}"
                             for record in network.records.values()])
@@ -218,12 +236,13 @@ def parse_options():
             ("seed", int, 1, "chooses the networks and faults"),
             ("time", float, 30, "seconds after which no further fault begins"),
             ("steps", int, 12, "faults and repairs in each network"),
-            ("margin", float, 2, "seconds that a recovery may take beyond the manual's and stalls"),
+            ("margin", float, 2, "seconds that a recovery may take beyond the manual's"),
             ("hold", float, 2, "seconds for which the rules must then hold"),
             ("quiet", float, 25, "the same for about one step in twelve")):
         parser.add_argument(f"--{name}", type=kind, default=default,
                             help=f"{text} (default: {default})")
-    parser.add_argument("--network", type=int, help="runs only this network, with all its steps")
+    parser.add_argument("--network", type=int,
+                        help="runs only this network, with all its steps, and again if one is void")
     add_list_option(parser, "--faults", faults.kinds, "kinds")
     add_list_option(parser, "--setups", SETUPS, "ways to announce and to pass packets")
     add_list_option(parser, "--uplinks", UPLINKS, "ways to the routers of BGP")
@@ -249,31 +268,74 @@ def print_summary(recoveries):
               f"{longest.contradiction_s:.1f} s, after {longest.kind}.")
     print(f"In {sum(each.is_unnoticeable for each in recoveries)} of {len(recoveries)} steps, "
           "clients failed without a trace, and no self-test failed the status.")
-    print("Steps in which a stall explained a late result:", ", ".join(
-        f"{name} {sum(name in each.allowances for each in recoveries)}" for name in ALLOWANCES))
+
+
+def conclude(recoveries):
+    """Returns whether a run without a violation has passed, and the line that says so."""
+    n_steps = sum(each.kind not in FRAME for each in recoveries)
+    n_void = sum(each.is_void for each in recoveries)
+    n_passed = sum(each.kind not in FRAME and not each.is_void for each in recoveries)
+    if not n_steps:
+        return False, "FAILED: no step was made. Perhaps none of --faults fits the network."
+    if not n_void:
+        return True, f"All rules have held. Steps: {n_passed} passed, 0 void."
+    counts = f"Steps: {n_passed} passed, {n_void} void."
+    if 100 * n_void > MAX_VOID_PERCENT * (n_passed + n_void):
+        return False, f"FAILED: over {MAX_VOID_PERCENT} % of the steps are void. {counts}"
+    return True, f"No rule was broken without a stall that explains it. {counts}"
+
+
+def run_trial(trial, deadline):
+    """Returns the text of its failure, or None."""
+    try:
+        trial.run(deadline)
+    except (Violation, AssertionError, Failure) as error:
+        if not isinstance(error, Violation):
+            traceback.print_exc()
+        return (f"FAILED at {(trial.steps or ['the set-up'])[-1]}\n  {error}\n"
+                f"  Repeat it with: {trial.command()}")
+    return None
+
+
+def run_timed(options, recoveries):
+    """Returns the failures."""
+    deadline = time.monotonic() + options.time
+    failures = []
+    for index in itertools.count(1):
+        if failure := run_trial(Trial(options, index, recoveries), deadline):
+            failures.append(failure)
+        if time.monotonic() > deadline or (failures and not options.keep_going):
+            return failures
+
+
+def run_single(options, recoveries):
+    """Returns the failures. RECOVERIES gets those of the last run."""
+    def scenario():
+        recoveries.clear()
+        if failure := run_trial(Trial(options, options.network, recoveries), float("inf")):
+            raise Violation(failure)
+        has_passed, text = conclude(recoveries)
+        if not has_passed:
+            raise Violation(text)
+
+    try:
+        repeat_if_void(f"seed {options.seed}, network {options.network}", scenario)
+    except Violation as error:
+        return [str(error)]
+    except AssertionError as error:  # Each run was void.
+        return [f"FAILED: {error}"]
+    return []
 
 
 def main():
     options = parse_options()
-    is_single = options.network is not None
-    deadline = float("inf") if is_single else time.monotonic() + options.time
     recoveries = []
-    failures = []
     print(f"seed {options.seed}")
-    for index in [options.network] if is_single else itertools.count(1):
-        trial = Trial(options, index, recoveries)
-        try:
-            trial.run(deadline)
-        except (Violation, AssertionError, Failure) as error:
-            if not isinstance(error, Violation):
-                traceback.print_exc()
-            failures.append(f"FAILED at {(trial.steps or ['the set-up'])[-1]}\n  {error}\n"
-                            f"  Repeat it with: {trial.command()}")
-        if time.monotonic() > deadline or (failures and not options.keep_going):
-            break
+    failures = (run_timed if options.network is None else run_single)(options, recoveries)
     print_summary(recoveries)
-    print(*failures or ["All rules have held."], sep="\n")
-    return 1 if failures else 0
+    has_passed, text = conclude(recoveries)
+    print(*failures or [text], sep="\n")
+    return 0 if has_passed and not failures else 1
 
 
 if __name__ == "__main__":
