@@ -9,6 +9,7 @@ import time
 from holders import TAKEN
 from lab import LIMIT_S, Failure, running_lab, wait_for
 from peers import Server, await_outcomes
+from scenarios import Void, repeat_if_void
 from stalls import ENOUGH_S, WINDOW_S, Stalls
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
@@ -144,11 +145,17 @@ class Site:
             "PATH": f"{self.lab.build}:{os.environ['PATH']}",
             "LBSTATE_SOCKET": str((node or host).socket)})
 
+    def with_stalls(self, scenario):
+        """Returns the result of SCENARIO(stalls), which raises Void through these stalls."""
+        name = os.environ["PYTEST_CURRENT_TEST"].rpartition(" ")[0]
+        with Stalls(self.lab) as stalls:
+            return repeat_if_void(name, lambda: scenario(stalls))
+
     def unless_moved(self, scenario, enough_s=ENOUGH_S):
         """Returns the result of SCENARIO, which needs every address to stay with its holder.
 
-        A holder that the machine holds up rightly loses its addresses. So a run is repeated if a
-        stall of ENOUGH_S was measured before each move. Any other move raises NeedlessMove.
+        A holder that the machine holds up rightly loses its addresses. So a run is void if a stall
+        of ENOUGH_S was measured before each move. Any other move raises NeedlessMove.
         """
         def holders():
             return wait_for("the holders", lambda: [self.node.records("holder")])[0]
@@ -157,37 +164,34 @@ class Site:
             return sum(node.traffic.log.read_text().count(TAKEN) for node in self.nodes
                        if node.traffic.log.exists())
 
-        deadline = time.monotonic() + 2 * LIMIT_S
-        with Stalls(self.lab) as stalls:
-            start = time.time()
+        def run(stalls):
+            start = time.time()  # A stall explains only one run.
             time.sleep(RECORDING_S)
-            while True:
-                before, n_before, result, error = holders(), count_takeovers(), None, None
-                try:
-                    result = scenario()
-                except (AssertionError, Failure, OSError) as caught:
-                    error = caught
-                after = holders()
-                moves = {address: after.get(address) for address in before
-                         if after.get(address) != before[address]}
-                if not moves and not (error and count_takeovers() > n_before):
-                    break
+            before, n_before, result, error = holders(), count_takeovers(), None, None
+            try:
+                result = scenario()
+            except (AssertionError, Failure, OSError) as caught:
+                error = caught
+            after = holders()
+            moves = {address: after.get(address) for address in before
+                     if after.get(address) != before[address]}
+            if moves or (error and count_takeovers() > n_before):
                 time.sleep(WINDOW_S)  # The kernel counts a wait only when it ends.
-                if not moves:  # The store doesn't record a brief stand-in.
-                    if (stall := stalls.longest(start)).counted_s < enough_s:
-                        break
-                    print(f"once more, because a node has stood in, and {stall}", flush=True)
                 for address, new in moves.items():
                     text = f"{address} has moved from {before[address]} to {new}"
                     stall = find_stall(stalls, start, before[address], new)
                     if stall.counted_s < enough_s:
                         raise NeedlessMove(f"{text} without a reason: {stall}") from error
-                    print(f"once more, because {text}, and {stall}", flush=True)
-                assert time.monotonic() < deadline, "addresses have moved in every run"
-                start = time.time() - RECORDING_S  # A stall explains only one run.
-        if error:
-            raise error
-        return result
+                if moves:
+                    raise Void(text, stall)
+                # The store doesn't record a brief stand-in.
+                if (stall := stalls.longest(start)).counted_s >= enough_s:
+                    raise Void("a node has stood in", stall)
+            if error:
+                raise error
+            return result
+
+        return self.with_stalls(run)
 
 
 def find_stall(stalls, start, old, new):

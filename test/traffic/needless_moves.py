@@ -45,7 +45,7 @@ def test_a_failure_without_a_move_counts(site):
 
 
 @pytest.mark.parametrize("enough_s, counts", [(0.4, False), (60, True)])
-def test_a_failure_under_a_stand_in_counts_without_a_stall(site, enough_s, counts):
+def test_a_failure_under_a_stand_in_counts_without_a_stall(site, capsys, enough_s, counts):
     def scenario():
         runs.append(len(runs))
         if runs == [0]:
@@ -58,6 +58,7 @@ def test_a_failure_under_a_stand_in_counts_without_a_stall(site, enough_s, count
     with pytest.raises(AssertionError, match="its own") if counts else contextlib.nullcontext():
         site.unless_moved(scenario, enough_s)
     assert len(runs) == (1 if counts else 2)
+    assert capsys.readouterr().out.count("SCENARIO void: ") == len(runs) - 1
 
 
 def test_a_move_after_a_stall_is_repeated(site, capsys):

@@ -13,9 +13,11 @@ import threading
 import time
 
 from peers import start_thread
+from scenarios import Void
 
 INTERVAL_S = 0.1
 WINDOW_S = 1
+SAMPLING_S = 3 * INTERVAL_S  # A stall is in the samples so long after its end.
 # A holder loses its addresses after 0.8 s of silence. The rest of that is the gap between two
 # pings, the daemon's own work, and what the samples miss.
 ENOUGH_S = 0.4
@@ -33,6 +35,11 @@ class Stall(collections.namedtuple("Stall", "seconds who end")):
     def __str__(self):
         return (f"{self.who} was held up for {self.seconds:.2f} s in the second before "
                 f"{time.strftime('%T', time.localtime(self.end))}")
+
+
+class Total(collections.namedtuple("Total", "seconds who")):
+    def __str__(self):
+        return f"{self.who} was held up for {self.seconds:.2f} s in all"
 
 
 def read(path):
@@ -115,9 +122,56 @@ class Stalls:
                           key=lambda each: each.counted_s)
         return longest
 
-    def total_s(self, start):
-        """Returns the most that one of them was held up in all since START."""
+    def total(self, start, end=float("inf")):
+        """Returns the most that one of them was held up in all from START to END."""
         totals = collections.Counter()
-        for sample in self.between(start, float("inf")):
+        for sample in self.between(start, end):
             totals[sample.who] += sample.seconds
-        return max(totals.values(), default=0)
+        return max((Total(seconds, who) for who, seconds in totals.items()),
+                   default=Total(0, "nothing"))
+
+    def total_s(self, start):
+        return self.total(start).seconds
+
+    def fail(self, what, start, enough_s=ENOUGH_S):
+        """WHAT has just gone wrong. The run is void if a stall of ENOUGH_S came since START."""
+        end = time.time() + SAMPLING_S
+        time.sleep(SAMPLING_S)
+        stall = self.longest(start, end)
+        if stall.counted_s >= enough_s:
+            raise Void(what, stall)
+        raise AssertionError(f"{what} without a reason: {stall}")
+
+
+class Stopwatch:
+    """Times a block that needs at most USUAL_S on an idle machine, and is late after LIMIT_S.
+
+    Stalls explain a late block only if they cover all its time beyond USUAL_S. A daemon that waits
+    for its timeout is only just late, and the shortest stall would otherwise excuse that.
+    """
+
+    def __init__(self, stalls, usual_s, limit_s):
+        assert usual_s < limit_s
+        self.stalls, self.usual_s, self.limit_s = stalls, usual_s, limit_s
+
+    def __enter__(self):
+        self.start = time.time()
+        return self
+
+    def __exit__(self, *_):
+        self.seconds = time.time() - self.start
+
+    def check(self, what):
+        """The block must not be late. WHAT names it."""
+        if self.seconds >= self.limit_s:
+            self.fail(f"{what} was late")
+
+    def fail(self, what):
+        """WHAT went wrong, as it may in a late block. The run is void if stalls made it late."""
+        end = self.start + self.seconds + SAMPLING_S
+        time.sleep(max(end - time.time(), 0))
+        total = self.stalls.total(self.start, end)
+        what = f"{what} after {self.seconds:.2f} s, with a limit of {self.limit_s} s"
+        if self.seconds >= self.limit_s and total.seconds >= self.seconds - self.usual_s:
+            raise Void(what, total)
+        raise AssertionError(f"{what}, and no stall explains it: {total}")
