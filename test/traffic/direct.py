@@ -11,7 +11,6 @@ import select
 import signal
 import socket
 import struct
-import time
 
 import pytest
 
@@ -22,10 +21,13 @@ from lab import LIMIT_S, has_bridge_netfilter, wait_for
 from needs import is_root, require_bridge_netfilter
 from peers import (ATTEMPT_S, UDP, Connections, Server, ask, await_answer, await_outcomes, connect,
                    exchange, outcome)
+from stalls import Stopwatch
 
 LBS = "networks/lan/load-balancers"
 UNCHECKED = {"healthcheck": "false"}
 FORGED = r"0xa8[0-9a-f]{5}\b"  # A client of send_segments(), as nft lists it.
+HANDSHAKE_S = 10  # For so long a node remembers a handshake.
+BARRIER_S = 5  # A barrier has at least so much left of its 15 s.
 SYN, ACK = 0x02, 0x10
 PATIENT = {"healthcheck.timeout": "30"}
 MARKING = """table inet marking {
@@ -180,23 +182,22 @@ def test_connections_outlive_changes(site):
 
 
 def test_a_handshake_outlives_a_drain(site):
-    """The client's ACK is held back. A node remembers a handshake for ten seconds, so a slow run
-    proves nothing."""
+    """The client's ACK is held back."""
     b1, b2, _ = site.backends
 
-    def attempt():
+    def scenario(stalls):
         address = serve(site, [b1], config=UNCHECKED)
         site.client.run("nft", "-f", "-", stdin="""table ip hold { chain out {
             type filter hook output priority 0; tcp flags & syn == 0 tcp dport 8080 drop; }; }""")
-        start = time.monotonic()
-        with connect(site.client, address, PORT) as client:
+        with Stopwatch(stalls, usual_s=4, limit_s=HANDSHAKE_S - 1) as watch, \
+                connect(site.client, address, PORT) as client:
             set_backends(site, address, direct_backend(b1, state="drain"), direct_backend(b2))
             await_backends(site.far, address, b2)
             site.client.run("nft", "delete table ip hold")
             seen = outcome(exchange, client)
-        assert seen == "b1" or time.monotonic() - start > 9, seen
-        return seen == "b1"
-    wait_for("a quick run", attempt)
+        if seen != "b1":
+            watch.fail(f"the client saw {seen}")
+    site.with_stalls(scenario)
 
 
 def test_only_allowed_clients_are_served(site):
@@ -518,8 +519,8 @@ def try_port_22(site, addresses):
     return {outcome(ask, site.client, address, 22, timeout_s=ATTEMPT_S) for address in addresses}
 
 
-def flush_unnoticed(site, addresses, firewall=""):
-    """The rules stay away while lbtrafficd is frozen. False: the machine was too slow."""
+def flush_unnoticed(site, stalls, addresses, firewall=""):
+    """The rules stay away while lbtrafficd is frozen."""
     node = site.node
     for address in addresses:
         await_backends(site.client, address, node, site.near)
@@ -527,27 +528,28 @@ def flush_unnoticed(site, addresses, firewall=""):
     with Connections(site.client, addresses, PORT, 40) as connections:
         node.traffic.send(signal.SIGSTOP)
         try:
-            node.run("nft", "-f", "-", stdin=f"flush ruleset\n{firewall}")
-            for client in connections.clients:
-                client.send(b"?\n")
-            outcomes = try_port_22(site, addresses)
-            is_in_time = list_barriers(node) >= set(addresses)
+            with Stopwatch(stalls, usual_s=2, limit_s=BARRIER_S) as watch:
+                node.run("nft", "-f", "-", stdin=f"flush ruleset\n{firewall}")
+                for client in connections.clients:
+                    client.send(b"?\n")
+                outcomes = try_port_22(site, addresses)
+                missing = set(addresses) - list_barriers(node)
         finally:
             node.traffic.send(signal.SIGCONT)
-        if is_in_time:
-            assert outcomes == {"silent"}
-            connections.check_pushed()
-        return is_in_time
+        if missing:
+            watch.fail(f"{missing} had no barrier")
+        assert outcomes == {"silent"}
+        connections.check_pushed()
 
 
-def lifts_barrier(site):
-    """A barrier expires 15 s after its last renewal, which comes every few seconds."""
+def lift_barrier(site, stalls):
+    """The barrier must go before it expires."""
     address = serve(site, [site.node], config=UNCHECKED)
     wait_for("the barrier", lambda: address in list_barriers(site.node))
-    start = time.monotonic()
-    site.delete(address)
-    wait_for("its end", lambda: address not in list_barriers(site.node))
-    return time.monotonic() - start < 5
+    with Stopwatch(stalls, usual_s=1, limit_s=BARRIER_S) as watch:
+        site.delete(address)
+        wait_for("its end", lambda: address not in list_barriers(site.node))
+    watch.check("the end of the barrier")
 
 
 def test_a_holder_that_is_a_backend_is_silent_without_its_rules(site):
@@ -557,9 +559,8 @@ def test_a_holder_that_is_a_backend_is_silent_without_its_rules(site):
                      for family in FAMILIES]
         for address in addresses:
             site.client.ip(f"neighbour replace {address} lladdr {node.mac} dev eth0")
-        wait_for("a flush", lambda: flush_unnoticed(site, addresses))
-        wait_for("a flush by a firewall that marks",
-                 lambda: flush_unnoticed(site, addresses, MARKING))
+        for firewall in "", MARKING:
+            site.with_stalls(lambda stalls: flush_unnoticed(site, stalls, addresses, firewall))
         node.run("nft", "delete", "table", "inet", "marking")
         for address in addresses:  # These are translated.
             wait_for("an echo", lambda: site.client.run("ping", "-c1", "-W1", address))
@@ -577,7 +578,7 @@ def test_a_holder_that_is_a_backend_is_silent_without_its_rules(site):
         node.ip("xfrm policy flush")
         node.traffic.start()
         wait_for("the barriers", lambda: list_barriers(node) >= set(addresses))
-        wait_for("a barrier that goes before it expires", lambda: lifts_barrier(site))
+        site.with_stalls(lambda stalls: lift_barrier(site, stalls))
 
         print("Without the daemon nobody brings the rules back, so the backend must serve again.")
         node.traffic.stop(signal.SIGKILL)

@@ -17,10 +17,13 @@ from lab import Failure, wait_for
 from needs import is_root
 from peers import (ATTEMPT_S, Connections, Server, ask, await_answer, connect, exchange, outcome,
                    read_answer, start_thread)
+from stalls import Stopwatch
 
 PAUSE_S = 0.2
 PATIENCE_S = 2.5
 RESTORING_S = 10  # The lifetime of the element in the set `restoring`.
+LINGERING_S = 3  # For so long an old holder that is a backend goes on balancing.
+COMMIT_S = 0.3  # An old holder that doesn't linger has changed its rules by then.
 LAST_COMMIT_S = 2  # For so long a stop waits for the kernel.
 TCP_REPAIR = 19  # Such a socket closes without a packet.
 ROUTED = {"ipv4": "203.0.113.80", "ipv6": "2001:db8:113::80"}
@@ -393,13 +396,13 @@ def test_busy_connections_end_too(site):
             thread.join()
 
 
-def ends_restoring_early(node):
-    """False: the element may have expired by itself, as it does on a very slow machine."""
-    started = time.monotonic()
-    node.run("nft", "flush", "ruleset")
-    wait_for("an empty set", lambda: "elements" not in node.run(
-        "nft", "list", "set", "netdev", "lbstate", "restoring"))
-    return time.monotonic() - started < RESTORING_S - 1
+def end_restoring_early(node, stalls):
+    """lbtrafficd must delete the element before it expires."""
+    with Stopwatch(stalls, usual_s=4, limit_s=RESTORING_S - 1) as watch:
+        node.run("nft", "flush", "ruleset")
+        wait_for("an empty set", lambda: "elements" not in node.run(
+            "nft", "list", "set", "netdev", "lbstate", "restoring"))
+    watch.check("the end of the restoring")
 
 
 def test_busy_connections_outlive_a_flush(site):
@@ -422,7 +425,7 @@ def test_busy_connections_outlive_a_flush(site):
             is_over.set()
             thread.join()
         held.check()
-        wait_for("lbtrafficd to end the restoring", lambda: ends_restoring_early(site.node))
+        site.with_stalls(lambda stalls: end_restoring_early(site.node, stalls))
     await_shared(site.nodes, 0)
 
 
@@ -434,50 +437,75 @@ def serving_nodes(site):
         yield site.nodes
 
 
-def test_connections_outlive_a_move_between_backends(site, serving_nodes):
-    """The client is the last to hear of the move, and the old holder has the address on lo."""
-    def survives_a_move():
-        address = direct_lab.serve(site, serving_nodes)
-        old = site.holder(address)
-        site.client.ip(f"neighbour replace {address} lladdr {old.mac} dev eth0 nud permanent")
-        with Connections(site.client, [address], PORT, 12) as held:
-            await_shared(site.nodes, 12)
-            old.lbctl("cluster", "evacuate", old.name)
-            wait_for("the new holder", lambda: (new := site.holder(address)) is not old and
-                     holds(new, address))
-            for client in held.clients:
-                client.send(b" ")
-            is_in_time = holds(old, address)
-            site.client.ip(f"neighbour delete {address} dev eth0")
-            wait_for("the end of the old rules", lambda: not holds(old, address), PAUSE_S)
-            old.lbctl("cluster", "restore", old.name)
-            if is_in_time:
-                held.check()
-        site.delete(address)  # No node has seen the end of a connection that was reset.
-        return is_in_time
+def serve_pair(site, nodes):
+    """Returns an address of each family. They move together."""
+    first = direct_lab.serve(site, nodes)
+    return [first, direct_lab.serve(site, nodes, "ipv6", config={"traffic.with": first})]
 
-    wait_for("a move while the old holder lingers", survives_a_move)
+
+def await_holder(site, addresses, old=None):
+    return wait_for("the holder's rules", lambda: (node := site.holder(addresses[0])) is not old and
+                    all(holds(node, each) for each in addresses) and node)
+
+
+def evacuate(site, old, addresses):
+    """Returns when the old and the new holder have both acted on the move."""
+    old.lbctl("cluster", "evacuate", old.name)
+    wait_for("the move", lambda: re.findall(r'"Holding addresses","addresses":(\d+)',
+                                            old.traffic.log.read_text())[-1] == "0")
+    await_holder(site, addresses, old)
+    time.sleep(COMMIT_S)
+
+
+def test_connections_outlive_a_move_between_backends(site, serving_nodes):
+    """The client is the last to hear of the move, and the old holder has the addresses on lo."""
+    def scenario(stalls):
+        addresses = serve_pair(site, serving_nodes)
+        old = await_holder(site, addresses)
+        site.client.ip(*(f"neighbour replace {each} lladdr {old.mac} dev eth0 nud permanent"
+                         for each in addresses))
+        with Connections(site.client, addresses, PORT, 24) as held:
+            await_shared(site.nodes, 24)
+            with Stopwatch(stalls, usual_s=1.5, limit_s=LINGERING_S) as watch:
+                evacuate(site, old, addresses)
+                for client in held.clients:
+                    client.send(b" ")
+                dropped = [each for each in addresses if not holds(old, each)]
+            site.client.ip(*(f"neighbour delete {each} dev eth0" for each in addresses))
+            wait_for("the end of the old rules", lambda: not any(
+                holds(old, each) for each in addresses), PAUSE_S)
+            old.lbctl("cluster", "restore", old.name)
+            if not dropped:
+                held.check()
+        for address in reversed(addresses):
+            site.delete(address)  # No node has seen the end of a connection that was reset.
+        if dropped:
+            watch.fail(f"{old} doesn't linger for {dropped}")
+
+    site.with_stalls(scenario)
 
 
 def test_a_stop_ends_the_lingering(site, serving_nodes):
-    """Otherwise the next run of lbtrafficd would adopt the address."""
-    def stops_in_time():
-        old = site.holder(address)
-        wait_for("the holder's rules", lambda: holds(old, address))
-        old.lbctl("cluster", "evacuate", old.name)
-        wait_for("the move", lambda: re.findall(r'"Holding addresses","addresses":(\d+)',
-                                                old.traffic.log.read_text())[-1] == "0")
-        started = time.monotonic()
-        old.traffic.stop()
-        is_in_time = time.monotonic() - started < LAST_COMMIT_S
-        assert not (is_in_time and holds(old, address))
+    """Otherwise the next run of lbtrafficd would adopt the addresses."""
+    def scenario(stalls):
+        old = await_holder(site, addresses)
+        with Stopwatch(stalls, usual_s=1.5, limit_s=LINGERING_S) as move:
+            evacuate(site, old, addresses)
+            dropped = [each for each in addresses if not holds(old, each)]
+        with Stopwatch(stalls, usual_s=1, limit_s=LAST_COMMIT_S) as stop:
+            old.traffic.stop()
+        left = [each for each in addresses if holds(old, each)]
         old.traffic.start()
         old.lbctl("cluster", "restore", old.name)
         site.lab.await_serving()
-        return is_in_time
+        if left:
+            stop.fail(f"{old} has left the rules of {left}")
+        if dropped:
+            move.fail(f"{old} doesn't linger for {dropped}")
+        stop.check("the stop")
 
-    address = direct_lab.serve(site, serving_nodes)
-    wait_for("a stop that the kernel keeps up with", stops_in_time)
+    addresses = serve_pair(site, serving_nodes)
+    site.with_stalls(scenario)
     await_shared(site.nodes, 0)
 
 
