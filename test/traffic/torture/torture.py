@@ -266,8 +266,8 @@ def print_summary(recoveries):
         longest = max(recoveries, key=lambda each: each.contradiction_s)
         print(f"The longest contradiction of status and clients took "
               f"{longest.contradiction_s:.1f} s, after {longest.kind}.")
-    print(f"In {sum(each.is_unnoticeable for each in recoveries)} of {len(recoveries)} steps, "
-          "clients failed without a trace, and no self-test failed the status.")
+    print(f"In {sum(each.is_unnoticeable for each in recoveries)} of {len(recoveries)} "
+          "recoveries, clients failed without a trace, and no self-test failed the status.")
 
 
 def conclude(recoveries):
