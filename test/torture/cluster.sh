@@ -121,6 +121,9 @@ said 'rule "origin" is broken'
 grep -v '"event":"create","watcher":2' "$dir/history.jsonl" >"$work/history.jsonl"
 exits 1 test/torture/torture-check "$work/history.jsonl"
 said 'rule "watch" is broken'
+# A run without a fault fails. This one needs three nodes.
+exits 1 test/torture/torture --dir "$dir" --seed 1 --time 1 --faults evacuate --min-ops 1
+said 'the run had no fault'
 # One that is asked to end ends, and is judged.
 rm "$dir/history.jsonl"
 test/torture/torture --dir "$dir" --seed 1 --time 3600 --window 1 --faults none --min-ops 1 >"$work/out" 2>&1 &

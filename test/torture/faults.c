@@ -259,10 +259,18 @@ static unsigned choose_kind(struct faults *faults)
     }
 }
 
+/* A run makes its first fault however slow the machine is, so no test has to repeat a short run. */
+static bool owes_fault(const struct faults *faults)
+{
+    return faults->kinds != 0 && faults->n_spans == 0;
+}
+
 static bool is_over(const struct faults *faults, int64_t end_us, size_t n_operations)
 {
-    return nodes_now_us() >= end_us || atomic_load(&faults->ended) ||
-           atomic_load(&faults->plan->n_operations) >= n_operations;
+    bool is_full =
+        nodes_now_us() >= end_us || atomic_load(&faults->plan->n_operations) >= n_operations;
+
+    return atomic_load(&faults->ended) || (is_full && !owes_fault(faults));
 }
 
 int faults_run(struct faults *faults, int64_t end_us, size_t n_operations)
@@ -278,7 +286,7 @@ int faults_run(struct faults *faults, int64_t end_us, size_t n_operations)
             continue;
         }
         fault_pass_time(rng_below(&faults->rng, faults->calm_ms), end_us);
-        if (faults->kinds != 0 && nodes_now_us() < end_us) {
+        if (owes_fault(faults) || (faults->kinds != 0 && nodes_now_us() < end_us)) {
             rv = break_and_mend(faults, choose_kind(faults), end_us);
         }
     }

@@ -69,7 +69,8 @@ int faults_open(struct faults *faults);
 void faults_close(struct faults *faults);
 
 /* Breaks and mends until END_US, until the clients have noted N_OPERATIONS, or until no kill of a
- * leader is due any more. -1: a node didn't come back, or a script failed. */
+ * leader is due any more. The first fault of a run is made even after that. -1: a node didn't come
+ * back, or a script failed. */
 int faults_run(struct faults *faults, int64_t end_us, size_t n_operations);
 
 #endif

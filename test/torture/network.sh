@@ -135,17 +135,10 @@ timeout 300 test/torture/torture --dir "$dir" --seed 4 --time 10 --faults isolat
 said 'all rules hold'
 ! grep -q 'going on without' "$work/out" || fail "torture goes on without a fault: $(cat "$work/out")"
 
-# One of each. A run ends its fault whatever the time. On a slow machine, a short run may begin none,
-# or no operation.
+# One of each. A run begins and ends its first fault whatever the time.
 for kind in late flip memory unresolve; do
-    for time_s in 2 10 120; do
-        if timeout 600 test/torture/torture --dir "$dir" --seed 4 --time "$time_s" --clients 1 --watchers 1 \
-            --faults "$kind" --min-ops 1 >"$work/out" 2>&1; then
-            ! grep -q "^  $kind " "$work/out" || break
-        elif [[ $time_s -eq 120 ]] || ! grep -q '^0 operations are too few' "$work/out"; then
-            die "torture: $(cat "$work/out")"
-        fi
-    done
+    exits 0 timeout 600 test/torture/torture --dir "$dir" --seed 4 --time 2 --clients 1 --watchers 1 \
+        --faults "$kind" --min-ops 1
     said "^  $kind  *[a-z]* *[1-9]"
 done
 

@@ -62,8 +62,9 @@ static void usage(FILE *file)
         "  unresolve             no host name resolves, and the leader dies; as root\n"
         "  all9                  kill -9 of all nodes at once\n"
         "SIGTERM and SIGINT end it early: it is judged by what it did.\n"
-        "Exit codes: 0 all rules hold; 1 one is broken; 2 usage; 3 it couldn't be run;\n"
-        "77 too little was checked, or this machine can't do a chosen fault.\n",
+        "Exit codes: 0 all rules hold; 1 one is broken, or there was no fault or no operation;\n"
+        "2 usage; 3 it couldn't be run; 77 too little was checked, or this machine can't do a\n"
+        "chosen fault.\n",
         OPTIONS_CLIENTS_MAX, CLIENT_KEYS_MAX, OTHERS_MAX, HISTORY_WATCHERS_MAX);
 }
 

@@ -44,7 +44,6 @@ static int disturb(struct faults *faults, const char *fault, unsigned victim)
     int rv;
 
     snprintf(target, sizeof target, "%u", victim);
-    nodes_pause_ms(rng_below(&faults->rng, BEGIN_MS_MAX));
     rv = nodes_kill(faults->nodes, fault, target);
     if (rv != 0) {
         return rv;
@@ -57,6 +56,7 @@ int replacement_run(struct faults *faults, unsigned k, const char *fault, unsign
 {
     struct replacement replacement = {.nodes = faults->nodes, .k = k};
     pthread_t thread;
+    bool was_over;
     int rv;
 
     if (pthread_create(&thread, NULL, replace, &replacement) != 0) {
@@ -66,10 +66,16 @@ int replacement_run(struct faults *faults, unsigned k, const char *fault, unsign
     if (rng_below(&faults->rng, 2) == 0) {
         wait_for_join(&replacement);
     }
+    nodes_pause_ms(rng_below(&faults->rng, BEGIN_MS_MAX));
+    was_over = atomic_load(&replacement.ended);
     rv = disturb(faults, fault, victim);
     pthread_join(thread, NULL);
     if (rv == -1 || replacement.result == 0) {
         return rv;
+    }
+    if (was_over || rv == NODES_CANNOT) {
+        fault_wrong(faults, "the replacement of node%u fails, though nothing disturbed it", k);
+        return -1;
     }
     printf("%s of node%u interrupted the replacement of node%u: repeating it\n", fault, victim, k);
     if (nodes_wait_ready(faults->nodes, victim) != 0 || !fault_wait_acknowledged(faults) ||

@@ -236,6 +236,22 @@ void report_print(FILE *file, struct report *report)
     print_pauses(file, report);
 }
 
+bool report_has_steps(FILE *file, const struct report *report, const struct options *o,
+                      unsigned n_refused)
+{
+    bool wants_faults = o->leader_kills > 0 || strcmp(o->faults, "none") != 0;
+
+    if (wants_faults && report->n_pauses <= n_refused) {
+        fprintf(file, "wrong: the run had no fault; perhaps none of --faults fits the cluster\n");
+        return false;
+    }
+    if (report->n_operations == 0) {
+        fprintf(file, "wrong: the run had no operation\n");
+        return false;
+    }
+    return true;
+}
+
 bool report_is_enough(FILE *file, const struct report *report, const struct options *o)
 {
     const size_t *n = report->checked;

@@ -37,6 +37,11 @@ void report_add_counts(struct report *report, const size_t counts[CHECK_COUNTS])
 
 void report_print(FILE *file, struct report *report);
 
+/* False if a run had no operation, or no fault although OPTIONS ask for some; then it prints that.
+ * N_REFUSED of its faults didn't take place, because the cluster refused them. */
+bool report_has_steps(FILE *file, const struct report *report, const struct options *options,
+                      unsigned n_refused);
+
 /* False if a run with OPTIONS checked too little to prove anything; then it prints what lacks. */
 bool report_is_enough(FILE *file, const struct report *report, const struct options *options);
 

@@ -43,6 +43,29 @@ static void a_run_that_checked_too_little_proves_nothing(void **state)
     fclose(file);
 }
 
+static void a_run_without_a_fault_or_an_operation_fails(void **state)
+{
+    const struct options with_faults = {.faults = "evacuate"};
+    const struct options with_kills = {.faults = "none", .leader_kills = 1};
+    const struct options without_faults = {.faults = "none"};
+    const struct report whole = {.n_operations = 1, .n_pauses = 1};
+    const struct report calm = {.n_operations = 1};
+    const struct report idle = {.n_pauses = 1};
+    FILE *file = tmpfile();
+
+    (void)state;
+    assert_non_null(file);
+    assert_true(report_has_steps(file, &whole, &with_faults, 0));
+    assert_true(report_has_steps(file, &calm, &without_faults, 0));
+    assert_int_equal(ftell(file), 0);
+    assert_false(report_has_steps(file, &whole, &with_faults, 1));
+    assert_false(report_has_steps(file, &calm, &with_faults, 0));
+    assert_false(report_has_steps(file, &calm, &with_kills, 0));
+    assert_false(report_has_steps(file, &idle, &with_faults, 0));
+    assert_false(report_has_steps(file, &idle, &without_faults, 0));
+    fclose(file);
+}
+
 /* -- Pauses ------------------------------------------------------------------- */
 
 /* Writes were acknowledged at 1, 10, 11, 50 and 52 ms. */
@@ -196,6 +219,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_run_that_checked_too_little_proves_nothing),
+        cmocka_unit_test(a_run_without_a_fault_or_an_operation_fails),
         cmocka_unit_test(a_pause_is_the_longest_time_without_an_acknowledged_write),
         cmocka_unit_test(windows_add_up),
         cmocka_unit_test(a_death_that_nobody_caused_is_told),

@@ -170,10 +170,10 @@ static int run_windows(struct run *run)
 {
     const struct options *o = run->options;
     bool kills_leaders = o->leader_kills > 0;
-    int64_t end_us = kills_leaders ? NO_TIME_LIMIT : nodes_now_us() + o->time_s * INT64_C(1000000);
     unsigned n_others =
         faults_have(&faults, FAULT_WITH_OTHERS) && o->others == 0 ? OTHERS_MIN : o->others;
     int status = EXIT_SUCCESS;
+    int64_t end_us;
 
     for (unsigned i = 0; i < o->clients; i++) {
         client_init(&run->clients[i], &run->plan, i);
@@ -186,6 +186,7 @@ static int run_windows(struct run *run)
                          others_create(&faults.others, &run->nodes, n_others) != 0)) {
         return EXIT_CANT_RUN;
     }
+    end_us = kills_leaders ? NO_TIME_LIMIT : nodes_now_us() + o->time_s * INT64_C(1000000);
     while (status == EXIT_SUCCESS && nodes_now_us() < end_us && !atomic_load(&faults.ended) &&
            (!kills_leaders || faults.leader_kills > 0)) {
         int64_t window_end_us = nodes_now_us() + o->window_s * INT64_C(1000000);
@@ -235,6 +236,10 @@ static int conclude(struct run *run, int status)
     if (faults.deaths.n_died > 0 || faults.n_wrong > 0) {
         printf("daemons that died of a signal that nobody sent: %u; other wrong things: %u\n",
                faults.deaths.n_died, faults.n_wrong);
+        return EXIT_FAILURE;
+    }
+    if (status == EXIT_SUCCESS && faults.n_impossible == 0 &&
+        !report_has_steps(stdout, &run->report, run->options, faults.n_refused)) {
         return EXIT_FAILURE;
     }
     if (status == EXIT_SUCCESS && !report_is_enough(stdout, &run->report, run->options)) {
