@@ -34,5 +34,5 @@ def test_rolling_upgrade(keep_for_test):
     assert not any(set_aside(member) for member in cluster.members)
 
     step("An old program can still join")
-    cluster.add(old)
+    cluster.add_spare(old)
     workload.await_writes()
