@@ -85,6 +85,7 @@ include test/drills/local.mk
 include test/health/local.mk
 include test/shell/local.mk
 include test/mutation/local.mk
+include test/promises/local.mk
 include bench/local.mk
 include contrib/local.mk
 include doc/local.mk

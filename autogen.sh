@@ -41,6 +41,7 @@ export LC_ALL
     list failover_sources test/simulation/failover/*.[ch]
     list unit_tests $(unnamed test/unit/test_*.c)
     list integration_tests $(unnamed test/integration/test_*.c)
+    list promise_patches test/promises/*.patch
     list shell_files $(find test -name '*.sh' -o -name '*.bash' | sort)
     list shell_tests $(unnamed $(find test -name '*.sh' -perm -u+x | sort))
     list python_files $(find test -name '*.py' | sort)
