@@ -103,14 +103,14 @@ def test_wait_covers_a_standby_until_the_holder_changes(site):
 
     def open_on_standby():
         """Returns a connection that holds up a drain. A late move of the address ends it."""
-        site.router.host.ip(f"route flush {address} metric 1")  # That of an earlier attempt.
+        site.router.host.ip(f"route flush {address} metric 1")  # That of a void run.
         site.set_backends(address, backend(b1))
         holder = await_holder_preferred(site, address, *site.nodes)
         standby = next(node for node in site.nodes if node is not holder)
         site.router.host.ip(f"route replace {address} via {standby.ipv4} metric 1")
         site.await_backends(address, b1)
-        try:
-            client = site.lab.cleanup.enter_context(connect(site.client, address, 80))
+        with contextlib.ExitStack() as stack:
+            client = stack.enter_context(connect(site.client, address, 80))
             assert exchange(client).source == standby.ipv4
             site.set_backends(address, backend(b1, state="drain"), backend(b2))
             wait_for("the holder's report", lambda: site.node.records("health").get(
@@ -118,18 +118,13 @@ def test_wait_covers_a_standby_until_the_holder_changes(site):
             result = site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket,
                                        *wait, "--timeout", "1")
             assert exchange(client).backend == "b1"
-        except ConnectionError as error:
-            raise Failure(str(error)) from error
-        if "Not drained" not in result.stderr:  # The standby may have lost its session meanwhile.
-            client.close()
-            raise Failure(str(result))
-        result = site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket, "host",
-                                   "wait", b1.ipv4, "--timeout", "1")
-        if "1 connection is still open" not in result.stderr:
-            client.close()
-            raise Failure(str(result))
+            assert "Not drained" in result.stderr, result
+            result = site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket,
+                                       "host", "wait", b1.ipv4, "--timeout", "1")
+            assert "1 connection is still open" in result.stderr, result
+            site.lab.cleanup.enter_context(stack.pop_all())
         return holder, standby
-    holder, standby = wait_for("a connection on a standby", open_on_standby)
+    holder, standby = site.unless_moved(open_on_standby)
 
     # The client stays silent. The standby forgets it when a third node gets the address.
     site.router.host.ip(f"route delete {address} metric 1")
@@ -293,7 +288,8 @@ def test_connections_of_a_missed_backend_end_beside_nat(whole_site):
 
 def test_unfit_standby_cannot_tell_whether_it_gets_clients(whole_site):
     """A holder goes on offering, and without a leader it stays the holder."""
-    def break_the_holder():
+    def break_the_holder(stalls):
+        start = time.time()
         holder = site.holder(address)
         await_offers(holder, address, {"n1", "n2", "n3"})
         with contextlib.ExitStack() as stack:
@@ -302,7 +298,7 @@ def test_unfit_standby_cannot_tell_whether_it_gets_clients(whole_site):
                 node.store.stop(signal.SIGKILL)
                 stack.callback(node.store.start)
             if read_status(holder)["addresses"][0]["member"] != holder.name:
-                raise Failure("the address has moved meanwhile")
+                stalls.fail(f"{address} has left {holder}", start)
             holder.run("nft", "add table inet wall; add chain inet wall forward "
                        "{ type filter hook forward priority 0; policy drop; }")
             stack.callback(holder.run, "nft", "delete table inet wall")
@@ -312,7 +308,7 @@ def test_unfit_standby_cannot_tell_whether_it_gets_clients(whole_site):
     site = whole_site
     address = site.serve([site.backends[0]], config=CHECKED)
     site.router.await_next_hops(ROUTES["ipv4.routes"], *site.nodes)
-    assert wait_for("a lone holder", break_the_holder)["unknown_addresses"] == 1
+    assert site.with_stalls(break_the_holder)["unknown_addresses"] == 1
 
 
 def test_traffic_and_checks_go_on_without_the_store(site):
@@ -382,7 +378,8 @@ def test_standby_cannot_vouch_for_an_unchecked_address(site):
     checked = site.serve([site.backends[0]], config={
         "traffic.with": address, "tcp.80.healthcheck": "true", "udp.80.healthcheck": "true"})
 
-    def stop_all_but_a_standby():
+    def stop_all_but_a_standby(stalls):
+        start = time.time()
         holder = await_holder_preferred(site, address, *site.nodes)
         await_holder_preferred(site, checked, *site.nodes)
         standby = next(node for node in site.nodes if node is not holder)
@@ -392,12 +389,12 @@ def test_standby_cannot_vouch_for_an_unchecked_address(site):
             node.store.stop(signal.SIGKILL)
         try:
             if site.router.announcers(address).get(standby) != STANDBY:
-                raise Failure("the address has moved meanwhile")
+                stalls.fail(f"{standby} is no standby any more", start)
             return await_status(standby, "unknown", "the address has no health checks")
         finally:
             for node in stopped:
                 node.store.start()
-    assert wait_for("a lone standby", stop_all_but_a_standby)["unknown_addresses"] == 1
+    assert site.with_stalls(stop_all_but_a_standby)["unknown_addresses"] == 1
     await_status(site.node, "served")
 
 

@@ -5,7 +5,6 @@ import os
 import re
 import shutil
 import signal
-import time
 import types
 
 import pytest
@@ -16,6 +15,7 @@ from fixture import COMMAND_PAUSE_S, FAMILIES, await_text, blocks, running_site
 from holders import translates
 from lab import Failure, wait_for
 from peers import UDP, Server, await_answer, await_outcomes
+from stalls import Stopwatch
 
 TAKES_ADDRESS = "It takes the listen address on the link; it needs arp_ignore"
 REMINDER_S = 30  # A holder announces its address so often without a cause.
@@ -136,23 +136,26 @@ def test_a_backend_that_answers_arp_loses_without_a_majority_too(keep_for_test):
     def get_neighbour():
         return site.client.run("ip", "neighbour", "show", address)
 
-    def wins_the_client_back():
-        """False: the machine was too slow to show that each request causes an announcement."""
-        end = time.monotonic() + REMINDER_S / 2
-        for _ in range(N_FIRST_ANNOUNCEMENTS + 1):
-            site.client.ip("neighbour flush all")
-            with site.client.make_socket(address, UDP) as client:
-                client.sendto(b"?", (address, 9))
-            if b2.mac not in get_neighbour():  # A kernel answers faster than a daemon.
-                return False
-            wait_for("an announcement", lambda: any(
-                node.mac in get_neighbour() for node in site.nodes), COMMAND_PAUSE_S)
-        return time.monotonic() < end
+    def has_learnt_b2():
+        """b2 answers first, but the announcement may come before the test looks."""
+        site.client.ip("neighbour flush all")
+        with site.client.make_socket(address, UDP) as client:
+            client.sendto(b"?", (address, 9))
+        return b2.mac in get_neighbour()
+
+    def win_the_client_back(stalls):
+        """Neither the first announcements nor the reminders suffice for so many requests."""
+        with Stopwatch(stalls, usual_s=10, limit_s=REMINDER_S / 2) as watch:
+            for _ in range(N_FIRST_ANNOUNCEMENTS + 1):
+                wait_for("the answer of b2", has_learnt_b2)
+                wait_for("an announcement", lambda: any(
+                    node.mac in get_neighbour() for node in site.nodes), COMMAND_PAUSE_S)
+        watch.check("the announcement after each request")
 
     def await_winner(among):
         winner = wait_for("a holder", lambda: next(
             (node for node in among if translates(node, address)), None), COMMAND_PAUSE_S)
-        wait_for("an announcement after each request", wins_the_client_back, COMMAND_PAUSE_S)
+        site.with_stalls(win_the_client_back)
         await_backends(site.client, address, b1)
         return winner
 

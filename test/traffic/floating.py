@@ -10,7 +10,7 @@ import pytest
 from fixture import CHECKED, FAMILIES, await_text, running_site
 from lab import Failure, wait_for
 from peers import TCP, UDP, Connections, Server, ask, connect
-from stalls import PAUSED_ENOUGH_S
+from stalls import PAUSED_ENOUGH_S, Stopwatch
 
 CHECK = CHECKED | {"healthcheck.port": "80"}
 PAUSE_S = 0.1
@@ -352,14 +352,14 @@ def test_renewals_pause_and_a_frozen_node_falls_silent(site):
     def have_long_lifetimes(node):
         return sum(each > ANSWER_S + 2 for each in lifetimes(node)) == len(addresses)
 
-    def falls_silent_first():
-        """False: the machine was too slow to show it."""
+    def fall_silent_first(stalls):
+        start = time.time()
         node = await_served(site, addresses, site.nodes)
-        if not have_long_lifetimes(node):
-            return False
-        with frozen(site.nodes):
-            if not have_long_lifetimes(node) or lifetimes(other(site, node)):
-                return False
+        wait_for("a renewal", lambda: have_long_lifetimes(node), PAUSE_S)
+        with Stopwatch(stalls, usual_s=ANSWER_S + 1, limit_s=ANSWER_S + 2) as watch, \
+                frozen(site.nodes):
+            if lifetimes(other(site, node)):
+                stalls.fail("the other node has the addresses", start)
             time.sleep(ANSWER_S + 0.2)
             site.client.ip("neighbour flush all")
             knock(site.client, addresses, 9, UDP)
@@ -373,8 +373,9 @@ def test_renewals_pause_and_a_frozen_node_falls_silent(site):
             for address in addresses:
                 assert node.mac not in site.client.run("ip", "neighbour", "show", address)
             left = lifetimes(node)
-            assert all(each <= 5 for each in left), left
-            return len(left) == len(addresses)
+        assert all(each <= 5 for each in left), left
+        if len(left) != len(addresses):
+            watch.fail("the addresses had left")
 
     with Services(site):
         addresses = create_pair(site)
@@ -386,7 +387,7 @@ def test_renewals_pause_and_a_frozen_node_falls_silent(site):
         wait_for("an element", lambda: addresses[0] in holder.run(
             "nft", "list", "set", "arp", "lbstate", "vouched"), PAUSE_S)
         await_pause(holder)
-        wait_for("silence before the addresses leave", falls_silent_first, PAUSE_S)
+        site.with_stalls(fall_silent_first)
         await_served(site, addresses, site.nodes)
 
 

@@ -64,19 +64,19 @@ def await_recorded(site, addresses):
 
 def gather(site, addresses, holder=None):
     """Returns the node that holds all ADDRESSES, which each node knows, and then the others."""
-    def attempt():
-        site.lab.await_serving()
-        for verb in ("evacuate", "restore"):
-            for node in others:
-                wait_for(verb, lambda: [holder.lbctl("cluster", verb, node.name)])
-        await_only(site, addresses, [holder])
-        time.sleep(PROOF_S)
+    def is_known():
         return all(each["member"] == holder.name for node in site.nodes for each in node.request(
             "GET", "/internal/traffic/status?consistency=local")["addresses"])
 
     holder = holder or site.holder(addresses[0])
     others = [node for node in site.nodes if node is not holder]
-    wait_for("one holder of all addresses", attempt)
+    site.lab.await_serving()
+    for verb in ("evacuate", "restore"):
+        for node in others:
+            wait_for(verb, lambda: [holder.lbctl("cluster", verb, node.name)])
+    await_only(site, addresses, [holder])
+    time.sleep(PROOF_S)
+    wait_for("each copy to name the holder", is_known)
     return holder, *others
 
 

@@ -3,6 +3,7 @@ import concurrent.futures
 import json
 import re
 import signal
+import time
 
 import pytest
 
@@ -145,19 +146,14 @@ def test_new_connections_are_measured(site):
         [busy, b1.ipv4]]
     assert site.node.request("GET", f"{connections}?project=other")["connections"] == []
 
-    def measure():
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            listing = pool.submit(site.node.lbctl, "host", "list", "-f", "json")
-            n_made = 0
-            while not concurrent.futures.wait([listing], 0.02).done:
-                ask(site.client, busy, 80)
-                n_made += 1
-        rates = [host["new_per_second"] for host in json.loads(listing.result())]
-        if None in rates or not rates[0]:
-            raise Failure(str(rates))
-        assert rates[0] <= n_made and rates[1] == 0, (rates, n_made)
-        return rates
-    wait_for("a rate", measure)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        listing = pool.submit(site.node.lbctl, "host", "list", "-f", "json")
+        n_made = 0
+        while not concurrent.futures.wait([listing], 0.02).done:
+            ask(site.client, busy, 80)
+            n_made += 1
+    rates = [host["new_per_second"] for host in json.loads(listing.result())]
+    assert 0 < rates[0] <= n_made and rates[1] == 0, (rates, n_made)
 
 
 def test_metrics_list_a_limited_number_of_backends(site):
@@ -364,21 +360,22 @@ def test_no_majority_is_needed(site):
     grow(site)
     address = site.serve(site.backends[:1])
 
-    def isolate():
+    def isolate(stalls):
+        start = time.time()
         holder, *rest = others(site, address)
         for node in rest:
             node.store.stop(signal.SIGKILL)
         local = holder.request("GET", f"/internal/traffic/{LBS}/{address}?consistency=local")
-        if local["holder"]["member"] == holder.name:
-            return holder, rest
-        for node in rest:  # The address has moved in the last moment.
-            node.store.start()
-        site.lab.await_serving()
-        return None
+        if local["holder"]["member"] != holder.name:
+            for node in rest:
+                node.store.start()
+            site.lab.await_serving()
+            stalls.fail(f"{address} has left {holder}", start)
+        return holder, rest
 
     await_text("another member's view", lambda: others(site, address)[1].lbctl(
         "lb", "info", "lan", address, "-f", "json"), '"connections_unknown":null')
-    holder, rest = wait_for("a holder without a majority", isolate)
+    holder, rest = site.with_stalls(isolate)
     with Connections(site.client, [address], 80, 3):
         await_info(holder, address, "| unchecked | 3 |", "only this member's own view")
     await_check(holder, address, 0, "warning +holder: No leader answered", "ok +backend b1",

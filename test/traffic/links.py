@@ -12,6 +12,7 @@ from fixture import COMMAND_PAUSE_S, FAMILIES, await_text, running_site
 from holders import await_move
 from lab import Failure, wait_for
 from peers import Server, await_outcomes
+from stalls import Stopwatch
 
 ARP_LIMIT = 15
 STOPPING_S = 5
@@ -152,23 +153,22 @@ def test_holder_whose_interface_refuses_frames_loses_its_addresses(site):
 
 
 def test_stopped_holder_is_lost_with_its_link(site):
-    def moves_early():
-        """False: the machine was slow."""
+    def move_early(stalls):
+        """The others must not wait for a restart."""
         old = site.holder(address)
         time.sleep(1.5)  # The others find out that its kernel answers.
-        start = time.monotonic()
-        old.traffic.stop()
-        old.on(site.front).cut_off()
-        await_move(site, address, old)
-        seconds = time.monotonic() - start
+        with Stopwatch(stalls, usual_s=2.5, limit_s=STOPPING_S - 1) as watch:
+            old.traffic.stop()
+            old.on(site.front).cut_off()
+            await_move(site, address, old)
         old.on(site.front).plug_in()
         old.traffic.start()
         site.lab.await_serving()
-        return seconds < STOPPING_S - 1
+        watch.check("the move")
 
     for family in FAMILIES:
         address = site.serve(site.backends, family)
-        wait_for("a move before the time for a restart is over", moves_early)
+        site.with_stalls(move_early)
         site.delete(address)
 
 

@@ -13,6 +13,7 @@ from lab import TWO_CAPABILITIES, Failure, running_lab, wait_for
 from peers import (ATTEMPT_S, UDP, Server, ask, await_outcomes, connect, exchange, outcome,
                    read_answer)
 from routing import Bird
+from stalls import Stopwatch
 
 LIFETIME_S = 3
 SINGLE_OFFERS_MAX = 1000
@@ -58,8 +59,7 @@ def test_restart_withdraws_nothing(site):
     node, b1 = site.node, site.backends[0]
     addresses = [site.serve([b1], family) for family in FAMILIES]
 
-    def timed_restart():
-        """Returns the deleted addresses, unless the machine was too slow to tell."""
+    def restart(stalls):
         monitor = node.spawn("monitor", "ip", "-o", "monitor", "address")
         log = node.log("monitor")
 
@@ -67,21 +67,20 @@ def test_restart_withdraws_nothing(site):
             start = len(log.read_text())
             wait_for("renewals", lambda: all(f" {address}/" in log.read_text()[start:]
                                              for address in addresses))
-        started = time.monotonic()
         await_renewals()
         start = len(log.read_text())
-        node.traffic.stop()
-        node.traffic.start()
-        wait_for("the records", lambda: node.lbctl("lb", "check", "lan", addresses[0]))
-        await_renewals()
-        is_quick = time.monotonic() - started < LIFETIME_S
+        with Stopwatch(stalls, usual_s=1.5, limit_s=LIFETIME_S - 0.5) as watch:
+            node.traffic.stop()
+            node.traffic.start()
+            wait_for("the records", lambda: node.lbctl("lb", "check", "lan", addresses[0]))
+            await_renewals()
         monitor.kill()
-        deleted = re.findall("^Deleted.*", log.read_text()[start:], re.MULTILINE)
-        return [deleted] if is_quick or not deleted else None
-    assert wait_for("a restart in time", timed_restart) == [[]]
+        if deleted := re.findall("^Deleted.*", log.read_text()[start:], re.MULTILINE):
+            watch.fail(f"the restart has withdrawn offers: {deleted}")
+    site.with_stalls(restart)
 
     # Without lbstated, the offers and rules of the last run go on, and nothing answers by ARP.
-    def restart_alone():
+    def restart_alone(stalls):
         wait_for("the offers", lambda: offers(node) == set(addresses))
         node.store.stop()
         node.traffic.stop()
@@ -93,13 +92,14 @@ def test_restart_withdraws_nothing(site):
         deadline = time.monotonic() + 2 * LIFETIME_S
         while offers(node) == set(addresses) and time.monotonic() < deadline:
             time.sleep(0.5)
-        has_lasted = offers(node) == set(addresses)
+        has_lasted, end = offers(node) == set(addresses), time.time()
         if has_lasted:
             site.await_backends(addresses[1], b1)
         node.store.start()
+        if not has_lasted:
+            stalls.fail("the offers have expired", end - LIFETIME_S - 1, enough_s=1)
         node.await_ready()
-        return has_lasted
-    wait_for("offers that outlast their lifetime", restart_alone)
+    site.with_stalls(restart_alone)
 
 
 def test_bridges_are_repaired_and_cleaned_up(site):

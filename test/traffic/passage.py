@@ -6,13 +6,13 @@ import contextlib
 import json
 import signal
 import threading
-import time
 
 import pytest
 
 from fixture import running_site
 from lab import Failure, wait_for
 from peers import TCP, UDP, Server, ask, await_answer, send_segment, start_thread
+from stalls import Stopwatch
 
 NODE_SOURCE = {"traffic.source": "node"}
 UNCLEAR = "meta length > 1"  # It is always true, and lbtrafficd doesn't know that.
@@ -294,7 +294,7 @@ def test_missing_default_route_is_named(site):
         for address, source in addresses.items():
             knock(client, address, source=source)
 
-    def ends_without_clients():
+    def end_without_clients(stalls):
         """A loss is forgotten after 30 s anyway."""
         for option in ("-4", "-6"):
             node.attempt("ip", option, "route", "delete", "default")
@@ -303,11 +303,11 @@ def test_missing_default_route_is_named(site):
                 address: ["error: The node has no route back", f"default route for IPv{version}"]
                 for address, version in zip(addresses, (4, 6))})
             assert not passes_check(node)
-        start = time.monotonic()
-        node.route(client.on(site.front))
-        await_findings(node, {})
-        return time.monotonic() - start < 20
-    wait_for("the end of the finding by the route", ends_without_clients)
+        with Stopwatch(stalls, usual_s=12, limit_s=20) as watch:
+            node.route(client.on(site.front))
+            await_findings(node, {})
+        watch.check("the end of the finding")
+    site.with_stalls(end_without_clients)
 
     def knock_beside_served_clients():
         knock_all()

@@ -138,14 +138,6 @@ def test_firewalld(site):
                     f"--system-config={folder}", f"--default-config={UNPACKED}/usr/lib/firewalld")
     wait_for("firewalld's rules",
              lambda: "filter_IN_public" in site.node.run("nft", "list", "chains"), pause_s=0.3)
-
-    def follow_recipe():
-        """firewall-cmd gives a slow daemon only 25 s to reply."""
-        try:
-            return [site.shell(site.node, f"export {' '.join(settings)} "
-                               f"PATH={UNPACKED}/usr/bin:$PATH\n" + recipe("firewalld")[0])]
-        except Failure as failure:
-            assert "Did not receive a reply" in str(failure), failure
-            raise
-    wait_for("firewalld's reply", follow_recipe)
+    site.shell(site.node, f"export {' '.join(settings)} PATH={UNPACKED}/usr/bin:$PATH\n" +
+               recipe("firewalld")[0])
     expect_working(site)

@@ -5,7 +5,7 @@ import sys
 
 import pytest
 
-from fixture import COMMAND_PAUSE_S, blocks, running_site
+from fixture import COMMAND_PAUSE_S, await_text, blocks, running_site
 from lab import wait_for
 from needs import require
 from servers import running
@@ -75,6 +75,9 @@ def test_proxy_skips_a_stopped_node(site, alice, tmp_path):
         remotes = alice("lbctl remote list")
         assert f"{proxy.ipv4}:8444" in remotes and "192.0.2.11" not in remotes, remotes
         site.nodes[2].store.stop()
+        await_text("the proxy's log", proxy.log("haproxy").read_text, "lbstate-api/n3 is DOWN")
+        for node in site.nodes[:2]:
+            node.await_ready()
         for _ in site.nodes:  # The proxy takes the nodes in turn.
-            await_networks("lbctl", lambda: json.loads(alice(LIST_NETWORKS)))
+            assert names(json.loads(alice(LIST_NETWORKS))) == ["lan"]
     site.nodes[2].store.start()

@@ -4,12 +4,16 @@ import os
 import pathlib
 import re
 import signal
+import time
 
 import pytest
 
 from fixture import CHECKED, FAMILIES, await_text, running_site
 from lab import wait_for
 from peers import Server, await_outcomes
+from stalls import Stopwatch
+
+HAND_OVER_S = 5  # For so long a node that leaves waits for the leader.
 
 
 @pytest.fixture(scope="module")
@@ -49,14 +53,18 @@ def cut_power(node):
 
 def isolate_holder(site, address):
     """Cuts the power of two nodes. Returns the third, whose copy names it as the holder."""
-    def attempt():
+    def scenario(stalls):
+        start = time.time()
         await_cluster(site)
-        holder = site.holder(address)
+        holder = wait_for("the holder to know it", lambda: own_view(
+            node := site.holder(address)).get(address) == node.name and node)
         for node in site.nodes:
             if node is not holder:
                 cut_power(node)
-        return own_view(holder).get(address) == holder.name and holder
-    return wait_for("a holder without a majority", attempt)
+        if own_view(holder).get(address) != holder.name:
+            stalls.fail(f"{address} has left {holder}", start)
+        return holder
+    return site.with_stalls(scenario)
 
 
 def test_the_daemon_keeps_its_priority(site):
@@ -83,13 +91,14 @@ def test_shutdown_hands_addresses_over(site):
                  leader.request("POST", "/internal/cluster/transfer", {"server_name": leader.name}))
         n_before = old.traffic.log.read_text().count("Gave up all addresses")
 
-        def hand_over():
-            """False: a slow machine has taken longer than the daemon waits."""
+        def hand_over(stalls):
             await_cluster(site)
-            old.traffic.send(signal.SIGUSR1)
-            old.traffic.reap()
-            return old.traffic.log.read_text().count("Gave up all addresses") > n_before
-        wait_for("a hand-over", hand_over)
+            with Stopwatch(stalls, usual_s=2, limit_s=HAND_OVER_S) as watch:
+                old.traffic.send(signal.SIGUSR1)
+                old.traffic.reap()
+            if old.traffic.log.read_text().count("Gave up all addresses") == n_before:
+                watch.fail(f"{old} has left without a hand-over")
+        site.with_stalls(hand_over)
         holders = wait_for("the holders", lambda: [other.records("holder")])[0]
         assert old.name not in [holder["member"] for holder in holders.values()], holders
         old.store.stop()

@@ -14,13 +14,14 @@ import pytest
 
 import direct_lab
 from fixture import FAMILIES, await_text, backend, running_site
-from lab import LIMIT_S, Failure, wait_for
+from lab import LIMIT_S, wait_for
 from peers import (UDP, Connections, Server, ask, await_outcomes, connect, exchange, knocking,
                    outcome, send_segment)
 from servers import frozen
 
 HOURLY = {"healthcheck": "true", "healthcheck.interval": "3600"}
 FIRST_SYN_MEMORY_S = 5  # The timeout of the set `asking`.
+SYN_PAUSE_S = 1  # A daemon that is held up for so long misses a client's next SYN.
 METRICS_PORT = 9181
 N_CLIENTS = 30
 SYN = 2
@@ -141,19 +142,18 @@ def await_problem(site, severity, text):
 
 
 def survive(site, fault, client, addresses, hosts, port=80, while_dead=lambda: None):
-    """The first of HOSTS has FAULT, and the others must serve all clients. A daemon that the
-    machine holds up for seconds loses some, so that is tried again. Without the second try, ten
-    clients of each address would fail."""
-    def attempt():
+    """The first of HOSTS has FAULT, and the others must serve all clients. Without the second try,
+    ten clients of each address would fail."""
+    def scenario(stalls):
         for address in addresses:
             await_outcomes(client, address, port, {host.name for host in hosts})
         with fault():
+            start = time.time()
             seen = burst(client, addresses, port)
             if seen != {host.name for host in hosts[1:]}:
-                raise Failure(f"saw {seen}")
+                stalls.fail(f"the clients saw {seen}", start, SYN_PAUSE_S)
             while_dead()
-        return True
-    wait_for("a fault without a failed client", attempt)
+    site.with_stalls(scenario)
 
 
 @pytest.mark.parametrize("name", FAULTS)
@@ -210,12 +210,14 @@ def test_affinity_moves_the_client_and_brings_it_back(site):
     name = ask(site.client, address, 80).backend
     usual = next(host for host in site.backends if host.name == name)
 
-    def attempt():
+    def scenario(stalls):
         site.await_backends(address, usual)
+        start = time.time()
         with stopped(site, usual):
             seen = burst(site.client, [address])
-        return len(seen) == 1 and seen < {host.name for host in site.backends} - {name}
-    wait_for("one other backend for all connections", attempt)
+        if len(seen) != 1 or not seen < {host.name for host in site.backends} - {name}:
+            stalls.fail(f"the clients of {name} saw {seen}", start, SYN_PAUSE_S)
+    site.with_stalls(scenario)
     site.await_backends(address, usual)
 
 
@@ -272,8 +274,9 @@ def test_a_third_refusal_stays_hidden_after_a_new_diversion(site):
         wait_for(f"{n} repeated SYNs", lambda: get_repetitions(client) >= n or
                  select.select([], [client], [], 0)[1], 0.02)
 
-    def attempt():
+    def scenario(stalls):
         site.await_backends(address, *site.backends)
+        start = time.time()
         with site.client.make_socket(address) as client:
             with contextlib.ExitStack() as stack:
                 client.bind(("", next(ports)))
@@ -285,8 +288,9 @@ def test_a_third_refusal_stays_hidden_after_a_new_diversion(site):
                 with stopped(site, site.backends[0]), knocking(site.client, address):
                     await_repetitions(client, 2)
             select.select([], [client], [], LIMIT_S)
-            return client.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) == 0
-    wait_for("a client that is served after three refusals", attempt)
+            if error := client.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR):
+                stalls.fail(f"the client got the error {error}", start, SYN_PAUSE_S)
+    site.with_stalls(scenario)
 
 
 @pytest.mark.parametrize("family, allowed", [("ipv4", ""), ("ipv6", "::/0")])

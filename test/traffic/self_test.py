@@ -153,6 +153,11 @@ def test_an_unknown_fault_fails_the_status_unless_clients_are_served(site):
         site.unless_moved(scenario)
 
 
+def list_neighbours(site, addresses):
+    return [(node, line) for node in site.nodes for address in addresses
+            if (line := node.run("ip", "neighbour", "show", address))]
+
+
 def test_tries_reach_no_server_and_are_not_counted(site):
     b1, b2, _ = site.backends
     with b1.make_socket("::") as listener, Server(b2, 9000):
@@ -166,7 +171,7 @@ def test_tries_reach_no_server_and_are_not_counted(site):
         resets = {f"reset{i}": f"{to(address)} {OF_TRIES} tcp flags == rst"
                   for i, address in enumerate(addresses)}
 
-        def tries_cause_no_arp():
+        def scenario():
             """A node that has stood in during a stall rightly routes late packets on."""
             for node in site.nodes:
                 node.ip(*(f"neighbour flush to {address} nud all" for address in addresses))
@@ -175,9 +180,8 @@ def test_tries_reach_no_server_and_are_not_counted(site):
                 wait_for("two tries of each", lambda: min(
                     n for name, n in read().items() if name != "empty") >= 2, COMMAND_PAUSE_S)
                 assert read()["empty"] == 0
-            return not any(node.run("ip", "neighbour", "show", address)
-                           for node in site.nodes for address in addresses)
-        wait_for("tries without ARP", tries_cause_no_arp)
+            assert not list_neighbours(site, addresses)
+        site.unless_moved(scenario)
         with pytest.raises(BlockingIOError):
             listener.accept()
         for address in addresses:
@@ -454,13 +458,14 @@ def test_the_rate_is_limited(site, source, rate):
         "listen_address": address, "config": HOURLY | {"traffic.prefer": site.node.name},
         **direct_lab.targets([backend(site.backends[0])], "80")}})
     try:
-        def is_slow_enough():
-            start = time.monotonic()
-            with counting(site, tries=f"ip daddr 198.18.0.0/22 {OF_TRIES} {SYN}") as read:
-                wait_for("tries", lambda: read()["tries"] >= 6 * rate, COMMAND_PAUSE_S)
-                return read()["tries"] <= rate * (time.monotonic() - start + 2)
-        # The first round may have begun before all addresses had a holder.
-        wait_for(f"{rate} tries a second", is_slow_enough)
+        wait_for("the holders", lambda: site.node.records("holder").keys() >= set(addresses))
+        if source == "listen":
+            # A round may have begun with up to 256 of them. It keeps the rate of 25 to its end.
+            time.sleep(256 / 25 + 1)
+        start = time.monotonic()
+        with counting(site, tries=f"ip daddr 198.18.0.0/22 {OF_TRIES} {SYN}") as read:
+            wait_for("tries", lambda: read()["tries"] >= 6 * rate, COMMAND_PAUSE_S)
+            assert read()["tries"] <= rate * (time.monotonic() - start + 2)
     finally:
         transact(lambda address: {"op": "delete", "name": address})
         site.write("DELETE", f"networks/{source}")
@@ -560,13 +565,12 @@ def test_testers_on_a_bridge_with_br_netfilter(site):
     addresses = [site.create(site.backends[:1], family, config=EXPECTING) for family in FAMILIES]
     addresses.append(direct_lab.create(site, site.backends[:1], config=HOURLY))
 
-    def tries_pass_without_arp():
+    def scenario():
         for node in site.nodes:
             node.ip(*(f"neighbour flush to {address} nud all" for address in addresses))
         for address in addresses:
             await_check(site.node, address, 0, r"ok +connection tcp/")
         await_check(site.node, addresses[0], 0, r"ok +connection udp/")
-        return not any(node.run("ip", "neighbour", "show", address)
-                       for node in site.nodes for address in addresses)
-    wait_for("tries without ARP", tries_pass_without_arp)
+        assert not list_neighbours(site, addresses)
+    site.unless_moved(scenario)
     await_problems(site.node, {})

@@ -10,7 +10,7 @@ from fixture import CHECKED, FAMILIES, await_text, running_site
 from holders import PAUSE_S, PROOF_S, TAKEN, await_only, await_recorded, events, gather, translates
 from lab import Failure, Node, wait_for
 from peers import Connections, Server
-from stalls import PAUSED_ENOUGH_S, WINDOW_S, Stalls
+from stalls import PAUSED_ENOUGH_S
 
 YIELDED = "Yielding an address to another machine"
 
@@ -82,15 +82,18 @@ def test_another_cluster_on_the_link_holds_up_nothing(site):
 def test_second_machine_takes_over_and_keeps_the_addresses(site):
     b1 = site.backends[0]
 
-    def scenario():
-        """False: a slow machine has let the holder have its lease before it asked the link."""
+    def scenario(stalls):
         with contextlib.ExitStack() as stack:
             server = stack.enter_context(Server(b1, 9000))
             old, new = gather(site, addresses)
             n_before = len(events(new, TAKEN))
+            start = time.time()
             old.pull_cable()
             await_only(site, addresses, [new])
             taken = events(new, TAKEN)[n_before:]
+            if not all("That machine has been silent" in each["reason"] for each in taken):
+                old.plug_in()
+                stalls.fail(f"the move wasn't the quick one: {taken}", start - PROOF_S)
             assert {(each["address"], each["from"]) for each in taken} == {
                 (address, old.name) for address in addresses}, taken
             await_check(new, True, f"{new.name} stands in for the holder, {old.name}",
@@ -109,17 +112,18 @@ def test_second_machine_takes_over_and_keeps_the_addresses(site):
             await_check(new, True, "stands in")
             connections.check()
 
+            start = time.time()
             old.plug_in()
             if await_recorded(site, addresses) is old:
-                return False
+                # It may get its lease before it has asked the link.
+                stalls.fail(f"the addresses have returned to {old}", start)
             connections.check()
             await_check(old, True)
-            return all("That machine has been silent" in each["reason"] for each in taken)
 
     set_failover(site, "120")
     with Server(b1, 9000):
         addresses = serve_both_families(site, target_port="9000", config=CHECKED)
-    wait_for("a quick move, and none back", scenario)
+    site.with_stalls(scenario)
 
 
 def test_holder_without_lbstated_tells_of_a_recovery_on_the_link(site):
@@ -253,8 +257,7 @@ def test_holder_with_an_empty_server_is_replaced(site):
 
 
 def test_pauses_and_restarts_move_nothing(site):
-    def scenario():
-        """False: the machine was so slow that a move was right."""
+    def scenario(stalls):
         start = time.time()
         holder, other = gather(site, addresses)
         n_before = len(events(other, TAKEN))
@@ -273,16 +276,11 @@ def test_pauses_and_restarts_move_nothing(site):
         taken = events(other, TAKEN)[n_before:]
         assert not any("machine" in each["reason"] for each in taken), taken
         if taken:
-            time.sleep(WINDOW_S)
-            stall = stalls.longest(start)
-            assert stall.counted_s >= PAUSED_ENOUGH_S, f"{taken} without a reason: {stall}"
-            print(f"once more, because of {taken}, and {stall}")
-        return not taken
+            stalls.fail(f"{other} has stood in: {taken}", start, PAUSED_ENOUGH_S)
 
     set_failover(site, "120")
     addresses = serve_both_families(site)
-    with Stalls(site.lab) as stalls:
-        wait_for("a run without a move", scenario)
+    site.with_stalls(scenario)
 
 
 def test_three_nodes_take_turns_without_a_store(site):

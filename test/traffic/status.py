@@ -1,6 +1,7 @@
 """Three nodes: `lbctl status --check` fails while clients do, also without a majority."""
 import json
 import signal
+import time
 
 import pytest
 
@@ -97,18 +98,21 @@ def lose_majority(site, address):
         status = node.request("GET", "/internal/traffic/status?consistency=local")
         return {each["listen_address"]: each["member"] for each in status["addresses"]}.get(address)
 
-    def attempt():
+    def find_known_holder():
         holder = site.holder(address)
-        if any(own_holder(node) != holder.name for node in site.nodes):
-            return None
+        return all(own_holder(node) == holder.name for node in site.nodes) and holder
+
+    def scenario(stalls):
+        start = time.time()
+        holder = wait_for("each copy to name the holder", find_known_holder)
         for node in site.nodes:
             if node is not holder:
                 node.store.stop(signal.SIGKILL)
-        if own_holder(holder) == holder.name:
-            return holder
-        restore(site)
-        return None
-    return wait_for("a holder that stays", attempt)
+        if own_holder(holder) != holder.name:
+            restore(site)
+            stalls.fail(f"{address} has left {holder}", start)
+        return holder
+    return site.with_stalls(scenario)
 
 
 def restore(site):

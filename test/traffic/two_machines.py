@@ -62,12 +62,10 @@ class Machines:
         wait_for(f"all addresses on {holder}", lambda: self.serving_nodes() == {holder})
 
     def rebalance(self, section, number):
-        """A slow machine can make a node seem silent, so that it gets nothing."""
-        def attempt():
-            self.follow(self.n1, section, number)
-            return self.serving_nodes() == {self.n1, self.n2}
         self.await_lbtrafficd(self.n2)
-        wait_for("addresses on both nodes", attempt, COMMAND_PAUSE_S)
+        self.follow(self.n1, section, number)
+        wait_for("addresses on both nodes", lambda: self.serving_nodes() == {self.n1, self.n2},
+                 COMMAND_PAUSE_S)
 
     def await_lbtrafficd(self, node):
         def attempt():

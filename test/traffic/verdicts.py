@@ -10,6 +10,7 @@ import pytest
 from fixture import CHECKED, FAMILIES, health, running_site
 from lab import Failure, wait_for
 from peers import TCP, UDP, Server, await_answer, start_thread
+from stalls import Stopwatch
 
 NODE_SOURCE = {"traffic.source": "node"}
 
@@ -139,20 +140,20 @@ def test_status_waits_for_the_first_report(site):
     site.serve(site.backends[:1], config=NODE_SOURCE)
     await_errors(node, {})
 
-    def attempt():
-        """A slow machine may miss the two seconds in which lbstated expects the report."""
+    def scenario(stalls):
+        """lbstated expects the report for two seconds."""
         node.traffic.send(signal.SIGSTOP)
         node.store.stop()
-        started = time.monotonic()
-        node.store.start()
-        node.await_ready()
-        waking = threading.Timer(0.2, node.traffic.send, [signal.SIGCONT])
-        waking.start()
-        result = check(node)
+        with Stopwatch(stalls, usual_s=1, limit_s=2) as watch:
+            node.store.start()
+            node.await_ready()
+            waking = threading.Timer(0.2, node.traffic.send, [signal.SIGCONT])
+            waking.start()
+            result = check(node)
         waking.join()
-        assert result.returncode == 0 or time.monotonic() - started >= 2, result.stdout
-        return result.returncode == 0
-    wait_for("a check that passes at once", attempt)
+        if result.returncode != 0:
+            watch.fail(f"the check said {result.stdout}")
+    site.with_stalls(scenario)
 
 
 def test_start_behind_a_dead_port_is_noticed(site):
