@@ -14,7 +14,7 @@ import threading
 import pytest
 
 from api_v2_common import equal, expect, get, lb_op, make_networks, op, pages, revision, transact
-from cluster import CURRENT, LIMIT_S, Failure, running_cluster, wait_for
+from cluster import CURRENT, LIMIT_S, running_cluster, wait_for
 from remote_common import enable_https
 from remotes import User, enrol
 
@@ -34,14 +34,9 @@ def lbctl(server, line, code=0, path=None):
     return result.stdout, result.stderr
 
 
-def await_timeout(server, line, message, path=None):
-    """On a slow machine the second may end before the command has asked anybody."""
-    def attempt():
-        errors = lbctl(server, f"{line} --timeout 1", 4, path)[1]
-        if f"Error: {message}" not in errors:
-            raise Failure(errors)
-        return True
-    wait_for(message, attempt)
+def check_timeout(server, line, message, path=None):
+    errors = lbctl(server, f"{line} --timeout 1", 4, path)[1]
+    assert f"Error: {message}" in errors, errors
 
 
 def backend(name, address, port="8080", **fields):
@@ -323,7 +318,7 @@ def test_waiting_ends_with_the_last_report(server):
 
 def test_a_disabled_host_is_not_called_drained(server):
     transact(server, [balancer("203.0.113.1", backend("a", H4, state="off"), backend("b", H5))])
-    await_timeout(server, f"host disable {H4} --wait",
+    check_timeout(server, f"host disable {H4} --wait",
                   "Disabled, but not confirmed after 1 s. No lbtrafficd holds")
     with holding(server):
         report(server, "203.0.113.1", drained=["a"])
@@ -346,7 +341,7 @@ def test_enabling_waits_for_the_checks(server):
                               text=True, stdout=subprocess.PIPE) as waiter:
             equal(waiter.stdout.readline(), f"Host {H4}: nothing to change\n")
             report(server, "203.0.113.1", [target(H4, "online"), *others], drained=["c"])
-            await_timeout(server, f"host enable {H4} --wait",
+            check_timeout(server, f"host enable {H4} --wait",
                           "After 1 s, 1 of the host's targets is still")
             equal(waiter.poll(), None)
             report(server, "203.0.113.1", [
@@ -451,7 +446,7 @@ def test_each_live_member_behind_bgp_counts(server):
 
     def wait(line, cause, path):
         if cause:
-            await_timeout(server, line, f"Not drained after 1 s. {cause}", path)
+            check_timeout(server, line, f"Not drained after 1 s. {cause}", path)
         else:
             lbctl(server, f"{line} --timeout {LIMIT_S}", path=path)
 
@@ -621,11 +616,11 @@ def test_projects_and_tenants(server):
                     "id": inquiry["id"], "revision": 1, "read_ms": 1,
                     "connections": [] if is_first else [[inquiry["address"], H4, 10 ** n, 0]],
                     "next": f"203.0.{n}.1" if is_first else ""})
-        return listing.result() == f"{H4},110\n"
+        return listing.result()
 
     polls = []
     with concurrent.futures.ThreadPoolExecutor() as pool:
         with holding(server, [f"203.0.{n}.0/24" for n in (1, 2, 3)]):
-            wait_for("the connections of the tenant's projects", count)
+            equal(count(), f"{H4},110\n")
         server.stop()  # Ends the poll.
     server.start(CURRENT)

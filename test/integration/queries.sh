@@ -18,10 +18,6 @@ ask() {
     local said
     said=$(curl -s --max-time 120 --unix-socket "$dir/node$1/unix.socket" -H "Lbstate-Timeout-Ms: $timeout_ms" \
         -d "{\"database\":\"global\",\"query\":\"$3\"}" "http://x/internal/sql${4-}")
-    if ((timeout_ms < 60000)) && grep -q "didn't answer in time\|request timed out" <<<"$said"; then
-        timeout_ms=$((timeout_ms * 4)) ask "$@" # The machine was too slow to begin the query in time.
-        return
-    fi
     grep -q -- "$2" <<<"$said" || echo "node$1 answers \"$3\" with: ${said:0:500}" >>"$work/wrong"
 }
 

@@ -98,13 +98,10 @@ def test_routes_of_a_follower(cluster, member, reader):
 def test_inquiries(member, reader):
     """Without an lbtrafficd, each inquiry stays open for a while."""
     request = f"GET {INQUIRY}/backends HTTP/1.1\r\nHost: lbstate\r\n\r\n".encode()
-
-    def fill():
-        with contextlib.ExitStack() as stack:
-            clients = [connect(stack, reader, request) for _ in range(40)]
-            expect(member.request("POST", INQUIRY + "/check")[0], 200)
-            return {client.recv(12) for client in clients} == {b"HTTP/1.1 200", b"HTTP/1.1 503"}
-    wait_for("the limit of inquiries", fill)
+    with contextlib.ExitStack() as stack:
+        clients = [connect(stack, reader, request) for _ in range(40)]
+        expect(member.request("POST", INQUIRY + "/check")[0], 200)
+        expect({client.recv(12) for client in clients}, {b"HTTP/1.1 200", b"HTTP/1.1 503"})
 
 
 def test_room(member, reader):

@@ -318,15 +318,8 @@ def test_the_manual_makes_a_safe_tenant(member, root):
 
 def test_new_key(member, root, alice):
     carol = enrol(member, root, "carol")
-
-    def stays_usable():
-        """On a very slow machine the connection from before the change is too old to be used."""
-        result = alice.run("cluster", "update-certificate")
-        assert result.returncode == 0, result
-        if result.stderr:
-            alice("remote", "set-fingerprint", "r", root("trust", "get-fingerprint").strip())
-        return not result.stderr
-    wait_for("the new pin", stays_usable)
+    result = alice.run("cluster", "update-certificate")
+    assert (result.returncode, result.stderr) == (0, ""), result
     carol.fails(3, "`lbctl remote set-fingerprint`", "project", "create", "never")
     carol("remote", "set-fingerprint", "r", alice("trust", "get-fingerprint").strip())
     assert "never" not in carol("project", "list")

@@ -101,17 +101,12 @@ static void no_record_outgrows_a_request(void **state)
 static void enlarge_by_sql(const char *table, const char *key, int size)
 {
     char body[300];
-    int status = 413;
 
     snprintf(body, sizeof body,
              "{\"database\":\"global\",\"query\":\"UPDATE %s SET value = "
              "hex(zeroblob(%d)) WHERE key = '%s'\"}",
              table, size / 2, key);
-    /* A machine with other work may need more processor time than a statement may take. */
-    for (int tries = 0; status == 413 && tries < 100; tries++) {
-        status = world_status(sock, "POST", "/internal/sql", body);
-    }
-    assert_int_equal(status, 200);
+    assert_int_equal(world_status(sock, "POST", "/internal/sql", body), 200);
 }
 
 /* An older lbstated let it through. It grows in parts, so that each statement is short. */

@@ -262,12 +262,6 @@ def test_remote_goes_on_at_another_member():
         with proxy.open("GET", "/2.0", Lbstate_Timeout_Ms="200") as response:
             return response.status == 503
 
-    def moves_to(other):
-        other.process.send_signal(signal.SIGSTOP)
-        wait_for("the loss of the majority", is_refused)
-        other.process.send_signal(signal.SIGCONT)
-        return wait_for("a member", in_use) is other
-
     with https_cluster(3) as cluster:
         lbctl = ["env", f"LBSTATE_CONF={cluster.folder / 'alice'}", CURRENT.lbctl]
         token = cluster.members[0].lbctl("trust", "add", "--quiet", "alice").strip()
@@ -279,4 +273,7 @@ def test_remote_goes_on_at_another_member():
             dead.stop(signal.SIGKILL)
             alone = wait_for("a living member", in_use)
             last, = set(cluster.members) - {dead, alone}
-            wait_for("a move from the member without a majority", lambda: moves_to(last))
+            last.process.send_signal(signal.SIGSTOP)
+            wait_for("the loss of the majority", is_refused)
+            last.process.send_signal(signal.SIGCONT)
+            assert wait_for("a member", in_use) is last

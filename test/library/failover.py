@@ -1,6 +1,5 @@
 """liblbstate and lbctl use a remote whose members lose requests and answers, die and hang."""
 import contextlib
-import itertools
 import json
 import os
 import signal
@@ -123,15 +122,15 @@ class Relay:
 
 
 def lose(cluster, request, side):
-    """Sends REQUEST through a relay that dies with what SIDE has sent. Returns the result; None if
-    the machine was so slow that the client has left the relay before."""
+    """Sends REQUEST through a relay that dies with what SIDE has sent. Returns the result."""
     relay = Relay(cluster.members[0], side)
     with Client([relay.address, https_address(cluster.members[1])]) as client:
         client.start(request)
         has_held = relay.has_held.wait(10)
         relay.die()
         result = client.results()[0]
-        return result if has_held else None
+    assert has_held, f"the client has left the relay before the loss: {result}"
+    return result
 
 
 @pytest.fixture(scope="module")
@@ -283,60 +282,46 @@ def test_deaths(cluster):
 
 def test_lost_messages(cluster):
     """A second create of a project would be refused."""
-    numbers = itertools.count()
-    for side in ("server", "client"):
-        result = wait_for("a loss", lambda: lose(cluster, create(f"once{next(numbers)}"), side))
-        expect(result, CREATED, side)
-    expect(wait_for("a loss", lambda: lose(cluster, READ, "server")), "0 200")
+    for number, side in enumerate(("server", "client")):
+        expect(lose(cluster, create(f"once{number}"), side), CREATED, side)
+    expect(lose(cluster, READ, "server"), "0 200")
 
 
 def test_refusal_after_loss(cluster):
     """The lost try could still arrive after somebody has deleted the project."""
-    result = wait_for("a loss", lambda: lose(cluster, create("once0"), "client"))
+    result = lose(cluster, create("once0"), "client")
     assert result.startswith(UNKNOWN_OUTCOME) and "already exists" in result, result
 
-    def lose_on_kept_connection():
-        """curl then sends the request again by itself."""
-        relay = Relay(cluster.members[0], None)
-        with Client([relay.address]) as client:
-            expect(client.call(create("once0"))[0][:5], "2 409")
-            relay.holds = "client"
-            client.start(create("once0"))
-            has_held = relay.has_held.wait(10)
-            relay.cut()
-            result = client.results()[0]
-            return result if has_held else None
-    result = wait_for("a loss", lose_on_kept_connection)
-    assert result.startswith(UNKNOWN_OUTCOME), result
+    step("On a kept connection, curl sends the request again by itself")
+    relay = Relay(cluster.members[0], None)
+    with Client([relay.address]) as client:
+        expect(client.call(create("once0"))[0][:5], "2 409")
+        relay.holds = "client"
+        client.start(create("once0"))
+        has_held = relay.has_held.wait(10)
+        relay.cut()
+        result = client.results()[0]
+    assert has_held and result.startswith(UNKNOWN_OUTCOME), result
 
 
 def test_write_without_key(cluster):
     """The cluster can't recognise SQL that comes again, so the client mustn't repeat it."""
     statement = "UPDATE projects SET description = description || 'x' WHERE name = 'once0'"
     request = "POST /internal/sql " + json.dumps({"database": "global", "query": statement})
-    n_sent = 0
-
-    def attempt():
-        nonlocal n_sent
-        n_sent += 1
-        return lose(cluster, request, "server")
-    result = wait_for("a loss", attempt)
+    result = lose(cluster, request, "server")
     assert result.startswith(UNKNOWN_OUTCOME), result
-    expect(cluster.members[1].get("/2.0/projects/once0")["description"], "x" * n_sent)
+    expect(cluster.members[1].get("/2.0/projects/once0")["description"], "x")
 
 
 def test_slow_answer(cluster):
     """A member that answers probes keeps a request for longer than the patience of 3 s."""
-    def stays():
-        relay = Relay(cluster.members[0], "server")
-        with Client([relay.address, https_address(cluster.members[1])]) as client:
-            client.start(READ)
-            deadline = time.monotonic() + 10
-            wait_for("four probes", lambda: relay.n_answers > 4 or time.monotonic() > deadline)
-            relay.holds = None
-            expect(client.results(), ["0 200"])
-            return client.address == relay.address and relay.n_answers > 4
-    wait_for("a request that stays at its member", stays)
+    relay = Relay(cluster.members[0], "server")
+    with Client([relay.address, https_address(cluster.members[1])]) as client:
+        client.start(READ)
+        wait_for("four probes", lambda: relay.n_answers > 4)
+        relay.holds = None
+        expect(client.results(), ["0 200"])
+        expect(client.address, relay.address)
 
 
 def test_first_member_hangs(cluster):

@@ -680,19 +680,14 @@ static void unreachable_leader_did_nothing(void **state)
     struct client_call call;
 
     cluster->members[1].unreachable = true;
-    /* One request must try several times. A slow machine needs more time for that. */
-    for (unsigned ms = 200; cluster->members[2].leadership.n_suspects <= 1; ms *= 2) {
-        char timeout[16];
-
-        assert_in_range(ms, 0, 60000);
-        snprintf(timeout, sizeof timeout, "%u", ms);
-        cluster->members[2].leadership.n_suspects = 0;
-        client_call_init(&call, cluster, 2, "POST", "/1.0/projects", create_p1);
-        client_call_header(&call, "Lbstate-Timeout-Ms", timeout);
-        client_call_perform(&call, 503);
-        assert_string_equal(client_call_answer_header(&call, "Lbstate-Outcome"), "");
-        client_call_close(&call);
-    }
+    cluster->members[2].leadership.n_suspects = 0;
+    client_call_init(&call, cluster, 2, "POST", "/1.0/projects", create_p1);
+    client_call_header(&call, "Lbstate-Timeout-Ms", "1000");
+    client_call_perform(&call, 503);
+    assert_string_equal(client_call_answer_header(&call, "Lbstate-Outcome"), "");
+    client_call_close(&call);
+    /* The request has tried several times. */
+    assert_true(cluster->members[2].leadership.n_suspects > 1);
 }
 
 /* Each takes the other for the leader: nobody passes on what was passed on. */

@@ -238,12 +238,8 @@ static void unknown_outcome_is_told(void **state)
     expect_known(create(f, "p0"), 201);
     expect_known(create(f, "p0"), 409);
     proxy_set_fault(f->proxy, PROXY_HOLD, STORE_COMMIT, 0);
-    /* On a slow machine the time ends before the commit is sent. */
-    f->timeout_ms = 1000;
-    while (status_of(answer = create(f, "p1")) == 503 && f->timeout_ms < PATIENCE_MS) {
-        expect_known(answer, 503);
-        f->timeout_ms *= 2;
-    }
+    f->timeout_ms = 2000; /* The commit must be sent within this time. */
+    answer = create(f, "p1");
     assert_int_equal(status_of(answer), 500);
     assert_non_null(strstr(answer, "\r\nLbstate-Outcome: unknown\r\n"));
     free(answer);

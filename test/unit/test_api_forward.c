@@ -440,31 +440,17 @@ static void leader_that_leads_again_is_awaited(void **state)
 static void deadline_reaches_the_leader(void **state)
 {
     struct api_cluster *cluster = *state;
-    bool is_known = false;
+    struct client_call call;
     struct lock lock;
 
     lock_take(&lock, cluster);
-    /* On a machine that stalls for longer than the difference, the answer comes too late. */
-    for (unsigned i = 0; i < 20 && !is_known; i++) {
-        struct client_call call;
-
-        client_call_init(&call, cluster, 2, "POST", "/1.0/projects", create_p1);
-        client_call_header(&call, "Lbstate-Timeout-Ms", "3000");
-        client_call_submit(&call);
-        client_call_await(&call);
-        assert_int_equal(call.request.error.code, ERROR_NONE);
-        assert_in_range(cluster->members[1].timeout_ms, 1, 2700);
-        is_known = call.request.status == 503;
-        if (is_known) {
-            assert_string_equal(client_call_answer_header(&call, "Lbstate-Outcome"), "");
-            assert_string_equal(client_call_answer_header(&call, "Retry-After"), "1");
-        } else {
-            assert_int_equal(call.request.status, 500);
-            assert_string_equal(client_call_answer_header(&call, "Lbstate-Outcome"), "unknown");
-        }
-        client_call_close(&call);
-    }
-    assert_true(is_known);
+    client_call_init(&call, cluster, 2, "POST", "/1.0/projects", create_p1);
+    client_call_header(&call, "Lbstate-Timeout-Ms", "3000");
+    client_call_perform(&call, 503);
+    assert_in_range(cluster->members[1].timeout_ms, 1, 2700);
+    assert_string_equal(client_call_answer_header(&call, "Lbstate-Outcome"), "");
+    assert_string_equal(client_call_answer_header(&call, "Retry-After"), "1");
+    client_call_close(&call);
     api_cluster_await_writes(cluster, 1, 0);
     lock_release(&lock);
     assert_int_equal(api_cluster_integer(cluster, COUNT_P1), 0);

@@ -61,18 +61,13 @@ static void members_read_what_the_leader_has_written(void **state)
 {
     enum { N = 20 };
     struct api_cluster *cluster = *state;
-    uint64_t until_us = clock_monotonic_us() + UINT64_C(120000000);
     uint64_t n_before[4];
 
-    /* On a busy machine a member may need longer than it waits for its copy. The leader then reads
-     * for it, for two seconds. */
-    do {
-        assert_true(clock_monotonic_us() < until_us);
-        for (uint64_t id = 1; id <= 3; id++) {
-            n_before[id] = requests_of(cluster, id, "project_get");
-        }
-        create_and_read(cluster, N);
-    } while (requests_of(cluster, 1, "project_get") > n_before[1]);
+    for (uint64_t id = 1; id <= 3; id++) {
+        n_before[id] = requests_of(cluster, id, "project_get");
+    }
+    create_and_read(cluster, N);
+    assert_int_equal(requests_of(cluster, 1, "project_get"), n_before[1]);
     api_cluster_call(cluster, 2, "GET", PROJECTS "/none", NULL, 404);
     assert_int_equal(requests_of(cluster, 2, "project_get") - n_before[2], N / 2);
     assert_int_equal(requests_of(cluster, 3, "project_get") - n_before[3], N / 2);

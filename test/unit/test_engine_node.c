@@ -460,17 +460,12 @@ static uint64_t last_as_leader_us(bool set_later)
 }
 
 /* A leader steps down when it has heard nobody for an election timeout: 15 times the latency, less
- * a heartbeat. A timeout that is too short for the network would end each leadership early. On a
- * machine that stalls one may end early, too, but not all. */
+ * a heartbeat. A timeout that is too short for the network would end each leadership early. */
 static void leadership_ends_with_the_timeout_of_the_latency(void **state)
 {
     (void)state;
     for (unsigned i = 0; i < 2; i++) {
-        unsigned n_early = 0;
-
-        while (last_as_leader_us(i > 0) < 8 * SLOW_MS * UINT64_C(1000)) {
-            assert_true(++n_early < 10);
-        }
+        assert_in_range(last_as_leader_us(i > 0), 8 * SLOW_MS * UINT64_C(1000), UINT64_MAX);
     }
 }
 

@@ -128,13 +128,11 @@ static bool read_some(const struct client *client, size_t *size)
 }
 
 /* Reads an answer of TEXT, a socket's buffer at a time and with pauses, so that it takes longer than
- * the limit for an idle client; returns how many bytes came. *RET_HELD_UP: this thread was held up
- * for so long that the limit was over before the server could write a second time. */
-static size_t read_slowly(struct fixture *fixture, const char *text, bool *ret_held_up)
+ * the limit for an idle client; returns how many bytes came. */
+static size_t read_slowly(struct fixture *fixture, const char *text)
 {
     const uint64_t limit_ns = 100 * 1000 * 1000;
     struct client client;
-    uint64_t begin;
     size_t size = 0;
 
     fixture_set_idle_timeout(fixture, fixture->limits.idle_timeout_ms);
@@ -142,11 +140,9 @@ static size_t read_slowly(struct fixture *fixture, const char *text, bool *ret_h
     client_send_text(&client, "GET /wait HTTP/1.1\r\n" HOST "Connection: close\r\n\r\n");
     fixture_wait(fixture, &fixture->n_pending, 1);
     fixture_set_idle_timeout(fixture, 100);
-    begin = uv_hrtime();
     fixture_answer(fixture, text);
     read_some(&client, &size);
     uv_run(&fixture->loop, UV_RUN_NOWAIT);
-    *ret_held_up = uv_hrtime() - begin >= limit_ns;
     while (read_some(&client, &size)) {
         uint64_t end = uv_hrtime() + limit_ns / 4;
 
@@ -163,17 +159,12 @@ static void a_client_that_reads_slowly_is_not_cut(void **state)
     enum { SIZE = 2000000 };
     struct fixture *fixture = *state;
     char *text = malloc(SIZE + 1);
-    bool held_up;
-    size_t size;
 
     assert_non_null(text);
     memset(text, 'x', SIZE);
     text[SIZE] = '\0';
     fixture_start(fixture);
-    do {
-        size = read_slowly(fixture, text, &held_up);
-    } while (held_up);
-    assert_true(size > SIZE);
+    assert_true(read_slowly(fixture, text) > SIZE);
     free(text);
 }
 

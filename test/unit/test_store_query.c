@@ -170,15 +170,10 @@ static void queries_have_limits(void **state)
     image = take_image(f, 0);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         bool ends = strstr(cases[i].words, "deadline") == NULL;
-        unsigned timeout_ms = ends ? TIMEOUT_MS : 200;
         struct query query;
 
-        /* On a busy machine a short deadline may pass before the query begins. */
-        do {
-            submit(f, &query, STORE_QUERY, image, cases[i].text, timeout_ms);
-            await(f, &query);
-            timeout_ms *= 2;
-        } while (query.sql.base.error.code == ERROR_TIMEOUT && timeout_ms < TIMEOUT_MS);
+        submit(f, &query, STORE_QUERY, image, cases[i].text, ends ? TIMEOUT_MS : 1000);
+        await(f, &query);
         if (query.sql.base.error.code != (enum error_code)cases[i].code ||
             strstr(query.sql.base.error.message, cases[i].words) == NULL) {
             fail_msg("%s: %s", cases[i].text, query.sql.base.error.message);

@@ -137,19 +137,12 @@ def test_an_entry_that_isnt_committed_is_stored_anew(keep_for_test):
     cluster = keep_for_test(running_cluster(CURRENT, CURRENT, CURRENT))
     n1, n2, n3 = cluster.members
     create_records(n1)
-
-    def append_alone():
-        """A slow leader may step down before it has got the request."""
-        for member in n2, n3:
-            member.daemon.send(signal.SIGCONT)
-        n1.take_lead()
-        text = os.urandom(16).hex()
-        for member in n2, n3:
-            member.daemon.send(signal.SIGSTOP)
-        lbctl(n1, "--timeout", "1", "project", "create", f"p{text}")
-        return has_entry(n1, "engine/open-*", text) and text
-
-    text = wait_for("an entry that only n1 has", append_alone)
+    n1.take_lead()
+    text = os.urandom(16).hex()
+    for member in n2, n3:
+        member.daemon.send(signal.SIGSTOP)
+    lbctl(n1, "--timeout", "1", "project", "create", f"p{text}")
+    assert has_entry(n1, "engine/open-*", text)
     for member in n2, n3:
         member.stop(signal.SIGKILL)
     delete(n1, "engine")

@@ -208,8 +208,8 @@ def test_a_cluster(cluster, node):
 
     def rebalance():
         n2.lbctl("cluster", "rebalance")
-        return counts(n1) == {"n1": 100, "n2": 100, "n3": 100}
-    wait_for("equal counts", rebalance)
+        wait_for("equal counts", lambda: counts(n1) == {"n1": 100, "n2": 100, "n3": 100})
+    rebalance()
 
     step("only the holder reports health, and every member shows it")
     holder = next(member for member in cluster.members if member.name == holders(n1)[FIRST])
@@ -224,7 +224,7 @@ def test_a_cluster(cluster, node):
     assert counts(n1)["n2"] == 0
     assert statuses(n1)[0] == "offline"
     n1.lbctl("cluster", "restore", "n2")
-    wait_for("equal counts", rebalance)
+    rebalance()
 
     step("an evacuation waits for a member that is late")
     n1.take_lead()
@@ -244,7 +244,7 @@ def test_a_cluster(cluster, node):
     evacuation.join()
     assert left == [0] or time.monotonic() - began >= 5, left
     n1.lbctl("cluster", "restore", "n3")
-    wait_for("equal counts", rebalance)
+    rebalance()
 
     step("a dead leader loses its addresses, and no other one moves")
     n1.take_lead()

@@ -230,8 +230,8 @@ def test_an_evacuated_member_that_serves(keep_for_test):
     step("the command and the status name the address that stays")
     second = Node(n2, refused=refusal, findings=[finding("unfit")])
     said = f"lan {FIRST} on n1: n1 is evacuated, but keeps the address. On n2: Its service fails.\n"
-    # A slow machine can make n2 seem silent, which is another reason.
-    wait_for("the warning", lambda: f"Warning: {said}" in evacuate(n1, "n1"))
+    warnings = evacuate(n1, "n1")
+    assert f"Warning: {said}" in warnings, warnings
     wait_for("one address", lambda: places(await_warning(n2, "keeps the address")) == [FIRST])
 
     step("the finding of a holder isn't an error while a stand-in has that address")
