@@ -5,39 +5,31 @@ from memory import FLIPPED, TEXT, change_text, find_places
 from programs import LAST_0_3_0, build_release
 
 
-def repairs_from_a_damaged_leader(old):
-    """False: a slow machine has cost n1 the lead, so n3 may have got a good copy from n2."""
+def test_a_repair_that_doesnt_help_stops():
+    """Release 0.3.0 doesn't check the entries that it sends."""
     def count_leads_of_n2():
         return n2.log.read_text().count("This member leads")
 
-    with running_cluster(old, CURRENT, CURRENT) as cluster:
+    def await_under_n1(what, condition):
+        """If n2 leads, n3 may get a good copy from it."""
+        wait_for(what, lambda: count_leads_of_n2() > n_leads or condition())
+        assert count_leads_of_n2() == n_leads, "n1 has lost the lead"
+
+    with running_cluster(build_release(LAST_0_3_0), CURRENT, CURRENT) as cluster:
         n1, n2, n3 = cluster.members
         n1.take_lead()
         n_leads = count_leads_of_n2()
         n3.stop()
         create_records(n1)
         await_verdicts(n2, "equal", "equal", "silent")
-        if count_leads_of_n2() > n_leads:
-            return False
         change_text(n1, list(find_places(n1)), TEXT, FLIPPED)
         n3.start(CURRENT, ready=False)
-        wait_for("n3 to suspect n1", lambda: '"suspect":"n1"' in n3.log.read_text() or
-                 count_leads_of_n2() > n_leads)
-        n_set_aside = len(set_aside(n3))
-        wait_for("n3 to be blocked", lambda: count_leads_of_n2() > n_leads or
-                 n2.get("/1.0/cluster/members/n3")["status"] == "Blocked")
-        if count_leads_of_n2() > n_leads:
-            return False
-        assert n_set_aside == 1
+        await_under_n1("n3 to suspect n1", lambda: '"suspect":"n1"' in n3.log.read_text())
+        assert len(set_aside(n3)) == 1
+        await_under_n1("n3 to be blocked",
+                       lambda: n2.get("/1.0/cluster/members/n3")["status"] == "Blocked")
 
         n1.restart(CURRENT)
         n2.take_lead()
         await_verdicts(n2, "equal", "equal", "equal")
         assert (target(n3, LOCAL), len(set_aside(n3))) == (RIGHT, 2)
-    return True
-
-
-def test_a_repair_that_doesnt_help_stops():
-    """Release 0.3.0 doesn't check the entries that it sends."""
-    old = build_release(LAST_0_3_0)
-    wait_for("a run in which n1 keeps the lead", lambda: repairs_from_a_damaged_leader(old))
