@@ -621,6 +621,9 @@ def test_projects_and_tenants(server):
     polls = []
     with concurrent.futures.ThreadPoolExecutor() as pool:
         with holding(server, [f"203.0.{n}.0/24" for n in (1, 2, 3)]):
+            wait_for("the holders", lambda: all(server.get(
+                f"/internal/traffic/networks/lan/load-balancers/203.0.{n}.1?project=p{n}")["holder"]
+                for n in (1, 2)))
             equal(count(), f"{H4},110\n")
         server.stop()  # Ends the poll.
     server.start(CURRENT)
