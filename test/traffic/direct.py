@@ -189,7 +189,7 @@ def test_a_handshake_outlives_a_drain(site):
         address = serve(site, [b1], config=UNCHECKED)
         site.client.run("nft", "-f", "-", stdin="""table ip hold { chain out {
             type filter hook output priority 0; tcp flags & syn == 0 tcp dport 8080 drop; }; }""")
-        with Stopwatch(stalls, usual_s=4, limit_s=HANDSHAKE_S - 1) as watch, \
+        with Stopwatch(stalls, usual_s=2, limit_s=HANDSHAKE_S - 1) as watch, \
                 connect(site.client, address, PORT) as client:
             set_backends(site, address, direct_backend(b1, state="drain"), direct_backend(b2))
             await_backends(site.far, address, b2)

@@ -145,7 +145,7 @@ def test_a_backend_that_answers_arp_loses_without_a_majority_too(keep_for_test):
 
     def win_the_client_back(stalls):
         """Neither the first announcements nor the reminders suffice for so many requests."""
-        with Stopwatch(stalls, usual_s=10, limit_s=REMINDER_S / 2) as watch:
+        with Stopwatch(stalls, usual_s=7, limit_s=REMINDER_S / 2) as watch:
             for _ in range(N_FIRST_ANNOUNCEMENTS + 1):
                 wait_for("the answer of b2", has_learnt_b2)
                 wait_for("an announcement", lambda: any(

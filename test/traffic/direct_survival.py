@@ -398,7 +398,7 @@ def test_busy_connections_end_too(site):
 
 def end_restoring_early(node, stalls):
     """lbtrafficd must delete the element before it expires."""
-    with Stopwatch(stalls, usual_s=4, limit_s=RESTORING_S - 1) as watch:
+    with Stopwatch(stalls, usual_s=2, limit_s=RESTORING_S - 1) as watch:
         node.run("nft", "flush", "ruleset")
         wait_for("an empty set", lambda: "elements" not in node.run(
             "nft", "list", "set", "netdev", "lbstate", "restoring"))

@@ -303,7 +303,7 @@ def test_missing_default_route_is_named(site):
                 address: ["error: The node has no route back", f"default route for IPv{version}"]
                 for address, version in zip(addresses, (4, 6))})
             assert not passes_check(node)
-        with Stopwatch(stalls, usual_s=12, limit_s=20) as watch:
+        with Stopwatch(stalls, usual_s=4, limit_s=20) as watch:
             node.route(client.on(site.front))
             await_findings(node, {})
         watch.check("the end of the finding")
