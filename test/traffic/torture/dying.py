@@ -59,7 +59,7 @@ def explain_outcome(judge, address, visit):
     A move ends connections. Without one, a stall can only delay the probe of the dead backend,
     until the refusals are no longer hidden. The probe is due before the client's second SYN.
     """
-    total = judge.excuses.total(visit.began, visit.ended + WINDOW_S)
+    total = judge.excuses.stalls.total(visit.began, visit.ended + WINDOW_S)
     if visit.outcome == REFUSED and visit.seconds >= HIDDEN_S and total.seconds >= SECOND_TRY_S:
         return total
     return judge.excuses.for_move(visit.began - MOVE_S, visit.ended + MOVE_S, address)
@@ -67,7 +67,7 @@ def explain_outcome(judge, address, visit):
 
 def explain_wait(judge, address, visit, limit_s):
     """Returns the stall that explains why VISIT has waited longer than LIMIT_S, or None."""
-    total = judge.excuses.total(visit.began, visit.ended + WINDOW_S)
+    total = judge.excuses.stalls.total(visit.began, visit.ended + WINDOW_S)
     late_s = visit.seconds - limit_s - total.seconds
     if late_s <= 0:
         return total

@@ -194,7 +194,7 @@ class Judge:
         It gets the margin, and the time for a move if an address has moved after it.
         """
         excuses = self.excuses
-        if began <= due + (total := excuses.total(start)).seconds:
+        if began <= due + (total := excuses.stalls.total(start)).seconds:
             return total
         self.upset = (self.upset or
                       excuses.for_move(began - self.move_s - self.margin_s, time.time()) or
@@ -204,7 +204,8 @@ class Judge:
         end = self.upset.end
         has_moved = bool(excuses.for_move(end - WINDOW_S, end + CAUSE_S))
         due = end + self.margin_s + self.move_s * has_moved
-        return self.upset if began <= due + excuses.total(end + INTERVAL_S).seconds else None
+        due += excuses.stalls.total(end + INTERVAL_S).seconds
+        return self.upset if began <= due else None
 
     def find_moves(self):
         """Returns the address, the old and the new holder of each move since the last call."""

@@ -192,7 +192,7 @@ class Trial:
         section(f"network {self.index} of seed {self.options.seed} has failed", [error])
         excuses = self.judge.excuses
         section("stalls in the last step",
-                [excuses.total(self.began), excuses.stalls.longest(self.began)])
+                [excuses.stalls.total(self.began), excuses.stalls.longest(self.began)])
         section("layout", [self.layout])
         section("records", [f"{record}; holder {network.holders.get(record.address, 'unknown')}"
                             for record in network.records.values()])
