@@ -206,7 +206,12 @@ def test_a_cluster(cluster, node):
     assert [node.id for node in nodes] == [1, 2, 3]
     wait_for("the name", lambda: counts(n3) == {"n1": 300})
 
+    def await_phases(*phases):
+        wait_for(f"the phases {phases}", lambda: phases == tuple(
+            (m["lease"] or {}).get("phase") for m in n1.get("/internal/traffic/status")["members"]))
+
     def rebalance():
+        await_phases("serving", "serving", "serving")  # Only such a member takes addresses.
         n2.lbctl("cluster", "rebalance")
         wait_for("equal counts", lambda: counts(n1) == {"n1": 100, "n2": 100, "n3": 100})
     rebalance()
@@ -230,8 +235,7 @@ def test_a_cluster(cluster, node):
     n1.take_lead()
     for node in nodes[:2]:
         node.set(phase="starting")
-    wait_for("the phases", lambda: [(m["lease"] or {}).get("phase") for m in n1.get(
-        "/internal/traffic/status")["members"]] == ["starting", "starting", "serving"])
+    await_phases("starting", "starting", "serving")
     left = []
     evacuation = threading.Thread(
         target=lambda: left.append(n1.lbctl("cluster", "evacuate", "n3") and counts(n1)["n3"]))
