@@ -122,14 +122,21 @@ has_barrier() {
     on node ip xfrm policy | grep -q "dst $address/"
 }
 
-# The frozen daemon can't bring the rules back. False: the barrier has expired meanwhile.
+# shift_clock SECONDS
+shift_clock() {
+    date -s "@$(($(date +%s) + $1))" >/dev/null
+}
+
+# The frozen daemon can't bring the rules back, and can't renew the barrier. A barrier expires by the
+# wall clock. So the guest's clock is set back meanwhile, and the barrier outlasts a slow guest.
 flush_unnoticed() {
     kill -STOP "$traffic"
+    shift_clock -300
     on node nft flush ruleset
     answer=$(echo | on client timeout 2 nc "$address" 80) || true
-    has_barrier || answer=late
+    has_barrier || fail "the barrier is gone"
+    shift_clock 300
     kill -CONT "$traffic"
-    [ "$answer" != late ]
 }
 
 # be_backend ADDRESS/PREFIX OWN_ADDRESS
@@ -142,7 +149,7 @@ be_backend() {
         healthcheck=false
     await has_barrier
     await reaches node
-    await flush_unnoticed
+    flush_unnoticed
     [ -z "$answer" ] || fail "the node answers at the listen address without its rules"
     await reaches node
     lbctl -q lb delete lan "$address"
