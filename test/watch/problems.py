@@ -430,8 +430,9 @@ def silent_member(leader, follower, silent):
 
     step("scrapes don't wait for it again and again, and notice its return")
     for member in leader, follower:
-        wait_for("scrapes without the wait of 0.6 s",
-                 lambda: all(scrape_s(member) < 0.5 for _ in range(3)))
+        wait_for("a scrape without the wait of 0.6 s", lambda: scrape_s(member) < 0.5)
+        seconds = [scrape_s(member) for _ in range(3)]
+        assert max(seconds) < 0.5, (member.name, seconds)
     silent.process.send_signal(signal.SIGCONT)
     wait_for("its warning", lambda: "run on n3" in str(
         metrics(follower, "lbstate_traffic_problem")))
