@@ -14,7 +14,7 @@ import time
 
 import pytest
 
-from cluster import LIMIT_S, step, wait_for
+from cluster import LIMIT_S, wait_for
 from records import expect
 from remote_common import (SERVER_NAME, Certificate, Remote, fingerprint_of, https_address,
                            https_cluster, make_certificate, server_certificate, trust)
@@ -223,16 +223,15 @@ def test_a_follower_serves_all_clients(users, streams):
     check_streams(*streams, tenant, [1, 10, 11])
 
 
-def test_clients_outlive_the_leader(keep, cluster, users, streams):
+def test_clients_outlive_the_leader(cluster, users, streams):
     leader, follower, other = cluster.members
     tenant = users["tenant"]
     token = users["admin"].incus("config trust add r:late").split()[-1]
     killed = time.monotonic()
     leader.stop(signal.SIGKILL)
     follower.get("/2.0")
-    if time.monotonic() - killed > PATIENCE_S:
-        step("the election was slow, so the streams begin anew")
-        streams[:] = start_streams(keep, tenant)
+    election_s = time.monotonic() - killed
+    assert election_s <= PATIENCE_S, f"the election took {election_s:.1f} s"
     use_stock_client(users, 2)
     use_curl(users, 20)
     check_streams(*streams, tenant, [2, 20, 21])
