@@ -83,22 +83,25 @@ def test_threads_have_a_short_time_slice(site):
 
 def test_shutdown_hands_addresses_over(site):
     addresses = [site.serve(site.backends, family) for family in FAMILIES * 2]
-    for leads in (False, True):
+
+    def hand_over(stalls, leads):
+        """It chooses the node itself, because that of a void run has lost its addresses."""
+        await_cluster(site)
         old = site.holder(addresses[0])
         other = next(node for node in site.nodes if node is not old)
         leader = old if leads else other
         wait_for(f"{leader} to lead", lambda: leader.members()[leader.name]["leads"] or
                  leader.request("POST", "/internal/cluster/transfer", {"server_name": leader.name}))
         n_before = old.traffic.log.read_text().count("Gave up all addresses")
+        with Stopwatch(stalls, usual_s=2, limit_s=HAND_OVER_S) as watch:
+            old.traffic.send(signal.SIGUSR1)
+            old.traffic.reap()
+        if old.traffic.log.read_text().count("Gave up all addresses") == n_before:
+            watch.fail(f"{old} has left without a hand-over")
+        return old, other
 
-        def hand_over(stalls):
-            await_cluster(site)
-            with Stopwatch(stalls, usual_s=2, limit_s=HAND_OVER_S) as watch:
-                old.traffic.send(signal.SIGUSR1)
-                old.traffic.reap()
-            if old.traffic.log.read_text().count("Gave up all addresses") == n_before:
-                watch.fail(f"{old} has left without a hand-over")
-        site.with_stalls(hand_over)
+    for leads in (False, True):
+        old, other = site.with_stalls(lambda stalls: hand_over(stalls, leads))
         holders = wait_for("the holders", lambda: [other.records("holder")])[0]
         assert old.name not in [holder["member"] for holder in holders.values()], holders
         old.store.stop()
