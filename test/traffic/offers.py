@@ -13,9 +13,11 @@ from lab import TWO_CAPABILITIES, Failure, running_lab, wait_for
 from peers import (ATTEMPT_S, UDP, Server, ask, await_outcomes, connect, exchange, outcome,
                    read_answer)
 from routing import Bird
-from stalls import Stopwatch
+from stalls import INTERVAL_S, Stopwatch
 
 LIFETIME_S = 3
+# Offers are renewed each second, so no shorter stall lets one expire. The samples miss an interval.
+EXPIRING_STALL_S = LIFETIME_S - 1 - INTERVAL_S
 SINGLE_OFFERS_MAX = 1000
 
 
@@ -97,7 +99,7 @@ def test_restart_withdraws_nothing(site):
             site.await_backends(addresses[1], b1)
         node.store.start()
         if not has_lasted:
-            stalls.fail("the offers have expired", end - LIFETIME_S - 1, enough_s=1)
+            stalls.fail("the offers have expired", end - LIFETIME_S - 1, EXPIRING_STALL_S)
         node.await_ready()
     site.with_stalls(restart_alone)
 

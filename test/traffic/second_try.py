@@ -22,6 +22,7 @@ from servers import frozen
 HOURLY = {"healthcheck": "true", "healthcheck.interval": "3600"}
 FIRST_SYN_MEMORY_S = 5  # The timeout of the set `asking`.
 SYN_PAUSE_S = 1  # A daemon that is held up for so long misses a client's next SYN.
+UNSERVED = {"refused", "silent"}  # Such a stall can cause only these outcomes.
 METRICS_PORT = 9181
 N_CLIENTS = 30
 SYN = 2
@@ -150,7 +151,8 @@ def survive(site, fault, client, addresses, hosts, port=80, while_dead=lambda: N
         with fault():
             start = time.time()
             seen = burst(client, addresses, port)
-            if seen != {host.name for host in hosts[1:]}:
+            assert seen - UNSERVED == {host.name for host in hosts[1:]}, seen
+            if seen & UNSERVED:
                 stalls.fail(f"the clients saw {seen}", start, SYN_PAUSE_S)
             while_dead()
     site.with_stalls(scenario)
@@ -215,7 +217,9 @@ def test_affinity_moves_the_client_and_brings_it_back(site):
         start = time.time()
         with stopped(site, usual):
             seen = burst(site.client, [address])
-        if len(seen) != 1 or not seen < {host.name for host in site.backends} - {name}:
+        served = seen - UNSERVED
+        assert len(served) <= 1 and served < {host.name for host in site.backends} - {name}, seen
+        if seen & UNSERVED:
             stalls.fail(f"the clients of {name} saw {seen}", start, SYN_PAUSE_S)
     site.with_stalls(scenario)
     site.await_backends(address, usual)
