@@ -112,9 +112,8 @@ static void enlarge_by_sql(const char *table, const char *key, int size)
 /* An older lbstated let it through. It grows in parts, so that each statement is short. */
 static void record_that_is_too_large_may_shrink(void **state)
 {
-    static const char *const keys[] = {"user.0", "user.1", "user.2", "user.3",
-                                       "user.4", "user.5", "user.6", "user.7"};
-    enum { N_KEYS = sizeof keys / sizeof keys[0] };
+    enum { N_KEYS = 32 };
+    char key[16];
 
     (void)state;
     make_records();
@@ -123,12 +122,16 @@ static void record_that_is_too_large_may_shrink(void **state)
 
         assert_patch(200, path, "user.b", 100);
         for (size_t k = 0; k < N_KEYS; k++) {
-            assert_patch(200, path, keys[k], 1);
-            enlarge_by_sql(records[i].table, keys[k], (RECORD_SIZE_MAX / N_KEYS) + 1000);
+            snprintf(key, sizeof key, "user.%zu", k);
+            assert_patch(200, path, key, 1);
+        }
+        for (size_t k = 0; k < N_KEYS; k++) {
+            snprintf(key, sizeof key, "user.%zu", k);
+            enlarge_by_sql(records[i].table, key, (RECORD_SIZE_MAX / N_KEYS) + 250);
         }
         assert_patch(413, path, "user.b", 101);
         assert_patch(200, path, "user.b", 99);
-        assert_patch(200, path, keys[0], 1);
+        assert_patch(200, path, "user.0", 1);
         assert_patch(200, path, "user.b", 101);
     }
 }

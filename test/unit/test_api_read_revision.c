@@ -9,6 +9,9 @@
 
 #define PROJECTS "/1.0/projects"
 
+/* For so long a member waits for its copy, as in relay_here.c. */
+#define LAG_US_MAX UINT64_C(200000)
+
 struct count {
     const char *name;
     uint64_t n;
@@ -40,37 +43,48 @@ static void create(struct api_cluster *cluster, const char *name)
     api_cluster_call(cluster, 1, "POST", PROJECTS, body, 201);
 }
 
-/* Creates N projects and reads each one at member 2 or 3. What was acknowledged before is there,
- * each time. */
-static void create_and_read(struct api_cluster *cluster, int n)
+/* Creates a project and reads it at member ID. What was acknowledged before is there. True: that
+ * member has carried out the read. The leader may do so only after the member's wait for its copy. */
+static bool create_and_read(struct api_cluster *cluster, uint64_t id, const char *name)
 {
-    static int n_projects;
+    uint64_t n_leader = requests_of(cluster, 1, "project_get");
+    uint64_t n_member = requests_of(cluster, id, "project_get");
+    uint64_t begin_us;
+    char path[64];
 
-    for (int i = 0; i < n; i++) {
-        char name[16];
-        char path[64];
-
-        snprintf(name, sizeof name, "p%d", n_projects++);
-        snprintf(path, sizeof path, PROJECTS "/%s", name);
-        create(cluster, name);
-        api_cluster_call(cluster, 2 + (uint64_t)i % 2, "GET", path, NULL, 200);
+    snprintf(path, sizeof path, PROJECTS "/%s", name);
+    create(cluster, name);
+    begin_us = clock_monotonic_us();
+    api_cluster_call(cluster, id, "GET", path, NULL, 200);
+    n_leader = requests_of(cluster, 1, "project_get") - n_leader;
+    n_member = requests_of(cluster, id, "project_get") - n_member;
+    assert_int_equal(n_leader + n_member, 1);
+    if (n_leader > 0) {
+        assert_true(clock_monotonic_us() - begin_us >= LAG_US_MAX);
+        /* Otherwise the member would relay its next reads at once. */
+        cluster->members[id].api.lags_until_us = 0;
     }
+    return n_member > 0;
 }
 
 static void members_read_what_the_leader_has_written(void **state)
 {
-    enum { N = 20 };
+    enum { N = 10, N_SLOW_MAX = 2 };
     struct api_cluster *cluster = *state;
-    uint64_t n_before[4];
+    unsigned n_own[CLUSTER_SIZE + 1] = {0};
 
-    for (uint64_t id = 1; id <= 3; id++) {
-        n_before[id] = requests_of(cluster, id, "project_get");
+    for (unsigned i = 0; i < 2 * N; i++) {
+        uint64_t id = 2 + (i % 2);
+        char name[16];
+
+        snprintf(name, sizeof name, "p%u", i);
+        n_own[id] += create_and_read(cluster, id, name);
     }
-    create_and_read(cluster, N);
-    assert_int_equal(requests_of(cluster, 1, "project_get"), n_before[1]);
     api_cluster_call(cluster, 2, "GET", PROJECTS "/none", NULL, 404);
-    assert_int_equal(requests_of(cluster, 2, "project_get") - n_before[2], N / 2);
-    assert_int_equal(requests_of(cluster, 3, "project_get") - n_before[3], N / 2);
+    for (uint64_t id = 2; id <= 3; id++) {
+        assert_in_range(n_own[id], N - N_SLOW_MAX, N);
+        assert_int_equal(requests_of(cluster, id, "project_get"), n_own[id]);
+    }
 }
 
 static void one_question_serves_many(void **state)

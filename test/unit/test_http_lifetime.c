@@ -131,7 +131,7 @@ static bool read_some(const struct client *client, size_t *size)
  * the limit for an idle client; returns how many bytes came. */
 static size_t read_slowly(struct fixture *fixture, const char *text)
 {
-    const uint64_t limit_ns = 100 * 1000 * 1000;
+    enum { LIMIT_MS = 600 }; /* Far more than a busy machine holds up this thread. */
     struct client client;
     size_t size = 0;
 
@@ -139,15 +139,12 @@ static size_t read_slowly(struct fixture *fixture, const char *text)
     client_connect(fixture, &client);
     client_send_text(&client, "GET /wait HTTP/1.1\r\n" HOST "Connection: close\r\n\r\n");
     fixture_wait(fixture, &fixture->n_pending, 1);
-    fixture_set_idle_timeout(fixture, 100);
+    fixture_set_idle_timeout(fixture, LIMIT_MS);
     fixture_answer(fixture, text);
     read_some(&client, &size);
     uv_run(&fixture->loop, UV_RUN_NOWAIT);
     while (read_some(&client, &size)) {
-        uint64_t end = uv_hrtime() + limit_ns / 4;
-
-        while (uv_hrtime() < end) {
-        }
+        uv_sleep(LIMIT_MS / 4);
         uv_run(&fixture->loop, UV_RUN_NOWAIT);
     }
     client_close(&client);
