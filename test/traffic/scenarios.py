@@ -21,10 +21,11 @@ def note_void(name, void):
     print(f"\nSCENARIO void: {name}: {' '.join(str(void).split())}", flush=True)
 
 
-def repeat_if_void(name, scenario):
+def repeat_if_void(name, scenario, notes_passed=True):
     """Returns the result of SCENARIO, and runs it again only if it raises Void.
 
     A scenario that is void each time fails, because nothing has shown that the product works.
+    Without NOTES_PASSED, the scenario prints the lines of its passed steps itself.
     """
     for _ in range(1 + MAX_REPETITIONS):
         try:
@@ -32,6 +33,7 @@ def repeat_if_void(name, scenario):
         except Void as void:
             note_void(name, void)
         else:
-            note_passed(name)
+            if notes_passed:
+                note_passed(name)
             return result
     raise AssertionError(f"{name} was void {1 + MAX_REPETITIONS} times")

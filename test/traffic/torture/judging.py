@@ -160,6 +160,8 @@ def test_only_a_void_single_network_runs_again(monkeypatch, capsys, arguments, r
         if (outcome := left.pop(0)) == "failed":
             raise Violation("clients fail")
         void = Void("clients fail", Stall(1, "the machine", 0)) if outcome == "void" else None
+        trial.note_outcome("start", None)
+        trial.note_outcome("cut", None)
         trial.recoveries.append(recovery("kill", bool(void)))
         trial.note_outcome("kill", void)
 
@@ -169,4 +171,6 @@ def test_only_a_void_single_network_runs_again(monkeypatch, capsys, arguments, r
     assert torture.main() == code and not left
     output = capsys.readouterr().out  # contrib/check must not count these lines.
     assert output.count("SCENARIO void: ") == n_void
+    n_passed = {"passed": 2, "failed": 0, "void": int("--time" in arguments)}[runs[-1]]
+    assert output.count("SCENARIO passed: ") == n_passed
     assert ("All rules have held" in output) == (code == 0)

@@ -50,6 +50,7 @@ class Trial:
                                   options.kinds, options.setups, options.uplinks)
         self.faults = []
         self.steps = []
+        self.passed = []  # With --network, the names of steps that count unless the run turns void.
         self.began = time.time()  # Of the last step.
         self.dying = None  # The patient clients of this step.
         # At the end of the last step, or for a moment in this one. At first, these didn't run.
@@ -168,6 +169,8 @@ class Trial:
             raise void  # repeat_if_void() counts it.
         if void:
             note_void(name, void)
+        elif kind not in FRAME and self.options.network is not None:
+            self.passed.append(name)
         elif kind not in FRAME:
             note_passed(name)
 
@@ -312,14 +315,19 @@ def run_single(options, recoveries):
     """Returns the failures. RECOVERIES gets those of the last run."""
     def scenario():
         recoveries.clear()
-        if failure := run_trial(Trial(options, options.network, recoveries), float("inf")):
+        trial = Trial(options, options.network, recoveries)
+        failure = run_trial(trial, float("inf"))
+        for name in trial.passed:
+            note_passed(name)
+        if failure:
             raise Violation(failure)
         has_passed, text = conclude(recoveries)
         if not has_passed:
             raise Violation(text)
 
     try:
-        repeat_if_void(f"seed {options.seed}, network {options.network}", scenario)
+        repeat_if_void(f"seed {options.seed}, network {options.network}", scenario,
+                       notes_passed=False)
     except Violation as error:
         return [str(error)]
     except AssertionError as error:  # Each run was void.
