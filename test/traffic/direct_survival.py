@@ -492,7 +492,7 @@ def test_a_stop_ends_the_lingering(site, serving_nodes):
         with Stopwatch(stalls, usual_s=1.5, limit_s=LINGERING_S) as move:
             evacuate(site, old, addresses)
             dropped = [each for each in addresses if not holds(old, each)]
-        with Stopwatch(stalls, usual_s=1, limit_s=LAST_COMMIT_S) as stop:
+        with Stopwatch(stalls, usual_s=1, limit_s=LAST_COMMIT_S, who=old.traffic.log.stem) as stop:
             old.traffic.stop()
         left = [each for each in addresses if holds(old, each)]
         old.traffic.start()

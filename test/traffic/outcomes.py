@@ -15,9 +15,9 @@ def measured(*samples):
     return stalls
 
 
-def timed(seconds, *samples):
+def timed(seconds, *samples, who=None):
     """Returns the stopwatch of a block that began at the time 100."""
-    watch = Stopwatch(measured(*samples), usual_s=1, limit_s=3)
+    watch = Stopwatch(measured(*samples), usual_s=1, limit_s=3, who=who)
     watch.start, watch.seconds = 100, seconds
     return watch
 
@@ -63,6 +63,13 @@ def test_a_block_in_time_passes():
 def test_a_late_block_is_void_if_its_own_stalls_cover_the_delay(samples, error):
     with pytest.raises(error, match="the block was late"):
         timed(4, *samples).check("the block")
+
+
+@pytest.mark.parametrize("stalled, error", [
+    ("n1-lbtrafficd", Void), ("the machine", Void), ("n2-lbstated", AssertionError)])
+def test_no_other_daemon_excuses_the_named_one(stalled, error):
+    with pytest.raises(error, match="the block was late"):
+        timed(4, (3, stalled, 103), who="n1-lbtrafficd").check("the block")
 
 
 def test_no_stall_explains_a_wrong_result_in_time():

@@ -15,6 +15,7 @@ import time
 from peers import start_thread
 from scenarios import Void
 
+MACHINE = "the machine"
 INTERVAL_S = 0.1
 WINDOW_S = 1
 SAMPLING_S = 3 * INTERVAL_S  # A stall is in the samples so long after its end.
@@ -104,7 +105,7 @@ class Stalls:
         last = time.monotonic()
         while not self.is_over.wait(INTERVAL_S):
             now = time.monotonic()
-            self.note("the machine", now - last - INTERVAL_S)
+            self.note(MACHINE, now - last - INTERVAL_S)
             last = now
 
     def between(self, start, end):
@@ -122,12 +123,16 @@ class Stalls:
                           key=lambda each: each.counted_s)
         return longest
 
-    def total(self, start, end=float("inf")):
-        """Returns the most that one of them was held up in all from START to END."""
+    def total(self, start, end=float("inf"), who=None):
+        """Returns the most that one of them was held up in all from START to END.
+
+        With WHO, only the daemon of that name and the machine count.
+        """
         totals = collections.Counter()
         for sample in self.between(start, end):
-            totals[sample.who] += sample.seconds
-        return max((Total(seconds, who) for who, seconds in totals.items()),
+            if who is None or sample.who in (who, MACHINE):
+                totals[sample.who] += sample.seconds
+        return max((Total(seconds, name) for name, seconds in totals.items()),
                    default=Total(0, "nothing"))
 
     def total_s(self, start):
@@ -148,11 +153,12 @@ class Stopwatch:
 
     Stalls explain a late block only if they cover all its time beyond USUAL_S. A daemon that waits
     for its timeout is only just late, and the shortest stall would otherwise excuse that.
+    If the block depends on one daemon alone, WHO names it, such as n1-lbtrafficd.
     """
 
-    def __init__(self, stalls, usual_s, limit_s):
+    def __init__(self, stalls, usual_s, limit_s, who=None):
         assert usual_s < limit_s
-        self.stalls, self.usual_s, self.limit_s = stalls, usual_s, limit_s
+        self.stalls, self.usual_s, self.limit_s, self.who = stalls, usual_s, limit_s, who
 
     def __enter__(self):
         self.start = time.time()
@@ -170,7 +176,7 @@ class Stopwatch:
         """WHAT went wrong, as it may in a late block. The run is void if stalls made it late."""
         end = self.start + self.seconds + SAMPLING_S
         time.sleep(max(end - time.time(), 0))
-        total = self.stalls.total(self.start, end)
+        total = self.stalls.total(self.start, end, self.who)
         what = f"{what} after {self.seconds:.2f} s, with a limit of {self.limit_s} s"
         if self.seconds >= self.limit_s and total.seconds >= self.seconds - self.usual_s:
             raise Void(what, total)
