@@ -119,6 +119,18 @@ def await_verdicts(member, *verdicts):
     wait_for(verdicts, attempt)
 
 
+def check_copy_from_old_leader(cluster):
+    """n1 has an older release, and n3 has the records of create_records() in a snapshot."""
+    n1, n2, n3 = cluster.members
+    step("An old leader gives a damaged member a new copy")
+    n1.take_lead()
+    n3.stop()
+    flip_bit(n3, keep_checksum=True)
+    n3.start(CURRENT)
+    wait_for("n3 to set its copy aside", lambda: set_aside(n3))
+    await_verdicts(n2, "equal", "equal", "equal")
+
+
 def await_log(member, text):
     wait_for(f"{member.name} to log {text}", lambda: text in member.log.read_text())
 

@@ -1,6 +1,6 @@
 """The previous release and this tree read each other's snapshots, and compare their copies."""
-from cluster import CURRENT, running_cluster, step, wait_for
-from damage import (RIGHT, await_verdicts, create_records, flip_bit, has_checksum,
+from cluster import CURRENT, running_cluster, step
+from damage import (RIGHT, await_verdicts, check_copy_from_old_leader, create_records, has_checksum,
                     make_snapshots, newest_snapshot, set_aside, target)
 from programs import build_release
 
@@ -22,13 +22,7 @@ def test_snapshots_and_copies_are_shared():
         assert target(n2, LOCAL) == RIGHT
         n2.restart(CURRENT)
 
-        step("An old leader gives a damaged member a new copy")
-        n1.take_lead()
-        n3.stop()
-        flip_bit(n3, keep_checksum=True)
-        n3.start(CURRENT)
-        wait_for("n3 to set its copy aside", lambda: set_aside(n3))
-        await_verdicts(n2, "equal", "equal", "equal")
+        check_copy_from_old_leader(cluster)
 
         step("The old member's copy is equal, too")
         n1.restart(CURRENT)
