@@ -80,6 +80,8 @@ echo unflushed >"$dir/node1/state/canary"
 fault power all
 stop_writer
 # The kernel or another program may flush at any time, so one loss in several tries is enough.
+# This tests the simulated disk, and hides no fault of lbstated: no daemon runs between the tries,
+# and the writes are checked once, after the last one.
 for ((i = 0; i < 5; i++)); do
     grep -qs unflushed "$dir/node1/state/canary" || break
     rm "$dir/node1/state/canary"

@@ -137,7 +137,11 @@ def test_a_backend_that_answers_arp_loses_without_a_majority_too(keep_for_test):
         return site.client.run("ip", "neighbour", "show", address)
 
     def has_learnt_b2():
-        """b2 answers first, but the announcement may come before the test looks."""
+        """b2 answers first, but the announcement may come before the test looks.
+
+        The client then asks again, which hides no fault: a try is repeated only if the client isn't
+        left with b2. Without an announcement it is, and the next wait doesn't ask again.
+        """
         site.client.ip("neighbour flush all")
         with site.client.make_socket(address, UDP) as client:
             client.sendto(b"?", (address, 9))

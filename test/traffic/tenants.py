@@ -149,13 +149,21 @@ def forge(site, address, n):
                                                 flags, 512), (address, 0))
 
 
-def gets_entry(site, address):
-    """A new connection must be served. Its entry is read after its end, in a map that is small."""
+def use_connection(site, address):
+    """A new connection must be served. Returns the key of its entry."""
     with Connections(site.client, [address], direct_lab.PORT, 1) as connection:
         connection.check()
         port = connection.clients[0].getsockname()[1]
-    key = f" . {port:#x} . 0x{socket.inet_aton(address).hex()} . "
+    return f" . {port:#x} . 0x{socket.inet_aton(address).hex()} . "
+
+
+def has_entry(site, key):
+    """The entry is read after the connection's end, in a map that is small."""
     return key in site.node.run("nft", "list", "map", "netdev", "lbstate", "closing_ip")
+
+
+def gets_entry(site, address):
+    return has_entry(site, use_connection(site, address))
 
 
 def test_direct_connections(site):
@@ -170,7 +178,8 @@ def test_direct_connections(site):
         wait_for("a connection without an entry", lambda: not gets_entry(site, LOUD_DIRECT))
         assert ask(site.node, LOUD_DIRECT, direct_lab.PORT).backend == "b1"
         connections.check()
-        wait_for("an entry of the other tenant", lambda: gets_entry(site, QUIET_DIRECT))
+        key = use_connection(site, QUIET_DIRECT)
+        wait_for("the entry of the other tenant", lambda: has_entry(site, key))
         assert ask(site.client, LOUD, 80).backend == "b1"
     write(site, "DELETE", "loud", f"load-balancers/{LOUD_DIRECT}")
     serve_direct(site, "loud", "192.0.2.212")
