@@ -246,7 +246,7 @@ def test_a_cluster(cluster, node):
     for node in nodes[:2]:
         node.set(phase="serving")
     evacuation.join()
-    assert left == [0] or time.monotonic() - began >= 5, left
+    assert left == [0], f"{left} after {time.monotonic() - began:.1f} s"
     n1.lbctl("cluster", "restore", "n3")
     rebalance()
 
