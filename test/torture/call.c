@@ -65,6 +65,15 @@ static bool is_excused(struct nodes *nodes, unsigned node, int status, bool excu
     return restarts || is_full;
 }
 
+static bool says_unknown(const struct http_answer *answer)
+{
+    char *outcome = http_answer_header(answer, "Lbstate-Outcome");
+    bool is_unknown = outcome != NULL && strcmp(outcome, "unknown") == 0;
+
+    free(outcome);
+    return is_unknown;
+}
+
 static bool try_nodes(struct call *call, struct operation *o, struct http_answer *ret_answer)
 {
     struct nodes *nodes = call->client->plan->nodes;
@@ -80,6 +89,13 @@ static bool try_nodes(struct call *call, struct operation *o, struct http_answer
         }
         o->tries++;
         sent = send_once(call, o->node, (int)left_ms, ret_answer);
+        /* A removed member can't ask any leader what became of a write that it has relayed. */
+        if (sent == HTTP_ANSWERED && o->node == atomic_load(&nodes->replaced) &&
+            says_unknown(ret_answer)) {
+            atomic_fetch_add(&nodes->n_excuses[EXCUSE_REMOVED], 1);
+            http_answer_close(ret_answer);
+            sent = HTTP_NO_ANSWER;
+        }
         if (sent == HTTP_ANSWERED) {
             o->status = ret_answer->status;
             if (!is_excused(nodes, o->node, o->status, excused)) {
@@ -142,12 +158,9 @@ void call_note_error(const struct call *call, struct operation *o, const struct 
 {
     const char *member = strncmp(call->path, "/1.0", 4) == 0 ? "\"error\":\"" : "\"detail\":\"";
     const char *text = strstr(answer->body, member);
-    char *outcome = http_answer_header(answer, "Lbstate-Outcome");
-    bool unknown = call->maybe_applied || answer->status == 500 ||
-                   (outcome != NULL && strcmp(outcome, "unknown") == 0);
+    bool unknown = call->maybe_applied || answer->status == 500 || says_unknown(answer);
     char error[HISTORY_ERROR_SIZE];
 
-    free(outcome);
     snprintf(error, sizeof error, "status %d: %.*s", answer->status, HISTORY_ERROR_SIZE - 32,
              text == NULL ? answer->body : text + strlen(member));
     error[strcspn(error, "\"\n")] = '\0';

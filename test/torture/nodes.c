@@ -230,7 +230,12 @@ int nodes_stop_node(struct nodes *nodes, unsigned k)
 
 int nodes_replace(struct nodes *nodes, unsigned k)
 {
-    return run_for_node(nodes, "replace-node", k);
+    int rv;
+
+    atomic_store(&nodes->replaced, k);
+    rv = run_for_node(nodes, "replace-node", k);
+    atomic_store(&nodes->replaced, 0);
+    return rv;
 }
 
 int nodes_repair(struct nodes *nodes, unsigned k, const char *option)

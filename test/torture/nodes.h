@@ -26,6 +26,7 @@ struct nodes_survey {
 /* What would break a rule at another time. A run prints how often it has excused each. */
 enum nodes_excuse {
     EXCUSE_RESTART,
+    EXCUSE_REMOVED,
     EXCUSE_FULL_DISK,
     EXCUSE_REWOUND,
     EXCUSE_WATCHER,
@@ -50,6 +51,7 @@ struct nodes {
     char sockets[NODES_MAX + 1][NODES_PATH_SIZE]; /* By number, from 1. */
     /* The node is being stopped or started, so it may turn requests away. */
     atomic_bool excused[NODES_MAX + 1];
+    atomic_uint replaced; /* The node that is being replaced, or 0. */
     /* Bit K: node K may show an older state than it has shown before, because it was replaced or lost
      * its power. Cleared when it has caught up. */
     atomic_uint rewound;

@@ -205,6 +205,7 @@ static void print_excuses(const struct nodes *nodes)
 {
     static const char *const names[NODES_EXCUSES] = {
         [EXCUSE_RESTART] = "503 of a node that was stopped or started",
+        [EXCUSE_REMOVED] = "unknown outcomes of a node that was removed",
         [EXCUSE_FULL_DISK] = "507 while a disk was full",
         [EXCUSE_REWOUND] = "local reads of a node that was replaced, was damaged or lost its power",
         [EXCUSE_WATCHER] = "503 to a watcher",
