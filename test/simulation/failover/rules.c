@@ -409,6 +409,10 @@ static const char *find_refusal(const struct node *node, const struct address *a
         if (!can_serve(node, tied) || (tied != address && holder != NULL && has_dead_port(tied))) {
             return "refusal: the node can't serve a tied address";
         }
+        if (!is_confirmed(node) && holder != NULL && tied != address &&
+            known->records[tied->index].holder.member_id != holder->id && passes(holder, tied)) {
+            return "refusal: no leader, and the stand-in serves a tied address";
+        }
     }
     return NULL;
 }
