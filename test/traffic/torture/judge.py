@@ -16,7 +16,6 @@ from stalls import INTERVAL_S, WINDOW_S
 
 ROUND_S = 0.5
 MIN_ROUNDS = 3
-MAX_RETURNS = 1  # Of an address to a node that it has left since the fault.
 MAX_CONTRADICTION_S = 20
 
 
@@ -242,15 +241,15 @@ class Judge:
                     f"{self.promised_until - start:.1f} s, and the margin is {self.margin_s} s",
                     stall)
 
-    def check_circle(self, path, address, since):
+    def check_circle(self, path, address, since, max_returns):
         """PATH has the holders of ADDRESS after SINCE. Returns whether it is a circle."""
-        if len(path) - len(set(path)) <= MAX_RETURNS:
+        if len(path) - len(set(path)) <= max_returns:
             return False
         self.excuse(f"{address} moves in circles: {', '.join(path)}",
                     self.excuses.for_move(since, time.time(), address))
         return True
 
-    def await_agreement(self, promise_s, move_s, hold_s):
+    def await_agreement(self, promise_s, move_s, hold_s, max_returns):
         """Returns the seconds until the first of the rounds without a complaint that last HOLD_S.
 
         Raises Violation if those haven't begun in time, or if an address circles. If a stall
@@ -271,7 +270,7 @@ class Judge:
             complaints = self.look(began)
             for address, old, new in self.find_moves():
                 left[address].append(old)
-                if self.check_circle([*left[address], new], address, since[address]):
+                if self.check_circle([*left[address], new], address, since[address], max_returns):
                     del left[address]
                     since[address] = time.time() + RECORDED_S
             if complaints:
