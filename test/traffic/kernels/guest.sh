@@ -68,7 +68,8 @@ open_connection() {
     rm -f /run/requests /run/answers
     mkfifo /run/requests /run/answers
     on client nc "$address" 80 </run/requests >/run/answers &
-    exec 3>/run/requests 4</run/answers
+    # With one direction the opening would block, and the end of any child would interrupt it.
+    exec 3<>/run/requests 4<>/run/answers
 }
 
 # The open connection still reaches the backend $1.
