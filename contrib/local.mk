@@ -5,12 +5,22 @@ EXTRA_DIST += \
 	contrib/check-format \
 	contrib/check-includes \
 	contrib/checks/README.md \
+	contrib/checks/budget.py \
 	contrib/checks/builds.py \
+	contrib/checks/folders.py \
+	contrib/checks/jobs.py \
+	contrib/checks/kept.py \
 	contrib/checks/levels.py \
 	contrib/checks/main.py \
+	contrib/checks/measure.py \
 	contrib/checks/plan.py \
 	contrib/checks/results.py \
-	contrib/checks/steps.py \
+	contrib/checks/run.py \
+	contrib/checks/schedule.py \
+	contrib/checks/sources.py \
+	contrib/checks/summary.py \
+	contrib/checks/times.py \
+	contrib/checks/work_folder.py \
 	contrib/cluster \
 	contrib/cluster-common.sh \
 	contrib/conntrackd.conf \

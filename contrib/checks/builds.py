@@ -1,164 +1,144 @@
-"""The release archive, and its builds with their tests."""
+"""The jobs that make the release archive and its builds, and that run a test in a build."""
+import functools
 import os
 import pathlib
 import re
 import subprocess
-import threading
 from collections.abc import Callable, Mapping, Sequence
 
-import results
-from steps import Argument, Run
+from jobs import Argument, Job, Kind
+from plan import Plan
+from run import N_CORES
 
-N_CPUS = len(os.sched_getaffinity(0))
-N_WAITING = 3 * N_CPUS  # Such tests use about a fifth of a processor.
-N_COMPUTING = 2 * N_CPUS  # These wait for disks and short timers, too.
-TEST_LIMIT_S = 1800  # A test of a lower queue may get a processor only now and then.
+TEST_LIMIT_S = 900
 
-# Each folder is built only once, so dependencies on headers aren't needed. Tracking them would
-# start several processes for each object file.
+# A changed header makes contrib/check begin anew, so dependencies on headers aren't needed.
+# Tracking them would start several processes for each object file.
 ONCE = "--disable-dependency-tracking"
 CLANG = ["CC=clang", "CFLAGS=-O1 -gline-tables-only"]
-OPTIONS = {
+COMPILERS = {
     "gcc": ["CC=gcc", "CFLAGS=-O2"],  # Debugging information would make it a fifth slower.
-    "asan": [*CLANG, "--enable-sanitize=address,undefined"],
-    "tsan": [*CLANG, "--enable-sanitize=thread"],
+    "asan": CLANG,
+    "tsan": CLANG,
 }
+SANITIZERS = {"gcc": "no", "asan": "address,undefined", "tsan": "thread"}
 # A compiler needs three times as long to optimize a file. Tests spend little time in these folders,
-# so a brief build doesn't optimize them. gcc still optimizes all of src/, for its warnings.
+# so they aren't optimized. gcc still optimizes all of src/, for its warnings.
 COLD_TESTS = ("test/golden", "test/integration", "test/unit")
 COLD_SOURCES = ("src/api/cluster", "src/client", "src/cluster", "src/ctl", "src/daemon",
                 "src/traffic/bgp", "src/traffic/diagnosis", "src/traffic/ondemand",
                 "src/traffic/selftest")
-SIMULATIONS = "test/simulation/"
+# make's patterns of the test tools that no test of CI's core runs.
+LATER_TOOLS = ("bench/%", "test/torture/%", "test/upgrade/%", "test/traffic/%",
+               "test/simulation/failover/with-%")
+PYTEST = ["env", "PYTHONDONTWRITEBYTECODE=1", "PYTEST_DISABLE_PLUGIN_AUTOLOAD=1", "pytest-3"]
+
+
+def list_tests(folder: pathlib.Path) -> list[str]:
+    """Returns the tests of `make check` in a configured FOLDER."""
+    return subprocess.check_output(["make", "--silent", "--no-print-directory", "list-tests"],
+                                   cwd=folder, env=os.environ | {"MAKEFLAGS": ""},
+                                   text=True).split()
 
 
 class Archive:
-    """The release archive FILE, made in the build folder DIST and unpacked in SOURCE."""
+    """JOB makes the release archive FILE of TOP in the build folder DIST, and unpacks it in SOURCE.
 
-    def __init__(self, run: Run, top: pathlib.Path) -> None:
+    HISTORY is the environment for a job that builds an earlier release. Tests don't get it, so
+    none of them can run a compiler for that.
+    """
+
+    def __init__(self, top: pathlib.Path, work: pathlib.Path, history: Mapping[str, str]) -> None:
         version = re.search(r"AC_INIT\(\[lbstate\], \[(.*?)\]", (top / "configure.ac").read_text())
         assert version
-        self.run = run
         self.top = top
-        self.dist = run.work / "dist"
-        self.source = run.work / f"lbstate-{version[1]}"
-        self.file = run.work / f"{self.source.name}.tar.xz"
-
-    def make(self) -> bool:
-        self.dist.mkdir()
-        (self.run.work / "tree").symlink_to(self.top)  # configure refuses some paths.
-        script = f"""
-            (cd ../tree && ./autogen.sh)
-            ../tree/configure {ONCE} CFLAGS=-O0
-            make -j{N_CPUS} dist XZ_OPT=-0
-            mv {self.file.name} ..
-            tar -C .. -xf ../{self.file.name}"""
-        return self.run.prepare("archive", ["sh", "-ec", script], self.dist)
+        self.work = work
+        self.history = history
+        self.dist = work / "dist"
+        self.source = work / f"lbstate-{version[1]}"
+        self.file = work / f"{self.source.name}.tar.xz"
+        # configure refuses some paths, so it gets a link. tar keeps the times of the files.
+        script = "; ".join([
+            'ln -sfn "$0" tree', "(cd tree && ./autogen.sh)", "mkdir -p dist", "cd dist",
+            f"../tree/configure {ONCE} CFLAGS=-O0", f"make -j{N_CORES} dist XZ_OPT=-0",
+            f"mv {self.file.name} ..", f"rm -rf ../{self.source.name}",
+            f"tar -C .. -xf ../{self.file.name}"])
+        self.job = Job("archive", Kind.COMPILING, ["sh", "-ec", script, top], work, is_check=False)
 
 
 class Build:
-    """A build of KIND (gcc, asan or tsan). ROOT is a command that runs another one in Debian 13.
+    """A build of KIND (gcc, asan or tsan). ROOT is the job that sets up Debian 13 for it, if any.
+    GCC is the build with the same engine that makes the earlier releases, if it isn't this one.
 
-    IS_BRIEF saves time: see COLD_TESTS, and LBSTATE_BRIEF in test/README.md.
+    The job BASICS makes the product and the test tools that CI's core needs, TOOLS the other tools,
+    and PROGRAMS the tests in C.
     """
 
-    def __init__(self, archive: Archive, kind: str, root: Sequence[Argument] = (),
-                 is_brief: bool = False) -> None:
-        self.is_brief = is_brief
-        self.allows_warnings = False
-        self.run = archive.run
-        self.source = archive.source
+    def __init__(self, archive: Archive, plan: Plan, kind: str, root: Job | None = None,
+                 gcc: "Build | None" = None, allows_warnings: bool = False) -> None:
+        self.archive = archive
+        self.plan = plan
         self.kind = kind
-        self.is_wanted: Callable[[str], bool] = lambda _: False
-        self.root = root
         self.name = f"{kind}-dqlite" if root else kind
-        self.folder = self.run.work / self.name
-        self.tests: list[str] = []
-        self.is_built = False
-        self.has_ended = threading.Event()
-
-    def choose(self, is_wanted: Callable[[str], bool]) -> "Build":
-        """Says which tests the next make() builds, and which then run."""
-        self.is_wanted = is_wanted
-        return self
-
-    def configure(self) -> bool:
-        if self.folder.exists():
-            return self.is_built
-        self.folder.mkdir()
+        self.folder = archive.work / self.name
+        self.prefix: list[Argument] = [archive.top / "contrib/dqlite", "--run"] if root else []
+        self.source = f"../{archive.source.name}"
         # mold links the test programs in a fraction of the time.
-        command = [*self.root, f"../{self.source.name}/configure", ONCE,
-                   "--disable-werror" if self.allows_warnings else "--enable-werror",
-                   "LDFLAGS=-fuse-ld=mold", *OPTIONS[self.kind]]
-        return self.run.prepare(f"{self.name}-configure", command, self.folder)
+        configure = [f"{self.source}/configure", ONCE, f"--enable-sanitize={SANITIZERS[kind]}",
+                     "--disable-werror" if allows_warnings else "--enable-werror",
+                     "LDFLAGS=-fuse-ld=mold", *COMPILERS[kind]]
+        self.configure = Job(
+            f"{self.name}-configure", Kind.COMPILING,
+            ["sh", "-ec", 'mkdir -p "$0"; cd "$0"; exec "$@"', self.name, *self.prefix, *configure],
+            archive.work, [archive.job, *([root] if root else [])], is_check=False)
+        cold = COLD_TESTS + (() if kind == "gcc" else COLD_SOURCES)
+        make = ["make", f"-j{N_CORES}",
+                *(f"--eval={folder}/%.o: private CFLAGS += -O0" for folder in cold)]
+        later = " ".join(LATER_TOOLS + (() if kind == "gcc" else ("test/simulation/%",)))
+        self.basics = self.job(
+            f"{self.name}-build", Kind.COMPILING,
+            [*make, "check", "TESTS=", "check_LIBRARIES=$(test_libraries)",
+             f"check_PROGRAMS=$(filter-out {later},$(test_tools))"],
+            self.configure, is_check=False)
+        self.tools = self.job(f"{self.name}-test-tools", Kind.COMPILING, [*make, "test-tools"],
+                              self.basics, is_check=False)
+        self.programs = self.job(f"{self.name}-test-programs", Kind.COMPILING, make, self.basics,
+                                 is_check=False)
+        self.tools.lock = self.programs.lock = self.name  # They make some of the same objects.
+        self.release: Callable[[str], Job] = functools.cache(self.make_release)
+        if gcc:
+            self.release = gcc.release
+        self.test = functools.cache(self.make_test)
 
-    def variable(self, name: str) -> list[str]:
-        return subprocess.check_output(
-            ["make", "--silent", "--no-print-directory", "--eval", f"print: ; @echo $({name})",
-             "print"], cwd=self.folder, env=os.environ | {"MAKEFLAGS": ""}, text=True).split()
+    def job(self, name: str, kind: Kind, command: Sequence[Argument], *needs: Job,
+            is_check: bool = True, reads: Sequence[str] = ("*",)) -> Job:
+        """COMMAND runs in the build folder."""
+        return Job(name, kind, [*self.prefix, *command], self.folder, needs, is_check=is_check,
+                   reads=reads)
 
-    def make(self) -> bool:
-        """Builds the programs, and only those tests that will run."""
-        try:
-            if self.configure():
-                self.tests = self.run.plan.in_order(filter(self.is_wanted, self.variable("TESTS")))
-                self.is_built = self.run.prepare(
-                    f"{self.name}-build", self.make_command(N_CPUS, *self.make_arguments()),
-                    self.folder)
-            return self.is_built
-        finally:
-            self.has_ended.set()
+    def make_release(self, arguments: str) -> Job:
+        """ARGUMENTS are those of build-release."""
+        words = arguments.split()
+        name = "-".join(["release", *(word.strip("-") for word in words or ["previous"])])
+        job = self.job(name + ("-dqlite" if self.prefix else ""), Kind.COMPILING,
+                       [f"{self.source}/test/upgrade/build-release", *words], self.configure,
+                       is_check=False)
+        job.env = self.archive.history
+        return job
 
-    def make_arguments(self) -> list[str]:
-        """Automake has expanded test_programs and test_tools, so overriding them has no effect."""
-        simulates = any(test.startswith(SIMULATIONS) for test in self.tests)
-        programs = sorted(set(self.tests) & set(self.variable("test_programs")))
-        tools = [tool for tool in self.variable("test_tools")
-                 if simulates or not tool.startswith(SIMULATIONS)]
-        cold = COLD_TESTS + (() if self.kind == "gcc" else COLD_SOURCES) if self.is_brief else ()
-        return [*(f"--eval={folder}/%.o: private CFLAGS += -O0" for folder in cold), "check",
-                "TESTS=", "check_LIBRARIES=", f"check_PROGRAMS={' '.join(programs + tools)}"]
-
-    def make_command(self, n_jobs: int, *arguments: str) -> list[Argument]:
-        return [*self.root, "make", f"-j{n_jobs}", *arguments]
-
-    def test_waiting(self) -> None:
-        self.test("waiting", N_WAITING, self.await_tests(True))
-
-    def test_computing(self) -> None:
-        self.test("computing", N_COMPUTING, self.await_tests(False))
-
-    def await_tests(self, are_waiting: bool) -> list[str]:
-        """Waits for make(), which another thread may call."""
-        self.has_ended.wait()
-        return [test for test in self.tests if self.run.plan.has("waiting", test) == are_waiting]
-
-    def test(self, label: str, n_jobs: int, tests: Sequence[str],
-             env: Mapping[str, str] | None = None) -> None:
-        if not self.is_built or not tests:
-            return
-        name = f"{self.name}-{label}-tests"
-        command = self.make_command(n_jobs, "-k", "check-TESTS", f"TESTS={' '.join(tests)}",
-                                    "check_PROGRAMS=", "check_LIBRARIES=",
-                                    f"TEST_SUITE_LOG={label}.log", f"TEST_LIMIT={TEST_LIMIT_S}",
-                                    f"LBSTATE_BRIEF={'yes' if self.is_brief else ''}")
-        status, output = self.run.execute(name, command, self.folder, env, len(tests))
-        found = [self.read_result(test) for test in tests]
-        n_failed = sum(result.n_failed for result in found)
-        if status != 0 and n_failed == 0:
-            n_failed = 1
-            self.run.add(name, name, results.Result(n_failed=1), output)
-        self.run.say(f"{name}: {sum(result.n_passed for result in found)} passed, "
-                     f"{n_failed} failed, {sum(len(result.skips) for result in found)} skipped")
-
-    def read_result(self, test: str) -> results.Result:
-        name = f"{self.name}/{re.sub(r'[.](sh|py)$', '', test)}"
-        log, verdict = (path.read_text(errors="replace") if path.exists() else ""
-                        for path in (self.run.work / f"{name}.{end}" for end in ("log", "trs")))
-        match = re.search(r"^:test-result: *(\w+)", verdict, re.M)
-        result = results.count(log, match[1] if match else "MISSING")
-        self.run.add(test, name, result, log or "The test hasn't run.")
-        wall_s, cpu_s = results.seconds(log)
-        with (self.run.work / "times").open("a") as times:
-            print(f"{cpu_s:6.1f} {wall_s:6.1f} {self.name} {test}", file=times)
-        return result
+    def make_test(self, test: str) -> Job:
+        """Runs TEST as `make check` does."""
+        is_script = test.endswith((".sh", ".py"))
+        is_in_core = any(self.plan.has(name, test) for name in (
+            ("first", "core_gcc") if self.kind == "gcc" else ("core_asan",)))
+        job = self.job(f"{self.name}/{test}", self.plan.kind(test), [
+            f"{self.source}/test/limit", str(TEST_LIMIT_S), SANITIZERS[self.kind],
+            *(PYTEST if test.endswith(".py") else []),
+            f"{self.source}/{test}" if is_script else f"./{test}"],
+            self.basics if is_in_core else self.tools, *([] if is_script else [self.programs]),
+            *map(self.release, self.plan.releases_of(test)),
+            reads=["*"] if self.plan.has("read_all", test) else [test, f"{test}.c"])
+        job.test = test
+        job.maker = None if is_script else self.programs
+        job.env = {"srcdir": self.source}
+        return job

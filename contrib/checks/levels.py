@@ -1,231 +1,233 @@
-"""The packages and the steps of each level, and of each part of --all."""
-import dataclasses
+"""The packages and the checks of each level, and of each part of --all."""
 import functools
 import platform
+import re
 from collections.abc import Callable, Sequence
+from typing import NamedTuple
 
-from builds import N_CPUS, ONCE, Archive, Build
-from steps import Argument, Job
+from builds import ONCE, Archive, Build
+from jobs import Job, Kind
+from plan import Plan
+from run import N_CORES
 
 CODENAME = platform.freedesktop_os_release().get("VERSION_CODENAME")
 HAS_DQLITE = CODENAME == "trixie"  # Only Debian 13 has its checked version.
 SYSTEMS = ("bookworm", "trixie", "forky")  # From old to new.
-
-
-@dataclasses.dataclass
-class Part:
-    """SETUP has the options of contrib/setup for this machine, and NEWEST_SETUP those for Debian
-    13. That is a root of contrib/dqlite, unless the machine has dqlite itself. MEANWHILE runs while
-    that root is set up, which mostly waits."""
-    steps: Callable[["Checks"], object]
-    setup: str
-    newest_setup: str = ""
-    meanwhile: Callable[["Checks"], object] = lambda _: None
-
-    def machine_options(self) -> list[str]:
-        if HAS_DQLITE or not self.newest_setup:
-            return f"{self.setup} {self.newest_setup}".split()
-        return [*self.setup.split(), "--roots"]
+NEWEST_SETUP = "--tools --clang --linters"  # The options of contrib/setup for Debian 13.
+TSAN_ONLY = "test/tsan/test_reports"  # Other builds don't list it.
 
 
 class Checks:
-    def __init__(self, archive: Archive) -> None:
+    """Makes the jobs. TESTS has those of `make check`, as soon as the build with gcc can list them.
+
+    The Debian 13 of ROOT has dqlite. It is None if the machine has that engine itself.
+    """
+
+    def __init__(self, archive: Archive, plan: Plan, is_first: bool = False,
+                 has_dqlite: bool = HAS_DQLITE) -> None:
         self.archive = archive
-        self.run = archive.run
-        self.plan = archive.run.plan
+        self.plan = plan
         self.top = archive.top
-        self.root: list[Argument] = [] if HAS_DQLITE else [self.top / "contrib/dqlite", "--run"]
-        self.shared: dict[str, Build] = {}
+        self.tests: list[str] = []
+        self.root = None if has_dqlite else Job(
+            "debian-13", Kind.COMPILING,
+            ["contrib/dqlite", "--run", "contrib/setup", *NEWEST_SETUP.split()], self.top,
+            is_check=False)
+        # Each new compiler has new warnings, and cmocka 2 deprecates macros that 1.1 can't replace.
+        self.gcc = Build(archive, plan, "gcc",
+                         allows_warnings=is_first and CODENAME not in ("bookworm", "trixie"))
+        self.builds = {"gcc": self.gcc}
+        for kind in "asan", "tsan":
+            self.builds[kind] = Build(archive, plan, kind, gcc=self.gcc)
+        for kind in "gcc", "asan", "tsan":
+            self.builds[f"{kind}-dqlite"] = Build(
+                archive, plan, kind, self.root,
+                self.builds.get("gcc-dqlite")) if self.root else self.builds[kind]
 
-    def run_part(self, part: Part) -> None:
-        is_ready = False
+    def listed(self, name: str, build: str) -> list[Job]:
+        return [self.builds[build].test(test) for test in self.tests if self.plan.has(name, test)]
 
-        def set_up_root() -> None:
-            nonlocal is_ready
-            is_ready = not (self.root and part.newest_setup) or self.run.prepare(
-                "debian-13", [*self.root, "contrib/setup", *part.newest_setup.split()], self.top)
+    def in_build(self, build: str, of_older_releases: bool = False) -> list[Job]:
+        """Returns what --all runs in BUILD."""
+        names = [name for name, each in self.builds.items() if each is self.builds[build]]
+        return [self.builds[build].test(test) for test in [*self.tests, TSAN_ONLY]
+                if any(self.plan.runs_in(name, test) for name in names) and
+                self.plan.needs_older_release(test) == of_older_releases and
+                (test != TSAN_ONLY or build.startswith("tsan"))]
 
-        self.run.side_by_side((0, [set_up_root]), (0, [lambda: part.meanwhile(self)]))
-        if is_ready:
-            part.steps(self)
+    def linters(self, newest: Build, since: str = "", fraction: float = 1) -> list[Job]:
+        """The linters of the build NEWEST find more. Those of the machine see its engine's code.
 
-    def test(self, builds: Sequence[Build], early: Sequence[Job] = (), late: Sequence[Job] = (),
-             fillers: Sequence[Job] = ()) -> None:
-        """Runs the tests of BUILDS, of which the first is made. The README explains the queues.
-
-        EARLY comes before the further builds, and LATE after the tests that wait.
+        With the commit SINCE, the slow linters see only the files that differ from it. Those are
+        the FRACTION of all C files.
         """
-        try:
-            self.run.side_by_side(
-                (0, [*(build.test_waiting for build in builds), *late]),
-                (5, [*early, *(build.make for build in builds[1:]),
-                     *(build.test_computing for build in builds)]),
-                (19, fillers))
-        finally:
-            for build in builds:  # After an interrupt, a queue may wait for one that never begins.
-                build.has_ended.set()
+        def lint(name: str, build: Build, option: str, *reads: str) -> Job:
+            job = build.job(name + ("-changed" if since else ""), Kind.COMPILING, [
+                self.top / "contrib/lint", *(["--since", since] if since else []), option, "."],
+                build.basics, reads=reads)
+            if since:
+                job.part_of = (1 if option == "--scripts" else fraction, name)
+            return job
 
-    def gcc(self, root: Sequence[Argument] = ()) -> Build:
-        """Returns the build with gcc that the steps share."""
-        build = Build(self.archive, "gcc", root)
-        if self.shared.setdefault(build.name, build) is build:
-            build.make()
-        return self.shared[build.name]
+        return [
+            Job("includes", Kind.COMPILING, ["contrib/check-includes"], self.top, reads=()),
+            Job("format", Kind.COMPILING, ["contrib/check-format"], self.top, reads=["*.c"]),
+            *([lint("lint-cowsql", self.gcc, "--engine", "contrib/lint", "*.c")]
+              if newest.prefix else []),
+            lint("lint-c", newest, "--c", "contrib/lint", "*.c"),
+            lint("lint-scripts", newest, "--scripts", "*", "!*.md", "!test/times"),
+            newest.job("lint-test", Kind.COMPILING, [f"{newest.source}/test/shell/lint.sh"],
+                       newest.basics, reads=["test/shell/lint.sh"])]
 
-    # -- Steps
-
-    def build_previous_release(self, build: Build) -> None:
-        self.run.prepare("previous-release", [self.archive.source / "test/upgrade/build-release"],
-                         build.folder)
-
-    def lint(self, machine: Build, newest: Build, *options: str) -> None:
-        """The linters of Debian 13 find more. Those of the machine see the code for its engine."""
-        lint = self.top / "contrib/lint"
-        self.run.check("includes", ["contrib/check-includes"], self.top)
-        self.run.check("format", ["contrib/check-format"], self.top)
-        if machine.root != newest.root and machine.is_built:
-            self.run.check("lint-cowsql", [lint, *options, "--engine", machine.folder], self.top)
-        newest.has_ended.wait()
-        if newest.is_built:
-            self.run.check("lint", [*newest.root, lint, *options, newest.folder], self.top)
-            self.run.check("lint-test", [*newest.root, self.archive.source / "test/shell/lint.sh"],
-                           newest.folder)
-
-    def distcheck(self) -> None:
+    def distcheck(self) -> Job:
         """It builds, installs and uninstalls from read-only files. The tests have other builds."""
-        self.run.check("distcheck", [
-            "make", f"-j{N_CPUS}", "distcheck", "XZ_OPT=-0", "TESTS=", "check_PROGRAMS=",
+        return Job("distcheck", Kind.COMPILING, [
+            "make", f"-j{N_CORES}", "distcheck", "XZ_OPT=-0", "TESTS=", "check_PROGRAMS=",
             "check_LIBRARIES=", "check_LTLIBRARIES=",
-            f"DISTCHECK_CONFIGURE_FLAGS=--enable-werror {ONCE} CFLAGS=-O0"], self.archive.dist)
+            f"DISTCHECK_CONFIGURE_FLAGS=--enable-werror {ONCE} CFLAGS=-O0"], self.archive.dist,
+            [self.archive.job], reads=())
 
-    def install(self, build: Build) -> None:
+    def install(self) -> Job:
         """The part of distcheck that needs no further build."""
-        self.run.check("install", ["sh", "-ec", """
-            make install DESTDIR="$0"
-            make uninstall DESTDIR="$0"
-            ! find "$0" ! -type d | grep .""", self.run.work / "installed"], build.folder)
+        return self.gcc.job("install", Kind.COMPILING, [
+            "sh", "-ec", 'make install DESTDIR="$0"; make uninstall DESTDIR="$0"; '
+            '! find "$0" ! -type d | grep .', self.archive.work / "installed"], self.gcc.basics,
+            reads=())
 
-    def change_engines(self, cowsql: Build, dqlite: Build) -> None:
-        if dqlite.root and cowsql.is_built:
-            dqlite.test("engines", 1, ["test/upgrade/engines.py"],
-                        {"LBSTATE_COWSQL_DAEMON": str(cowsql.folder / "lbstated")})
-
-    def make(self, name: str, build: Build, *arguments: str) -> None:
-        if build.is_built:
-            self.run.check(name, build.make_command(1, *arguments), build.folder)
+    def make(self, name: str, build: str, kind: Kind, arguments: Sequence[str],
+             reads: Sequence[str] = ()) -> Job:
+        return self.builds[build].job(name, kind, ["make", *arguments], self.builds[build].tools,
+                                      reads=reads)
 
     # -- Levels
 
-    def first(self) -> None:
-        build = Build(self.archive, "gcc", is_brief=True)
-        build.choose(functools.partial(self.plan.has, "first"))
-        # Each new compiler has new warnings, and cmocka 2 deprecates macros that 1.1 can't replace.
-        build.allows_warnings = CODENAME not in ("bookworm", "trixie")
-        if build.make():
-            self.test([build])
+    def first(self) -> list[Job]:
+        return self.listed("first", "gcc")
 
-    def quick(self) -> None:
-        build = Build(self.archive, "gcc").choose(lambda _: True)
-        if build.make():
-            self.test([build], fillers=[lambda: self.lint(build, build), self.distcheck])
+    def quick(self) -> list[Job]:
+        return [*map(self.gcc.test, self.tests), *self.linters(self.gcc), self.distcheck()]
 
-    def ci_build(self, kind: str, root: Sequence[Argument] = ()) -> Build:
-        build = Build(self.archive, kind, root, is_brief=True)
-        return build.choose(functools.partial(self.plan.runs_in_ci, kind))
+    def core(self, since: str, fraction: float) -> list[Job]:
+        return [*self.first(), *self.listed("core_gcc", "gcc"),
+                *self.listed("core_asan", "asan-dqlite"), self.install(),
+                *self.linters(self.builds["asan-dqlite"], since, fraction)]
 
-    def begin_ci(self) -> None:
-        self.shared["gcc"] = self.ci_build("gcc")
-        self.shared["gcc"].make()
+    def beside_core(self, with_tsan: bool) -> list[Job]:
+        """Returns what CI may run. Each further build costs minutes, so a test gets only one."""
+        return [*(self.builds[build].test(test) for test in self.tests
+                  if (build := self.plan.build_in_ci(test))),
+                *(self.in_build("tsan") if with_tsan else [])]
 
-    def ci(self) -> Build:
-        gcc, asan, tsan = self.gcc(), self.ci_build("asan", self.root), self.ci_build("tsan")
-        if gcc.is_built:
-            self.test([gcc, asan, tsan], early=[lambda: self.build_previous_release(gcc)],
-                      late=[lambda: self.change_engines(gcc, asan)],
-                      fillers=[lambda: self.install(gcc),
-                               lambda: self.lint(gcc, asan, "--changed")])
-        return gcc
-
-    def torture(self) -> None:
-        self.make("torture", self.ci(), "torture", "SEED=1", "TIME=40", "NODES=3")
+    def short_torture(self) -> Job:
+        return self.make("torture-short", "gcc", Kind.TIMED, ["torture", "SEED=1", "TIME=40"])
 
     # -- Parts of --all
 
-    def all_linters(self) -> None:
-        self.lint(self.gcc(), self.gcc(self.root))
-        self.distcheck()
+    def all_linters(self) -> list[Job]:
+        return [*self.linters(self.builds["asan-dqlite"]), self.distcheck(), self.install()]
 
-    def all_tests(self, kind: str, with_dqlite: bool = False) -> None:
-        root = self.root if with_dqlite else []
-        build = self.gcc(root) if kind == "gcc" else Build(self.archive, kind, root)
-        build.choose(lambda test: self.plan.can_run(kind, test) and
-                     not self.plan.has("older_releases", test))
-        if build.make():
-            self.test([build])
+    def releases(self) -> list[Job]:
+        jobs = [job for name, build in self.builds.items() if name == build.name
+                for job in self.in_build(name, of_older_releases=True)]
+        if self.root:
+            engines = self.builds["asan-dqlite"].make_test("test/upgrade/engines.py")
+            engines.needs = [*engines.needs, self.gcc.basics]
+            engines.env = {**engines.env, "LBSTATE_COWSQL_DAEMON": "../gcc/lbstated"}
+            jobs.append(engines)
+        return jobs
 
-    def older_releases(self) -> None:
-        builds = [self.gcc(), self.gcc(self.root)] if self.root else [self.gcc()]
-        for build in builds:
-            if build.choose(functools.partial(self.plan.has, "older_releases")).make():
-                self.test([build])
-        self.change_engines(builds[0], builds[-1])
+    def packages(self) -> list[Job]:
+        work = self.archive.work
+        reads = ["contrib/package", "contrib/package-*", "contrib/lab/packages.py"]
+        new = Job("package", Kind.COMPILING,
+                  ["contrib/package", work / "package", self.archive.file], self.top,
+                  [self.archive.job], is_check=False)
+        old = Job("package-previous", Kind.COMPILING,
+                  ["contrib/package", "--previous", work / "package-previous"], self.top,
+                  env=self.archive.history, is_check=False)
+        return [Job(f"package-test-{codename}", Kind.TIMED, [
+            "contrib/package-test", "--on", codename, "--systemd", "--previous",
+            work / "package-previous", work / "package", work / f"package-test-{codename}"],
+            self.top, [new, old], reads=reads)
+            for codename in SYSTEMS[SYSTEMS.index(CODENAME) if CODENAME in SYSTEMS else 0:]]
 
-    def packages(self) -> None:
-        new, old, scratch = (self.run.work / name
-                             for name in ("package", "package-previous", "package-test"))
-        if not (self.run.check("package", ["contrib/package", new, self.archive.file], self.top) and
-                self.run.check("package-previous", ["contrib/package", "--previous", old],
-                               self.top)):
-            return
-        for codename in SYSTEMS[SYSTEMS.index(CODENAME) if CODENAME in SYSTEMS else 0:]:
-            # On Debian 13 the previous release needs a libllhttp that later systems lack.
-            previous: list[Argument] = [] if HAS_DQLITE and codename != CODENAME else [
-                "--previous", old]
-            self.run.check(f"package-test-{codename}", [
-                "contrib/package-test", "--on", codename, "--systemd", *previous, new, scratch],
-                self.top)
+    def systems(self) -> list[Job]:
+        """Each has its own compilers, and its own tests with timers."""
+        reads = ["contrib/source-test", "contrib/checks/*.py", "test/plan.toml",
+                 *(file for job in self.first() for file in (job.test, f"{job.test}.c"))]
+        return [Job(f"source-test-{codename}", Kind.ALONE, [
+            "contrib/source-test", codename, self.archive.file, self.archive.work / "source-test"],
+            self.top, [self.archive.job], reads=reads) for codename in SYSTEMS]
 
-    def systems(self) -> None:
-        for codename in reversed(SYSTEMS):
-            self.run.check(f"source-test-{codename}", [
-                "contrib/source-test", codename, self.archive.file, self.run.work / "source-test"],
-                self.top)
+    def kernels(self) -> list[Job]:
+        """A sanitizer would make the emulated daemons too slow for their timers."""
+        script = (self.top / "test/traffic/kernels/run").read_text()
+        return [self.make(f"kernel-{codename}-{case}", "gcc", Kind.TIMED,
+                          ["traffic-kernels", f"CODENAMES={codename}", f"CASES={case}"],
+                          ["test/traffic/kernels/*"])
+                for codename in SYSTEMS[:2]
+                for case in re.findall(r"^all_cases='(.*)'", script, re.M)[0].split()]
 
-    def kernels(self) -> None:
-        self.make("kernels", self.gcc(), "traffic-kernels")
+    def patroni(self) -> list[Job]:
+        return [self.builds["asan"].test("test/traffic/patroni.py")]
 
-    def patroni(self) -> None:
-        self.make("patroni", self.gcc(), "traffic-patroni")
+    def openapi(self) -> list[Job]:
+        return [self.builds["asan"].test("test/openapi/tools.py")]
 
-    def tortures(self) -> None:
-        self.make("torture", self.gcc(), "torture", "SEED=1", "TIME=300", "NODES=3")
-        self.make("torture-five", self.gcc(self.root), "torture", "SEED=2", "TIME=300", "NODES=5")
-        for nodes in 1, 2, 3, 5:
-            self.make(f"damage-{nodes}", self.gcc(self.root), "torture", f"SEED={nodes}",
-                      "TIME=150", f"NODES={nodes}",
-                      "TORTURE_FLAGS=--faults memory,flip,delete --pace 20")
-        self.make("simulation", self.gcc(), "simulate", "SEED=2001")
-        self.make("failover", self.gcc(), "simulate-failover", "SEED=501")
-        self.make("traffic-torture", self.gcc(), "traffic-torture", "SEED=3", "TIME=600")
+    def tortures(self) -> list[Job]:
+        """They have no sanitizer, which would leave them fewer operations and faults in their time.
+        The short tortures among the tests have one."""
+        def torture(name: str, build: str, arguments: str, *flags: str) -> Job:
+            return self.make(name, build, Kind.TIMED, ["torture", *arguments.split(), *flags])
+
+        return [
+            torture("torture", "gcc", "SEED=1 TIME=180 NODES=3"),
+            torture("torture-five", "gcc-dqlite", "SEED=2 TIME=180 NODES=5"),
+            *(torture(f"damage-{n}", "gcc-dqlite", f"SEED={n} TIME=90 NODES={n}",
+                      "TORTURE_FLAGS=--faults memory,flip,delete --pace 20") for n in (1, 2, 3, 5)),
+            self.make("simulation", "gcc", Kind.UNTIMED, ["simulate", "SEED=2001"]),
+            self.make("failover", "gcc", Kind.UNTIMED, ["simulate-failover", "SEED=501"]),
+            self.make("traffic-torture", "gcc", Kind.TIMED,
+                      ["traffic-torture", "SEED=3", "TIME=600"],
+                      ["test/traffic/torture/torture.py"])]
+
+    def promises(self) -> list[Job]:
+        run = f"{self.gcc.source}/test/promises/run"
+        reads = ["test/promises/run", "test/promises/runner.py"]
+        build = self.gcc.job("promises-build", Kind.COMPILING, [run, "build"], self.gcc.tools,
+                             is_check=False)
+        names = sorted(path.stem for path in self.top.glob("test/promises/*.patch"))
+        return [*(self.gcc.job(f"promise-{name}", Kind.TIMED, [run, "test", name], build,
+                               reads=[*reads, f"test/promises/{name}.patch"])
+                  for name in names),
+                self.gcc.job("promises-busy", Kind.ALONE, [run, "test", "--busy"], build,
+                             reads=[*reads, "test/promises/*.patch"])]
 
 
-TESTS = "--tools --servers --clang"
-FIRST = Part(Checks.first, "--check")
-QUICK = Part(Checks.quick, f"{TESTS} --linters")
-CI = Part(Checks.ci, TESTS, "--tools --clang --linters", Checks.begin_ci)
-TORTURE = dataclasses.replace(CI, steps=Checks.torture)
+class Part(NamedTuple):
+    checks: Callable[[Checks], list[Job]]
+    setup: str  # The options of contrib/setup for this machine.
 
-PARTS = {"linters": Part(Checks.all_linters, "--check --clang", "--check --clang --linters")}
+
+ROOT_SETUP = NEWEST_SETUP if HAS_DQLITE else "--roots"
+TESTS_SETUP = "--tools --servers --clang"
+FIRST_SETUP = "--check"
+QUICK_SETUP = f"{TESTS_SETUP} --linters"
+CI_SETUP = f"{TESTS_SETUP} {ROOT_SETUP}"
+
+PARTS = {"linters": Part(Checks.all_linters, f"--check --clang {ROOT_SETUP}")}
 for name in ("gcc", "asan", "tsan"):
-    PARTS[name] = Part(functools.partial(Checks.all_tests, kind=name), TESTS)
+    PARTS[name] = Part(functools.partial(Checks.in_build, build=name), TESTS_SETUP)
     if not HAS_DQLITE:
-        PARTS[f"{name}-dqlite"] = Part(
-            functools.partial(Checks.all_tests, kind=name, with_dqlite=True), "--check", TESTS)
+        PARTS[f"{name}-dqlite"] = Part(functools.partial(Checks.in_build, build=f"{name}-dqlite"),
+                                       f"--check {ROOT_SETUP}")
 PARTS |= {
-    "releases": Part(Checks.older_releases, "--tools", "--tools"),
+    "releases": Part(Checks.releases, f"--tools --clang {ROOT_SETUP}"),
     "packages": Part(Checks.packages, "--tools --packaging --roots"),
     "systems": Part(Checks.systems, "--check --roots"),
-    "kernels": Part(Checks.kernels, "--tools"),
-    "patroni": Part(Checks.patroni, "--patroni"),
-    "tortures": Part(Checks.tortures, "--tools", "--tools"),
+    "kernels": Part(Checks.kernels, "--tools --kernels"),
+    "patroni": Part(Checks.patroni, "--patroni --clang"),
+    "openapi": Part(Checks.openapi, "--check --clang"),
+    "tortures": Part(Checks.tortures, f"--tools {ROOT_SETUP}"),
+    "promises": Part(Checks.promises, "--tools"),
 }

@@ -1,127 +1,209 @@
-"""The command line of contrib/check, and the beginning and the end of a run."""
+"""The command line of contrib/check, and the course of a run at each level."""
 import argparse
 import fcntl
+import itertools
 import os
 import pathlib
-import re
+import platform
 import shutil
 import signal
 import subprocess
 import sys
-import tempfile
 
+import budget
 import levels
-from builds import Archive
+import work_folder
+from builds import Archive, list_tests
+from jobs import Job, with_needs
+from kept import Kept
+from levels import PARTS, Checks
 from plan import Plan
-from steps import Run
+from run import Run
+from schedule import estimate_s
+from sources import Sources
+from summary import Summary, format_time
+from times import Times
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-OUTSIDE_PREFIX = "lbstate-check-"
+TIMES = TOP / "test/times"
+FLAGS_FILE = "contrib/checks/builds.py"  # make doesn't notice that the flags have changed.
 
 
-def parse() -> tuple[list[levels.Part], str]:
-    """Returns what to run, and a sentence that names the next level."""
+def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         "contrib/check", allow_abbrev=False,
         description="Installs what is needed, builds lbstate, and tests it. Without an option: one "
-                    "build with the basic tests, in about five minutes on two cores.",
+                    "build with the basic tests. test/README.md has the times of the levels.",
         epilog="Logs are in build-check/. The last line is `N passed, N failed`. The exit code is "
                "0 if nothing has failed.")
     group = parser.add_mutually_exclusive_group()
-    group.add_argument("--ci", action="store_true", help="also the linters and the other tests, "
-                       "with sanitizers and dqlite; 25 minutes; needs root and git's history")
-    group.add_argument("--all", nargs="*", metavar="PART", help="all tests in each configuration, "
-                       "and more; hours; needs root and git's history. "
-                       f"Parts: {', '.join(levels.PARTS)}")
+    group.add_argument("--ci", action="store_true", help="also the linters, an upgrade, sanitizers "
+                       "and dqlite, the tests of the newest changes, and as many others as fit in "
+                       "half an hour; needs root and git's history")
+    group.add_argument("--all", nargs="*", metavar="PART", help="all tests, and more; takes hours, "
+                       "and goes on where it stopped; needs root and git's history. "
+                       f"Parts: {', '.join(PARTS)}")
+    group.add_argument("--renew-times", nargs="*", metavar="PART",
+                       help="as --all, and then writes the measured times to test/times")
     group.add_argument("--quick", action="store_true", help="the linters, and all tests with gcc; "
                        "no sanitizers, but not quicker than --ci")
     group.add_argument("--torture", action="store_true",
-                       help="--ci, and 40 s of faults in a cluster of three nodes")
+                       help="--ci, with 40 s of faults in a cluster of three nodes")
+    parser.add_argument("--since", metavar="COMMIT",
+                        help="with --ci: the changes after COMMIT are the newest ones")
     arguments = parser.parse_args()
-
-    if arguments.all is not None:
-        for name in arguments.all:
-            if name not in levels.PARTS:
-                parser.error(f"there is no part {name!r}, but: {', '.join(levels.PARTS)}")
-        chosen = [name for name in levels.PARTS if name in (arguments.all or levels.PARTS)]
-        others = " ".join(name for name in levels.PARTS if name not in chosen)
-        return ([levels.PARTS[name] for name in chosen],
-                f"The other parts: contrib/check --all {others}" if others else
-                "This is the last level.")
-    if arguments.ci or arguments.torture:
-        return ([levels.CI if arguments.ci else levels.TORTURE],
-                "The next level takes hours: contrib/check --all")
-    return ([levels.QUICK if arguments.quick else levels.FIRST],
-            "The next level takes 25 minutes, as root: contrib/check --ci")
+    arguments.ci |= arguments.torture
+    if arguments.since and not arguments.ci:
+        parser.error("--since needs --ci")
+    named = arguments.all if arguments.renew_times is None else arguments.renew_times
+    for name in named or []:
+        if name not in PARTS:
+            parser.error(f"there is no part {name!r}, but: {', '.join(PARTS)}")
+    arguments.parts = [] if named is None else [name for name in PARTS if name in (named or PARTS)]
+    return arguments
 
 
-def make_work_folder() -> pathlib.Path:
-    """Autotools can't build in a path with spaces or signs of the shell. Then build-check is a link
-    to a folder in /var/tmp."""
-    work = TOP / "build-check"
-    if work.is_symlink():
-        outside = work.readlink()
-        work.unlink()
-        if outside.name.startswith(OUTSIDE_PREFIX) and outside.exists():
-            remove(outside)
-    elif work.exists():
-        remove(work)
-    if re.fullmatch(r"[A-Za-z0-9_./+-]+", str(TOP)):
-        work.mkdir()
-        return work
-    work.symlink_to(tempfile.mkdtemp(prefix=OUTSIDE_PREFIX, dir="/var/tmp"))
-    return work.resolve()
+def setup_options(arguments: argparse.Namespace) -> list[str]:
+    if arguments.parts:
+        return [option for name in arguments.parts for option in PARTS[name].setup.split()]
+    return (levels.CI_SETUP if arguments.ci else
+            levels.QUICK_SETUP if arguments.quick else levels.FIRST_SETUP).split()
 
 
-def remove(folder: pathlib.Path) -> None:
-    # An interrupted distcheck leaves read-only folders.
-    subprocess.run(["chmod", "-R", "u+w", folder], check=True)
-    shutil.rmtree(folder)
-
-
-def set_environment(work: pathlib.Path) -> None:
-    for name in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL"):
-        os.environ.pop(name, None)
-    os.environ["PATH"] += ":/usr/sbin:/sbin"
-    os.environ["LBSTATE_RELEASES"] = str(work / "releases")
-    # Tests of upgrades build earlier releases, and the archive has no history.
+def find_history() -> dict[str, str]:
+    """Tests of upgrades need earlier releases, and the archive has no history."""
     if (TOP / ".git").exists() and shutil.which("git"):
         history = subprocess.run(["git", "rev-parse", "--path-format=absolute", "--git-common-dir"],
                                  cwd=TOP, capture_output=True, text=True)
         if history.returncode == 0:
-            os.environ["LBSTATE_GIT_DIR"] = history.stdout.strip()
+            return {"LBSTATE_GIT_DIR": history.stdout.strip()}
+    return {}
+
+
+def name_some(jobs: list[Job], n_named: int) -> str:
+    more = f" and {len(jobs) - n_named} more" if len(jobs) > n_named else ""
+    return ", ".join(job.name for job in jobs[:n_named]) + more
+
+
+def run_ci(run: Run, checks: Checks, sources: Sources, since: str, extra: list[Job]) -> str:
+    """Returns the closing sentence, as the functions below do."""
+    plan, times, commit = checks.plan, run.queue.times, sources.git("rev-parse", "HEAD")[0]
+    files = sources.changed_since(since)
+    n_c_files = sum(file.endswith(".c") for file in sources.hashes)
+    core = [*checks.core(since, sum(file.endswith((".c", ".h")) for file in files) / n_c_files),
+            *extra]
+    others = budget.shuffled(checks.beside_core(with_tsan=int(commit, 16) % 3 == 0), commit)
+    changed = [job for job in budget.of_changes(others, files, sources) if job not in core]
+    chosen = budget.fitting(core, [*changed, *others], times, plan.budget_s - plan.setup_s)
+    total_s = plan.setup_s + estimate_s(times, with_needs([*core, *chosen]), chosen)
+    n_changed = len(set(changed) & set(chosen))
+    run.summary.say(f"The core has {len(core)} checks. {n_changed} of {len(changed)} tests of the "
+                    f"changes since {since[:8]} fit in the budget, and {len(chosen) - n_changed} "
+                    f"of {len(set(others) - {*core, *changed})} others. On two cores of 2 GHz that "
+                    f"takes {format_time(total_s)} of {format_time(plan.budget_s)} minutes.")
+    run.add(core, chosen, plan.budget_s)
+    run.wait()
+    if left_out := [job for job in changed if job not in chosen] + run.dropped:
+        run.summary.say(f"No time was left for {name_some(left_out, 20)}.")
+    return "The next level takes hours: contrib/check --all"
+
+
+def describe_state(parts: dict[str, list[Job]], kept: Kept) -> str:
+    missing = {name: [job for job in jobs if not kept.get(job)] for name, jobs in parts.items()}
+    texts = [f"{name} ({name_some(jobs, 3) if len(jobs) <= 3 else f'{len(jobs)} checks'})"
+             for name, jobs in missing.items() if jobs]
+    state = (f"Missing on these sources: {', '.join(texts)}." if texts else
+             "No part is missing on these sources.")
+    unstable = [job for jobs in parts.values() for job in jobs
+                if kept.has_failed_before(job) and kept.get(job)]
+    if unstable:
+        state += f" UNSTABLE, because they have also failed on them: {name_some(unstable, 20)}."
+    return state
+
+
+def run_parts(run: Run, parts: dict[str, list[Job]], chosen: list[str], kept: Kept) -> str:
+    jobs = [job for name in chosen for job in parts[name]]
+    run.summary.results |= {job: result for job in jobs if (result := kept.get(job))}
+    missing = [job for job in jobs if job not in run.summary.results]
+    run.summary.say(f"{len(jobs) - len(missing)} of {len(jobs)} checks have passed already. The "
+                    f"others take {format_time(estimate_s(run.queue.times, with_needs(missing)))} "
+                    f"minutes on two cores of 2 GHz. {describe_state(parts, kept)}")
+    try:
+        run.add(missing)
+        run.wait()
+    except SystemExit:
+        run.summary.say(f"Interrupted. {describe_state(parts, kept)}")
+        raise
+    if run.summary.is_too_void():
+        for job, result in run.summary.results.items():
+            if result.voids:
+                kept.forget(job)
+    return describe_state(parts, kept)
+
+
+def run_level(arguments: argparse.Namespace, run: Run, checks: Checks,
+              sources: Sources | None) -> str:
+    # The root is set up while the archive is made, because each keeps only one core busy.
+    run.add([checks.gcc.configure, *([checks.root] if arguments.ci and checks.root else [])])
+    if not run.wait(checks.gcc.configure):
+        return "No test has run."
+    checks.tests = list_tests(checks.gcc.folder)
+    if not sources:
+        run.add(checks.quick() if arguments.quick else checks.first())
+        run.wait()
+        return "The next level takes up to half an hour, as root: contrib/check --ci"
+    if arguments.ci:
+        return run_ci(run, checks, sources, arguments.since or sources.newest_commits()[-1],
+                      [checks.short_torture()] if arguments.torture else [])
+    assert run.kept
+    parts = {name: part.checks(checks) for name, part in PARTS.items()}
+    closing = run_parts(run, parts, arguments.parts, run.kept)
+    if arguments.renew_times is not None:
+        jobs = with_needs([*itertools.chain(*parts.values()), checks.short_torture()])
+        # Debian 13 lacks the jobs of the other engine, so it can't tell which lines are stale.
+        names = {*(job.name for job in jobs), *([] if checks.root else run.queue.times.entries)}
+        run.queue.times.renewed(Times.read(run.measured_file), names).write(TIMES)
+    return closing
 
 
 def main() -> int:
-    parts, next_level = parse()
+    arguments = parse()
+    is_strict = arguments.ci or bool(arguments.parts)
+    plan = Plan((TOP / "test/plan.toml").read_text())
+    summary = Summary(plan, is_strict)
     try:
         fcntl.flock(os.open(TOP / "contrib/checks", os.O_RDONLY), fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError:
         sys.exit("contrib/check: another run uses build-check/; wait for its end")
-    options = [option for part in parts for option in part.machine_options()]
-    if subprocess.run([TOP / "contrib/setup", *options]).returncode != 0:
+    if subprocess.run([TOP / "contrib/setup", *setup_options(arguments)]).returncode != 0:
         return 1
+    history = find_history()
+    if is_strict and not history:
+        sys.exit("contrib/check: this level needs a git checkout with its history")
+    sources = Sources(TOP) if is_strict else None
+    if sources and arguments.since and not sources.has_commit(arguments.since):
+        sys.exit(f"contrib/check: {arguments.since} is no commit of this checkout")
 
-    work = make_work_folder()
-    set_environment(work)
-    run = Run(work, Plan((TOP / "test/plan.toml").read_text()),
-              is_strict=parts[0] not in (levels.FIRST, levels.QUICK))
+    builds_hash = sources.common_hash + sources.hashes[FLAGS_FILE] if sources else ""
+    work = work_folder.prepare(TOP, builds_hash, keeps_builds=bool(arguments.parts))
+    for name in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "LBSTATE_GIT_DIR"):
+        os.environ.pop(name, None)
+    os.environ["PATH"] += ":/usr/sbin:/sbin"
+    os.environ["LBSTATE_RELEASES"] = str(work / "releases")
+    results = work / work_folder.RESULTS
+    system = f"{levels.CODENAME} {platform.release()} {platform.machine()}"
+    run = Run(work, results / "times", Times.read(TIMES), summary,
+              Kept(results, sources, plan, system) if sources else None)
+    checks = Checks(Archive(TOP, work, history), plan, not is_strict and not arguments.quick)
     for how in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(how, lambda number, _: sys.exit(128 + number))
     try:
-        checks = levels.Checks(Archive(run, TOP))
-        if checks.archive.make():
-            for part in parts:
-                checks.run_part(part)
+        closing = run_level(arguments, run, checks, sources)
     finally:
         run.stop()
-
-    # Failures come once more, for a log that is cut short.
-    for text in (*run.skips, *run.failures):
-        print(text)
-    run.say(f"Logs are in build-check/. {next_level}")
-    print(f"{run.n_passed} passed, {run.n_failed} failed")
-    return 0 if run.n_failed == 0 and run.n_passed > 0 else 1
+    if run.queue.blocked:
+        summary.say(f"For lack of what they need, {name_some(run.queue.blocked, 10)} haven't run.")
+    return 0 if summary.finish(f"Logs are in build-check/. {closing}") else 1
 
 
 if __name__ == "__main__":

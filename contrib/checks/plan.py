@@ -1,48 +1,64 @@
-"""Reads test/plan.toml: which test runs at which level, and which may skip."""
+"""Reads test/plan.toml: which test runs in which build, what it needs, and which may skip."""
 import fnmatch
 import pathlib
 import tomllib
-from collections.abc import Iterable
 
-SETS = ("first", "asan", "tsan", "older_releases", "unsanitized", "without_tsan", "waiting",
-        "slow")
+from jobs import Kind
+from sources import matches
+
+SETS = ("first", "core_gcc", "core_asan", "tsan", "unsanitized", "one_engine", "servers",
+        "alone", "compiling", "untimed", "read_all")
 
 
 class Plan:
     def __init__(self, text: str) -> None:
         content = tomllib.loads(text)
+        self.budget_s: int = 60 * content.pop("budget_minutes")
+        self.setup_s: int = 60 * content.pop("setup_minutes")
+        self.releases: dict[str, list[str]] = content.pop("releases")
         self.skips: list[dict[str, str]] = content.pop("skips", [])
         self.sets: dict[str, list[str]] = content
         assert sorted(self.sets) == sorted(SETS), f"the plan must have the lists {SETS}"
         assert all(skip["reason"] for skip in self.skips)
 
     def has(self, name: str, test: str) -> bool:
-        """Whether the list NAME has TEST. The last pattern that matches decides."""
-        for pattern in reversed(self.sets[name]):
-            if fnmatch.fnmatchcase(test, pattern.removeprefix("!")):
-                return not pattern.startswith("!")
-        return False
+        return matches(self.sets[name], test)
 
-    def can_run(self, kind: str, test: str) -> bool:
-        """Whether a build of KIND (gcc, asan or tsan) can find errors with TEST."""
-        if kind == "gcc":
-            return True
-        return not self.has("unsanitized", test) and not self.has("older_releases", test) and \
-            (kind == "asan" or not self.has("without_tsan", test))
+    def releases_of(self, test: str) -> list[str]:
+        """Returns the arguments of build-release for each release that TEST needs."""
+        return [arguments for arguments, tests in self.releases.items() if matches(tests, test)]
 
-    def runs_in_ci(self, kind: str, test: str) -> bool:
-        """gcc takes what no sanitizer takes, so a new test runs without an entry."""
-        if kind != "gcc":
-            return self.has(kind, test) and self.can_run(kind, test)
-        if self.has("older_releases", test):
-            return False
-        return self.has("first", test) or \
-            not (self.runs_in_ci("asan", test) or self.runs_in_ci("tsan", test))
+    def needs_older_release(self, test: str) -> bool:
+        return any(self.releases_of(test))
 
-    def in_order(self, tests: Iterable[str]) -> list[str]:
-        """The slow tests come first, so that none of them runs alone at the end."""
-        slow = self.sets["slow"]
-        return sorted(tests, key=lambda test: slow.index(test) if test in slow else len(slow))
+    def kind(self, test: str) -> Kind:
+        if self.has("alone", test):
+            return Kind.ALONE
+        if self.has("compiling", test):
+            return Kind.COMPILING
+        return Kind.UNTIMED if self.has("untimed", test) else Kind.TIMED
+
+    def runs_in(self, build: str, test: str) -> bool:
+        """Whether --all runs TEST in BUILD. A name without "-dqlite" has the machine's engine."""
+        has_both = not self.has("one_engine", test) and not self.has("servers", test)
+        is_sanitized = not self.has("unsanitized", test)
+        return {
+            "gcc": not is_sanitized or self.has("first", test) or self.has("core_gcc", test) or
+            self.build_in_ci(test) == "gcc",
+            "gcc-dqlite": not is_sanitized and has_both,
+            "asan": is_sanitized and (has_both or self.has("servers", test)),
+            "asan-dqlite": is_sanitized and not self.has("servers", test),
+            "tsan": self.has("tsan", test),
+            "tsan-dqlite": self.has("tsan", test) and has_both,
+        }[build]
+
+    def build_in_ci(self, test: str) -> str:
+        """Returns "" if CI never runs TEST. It builds one release, with the machine's engine."""
+        if self.needs_older_release(test):
+            return ""
+        if self.has("unsanitized", test) or self.has("servers", test) or self.releases_of(test):
+            return "gcc"
+        return "asan-dqlite"
 
     def may_skip(self, test: str, text: str) -> bool:
         return any(skip["test"] == test and skip["text"] in text for skip in self.skips)
@@ -50,6 +66,7 @@ class Plan:
     def stale_patterns(self, top: pathlib.Path) -> list[str]:
         """Returns the patterns that match no file of the source folder TOP."""
         files = [str(path.relative_to(top)).removesuffix(".c") for path in top.glob("test/**/*")]
-        patterns = [pattern for name in SETS for pattern in self.sets[name]]
+        patterns = [each for tests in [*self.sets.values(), *self.releases.values()]
+                    for each in tests]
         patterns += [skip["test"] for skip in self.skips if "/" in skip["test"]]
         return [each for each in patterns if not fnmatch.filter(files, each.removeprefix("!"))]

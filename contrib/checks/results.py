@@ -1,6 +1,8 @@
-"""Counts the cases in the log of a test, as cmocka and pytest print them."""
+"""Counts the cases in the log of a test, as cmocka and pytest print them, and its scenarios."""
 import dataclasses
 import re
+
+SKIPPED = 77  # An exit code.
 
 CMOCKA_GROUP = re.compile(r"^\[=+\] (?:.*: )?Running (\d+) test")
 CMOCKA_SUMMARY = re.compile(r"^\[=+\] .*test\(s\) run\.")
@@ -8,7 +10,7 @@ CMOCKA_SUMMARY = re.compile(r"^\[=+\] .*test\(s\) run\.")
 CMOCKA_CASE = re.compile(r"^\[ +(OK|FAILED|ERROR|SKIPPED) +\] (?!---)(.*)")
 PYTEST_SUMMARY = re.compile(r"^=+ short test summary info =+$")
 PYTEST_CASE = re.compile(r"^(PASSED|FAILED|ERROR|SKIPPED) (?:\[(\d+)\] )?(.*)")
-TIMES = re.compile(r"^test/limit: ([\d.]+) s, ([\d.]+) \+ ([\d.]+) s of processor time$", re.M)
+SCENARIO = re.compile(r"^SCENARIO (passed|void): (.*)", re.M)  # Of test/traffic/scenarios.py.
 CAUSE = re.compile(r"^\[  ERROR   \]|^E  |^FAIL:|(WARNING|ERROR): \w*Sanitizer|runtime error:|"
                    r"Assertion .* failed")
 
@@ -18,6 +20,8 @@ class Result:
     n_passed: int = 0
     n_failed: int = 0
     skips: list[str] = dataclasses.field(default_factory=list)  # What the log says of each.
+    n_scenarios: int = 0  # The runs that could have been void, with those that were.
+    voids: list[str] = dataclasses.field(default_factory=list)
 
     def add(self, outcome: str, text: str) -> None:
         if outcome in ("OK", "PASSED"):
@@ -31,17 +35,19 @@ class Result:
         return self.n_passed + self.n_failed + len(self.skips)
 
 
-def count(log: str, verdict: str) -> Result:
-    """VERDICT is Automake's: PASS, SKIP, or another word for a failure.
+def count(log: str, status: int, has_cases: bool = True) -> Result:
+    """STATUS is the exit code. Without HAS_CASES, the cases in LOG belong to another run.
 
     A log without cases counts as one. A program that fails while none of its cases does, as after
     a crash, counts as one failure. So does one that ends before its last case.
     """
-    result = Result()
+    scenarios = SCENARIO.findall(log)
+    result = Result(n_scenarios=len(scenarios),
+                    voids=[text for outcome, text in scenarios if outcome == "void"])
     n_announced = 0
     pattern: re.Pattern[str] | None = None
-    lines = [line for line in log.splitlines() if line and not TIMES.match(line)]
-    for line in lines:
+    lines = [line for line in log.splitlines() if line]
+    for line in lines if has_cases else []:
         if match := CMOCKA_GROUP.match(line):
             n_announced += int(match[1])
             pattern = CMOCKA_CASE
@@ -55,21 +61,14 @@ def count(log: str, verdict: str) -> Result:
             for _ in range(int(match[2] or 1)):
                 result.add(match[1], match[3])
 
-    if verdict == "SKIP":
+    if status == SKIPPED:
         if not result.skips:
-            said = [line for line in lines if not line.startswith("SKIP ")]  # Automake's own line.
-            result.skips.append(said[-1] if said else "no reason is given")
-    elif verdict != "PASS" or result.n_cases() < n_announced:
+            result.skips.append(lines[-1] if lines else "no reason is given")
+    elif status != 0 or result.n_cases() < n_announced:
         result.n_failed = max(result.n_failed, 1)
     elif result.n_cases() == 0:
         result.n_passed = 1
     return result
-
-
-def seconds(log: str) -> tuple[float, float]:
-    """Returns the time that a test took, and its processor time; zeros if the log lacks them."""
-    match = TIMES.search(log)
-    return (float(match[1]), float(match[2]) + float(match[3])) if match else (0, 0)
 
 
 def excerpt(log: str, n_lines: int) -> str:

@@ -1,7 +1,6 @@
 #!/bin/bash
 # A running server that joins a cluster is killed just before each step that it takes, in turn. At
 # its next start it either stands alone as before, and joins by the same command, or it goes on.
-# With LBSTATE_BRIEF, only every third step of a member is tried.
 set -u
 # shellcheck source=test/lib/test.bash
 . "$(dirname "$0")/../lib/test.bash"
@@ -23,9 +22,7 @@ address=$(cluster_setting prefix).2:$(cluster_setting port)
 n_alone=0
 n_member=0
 joined=no
-stride=1
-[[ -z ${LBSTATE_BRIEF:-} ]] || stride=3
-for ((step = 1; step <= 300; step += n_member == 0 ? 1 : stride)); do
+for ((step = 1; step <= 300; step++)); do
     rm -rf "$work/new" "$work/new.sock" "$work/note"
     start_daemon new "${kill_at[@]}" KILL_AT="$step"
     if ! becomes_ready new; then

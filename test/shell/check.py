@@ -1,21 +1,15 @@
-"""contrib/check counts each failure, runs each test somewhere, and accepts only the known skips."""
+"""contrib/check counts each failure and each void scenario, and accepts only the known skips."""
 import os
-import pathlib
 import re
 import subprocess
 import sys
-import threading
 
 import pytest
 
 import results
-from builds import Archive, Build
-from levels import Checks
-from plan import SETS, Plan
-from steps import Run, Stopped
-
-TOP = pathlib.Path(__file__).resolve().parents[2]
-PLAN = Plan((TOP / "test/plan.toml").read_text())
+from check_parts import TOP, make_run, shell, small_plan
+from jobs import Kind
+from times import Times
 
 CMOCKA = """[==========] Running 3 test(s).
 [ RUN      ] a
@@ -35,21 +29,21 @@ CMOCKA = """[==========] Running 3 test(s).
 TWO_OF_THREE = "[==========] Running 3 test(s).\n[       OK ] a\n[       OK ] b\n"
 
 
-@pytest.mark.parametrize("log, verdict, expected", [
-    (CMOCKA, "FAIL", (1, 1, ["c"])),
-    (CMOCKA.replace("] Running", "] tests: Running") * 2, "FAIL", (2, 2, ["c", "c"])),
-    (TWO_OF_THREE + "[  ERROR   ] c\n", "FAIL", (2, 1, [])),
-    (TWO_OF_THREE, "PASS", (2, 1, [])),
-    (TWO_OF_THREE + "[       OK ] c\nLeakSanitizer\n", "FAIL", (3, 1, [])),
-    ("PASSED is only a word here\n", "PASS", (1, 0, [])),
-    ("", "ERROR", (0, 1, [])),
-    ("", "MISSING", (0, 1, [])),
-    ("needs root\n\ntest/limit: 0.1 s, 0.0 + 0.0 s of processor time\nSKIP a.sh\n", "SKIP",
-     (0, 0, ["needs root"])),
-], ids=["cmocka", "two groups", "set-up", "early exit", "leak", "script", "error", "not run",
-        "skip"])
-def test_count(log, verdict, expected):
-    assert results.count(log, verdict) == results.Result(*expected)
+@pytest.mark.parametrize("log, status, expected", [
+    (CMOCKA, 1, (1, 1, ["c"])),
+    (CMOCKA.replace("] Running", "] tests: Running") * 2, 1, (2, 2, ["c", "c"])),
+    (TWO_OF_THREE + "[  ERROR   ] c\n", 1, (2, 1, [])),
+    (TWO_OF_THREE, 0, (2, 1, [])),
+    (TWO_OF_THREE + "[       OK ] c\nLeakSanitizer\n", 1, (3, 1, [])),
+    ("PASSED is only a word here\n", 0, (1, 0, [])),
+    ("", 99, (0, 1, [])),
+    ("needs root\n\n", 77, (0, 0, ["needs root"])),
+    ("a.py \nSCENARIO void: a: late\nSCENARIO passed: a\nSCENARIO passed: b\n", 0,
+     (1, 0, [], 3, ["a: late"])),
+], ids=["cmocka", "two groups", "set-up", "early exit", "leak", "script", "error", "skip",
+        "void"])
+def test_count(log, status, expected):
+    assert results.count(log, status) == results.Result(*expected)
 
 
 @pytest.mark.parametrize("cases, status, expected", [
@@ -66,7 +60,7 @@ def test_count_of_a_real_pytest(tmp_path, cases, status, expected):
     done = subprocess.run([sys.executable, "-B", "-m", "pytest", "-c", TOP / "test/pytest.ini",
                            "sample.py"], cwd=tmp_path, capture_output=True, text=True)
     assert done.returncode == status
-    result = results.count(done.stdout, {0: "PASS", 77: "SKIP"}.get(status, "FAIL"))
+    result = results.count(done.stdout, status)
     assert (result.n_passed, result.n_failed, len(result.skips)) == expected
 
 
@@ -76,92 +70,75 @@ def test_excerpt_shows_the_first_cause():
     assert results.excerpt("a\nb\nc", 2) == "b\nc"
 
 
-def small_plan(**sets):
-    return Plan("".join(f"{name} = {sets.get(name, [])}\n" for name in SETS) +
-                "[[skips]]\ntest = 'known'\ntext = 'no disk'\nreason = 'why'\n")
-
-
-def test_ci_runs_each_test_but_those_of_older_releases():
-    plan = small_plan(first=["a*", "!ab"], asan=["a*", "b", "c"], tsan=["c", "d"],
-                      unsanitized=["b"], older_releases=["e"])
-    assert {test: [kind for kind in ("gcc", "asan", "tsan") if plan.runs_in_ci(kind, test)]
-            for test in ("aa", "ab", "b", "c", "d", "e", "new")} == {
-        "aa": ["gcc", "asan"], "ab": ["asan"], "b": ["gcc"], "c": ["asan", "tsan"], "d": ["tsan"],
-        "e": [], "new": ["gcc"]}
-
-
-def test_plan_names_only_tests_that_exist():
-    assert small_plan(slow=["test/gone.sh", "test/unit/*"]).stale_patterns(TOP) == ["test/gone.sh"]
-    assert PLAN.stale_patterns(TOP) == []
-
-
 @pytest.mark.parametrize("name, script, is_strict, counts", [
     ("step", "true", True, (1, 0, 0)),
     ("step", "false", False, (0, 1, 0)),
+    ("step", "kill -9 $$", False, (0, 1, 0)),
     ("step", "echo no disk; exit 77", False, (0, 0, 1)),
     ("step", "echo no disk; exit 77", True, (0, 1, 0)),
     ("known", "echo no disk; exit 77", True, (0, 0, 1)),
     ("known", "echo no tool; exit 77", True, (0, 1, 0)),
 ])
-def test_step_and_its_skip(tmp_path, name, script, is_strict, counts):
-    run = Run(tmp_path, small_plan(), is_strict)
-    assert run.check(name, ["sh", "-c", script], tmp_path) == (counts[0] == 1)
-    run.stop()
-    assert (run.n_passed, run.n_failed, len(run.skips)) == counts
+def test_job_and_its_skip(tmp_path, name, script, is_strict, counts):
+    run, job = make_run(tmp_path, small_plan(), is_strict), shell(name, script, tmp_path)
+    run.add([job])
+    assert run.wait(job) == (counts[0] == 1)
+    result = run.summary.results[job]
+    assert (result.n_passed, result.n_failed, len(result.skips)) == counts
 
 
-def test_queues_have_their_niceness(tmp_path):
-    run = Run(tmp_path, small_plan(), True)
-    run.side_by_side(*[(n, [lambda n=n: run.check(f"n{n}", ["nice"], tmp_path)]) for n in (3, 0)])
-    run.stop()
-    assert [int((tmp_path / f"n{n}.log").read_text().split()[-1]) for n in (3, 0)] == \
-        [min(os.nice(0) + 3, 19), os.nice(0)]
+@pytest.mark.parametrize("n_passed, last_line", [(19, "1 passed, 0 failed"),
+                                                 (18, "1 passed, 1 failed")])
+def test_over_five_percent_of_void_scenarios_fail_a_run(tmp_path, capsys, n_passed, last_line):
+    run = make_run(tmp_path)
+    run.add([shell("a", "echo 'SCENARIO void: move: n1 was held up'; "
+                   f"yes 'SCENARIO passed: move' | head -n {n_passed}", tmp_path)])
+    run.wait()
+    assert run.summary.finish("") == last_line.endswith(" 0 failed")
+    lines = capsys.readouterr().out.splitlines()
+    assert "void: a: move: n1 was held up" in lines and lines[-1] == last_line
 
 
-def test_stop_ends_all_processes_of_a_step(tmp_path):
-    run = Run(tmp_path, small_plan(), True)
+def test_a_failed_build_fails_the_run_and_starts_no_test(tmp_path, capsys):
+    run, build = make_run(tmp_path), shell("build", "false", tmp_path, is_check=False)
+    run.add([shell("a", "touch a", tmp_path, needs=[build]), shell("b", "true", tmp_path)])
+    run.wait()
+    assert not run.summary.finish("") and not (tmp_path / "a").exists()
+    assert capsys.readouterr().out.splitlines()[-1] == "1 passed, 1 failed"
+
+
+def test_only_an_optional_job_is_dropped_at_the_deadline(tmp_path):
+    run = make_run(tmp_path)
+    core, late = shell("core", "true", tmp_path), shell("late", "true", tmp_path)
+    run.add([core], [late], deadline_s=1)
+    run.wait()
+    assert (list(run.summary.results), run.dropped) == ([core], [late])
+
+
+def test_the_measured_time_includes_a_daemon(tmp_path):
+    (tmp_path / "daemon.py").write_text("import time\nwhile time.process_time() < 0.5: pass")
+    run = make_run(tmp_path)
+    run.add([shell("a", f"({sys.executable} daemon.py & echo $! >pid); "
+                   'while kill -0 "$(cat pid)"; do sleep 0.1; done', tmp_path)])
+    run.wait()
+    assert Times.read(run.measured_file).entries["a"].cpu_s >= 0.5
+
+
+def test_a_daemon_that_a_job_leaves_is_killed(tmp_path):
+    run = make_run(tmp_path)
+    run.add([shell("a", "setsid sleep 100000 & echo $! >pid", tmp_path)])
+    run.wait()
+    assert not os.path.exists(f"/proc/{int((tmp_path / 'pid').read_text())}")
+
+
+def test_stop_ends_all_processes_of_a_job(tmp_path):
     os.mkfifo(tmp_path / "fifo")
-    step = threading.Thread(target=pytest.raises, args=(
-        Stopped, run.check, "step", ["sh", "-c", "sleep 100000 >fifo & wait"], tmp_path))
-    step.start()
+    run = make_run(tmp_path)
+    run.begin(shell("step", "sleep 100000 >fifo & wait", tmp_path, kind=Kind.UNTIMED))
     with (tmp_path / "fifo").open() as held_by_sleep:
         run.stop()
         assert held_by_sleep.read() == ""
-    step.join()
-    with pytest.raises(Stopped):
-        run.check("next", ["true"], tmp_path)
-    assert (run.n_passed, run.n_failed) == (0, 0)
-
-
-def test_queue_that_ends_early_leaves_no_other_waiting(tmp_path):
-    def interrupt():
-        raise Stopped
-
-    run = Run(tmp_path, small_plan(), True)
-    archive = Archive(run, TOP)
-    made, never_made = Build(archive, "gcc"), Build(archive, "asan")
-    made.has_ended.set()
-    with pytest.raises(Stopped):
-        Checks(archive).test([made, never_made], early=[interrupt])
-    run.stop()
-    was_released = never_made.has_ended.is_set()
-    never_made.has_ended.set()  # Or a failure would hang.
-    assert was_released
-
-
-def test_a_build_makes_only_the_programs_of_its_tests(tmp_path):
-    """It asks the Makefile of this build folder."""
-    run = Run(tmp_path, small_plan(), True)
-    build = Build(Archive(run, TOP), "asan", is_brief=True)
-    run.stop()
-    build.folder, build.tests = pathlib.Path.cwd(), ["test/unit/test_base"]
-    programs = subprocess.check_output(
-        ["make", "--silent", "--eval", "print: ; @echo $(check_PROGRAMS)", "print",
-         *(each for each in build.make_arguments() if each != "check")],
-        env=os.environ | {"MAKEFLAGS": ""}, text=True).split()
-    assert [each for each in programs if each.startswith(("test/unit/", "test/simulation/"))] == [
-        "test/unit/test_base"]
-    assert "test/torture/torture" in programs
+    assert run.summary.results == {}
 
 
 @pytest.fixture

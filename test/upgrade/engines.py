@@ -14,8 +14,7 @@ from damage import await_verdicts, set_aside
 from snapshots import catch_up_by_snapshot, make_snapshot
 
 DQLITE = CURRENT
-IS_BRIEF = bool(os.environ.get("LBSTATE_BRIEF"))
-ENDS = [signal.SIGKILL] if IS_BRIEF else [signal.SIGTERM, signal.SIGKILL]
+ENDS = [signal.SIGTERM, signal.SIGKILL]
 DIRECTIONS = ["to cowsql", "to dqlite"]
 
 
@@ -41,7 +40,6 @@ def test_a_state_directory(engines, how):
             workload.check()
 
 
-@pytest.mark.parametrize("engines", DIRECTIONS[:1] if IS_BRIEF else DIRECTIONS, indirect=True)
 def test_a_running_cluster(engines, keep_for_test):
     """In either direction, each engine leads and sends a snapshot to the other."""
     old, new = engines

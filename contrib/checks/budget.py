@@ -1,0 +1,43 @@
+"""Chooses the tests that CI runs besides its core."""
+import bisect
+import hashlib
+import pathlib
+from collections.abc import Sequence
+
+import folders
+from jobs import Job, with_needs
+from schedule import estimate_s
+from sources import Sources
+from times import Times
+
+
+def of_changes(tests: Sequence[Job], changed: Sequence[str], sources: Sources) -> list[Job]:
+    """Returns those of TESTS that concern the CHANGED files.
+
+    A file that few tests concern comes first, since a random share would most likely miss those.
+    """
+    table = folders.read_table()
+    used = {job: sources.used_by([job.test, f"{job.test}.c"]) for job in tests}
+    groups = []
+    for file in changed:
+        folder = str(pathlib.PurePath(file).parent)
+        group = [job for job in tests if file in used[job]]
+        if file.startswith(("src/", "include/")):
+            row = table.get("client" if file.startswith("include/") else folder[len("src/"):], [])
+            group += [job for job in tests if folders.matching([job.test], row)]
+        elif not group and file.endswith((".c", ".h")):  # The tests of its folder may share it.
+            group = [job for job in tests if job.test.startswith(f"{folder}/")]
+        groups.append(group)
+    return list(dict.fromkeys(job for group in sorted(groups, key=len) for job in group))
+
+
+def shuffled(jobs: Sequence[Job], commit: str) -> list[Job]:
+    return sorted(jobs, key=lambda job: hashlib.sha256(f"{commit} {job.name}".encode()).digest())
+
+
+def fitting(core: Sequence[Job], wanted: Sequence[Job], times: Times, budget_s: float) -> list[Job]:
+    """Returns the beginning of WANTED that ends within BUDGET_S together with CORE."""
+    further = [job for job in dict.fromkeys(wanted) if job not in core]
+    n_fitting = bisect.bisect(range(1, len(further) + 1), budget_s, key=lambda n: estimate_s(
+        times, with_needs([*core, *further[:n]]), last=further[:n]))
+    return further[:n_fitting]

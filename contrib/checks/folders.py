@@ -1,0 +1,1 @@
+../../test/mutation/folders.py

@@ -1,0 +1,111 @@
+"""Each test runs where test/plan.toml promises, and CI keeps its budget."""
+import os
+import pathlib
+import subprocess
+
+import pytest
+
+import budget
+from builds import Archive, list_tests
+from check_parts import TOP, shell, small_plan
+from jobs import Kind, with_needs
+from levels import PARTS, Checks
+from plan import Plan
+from schedule import estimate_s
+from times import Time, Times
+
+PLAN = Plan((TOP / "test/plan.toml").read_text())
+TIMES = Times.read(TOP / "test/times")
+USUAL_CHANGE = 0.05  # The fraction of all C files that the newest commits change.
+
+
+def make_checks():
+    """They have the tests of this build folder, and a root for dqlite as on Debian 12."""
+    checks = Checks(Archive(TOP, pathlib.Path("/work"), {}), PLAN, has_dqlite=False)
+    checks.tests = [test for test in list_tests(pathlib.Path.cwd()) if "/tsan/" not in test]
+    return checks
+
+
+@pytest.fixture(scope="module")
+def checks():
+    return make_checks()
+
+
+def test_plan_names_only_tests_that_exist():
+    assert small_plan(tsan=["test/gone.sh", "test/unit/*"]).stale_patterns(TOP) == ["test/gone.sh"]
+    assert PLAN.stale_patterns(TOP) == []
+
+
+def test_the_core_takes_at_most_two_thirds_of_the_budget(checks):
+    jobs = with_needs(checks.core("HEAD", USUAL_CHANGE))
+    assert PLAN.budget_s <= 30 * 60
+    assert PLAN.setup_s + estimate_s(TIMES, jobs) <= PLAN.budget_s * 2 / 3
+    unmeasured = [job for job in jobs if job.name not in TIMES.entries and not job.part_of]
+    assert len(unmeasured) <= 10 and all(job.test for job in unmeasured), \
+        "run contrib/check --renew-times"
+
+
+def test_the_core_has_the_first_level_an_upgrade_and_a_sanitized_cluster(checks):
+    assert {job.name for job in checks.core("HEAD", USUAL_CHANGE)} > {
+        *(job.name for job in checks.first()), "gcc/test/upgrade/previous_release.py",
+        "asan-dqlite/test/integration/cluster.sh", "gcc/test/shell/check_plan.py", "lint-c-changed",
+        "lint-scripts-changed"}
+
+
+@pytest.mark.parametrize("with_tsan", [False, True])
+def test_the_hash_chooses_what_fits_in_the_budget(checks, with_tsan):
+    def choose(commit):
+        chosen = budget.fitting(core, budget.shuffled(others, commit), TIMES, budget_s)
+        assert 0.75 * budget_s < estimate_s(TIMES, with_needs(core + chosen), chosen) <= budget_s
+        return chosen
+
+    core, others = checks.core("HEAD", USUAL_CHANGE), checks.beside_core(with_tsan)
+    budget_s = PLAN.budget_s - PLAN.setup_s
+    first, second = choose("a" * 40), choose("b" * 40)
+    assert first == choose("a" * 40) and set(first) != set(second)
+
+
+def test_more_tests_make_ci_no_longer():
+    core, *others = jobs = [shell(f"j{i}") for i in range(1000)]
+    times = Times({job.name: Time(10, 10) for job in jobs})
+    assert budget.fitting([core], others[:100], times, 60) == others[:11]
+    assert budget.fitting([core], others, times, 60) == others[:11]
+    assert budget.fitting([core], others, times, 5) == []
+
+
+def test_ci_can_choose_each_test_but_those_of_older_releases(checks):
+    assert {job.test for job in checks.beside_core(False)} == {
+        test for test in checks.tests if not PLAN.needs_older_release(test)}
+
+
+def test_all_runs_each_test_under_address_sanitizer_unless_it_has_a_reason(checks):
+    builds = {test: set() for test in checks.tests}
+    for job in [*checks.releases(), *(job for name in checks.builds
+                                      for job in checks.in_build(name))]:
+        builds.get(job.test, set()).add(job.name.partition("/")[0])
+    for test, names in builds.items():
+        kind = "gcc" if PLAN.has("unsanitized", test) else "asan"
+        is_single = PLAN.has("one_engine", test)
+        assert len(names & {kind, f"{kind}-dqlite"}) == (1 if is_single else 2), (test, names)
+
+
+def test_the_jobs_of_all_have_names_of_their_own(checks):
+    jobs = with_needs(job for part in PARTS.values() for job in part.checks(checks))
+    assert len({job.name for job in jobs}) == len(jobs)
+
+
+def test_a_release_is_built_before_its_test_begins(checks):
+    needs = checks.builds["asan"].test("test/upgrade/previous_release.py").needs
+    assert [(job.name, job.kind) for job in needs] == [
+        ("asan-test-tools", Kind.COMPILING), ("release-previous", Kind.COMPILING)]
+
+
+def test_a_build_makes_only_the_programs_of_its_tests():
+    gcc = make_checks().gcc
+    with_needs([gcc.test("test/unit/test_base"), gcc.test("test/shell/man.sh")])
+    assert gcc.programs.programs == ["test/unit/test_base"]
+    tools = subprocess.check_output(
+        ["make", "--silent", "--eval", "print: ; @echo $(check_PROGRAMS)", "print",
+         gcc.basics.command[-1]], env=os.environ | {"MAKEFLAGS": ""}, text=True).split()
+    assert "test/library/follow" in tools
+    assert not {"test/torture/torture", "test/unit/test_base"} & set(tools)
