@@ -5,10 +5,8 @@
 The time includes that of daemons which leave their parent, because this process adopts them.
 It kills those that outlive the command, so that they disturb no later test.
 """
-import contextlib
 import ctypes
 import os
-import pathlib
 import resource
 import signal
 import sys
@@ -16,13 +14,20 @@ import sys
 PR_SET_CHILD_SUBREAPER = 36
 
 
+def list_children() -> list[int]:
+    try:
+        with open(f"/proc/self/task/{os.getpid()}/children") as file:
+            return [int(word) for word in file.read().split()]
+    except FileNotFoundError:  # A kernel may lack that list.
+        return []
+
+
 def kill_children() -> None:
     """The children of a killed one are adopted in turn."""
-    with contextlib.suppress(FileNotFoundError):  # A kernel may lack that list.
-        while children := pathlib.Path(f"/proc/self/task/{os.getpid()}/children").read_text():
-            for child in map(int, children.split()):
-                os.kill(child, signal.SIGKILL)
-                os.waitpid(child, 0)
+    while children := list_children():
+        for child in children:
+            os.kill(child, signal.SIGKILL)
+            os.waitpid(child, 0)
 
 
 def main(file: str, *command: str) -> int:
