@@ -38,8 +38,8 @@ def parse() -> argparse.Namespace:
                "0 if nothing has failed.")
     group = parser.add_mutually_exclusive_group()
     group.add_argument("--ci", action="store_true", help="also the linters, an upgrade, sanitizers "
-                       "and dqlite, the tests of the newest changes, and as many others as fit in "
-                       "half an hour; needs root and git's history")
+                       "and dqlite, and what fits in half an hour: first tests of the newest "
+                       "changes, then others; needs root and git's history")
     group.add_argument("--all", nargs="*", metavar="PART", help="all tests, and more; takes hours, "
                        "and goes on where it stopped; needs root and git's history. "
                        f"Parts: {', '.join(PARTS)}")
@@ -100,7 +100,14 @@ def run_ci(run: Run, checks: Checks, sources: Sources, since: str, extra: list[J
     run.summary.say(f"The core has {len(core)} checks. {n_changed} of {len(changed)} tests of the "
                     f"changes since {since[:8]} fit in the budget, and {len(chosen) - n_changed} "
                     f"of {len(set(others) - {*core, *changed})} others. On two cores of 2 GHz that "
-                    f"takes {format_time(total_s)} of {format_time(plan.budget_s)} minutes.")
+                    f"takes {format_time(total_s)} of {format_time(plan.budget_s)} minutes. "
+                    "build-check/choice lists them.")
+    reasons = (dict.fromkeys(others, "hash") | dict.fromkeys(changed, "changed") |
+               dict.fromkeys(core, "core"))
+    running = {*core, *chosen}
+    (run.work / "choice").write_text("".join(sorted(
+        f"{job.name} {reason} {'chosen' if job in running else 'no-time'}\n"
+        for job, reason in reasons.items())))
     run.add(core, chosen, plan.budget_s)
     run.wait()
     if left_out := [job for job in changed if job not in chosen] + run.dropped:
@@ -114,9 +121,10 @@ def describe_state(parts: dict[str, list[Job]], kept: Kept) -> str:
              for name, jobs in missing.items() if jobs]
     state = (f"Missing on these sources: {', '.join(texts)}." if texts else
              "No part is missing on these sources.")
-    unstable = [job for jobs in parts.values() for job in jobs
-                if kept.has_failed_before(job) and kept.get(job)]
-    if unstable:
+    failed = [job for jobs in parts.values() for job in jobs if kept.has_failed_before(job)]
+    if still := [job for job in failed if not kept.get(job)]:
+        state += f" Of those, these have failed: {name_some(still, 20)}."
+    if unstable := [job for job in failed if kept.get(job)]:
         state += f" UNSTABLE, because they have also failed on them: {name_some(unstable, 20)}."
     return state
 

@@ -97,7 +97,7 @@ def run_all(top, chosen=("one", "two"), option="", failing=""):
 
 def test_all_goes_on_where_it_stopped(top, capsys):
     assert run_all(top, ["one"], failing="b")[:2] == (
-        "ab", "Missing on these sources: one (b), two (c).")
+        "ab", "Missing on these sources: one (b), two (c). Of those, these have failed: b.")
     ran, closing, summary = run_all(top)
     assert (ran, closing) == ("bc", "No part is missing on these sources. UNSTABLE, because they "
                                     "have also failed on them: b.")
