@@ -10,6 +10,8 @@ from schedule import estimate_s
 from sources import Sources
 from times import Times
 
+N_CHANGED_PER_OTHER = 3  # Of the tests that CI runs while those of the changes don't all fit.
+
 
 def of_changes(tests: Sequence[Job], changed: Sequence[str], sources: Sources) -> list[Job]:
     """Returns those of TESTS that concern the CHANGED files.
@@ -41,3 +43,22 @@ def fitting(core: Sequence[Job], wanted: Sequence[Job], times: Times, budget_s: 
     n_fitting = bisect.bisect(range(1, len(further) + 1), budget_s, key=lambda n: estimate_s(
         times, with_needs([*core, *further[:n]]), last=further[:n]))
     return further[:n_fitting]
+
+
+def choose(core: Sequence[Job], changed: Sequence[Job], others: Sequence[Job], times: Times,
+           budget_s: float) -> list[Job]:
+    """Returns the tests that run beside CORE: those of CHANGED first, and then OTHERS.
+
+    If CHANGED would use the budget up, some places go to OTHERS. Else a series of large changes
+    would keep them from ever running.
+    """
+    chosen = fitting(core, [*changed, *others], times, budget_s)
+    if set(changed) <= {*core, *chosen}:
+        return chosen
+    taken = {*core, *changed}
+    rest = [job for job in others if job not in taken]
+    mixed: list[Job] = []
+    for place in range(0, len(changed), N_CHANGED_PER_OTHER):
+        mixed += [*changed[place:place + N_CHANGED_PER_OTHER], *rest[:1]]
+        del rest[:1]
+    return fitting(core, mixed, times, budget_s)

@@ -94,7 +94,7 @@ def run_ci(run: Run, checks: Checks, sources: Sources, since: str, extra: list[J
             *extra]
     others = budget.shuffled(checks.beside_core(with_tsan=int(commit, 16) % 3 == 0), commit)
     changed = [job for job in budget.of_changes(others, files, sources) if job not in core]
-    chosen = budget.fitting(core, [*changed, *others], times, plan.budget_s - plan.setup_s)
+    chosen = budget.choose(core, changed, others, times, plan.budget_s - plan.setup_s)
     total_s = plan.setup_s + estimate_s(times, with_needs([*core, *chosen]), chosen)
     n_changed = len(set(changed) & set(chosen))
     run.summary.say(f"The core has {len(core)} checks. {n_changed} of {len(changed)} tests of the "

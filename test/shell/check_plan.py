@@ -73,6 +73,19 @@ def test_more_tests_make_ci_no_longer():
     assert budget.fitting([core], others, times, 5) == []
 
 
+@pytest.mark.parametrize("n_changed, expected", [
+    (0, "o0 o1 o2 o3 o4 o5 o6 o7 o8"),
+    (5, "c0 c1 c2 c3 c4 o0 o1 o2 o3"),
+    (9, "c0 c1 c2 c3 c4 c5 c6 c7 c8"),
+    (10, "c0 c1 c2 o0 c3 c4 c5 o1 c6")])
+def test_changes_that_exceed_the_budget_leave_places_to_other_tests(n_changed, expected):
+    core = [shell("core")]
+    changed = [shell(f"c{i}") for i in range(n_changed)]
+    others = [*changed, *core, *(shell(f"o{i}") for i in range(20))]
+    times = Times({job.name: Time(10, 10) for job in others})
+    assert [job.name for job in budget.choose(core, changed, others, times, 50)] == expected.split()
+
+
 def test_ci_can_choose_each_test_but_those_of_older_releases(checks):
     assert {job.test for job in checks.beside_core(False)} == {
         test for test in checks.tests if not PLAN.needs_older_release(test)}
