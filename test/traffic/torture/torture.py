@@ -221,8 +221,8 @@ class Trial:
 
     def command(self):
         """Returns the command that repeats this network alone."""
-        return shlex.join([*sys.argv, "--seed", str(self.options.seed),
-                           "--network", str(self.index)])
+        network = [] if self.options.network is not None else ["--network", str(self.index)]
+        return shlex.join([*sys.argv, *network])
 
 
 def add_list_option(parser, name, known, text):
