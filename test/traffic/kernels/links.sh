@@ -188,23 +188,21 @@ add_records() {
 
 # -- The judges ----------------------------------------------------------------
 
-# Prints how many addresses the node $1 has, by the calls of its program.
-count_held() {
-    awk -v node="$1" '$1 == node { for (i = 3; i <= NF; i++) has[$i] = $2 != "lost" }
-        END { for (address in has) n += has[address]; print n + 0 }' /tmp/calls.log
+# Prints the nodes that have the address $1, by the calls of their programs.
+list_holders() {
+    awk -v address="$1" '{ for (i = 3; i <= NF; i++) if ($i == address) has[$1] = $2 != "lost" }
+        END { for (node in has) if (has[node]) print node }' /tmp/calls.log
 }
 
+# Each address has one node, which matches the pattern $1.
 has_all() {
-    [ "$(count_held "$1")" -eq 6 ]
-}
-
-# Sets holder if one node has all addresses, and the other has none.
-find_holder() {
-    case "$(count_held n1) $(count_held n2)" in
-    '6 0') holder=n1 ;;
-    '0 6') holder=n2 ;;
-    *) return 1 ;;
-    esac
+    for address in $nat $direct $floating; do
+        # shellcheck disable=SC2254
+        case $(list_holders "$address") in
+        $1) ;;
+        *) return 1 ;;
+        esac
+    done
 }
 
 await_backends() {
@@ -213,12 +211,14 @@ await_backends() {
     done
 }
 
-# Each address answers a client at once, and the node $1 does so for the floating ones.
+# Each address has one node that matches $1, and answers a client at once. A floating one does so
+# from that node.
 check_served() {
+    has_all "$1" || fail "not each address is on $1 alone"
     for address in $nat $direct $floating; do
         answer=$(echo | on client timeout 1 nc "$address" 80) || true
         case " $floating " in
-        *" $address "*) [ "$answer" = "$1" ] ;;
+        *" $address "*) [ "$answer" = "$(list_holders "$address")" ] ;;
         *) [ "$answer" = b1 ] || [ "$answer" = b2 ] ;;
         esac || fail "$address has answered '$answer'"
     done
@@ -299,10 +299,9 @@ set_cables() {
     [ "$layout" = vlan ] || ip link set "$1-1" "$2"
 }
 
-# check_takeover NODE
+# check_takeover PATTERN
 check_takeover() {
     check_served "$1"
-    has_all "$1" || fail "$1 doesn't have all addresses"
     check_connection "$backend"
 }
 
@@ -315,8 +314,9 @@ fail_over() {
     say "$1 returns"
     set_cables "$1" up
     await lbctl status --check
-    await find_holder
-    check_takeover "$holder"
+    # The returning node keeps each address that is confirmed before it hears of the stand-in.
+    await has_all 'n[12]'
+    check_takeover 'n[12]'
 }
 
 # The carrier stays, and the members still reach each other.
