@@ -36,6 +36,20 @@ def test_values(member):
         assert member.get("/1.0")["config"].get("user.a") == value, text
 
 
+def test_what_a_probe_sends_keeps_its_bytes(member):
+    record = ("lan", "192.0.2.1")
+    local(member, "network", "create", "lan", "--type", "lan", "ipv4.routes=192.0.2.0/28")
+    local(member, "lb", "create", *record, "--port", "tcp:80", "--backend", "10.0.0.1:6379",
+          "healthcheck=true", "healthcheck.send=-", text="PING\r\n")
+    local(member, "lb", "set", *record, "tcp.80.healthcheck.send", "-", text=f"{MARK}QUIT\n")
+    for key in "healthcheck.expect", "user.healthcheck.send":
+        local(member, "lb", "set", *record, f"{key}=-", text="PONG\n")
+    assert member.get("/1.0/networks/lan/load-balancers/192.0.2.1")["config"] == {
+        "healthcheck": "true", "healthcheck.send": "PING\r\n",
+        "tcp.80.healthcheck.send": f"{MARK}QUIT\n", "healthcheck.expect": "PONG",
+        "user.healthcheck.send": "PONG"}
+
+
 def test_the_project_file(member):
     local(member, "project", "create", "web")
     local(member, "project", "switch", "web")

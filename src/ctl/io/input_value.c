@@ -59,6 +59,20 @@ static size_t size_of_value(const char *text, size_t size)
     return rest[strspn(rest, "\r\n")] == '\0' ? line_size : size;
 }
 
+/* True: KEY, which has SIZE bytes, is healthcheck.send or one of its port forms. A probe sends that
+ * value as it is, and most protocols wait for the end of the line. */
+static bool keeps_bytes(const char *key, size_t size)
+{
+    static const char send[] = "healthcheck.send";
+    size_t start = 0;
+
+    if (strncmp(key, "tcp.", 4) == 0 || strncmp(key, "udp.", 4) == 0) {
+        start = 4 + strspn(key + 4, "0123456789");
+        start += key[start] == '.';
+    }
+    return size == start + strlen(send) && memcmp(key + start, send, strlen(send)) == 0;
+}
+
 /* Returns the first BEFORE bytes of WORD and VALUE as a new string. */
 static char *join(const char *word, size_t before, const char *value, size_t size)
 {
@@ -75,6 +89,7 @@ int input_value_take(struct ctl *ctl, struct arguments *arguments, char **ret_wo
 {
     size_t word = arguments->n_words;
     size_t before = 0;
+    const char *key;
     char *value;
     size_t size;
     int rv = LBSTATE_OK;
@@ -92,8 +107,11 @@ int input_value_take(struct ctl *ctl, struct arguments *arguments, char **ret_wo
     if (rv != LBSTATE_OK) {
         return rv;
     }
+    key = arguments->words[before == 0 ? word - 1 : word];
     if (strlen(value) != size || !utf8_valid(value, size)) {
         rv = client_fail(error, LBSTATE_INVALID, "Standard input isn't UTF-8 text");
+    } else if (keeps_bytes(key, strcspn(key, "="))) {
+        *ret_word = join(arguments->words[word], before, value, size);
     } else {
         const size_t start = text_mark_size(value, size);
 
