@@ -281,8 +281,7 @@ def test_rights(member, root):
         for form in "compact", "markdown":
             listed = root("trust", verb, "-f", form)
             assert re.search(r"bob\b.*\bclient\b.*\byes\W+web\b", listed), listed
-    assert re.search(r"^bob,client \(restricted\),,\w+,[^,]+$", root("trust", "list", "-f", "csv"),
-                     re.M)
+    assert re.search(r"^bob,client,,\w+,[^,]+$", root("trust", "list", "-f", "csv"), re.M)
     assert "bob,client,yes,web\n" in root("trust", "list", "-f", "csv", "-c", "ntrp")
     expect(root("trust", "list-tokens", "-f", "csv"), "bob,\n")
     root("trust", "revoke-token", "bob")

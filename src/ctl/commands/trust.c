@@ -311,21 +311,14 @@ static const struct list_column columns[] = {
     {'\0', NULL, NULL},
 };
 
-static void write_type_and_restriction(struct buffer *out, const json_t *certificate)
+/* Programs rely on the fields of csv, so it has the rights only with --columns. */
+static const char *default_columns(const struct ctl *ctl)
 {
-    write_type(out, certificate);
-    buffer_append_string(out, member_flag(certificate, "restricted") ? " (restricted)" : "");
+    if (list_is_default_csv(ctl)) {
+        return "ntdfe";
+    }
+    return list_is_grid(ctl) ? "ntrp(d)f((e))" : "ntdferp";
 }
-
-/* Programs count the fields of the default csv, so its type tells a tenant from an administrator. */
-static const struct list_column csv_columns[] = {
-    {'n', "NAME", list_write_name},
-    {'t', "TYPE", write_type_and_restriction},
-    {'d', "DESCRIPTION", list_write_description},
-    {'f', "FINGERPRINT", write_fingerprint},
-    {'e', "EXPIRY DATE", write_expiry},
-    {'\0', NULL, NULL},
-};
 
 static int compare(const void *a, const void *b)
 {
@@ -366,10 +359,7 @@ int verb_trust_list(struct ctl *ctl, struct lbstate_error *error)
     }
     if (rv == LBSTATE_OK) {
         sorted = sort(list);
-        rv = list_is_default_csv(ctl)
-                 ? list_print(ctl, sorted, csv_columns, "ntdfe", error)
-                 : list_print(ctl, sorted, columns, list_is_grid(ctl) ? "ntrp(d)f((e))" : "ntdferp",
-                              error);
+        rv = list_print(ctl, sorted, columns, default_columns(ctl), error);
     }
     json_decref(sorted);
     json_decref(list);

@@ -51,8 +51,8 @@ const struct verb verbs_trust[] = {
      .options = OPTION_BIT(OPTION_COLUMNS),
      .notes = "Columns: n name, t type, r restricted, p projects, d description, f fingerprint,\n"
               "e expiry date. Tables have all, but leave out e and d if they are too wide.\n"
-              "compact and markdown have ntdferp. csv has ntdfe, with a type\n"
-              "such as \"client (restricted)\".",
+              "compact and markdown have ntdferp. csv has ntdfe, so ask for r and p to tell a\n"
+              "tenant from an administrator.",
      .example = "lbctl trust list"},
     {.name = "list-tokens",
      .summary = "List the unused tokens of clients",
