@@ -64,7 +64,8 @@ static enum copy_answer read_answer(const struct peer_request *request, struct c
     enum copy_answer answer = COPY_NO_ANSWER;
     json_int_t last_index;
     json_int_t misfit_index;
-    const char *damage;
+    const char *damage = "";
+    const char *unchecked = "";
     const char *set_aside;
     json_t *root;
 
@@ -72,13 +73,15 @@ static enum copy_answer read_answer(const struct peer_request *request, struct c
         return request->error.code == ERROR_NONE && request->status == 404 ? COPY_NO_ROUTE : answer;
     }
     root = json_read(request->response_body, request->response_size, 0, NULL);
-    if (json_unpack(root, "{s:I, s:I, s:s, s:s}", "last_index", &last_index, "misfit_index",
-                    &misfit_index, "damage", &damage, "set_aside", &set_aside) == 0) {
+    if (json_unpack(root, "{s:I, s:I, s?s, s?s, s:s}", "last_index", &last_index, "misfit_index",
+                    &misfit_index, "damage", &damage, "unchecked", &unchecked, "set_aside",
+                    &set_aside) == 0) {
         report->last_index = (uint64_t)last_index;
         report->misfit_index = (uint64_t)misfit_index;
         report->has_digest = read_digest(root, &report->digest);
         copy->source_id = (uint64_t)json_integer_value(json_object_get(root, "source"));
         snprintf(findings->damage, sizeof findings->damage, "%s", damage);
+        snprintf(findings->unchecked, sizeof findings->unchecked, "%s", unchecked);
         snprintf(findings->set_aside, sizeof findings->set_aside, "%s", set_aside);
         answer = COPY_REPORTED;
     }
@@ -279,7 +282,13 @@ static int write_answer(const struct answering *a, const struct copy_findings *f
     json_write_integer_member(&w, "misfit_index", (int64_t)a->report.misfit_index);
     write_digest(&w, &a->report);
     json_write_integer_member(&w, "source", (int64_t)a->source_id);
-    json_write_member(&w, "damage", findings->damage);
+    /* A member with 0.4.0 doesn't know "unchecked", and would read an empty "damage" as intact. Without
+     * that field it counts this member as silent. A plain comparison needs no check, and goes on. */
+    if (a->check != 0 && findings->unchecked[0] != '\0') {
+        json_write_member(&w, "unchecked", findings->unchecked);
+    } else {
+        json_write_member(&w, "damage", findings->damage);
+    }
     json_write_member(&w, "set_aside", findings->set_aside);
     json_write_object_end(&w);
     return buffer_failed(out) ? error_no_memory(error) : ERROR_NONE;

@@ -18,6 +18,7 @@
 /* What a member's check of its own copy has found. */
 struct copy_findings {
     char damage[COPIES_DAMAGE_SIZE];     /* "": none. */
+    char unchecked[COPIES_DAMAGE_SIZE];  /* Why the check has no result; "": it has one. */
     char set_aside[SET_ASIDE_NAME_SIZE]; /* The newest folder with an earlier copy; "": none. */
 };
 

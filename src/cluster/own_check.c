@@ -6,8 +6,10 @@
 
 #include <stdio.h>
 
-/* After damage the check is repeated sooner. */
+/* The check is repeated sooner after damage, and if it had no result. The latter happens on a busy
+ * node, which frequent readings of all files would slow down further. */
 #define RECHECK_S 10
+#define RETRY_S   60
 
 static int run(void *data, struct error *error)
 {
@@ -28,11 +30,31 @@ static int run(void *data, struct error *error)
     return c->options.copy_host->check_files(c->options.data, own->job_reads_disk, error);
 }
 
-/* ERROR is that of the files. */
+/* The files couldn't be checked, which says nothing about them. So what is known of them stays. */
+static void note_unchecked(struct own_copy *own, const struct error *error)
+{
+    struct copy_findings *findings = &own->findings;
+
+    if (findings->damage[0] != '\0') {
+        return;
+    }
+    if (findings->unchecked[0] == '\0') {
+        log_event(LOG_LEVEL_WARNING, "cluster",
+                  "This node's files couldn't be checked: trying again later",
+                  LOG_TEXT("reason", error->message));
+    }
+    snprintf(findings->unchecked, sizeof findings->unchecked, "%.200s", error->message);
+}
+
+/* ERROR is that of the files. Only ERROR_CORRUPT means damage. */
 static void handle_findings(struct cluster *c, const struct error *error)
 {
     struct own_copy *own = &c->own_copy;
 
+    if (own->job_damaged_page == 0 && error->code != ERROR_NONE && error->code != ERROR_CORRUPT) {
+        note_unchecked(own, error);
+        return;
+    }
     own->findings = own->job_findings;
     if (own->job_damaged_page != 0) {
         snprintf(own->findings.damage, sizeof own->findings.damage,
@@ -54,6 +76,14 @@ static void handle_findings(struct cluster *c, const struct error *error)
     }
 }
 
+static uint64_t pause_s(const struct copy_findings *findings)
+{
+    if (findings->damage[0] != '\0') {
+        return RECHECK_S;
+    }
+    return findings->unchecked[0] != '\0' ? RETRY_S : COPIES_CHECK_S;
+}
+
 static void on_checked(void *data, const struct error *error)
 {
     struct cluster *c = data;
@@ -65,9 +95,7 @@ static void on_checked(void *data, const struct error *error)
     }
     c->options.copy_host->drop_caches(c->options.data);
     handle_findings(c, error);
-    own->check_us =
-        clock_monotonic_us() +
-        (own->findings.damage[0] == '\0' ? COPIES_CHECK_S : RECHECK_S) * UINT64_C(1000000);
+    own->check_us = clock_monotonic_us() + pause_s(&own->findings) * UINT64_C(1000000);
     if (own->n_checks_done < own->n_checks_wanted) {
         own->job_reads_disk = false;
         file_job_start(c, &own->job);

@@ -1,6 +1,9 @@
 """Damages the files of members, and looks at what they serve."""
+import contextlib
+import csv
 import json
 import os
+import resource
 import subprocess
 
 from cluster import CURRENT, LIMIT_S, Failure, step, wait_for
@@ -117,6 +120,25 @@ def await_verdicts(member, *verdicts):
             raise Failure(found)
         return True
     wait_for(verdicts, attempt)
+
+
+@contextlib.contextmanager
+def without_descriptors(member):
+    """MEMBER keeps its open files and connections, and can open no others."""
+    pid = member.process.pid
+    limits = resource.prlimit(pid, resource.RLIMIT_NOFILE)
+    resource.prlimit(pid, resource.RLIMIT_NOFILE, (3, limits[1]))  # poll() fails below its count.
+    try:
+        yield
+    finally:
+        resource.prlimit(pid, resource.RLIMIT_NOFILE, limits)
+
+
+def shown_copies(member):
+    """Returns the columns COPY and NOTE of a verification that fails, by the members' names."""
+    result = lbctl(member, "cluster", "verify", "--format", "csv")
+    assert result.returncode == 1, result
+    return {name: (copy, note) for name, copy, _, note in csv.reader(result.stdout.splitlines())}
 
 
 def check_copy_from_old_leader(cluster):

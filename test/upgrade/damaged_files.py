@@ -7,8 +7,8 @@ import signal
 import pytest
 from cluster import CURRENT, running_cluster, step, wait_for
 from damage import (LOCAL, RIGHT, await_log, await_verdicts, change_neighbour, create_records,
-                    flip_bit, lbctl, make_snapshots, neighbour, run, set_aside, supervise, target,
-                    verify)
+                    flip_bit, lbctl, make_snapshots, neighbour, run, set_aside, shown_copies, supervise,
+                    target, verify, without_descriptors)
 
 REWRITTEN = "stored them anew"
 
@@ -98,6 +98,27 @@ def test_a_running_server_stores_its_files_anew(keep_for_test):
     assert "Its files are damaged" in lbctl(server, "status").stdout
     assert RIGHT in server.lbctl("export", "--local")
     assert "this server is damaged" in lbctl(server, "cluster", "verify").stderr
+
+
+def test_a_check_without_a_result_is_no_damage(keep_for_test):
+    n1, n2 = keep_for_test(running_cluster(CURRENT, CURRENT)).members
+    await_verdicts(n1, "equal", "equal")
+
+    def ask():
+        """n2 is silent if the question needs a further connection."""
+        copies, found = shown_copies(n1), verify(n1)["n2"]
+        return found["verdict"] != "silent" and "answer" not in copies["n2"][1] and (copies, found)
+
+    with without_descriptors(n2):
+        copies, found = wait_for("an answer of n2", ask)
+    assert (copies["n1"][0], copies["n2"][0]) == ("EQUAL", "UNKNOWN"), copies
+    assert "couldn't check its files" in copies["n2"][1]
+    assert (found["verdict"], found["damage"]) == ("unchecked", "")
+    assert "Too many open files" in found["unchecked"]
+    await_verdicts(n1, "equal", "equal")
+    await_log(n2, "couldn't be checked")
+    assert n2.log.read_text().count("couldn't be checked") == 1
+    assert "damaged" not in n2.log.read_text() and not set_aside(n2)
 
 
 def test_all_members_lose_their_files(keep_for_test):

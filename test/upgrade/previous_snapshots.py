@@ -1,7 +1,8 @@
 """The previous release and this tree read each other's snapshots, and compare their copies."""
 from cluster import CURRENT, running_cluster, step
 from damage import (RIGHT, await_verdicts, check_copy_from_old_leader, create_records, has_checksum,
-                    make_snapshots, newest_snapshot, set_aside, target)
+                    make_snapshots, newest_snapshot, set_aside, shown_copies, target,
+                    without_descriptors)
 from programs import build_release
 
 LOCAL = "?consistency=local"
@@ -28,3 +29,15 @@ def test_snapshots_and_copies_are_shared():
         n1.restart(CURRENT)
         await_verdicts(n1, "equal", "equal", "equal")
         assert not set_aside(n1) and not set_aside(n2)
+
+
+def test_the_old_programs_understand_a_check_without_a_result():
+    with running_cluster(build_release(), CURRENT, CURRENT) as cluster:
+        n1, n2, n3 = cluster.members
+        for leader in n1, n2:  # The leader asks the members, and n1 has the old lbctl.
+            leader.take_lead()
+            await_verdicts(n1, "equal", "equal", "equal")
+            with without_descriptors(n3):
+                copies = shown_copies(n1)
+            assert {name: copy for name, (copy, _) in copies.items()} == {
+                "n1": "EQUAL", "n2": "EQUAL", "n3": "UNKNOWN"}, copies

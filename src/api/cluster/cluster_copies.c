@@ -55,6 +55,9 @@ static void write_copy(struct json_writer *w, const struct directory *directory,
 {
     const struct directory_member *member = directory_by_id(directory, comparison->copies[i].id);
     const struct copy *copy = &comparison->copies[i];
+    const char *unchecked = comparison->findings[i].unchecked;
+    /* An older lbctl would call an equal copy intact. It shows UNKNOWN for a word that it lacks. */
+    const bool is_unknown = copy->verdict == COPY_EQUAL && unchecked[0] != '\0';
     char digest[17] = "";
 
     if (copy_status_can_compare(copy)) {
@@ -62,10 +65,11 @@ static void write_copy(struct json_writer *w, const struct directory *directory,
     }
     json_write_object_begin(w);
     json_write_member(w, "server_name", member == NULL ? "none" : member->name);
-    json_write_member(w, "verdict", copy_status_name(copy->verdict));
+    json_write_member(w, "verdict", is_unknown ? "unchecked" : copy_status_name(copy->verdict));
     json_write_member(w, "digest", digest);
     json_write_integer_member(w, "misfit_entry", (int64_t)copy->report.misfit_index);
     json_write_member(w, "damage", comparison->findings[i].damage);
+    json_write_member(w, "unchecked", unchecked);
     json_write_member(w, "set_aside", comparison->findings[i].set_aside);
     json_write_object_end(w);
 }

@@ -23,6 +23,7 @@ static const struct status_text {
      "can't apply an entry"},
     {"unconfirmed", "UNCONFIRMED", "Too few voters could compare.", "has no majority behind it"},
     {"behind", "BEHIND", "It lacks recent entries.", "is behind"},
+    {"unchecked", "UNKNOWN", "", "couldn't check its files"},
     {"silent", "UNKNOWN", "It doesn't answer.", "doesn't answer"},
     {"outdated", "UNKNOWN", "Its version can't compare.", "has an older version"},
     {NULL, "UNKNOWN", "", "has an unknown state"},
@@ -47,11 +48,16 @@ static void add_row(struct table *table, const json_t *member)
 {
     const struct status_text *verdict = find_verdict(member);
     const char *set_aside = member_text(member, "set_aside");
+    const char *unchecked = member_text(member, "unchecked");
     struct buffer note = {0};
 
     buffer_append_string(&note, verdict->note);
     if (is_damaged(member)) {
         buffer_printf(&note, "%s%s.", note.size > 0 ? " " : "", member_text(member, "damage"));
+    }
+    if (unchecked[0] != '\0') {
+        buffer_printf(&note, "%sIt couldn't check its files: %s.", note.size > 0 ? " " : "",
+                      unchecked);
     }
     if (set_aside[0] != '\0') {
         buffer_printf(&note, "%sAn earlier copy is kept in %s.", note.size > 0 ? " " : "",
