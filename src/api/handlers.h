@@ -104,6 +104,7 @@ void handle_operation_delete(struct api_call *call);
 
 /* Other handlers in the files of the collections. */
 void handle_load_balancer_state_get(struct api_call *call);
+void handle_network_allocations_get(struct api_call *call);
 void handle_network_leases_get(struct api_call *call);
 void handle_network_state_get(struct api_call *call);
 void handle_project_state_get(struct api_call *call);

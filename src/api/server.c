@@ -20,6 +20,8 @@
  * command. */
 static const char *const extensions[] = {
     "network",
+    "network_allocations",
+    "network_allocations_network",
     "network_leases",
     "network_state",
     "networks_all_projects",

@@ -206,6 +206,7 @@ int verb_network_delete(struct ctl *ctl, struct lbstate_error *error);
 
 /* network_info.c */
 int verb_network_info(struct ctl *ctl, struct lbstate_error *error);
+int verb_network_list_allocations(struct ctl *ctl, struct lbstate_error *error);
 int verb_network_list_leases(struct ctl *ctl, struct lbstate_error *error);
 
 /* address.c, address_info.c, traffic_check.c */

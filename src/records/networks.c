@@ -82,7 +82,7 @@ static int find_network(struct store_network_request *r, struct store_tx *tx,
     return rv != ERROR_NONE ? rv : check_may_change(tx, ret_projects, ret_network, error);
 }
 
-static int compare_networks(const void *a, const void *b)
+int store_network_compare(const void *a, const void *b)
 {
     const struct store_network *x = a;
     const struct store_network *y = b;
@@ -109,7 +109,7 @@ static int return_networks(struct store_network_request *r, struct store_tx *tx,
                            struct store_network *result, size_t n_networks, struct error *error)
 {
     if (n_networks > 1) {
-        qsort(result, n_networks, sizeof *result, compare_networks);
+        qsort(result, n_networks, sizeof *result, store_network_compare);
     }
     for (size_t i = 0; r->with_users && i < n_networks; i++) {
         int rv = store_find_network_users(tx, &result[i].network, &result[i].used_by,

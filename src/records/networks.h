@@ -13,6 +13,9 @@ struct store_network {
     size_t n_used_by;
 };
 
+/* Orders them by project and name; for qsort(). */
+int store_network_compare(const void *a, const void *b);
+
 struct store_network_request {
     struct store_request base;
 

@@ -119,7 +119,7 @@ FRONTENDS = "(load-balancers|forwards|addresses)"
 FOR_ANYONE = r"GET (/|/1\.0|/internal/ready|/ui(/|/{})?)|POST /1\.0/certificates"
 FOR_TENANT_READERS = "|".join([
     FOR_ANYONE,
-    r"GET /1\.0/(cluster|events)",
+    r"GET /1\.0/(cluster|events|network-allocations)",
     r"GET /2\.0(/watch|/history|/openapi\.json|/owners/{})?",
     r"GET /[12]\.0/projects(/{}(/state)?)?",
     r"GET /[12]\.0/networks(/{}(/state|/leases)?)?",
@@ -241,9 +241,15 @@ def lists_have_only_own_projects(member, certificates):
             equal(("p1" in text, "p2" in text, "default" in text),
                   (True, client is admin, client is admin))
     equal(metadata(tenant, "/1.0/networks?all-projects=true"), ["/1.0/networks/lan"])
+    for client in admin, tenant, admin, tenant:
+        allocations = metadata(client, "/1.0/network-allocations?all-projects=true")
+        equal({item["used_by"].partition("?project=")[2] for item in allocations},
+              {"", "p1", "p2"} if client is admin else {"p1"})
+    equal(metadata(tenant, "/1.0/network-allocations?project=p1"), allocations)
     equal(metadata(tenant, "/1.0/cluster")["member_config"] or [], [])
     for target in ("/1.0/projects/{}", "/2.0/projects/{}", "/1.0/projects/{}/state",
                    "/1.0/networks?project={}", "/2.0/networks?project={}",
+                   "/1.0/network-allocations?project={}",
                    "/1.0/networks/lan?project={}", "/1.0/networks/lan/load-balancers?project={}",
                    lbs("{}"), lbs("{}", "/203.0.2.1"), "/2.0/watch?project={}",
                    "/internal/traffic/networks/lan/load-balancers/203.0.2.1?project={}"):

@@ -125,7 +125,7 @@ check_verb() {
 check_verb lbctl
 expect "network" lbctl n
 expect "network" lbctl help n
-expect "list list-leases load-balancer" lbctl help network l
+expect "list list-allocations list-leases load-balancer" lbctl help network l
 expect "ovn0 UPLINK" lbctl lb list ""
 expect "198.18.0.8" lbctl address info ovn0 ""
 expect "healthcheck.port=" lbctl network address set ovn0 198.18.0.8 healthcheck.p

@@ -97,6 +97,7 @@ static bool is_for_readers(const char *pattern)
                 "^/internal/traffic/members/[{][}]/addresses/[{][}]/backends$|"
                 "^/internal/traffic/members/[{][}]/connections/[{][}]$|"
                 "^/ui(/|/[{][}])?$|"
+                "^/1\\.0/network-allocations$|"
                 "^/$|^/internal/ready$|^/2\\.0/(watch|openapi\\.json|owners/[{][}])$|"
                 "^/[12]\\.0("
                 "|/projects(/[{][}](/state)?)?"

@@ -85,6 +85,7 @@ static const char *const questions[][9] = {
     {"network", "show", "n"},
     {"network", "get", "n", "a"},
     {"network", "info", "n"},
+    {"network", "list-allocations"},
     {"network", "list-leases", "n"},
     {"lb", "list"},
     {"lb", "list", "n"},

@@ -77,6 +77,16 @@ const struct verb verbs_network[] = {
               "on a terminal that is too narrow without m and s, and then without d. In a table,\n"
               "4 and 6 are the routes of a lan network.\n" NOTES_OF_LIST,
      .example = "lbctl network list type=lan --all-projects"},
+    {.name = "list-allocations",
+     .summary = "List the addresses that are in use",
+     .run = verb_network_list_allocations,
+     .words = "",
+     .options = OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_COLUMNS),
+     .notes = "Lists the addresses of networks, load balancers, forwards and floating addresses.\n"
+              "Columns: u used by, a address, N network, t type, n NAT, m MAC address.\n"
+              "The default is uaNtnm; on a terminal that is too narrow without m, and then\n"
+              "without N and n.",
+     .example = "lbctl network list-allocations --all-projects"},
     {.name = "list-leases",
      .summary = "List the DHCP leases of a network",
      .run = verb_network_list_leases,
