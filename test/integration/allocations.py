@@ -121,7 +121,8 @@ def test_both_clients_list_a_project(member, options, expected):
     equal(without_network(json.loads(incus(member, *words, "-f", "json"))),
           without_network(expected))
     equal(json.loads(lbctl(member, *words, "-f", "json")), expected)
-    rows = [f"{each['used_by']},{each['addresses']},{each['type']},{'YES' if each['nat'] else 'NO'},"
+    rows = [",".join([each["used_by"], each["addresses"], each["type"],
+                      "YES" if each["nat"] else "NO", ""])
             for each in expected]
     equal(sorted(incus(member, *words, "-f", "csv", "-c", "uatnm").splitlines()), sorted(rows))
     equal(lbctl(member, *words, "-f", "csv", "-c", "uatnm").splitlines(), rows)

@@ -7,8 +7,8 @@ import signal
 import pytest
 from cluster import CURRENT, running_cluster, step, wait_for
 from damage import (LOCAL, RIGHT, await_log, await_verdicts, change_neighbour, create_records,
-                    flip_bit, lbctl, make_snapshots, neighbour, run, set_aside, shown_copies, supervise,
-                    target, verify, without_descriptors)
+                    flip_bit, lbctl, make_snapshots, neighbour, run, set_aside, shown_copies,
+                    supervise, target, verify, without_descriptors)
 
 REWRITTEN = "stored them anew"
 
