@@ -148,7 +148,8 @@ struct api_call {
 
     /* Set by a handler before api_submit(), or by its PREPARE. They depend on the request's
      * content; its type has all else. */
-    int64_t min_schema; /* The response is 503 until the cluster has this version of the schema. */
+    int64_t min_schema; /* The request can't run before this version (relay/relay_schema.c). */
+    bool has_additions; /* The body has something of rules/additions.h. */
     unsigned topic;     /* Of a cached response that only some changes outdate (answer_cache.h). */
     const char
         *relay_target; /* The leader gets this target instead of the client's; may be NULL. */

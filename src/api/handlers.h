@@ -64,6 +64,10 @@ void handle_internal_cluster_copy(struct api_call *call);
 void handle_internal_cluster_verify_get(struct api_call *call);
 void handle_internal_cluster_replace_copy(struct api_call *call);
 
+/* cluster_schema.c */
+void handle_schema_get(struct api_call *call);
+void handle_schema_post(struct api_call *call);
+
 /* events_get.c */
 void handle_events_get(struct api_call *call);
 

@@ -345,6 +345,14 @@ static void on_tick(uv_timer_t *timer)
     tasks_advance(c);
 }
 
+/* A standalone server has work only until its schema is updated. */
+static void on_standalone_tick(uv_timer_t *timer)
+{
+    if (versions_check(timer->data)) {
+        uv_timer_stop(timer);
+    }
+}
+
 int cluster_take_part(struct cluster *c, struct error *error)
 {
     struct raft_options options = {
@@ -479,6 +487,7 @@ int cluster_open(const struct cluster_options *options, struct cluster **ret_clu
         .roles = {.max_voters = ROLES_VOTERS_DEFAULT, .max_standbys = ROLES_STANDBYS_DEFAULT},
     };
     c->traffic_mark.is_set = state_dir_has(options->state_dir, TRAFFIC_MARK_FILE);
+    upgrade_age_open(c);
     queue_init(&c->members);
     queue_init(&c->tasks.active);
     queue_init(&c->tasks.failed);
@@ -516,6 +525,9 @@ int cluster_open(const struct cluster_options *options, struct cluster **ret_clu
         if (rv == ERROR_NONE) {
             own_view_update(c); /* Finds the leader before its next heartbeat. */
         }
+    } else {
+        uv_timer_start(&c->heartbeat_timer, on_standalone_tick, CLUSTER_HEARTBEAT_MS,
+                       CLUSTER_HEARTBEAT_MS);
     }
     directory_free((struct directory *)directory);
     if (rv != ERROR_NONE) {

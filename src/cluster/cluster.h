@@ -62,8 +62,9 @@ struct cluster_options {
     struct certificate *certificate; /* This member's certificate. The cluster takes a reference. */
     struct store *store;
     uint64_t own_id;
-    unsigned latency_ms; /* The engine's current network latency (cluster/latency.h). */
-    uint64_t disk_us;    /* Duration of a small write to disk, from which latency_ms was chosen. */
+    uint64_t upgrade_age_s; /* upgrade_age_load(). */
+    unsigned latency_ms;    /* The engine's current network latency (cluster/latency.h). */
+    uint64_t disk_us; /* Duration of a small write to disk, from which latency_ms was chosen. */
     /* Changes the engine's latency. NULL: latency_ms is an administrator's setting and stays. */
     void (*set_latency)(void *data, unsigned latency_ms);
     /* Sets the interval between the heartbeats that an idle leader sends. */
@@ -224,6 +225,18 @@ void cluster_distribute(struct cluster *cluster, struct cluster_task *task);
 /* Asks each member for the revision of its copy of the database, for cluster_get_status(). Takes
  * a second at most. Does nothing if this node doesn't lead. */
 void cluster_poll_copies(struct cluster *cluster, struct cluster_task *task);
+
+/* Asks each member for its version, unless the schema is this program's already. Succeeds if all
+ * have this program's schema, so that the leader could update it. Needs no leader.
+ * ERROR_UNAVAILABLE: the message names the members that hold the update back. */
+void cluster_poll_versions(struct cluster *cluster, struct cluster_task *task);
+
+/* As cluster_poll_versions(), and then updates the schema. NAME is that of the request that needs
+ * this, for the log. ERROR_NOT_LEADER. ERROR_UNAVAILABLE also if the update fails. */
+void cluster_update_schema(struct cluster *cluster, struct cluster_task *task);
+
+/* Returns how long this node has run since its upgrade (upgrade_age.h). */
+uint64_t cluster_upgrade_age_s(const struct cluster *cluster);
 
 /* Asks each member which leader it follows, for the next two functions. Needs no leader. Takes a
  * second at most. */

@@ -6,6 +6,7 @@
 #include "cluster/cluster.h"
 #include "cluster/directory_writer.h"
 #include "cluster/own_copy.h"
+#include "cluster/upgrade_age.h"
 #include "cluster/versions.h"
 #include "records/members.h"
 
@@ -261,6 +262,7 @@ struct cluster {
     struct survey survey;
     struct task_list tasks;
     struct versions versions;
+    struct upgrade_age upgrade_age;
     struct own_copy own_copy;
     struct disk_space disk_space;
     struct traffic_mark traffic_mark;

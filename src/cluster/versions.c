@@ -10,6 +10,7 @@
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define TARGET "/internal/cluster/version"
 
@@ -18,39 +19,52 @@
 #define ANSWER_TIMEOUT_US (2 * UINT64_C(1000000))
 #define UPDATE_TIMEOUT_US (3 * UINT64_C(1000000))
 
-#define SCHEMA_OF_0_2 4
+/* Pause between two looks at an update that a request waits for. */
+#define UPDATE_POLL_US UINT64_C(10000)
 
-/* The releases beside which this program can't serve. */
-static const char version_0_1[] = "version 0.1.0";
-static const char version_0_2[] = "version 0.2.0";
+#define SCHEMA_OF_0_2 4
+#define SCHEMA_OF_0_3 5
 
 /* -- When the schema is updated --------------------------------------------- */
 
-/* Returns why the member that got QUESTION holds the update back; NULL: it doesn't. Raises *NEWEST
- * to the schema version of the member's database. */
-static const char *judge_answer(const struct peer_request *question, int64_t *newest)
+/* What the answer of one member says. */
+struct verdict {
+    const char *obstacle; /* Why the member holds the update back; NULL: it doesn't. */
+    bool is_too_old;      /* This program can't serve beside the member's. */
+    int64_t database;     /* The schema version of its copy; 0: unknown. */
+    uint64_t age_s;       /* See upgrade_age.h. */
+};
+
+static struct verdict judge_answer(const struct peer_request *question)
 {
-    const char *reason = "no answer";
+    struct verdict verdict = {.obstacle = "no answer"};
+    json_int_t age_s = 0;
     json_int_t program;
     json_int_t database;
     json_t *root;
 
     if (question->error.code != ERROR_NONE) {
-        return reason;
+        return verdict;
     }
     if (question->status == 404) {
-        return version_0_1;
+        return (struct verdict){.obstacle = "version 0.1.0", .is_too_old = true};
     }
     root = json_read(question->response_body, question->response_size, 0, NULL);
     if (question->status == 200 &&
-        json_unpack(root, "{s:I, s:I}", "schema", &program, "database_schema", &database) == 0) {
-        reason = program == SCHEMA_OF_0_2              ? version_0_2
-                 : program < schema_of_program.version ? "older version"
-                                                       : NULL;
-        *newest = database > *newest ? database : *newest;
+        json_unpack(root, "{s:I, s:I, s?I}", "schema", &program, "database_schema", &database,
+                    "upgrade_age_s", &age_s) == 0) {
+        verdict = (struct verdict){
+            .obstacle = program == SCHEMA_OF_0_2              ? "version 0.2.0"
+                        : program == SCHEMA_OF_0_3            ? "version 0.3.0"
+                        : program < schema_of_program.version ? "older version"
+                                                              : NULL,
+            .is_too_old = program <= SCHEMA_OF_0_3,
+            .database = database,
+            .age_s = age_s > 0 ? (uint64_t)age_s : 0,
+        };
     }
     json_decref(root);
-    return reason;
+    return verdict;
 }
 
 /* A list that is too long ends with three dots. */
@@ -64,38 +78,60 @@ static void add_awaited(char list[STORE_AWAITED_SIZE], const char *name, const c
     }
 }
 
+static bool may_update(const struct cluster *c)
+{
+    return !cluster_enabled(c) || cluster_leads(c);
+}
+
+static bool is_updated(const struct cluster *c)
+{
+    return store_schema_version(c->options.store) >= schema_of_program.version;
+}
+
 static void judge_round(struct cluster *c)
 {
     const struct directory *directory = directory_get(c->options.directory);
     struct versions *round = &c->versions;
-    int64_t newest = store_schema_version(c->options.store);
+    struct store_reports reports = {.version = store_schema_version(c->options.store)};
     uint64_t last_id = c->options.own_id;
-    char awaited[STORE_AWAITED_SIZE] = "";
+    uint64_t least_age_s = cluster_upgrade_age_s(c);
     bool has_too_old = false;
 
     for (size_t i = 0; i < round->n_questions; i++) {
         uint64_t id = round->questions[i].member_id;
         const struct directory_member *member = directory_by_id(directory, id);
-        const char *reason = judge_answer(&round->questions[i], &newest);
+        const struct verdict verdict = judge_answer(&round->questions[i]);
 
-        if (member != NULL && reason != NULL) {
-            add_awaited(awaited, member->name, reason);
-            has_too_old = has_too_old || reason == version_0_1 || reason == version_0_2;
+        if (member != NULL && verdict.obstacle != NULL) {
+            add_awaited(reports.awaited, member->name, verdict.obstacle);
+            has_too_old = has_too_old || verdict.is_too_old;
         }
-        last_id = id > last_id ? id : last_id;
+        reports.version = MAX(reports.version, verdict.database);
+        least_age_s = MIN(least_age_s, verdict.age_s);
+        last_id = MAX(last_id, id);
     }
     directory_free(directory);
     if (has_too_old && !round->has_too_old) {
         log_event(LOG_LEVEL_WARNING, "cluster",
-                  "This version can't serve beside versions before 0.3.0: stop the members that "
+                  "This version can't serve beside versions before 0.4.0: stop the members that "
                   "run them, upgrade them, and start them again",
-                  LOG_TEXT("members", awaited));
+                  LOG_TEXT("members", reports.awaited));
     }
+    round->n_rounds++;
     round->has_too_old = has_too_old;
-    store_set_reports(c->options.store, newest, awaited);
-    if (awaited[0] == '\0' && newest < schema_of_program.version && cluster_leads(c)) {
-        store_update_schema(c->options.store, last_id, round->begun_us + UPDATE_TIMEOUT_US);
+    round->is_held_back = reports.awaited[0] != '\0';
+    round->permit = (struct update_permit){.version = reports.version,
+                                           .last_member_id = last_id,
+                                           .until_us = round->begun_us + UPDATE_TIMEOUT_US};
+    if (!round->is_held_back &&
+        reports.version == schema_oldest_served(schema_of_program.version)) {
+        reports.left_s = UPGRADE_AGE_MAX_S - least_age_s;
     }
+    store_set_reports(c->options.store, &reports);
+    if (!round->is_held_back && reports.left_s == 0 && !is_updated(c) && may_update(c)) {
+        store_update_schema(c->options.store, &round->permit);
+    }
+    tasks_advance_soon(c);
 }
 
 static void on_answer(struct peer_request *question)
@@ -133,13 +169,12 @@ static void ask(struct cluster *c, uint64_t member_id)
     peers_submit(c->peers, question);
 }
 
-void versions_check(struct cluster *c)
+static void begin_round(struct cluster *c)
 {
     struct versions *round = &c->versions;
     const struct directory *directory;
 
-    if (round->n_pending > 0 ||
-        store_schema_version(c->options.store) >= schema_of_program.version) {
+    if (round->n_pending > 0) {
         return;
     }
     round->begun_us = clock_monotonic_us();
@@ -154,6 +189,96 @@ void versions_check(struct cluster *c)
     if (round->n_questions == 0) {
         judge_round(c);
     }
+}
+
+bool versions_check(struct cluster *c)
+{
+    if (is_updated(c)) {
+        return upgrade_age_drop(c);
+    }
+    if (store_schema_version(c->options.store) > 0) {
+        upgrade_age_keep(c);
+    }
+    begin_round(c);
+    return false;
+}
+
+/* -- Tasks ------------------------------------------------------------------ */
+
+struct versions_task {
+    struct task_state base;
+    bool updates;
+    uint64_t last_round;      /* The last one that had ended when the task began. */
+    uint64_t fresh_round;     /* The first one that begins after the task. */
+    uint64_t permitted_round; /* The last one whose permit the task has passed on; 0: none. */
+};
+
+static void end_as_refused(struct task_state *state)
+{
+    struct error error;
+    int rv = store_require_schema(state->task->cluster->options.store, schema_of_program.version,
+                                  &error);
+
+    task_end(state, rv == ERROR_NONE ? NULL : &error);
+}
+
+static void pass_permit(struct cluster *c, struct versions_task *t)
+{
+    if (t->permitted_round == 0) {
+        log_event(LOG_LEVEL_INFO, "cluster",
+                  "An administrator's request updates the schema: no node can be downgraded then",
+                  LOG_TEXT("request", t->base.task->name));
+    }
+    if (t->permitted_round != c->versions.n_rounds) {
+        t->permitted_round = c->versions.n_rounds;
+        store_update_schema(c->options.store, &c->versions.permit);
+    }
+    tasks_advance_at(c, clock_monotonic_us() + UPDATE_POLL_US);
+}
+
+/* A round that was under way may refuse, so that a silent member costs a task one timeout only. */
+static void advance(struct task_state *state)
+{
+    struct versions_task *t = (struct versions_task *)state;
+    struct cluster *c = state->task->cluster;
+    const struct versions *round = &c->versions;
+    const bool is_fresh = round->n_rounds >= t->fresh_round;
+    struct error error;
+
+    if (is_updated(c) || (!t->updates && is_fresh && !round->is_held_back)) {
+        task_end(state, NULL);
+    } else if (t->updates && !may_update(c)) {
+        error_set(&error, ERROR_NOT_LEADER, "This member is no longer the leader");
+        task_end(state, &error);
+    } else if ((round->n_rounds > t->last_round && round->is_held_back) ||
+               (t->updates && store_update_has_failed(c->options.store))) {
+        end_as_refused(state);
+    } else if (is_fresh) {
+        pass_permit(c, t);
+    } else {
+        begin_round(c);
+    }
+}
+
+static void begin_task(struct cluster *c, struct cluster_task *task, bool updates)
+{
+    struct versions_task *t = task_begin(c, task, sizeof *t, advance);
+
+    if (t != NULL) {
+        t->updates = updates;
+        t->last_round = c->versions.n_rounds;
+        t->fresh_round = t->last_round + (c->versions.n_pending > 0 ? 2 : 1);
+    }
+}
+
+void cluster_poll_versions(struct cluster *c, struct cluster_task *task)
+{
+    begin_task(c, task, false);
+}
+
+void cluster_update_schema(struct cluster *c, struct cluster_task *task)
+{
+    begin_task(c, task, true);
 }
 
 /* -- Which member may lead -------------------------------------------------- */

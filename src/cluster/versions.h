@@ -1,29 +1,41 @@
 /* versions.h - a cluster whose members run different versions (doc/reference/releases.md).
  *
  * While the database has an older schema than its program, a member asks all others for their
- * versions, once a second. The leader has the schema updated if all answers of one round allow it.
- * Earlier answers don't count, because a member may have stepped back since. The other members use
- * the answers to name the old members, which an old leader wouldn't do.
+ * versions, once a second. The leader may have the schema updated if all answers of one round allow
+ * it. Earlier answers don't count, because a member may have stepped back since. The other members
+ * use the answers to name the old members, which an old leader wouldn't do. A standalone server is
+ * a leader that asks nobody.
+ *
+ * The update ends the way back to the previous release. So from that release's schema the leader
+ * makes it only for cluster_update_schema(), or when each member has UPGRADE_AGE_MAX_S. An older
+ * schema can't be served, and is updated at once.
  *
  * For the files of src/cluster; called on the loop. */
 #ifndef LBSTATE_CLUSTER_VERSIONS_H
 #define LBSTATE_CLUSTER_VERSIONS_H
 
 #include "cluster/cluster.h"
+#include "store/upgrade.h"
 
 struct member_state;
 
-/* The current round of questions. */
 struct versions {
+    /* The current round of questions. */
     uint64_t begun_us; /* Monotonic. */
     size_t n_questions;
     size_t n_pending; /* 0: no round is under way. */
-    bool has_too_old; /* The last round found a member with a version before 0.3.0. */
     struct peer_request questions[MEMBERS_MAX];
+
+    /* The last round that has ended. */
+    uint64_t n_rounds; /* Its number. */
+    bool has_too_old;  /* It found a member with a version before 0.4.0. */
+    bool is_held_back; /* It found a member without this program's schema, or a silent one. */
+    struct update_permit permit; /* What it allows otherwise. */
 };
 
-/* Begins a round if one is needed. To be called once a second on each member. */
-void versions_check(struct cluster *cluster);
+/* Begins a round if one is needed. To be called once a second. True: the schema is updated, and
+ * further calls have no effect. */
+bool versions_check(struct cluster *cluster);
 
 /* True: according to the last heartbeat, MEMBER's program is older than the schema. */
 bool versions_is_outdated(struct cluster *cluster, const struct member_state *member);

@@ -110,6 +110,7 @@ static const struct {
     {503, NULL, "This certificate has its limit",
      "Nothing was changed. Other programs use this certificate, too: stop some, or try again"},
     {503, NULL, "files are damaged", "Nothing was changed"},
+    {503, NULL, "cluster update-schema", "Nothing was changed"},
     {503, NULL, "newer schema",
      "Nothing was changed. Upgrade and start all members, then try again: `lbctl cluster list` "
      "says what holds the update back"},

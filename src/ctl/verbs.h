@@ -166,6 +166,7 @@ int verb_cluster_role_remove(struct ctl *ctl, struct lbstate_error *error);
 int verb_cluster_enable(struct ctl *ctl, struct lbstate_error *error);
 int verb_cluster_transfer(struct ctl *ctl, struct lbstate_error *error);
 int verb_cluster_rotate_key(struct ctl *ctl, struct lbstate_error *error);
+int verb_cluster_update_schema(struct ctl *ctl, struct lbstate_error *error);
 int verb_cluster_verify(struct ctl *ctl, struct lbstate_error *error);
 int verb_cluster_replace_copy(struct ctl *ctl, struct lbstate_error *error);
 int verb_cluster_move(struct ctl *ctl, struct lbstate_error *error);

@@ -6,6 +6,7 @@
 #include "cluster/latency.h"
 #include "cluster/names.h"
 #include "cluster/switch_over.h"
+#include "cluster/upgrade_age.h"
 #include "daemon/damaged_start.h"
 #include "daemon/removed.h"
 #include "daemon/lost_files.h"
@@ -234,6 +235,20 @@ static int choose_latency(struct bring_up *parts, const struct daemon_settings *
     return rv;
 }
 
+/* The age is stored anew at once, so that a start that fails later doesn't lose it. */
+static int renew_stamp(struct bring_up *parts, struct error *error)
+{
+    const struct state_dir *dir = node_state_dir(parts->node);
+    int rv;
+
+    parts->upgrade_age_s = upgrade_age_load(dir);
+    rv = state_stamp_check(dir, &parts->is_restored, error);
+    if (rv == ERROR_NONE && parts->upgrade_age_s > 0) {
+        upgrade_age_save(dir, parts->upgrade_age_s);
+    }
+    return rv;
+}
+
 /* Applies the setting cluster-address. It may be outdated since this member joined. If it can't
  * be listened on or reached, the address in the member directory is used. */
 static int apply_cluster_address(struct bring_up *parts, const struct daemon_settings *settings,
@@ -300,7 +315,7 @@ static int start_parts(struct bring_up *parts, const struct daemon_settings *set
                             error);
     }
     if (rv == ERROR_NONE) {
-        rv = state_stamp_check(node_state_dir(parts->node), &parts->is_restored, error);
+        rv = renew_stamp(parts, error);
     }
     if (rv != ERROR_NONE) {
         return rv;

@@ -19,7 +19,8 @@
 struct bring_up {
     struct node *node;
     bool node_runs;
-    bool is_restored; /* The state directory is a copy (node/state_stamp.h). */
+    bool is_restored;       /* The state directory is a copy (node/state_stamp.h). */
+    uint64_t upgrade_age_s; /* upgrade_age_load() */
     struct certificate *certificate;
     struct directory_holder *directory;
     struct tunnel *tunnel;

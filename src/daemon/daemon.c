@@ -388,6 +388,7 @@ static int open_cluster(struct daemon *d, struct error *error)
         .engine_address = node_address(d->parts.node),
         .leader = node_leader(d->parts.node),
         .replica = node_replica(d->parts.node),
+        .upgrade_age_s = d->parts.upgrade_age_s,
         .awaits_copy = node_awaited_copy(d->parts.node),
         .copy_host = &daemon_copy_host,
         .connect_self = connect_self,

@@ -18,10 +18,10 @@
 //generate-database:mapper json -e lease_offer *
 //generate-database:mapper json -e lease_body *
 
-/* What an lbtrafficd understands. Release 0.3.0 has the level 1, and lacks rules/additions.h. A
+/* What an lbtrafficd understands. Release 0.4.0 has the level 2, and lacks rules/additions.h. A
  * daemon below LEASE_LEVEL_MIN may misread any record. */
-#define LEASE_LEVEL     2
-#define LEASE_LEVEL_MIN 1
+#define LEASE_LEVEL     3
+#define LEASE_LEVEL_MIN 2
 
 enum lease_phase {
     LEASE_STARTING,

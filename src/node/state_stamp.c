@@ -14,7 +14,7 @@
 
 /* Has one line: the name, inode and ctime of an empty file; or COPY_RECORD. */
 #define RECORD_FILE "stamp"
-#define RECORD_SIZE 96
+#define RECORD_SIZE STATE_STAMP_SIZE
 #define COPY_RECORD "copy\n"
 
 /* The names of the empty file. They alternate, so that the recorded file stays intact until the
@@ -122,6 +122,15 @@ int state_stamp_check(const struct state_dir *dir, bool *ret_is_copy, struct err
         log_failure(&failure);
     }
     return ERROR_NONE;
+}
+
+bool state_stamp_get(const struct state_dir *dir, char ret_stamp[STATE_STAMP_SIZE])
+{
+    const char *recorded;
+    struct error error;
+
+    return find_recorded(dir, &recorded, &error) == ERROR_NONE && recorded != NULL &&
+           describe(dir, recorded, ret_stamp);
 }
 
 void state_stamp_renew(const struct state_dir *dir)

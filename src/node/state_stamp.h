@@ -19,6 +19,11 @@
 MUST_CHECK int state_stamp_check(const struct state_dir *dir, bool *ret_is_copy,
                                  struct error *error);
 
+/* Gets a line of text that each start of lbstated changes, also of an earlier release. False: DIR
+ * has none, because it is new, a copy, or damaged. */
+#define STATE_STAMP_SIZE 96
+bool state_stamp_get(const struct state_dir *dir, char ret_stamp[STATE_STAMP_SIZE]);
+
 /* Makes DIR count as the original. */
 void state_stamp_renew(const struct state_dir *dir);
 

@@ -1,16 +1,40 @@
-/* additions.h - the keys, values and fields that release 0.3.0 doesn't know. Each is one row in
- * additions.c, with these effects:
+/* additions.h - the keys, values and fields that the previous release doesn't know. Each is one row in
+ * additions_table.c, with these effects:
  *
- * - A request that has it gets 503 until the cluster has SCHEMA_WITH_ADDITIONS.
+ * - It is stored only with SCHEMA_WITH_ADDITIONS. An administrator's write has the schema updated for
+ *   it, and other writes get 503 (api/relay/relay_schema.c).
  * - An lbtrafficd below LEASE_LEVEL doesn't hold an address whose record it would misread.
+ * - A behaviour that the key switches off begins with that schema (traffic/decisions/switches.h).
  *
  * Pure functions. */
 #ifndef LBSTATE_RULES_ADDITIONS_H
 #define LBSTATE_RULES_ADDITIONS_H
 
 #include "entity/network_frontend.h"
-#include "entity/traffic.h"
 #include "rules/record_kind.h"
+
+/* A key that is set, in the config of a frontend or in that of its network. */
+struct addition_setting {
+    const char *value;
+    const struct string_map *config;
+    const struct string_map *network_config;
+};
+
+struct addition {
+    const char
+        *name; /* A general key of checks also stands for its port forms. NULL ends the table. */
+    /* For a key of which the previous release knows some values. NULL: the whole key is new. */
+    bool (*is_new_value)(const char *value);
+    /* For a key. True: an older lbtrafficd would serve the record wrongly. NULL: it never would. */
+    bool (*misleads)(const struct addition_setting *setting);
+    /* For a new key of networks or frontends whose default is a new behaviour of lbtrafficd: the
+     * value that switches it off. Else NULL. */
+    const char *off;
+    /* For a field or a kind, which always misleads. True: RECORD uses it. */
+    bool (*is_used)(enum record_kind kind, const struct network_frontend *record);
+};
+
+extern const struct addition additions[];
 
 /* True: CONFIG, of the server, a network or a frontend, has a new value, or a new key with any
  * value, even "". */
@@ -19,11 +43,11 @@ bool additions_in_config(const struct string_map *config);
 /* True: a new field of RECORD, a frontend of KIND, hasn't its default. */
 bool additions_in_fields(enum record_kind kind, const struct network_frontend *record);
 
-/* True: a target of HEALTH has a new field. */
-bool additions_in_health(const struct traffic_health *health);
+/* Returns the number of rows with OFF. */
+size_t additions_count_switches(void);
 
-/* Returns what the lbtrafficd of release 0.3.0 would misread in RECORD, a frontend of KIND, or in
- * the config of its network. It is a string literal, such as "traffic.failover_ms". NULL: nothing. */
+/* Returns what the lbtrafficd of the previous release would misread in RECORD, a frontend of KIND, or in
+ * the config of its network. It is the name of a row. NULL: nothing. */
 const char *additions_find_misread(enum record_kind kind, const struct network_frontend *record,
                                    const struct string_map *network_config);
 

@@ -20,13 +20,12 @@ struct store_batch {
     uint32_t id_hashes[STORE_BATCH_MAX];
 
     /* Kept from batch to batch. */
-    int64_t schema;          /* The version that the database has. */
-    uint64_t next_update_us; /* No update of the schema is tried before this time. */
-    bool disk_full;          /* The last commit failed because the disk was full. */
-    bool has_leftovers;      /* schema_clean() may have work. */
-    bool disagreed;          /* The engine refused writes that succeeded on the copy: run the next
+    int64_t schema;       /* The version that the database has. */
+    bool disk_full;       /* The last commit failed because the disk was full. */
+    bool has_leftovers;   /* schema_clean() may have work. */
+    bool disagreed;       /* The engine refused writes that succeeded on the copy: run the next
                            * batch on the engine. */
-    struct db_conn *copy;    /* NULL until it is needed. */
+    struct db_conn *copy; /* NULL until it is needed. */
     struct db_recording recording;
     struct request_ids ids;
     uint64_t followed_number; /* The last image that IDS followed while another node led. */
@@ -59,15 +58,15 @@ MUST_CHECK int store_tx_record(struct store_tx *tx, struct error *error);
 
 /* -- executor_schema.c. After an error the executor should pause. -- */
 
-/* Starts serving, or calls store_fail(). Creates the schema first, or updates it if there is no
- * other member. Called each time this node becomes the leader. */
+/* Starts serving, or calls store_fail(). Creates the schema first, or updates it as upgrade.h
+ * says. Called each time this node becomes the leader. */
 MUST_CHECK int executor_prepare(struct store_batch *batch, struct error *error);
 
 /* Uses up the permit of store_update_schema(). False: there is no valid one. */
-bool executor_take_permit(struct store_batch *batch, uint64_t *ret_last_member_id);
+bool executor_take_permit(struct store_batch *batch, struct update_permit *ret_permit);
 
-/* Updates the schema, unless a member has joined after LAST_MEMBER_ID. */
-MUST_CHECK int executor_update(struct store_batch *batch, uint64_t last_member_id,
+/* Updates the schema, unless a member has joined that PERMIT doesn't cover. */
+MUST_CHECK int executor_update(struct store_batch *batch, const struct update_permit *permit,
                                struct error *error);
 
 #endif

@@ -377,7 +377,7 @@ static int clean(struct worker *worker, struct store_batch *batch, struct error 
 /* Does one step: updates the schema, removes old rows or runs a batch. */
 static int work(struct worker *worker, struct store_batch *batch, struct error *error)
 {
-    uint64_t last_member_id;
+    struct update_permit permit;
     int rv;
 
     if (!store_is_serving(worker->store)) {
@@ -387,8 +387,8 @@ static int work(struct worker *worker, struct store_batch *batch, struct error *
             batch->has_leftovers = true;
             worker->cleanup_us = clock_monotonic_us() + CLEANING_PAUSE_US;
         }
-    } else if (executor_take_permit(batch, &last_member_id)) {
-        rv = executor_update(batch, last_member_id, error);
+    } else if (executor_take_permit(batch, &permit)) {
+        rv = executor_update(batch, &permit, error);
         batch->has_leftovers = true;
         worker->cleanup_us = clock_monotonic_us() + CLEANING_PAUSE_US;
     } else if (clock_monotonic_us() >= worker->cleanup_us) {

@@ -151,16 +151,19 @@ static bool is_lasting(int code)
 int executor_prepare(struct store_batch *batch, struct error *error)
 {
     struct worker *worker = batch->worker;
+    const int64_t oldest = schema_oldest_served(schema_of_program.version);
     int64_t n_members = 0;
     int rv;
 
     worker_renew(worker);
     rv = schema_get_version(worker->conn, &worker->context, &batch->schema, error);
-    if (rv == ERROR_NONE && batch->schema > 0 && batch->schema < schema_of_program.version) {
+    if (rv == ERROR_NONE && batch->schema > 0 && batch->schema < oldest) {
         rv = count_members_after(worker, 0, &n_members, error);
     }
     if (rv == ERROR_NONE) {
-        rv = n_members > 1 ? serve(batch, error) : apply_and_serve(batch, error);
+        /* With the oldest served schema, the previous release can still use the database. */
+        rv = batch->schema == oldest || n_members > 1 ? serve(batch, error)
+                                                      : apply_and_serve(batch, error);
     }
     if (is_lasting(rv)) {
         store_fail(worker->store, worker->epoch, error);
@@ -169,21 +172,23 @@ int executor_prepare(struct store_batch *batch, struct error *error)
     return rv;
 }
 
-bool executor_take_permit(struct store_batch *batch, uint64_t *ret_last_member_id)
+bool executor_take_permit(struct store_batch *batch, struct update_permit *ret_permit)
 {
     struct store *store = batch->worker->store;
     uint64_t now_us = clock_monotonic_us();
-    struct update_permit permit;
+    uint64_t retry_us;
 
     pthread_mutex_lock(&store->mutex);
-    permit = store->upgrade.permit;
+    *ret_permit = store->upgrade.permit;
     store->upgrade.permit.until_us = 0;
+    retry_us = store->upgrade.retry_us;
     pthread_mutex_unlock(&store->mutex);
-    *ret_last_member_id = permit.last_member_id;
-    return now_us < permit.until_us && now_us >= batch->next_update_us;
+    return now_us < ret_permit->until_us && now_us >= retry_us &&
+           ret_permit->version == batch->schema;
 }
 
-int executor_update(struct store_batch *batch, uint64_t last_member_id, struct error *error)
+int executor_update(struct store_batch *batch, const struct update_permit *permit,
+                    struct error *error)
 {
     struct store *store = batch->worker->store;
     int64_t n_unasked = 0;
@@ -191,7 +196,7 @@ int executor_update(struct store_batch *batch, uint64_t last_member_id, struct e
 
     /* Joins run on this thread, too, so none comes between this count and the update. */
     worker_renew(batch->worker);
-    rv = count_members_after(batch->worker, last_member_id, &n_unasked, error);
+    rv = count_members_after(batch->worker, permit->last_member_id, &n_unasked, error);
     if (rv == ERROR_NONE && n_unasked == 0) {
         rv = apply_and_serve(batch, error);
     }
@@ -200,8 +205,8 @@ int executor_update(struct store_batch *batch, uint64_t last_member_id, struct e
     }
     log_event(LOG_LEVEL_ERROR, "store", "The schema can't be updated: serving the previous one",
               LOG_TEXT("reason", error->message));
-    batch->next_update_us = clock_monotonic_us() + RETRY_PAUSE_US;
     pthread_mutex_lock(&store->mutex);
+    store->upgrade.retry_us = clock_monotonic_us() + RETRY_PAUSE_US;
     store->upgrade.failure = *error;
     pthread_mutex_unlock(&store->mutex);
     return ERROR_NONE;

@@ -77,24 +77,18 @@ enum {
     N_WORKERS = LISTERS + STORE_LISTS_MAX
 };
 
-/* The arguments of store_update_schema(). */
-struct update_permit {
-    uint64_t last_member_id;
-    uint64_t until_us; /* 0: there is no permit. */
-};
-
 /* The state of upgrade.h. */
 struct store_upgrade {
     /* Used by the loop only. */
     uint32_t cookie; /* db_image_schema() of the image that had COPY_VERSION. */
     int64_t copy_version;
-    int64_t reported_version;
     struct db_conn *conn; /* Of store_read_now(), or NULL. A new one parses the schema for a ms. */
 
     /* Under store->mutex. */
-    char awaited[STORE_AWAITED_SIZE];
-    struct update_permit permit;
-    struct error failure; /* Of the last update that failed for a lasting reason. */
+    struct store_reports reports; /* Only the loop writes them. */
+    struct update_permit permit;  /* UNTIL_US is 0: there is none. */
+    struct error failure;         /* Of the last update that failed for a lasting reason. */
+    uint64_t retry_us;            /* No update is tried before this time. */
 };
 
 struct store {

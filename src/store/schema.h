@@ -16,7 +16,6 @@
 #define SCHEMA_WITH_CHECKS  5 /* No table: all members compare their copies. */
 
 #define SCHEMA_WITH_OWNED_CREATE     5 /* No table: every leader knows "adopt" and owned creates. */
-#define SCHEMA_WITH_LEASES           5 /* No table: every leader reads a whole lease, and judges it. */
 #define SCHEMA_WITH_TIES             5 /* No table: records may have the keys of rules/ties.h. */
 #define SCHEMA_WITH_SERVED_ADDRESSES 5 /* networks_served_addresses */
 #define SCHEMA_WITH_FLOATING         5 /* networks_addresses */
@@ -24,8 +23,11 @@
 #define SCHEMA_WITH_RIGHTS           5 /* client_certificates; every leader checks rights. */
 #define SCHEMA_WITH_FORMERS          5 /* store_changes.formers and others; projects_starts */
 
-#define SCHEMA_WITH_SHARES    6 /* The columns project and project_position of store_changes */
-#define SCHEMA_WITH_ADDITIONS 6 /* No table: every member knows rules/additions.h. */
+#define SCHEMA_WITH_SHARES 6 /* The columns project and project_position of store_changes */
+#define SCHEMA_WITH_LEASES 6 /* No table: every leader reads whole leases and reports of health. */
+
+/* No table: every member knows rules/additions.h. */
+#define SCHEMA_WITH_ADDITIONS (schema_of_program.version)
 
 /* Returns the oldest version that a program with schema VERSION serves in full. On still older ones
  * it only reads records and changes members, until the update. */

@@ -75,6 +75,9 @@ struct store_tx {
     struct db_tx *db;    /* For the generated functions. */
     struct arena *arena; /* The request's own; its owner closes it. */
     int64_t schema;      /* The version that the database has; see upgrade.h. */
+    /* Set by RUN: it has written what only this newer version may store, so its caller must not let
+     * it succeed. 0: it hasn't. The store doesn't read it. */
+    int64_t needed_schema;
     /* Of the client (rules/rights.h), for the transactions of records; the store doesn't read them.
      * NULL: no certificate limits the request. */
     const struct rights *rights;

@@ -39,9 +39,10 @@ int64_t store_copy_version(struct store *store)
 
 int64_t store_schema_version(struct store *store)
 {
-    int64_t version = store_copy_version(store);
+    const int64_t version = store_copy_version(store);
+    const int64_t reported = store->upgrade.reports.version;
 
-    return version > store->upgrade.reported_version ? version : store->upgrade.reported_version;
+    return version > reported ? version : reported;
 }
 
 int store_read_now(struct store *store,
@@ -79,53 +80,76 @@ int store_read_now(struct store *store,
     return rv;
 }
 
-void store_set_reports(struct store *store, int64_t version, const char *awaited)
+void store_set_reports(struct store *store, const struct store_reports *reports)
 {
-    struct store_upgrade *upgrade = &store->upgrade;
-
-    upgrade->reported_version = version;
     pthread_mutex_lock(&store->mutex);
-    snprintf(upgrade->awaited, sizeof upgrade->awaited, "%s", awaited);
+    store->upgrade.reports = *reports;
     pthread_mutex_unlock(&store->mutex);
 }
 
-void store_update_schema(struct store *store, uint64_t last_member_id, uint64_t until_us)
+void store_update_schema(struct store *store, const struct update_permit *permit)
 {
     pthread_mutex_lock(&store->mutex);
-    store->upgrade.permit = (struct update_permit){last_member_id, until_us};
+    store->upgrade.permit = *permit;
     pthread_cond_signal(&store->workers[EXECUTOR].wake_up);
     pthread_mutex_unlock(&store->mutex);
 }
 
-/* May be called on any thread. */
-static void explain(struct store *store, char ret_text[ERROR_MESSAGE_SIZE])
+bool store_update_has_failed(struct store *store)
+{
+    uint64_t retry_us;
+
+    pthread_mutex_lock(&store->mutex);
+    retry_us = store->upgrade.retry_us;
+    pthread_mutex_unlock(&store->mutex);
+    return clock_monotonic_us() < retry_us;
+}
+
+/* Writes one sentence to the SIZE bytes of TEXT. May be called on any thread. */
+static void explain(struct store *store, char *text, size_t size)
 {
     const struct store_upgrade *upgrade = &store->upgrade;
 
     pthread_mutex_lock(&store->mutex);
-    if (upgrade->awaited[0] != '\0') {
-        snprintf(ret_text, ERROR_MESSAGE_SIZE,
+    if (upgrade->reports.awaited[0] != '\0') {
+        snprintf(text, size,
                  "The update to schema version %" PRId64
                  " waits until these members run the new version or are removed: %s",
-                 schema_of_program.version, upgrade->awaited);
+                 schema_of_program.version, upgrade->reports.awaited);
     } else if (upgrade->failure.code != ERROR_NONE) {
-        snprintf(ret_text, ERROR_MESSAGE_SIZE, "%s", upgrade->failure.message);
+        snprintf(text, size, "%.*s", (int)size - 1, upgrade->failure.message);
+    } else if (upgrade->reports.left_s > 0) {
+        const uint64_t minutes = (upgrade->reports.left_s + 59) / 60;
+
+        snprintf(text, size,
+                 "The update to schema version %" PRId64 " follows in %" PRIu64 " h %" PRIu64
+                 " min, or when an administrator uses a new feature or runs "
+                 "`lbctl cluster update-schema`",
+                 schema_of_program.version, minutes / 60, minutes % 60);
     } else {
-        snprintf(ret_text, ERROR_MESSAGE_SIZE,
-                 "The update to schema version %" PRId64 " isn't complete yet",
+        snprintf(text, size, "The update to schema version %" PRId64 " isn't complete yet",
                  schema_of_program.version);
     }
     pthread_mutex_unlock(&store->mutex);
 }
 
-void store_explain_update(struct store *store, char ret_text[ERROR_MESSAGE_SIZE])
+void store_get_upgrade_state(struct store *store, struct store_upgrade_state *ret_state)
 {
-    int64_t version = store_schema_version(store);
+    const int64_t version = store_schema_version(store);
+    size_t used = 0;
 
-    ret_text[0] = '\0';
-    if (version > 0 && version < schema_of_program.version) {
-        explain(store, ret_text);
+    *ret_state = (struct store_upgrade_state){
+        .version = version,
+        .can_downgrade = version == schema_oldest_served(schema_of_program.version)};
+    if (version == 0 || version >= schema_of_program.version) {
+        return;
     }
+    ret_state->left_s = store->upgrade.reports.left_s;
+    if (ret_state->can_downgrade) {
+        used = (size_t)snprintf(ret_state->text, sizeof ret_state->text,
+                                "Each node can still return to the previous release. ");
+    }
+    explain(store, ret_state->text + used, sizeof ret_state->text - used);
 }
 
 /* Sets ERROR_UNAVAILABLE for SUBJECT, which needs a newer schema. */
@@ -133,7 +157,7 @@ static int refuse(struct store *store, const char *subject, struct error *error)
 {
     char reason[ERROR_MESSAGE_SIZE];
 
-    explain(store, reason);
+    explain(store, reason, sizeof reason);
     return error_set(error, ERROR_UNAVAILABLE, "%s needs a newer schema than the cluster has. %s",
                      subject, reason);
 }

@@ -1,7 +1,8 @@
 /* upgrade.h - the store while its database has another schema than this program.
  *
- * The store updates the schema by itself only if the database has no other member. Otherwise it
- * serves the schema that it finds, until cluster/versions.c calls store_update_schema().
+ * The store updates the schema by itself only if it can't serve that schema, and the database has no
+ * other member. Otherwise it serves the schema that it finds, until cluster/versions.c calls
+ * store_update_schema().
  *
  * All functions except store_tx_require_schema() are called on the loop. */
 #ifndef LBSTATE_STORE_UPGRADE_H
@@ -24,24 +25,46 @@ MUST_CHECK int store_read_now(struct store *store,
                               int (*read)(struct db_tx *tx, void *data, struct error *error),
                               void *data, struct error *error);
 
-/* Passes on what the other members have reported. VERSION is the newest schema of their copies.
- * AWAITED, which is copied, names the members that hold the update back; "": there is none. */
-void store_set_reports(struct store *store, int64_t version, const char *awaited);
+/* What all members have reported in one round of cluster/versions.c. */
+struct store_reports {
+    int64_t version;                  /* The newest schema of their copies. */
+    char awaited[STORE_AWAITED_SIZE]; /* The members that hold the update back; "": none. */
+    uint64_t left_s; /* Until the update is due. 0: it is, or members are awaited. */
+};
 
-/* Lets the executor make one attempt to update the schema. All members with ids up to
- * LAST_MEMBER_ID have reported a program that has it. No attempt is made after UNTIL_US
- * (monotonic), if a further member has joined, or if this node doesn't lead. Failures are logged. */
-void store_update_schema(struct store *store, uint64_t last_member_id, uint64_t until_us);
+/* Copies REPORTS. */
+void store_set_reports(struct store *store, const struct store_reports *reports);
 
-/* Writes a sentence on why the schema isn't updated yet; "": no update is due. */
-void store_explain_update(struct store *store, char ret_text[ERROR_MESSAGE_SIZE]);
+/* Lets the executor make one attempt to update the schema. It makes none if one of the conditions
+ * doesn't hold any more, or if this node doesn't lead. */
+struct update_permit {
+    int64_t version;         /* Of the database. A copy may have shown an outdated one. */
+    uint64_t last_member_id; /* All members up to this id have a program with the new schema. */
+    uint64_t until_us;       /* Monotonic. */
+};
+
+/* Copies PERMIT. Failures are logged. */
+void store_update_schema(struct store *store, const struct update_permit *permit);
+
+/* True: an attempt has failed just now, and permits have no effect for some seconds. */
+bool store_update_has_failed(struct store *store);
+
+struct store_upgrade_state {
+    int64_t version;    /* store_schema_version() */
+    bool can_downgrade; /* The database has the schema of the previous release. */
+    uint64_t left_s;    /* As in struct store_reports. */
+    /* Sentences on when the schema will be updated, without the last full stop; "": it is. */
+    char text[ERROR_MESSAGE_SIZE];
+};
+
+void store_get_upgrade_state(struct store *store, struct store_upgrade_state *ret_state);
 
 /* Checks that this node can do its part with the schema. ERROR_UNAVAILABLE: the schema is newer than
  * this program, or this node leads and the schema is too old for its writes. */
 MUST_CHECK int store_check_schema(struct store *store, struct error *error);
 
 /* Check that the cluster, or the database that TX sees, has at least schema VERSION.
- * ERROR_UNAVAILABLE: it hasn't; the message names the members that hold the update back. */
+ * ERROR_UNAVAILABLE: it hasn't; the message says what the update waits for. */
 MUST_CHECK int store_require_schema(struct store *store, int64_t version, struct error *error);
 MUST_CHECK int store_tx_require_schema(struct store_tx *tx, int64_t version, struct error *error);
 

@@ -1,8 +1,11 @@
 #include "traffic/follower.h"
 
+#include "base/xalloc.h"
 #include "lbstate/lbstate.h"
 
 #include "config.h"
+
+#include <stdlib.h>
 
 /* In one turn of the loop, so that a burst of changes delays no lease and no neighbour. */
 #define EVENTS_MAX 256
@@ -56,19 +59,28 @@ int follower_open(struct follower *follower, const struct follower_options *opti
         return error_set(error, rv == LBSTATE_INVALID ? ERROR_INVALID : ERROR_NO_MEMORY, "%s",
                          problem.error.message);
     }
-    rv = uv_poll_init(options->loop, &follower->poll, lbstate_watch_fd(follower->watch));
+    follower->poll = xcalloc(1, sizeof *follower->poll);
+    rv = uv_poll_init(options->loop, follower->poll, lbstate_watch_fd(follower->watch));
     if (rv == 0) {
-        follower->poll.data = follower;
-        rv = uv_poll_start(&follower->poll, UV_READABLE, on_ready);
+        follower->poll->data = follower;
+        rv = uv_poll_start(follower->poll, UV_READABLE, on_ready);
+    } else {
+        free(follower->poll);
+        follower->poll = NULL;
     }
     return rv == 0 ? ERROR_NONE : error_errno(error, ERROR_IO, -rv, "Failed polling the watch");
 }
 
+static void on_closed(uv_handle_t *poll)
+{
+    free(poll);
+}
+
 void follower_close(struct follower *follower)
 {
-    if (follower->poll.data != NULL) {
-        follower->poll.data = NULL;
-        uv_close((uv_handle_t *)&follower->poll, NULL);
+    if (follower->poll != NULL) {
+        uv_close((uv_handle_t *)follower->poll, on_closed);
+        follower->poll = NULL;
     }
     lbstate_watch_close(follower->watch);
     follower->watch = NULL;

@@ -25,16 +25,16 @@ struct follower {
     /* Private. */
     struct follower_options options;
     struct lbstate_watch *watch;
-    uv_poll_t poll;
+    uv_poll_t *poll; /* Freed when it is closed, so that the follower can be opened again. */
     struct error failure;
 };
 
-/* FOLLOWER must be closed after an error, too, and can't be opened again. ERROR_INVALID, ERROR_IO,
+/* FOLLOWER must be closed after an error, too. ERROR_INVALID, ERROR_IO,
  * ERROR_NO_MEMORY. */
 MUST_CHECK int follower_open(struct follower *follower, const struct follower_options *options,
                              struct error *error);
 
-/* FOLLOWER may be zeroed or closed. It must live until the loop has ended. */
+/* FOLLOWER may be zeroed or closed. */
 void follower_close(struct follower *follower);
 
 /* ERROR_IO: polling has failed. FOLLOWER may be zeroed. */

@@ -90,10 +90,6 @@ static void on_lease_done(void *data, const json_t *metadata)
     uint64_t member_id = (uint64_t)json_integer_value(json_object_get(metadata, "member_id"));
 
     own_copy_note_lease(&session->own_copy, metadata == NULL && session->lease.status != 0);
-    /* A node that has started without a leader may have sent what an older one doesn't know. */
-    if (session->lease.status == 400) {
-        vips_set_level(session->vips, LEASE_LEVEL_MIN);
-    }
     if (member_id == 0) {
         return;
     }
@@ -214,12 +210,26 @@ static void on_timer(uv_timer_t *timer)
     (void)timer;
 }
 
+/* A new watch begins with all records. The catalog keeps its own until they arrive. */
+static int reload(struct session *session, struct error *error)
+{
+    struct catalog *catalog = &session->vips->catalog;
+
+    if (!catalog->must_reload || catalog->awaits_level) {
+        return ERROR_NONE;
+    }
+    catalog->must_reload = false;
+    follower_close(&session->follower);
+    return follower_open(&session->follower, &session->follower_options, error);
+}
+
 int session_advance(struct session *session, struct error *error)
 {
     uint64_t due_us = CLOCK_NEVER_US;
     uint64_t now_us;
     int rv = follower_check(&session->follower, error);
 
+    rv = rv != ERROR_NONE ? rv : reload(session, error);
     rv = rv != ERROR_NONE ? rv : own_copy_advance(&session->own_copy, error);
     rv = rv != ERROR_NONE ? rv : vips_settle(session->vips, error);
     now_us = clock_monotonic_us();
@@ -293,7 +303,9 @@ int session_open(struct session *session, uv_loop_t *loop, const char *socket, s
                                           .done = on_health_done};
     int rv;
 
-    *session = (struct session){.vips = vips, .warns_us = quiet_until_us};
+    *session =
+        (struct session){.vips = vips, .follower_options = follower, .warns_us = quiet_until_us};
+    vips->catalog.awaits_level = true;
     queue_init(&session->reported);
     uv_timer_init(loop, &session->timer);
     rv = caller_open(&session->lease, &lease, error);

@@ -28,6 +28,7 @@ struct session {
     uv_timer_t timer; /* Only wakes the loop. */
 
     struct follower follower;
+    struct follower_options follower_options;
     int64_t revision;  /* Of the watch. */
     uint64_t warns_us; /* From this time on, a loss of the watch is logged. */
     struct own_copy own_copy;

@@ -238,7 +238,7 @@ def test_document_suits_generators(api):
     for path, method in api.operations():
         item = document["paths"][path]
         assert "4XX" in item[method]["responses"], (path, method)
-        if method in ("post", "put", "patch") and path != "/2.0/transactions":
+        if method in ("post", "put", "patch") and path not in ("/2.0/schema", "/2.0/transactions"):
             response = api.resolve(item[method]["responses"]["201" if method == "post" else "200"])
             schema = api.resolve(response["content"]["application/json"]["schema"])
             assert {"config", "revision"} <= set(schema.get("required", [])), (path, method)
@@ -295,6 +295,13 @@ def test_plans(api):
            [["after", "before"], ["error"]])
     assert not api.accepts("transaction", {"operations": [{**owned, "owner": "a b"}]})
     api.call(204, "delete", "/2.0/projects/p2")
+
+
+def test_schema(api):
+    state = api.call(200, "get", "/2.0/schema")
+    expect(state, {"version": state["newest_version"], "newest_version": state["version"],
+                   "can_downgrade": False, "message": ""})
+    expect(api.call(200, "post", "/2.0/schema"), state)
 
 
 def test_history(api, urls):

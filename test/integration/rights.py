@@ -132,6 +132,7 @@ FOR_TENANTS = "|".join([
     r"POST /2\.0/transactions"])
 FOR_READERS = "|".join([
     FOR_TENANT_READERS,
+    r"GET /2\.0/schema",
     r"GET /1\.0/(metrics|warnings|cluster/(members|groups)(/{}(/state)?)?)",
     r"GET /internal/(cluster/(status|view|version)|traffic/(status|members))"])
 FOR_ADMINISTRATORS = "|".join([

@@ -212,6 +212,22 @@ void cluster_poll_copies(struct cluster *c, struct cluster_task *task)
     begin(c, task, "survey");
 }
 
+void cluster_poll_versions(struct cluster *c, struct cluster_task *task)
+{
+    begin(c, task, "versions");
+}
+
+void cluster_update_schema(struct cluster *c, struct cluster_task *task)
+{
+    begin(c, task, "update-schema");
+}
+
+uint64_t cluster_upgrade_age_s(const struct cluster *c)
+{
+    (void)c;
+    return 0;
+}
+
 void cluster_refresh(struct cluster *c)
 {
     c->n_refreshes++;

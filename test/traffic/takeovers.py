@@ -44,11 +44,7 @@ def check_direct_connections(site, released):
             connections.check()
 
 
-def check_floating_addresses(site, released, vouches):
-    """The rules that silence the kernel must not outlast the release that vouches.
-
-    VOUCHES tells whether RELEASED does that, too.
-    """
+def check_floating_addresses(site, released):
     def are_known():
         return [address in node.run("nft", "list", "set", family, "lbstate", "placed")
                 for family, address in zip(("arp", "inet"), addresses)]
@@ -66,10 +62,7 @@ def check_floating_addresses(site, released, vouches):
             connections.check()
             restart(node, released)
             connections.check()
-            if vouches:
-                wait_for("the rules to know the addresses", lambda: all(are_known()))
-            else:
-                assert not any(are_known())
+            wait_for("the rules to know the addresses", lambda: all(are_known()))
 
 
 def check_stand_ins(site, released):

@@ -1,4 +1,4 @@
-"""A node of release 0.2.0 is upgraded with a stop. Its lbtrafficd alone gets no address."""
+"""A node of release 0.2.0 or 0.3.0 is upgraded with a stop. Its lbtrafficd alone gets no address."""
 import pathlib
 
 import pytest
@@ -7,13 +7,13 @@ from cluster import Release
 from fixture import FAMILIES, Site, await_text, running_site
 from lab import running_lab, wait_for
 from peers import UDP, Connections, connect, exchange
-from programs import LAST_0_2_0
+from programs import LAST_0_2_0, LAST_0_3_0
 from releases import build_release, restart, table_handle
 
 
-@pytest.fixture(scope="module")
-def released():
-    return build_release(LAST_0_2_0)
+@pytest.fixture(scope="module", params=[LAST_0_2_0, LAST_0_3_0])
+def released(request):
+    return build_release(request.param)
 
 
 def test_takes_over_table_and_flows(keep_for_test, released):

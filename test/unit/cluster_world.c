@@ -101,6 +101,15 @@ static bool fire_one(void)
     return false;
 }
 
+void world_leap(struct world *w, uint64_t ms)
+{
+    w->now_us += ms * 1000;
+    w->wall_ms += ms;
+    for (size_t i = 0; i < n_timers; i++) {
+        timers[i].due_us += ms * 1000;
+    }
+}
+
 /* -- The machine ------------------------------------------------------------------- */
 
 __attribute__((visibility("default"))) int __wrap_fstatvfs(int fd, struct statvfs *ret_status);

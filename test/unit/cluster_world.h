@@ -102,7 +102,9 @@ struct world {
     bool store_leads;  /* Whether it was told that it may write. */
     int n_updates_due; /* The program's schema version minus that of the database. */
     char awaited[256]; /* From store_set_reports(). */
+    uint64_t left_s;   /* The same. */
     uint64_t permitted_id; /* From store_update_schema(). */
+    bool update_has_failed;
 
     /* Raft. An order is carried out at once, or stays in ORDER while HOLD_ORDERS is set, until its
      * time is up. */
@@ -134,6 +136,9 @@ void world_settle(struct world *w);
 
 /* MS go by, with all that comes due. */
 void world_pass(struct world *w, unsigned ms);
+
+/* MS go by, and each timer is put off by as much. */
+void world_leap(struct world *w, uint64_t ms);
 
 /* The engine says who leads; 0: nobody. */
 void world_set_leader(struct world *w, uint64_t leader_id);

@@ -38,18 +38,30 @@ int64_t store_schema_version(struct store *store)
     return schema_of_program.version - world->n_updates_due;
 }
 
-void store_set_reports(struct store *store, int64_t version, const char *awaited)
+void store_set_reports(struct store *store, const struct store_reports *reports)
 {
     (void)store;
-    (void)version;
-    snprintf(world->awaited, sizeof world->awaited, "%s", awaited);
+    snprintf(world->awaited, sizeof world->awaited, "%.255s", reports->awaited);
+    world->left_s = reports->left_s;
 }
 
-void store_update_schema(struct store *store, uint64_t last_member_id, uint64_t until_us)
+void store_update_schema(struct store *store, const struct update_permit *permit)
+{
+    assert_int_equal(permit->version, store_schema_version(store));
+    world->permitted_id = permit->last_member_id;
+}
+
+bool store_update_has_failed(struct store *store)
 {
     (void)store;
-    (void)until_us;
-    world->permitted_id = last_member_id;
+    return world->update_has_failed;
+}
+
+int store_require_schema(struct store *store, int64_t version, struct error *error)
+{
+    return store_schema_version(store) >= version
+               ? ERROR_NONE
+               : error_set(error, ERROR_UNAVAILABLE, "Awaited: %s", world->awaited);
 }
 
 void store_submit(struct store *store, struct store_request *request)

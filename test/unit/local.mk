@@ -187,6 +187,7 @@ test_unit_test_raft_threads_SOURCES = test/unit/test_raft_threads.c src/node/raf
 	src/node/raft_changer.c src/node/raft_worker.c
 test_unit_test_raft_threads_LINK = $(LINK) -Wl,--wrap=clock_monotonic_us,--wrap=thread_wait,--wrap=uv_async_send
 test_unit_test_raft_threads_LDADD = $(base_libraries) $(CMOCKA_LIBS) $(JANSSON_LIBS)
+test_unit_test_rules_additions_SOURCES = test/unit/test_rules_additions.c test/upgrade/next_additions.c
 test_unit_test_rules_memory_LINK = $(LINK) -Wl,--wrap=malloc,--wrap=realloc,--wrap=strdup
 test_unit_test_rules_sql_config_CPPFLAGS = $(AM_CPPFLAGS) -DSCHEMA_DIR=\"$(abs_top_srcdir)/src/schema\"
 test_unit_test_schema_updates_CPPFLAGS = $(AM_CPPFLAGS) -DSCHEMA_DIR=\"$(abs_top_srcdir)/src/schema\"
@@ -214,7 +215,9 @@ $(test_unit_test_mapper_memory_OBJECTS) $(test_unit_test_store_faults_OBJECTS): 
 traffic_test_libraries = $(traffic_libraries) $(CMOCKA_LIBS)
 wire_fixture_sources = test/unit/wire_fixture.c test/unit/wire_fixture.h
 test_unit_test_traffic_defaults_LDADD = $(traffic_test_libraries)
-$(test_unit_test_traffic_defaults_OBJECTS): $(client_header)
+test_unit_test_traffic_switches_SOURCES = test/unit/test_traffic_switches.c test/upgrade/next_additions.c
+test_unit_test_traffic_switches_LDADD = $(traffic_test_libraries)
+$(test_unit_test_traffic_defaults_OBJECTS) $(test_unit_test_traffic_switches_OBJECTS): $(client_header)
 test_unit_test_traffic_decisions_LDADD = $(traffic_test_libraries)
 test_unit_test_traffic_exchange_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_exchange_OBJECTS): $(client_header)

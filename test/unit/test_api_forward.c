@@ -544,20 +544,20 @@ static int set_up_spare(void **state)
 }
 
 /* The leader may be too old to understand the request. */
-static void addition_is_not_forwarded_before_the_schema_is_known(void **state)
+static void request_is_not_forwarded_before_the_schema_is_known(void **state)
 {
     struct api_cluster *cluster = *state;
     struct member *spare = &cluster->members[2];
     struct client_call call;
 
-    client_call_init(
-        &call, cluster, 2, "POST", "/1.0/networks",
-        "{\"name\":\"lan\",\"type\":\"lan\",\"config\":{\"traffic.failover_ms\":\"801\"}}");
+    client_call_init(&call, cluster, 2, "POST", "/2.0/networks",
+                     "{\"name\":\"lan\",\"type\":\"lan\"}");
     client_call_submit(&call);
     while (!call.done && spare->leadership.n_waiters == 0) {
         api_cluster_turn(cluster);
     }
-    store_set_reports(spare->api.store, SCHEMA_WITH_ADDITIONS - 1, "n1 (older version)");
+    store_set_reports(spare->api.store,
+                      &(struct store_reports){SCHEMA_WITH_CHANGES - 1, "n1 (version 0.1.0)", 0});
     api_cluster_lead(cluster, 1);
     client_call_await(&call);
     assert_int_equal(call.request.status, 503);
@@ -592,7 +592,7 @@ int main(void)
         forward_test(key_of_a_client_is_applied_once),
         forward_test(key_of_a_client_is_checked),
         forward_test(node_without_a_cluster_needs_nobody),
-        cmocka_unit_test_setup_teardown(addition_is_not_forwarded_before_the_schema_is_known,
+        cmocka_unit_test_setup_teardown(request_is_not_forwarded_before_the_schema_is_known,
                                         set_up_spare, api_cluster_tear_down),
     };
 

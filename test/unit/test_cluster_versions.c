@@ -1,12 +1,16 @@
 /* Members with different versions, on simulated time. Their heartbeats report schema 1. */
+#include "cluster/upgrade_age.h"
+#include "node/state_file.h"
+#include "node/state_stamp.h"
 #include "test/lib/cmocka_all.h"
 #include "test/unit/cluster_world.h"
 
 #include <string.h>
 
-#define NEW     "{\"schema\":1000,\"database_schema\":1}"
-#define OLD     "{\"schema\":5,\"database_schema\":1}"
-#define TOO_OLD "{\"schema\":4,\"database_schema\":1}"
+#define NEW           "{\"schema\":1000,\"database_schema\":1}"
+#define AGED(SECONDS) "{\"schema\":1000,\"database_schema\":1,\"upgrade_age_s\":" #SECONDS "}"
+#define OLD           "{\"schema\":6,\"database_schema\":1}"
+#define TOO_OLD       "{\"schema\":4,\"database_schema\":1}"
 #define HEARTBEAT(VERSION, SCHEMA)                                                                 \
     "{\"time_ms\":1,\"directory_revision\":1000,\"engine_runs\":true,\"engine\":\"e\","            \
     "\"architecture\":\"a\",\"leader\":1,\"version\":\"" VERSION "\",\"schema\":" #SCHEMA "}"
@@ -31,7 +35,7 @@ static void update_needs_all_answers_of_one_round(void **state)
 
     (void)state;
     world_open(&w, 3);
-    w.n_updates_due = 1;
+    w.n_updates_due = 2; /* This schema can't be served, so its update waits for no day. */
     answer_with(&w, 2, 200, NEW);
     answer_with(&w, 3, 404, "{}");
     assert_held_back(&w, "n3 (version 0.1.0)");
@@ -57,6 +61,152 @@ static void update_needs_all_answers_of_one_round(void **state)
     world_close(&w);
 }
 
+static void pass_s(struct world *w, uint64_t seconds)
+{
+    world_leap(w, (seconds - 1) * 1000);
+    world_pass(w, CLUSTER_HEARTBEAT_MS);
+}
+
+static void open_upgraded(struct world *w, size_t n_members)
+{
+    world_open(w, n_members);
+    w->n_updates_due = 1;
+    for (size_t id = 2; id <= n_members; id++) {
+        answer_with(w, id, 200, AGED(0));
+    }
+}
+
+static void assert_left(struct world *w, uint64_t left_s)
+{
+    assert_held_back(w, "");
+    assert_int_equal(w->left_s, left_s);
+}
+
+static void update_waits_a_day_for_the_youngest_member(void **state)
+{
+    struct world w;
+
+    (void)state;
+    open_upgraded(&w, 3);
+    answer_with(&w, 2, 200, AGED(86400));
+    answer_with(&w, 3, 200, AGED(9000000000));
+    assert_left(&w, 86399 - cluster_upgrade_age_s(w.cluster));
+    w.wall_ms += UINT64_C(1000) * 86400 * 365;
+    assert_left(&w, w.left_s - 1);
+
+    answer_with(&w, 3, 200, AGED(86399));
+    pass_s(&w, 86400);
+    assert_left(&w, 1);
+    answer_with(&w, 3, 200, AGED(-1));
+    assert_left(&w, 86400);
+    answer_with(&w, 3, 200, NEW);
+    assert_left(&w, 86400);
+    answer_with(&w, 3, 200, OLD);
+    assert_held_back(&w, "n3 (older version)");
+
+    answer_with(&w, 3, 200, AGED(86400));
+    world_pass(&w, CLUSTER_HEARTBEAT_MS);
+    assert_int_equal(w.permitted_id, 3);
+    world_close(&w);
+}
+
+static void standalone_server_waits_a_day(void **state)
+{
+    struct world w;
+
+    (void)state;
+    open_upgraded(&w, 0);
+    pass_s(&w, 86398);
+    assert_left(&w, 1);
+    world_pass(&w, CLUSTER_HEARTBEAT_MS);
+    assert_int_equal(w.permitted_id, 1);
+    world_close(&w);
+}
+
+/* As the start of each release does. */
+static void stamp(struct world *w)
+{
+    struct error error;
+    bool is_copy;
+
+    assert_int_equal(state_stamp_check(w->state_dir, &is_copy, &error), ERROR_NONE);
+    assert_false(is_copy);
+}
+
+static void age_is_stored_until_another_release_starts(void **state)
+{
+    static const char *const damaged[] = {"", "7", "7 100\n", "7 100 copy\n", " -1 \n"};
+    struct world w;
+    struct error error;
+
+    (void)state;
+    open_upgraded(&w, 0);
+    stamp(&w);
+    pass_s(&w, 100);
+    pass_s(&w, UPGRADE_AGE_SAVE_S - 1);
+    assert_int_equal(upgrade_age_load(w.state_dir), 100);
+    pass_s(&w, 1);
+    assert_int_equal(upgrade_age_load(w.state_dir), 100 + UPGRADE_AGE_SAVE_S);
+    stamp(&w);
+    assert_int_equal(upgrade_age_load(w.state_dir), 0);
+
+    upgrade_age_save(w.state_dir, UPGRADE_AGE_MAX_S + 1);
+    assert_int_equal(upgrade_age_load(w.state_dir), 0);
+    for (size_t i = 0; i < sizeof damaged / sizeof damaged[0]; i++) {
+        assert_int_equal(state_file_replace(w.state_dir, UPGRADE_AGE_FILE, damaged[i],
+                                            strlen(damaged[i]), &error),
+                         ERROR_NONE);
+        assert_int_equal(upgrade_age_load(w.state_dir), 0);
+    }
+    w.n_updates_due = 0;
+    pass_s(&w, 1);
+    assert_false(state_dir_has(w.state_dir, UPGRADE_AGE_FILE));
+    world_close(&w);
+}
+
+static void assert_ended(const struct world_task *task, enum error_code code)
+{
+    assert_int_equal(task->n_done, 1);
+    assert_int_equal(task->task.error.code, code);
+}
+
+static void order_needs_fresh_answers_and_the_leader(void **state)
+{
+    struct world_task task;
+    struct world w;
+
+    (void)state;
+    open_upgraded(&w, 3);
+    assert_left(&w, 86400);
+    answer_with(&w, 3, 200, OLD);
+    world_begin(&w, &task, cluster_update_schema, "order");
+    assert_ended(&task, ERROR_UNAVAILABLE);
+    assert_string_equal(task.task.error.message, "Awaited: n3 (older version)");
+
+    answer_with(&w, 3, 200, AGED(0));
+    world_set_leader(&w, 2);
+    world_begin(&w, &task, cluster_poll_versions, "");
+    assert_ended(&task, ERROR_NONE);
+    world_begin(&w, &task, cluster_update_schema, "order");
+    assert_ended(&task, ERROR_NOT_LEADER);
+    assert_int_equal(w.permitted_id, 0);
+
+    world_set_leader(&w, 1);
+    world_begin(&w, &task, cluster_update_schema, "order");
+    assert_int_equal(w.permitted_id, 3);
+    assert_int_equal(task.n_done, 0);
+    w.update_has_failed = true;
+    world_pass(&w, 20);
+    assert_ended(&task, ERROR_UNAVAILABLE);
+
+    w.update_has_failed = false;
+    world_begin(&w, &task, cluster_update_schema, "order");
+    w.n_updates_due = 0;
+    world_pass(&w, 20);
+    assert_ended(&task, ERROR_NONE);
+    world_close(&w);
+}
+
 static void last_old_member_gets_a_vote_and_leads(void **state)
 {
     struct world w;
@@ -65,7 +215,7 @@ static void last_old_member_gets_a_vote_and_leads(void **state)
     world_open(&w, 4);
     answer_with(&w, 2, 200, HEARTBEAT("9.0.0", 1000));
     answer_with(&w, 3, 200, HEARTBEAT("9.0.0", 1000));
-    answer_with(&w, 4, 200, HEARTBEAT("0.2.0", 4));
+    answer_with(&w, 4, 200, HEARTBEAT("0.3.0", 5));
     w.n_updates_due = 1;
     world_pass(&w, CLUSTER_HEARTBEAT_MS);
     w.orders[0] = '\0';
@@ -91,6 +241,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(update_needs_all_answers_of_one_round),
+        cmocka_unit_test(update_waits_a_day_for_the_youngest_member),
+        cmocka_unit_test(standalone_server_waits_a_day),
+        cmocka_unit_test(age_is_stored_until_another_release_starts),
+        cmocka_unit_test(order_needs_fresh_answers_and_the_leader),
         cmocka_unit_test(last_old_member_gets_a_vote_and_leads),
         cmocka_unit_test(outdated_member_that_would_not_hand_over_loses_its_vote),
     };

@@ -90,6 +90,8 @@ static void refusals_have_hints(void **state)
         {503, "The request needs a newer schema than the cluster has",
          ". Nothing was changed. Upgrade and start all members, then try again: `lbctl cluster "
          "list` says what holds the update back"},
+        {503, "The request needs a newer schema. It follows after `lbctl cluster update-schema`",
+         ". Nothing was changed"},
         {500, "Something else", ""},
     };
     const struct refusal *refusal = NULL;

@@ -66,6 +66,7 @@ static const char *const changes[][9] = {
     {"cluster", "restore", "n"},
     {"cluster", "transfer"},
     {"cluster", "rotate-key"},
+    {"cluster", "update-schema"},
     {"cluster", "move", "10.0.0.2"},
     {"cluster", "meet", "10.0.0.3"},
     {"cluster", "group", "create", "g"},

@@ -1,5 +1,5 @@
-/* A store that is opened, as a daemon does at its start, on a database of the released version:
- * this program's schema is the next one. */
+/* A store that is opened, as a daemon does at its start, on a database of a released version that
+ * is too old to be served. */
 #include "base/clock.h"
 #include "store/schema.h"
 #include "test/lib/cmocka_all.h"
@@ -15,12 +15,13 @@ static const struct schema_update updates[] = {
         "-- It has what was there before; of that it speaks.\n"
         "CREATE TABLE colours (name TEXT PRIMARY KEY NOT NULL);\n"
         "INSERT INTO colours (name) SELECT value FROM config WHERE key = 'user.colour';\n"},
+    {3, "-- It has only a comment.\n"},
     {0, NULL},
 };
 
 /* Takes the place of the one that the build makes. The whole is for fresh databases only. */
 const struct schema schema_of_program = {
-    .version = 2, .sql = "CREATE TABLE fresh (x INTEGER);", .updates = updates};
+    .version = 3, .sql = "CREATE TABLE fresh (x INTEGER);", .updates = updates};
 
 /* The database that a program of the released version leaves. */
 static void make_released(struct store_fixture *f)
@@ -43,7 +44,7 @@ static void released_database_is_updated_when_the_store_opens(void **state)
     /* The second time there is nothing left to do. */
     for (int round = 0; round < 2; round++) {
         store_fixture_open(f);
-        assert_int_equal(store_fixture_integer(f, "SELECT MAX(version) FROM schema"), 2);
+        assert_int_equal(store_fixture_integer(f, "SELECT MAX(version) FROM schema"), 3);
         assert_int_equal(store_fixture_integer(f, "SELECT COUNT(*) FROM schema"), 2);
         assert_int_equal(
             store_fixture_integer(f, "SELECT COUNT(*) FROM colours WHERE name = 'red'"), 1);

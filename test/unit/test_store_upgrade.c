@@ -35,6 +35,11 @@ static int64_t version_after_write(struct store_fixture *f, const char *key)
     return store_schema_version(f->store);
 }
 
+static void permit(struct store_fixture *f, int64_t version, uint64_t last_id, uint64_t until_us)
+{
+    store_update_schema(f->store, &(struct update_permit){version, last_id, until_us});
+}
+
 static void update_needs_a_fresh_permit_for_all_members(void **state)
 {
     const int64_t previous = schema_of_program.version - 1;
@@ -44,31 +49,57 @@ static void update_needs_a_fresh_permit_for_all_members(void **state)
     open_released(f, previous, TWO_MEMBERS);
     assert_int_equal(version_after_write(f, "no permit"), previous);
     assert_int_equal(store_check_schema(f->store, &error), ERROR_NONE);
-    store_update_schema(f->store, 2, clock_monotonic_us());
+    permit(f, previous, 2, clock_monotonic_us());
     assert_int_equal(version_after_write(f, "expired"), previous);
-    store_update_schema(f->store, 1, CLOCK_NEVER_US);
+    permit(f, previous - 1, 2, CLOCK_NEVER_US);
+    assert_int_equal(version_after_write(f, "for an older schema"), previous);
+    permit(f, previous, 1, CLOCK_NEVER_US);
     assert_int_equal(version_after_write(f, "n2 has joined"), previous);
 
-    store_set_reports(f->store, previous, "n2 (no answer)");
+    store_set_reports(f->store, &(struct store_reports){previous, "n2 (no answer)", 0});
     assert_int_equal(store_require_schema(f->store, previous + 1, &error), ERROR_UNAVAILABLE);
     assert_non_null(strstr(error.message, ": n2 (no answer)"));
 
-    store_update_schema(f->store, 2, CLOCK_NEVER_US);
+    permit(f, previous, 2, CLOCK_NEVER_US);
     assert_int_equal(version_after_write(f, "valid"), previous + 1);
     assert_int_equal(store_require_schema(f->store, previous + 1, &error), ERROR_NONE);
-    store_fixture_assert_applied(f, 4);
+    store_fixture_assert_applied(f, 5);
+}
+
+static void single_server_keeps_the_previous_schema(void **state)
+{
+    const int64_t previous = schema_of_program.version - 1;
+    struct store_fixture *f = *state;
+    struct store_upgrade_state upgrade;
+
+    open_released(f, previous, "");
+    assert_int_equal(version_after_write(f, "a"), previous);
+    store_set_reports(f->store, &(struct store_reports){previous, "", 3601});
+    store_get_upgrade_state(f->store, &upgrade);
+    assert_true(upgrade.can_downgrade);
+    assert_non_null(strstr(upgrade.text, " follows in 1 h 1 min, "));
+}
+
+static void single_server_updates_an_older_schema(void **state)
+{
+    struct store_fixture *f = *state;
+
+    open_released(f, schema_of_program.version - 2, "");
+    assert_int_equal(version_after_write(f, "a"), schema_of_program.version);
 }
 
 static void store_serves_after_a_failed_update(void **state)
 {
     struct store_fixture *f = *state;
-    char text[ERROR_MESSAGE_SIZE];
+    struct store_upgrade_state upgrade;
 
     open_released(f, 2, TWO_MEMBERS "ALTER TABLE store_requests ADD COLUMN event TEXT;\n");
-    store_update_schema(f->store, 2, CLOCK_NEVER_US);
+    permit(f, 2, 2, CLOCK_NEVER_US);
     assert_int_equal(version_after_write(f, "a"), 2);
-    store_explain_update(f->store, text);
-    assert_non_null(strstr(text, "duplicate column name: event"));
+    assert_true(store_update_has_failed(f->store));
+    store_get_upgrade_state(f->store, &upgrade);
+    assert_false(upgrade.can_downgrade);
+    assert_non_null(strstr(upgrade.text, "duplicate column name: event"));
 }
 
 static int read_config(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -113,7 +144,7 @@ static void first_schema_is_read_but_not_led(void **state)
     assert_config(f, STORE_LIST);
 
     store_set_leads(f->store, true);
-    store_update_schema(f->store, 2, CLOCK_NEVER_US);
+    permit(f, 1, 2, CLOCK_NEVER_US);
     assert_int_equal(version_after_write(f, "a"), schema_of_program.version);
     assert_int_equal(store_check_schema(f->store, &error), ERROR_NONE);
     assert_config(f, STORE_READ_LOCAL);
@@ -126,6 +157,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         store_test(update_needs_a_fresh_permit_for_all_members),
+        store_test(single_server_keeps_the_previous_schema),
+        store_test(single_server_updates_an_older_schema),
         store_test(store_serves_after_a_failed_update),
         store_test(first_schema_is_read_but_not_led),
     };

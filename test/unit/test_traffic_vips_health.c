@@ -185,7 +185,7 @@ static void test_causes_are_reported_once_the_cluster_takes_them(void **state)
 {
     (void)state;
     start_as(MINE, WITH_ROLE);
-    vips_set_level(&vips, LEASE_LEVEL_MIN);
+    vips_set_level(&vips, LEASE_LEVEL_MIN - 1);
     world_fail("10.0.0.1", CAUSE_ANSWER, "503");
     expect(NULL);
     assert_report_has("'listen_port':80}]");

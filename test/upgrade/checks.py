@@ -15,6 +15,7 @@ BALANCERS = "/1.0/networks/ovn0/load-balancers"
 FORWARDS = "/1.0/networks/ovn0/forwards"
 FORWARD = {"listen_address": "198.19.255.1", "config": {"user.a": "1", "user.b": "\"2\""}}
 CREATED = "network-load-balancer-created"
+SCHEMA = "/2.0/schema"
 WEIGHTED = "/2.0/networks/lan/load-balancers/10.9.0.129"
 
 
@@ -193,6 +194,20 @@ def await_program_schema(member):
     # The leader may still know the member's previous program, so the member itself is asked.
     wanted = member.request("GET", "/internal/cluster/version")[1]["schema"]
     wait_for("the update of the schema", lambda: member.schema() == wanted)
+
+
+def update_schema(member):
+    """Gives the operator's order, which returns when the schema is updated."""
+    printed = member.lbctl("cluster", "update-schema")
+    assert printed == f"The database has schema version {member.schema()}\n", printed
+    state = member.get(SCHEMA)
+    assert (state["version"], state["can_downgrade"]) == (state["newest_version"], False), state
+
+
+def await_day(member):
+    """Waits until all members run the new program. Returns the seconds until the update."""
+    return wait_for(f"the day to begin on {member.name}",
+                    lambda: member.get(SCHEMA).get("update_in_s"))
 
 
 def use_next_feature(member):

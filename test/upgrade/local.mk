@@ -5,9 +5,13 @@ EXTRA_DIST += test/upgrade/README.md test/upgrade/build-release test/upgrade/nex
 # Only contrib/check runs it, because it needs a second build, with the other engine.
 EXTRA_DIST += test/upgrade/engines.py
 
-# This tree's daemon with one more schema version. Its schema object replaces that of libstore.a.
-test_tools += test/upgrade/lbstated-next
-test_upgrade_lbstated_next_SOURCES = $(lbstated_SOURCES) test/upgrade/next_feature.c
+# This tree's daemons with one more schema version. Their own objects for the schema and the additions
+# replace those of libstore.a and librules.a.
+test_tools += test/upgrade/lbstated-next test/upgrade/lbtrafficd-next
+test_upgrade_lbtrafficd_next_SOURCES = $(lbtrafficd_SOURCES) test/upgrade/next_additions.c
+test_upgrade_lbtrafficd_next_LDADD = $(lbtrafficd_LDADD)
+test_upgrade_lbstated_next_SOURCES = $(lbstated_SOURCES) test/upgrade/next_feature.c \
+	test/upgrade/next_additions.c
 nodist_test_upgrade_lbstated_next_SOURCES = test/upgrade/next_schema_sql.c
 test_upgrade_lbstated_next_LDADD = $(lbstated_LDADD)
 test_upgrade_lbstated_next_LINK = $(LINK) -Wl,--wrap=route_find

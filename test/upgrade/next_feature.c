@@ -1,4 +1,5 @@
-/* The new feature of lbstated-next: POST /1.0/next-notes, which writes to the new table. */
+/* The new feature of lbstated-next: POST /1.0/next-notes, which writes to the new table.
+ * /internal/next-notes does the same, as a route that only daemons use. */
 #include "api/response.h"
 #include "api/route.h"
 #include "store/schema.h"
@@ -43,13 +44,18 @@ enum route_result find_route(const struct route *routes, size_t n_routes, const 
                              const char *params[API_PARAMS_MAX], api_handler *ret_handler,
                              const struct route **ret_route)
 {
-    static const struct route notes = {.pattern = "/1.0/next-notes",
-                                       .callers = CALLER_ADMIN | CALLER_MEMBER,
-                                       .post = handle_notes_post};
+    static const struct route notes[] = {
+        {.pattern = "/1.0/next-notes",
+         .callers = CALLER_ADMIN | CALLER_MEMBER | CALLER_REMOTE_ADMIN | CALLER_TENANT,
+         .post = handle_notes_post},
+        {.pattern = "/internal/next-notes",
+         .callers = CALLER_ADMIN | CALLER_MEMBER,
+         .post = handle_notes_post},
+    };
 
-    if (strcmp(path, notes.pattern) == 0) {
-        routes = &notes;
-        n_routes = 1;
+    if (strstr(path, "/next-notes") != NULL) {
+        routes = notes;
+        n_routes = sizeof notes / sizeof notes[0];
     }
     return find_product_route(routes, n_routes, method, path, arena, params, ret_handler,
                               ret_route);

@@ -1,7 +1,7 @@
 """A rolling upgrade from this tree to a program with a further schema version."""
 import signal
 
-from checks import Workload, await_listed, await_program_schema, await_refusal, use_next_feature
+from checks import Workload, await_day, await_listed, await_refusal, use_next_feature
 from cluster import CURRENT, running_cluster, step, wait_for
 from programs import NEXT
 from rolling import check_join_is_refused
@@ -43,15 +43,16 @@ def test_rolling_upgrade_to_the_next_schema(keep_for_test):
     await_listed(n2, "are removed: n4 (no answer).")
     assert n1.schema() == schema
 
-    step("Its removal lets the update happen")
+    step("After its removal, a request that needs the new table has the schema updated")
     wait_for("the removal",
              lambda: n1.request("DELETE", "/1.0/cluster/members/n4?force=1")[0] in (200, 404))
-    await_program_schema(n1)
+    await_day(n1)
+    assert n1.schema() == schema
     for member in cluster.running():
         wait_for("the new feature", lambda: use_next_feature(member)[0] == 200)
     assert n1.count("SELECT COUNT(*) FROM next_notes") >= 3
     workload.check_with_each_leader()
-    assert "schema" not in n1.lbctl("cluster", "list")
+    await_listed(n1, f"the schema was updated to version {schema + 1} at ")
 
     step("An old program can't join any more")
     check_join_is_refused(cluster, CURRENT, schema + 1)

@@ -1,19 +1,8 @@
-"""A member gets a new copy, or damaged entries, from a leader of release 0.3.0."""
+"""A member gets damaged entries from a leader of release 0.3.0."""
 from cluster import CURRENT, running_cluster, wait_for
-from damage import (LOCAL, RIGHT, await_verdicts, check_copy_from_old_leader, create_records,
-                    make_snapshots, set_aside, target)
+from damage import LOCAL, RIGHT, await_verdicts, create_records, set_aside, target
 from memory import FLIPPED, TEXT, change_text, find_places
 from programs import LAST_0_3_0, build_release
-
-
-def test_a_damaged_member_gets_a_new_copy():
-    with running_cluster(build_release(LAST_0_3_0), CURRENT, CURRENT) as cluster:
-        n1, n2, _ = cluster.members
-        create_records(n1)
-        make_snapshots(n1, cluster.members)
-        await_verdicts(n2, "equal", "equal", "equal")
-        check_copy_from_old_leader(cluster)
-        assert not set_aside(n1) and not set_aside(n2)
 
 
 def test_a_repair_that_doesnt_help_stops():
@@ -26,9 +15,10 @@ def test_a_repair_that_doesnt_help_stops():
         wait_for(what, lambda: count_leads_of_n2() > n_leads or condition())
         assert count_leads_of_n2() == n_leads, "n1 has lost the lead"
 
-    with running_cluster(build_release(LAST_0_3_0), CURRENT, CURRENT) as cluster:
+    with running_cluster(*[build_release(LAST_0_3_0)] * 3) as cluster:
         n1, n2, n3 = cluster.members
         n1.take_lead()
+        n2.restart(CURRENT)
         n_leads = count_leads_of_n2()
         n3.stop()
         create_records(n1)

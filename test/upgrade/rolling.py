@@ -2,10 +2,9 @@
 import itertools
 import signal
 
-from checks import (WEIGHTED, apply_weighted, await_listed, await_program_schema, await_refusal,
+from checks import (SCHEMA, WEIGHTED, apply_weighted, await_day, await_listed, await_refusal,
                     check_watch)
 from cluster import CURRENT, LIMIT_S, step, wait_for
-from programs import NEXT
 from remote_common import Remote, enable_https, make_certificate, trust
 from snapshots import catch_up_by_snapshot, snapshots
 
@@ -65,12 +64,14 @@ def lead_with_each_release(workload, tenants):
         workload.check()
         check_version_2(cluster)
         check_rights(tenants)
+        await_listed(n1, "Each node can still return to the previous release. The update to ")
+        await_listed(n1, "are removed: n2 (older version), n3 (older version).")
     await_listed(n1, "VERSION")
     assert "(schema" not in n1.lbctl("cluster", "list", "--format", "csv")
 
 
 def step_back_and_forth(workload, old):
-    """Leaves n1 with NEXT, n2 and n4 with this tree, and n3 with OLD."""
+    """Leaves n3 with OLD, and the others with this tree."""
     n1, n2, _, _ = workload.cluster.members
     step("Two new members; steps back after a kill and after a clean stop")
     workload.kill_as_leader(n2, CURRENT)
@@ -78,15 +79,15 @@ def step_back_and_forth(workload, old):
     n2.restart(old)
     workload.check_with_each_leader()
 
-    step("Three versions")
+    step("The last old member holds the update back, also against an order")
     n2.restart(CURRENT, signal.SIGKILL)
-    n1.restart(NEXT)
+    n1.restart(CURRENT)
     workload.check()
-    await_refusal(n1, "n2 (older version), n3 (older version), n4 (older version)")
+    await_refusal(n1, "n3 (older version)", "POST", SCHEMA)
 
 
 def upgrade_last_member(workload, schema, history):
-    """Upgrades n3. The cluster must then have SCHEMA, and still HISTORY."""
+    """Upgrades n3. The cluster must still have SCHEMA and HISTORY."""
     cluster = workload.cluster
     n1, _, n3, _ = cluster.members
     step("All members are new. Watchers resume from before the last upgrade")
@@ -94,7 +95,7 @@ def upgrade_last_member(workload, schema, history):
     n_before = n3.count("SELECT COUNT(*) FROM networks_load_balancers"
                         f" WHERE revision <= {since} AND listen_address LIKE '198.18.%'")
     n3.restart(CURRENT)
-    await_program_schema(n3)
+    await_day(n3)
     assert n1.schema() == schema
     assert n1.get("/2.0")["history"] == history
     addresses = workload.await_writes()

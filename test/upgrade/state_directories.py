@@ -4,8 +4,9 @@ import itertools
 import pathlib
 import signal
 
-from checks import WEIGHTED, apply_weighted, await_listed, write
+from checks import WEIGHTED, apply_weighted, await_listed, update_schema, write
 from cluster import CURRENT, running_cluster, wait_for
+from programs import PREVIOUS_SCHEMA
 from snapshots import make_snapshot
 
 REAL = pathlib.Path(__file__).resolve().parents[1] / "data" / "real"
@@ -46,18 +47,21 @@ def fill_and_kill(cluster, with_snapshot):
 
 
 def start_and_check(cluster, answers, old_schema):
-    """Starts one member after the other. An update from OLD_SCHEMA must wait for the third."""
+    """Starts one member after the other. An update from OLD_SCHEMA must wait for the third, and
+    from that of the previous release also for an order."""
     schema = program_schema()
     first = cluster.members[0]
     for member in cluster.members:
         if len(cluster.running()) == 2:
-            if old_schema < schema:
-                await_listed(first, f"are removed: {member.name} (no answer).")
+            await_listed(first, f"are removed: {member.name} (no answer).")
             assert first.schema() == old_schema
             for target, answer in answers.items():
                 assert first.get(target) == answer, f"before the update: {target}"
         member.start(CURRENT, ready=False)
         wait_for(f"{member.name} to answer", lambda: member.request("GET", "/internal/ready"))
+    if old_schema == PREVIOUS_SCHEMA:
+        assert first.schema() == old_schema
+        update_schema(first)
     for member in cluster.members:
         wait_for(f"{member.name} to be ready", member.is_ready)
         wait_for("the update of the schema", lambda: member.schema() == schema)

@@ -1,4 +1,4 @@
-"""A member that starts beside members before 0.3.0 names them, and serves when they are gone."""
+"""A member that starts beside members before 0.4.0 names them, and serves when they are gone."""
 import itertools
 import signal
 
@@ -7,17 +7,18 @@ import pytest
 from checks import await_listed, await_program_schema, await_refusal, write
 from cluster import CURRENT, running_cluster, step, wait_for
 from leases import LEASE, ROUTES, Node
-from programs import LAST_0_1_0, LAST_0_2_0, build_release
+from programs import LAST_0_1_0, LAST_0_2_0, LAST_0_3_0, build_release
 
 PROJECT = "/1.0/projects/default"
 STATUS = "/internal/traffic/status"
-ADVICE = "can't serve beside versions before 0.3.0: stop the members that run them, upgrade them"
+ADVICE = "can't serve beside versions before 0.4.0: stop the members that run them, upgrade them"
 HAND_OVER = "can't serve the schema"
 
 
 @pytest.mark.parametrize("commit, version, targets", [
     (LAST_0_1_0, "0.1.0", ["/2.0/projects", "/1.0/events?project=p", STATUS]),
-    (LAST_0_2_0, "0.2.0", ["/2.0/history", STATUS])])
+    (LAST_0_2_0, "0.2.0", ["/2.0/history", STATUS]),
+    (LAST_0_3_0, "0.3.0", [STATUS])])
 def test_a_new_member_names_the_old_ones(keep_for_test, commit, version, targets):
     old = build_release(commit)
     cluster = keep_for_test(running_cluster(old, old, old))

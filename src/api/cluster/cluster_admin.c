@@ -122,7 +122,7 @@ static void finish_polled(struct api_call *call, const struct store_request *don
     struct cluster *cluster = call->api->cluster;
     const struct directory *directory = cluster_directory(cluster);
     int64_t newest = newest_revision(cluster, directory, done->revision);
-    char update[ERROR_MESSAGE_SIZE];
+    struct store_upgrade_state upgrade;
     struct response response;
 
     response_begin(&response);
@@ -135,8 +135,8 @@ static void finish_polled(struct api_call *call, const struct store_request *don
     json_write_array_end(&response.json);
     json_write_key(&response.json, "health");
     write_health(&response.json, cluster);
-    store_explain_update(call->api->store, update);
-    json_write_member(&response.json, "schema_update", update);
+    store_get_upgrade_state(call->api->store, &upgrade);
+    json_write_member(&response.json, "schema_update", upgrade.text);
     json_write_object_end(&response.json);
     directory_free(directory);
     response_send(&response, call, NULL, done->revision);

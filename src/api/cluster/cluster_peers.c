@@ -67,10 +67,11 @@ void handle_internal_cluster_version_get(struct api_call *call)
         api_fail(call, ERROR_UNAVAILABLE, "lbstate is shutting down");
         return;
     }
-    buffer_printf(&body, "{\"schema\":%lld,\"database_schema\":%lld,\"has_copy\":%s}",
-                  (long long)schema_of_program.version,
-                  (long long)store_schema_version(call->api->store),
-                  store_image_number(call->api->store, STORE_READ_LOCAL) != 0 ? "true" : "false");
+    buffer_printf(
+        &body, "{\"schema\":%lld,\"database_schema\":%lld,\"upgrade_age_s\":%llu,\"has_copy\":%s}",
+        (long long)schema_of_program.version, (long long)store_schema_version(call->api->store),
+        (unsigned long long)cluster_upgrade_age_s(call->api->cluster),
+        store_image_number(call->api->store, STORE_READ_LOCAL) != 0 ? "true" : "false");
     answer(call, &body);
 }
 

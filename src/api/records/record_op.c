@@ -208,7 +208,7 @@ void record_op_require_schema(const struct record_op *op, struct api_call *call)
         call->min_schema = MAX(call->min_schema, SCHEMA_WITH_OWNED_CREATE);
     }
     if (record_op_has_body(op) && has_additions(op)) {
-        call->min_schema = MAX(call->min_schema, SCHEMA_WITH_ADDITIONS);
+        call->has_additions = true;
     }
 }
 
@@ -477,16 +477,34 @@ static int run_unwatched(const struct record_op *op, const struct record_view *c
                : rv;
 }
 
+/* OP has changed its record. Only the first such operation of a dry run gets the warning. */
+static void note_additions(const struct record_op *op, struct record_run *run, struct store_tx *tx)
+{
+    if (tx->schema < SCHEMA_WITH_ADDITIONS && tx->needed_schema == 0 && record_op_has_body(op) &&
+        has_additions(op)) {
+        tx->needed_schema = SCHEMA_WITH_ADDITIONS;
+        warnings_add(run->warnings, "This change updates the schema. No node can return to the "
+                                    "previous release afterwards");
+    }
+}
+
 int record_op_run(const struct record_op *op, const struct record_view *current,
                   struct record_run *run, struct store_tx *tx, struct error *error)
 {
+    const size_t n_logged = store_tx_changes(tx).size;
+    int rv;
+
     assert(op->type != RECORD_OP_LIST);
     if (op->type == RECORD_OP_CHECK) {
         record_op_skip(op, current, run);
         return ERROR_NONE;
     }
-    return is_watched(op) ? run_and_report(op, current, run, tx, error)
-                          : run_unwatched(op, current, run, tx, error);
+    rv = is_watched(op) ? run_and_report(op, current, run, tx, error)
+                        : run_unwatched(op, current, run, tx, error);
+    if (rv == ERROR_NONE && store_tx_changes(tx).size > n_logged) {
+        note_additions(op, run, tx);
+    }
+    return rv;
 }
 
 int record_op_read_note(const struct record_op *op, const char **notes,

@@ -19,9 +19,6 @@
 _Static_assert(TICKET_LIFE_US + RELAY_SHORT_US < STORE_SHORT_LIVED_ID_S * UINT64_C(1000000),
                "a try must end before its id is pruned");
 
-/* A spare learns the schema's version from the other members, within a second after its start. */
-#define SCHEMA_WAIT_US UINT64_C(3000000)
-
 uint64_t relay_other_leader(const struct api *api)
 {
     struct leadership_view view = {.place = LEADERSHIP_HERE};
@@ -32,35 +29,7 @@ uint64_t relay_other_leader(const struct api *api)
     return view.place == LEADERSHIP_MEMBER ? view.member_id : 0;
 }
 
-/* True: R can wait until this member knows the schema's version. */
-static bool can_await_schema(const struct relay *r)
-{
-    return relay_is_clustered(r) && !r->terms.is_relayed &&
-           store_schema_version(r->call->api->store) == 0 &&
-           clock_monotonic_us() - r->call->http->received_us < SCHEMA_WAIT_US;
-}
-
-/* Checks that the cluster has the schema that R needs. This can't be left to the leader: an old one
- * would ignore what it doesn't know. False: R has been answered, or waits for its next try. */
-static bool check_schema(struct relay *r)
-{
-    struct api_call *call = r->call;
-    struct error error;
-
-    if (call->min_schema == 0 ||
-        store_require_schema(call->api->store, call->min_schema, &error) == ERROR_NONE) {
-        return true;
-    }
-    if (can_await_schema(r) && relay_time_left_us(r) > 0) {
-        leadership_get(call->api->leadership, &r->view);
-        relay_await_leader(r, r->view.epoch);
-    } else {
-        relay_end_with_error(r, &error);
-    }
-    return false;
-}
-
-/* Calls the type's PREPARE, unless another member will carry R out. It may set call->min_schema,
+/* Calls the type's PREPARE, unless another member will carry R out. It may ask for a schema,
  * so it is always called until the schema is known to be current. False: R has been answered. */
 static bool prepare(struct relay *r)
 {
@@ -116,7 +85,7 @@ static bool admit(struct relay *r)
 
 static void start_try(struct relay *r)
 {
-    if (!admit(r) || !prepare(r) || !check_schema(r)) {
+    if (!admit(r) || !prepare(r) || !relay_check_schema(r)) {
         return;
     }
     if (!relay_is_clustered(r)) {
@@ -168,6 +137,8 @@ static void on_gone(struct http_request *http)
     case STEP_AWAIT:
         leadership_forget(call->api->leadership, &r->waiter);
         relay_end_as_canceled(r);
+        break;
+    case STEP_SCHEMA: /* A task can't be canceled. Its end answers the call. */
         break;
     case STEP_NONE:
         assert(false);

@@ -8,7 +8,6 @@
 #include "base/clock.h"
 #include "records/certificates.h"
 #include "records/quota.h"
-#include "store/schema.h"
 #include "store/upgrade.h"
 
 #include <inttypes.h>
@@ -106,6 +105,11 @@ static void handle_result(struct store_request *request)
         r->copy_lags = true;
         call->api->lags_until_us = clock_monotonic_us() + LAG_US_ASSUMED;
         r->try_again(r);
+        return;
+    }
+    if (code == ERROR_UNAVAILABLE && r->needs_update && !r->gone) {
+        arena_close(&request->arena);
+        relay_update_schema(r);
         return;
     }
     if (relay_is_clustered(r) && !r->gone && relay_time_left_us(r) > 0 &&
@@ -247,27 +251,12 @@ static bool answer_from_cache(struct relay *r, enum store_kind kind)
     return true;
 }
 
-/* Returns the oldest schema version on which R can run. Reads work on all (store/schema_views.h).
- * So do changes of members, because an update may wait for the removal of a dead member. */
-static int64_t needed_schema(const struct relay *r)
-{
-    static const char members[] = "/1.0/cluster/members/";
-    const char *path = r->call->http->path;
-    int64_t oldest = schema_oldest_served(schema_of_program.version);
-
-    if (r->kind != STORE_WRITE || strncmp(path, members, strlen(members)) == 0 ||
-        strcmp(path, "/internal/cluster/member") == 0) {
-        oldest = 0;
-    }
-    return r->call->min_schema > oldest ? r->call->min_schema : oldest;
-}
-
 /* Applies a tenant's bounds. Adds the event and the client's key to the transaction of a write. */
 static int end_write(struct relay *r, struct store_tx *tx, struct error *error)
 {
-    int rv = ERROR_NONE;
+    int rv = relay_schema_end(r, tx, error);
 
-    if (rights_are_restricted(tx->rights)) {
+    if (rv == ERROR_NONE && rights_are_restricted(tx->rights)) {
         store_tx_ration(tx);
         rv = store_quota_check(tx, store_size(r->call->api->store), error);
     }
@@ -304,10 +293,9 @@ static int begin(struct store_request *request, struct store_tx *tx, struct erro
 {
     struct relay *r = request->data;
     const struct request_type *type = r->call->type;
-    int rv = store_tx_require_schema(tx, needed_schema(r), error);
+    int rv = relay_schema_begin(r, tx, error);
 
     if (rv != ERROR_NONE) {
-        r->lacks_schema = true;
         return rv;
     }
     /* Another leader may have answered a repetition meanwhile. If the term changes after this check,
@@ -318,6 +306,9 @@ static int begin(struct store_request *request, struct store_tx *tx, struct erro
         return error_set(error, ERROR_UNAVAILABLE, "The request has waited through an election");
     }
     rv = check_rights(r, tx, error);
+    if (rv == ERROR_NONE) {
+        rv = relay_schema_admit(r, tx, error);
+    }
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -349,7 +340,7 @@ static void submit(struct relay *r, enum store_kind kind, struct db_image *image
     struct store_request *request = r->request;
 
     r->step = STEP_STORE;
-    r->lacks_schema = false;
+    r->lacks_schema = r->needs_update = false;
     store_request_init(request);
     request->data = r;
     request->kind = kind;

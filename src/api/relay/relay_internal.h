@@ -8,6 +8,7 @@
 #include "api/lifecycle.h"
 #include "api/relay/relay.h"
 #include "api/requestor.h"
+#include "cluster/cluster.h"
 #include "cluster/leadership.h"
 
 #define RELAY_HEADERS_MAX 11
@@ -24,6 +25,7 @@ enum relay_step {
     STEP_REVISION, /* The leader's revision, to be read in this node's store. */
     STEP_AWAIT,    /* A leader to be elected. */
     STEP_RELAYED,  /* The leader's answer. */
+    STEP_SCHEMA,   /* The versions of the members, or the update of the schema. */
 };
 
 /* A call in progress; lives in the arena of the HTTP request. */
@@ -47,6 +49,8 @@ struct relay {
     bool deposed;                   /* Another member leads; PEER is being canceled. */
     bool has_begun;                 /* This node called RUN. */
     bool lacks_schema;              /* The last try found a schema that is too old for RUN. */
+    bool needs_update;              /* The last try lacked only the update, and may have it made. */
+    bool has_polled;                /* All members have just reported this program's schema. */
     bool outlived_term;             /* It waited in the store until a later term. */
     bool reads_copy;                /* This node reads its own database, once that has REVISION. */
     bool copy_lags;                 /* This node's database lags: the leader reads. */
@@ -54,6 +58,7 @@ struct relay {
     const struct rights *rights;    /* Of a client of HTTPS, as the transaction has read them. */
     const struct answer *answer;    /* Of a read, for the cache; a reference. */
     struct read_revision_waiter revision;
+    struct cluster_task schema_task;
     struct leadership_view view;
     struct leadership_waiter waiter;
     struct leadership_waiter watch;
@@ -99,6 +104,21 @@ void relay_end_as_begun(struct relay *r, const char *reason);
 
 /* Answers the member that relayed the request, so that it looks for the leader again. */
 void relay_end_as_refused(struct relay *r);
+
+/* -- relay_schema.c -- */
+
+/* Checks that a try of R may begin with the cluster's schema. False: R has been answered, or waits
+ * for its next try. */
+bool relay_check_schema(struct relay *r);
+
+/* These three run in the transaction: at its beginning, after the client's rights were read, and
+ * after RUN. ERROR_UNAVAILABLE: the schema is too old. They set LACKS_SCHEMA and NEEDS_UPDATE. */
+MUST_CHECK int relay_schema_begin(struct relay *r, struct store_tx *tx, struct error *error);
+MUST_CHECK int relay_schema_admit(struct relay *r, struct store_tx *tx, struct error *error);
+MUST_CHECK int relay_schema_end(struct relay *r, struct store_tx *tx, struct error *error);
+
+/* Has this leader update the schema, and starts the next try. */
+void relay_update_schema(struct relay *r);
 
 /* -- relay_here.c -- */
 

@@ -1,6 +1,7 @@
 #include "api/traffic/leases.h"
 
 #include "base/log.h"
+#include "store/schema.h"
 
 #include <string.h>
 #include <sys/param.h>
@@ -280,4 +281,9 @@ struct assignment_member *leases_copy(const struct leases *leases, struct arena 
         }
     }
     return members;
+}
+
+int64_t leases_level_of_schema(int64_t schema)
+{
+    return schema >= SCHEMA_WITH_ADDITIONS ? LEASE_LEVEL : LEASE_LEVEL_MIN;
 }

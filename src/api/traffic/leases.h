@@ -64,4 +64,7 @@ const struct leases_entry *leases_find(const struct leases *leases, int64_t memb
  * memory. */
 struct assignment_member *leases_copy(const struct leases *leases, struct arena *arena);
 
+/* Returns the level that every member understands, while the database has version SCHEMA. */
+int64_t leases_level_of_schema(int64_t schema);
+
 #endif

@@ -1,7 +1,6 @@
 #include "api/traffic/problem_evacuation.h"
 
 #include "api/traffic/moves.h"
-#include "store/schema.h"
 
 #define TOPIC "evacuation"
 
@@ -46,8 +45,7 @@ static const char *find_reason(const struct problem_search *search, const struct
     if (node->body->omits_unfit) {
         return "It has more faults than fit into its report";
     }
-    return node->body->level <
-                   (search->tx->schema >= SCHEMA_WITH_ADDITIONS ? LEASE_LEVEL : LEASE_LEVEL_MIN)
+    return node->body->level < leases_level_of_schema(search->tx->schema)
                ? "Its lbtrafficd may be too old for the record"
                : "It reports no fault, so the address is about to move, or " TIES_WITH_KEY
                  " ties it to one that stays";

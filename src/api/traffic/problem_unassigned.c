@@ -21,7 +21,7 @@ static struct lease_refusal find_obstacle(const struct search_node *node, const 
     return (struct lease_refusal){.reason = node->stored->is_evacuated ? "It is evacuated" : NULL};
 }
 
-/* Returns what the lbtrafficd of release 0.3.0 would misread at PLACE. NULL: nothing. */
+/* Returns what the lbtrafficd of the previous release would misread at PLACE. NULL: nothing. */
 static const char *find_misread(struct problem_search *search, const struct traffic_place *place)
 {
     const char *name = NULL;

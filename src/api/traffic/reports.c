@@ -9,7 +9,6 @@
 #include "base/clock.h"
 #include "records/traffic_health.h"
 #include "records/traffic_members.h"
-#include "rules/additions.h"
 #include "rules/config_key.h"
 #include "rules/split.h"
 #include "store/schema.h"
@@ -41,7 +40,7 @@ static int read_members(struct store_request *request, struct store_tx *tx, stru
 {
     struct lease_call *l = (struct lease_call *)request;
 
-    l->level = tx->schema >= SCHEMA_WITH_ADDITIONS ? LEASE_LEVEL : LEASE_LEVEL_MIN;
+    l->level = leases_level_of_schema(tx->schema);
     return traffic_members_read(tx, l->own_id, &l->members, error);
 }
 
@@ -159,12 +158,7 @@ void handle_traffic_health_post(struct api_call *call)
         response_error(call, &error);
         return;
     }
-    /* A member of release 0.3.0 couldn't read the stored record. */
-    for (size_t i = 0; i < r->n_reports; i++) {
-        if (additions_in_health(&reports[i].health)) {
-            call->min_schema = SCHEMA_WITH_ADDITIONS;
-        }
-    }
+    call->min_schema = SCHEMA_WITH_LEASES;
     r->reports = reports;
     r->member_id = sender_id(call);
     api_submit(call, &r->base, "traffic_health", &type);

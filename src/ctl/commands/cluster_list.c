@@ -1,6 +1,7 @@
 /* lbctl cluster list: the members and their state, and how many failures the cluster survives. */
 #include "base/clock.h"
 #include "client/call.h"
+#include "ctl/commands/cluster_schema.h"
 #include "ctl/commands/list.h"
 #include "ctl/commands/record.h"
 #include "ctl/io/xjson.h"
@@ -179,20 +180,25 @@ static void add_details(json_t *members, const json_t *status)
     }
 }
 
-/* Prints the cluster's health below tables for people. */
-static int print_health(struct ctl *ctl, const json_t *status, struct lbstate_error *error)
+static bool is_for_people(const struct ctl *ctl)
 {
     enum format format = ctl->arguments->format;
+
+    return format != FORMAT_JSON && format != FORMAT_YAML && format != FORMAT_CSV;
+}
+
+/* Prints the cluster's health, and the state of an upgrade, below tables for people. */
+static int print_health(struct ctl *ctl, const json_t *status, struct lbstate_error *error)
+{
     const char *health = member_text(json_object_get(status, "health"), "message");
-    const char *update = member_text(status, "schema_update");
     int rv;
 
-    if (format == FORMAT_JSON || format == FORMAT_YAML || format == FORMAT_CSV ||
-        health[0] == '\0') {
+    if (!is_for_people(ctl) || health[0] == '\0') {
         return LBSTATE_OK;
     }
     rv = format_done(ctl, "", health, "", error);
-    return rv == LBSTATE_OK && update[0] != '\0' ? format_done(ctl, "", update, ".", error) : rv;
+    return rv == LBSTATE_OK ? cluster_schema_print(ctl, member_text(status, "schema_update"), error)
+                            : rv;
 }
 
 /* Prints the daemon's own view and fails, if the daemon reaches no leader. LBSTATE_OK: nothing was
@@ -264,6 +270,12 @@ int verb_cluster_list(struct ctl *ctl, struct lbstate_error *error)
 
     if (rv == LBSTATE_OK) {
         rv = get_members(ctl, &members, error);
+    }
+    /* A single server has no list, but its upgrade has the same states. */
+    if (rv == LBSTATE_REFUSED && error->http_status == 400 && is_for_people(ctl)) {
+        int print_rv = cluster_schema_print(ctl, "", error);
+
+        return print_rv != LBSTATE_OK ? print_rv : rv;
     }
     if (rv == LBSTATE_OK) {
         rv = record_get(ctl, STATUS, &status, NULL, error);

@@ -308,6 +308,15 @@ const struct verb verbs_cluster[] = {
               "client has to accept the new certificate, and unused tokens no longer work. Also\n"
               "works on a server without a cluster.",
      .example = "lbctl cluster update-certificate"},
+    {.name = "update-schema",
+     .summary = "Complete an upgrade now, and give up the way back",
+     .run = verb_cluster_update_schema,
+     .words = "",
+     .notes = "Afterwards no node can return to the previous release. All members must be\n"
+              "upgraded and online. Without this command the schema is updated a day after the\n"
+              "last node's upgrade, or when an administrator uses a new feature. Also works on\n"
+              "a server without a cluster.",
+     .example = "lbctl cluster update-schema"},
     {.name = "verify",
      .summary = "Check and compare the members' copies of the database",
      .run = verb_cluster_verify,

@@ -3,12 +3,15 @@
 #include "base/buffer.h"
 #include "base/fnv.h"
 #include "base/xalloc.h"
+#include "rules/additions.h"
 #include "rules/config_key.h"
 #include "rules/failover.h"
 #include "rules/mode.h"
 #include "rules/self_test.h"
 #include "rules/text.h"
 #include "rules/ties.h"
+#include "rules/traffic_body.h"
+#include "traffic/decisions/switches.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -667,8 +670,35 @@ static void apply_change(struct catalog *catalog, const struct lbstate_change *c
     }
 }
 
+static void apply_with_switches(struct catalog *catalog, const struct lbstate_change *change)
+{
+    struct switched_change copy;
+
+    if (!catalog->lacks_additions) {
+        apply_change(catalog, change);
+        return;
+    }
+    switches_turn_off(change, &copy);
+    apply_change(catalog, &copy.change);
+    switched_change_close(&copy);
+}
+
+void catalog_set_level(struct catalog *catalog, int64_t level)
+{
+    const bool lacks_additions = level < LEASE_LEVEL;
+
+    catalog->must_reload |= catalog->is_loaded && lacks_additions != catalog->lacks_additions &&
+                            additions_count_switches() > 0;
+    catalog->lacks_additions = lacks_additions;
+    catalog->awaits_level = false;
+}
+
 void catalog_apply(struct catalog *catalog, const struct lbstate_watch_event *event)
 {
+    if (catalog->awaits_level && additions_count_switches() > 0) {
+        catalog->must_reload = true;
+        return;
+    }
     catalog->revision = event->revision;
     if (event->type == LBSTATE_WATCH_ALL) {
         uint64_t history = fnv_add_text(FNV_START, event->history);
@@ -691,7 +721,7 @@ void catalog_apply(struct catalog *catalog, const struct lbstate_watch_event *ev
     for (int pass = 0; pass < 2; pass++) {
         for (size_t i = 0; i < event->n_changes; i++) {
             if (is_about_record(event->changes[i]) == (pass == 1)) {
-                apply_change(catalog, event->changes[i]);
+                apply_with_switches(catalog, event->changes[i]);
             }
         }
     }

@@ -47,6 +47,14 @@ struct catalog {
     bool has_had_network; /* In that history. */
     bool is_emptied;      /* This history has had no network, but the one before had. */
 
+    /* For the owner to set at first: catalog_set_level() wasn't called yet. If a key of
+     * rules/additions.h is a switch, no record can be read meanwhile, and events are dropped. */
+    bool awaits_level;
+    bool lacks_additions; /* The cluster can't store those of rules/additions.h yet. */
+    /* For the owner to clear: events were dropped, or read with other switches. The catalog needs
+     * LBSTATE_WATCH_ALL again. */
+    bool must_reload;
+
     /* Private. */
     struct hash_table networks;
     struct hash_table listings;
@@ -57,6 +65,9 @@ struct catalog {
 };
 
 void catalog_close(struct catalog *catalog);
+
+/* LEVEL is what all members understand (entity/traffic_body.h). */
+void catalog_set_level(struct catalog *catalog, int64_t level);
 
 /* Applies an event of any type. */
 void catalog_apply(struct catalog *catalog, const struct lbstate_watch_event *event);

@@ -470,9 +470,9 @@ void vips_set_evacuated(struct vips *vips, bool is_evacuated)
 
 void vips_set_level(struct vips *vips, int64_t level)
 {
-    bool reports_causes = level >= LEASE_LEVEL;
+    bool reports_causes = level >= LEASE_LEVEL_MIN;
 
-    vips->has_old_members = !reports_causes;
+    catalog_set_level(&vips->catalog, level);
     if (reports_causes != vips->reports_causes) {
         vips->reports_causes = reports_causes;
         mark_all(vips);

@@ -116,8 +116,7 @@ struct vips {
     /* Read-only. */
     bool is_evacuated;
     bool is_leaving;
-    bool reports_causes;  /* See health_write(). */
-    bool has_old_members; /* The leader has said that not all understand LEASE_LEVEL. */
+    bool reports_causes; /* See health_write(). */
 
     /* For sync_peers.h. */
     bool shares_flows; /* Somebody calls vips_note_flows(). */

@@ -138,7 +138,7 @@ static bool find_subject(const struct self_test *test, const struct ip *address,
     struct vip *vip = vips_find(vips, address);
     const struct catalog_record *record;
 
-    if (vip == NULL || vips->member_id == 0 || vips->has_old_members || !is_tester(vip)) {
+    if (vip == NULL || vips->member_id == 0 || !is_tester(vip)) {
         return false;
     }
     record = catalog_find(&vips->catalog, address, NULL);

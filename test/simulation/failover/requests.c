@@ -68,7 +68,8 @@ static void on_request(struct wakeup *wakeup)
                           "level", LEASE_LEVEL),
                 1);
     } else if (is_awake && strcmp(caller->options.method, "GET") == 0) {
-        respond(call, 200, json_pack("{sI}", "member_id", (json_int_t)node->id), 1);
+        respond(call, 200,
+                json_pack("{sI si}", "member_id", (json_int_t)node->id, "level", LEASE_LEVEL), 1);
     } else if (is_awake && waited_ms >= timeout_ms) {
         respond(call, 503, NULL, 1);
     } else if (!store_reaches_leader(node)) {

@@ -1,0 +1,7 @@
+/* What release 0.4.0 doesn't know. test/upgrade/next_additions.c has a row of each sort, and takes the
+ * place of this file in tests. */
+#include "rules/additions.h"
+
+const struct addition additions[] = {
+    {0},
+};

@@ -1,0 +1,1 @@
+-- The version tells that all members know what src/rules/additions_table.c lists.
