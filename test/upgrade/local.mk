@@ -1,5 +1,6 @@
 # Included by the Makefile.am at the top.
 EXTRA_DIST += test/upgrade/README.md test/upgrade/build-release test/upgrade/next_update.sql \
+	test/upgrade/lbctl_commands \
 	test/upgrade/edit_record.c test/data/schema-1-cluster.tar.xz test/data/schema-2-cluster.tar.xz
 
 # Only contrib/check runs it, because it needs a second build, with the other engine.

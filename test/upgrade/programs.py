@@ -9,10 +9,14 @@ from cluster import CURRENT, Release
 NO_HISTORY = 77  # An exit code of build-release.
 
 NEXT = CURRENT._replace(lbstated="test/upgrade/lbstated-next")
+# The commits of 0.1.0 with the schemas 1 and 2.
+SCHEMA_1 = "6851fe7"
+SCHEMA_2 = "e745865"
 # The last commit with each version.
 LAST_0_1_0 = "7c8247d"
 LAST_0_2_0 = "91ce0af9"
 LAST_0_3_0 = "7136f579"
+LAST_0_4_0 = "4be8da33"
 PREVIOUS_SCHEMA = 6  # That of the commit which build-release names.
 
 
@@ -34,3 +38,8 @@ def build_release(*commit):
 def build_library(*commit):
     """Returns a folder with liblbstate.so and lbstate/, the headers."""
     return build("--library", *commit)
+
+
+def build_lbctl(commit):
+    """Returns the program. This is for a release whose daemon no test needs."""
+    return build("--lbctl", commit) + "/lbctl"
