@@ -1,7 +1,7 @@
-"""Runs the lines of the file lbctl_commands with an lbctl, and compares the results of two such runs.
+"""Runs the lines of the file lbctl_commands with an lbctl, and compares the results of two runs.
 
 Each run has a new server of this tree. A line has three results: its exit code, its output if that
-is for programs, and what it has stored. In JSON and YAML the present lbctl may print further fields.
+is for programs, and what it has stored. Its JSON and YAML may have gained further fields.
 """
 import collections
 import functools
@@ -28,8 +28,8 @@ TEXTS = re.compile(r"(-f|--format) csv| -q\b|lbctl ([\w-]+ )*get\b")
 NAMES = ("listen_address", "name", "server_name")
 FILES = {
     "full.json": json.dumps(RECORD),
-    "set.yaml": "".join(f"- {{kind: load-balancer, network: lan, listen_address: 203.0.113.{host}}}\n"
-                        for host in (40, 41))}
+    "set.yaml": "".join(f"- {{kind: load-balancer, network: lan, listen_address: 203.0.113.{n}}}\n"
+                        for n in (40, 41))}
 # What differs between two runs of one lbctl, and the words of errors, which are for people.
 MASKS = {
     r"-----BEGIN .*?-----END [A-Z ]+-----": "PEM",
@@ -71,7 +71,7 @@ class Run:
         return text
 
     def read_state(self):
-        """Returns a text for each record, member and token, and for each file of lbctl's settings."""
+        """Returns a text for each record, member and token, and each file of lbctl's settings."""
         export = self.member.get("/internal/export")
         self.revision = self.member.get("/2.0")["revision"]
         if self.member.get("/1.0/cluster")["enabled"]:

@@ -22,7 +22,8 @@ def present(certificates):
 
 @pytest.mark.parametrize("release", N_KNOWN)
 def test_the_results_are_equal(release, certificates, present):
-    lbctl = build_lbctl(release) if release in (SCHEMA_1, SCHEMA_2) else build_release(release).lbctl
+    is_oldest = release in (SCHEMA_1, SCHEMA_2)
+    lbctl = build_lbctl(release) if is_oldest else build_release(release).lbctl
     released = run_lines(lbctl, certificates)
     assert len(released) - released.count(None) >= N_KNOWN[release]
     compare(release, released, present)
