@@ -27,6 +27,24 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has less than 1 GB free. See \"Full disk\" in doc/how-to/recovery.md."
 
+      - alert: LbstateSlowDisk
+        expr: histogram_quantile(0.99, rate(lbstate_log_flush_duration_seconds_bucket[5m])) > 0.25
+        for: 10m # Longer than the range, so that a single slow flush doesn't count.
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} for a flush. See
+            "Frequent elections and slow disks" in doc/how-to/monitoring.md.
+
+      # Every member counts the elections. increase() extrapolates, so four can be a little over 4.
+      - alert: LbstateFrequentElections
+        expr: max without (instance) (increase(lbstate_leader_changes_total[15m])) > 4.5
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The leader keeps changing. See "Frequent elections and slow disks" in
+            doc/how-to/monitoring.md.
+
       - alert: LbstateCopyDamaged
         expr: lbstate_copy_intact == 0
         for: 2m

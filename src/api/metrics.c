@@ -11,6 +11,7 @@
 #include "api/traffic/traffic_metrics.h"
 #include "base/clock.h"
 #include "http/prometheus.h"
+#include "node/node.h"
 
 #include <string.h>
 #include <uv.h>
@@ -282,6 +283,26 @@ static void write_engine(struct buffer *out, const char *engine)
     prometheus_sample(out, family, labels, 2, 1);
 }
 
+static void write_raft(struct buffer *out, struct node *node)
+{
+    static const char flushes[] = "lbstate_log_flush_duration_seconds";
+    struct node_metrics raft;
+
+    if (node == NULL || !node_get_metrics(node, &raft)) {
+        return;
+    }
+    prometheus_single(out, "lbstate_leader_changes_total", PROMETHEUS_COUNTER,
+                      "Elected leaders that this member has seen, without the first one.",
+                      raft.leader_changes);
+    prometheus_single(out, "lbstate_raft_term", PROMETHEUS_GAUGE,
+                      "Raft's term, which rises with each election, also with a failed one.",
+                      raft.term);
+    prometheus_family(out, flushes, PROMETHEUS_HISTOGRAM,
+                      "Time to write entries to Raft's log and flush them to the disk.");
+    prometheus_histogram(out, flushes, NULL, 0, raft.flush_buckets, OBSERVER_BUCKETS,
+                         raft.flush_total_us);
+}
+
 static void write_known(struct buffer *out, const char *family, const char *help, uint64_t value)
 {
     if (value != HOST_UNKNOWN) {
@@ -333,6 +354,7 @@ static void respond(const struct metrics_call *m)
     write_watchers(&out, api);
     write_events(&out, api);
     traffic_metrics_write(&out, m->has_traffic ? &m->traffic : NULL);
+    write_raft(&out, api->node);
     write_store(&out, api);
     complete = write_requests(&out, api) && write_statements(&out, api);
     if (!complete || buffer_failed(&out)) {

@@ -59,6 +59,20 @@ static raft_id leader_of(struct raft *raft)
     return leader_id;
 }
 
+static void count_change(struct engine_leader *leader, struct raft *raft)
+{
+    const char *address;
+    raft_id leader_id = 0;
+
+    if (raft->current_term != leader->counted_term) {
+        raft_leader(raft, &leader_id, &address);
+    }
+    if (leader_id != 0) {
+        atomic_fetch_add(&leader->n_changes, leader->counted_term != 0);
+        leader->counted_term = raft->current_term;
+    }
+}
+
 /* Reports the leader and the term if one of them has changed since the last call. To be called
  * before a message leaves. cowsql sends the messages of a step after that step. */
 static void report_leader(struct engine_control *control)
@@ -67,8 +81,11 @@ static void report_leader(struct engine_control *control)
     raft_id leader_id = leader_of(control->raft);
     raft_term term = control->raft->current_term;
 
-    if (leader != NULL &&
-        (leader_id != leader->followed_id || term != atomic_load(&leader->term))) {
+    if (leader == NULL) {
+        return;
+    }
+    count_change(leader, control->raft);
+    if (leader_id != leader->followed_id || term != atomic_load(&leader->term)) {
         pthread_mutex_lock(&leader->mutex);
         leader->followed_id = leader_id;
         pthread_mutex_unlock(&leader->mutex);

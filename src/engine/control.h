@@ -87,6 +87,9 @@ struct engine_leader {
     atomic_uint_least64_t id;
     /* Raft's term. The engine sets it before it counts another server's vote in that term. */
     atomic_uint_least64_t term;
+    /* Leaders that the engine has known after its first one, also if it doesn't vote. A member that
+     * is elected again counts again. */
+    atomic_uint_least64_t n_changes;
 
     atomic_uint_least64_t n_probes_requested; /* Raised by any thread (progress.h). */
     pthread_mutex_t mutex;                    /* Protects the members below. */
@@ -94,6 +97,7 @@ struct engine_leader {
 
     /* Private, and zero at first. */
     uint64_t followed_id;    /* As ID, but never unknown. Only the engine's thread writes it. */
+    uint64_t counted_term;   /* Of the last known leader. Only the engine's thread uses it. */
     uint64_t gone_id;        /* See engine_control_note_gone(); 0: the engine has taken it. */
     struct uv_async_s *wake; /* NULL: the engine doesn't run. */
 };
@@ -107,6 +111,16 @@ void engine_control_watch_leader(struct engine_control *control, struct engine_l
  * election at once (failover.h). A wrong report is harmless. Thread-safe. May be called while no
  * engine runs. */
 void engine_control_note_gone(struct engine_leader *leader, uint64_t id);
+
+/* The durations of the writes to Raft's log, each with its flush. */
+#define ENGINE_FLUSH_BUCKETS 24
+struct engine_flushes {
+    uint64_t buckets[ENGINE_FLUSH_BUCKETS]; /* Bucket i: below 2^i us; the last: all longer ones. */
+    uint64_t total_us;
+};
+
+/* Returns those of all nodes of this process. Thread-safe. */
+struct engine_flushes engine_control_flushes(void);
 
 /* To be called after the engine has stopped. CONTROL may be NULL. */
 void engine_control_free(struct engine_control *control);

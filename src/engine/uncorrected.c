@@ -38,6 +38,11 @@ void engine_control_note_gone(struct engine_leader *leader, uint64_t id)
     (void)id;
 }
 
+struct engine_flushes engine_control_flushes(void)
+{
+    return (struct engine_flushes){0};
+}
+
 void engine_control_free(struct engine_control *control)
 {
     if (control != NULL) {

@@ -719,6 +719,22 @@ struct engine_leader *node_leader(struct node *node)
 #endif
 }
 
+bool node_get_metrics(struct node *node, struct node_metrics *ret_metrics)
+{
+    const struct engine_flushes flushes = engine_control_flushes();
+    struct engine_leader *leader = node_leader(node);
+
+    _Static_assert(sizeof flushes.buckets == sizeof ret_metrics->flush_buckets, "equal buckets");
+    if (leader == NULL) {
+        return false;
+    }
+    ret_metrics->term = atomic_load(&leader->term);
+    ret_metrics->leader_changes = atomic_load(&leader->n_changes);
+    memcpy(ret_metrics->flush_buckets, flushes.buckets, sizeof flushes.buckets);
+    ret_metrics->flush_total_us = flushes.total_us;
+    return true;
+}
+
 struct db_replica *node_replica(const struct node *node)
 {
     return node->replica;

@@ -12,6 +12,7 @@
 #define LBSTATE_NODE_NODE_H
 
 #include "base/error.h"
+#include "base/observer.h"
 #include "db/replica.h"
 #include "node/state_dir.h"
 
@@ -141,6 +142,16 @@ void node_note_gone(struct node *node, uint64_t member_id);
 /* The leader that the engine knows (engine/control.h). Valid until node_close(). NULL: the engine
  * doesn't report it. */
 struct engine_leader *node_leader(struct node *node);
+
+struct node_metrics {
+    uint64_t term;
+    uint64_t leader_changes;                  /* See struct engine_leader. */
+    uint64_t flush_buckets[OBSERVER_BUCKETS]; /* Durations of the log's flushes. */
+    uint64_t flush_total_us;
+};
+
+/* False: the engine doesn't report them. Doesn't block; may be called on any thread. */
+bool node_get_metrics(struct node *node, struct node_metrics *ret_metrics);
 
 /* The node's replica of the database, updated while the node runs. Valid until node_close(). */
 struct db_replica *node_replica(const struct node *node);

@@ -9,7 +9,9 @@ tests=$top/test/shell/alerts.yml
 metrics=$(grep -oE '\b(lbstate|lbtraffic)_[a-z_]+' "$rules" | sort -u)
 [[ -n $metrics ]] || fail "the rules have no metric"
 for metric in $metrics; do
-    grep -qE "^\| \`$metric\` \| (gauge|counter) " "$top/doc/reference/metrics.md" ||
+    types='gauge|counter'
+    [[ $metric != *_bucket ]] || types=histogram
+    grep -qE "^\| \`${metric%_bucket}\` \| ($types) " "$top/doc/reference/metrics.md" ||
         fail "doc/reference/metrics.md doesn't list $metric"
 done
 while read -r alert; do

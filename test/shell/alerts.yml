@@ -2,7 +2,7 @@
 rule_files: [rules.yml]
 evaluation_interval: 1m
 tests:
-  - name: a restart, an election and a moved address raise no alert
+  - name: a restart, four elections, a slow flush and a moved address raise no alert
     interval: 1m
     input_series:
       - {series: 'up{job="lbstated", instance="n1"}', values: 1x4 0 1x20}
@@ -11,6 +11,11 @@ tests:
       - {series: 'lbstate_copy_intact{instance="n1"}', values: 1x4 0 1x20}
       - {series: 'lbstate_copy_set_aside{instance="n1"}', values: 0x25}
       - {series: 'lbstate_state_directory_free_bytes{instance="n1"}', values: 2000000000x25}
+      - {series: 'lbstate_log_flush_duration_seconds_bucket{instance="n1", le="0.004096"}', values: 0+12x25}
+      - {series: 'lbstate_log_flush_duration_seconds_bucket{instance="n1", le="0.262144"}', values: 0+12x25}
+      - {series: 'lbstate_log_flush_duration_seconds_bucket{instance="n1", le="1.048576"}', values: 0+12x4 61+12x20}
+      - {series: 'lbstate_log_flush_duration_seconds_bucket{instance="n1", le="+Inf"}', values: 0+12x4 61+12x20}
+      - {series: 'lbstate_leader_changes_total{instance="n1"}', values: 7x4 8 9 10 11x17}
       - {series: 'lbstate_database_size_bytes{instance="n1"}', values: 790x25}
       - {series: 'lbstate_database_size_limit_bytes{instance="n1"}', values: 1000x25}
       - {series: 'lbstate_http_responses_total{instance="n1", code="5xx"}', values: 0x4 7x20}
@@ -67,6 +72,12 @@ tests:
       - {series: 'lbstate_copy_intact{instance="n1"}', values: 0x25}
       - {series: 'lbstate_copy_set_aside{instance="n1"}', values: 1x25}
       - {series: 'lbstate_state_directory_free_bytes{instance="n1"}', values: 900000000x25}
+      - {series: 'lbstate_log_flush_duration_seconds_bucket{instance="n1", le="0.004096"}', values: 0+11x25}
+      - {series: 'lbstate_log_flush_duration_seconds_bucket{instance="n1", le="0.262144"}', values: 0+11x25}
+      - {series: 'lbstate_log_flush_duration_seconds_bucket{instance="n1", le="1.048576"}', values: 0+12x25}
+      - {series: 'lbstate_log_flush_duration_seconds_bucket{instance="n1", le="+Inf"}', values: 0+12x25}
+      - {series: 'lbstate_leader_changes_total{instance="n1"}', values: 0x18 1 2 3 4 5 5 5}
+      - {series: 'lbstate_leader_changes_total{instance="n2"}', values: 0x18 1 2 3 4 5 5 5}
       - {series: 'lbstate_database_size_bytes{instance="n1"}', values: 1000x25}
       - {series: 'lbstate_database_size_limit_bytes{instance="n1"}', values: 1000x25}
       - {series: 'lbstate_database_size_bytes{instance="n2"}', values: 1000x25}
@@ -107,6 +118,8 @@ tests:
           - {labels: '{alertname="LbstateDaemonDown"}', value: 1}
           - {labels: '{alertname="LbstateNotReady"}', value: 1}
           - {labels: '{alertname="LbstateDiskFillingUp"}', value: 1}
+          - {labels: '{alertname="LbstateSlowDisk"}', value: 1}
+          - {labels: '{alertname="LbstateFrequentElections"}', value: 1}
           - {labels: '{alertname="LbstateCopyDamaged"}', value: 1}
           - {labels: '{alertname="LbstateCopyReplaced"}', value: 1}
           - {labels: '{alertname="LbstateDatabaseFillingUp"}', value: 1}

@@ -136,9 +136,9 @@ def evaluate(site, expected):
 
 
 def await_alerts(site, *names):
-    """The free space of the machine that runs the test doesn't count."""
+    """The disk of the machine that runs the test doesn't count."""
     query = ('group by (alertname) '
-             '(ALERTS{alertstate="firing", alertname!="LbstateDiskFillingUp"})')
+             '(ALERTS{alertstate="firing", alertname!~"LbstateDiskFillingUp|LbstateSlowDisk"})')
     wait_for(f"the alerts {names}",
              lambda: evaluate(site, {query: [f'{{alertname="{name}"}}' for name in names]}), 1)
 

@@ -6,7 +6,7 @@
  *
  * The engine tests at its start whether writes can be submitted without blocking. If not, a thread
  * of libuv's pool submits each write and waits for it. This file lets that test fail, and carries
- * out the thread's write directly, with the same flags. */
+ * out the thread's write directly, with the same flags. They include the flush. */
 #include "engine/raft_types.h"
 #include "engine/state.h"
 
@@ -18,6 +18,33 @@
 
 /* Of this thread's last write: the number of bytes, or a negative errno value. */
 static __thread ssize_t result;
+
+/* The pool's threads don't know the node for which they write. */
+static struct engine_flushes flushes;
+static pthread_mutex_t flushes_mutex = PTHREAD_MUTEX_INITIALIZER;
+
+struct engine_flushes engine_control_flushes(void)
+{
+    struct engine_flushes copy;
+
+    pthread_mutex_lock(&flushes_mutex);
+    copy = flushes;
+    pthread_mutex_unlock(&flushes_mutex);
+    return copy;
+}
+
+static void count_flush(uint64_t elapsed_us)
+{
+    unsigned bucket = 0;
+
+    while (bucket < ENGINE_FLUSH_BUCKETS - 1 && elapsed_us >= UINT64_C(1) << bucket) {
+        bucket++;
+    }
+    pthread_mutex_lock(&flushes_mutex);
+    flushes.buckets[bucket]++;
+    flushes.total_us += elapsed_us;
+    pthread_mutex_unlock(&flushes_mutex);
+}
 
 int __wrap_UvOsIoSetup(unsigned n_events, aio_context_t *ret_context)
 {
@@ -38,6 +65,7 @@ int __wrap_UvOsIoSubmit(aio_context_t context, long n_requests, struct iocb **re
     const struct iovec *data = (const struct iovec *)(uintptr_t)request->aio_buf;
     const int fd = (int)request->aio_fildes;
     struct statx status = {0};
+    uint64_t begun_ns;
 
     (void)context;
     if ((request->aio_rw_flags & RWF_NOWAIT) != 0) {
@@ -53,11 +81,13 @@ int __wrap_UvOsIoSubmit(aio_context_t context, long n_requests, struct iocb **re
     if (request->aio_nbytes == 1) {
         engine_check_log_write(status.stx_ino, (uint64_t)request->aio_offset, data);
     }
+    begun_ns = uv_hrtime();
     do {
         result = pwritev2(fd, data, (int)request->aio_nbytes, request->aio_offset,
                           request->aio_rw_flags);
     } while (result < 0 && errno == EINTR);
     result = result < 0 ? -errno : result;
+    count_flush((uv_hrtime() - begun_ns) / 1000);
     return 0;
 }
 
