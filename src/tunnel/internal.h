@@ -7,6 +7,7 @@
  *   remote.c    another member: its addresses, back-off and state
  *   connect.c   resolves an address and connects to it
  *   link.c      a link from its handshake to its end
+ *   reuse.c     gives the link of a caller that has given up to the next one
  *   clones.c    notices two processes with the key of one member
  *   clients.c   names clients of HTTPS, and closes their links
  *   flow.c      copies the bytes of an open link
@@ -75,6 +76,7 @@ enum link_state {
     LINK_CONNECTING, /* Connects by TCP. */
     LINK_HANDSHAKE,  /* TLS handshake. */
     LINK_GREETING,   /* Outgoing: the other side checks our key. */
+    LINK_UNUSED,     /* Outgoing: it could open, but its caller has given up (reuse.c). */
     LINK_OPEN,
     LINK_CLOSED, /* Will be freed when libuv has closed its timer. */
 };
@@ -122,6 +124,8 @@ struct link {
     struct watch *tcp;
     struct watch *plain;
     uv_timer_t deadline; /* For connecting and the handshake, later for closing. */
+    bool is_overdue;     /* DEADLINE has passed: the handshake's next step must make progress. */
+    OSSL_HANDSHAKE_STATE tls_state; /* After the last step. */
 
     /* Incoming links only: the peer's instance name; "": it has sent none. */
     char instance[TUNNEL_INSTANCE_SIZE];
@@ -163,6 +167,9 @@ void link_start(struct link *link);
 /* Starts TLS on the TCP connection. */
 void link_handshake(struct link *link);
 
+/* Opens an outgoing link whose key the other side has accepted. */
+void link_open_outgoing(struct link *link);
+
 /* The callback of link->tcp. */
 void link_ready(void *owner);
 
@@ -199,6 +206,15 @@ bool flow_is_hung_up(int fd);
 /* Checks whether the plain socket's other end was closed. To be called every TUNNEL_TICK_MS,
  * because the loop doesn't report this after one direction has ended. */
 void flow_tick(struct link *link);
+
+/* --- reuse.c --- */
+
+/* True: the caller of LINK has given up, and the link's handshake may serve another one. */
+bool reuse_is_possible(const struct link *link);
+
+/* Gives the caller of LINK, which hasn't begun to connect, such a link, and closes LINK. False: there
+ * is none, and nothing has changed. */
+bool reuse_for(struct link *link);
 
 /* --- clones.c --- */
 
@@ -272,8 +288,9 @@ void remote_admit(struct remote *remote, struct link *link);
 /* Connects waiting links if those before them ended without a result. To be called every
  * TUNNEL_TICK_MS. */
 void remote_tick(struct remote *remote);
-/* To be called when LINK has opened. After a successful connection the waiting links connect,
- * too. */
+/* To be called when the member has accepted an outgoing link. The waiting links connect, too. */
+void remote_reached(struct remote *remote);
+/* To be called when LINK has opened. Includes remote_reached(). */
 void remote_opened(struct remote *remote, const struct link *link);
 /* To be called when LINK, an outgoing one, has failed to open. Starts the back-off, and closes the
  * waiting links. REFUSED: the member doesn't know our key. */

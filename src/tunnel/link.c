@@ -4,11 +4,15 @@
 #include "node/connect.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+static void await_turn(struct link *link);
+static void read_greeting(struct link *link);
 
 int link_new(struct tunnel *tunnel, bool outgoing, struct link **ret_link, struct error *error)
 {
@@ -161,18 +165,53 @@ void link_fail(struct link *link, enum error_code code, const char *format, ...)
     link_close(link);
 }
 
+static bool has_event(const struct link *link, short event)
+{
+    struct pollfd poll_fd = {.fd = link->tcp->fd, .events = event};
+
+    return poll(&poll_fd, 1, 0) == 1;
+}
+
+/* False: the timeout is for the whole handshake, as for clients and in tunnel_connect_unknown(). */
+static bool progress_renews_deadline(const struct link *link)
+{
+    return link->outgoing ? link->member_id != 0 : !tunnel_is_for_clients(link->tunnel);
+}
+
+static void fail_silent(struct link *link)
+{
+    link_fail(link, ERROR_UNAVAILABLE, "%s%sreceived nothing for %u ms", link->target,
+              link->outgoing ? ": " : "", link->timeout_ms);
+}
+
+/* If this process has stalled, the peer's answer may be waiting in the socket. */
+static void look_once_more(struct link *link)
+{
+    link->is_overdue = true;
+    if (link->state == LINK_GREETING) {
+        read_greeting(link);
+    } else if (link->state == LINK_HANDSHAKE) {
+        await_turn(link);
+    } else if (has_event(link, POLLOUT)) {
+        link_set_deadline(link, link->timeout_ms); /* The loop calls connect_ready() next. */
+    } else {
+        fail_silent(link);
+    }
+}
+
 static void on_deadline(uv_timer_t *timer)
 {
     struct link *link = timer->data;
 
-    if (link->state == LINK_OPEN) {
+    if (link->state == LINK_OPEN || link->state == LINK_UNUSED) {
         link_close(link);
     } else if (link->state == LINK_RESOLVING) {
         link_fail(link, ERROR_UNAVAILABLE, "%s: the name wasn't resolved within %u ms",
                   link->target, link->timeout_ms);
+    } else if (progress_renews_deadline(link)) {
+        look_once_more(link);
     } else {
-        link_fail(link, ERROR_UNAVAILABLE, "%s%sreceived nothing for %u ms", link->target,
-                  link->outgoing ? ": " : "", link->timeout_ms);
+        fail_silent(link);
     }
 }
 
@@ -182,6 +221,7 @@ void link_set_deadline(struct link *link, unsigned timeout_ms)
      * deadline would come too early. */
     uv_update_time(&link->tunnel->loop);
     uv_timer_start(&link->deadline, on_deadline, timeout_ms, 0);
+    link->is_overdue = false;
 }
 
 static void fail_tls(struct link *link)
@@ -237,20 +277,32 @@ static void open_link(struct link *link)
     flow_pump(link);
 }
 
-/* Opens an outgoing link after the other side has accepted our key. */
-static void open_outgoing(struct link *link)
+void link_open_outgoing(struct link *link)
 {
     int plain_fd = link->plain_fd;
 
     link->plain_fd = -1;
+    if (watch_plain(link, plain_fd)) {
+        open_link(link);
+    }
+}
+
+/* Ends the handshake of an outgoing link after the other side has accepted our key. */
+static void finish_outgoing(struct link *link)
+{
     if (link->member_id != 0) {
         resolver_note_worked(link->tunnel->resolver, link->target, link->peer.address);
     }
     if (link->n_checks > 0) {
         (void)tls_close(link); /* The member only sees another kind of end if this fails. */
         link_close(link);
-    } else if (watch_plain(link, plain_fd)) {
-        open_link(link);
+    } else if (reuse_is_possible(link)) {
+        link->state = LINK_UNUSED;
+        link_set_deadline(link, TUNNEL_UNUSED_MS);
+        watch_set(link->tcp, UV_READABLE);
+        remote_reached(link->remote);
+    } else {
+        link_open_outgoing(link);
     }
 }
 
@@ -322,15 +374,30 @@ static void open_for_client(struct link *link)
     }
 }
 
+static void await_peer(struct link *link, int events)
+{
+    const OSSL_HANDSHAKE_STATE tls_state = SSL_get_state(link->ssl);
+
+    if (tls_state != link->tls_state && progress_renews_deadline(link)) {
+        link_set_deadline(link, link->timeout_ms);
+    }
+    link->tls_state = tls_state;
+    if (link->is_overdue) {
+        fail_silent(link);
+    } else {
+        watch_set(link->tcp, events);
+    }
+}
+
 /* True: link_ready() continues later, or the link has failed. False: RESULT is TLS_DONE. */
 static bool wait_for_tls(struct link *link, enum tls_result result)
 {
     switch (result) {
     case TLS_WANT_READ:
-        watch_set(link->tcp, UV_READABLE);
+        await_peer(link, UV_READABLE);
         return true;
     case TLS_WANT_WRITE:
-        watch_set(link->tcp, UV_WRITABLE);
+        await_peer(link, UV_WRITABLE);
         return true;
     case TLS_DONE:
         return false;
@@ -352,11 +419,17 @@ static void read_greeting(struct link *link)
         link_fail(link, ERROR_UNAVAILABLE, "%s: the server there isn't a member's", link->target);
         return;
     }
-    open_outgoing(link);
+    finish_outgoing(link);
 }
 
 static void continue_handshake(struct link *link)
 {
+    /* After a stall the kernel has many connections whose peers have given up. Answering them would
+     * delay the others until those give up, too. */
+    if (!link->outgoing && link->tls_state == TLS_ST_BEFORE && has_event(link, POLLRDHUP)) {
+        link_fail(link, ERROR_UNAVAILABLE, "the connection ended");
+        return;
+    }
     if (wait_for_tls(link, tls_handshake(link))) {
         return;
     }
@@ -390,13 +463,16 @@ static void await_turn(struct link *link)
     struct tunnel *tunnel = link->tunnel;
 
     watch_set(link->tcp, 0);
-    queue_push(&tunnel->handshake_steps, &link->waiting);
+    if (queue_empty(&link->waiting)) {
+        queue_push(&tunnel->handshake_steps, &link->waiting);
+    }
     uv_idle_start(&tunnel->turn, on_turn);
 }
 
 void link_handshake(struct link *link)
 {
     link->state = LINK_HANDSHAKE;
+    link->tls_state = TLS_ST_BEFORE;
     if (!tls_start(link, link->tcp->fd)) {
         link_fail(link, ERROR_NO_MEMORY, "Out of memory");
         return;
@@ -417,6 +493,9 @@ void link_ready(void *owner)
         break;
     case LINK_GREETING:
         read_greeting(link);
+        break;
+    case LINK_UNUSED:
+        link_close(link); /* A server sends nothing unasked, so this is its end. */
         break;
     default:
         flow_resume(link, link->tcp);

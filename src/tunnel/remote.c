@@ -66,7 +66,13 @@ static void connect_waiting(struct remote *remote)
     struct queue *entry;
 
     while ((entry = queue_pop(&remote->waiting)) != NULL) {
-        begin(remote, queue_object(entry, struct link, waiting));
+        struct link *link = queue_object(entry, struct link, waiting);
+
+        if (flow_is_hung_up(link->plain_fd)) {
+            link_close(link);
+        } else if (!reuse_for(link)) {
+            begin(remote, link);
+        }
     }
 }
 
@@ -106,8 +112,8 @@ static bool has_room(const struct remote *remote, enum tunnel_protocol protocol)
     return n < TUNNEL_CONNECTING_MAX;
 }
 
-/* Closes the unfinished links whose callers have given up. The oldest that connects stays, because
- * its timeout shows that the member fails. */
+/* Closes the unfinished links whose callers have given up, unless other callers can use them. The
+ * oldest that connects stays, because its timeout shows that the member fails. */
 static void drop_abandoned(struct remote *remote)
 {
     struct queue *links = &remote->tunnel->links;
@@ -120,7 +126,7 @@ static void drop_abandoned(struct remote *remote)
 
         i = i->next;
         if ((waits || (connects && has_oldest && link != remote->probe)) &&
-            flow_is_hung_up(link->plain_fd)) {
+            flow_is_hung_up(link->plain_fd) && !reuse_is_possible(link)) {
             link_close(link);
         }
         has_oldest = has_oldest || connects;
@@ -144,6 +150,9 @@ void remote_admit(struct remote *remote, struct link *link)
     }
     link->remote = remote;
     snprintf(link->target, sizeof link->target, "%s", address_of(remote));
+    if (reuse_for(link)) {
+        return;
+    }
     if (has_room(remote, link->protocol)) {
         if (remote->failing) {
             remote->probe = link;
@@ -170,6 +179,18 @@ void remote_tick(struct remote *remote)
     }
 }
 
+void remote_reached(struct remote *remote)
+{
+    if (remote->failing) {
+        log_event(LOG_LEVEL_INFO, "tunnel", "Reached a member again",
+                  LOG_INTEGER("member", remote->member_id),
+                  LOG_TEXT("address", address_of(remote)));
+    }
+    remote->n_reached++;
+    clear_failures(remote);
+    connect_waiting(remote);
+}
+
 void remote_opened(struct remote *remote, const struct link *link)
 {
     pthread_mutex_lock(&remote->tunnel->lock);
@@ -178,14 +199,7 @@ void remote_opened(struct remote *remote, const struct link *link)
     remote->n_raft_links += link->protocol == TUNNEL_RAFT;
     remote_measure(remote, link->tcp->fd);
     if (link->outgoing) {
-        if (remote->failing) {
-            log_event(LOG_LEVEL_INFO, "tunnel", "Reached a member again",
-                      LOG_INTEGER("member", remote->member_id),
-                      LOG_TEXT("address", address_of(remote)));
-        }
-        remote->n_reached++;
-        clear_failures(remote);
-        connect_waiting(remote);
+        remote_reached(remote);
     } else if (uv_is_active((uv_handle_t *)&remote->retry)) {
         /* The member has connected to this one, so it is alive: end the back-off. */
         uv_timer_start(&remote->retry, on_retry, 0, 0);

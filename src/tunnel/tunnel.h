@@ -17,6 +17,9 @@
  * direction, because its sender never reads. All bytes written before an orderly end arrive. Each
  * direction buffers one TLS record, and reads the next one when the buffer is written.
  *
+ * A handshake between members fails when it has made no progress for handshake_timeout_ms. Only a
+ * further message of TLS is progress, and there are few, so a stranger can't prolong it for ever.
+ *
  * All links use TCP_NODELAY: raft links are one-way streams, on which Nagle's algorithm waits
  * some 40 ms for delayed acknowledgements. TCP_USER_TIMEOUT and keep-alive end the links of a
  * peer that has vanished, or that accepts no bytes for that long. A raft link ends sooner if its
@@ -38,6 +41,7 @@
 #define TUNNEL_CONNECTING_MAX       4   /* Links that try to reach one member, for each protocol. */
 #define TUNNEL_WAITING_MAX          128 /* Links that wait for them. More read EOF. */
 #define TUNNEL_HANDSHAKE_TIMEOUT_MS 5000
+#define TUNNEL_UNUSED_MS            5000 /* A finished link without a caller waits for the next. */
 #define TUNNEL_USER_TIMEOUT_MS      5000
 #define TUNNEL_LOOK_UP_MS           15000 /* How long tunnel_listen() waits for a name at most. */
 /* Back-off after a failed connection to a member: doubled from MIN to MAX, with jitter. So an
@@ -140,7 +144,8 @@ void tunnel_directory_changed(struct tunnel *tunnel);
 /* Returns a socket for http requests to member MEMBER_ID, which the caller owns. The connection is
  * made in the background. If it fails or ends, the socket reads EOF. A few links at a time try
  * to connect, and only one after a failure and its back-off; the others wait, and share the result.
- * If they have to wait, unfinished links whose socket was closed are dropped, with their bytes.
+ * If the socket is closed before the link is open, its bytes may be dropped, and the link serves the
+ * next call.
  * Thread-safe. ERROR_NOT_FOUND: the member directory has no such member. ERROR_UNAVAILABLE:
  * there are TUNNEL_LINKS_MAX links. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int tunnel_connect(struct tunnel *tunnel, uint64_t member_id, int *ret_fd,

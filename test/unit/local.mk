@@ -202,6 +202,7 @@ test_unit_test_store_upgrade_CPPFLAGS = $(test_unit_test_store_update_CPPFLAGS)
 test_unit_test_store_update_CPPFLAGS = $(AM_CPPFLAGS) -DSCHEMA_DIR=\"$(abs_top_srcdir)/src/schema\"
 test_unit_test_state_dir_LINK = $(LINK) -Wl,--wrap=fsync,--wrap=write
 test_unit_test_tunnel_handshakes_LINK = $(LINK) -Wl,--wrap=SSL_do_handshake
+test_unit_test_tunnel_slow_LINK = $(LINK) -Wl,--wrap=SSL_do_handshake
 test_unit_test_tunnel_lasting_LINK = $(LINK) -Wl,--wrap=log_write
 test_unit_test_tunnel_memory_LINK = $(LINK) $(wrap_allocations)
 test_unit_test_tunnel_names_LINK = $(LINK) -Wl,--wrap=getaddrinfo
