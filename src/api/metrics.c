@@ -243,6 +243,9 @@ static void write_store(struct buffer *out, struct api *api)
     if (size.size > 0) {
         prometheus_single(out, "lbstate_database_size_bytes", PROMETHEUS_GAUGE,
                           "Size of the database, without its free pages.", size.size);
+        prometheus_single(out, "lbstate_database_free_bytes", PROMETHEUS_GAUGE,
+                          "Size of its free pages, which take memory and disk space, too.",
+                          size.free);
     }
     prometheus_single(out, "lbstate_database_size_limit_bytes", PROMETHEUS_GAUGE,
                       "Size from which writes that enlarge the database are refused.", size.limit);

@@ -241,11 +241,15 @@ static int open_database(const struct db_file *database, struct db_image **ret_i
 {
     /* wal_apply() has checked the database. */
     size_t page_size = (size_t)(uint8_t)database->data[16] << 8 | (uint8_t)database->data[17];
+    const size_t n_stated = word_at(database->data, HEADER_N_PAGES);
     struct db_image *image;
+    size_t n_pages;
     bool complete;
 
     page_size = page_size == 1 ? 65536 : page_size;
-    image = new_image(page_size, database->size / page_size);
+    n_pages = database->size / page_size;
+    /* The engine keeps the pages that a vacuum has cut off until its next checkpoint. */
+    image = new_image(page_size, n_stated > 0 && n_stated < n_pages ? n_stated : n_pages);
     complete = image != NULL && set_header(image, database->data);
     for (size_t i = 1; complete && i < image->n_pages; i++) {
         complete = set_page(image, i + 1, database->data + i * page_size) != NULL;

@@ -202,6 +202,7 @@ int __wrap_raft_start(struct raft *raft)
     if (own != NULL) {
         own->raft = raft;
         engine_guard_term(raft);
+        engine_guard_vacuum(raft);
         engine_guard_database(raft);
         engine_guard_entries(raft);
         engine_guard_files(raft);
@@ -291,6 +292,7 @@ int __wrap_raft_start(struct raft *raft)
     if (own != NULL) {
         own->raft = raft;
         engine_guard_term(raft);
+        engine_guard_vacuum(raft);
         engine_guard_database(raft);
         engine_guard_entries(raft);
         engine_guard_files(raft);

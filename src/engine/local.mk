@@ -45,6 +45,7 @@ libcorrections_a_SOURCES += \
 	src/engine/extensions/rewrite.c \
 	src/engine/extensions/snapshot_sum.c \
 	src/engine/extensions/source.c \
+	src/engine/extensions/vacuum.c \
 	src/engine/failure.c \
 	src/engine/fixes/append.c \
 	src/engine/fixes/catch_up.c \

@@ -69,6 +69,8 @@ struct engine_control {
     bool is_followed; /* The follower has the database as it is now. */
     char *expanded;   /* The entry of deltas that was applied last, with whole pages. */
 
+    bool has_vacuum_step; /* Set by vacuum.c for entries.c: the next entry is a step. */
+
     /* Used by memory_check.c only. */
     sqlite3_io_methods checked_methods; /* The engine's, but for xRead. */
     const sqlite3_io_methods *methods;  /* The engine's; NULL: none was replaced yet. */
@@ -219,6 +221,23 @@ void engine_rewrite_at_end(struct engine_control *control);
 /* Notes that a segment of the log was deleted while the engine wrote it. May be called on any
  * thread. */
 void engine_note_lost_write(void);
+
+/* -- vacuum.c -- */
+
+/* The flag in the first byte of a step's entry. */
+#define ENGINE_FORMAT_VACUUM 0x40
+
+/* Adds the function of db/vacuum_format.h to DB. Returns SQLite's error code. */
+int engine_add_vacuum(sqlite3 *db);
+
+/* To be called once, before engine_guard_database(). */
+void engine_guard_vacuum(struct raft *raft);
+
+/* To be called when VFS has got the PAGES of an entry; after each complete checkpoint of DB; and at
+ * each tick. */
+void engine_vacuum_applied(struct engine_control *control, sqlite3_vfs *vfs, const void *pages);
+void engine_vacuum_cut(sqlite3 *db);
+void engine_vacuum_tick(struct engine_control *control);
 
 /* -- source.c -- */
 

@@ -34,7 +34,7 @@ static const struct {
     {"REINDEX", NULL},
     {"EXPLAIN", NULL},
     {"PRAGMA", REASON_PRAGMA},
-    {"VACUUM", "it rewrites the database behind the engine's back"},
+    {"VACUUM", "the leader gives free pages back by itself"},
     {"ATTACH", "only the replicated database can be used"},
     {"DETACH", "only the replicated database can be used"},
     {"BEGIN", REASON_TRANSACTION},
@@ -243,6 +243,9 @@ static int check_anywhere(struct guard *guard, const struct sql_token *token)
     }
     if (token->type == SQL_LEFT && sql_token_is_name(&guard->last[0], "lbstate_write")) {
         return refuse(guard, "lbstate_write()", "it causes writes that aren't checked");
+    }
+    if (token->type == SQL_LEFT && sql_token_is_name(&guard->last[0], "lbstate_vacuum")) {
+        return refuse(guard, "lbstate_vacuum()", "it causes writes that aren't checked");
     }
     if (guard->is_create && token->type == SQL_DOT && sql_token_is_name(&guard->last[0], "temp")) {
         return refuse(guard, "CREATE in the schema temp", REASON_TEMPORARY);

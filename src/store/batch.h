@@ -6,6 +6,7 @@
 #include "store/internal.h"
 #include "store/request_ids.h"
 #include "store/retention.h"
+#include "store/vacuum.h"
 
 /* One transaction; its requests are in store->batch. */
 struct store_batch {
@@ -30,6 +31,7 @@ struct store_batch {
     struct request_ids ids;
     uint64_t followed_number; /* The last image that IDS followed while another node led. */
     struct retention retention;
+    struct vacuum vacuum;
 };
 
 /* Commits the transaction and answers its requests. ERROR_NONE: they are answered, or wait to be

@@ -374,7 +374,7 @@ static int clean(struct worker *worker, struct store_batch *batch, struct error 
     return rv;
 }
 
-/* Does one step: updates the schema, removes old rows or runs a batch. */
+/* Does one step: updates the schema, removes old rows or free pages, or runs a batch. */
 static int work(struct worker *worker, struct store_batch *batch, struct error *error)
 {
     struct update_permit permit;
@@ -393,6 +393,8 @@ static int work(struct worker *worker, struct store_batch *batch, struct error *
         worker->cleanup_us = clock_monotonic_us() + CLEANING_PAUSE_US;
     } else if (clock_monotonic_us() >= worker->cleanup_us) {
         rv = clean(worker, batch, error);
+    } else if (clock_monotonic_us() >= worker->vacuum_us) {
+        rv = vacuum_step(&batch->vacuum, worker, error);
     } else {
         uint64_t due_before_us = retention_due_us(&batch->retention);
 
@@ -404,6 +406,10 @@ static int work(struct worker *worker, struct store_batch *batch, struct error *
         }
     }
     end_on_copy(batch);
+    /* A vacuum first adds to Raft's log, so it doesn't help a full disk. */
+    worker->vacuum_us = store_is_serving(worker->store) && !batch->disk_full
+                            ? vacuum_schedule(&batch->vacuum, worker->store, batch->schema)
+                            : CLOCK_NEVER_US;
     return rv;
 }
 
@@ -459,6 +465,7 @@ void *executor_main(void *arg)
 
     while (worker_await_work(worker, &leads)) {
         if (!leads) {
+            vacuum_stop(&batch.vacuum);
             follow_leader(&batch);
             fill = size_limit_report(worker->store, fill);
             continue;
@@ -477,6 +484,7 @@ void *executor_main(void *arg)
     db_conn_close(batch.copy);
     db_recording_close(&batch.recording);
     request_ids_close(&batch.ids);
+    vacuum_stop(&batch.vacuum);
     worker_end(worker);
     return NULL;
 }

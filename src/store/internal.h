@@ -63,6 +63,7 @@ struct worker {
     uint64_t epoch;      /* The store's epoch when CONN was opened. */
     uint64_t random;     /* State of the generator for pauses. */
     uint64_t cleanup_us; /* When to clean or prune next; CLOCK_NEVER_US: never. */
+    uint64_t vacuum_us;  /* The same for the next step of vacuum.h. */
 };
 
 /* Indexes of store->workers. Workers of the same kind are neighbours; the first has their queue. */
@@ -148,8 +149,8 @@ void worker_close(struct worker *worker);
 MUST_CHECK int worker_start(struct worker *worker, void *(*main)(void *worker),
                             struct error *error);
 
-/* For the executor: waits until there are requests to serve, a schema to apply or old tables to
- * remove. While this node doesn't lead, waiting STORE_READ and STORE_WRITE requests end with
+/* For the executor: waits until there are requests to serve, a schema to apply or space to
+ * free. While this node doesn't lead, waiting STORE_READ and STORE_WRITE requests end with
  * ERROR_NOT_LEADER, and the function returns every STORE_FOLLOW_US with *RET_LEADS false. False: the
  * thread must end. */
 #define STORE_FOLLOW_US UINT64_C(250000)

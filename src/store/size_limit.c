@@ -31,9 +31,11 @@ struct store_size store_size(struct store *store)
 {
     struct db_image *image = db_replica_take(store->replica);
     uint64_t size = image == NULL ? 0 : db_image_used_size(image);
+    uint64_t free_size = image == NULL ? 0 : db_image_size(image) - size;
 
     db_image_unref(image);
-    return (struct store_size){size, store->size_limit, fill_of(size, store->size_limit)};
+    return (struct store_size){size, store->size_limit, fill_of(size, store->size_limit),
+                               free_size};
 }
 
 void store_tx_limit(struct store_tx *tx)

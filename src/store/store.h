@@ -321,6 +321,7 @@ struct store_size {
     uint64_t size;  /* Bytes in use in this node's copy of the database; 0: it has none. */
     uint64_t limit; /* Bytes. */
     enum store_fill fill;
+    uint64_t free; /* Bytes of its free pages, which take memory and disk space, too. */
 };
 
 /* May be called on any thread. */

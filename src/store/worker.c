@@ -19,6 +19,7 @@ void worker_init(struct worker *worker, struct store *store, const char *name)
     worker->context.canceled = &store->stopping;
     worker->random = clock_monotonic_us() | 1;
     worker->cleanup_us = CLOCK_NEVER_US;
+    worker->vacuum_us = CLOCK_NEVER_US;
     thread_cond_init(&worker->wake_up);
 }
 
@@ -52,6 +53,11 @@ static bool has_work_locked(const struct worker *worker)
     return worker->prepares && store->failure.code == ERROR_NONE;
 }
 
+static uint64_t upkeep_due_us(const struct worker *worker)
+{
+    return worker->vacuum_us < worker->cleanup_us ? worker->vacuum_us : worker->cleanup_us;
+}
+
 bool worker_await_work(struct worker *worker, bool *ret_leads)
 {
     struct store *store = worker->store;
@@ -64,13 +70,15 @@ bool worker_await_work(struct worker *worker, bool *ret_leads)
             /* Requests that the thread put back into the queue after leadership was lost. */
             store_refuse_waiting_locked(store);
             worker->cleanup_us = CLOCK_NEVER_US;
+            worker->vacuum_us = CLOCK_NEVER_US;
             if (clock_monotonic_us() >= follow_us) {
                 break;
             }
-        } else if (has_work_locked(worker) || clock_monotonic_us() >= worker->cleanup_us) {
+        } else if (has_work_locked(worker) || clock_monotonic_us() >= upkeep_due_us(worker)) {
             break;
         }
-        thread_wait(&worker->wake_up, &store->mutex, store->leads ? worker->cleanup_us : follow_us);
+        thread_wait(&worker->wake_up, &store->mutex,
+                    store->leads ? upkeep_due_us(worker) : follow_us);
     }
     *ret_leads = store->leads;
     work = !atomic_load(&store->stopping);

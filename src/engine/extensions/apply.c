@@ -60,6 +60,7 @@ int __wrap_VfsApply(sqlite3_vfs *vfs, const char *filename, unsigned n, unsigned
     if (rv == 0) {
         wal.applied = true;
         wal.n_pages += n;
+        engine_vacuum_applied(control, vfs, frames);
         if (control != NULL && control->log != NULL) {
             limit_log(control, vfs, filename);
             engine_keep_committed(control, raft_last_applied(control->raft) + 1);
@@ -115,6 +116,7 @@ int __wrap_sqlite3_wal_checkpoint_v2(sqlite3 *db, const char *name, int mode, in
     rv = __real_sqlite3_wal_checkpoint_v2(db, name, mode, ret_log, ret_checkpointed);
     if (rv == SQLITE_OK) {
         wal.n_pages = 0;
+        engine_vacuum_cut(db);
         release_memory(engine_state());
     }
     return rv;

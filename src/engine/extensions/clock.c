@@ -14,6 +14,7 @@ static void on_tick(uv_timer_t *timer)
 
     engine_watch_files(control);
     engine_keep_source(control);
+    engine_vacuum_tick(control);
     engine_progress_update(control);
     control->tick(timer);
 }

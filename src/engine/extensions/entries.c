@@ -129,7 +129,7 @@ static void shrink(const struct engine_follower *follower, struct raft_buffer *e
 
 int __wrap_command__encode(int type, const void *command, struct raft_buffer *ret_entry)
 {
-    const struct engine_control *control = engine_state();
+    struct engine_control *control = engine_state();
     size_t n_pages;
     int rv;
 
@@ -143,6 +143,12 @@ int __wrap_command__encode(int type, const void *command, struct raft_buffer *re
         control->follower.allows_deltas(control->follower.data)) {
         check_bases(&control->follower, ret_entry->base, n_pages);
         shrink(&control->follower, ret_entry, n_pages);
+    }
+    if (control != NULL && control->has_vacuum_step) {
+        control->has_vacuum_step = false;
+        if (n_pages > 0) {
+            *(uint8_t *)ret_entry->base |= ENGINE_FORMAT_VACUUM;
+        }
     }
     return rv;
 }

@@ -54,6 +54,9 @@ int __wrap_sqlite3_open_v2(const char *filename, sqlite3 **ret_db, int flags, co
         if (rv == SQLITE_OK) {
             rv = engine_add_functions(*ret_db);
         }
+        if (rv == SQLITE_OK) {
+            rv = engine_add_vacuum(*ret_db);
+        }
         sqlite3_progress_handler(*ret_db, STEPS_PER_CHECK, is_too_long, NULL);
         if (rolled_back == *ret_db) {
             rolled_back = NULL; /* A new connection with the address of a closed one. */
