@@ -209,7 +209,7 @@ static void check_bounds(const struct tenant_targets *targets, enum record_kind 
 
 /* Rejects TARGETS if they lack a target of the frontends on the network with ID. */
 static int check_all_bounds(struct store_tx *tx, int64_t id, const struct tenant_targets *targets,
-                            const char *start, struct error *error)
+                            struct error *error)
 {
     struct obstacles obstacles = {.n = 0};
     struct frontends all = {.lbs.n_objects = 0};
@@ -224,7 +224,7 @@ static int check_all_bounds(struct store_tx *tx, int64_t id, const struct tenant
     for (size_t i = 0; i < all.lbs.n_objects; i++) {
         check_bounds(targets, RECORD_LOAD_BALANCER, &all.lbs.objects[i].frontend, &obstacles);
     }
-    return refuse(&obstacles, start, error);
+    return refuse(&obstacles, "Used by ", error);
 }
 
 /* -- Floating addresses and the targets of tenants -- */
@@ -282,7 +282,34 @@ static bool must_not_float(const struct tenant_targets *targets, const struct ip
     return tenant_targets_admit(targets, ip, false) && !tenant_targets_admit(targets, ip, true);
 }
 
-/* Gives TARGETS the floating addresses that concern them. With FORMER, only those that it admits. */
+static int compare_ips(const void *a, const void *b)
+{
+    return ip_compare(a, b);
+}
+
+/* Gives TARGETS those of the floating addresses in ROWS that concern them. With FORMER, only those that
+ * it admits. */
+static int set_floating(struct store_tx *tx, const struct db_rows *rows,
+                        const struct tenant_targets *former, struct tenant_targets *targets,
+                        struct error *error)
+{
+    struct ip *floating = arena_calloc(tx->arena, rows->n_rows, sizeof *floating);
+
+    if (floating == NULL) {
+        return error_no_memory(error);
+    }
+    for (size_t i = 0; i < rows->n_rows; i++) {
+        struct ip *ip = &floating[targets->n_floating];
+
+        targets->n_floating += ip_parse(rows->values[i].bytes.data, ip) &&
+                               must_not_float(targets, ip) &&
+                               (former == NULL || tenant_targets_admit(former, ip, true));
+    }
+    qsort(floating, targets->n_floating, sizeof *floating, compare_ips);
+    targets->floating = floating;
+    return ERROR_NONE;
+}
+
 static int load_floating(struct store_tx *tx, const struct tenant_targets *former,
                          struct tenant_targets *targets, struct error *error)
 {
@@ -292,25 +319,47 @@ static int load_floating(struct store_tx *tx, const struct tenant_targets *forme
         .n_columns = 1,
     };
     struct db_rows rows;
-    struct ip *floating;
     int rv = db_query(tx->db, &select_floating, NULL, tx->arena, &rows, error);
 
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    floating = arena_calloc(tx->arena, rows.n_rows, sizeof *floating);
-    if (floating == NULL) {
-        return error_no_memory(error);
-    }
-    for (size_t i = 0; i < rows.n_rows; i++) {
-        struct ip *ip = &floating[targets->n_floating];
+    return rv != ERROR_NONE ? rv : set_floating(tx, &rows, former, targets, error);
+}
 
-        targets->n_floating += ip_parse(rows.values[i].bytes.data, ip) &&
-                               must_not_float(targets, ip) &&
-                               (former == NULL || tenant_targets_admit(former, ip, true));
+/* As load_floating(), but reads only the addresses that RECORD has as targets. */
+static int load_floating_of(struct store_tx *tx, enum record_kind kind,
+                            const struct network_frontend *record, struct tenant_targets *targets,
+                            struct error *error)
+{
+    static const struct db_stmt select_among = {
+        .name = "store.floating_addresses_among",
+        .sql = "SELECT CAST(a.listen_address AS TEXT) FROM json_each(?) AS target"
+               " CROSS JOIN networks_served_addresses AS s ON s.address = target.value"
+               " CROSS JOIN networks_addresses AS a"
+               " ON a.network_id = s.network_id AND a.listen_address = s.address",
+        .n_params = 1,
+        .n_columns = 1,
+    };
+    struct buffer list = {0};
+    struct json_writer w;
+    struct db_rows rows;
+    const char *target;
+    int rv;
+
+    json_writer_init(&w, &list, false);
+    json_write_array_begin(&w);
+    for (size_t i = 0; (target = target_of_record(kind, record, i)) != NULL; i++) {
+        json_write_string(&w, target);
     }
-    targets->floating = floating;
-    return ERROR_NONE;
+    json_write_array_end(&w);
+    if (buffer_string(&list) == NULL) {
+        rv = error_no_memory(error);
+    } else {
+        const struct db_value param = db_text(list.data);
+
+        rv = db_query(tx->db, &select_among, &param, tx->arena, &rows, error);
+        rv = rv != ERROR_NONE ? rv : set_floating(tx, &rows, NULL, targets, error);
+    }
+    buffer_close(&list);
+    return rv;
 }
 
 static int check_targets_key(struct store_tx *tx, const struct network *current,
@@ -331,65 +380,88 @@ static int check_targets_key(struct store_tx *tx, const struct network *current,
     if (rv == ERROR_NONE && has_tenant) {
         rv = load_floating(tx, &former, &targets, error);
     }
-    return rv != ERROR_NONE ? rv : check_all_bounds(tx, current->id, &targets, "Used by ", error);
+    return rv != ERROR_NONE ? rv : check_all_bounds(tx, current->id, &targets, error);
 }
 
-int store_dependents_check_floating(struct store_tx *tx, const struct ip *address,
-                                    struct error *error)
+/* Adds the records of KIND on the network with ID that have the target ADDRESS. */
+static int add_users_of_target(struct store_tx *tx, int64_t id, enum record_kind kind,
+                               const struct ip *address, struct obstacles *obstacles,
+                               struct error *error)
 {
-    /* An imported record may have targets outside of traffic.targets. They are no obstacle. */
-    const struct tenant_targets all_others = {
-        .subnets = {{.address.family = 4}, {.address.family = 6}},
-        .n_subnets = 2,
-        .floating = address,
-        .n_floating = 1,
-    };
-    struct db_rows rows;
-    int rv = db_query(tx->db, &select_bounds, NULL, tx->arena, &rows, error);
+    struct target_scan scan = {.kind = kind, .network_id = some_i64(id)};
+    struct error why = ERROR_INIT;
+    char text[IP_TEXT_SIZE];
+    int rv;
 
-    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
-        const struct db_value *row = &rows.values[3 * i];
-        struct tenant_targets targets = {.n_subnets = 0};
-
-        rv = read_bounds(tx, row, &targets, error);
-        if (rv == ERROR_NONE && must_not_float(&targets, address)) {
-            rv = check_all_bounds(tx, row[0].integer, &all_others, row[2].bytes.data, error);
+    ip_format(address, text);
+    tenant_refuse_target(text, true, &why);
+    while ((rv = target_scan_next(&scan, tx, error)) == ERROR_NONE && scan.n_rows > 0) {
+        for (size_t i = 0; i < scan.n_rows; i++) {
+            if (target_row_has(&scan.rows[i], address)) {
+                add(obstacles, "%s \"%s\": %s", record_entity(kind)->noun,
+                    scan.rows[i].listen_address, why.message);
+            }
         }
     }
     return rv;
 }
 
-static void list_target(const struct tenant_targets *targets, const char *address,
-                        struct buffer *ips)
+/* ROW is one of select_bounds. */
+static int check_floating_in(struct store_tx *tx, struct target_cache *cache,
+                             const struct db_value *row, const struct ip *address,
+                             struct error *error)
 {
-    struct ip ip;
+    const int64_t id = row[0].integer;
+    struct obstacles obstacles = {.n = 0};
+    struct tenant_targets targets = {.n_subnets = 0};
+    bool may_have = false;
+    int rv = read_bounds(tx, row, &targets, error);
 
-    if (ip_parse(address, &ip) && must_not_float(targets, &ip)) {
-        buffer_append(ips, &ip, sizeof ip);
+    if (rv == ERROR_NONE && must_not_float(&targets, address)) {
+        rv = target_cache_find(cache, tx, id, address, &may_have, error);
     }
+    if (!may_have) {
+        return rv;
+    }
+    rv = add_users_of_target(tx, id, RECORD_FORWARD, address, &obstacles, error);
+    if (rv == ERROR_NONE) {
+        rv = add_users_of_target(tx, id, RECORD_LOAD_BALANCER, address, &obstacles, error);
+    }
+    return rv != ERROR_NONE ? rv : refuse(&obstacles, row[2].bytes.data, error);
+}
+
+int store_dependents_check_floating(struct store_tx *tx, struct target_cache *cache,
+                                    const struct ip *address, struct error *error)
+{
+    struct target_cache own = {0};
+    struct db_rows rows;
+    int rv = db_query(tx->db, &select_bounds, NULL, tx->arena, &rows, error);
+
+    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
+        rv = check_floating_in(tx, cache != NULL ? cache : &own, &rows.values[3 * i], address,
+                               error);
+    }
+    target_cache_close(&own);
+    return rv;
 }
 
 /* ROW is one of select_bounds. */
-static int list_targets(struct store_tx *tx, const struct db_value *row, struct buffer *ips,
-                        struct error *error)
+static int list_targets(struct store_tx *tx, const struct db_value *row, enum record_kind kind,
+                        struct buffer *ips, struct error *error)
 {
+    struct target_scan scan = {.kind = kind, .network_id = some_i64(row[0].integer)};
     struct tenant_targets targets = {.n_subnets = 0};
-    struct frontends all = {.lbs.n_objects = 0};
+    struct ip ip;
     int rv = read_bounds(tx, row, &targets, error);
 
-    rv = rv != ERROR_NONE ? rv : load_frontends(tx, row[0].integer, &all, error);
-    for (size_t i = 0; rv == ERROR_NONE && i < all.lbs.n_objects; i++) {
-        for (size_t k = 0; k < all.lbs.objects[i].n_backends; k++) {
-            list_target(&targets, all.lbs.objects[i].backends[k].target_address, ips);
-        }
-    }
-    for (size_t i = 0; rv == ERROR_NONE && i < all.forwards.n_objects; i++) {
-        const struct network_forward *forward = &all.forwards.objects[i];
-
-        list_target(&targets, string_map_get_or_empty(&forward->frontend.config, "target_address"),
-                    ips);
-        for (size_t k = 0; k < forward->n_ports; k++) {
-            list_target(&targets, forward->ports[k].target_address, ips);
+    while (rv == ERROR_NONE && (rv = target_scan_next(&scan, tx, error)) == ERROR_NONE &&
+           scan.n_rows > 0) {
+        for (size_t i = 0; i < scan.n_rows; i++) {
+            for (const char *json = scan.rows[i].json; target_text_next(&json, &ip);) {
+                if (must_not_float(&targets, &ip)) {
+                    buffer_append(ips, &ip, sizeof ip);
+                }
+            }
         }
     }
     return rv;
@@ -401,7 +473,10 @@ int store_dependents_list_targets(struct store_tx *tx, struct buffer *ips, struc
     int rv = db_query(tx->db, &select_bounds, NULL, tx->arena, &rows, error);
 
     for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
-        rv = list_targets(tx, &rows.values[3 * i], ips, error);
+        rv = list_targets(tx, &rows.values[3 * i], RECORD_LOAD_BALANCER, ips, error);
+        if (rv == ERROR_NONE) {
+            rv = list_targets(tx, &rows.values[3 * i], RECORD_FORWARD, ips, error);
+        }
     }
     return rv == ERROR_NONE && buffer_failed(ips) ? error_no_memory(error) : rv;
 }
@@ -418,7 +493,7 @@ int store_dependents_check_targets(struct store_tx *tx, enum record_kind kind,
         return rv;
     }
     rv = tenant_read_targets(network, &targets, error);
-    rv = rv != ERROR_NONE ? rv : load_floating(tx, NULL, &targets, error);
+    rv = rv != ERROR_NONE ? rv : load_floating_of(tx, kind, record, &targets, error);
     return rv != ERROR_NONE ? rv : tenant_check_targets(&targets, kind, record, error);
 }
 

@@ -12,6 +12,7 @@
 #include "entity/network.h"
 #include "entity/network_frontend.h"
 #include "records/projects.h"
+#include "records/targets.h"
 #include "rules/ip.h"
 #include "rules/record_kind.h"
 #include "store/store.h"
@@ -26,9 +27,10 @@ MUST_CHECK int store_dependents_check_network(struct store_tx *tx, const struct 
  * traffic.targets lists it by itself. The next functions keep that true, whichever comes first. A tenant's
  * record is each record of a project that a restricted certificate can write.
  *
- * Checks the new floating ADDRESS against the records of tenants. */
-MUST_CHECK int store_dependents_check_floating(struct store_tx *tx, const struct ip *address,
-                                               struct error *error);
+ * Checks the new floating ADDRESS against the records of tenants. It reads the targets of each network
+ * whose traffic.targets contain ADDRESS, unless CACHE has them. CACHE may be NULL. */
+MUST_CHECK int store_dependents_check_floating(struct store_tx *tx, struct target_cache *cache,
+                                               const struct ip *address, struct error *error);
 
 /* Appends each struct ip that store_dependents_check_floating() refuses to IPS, in no order, and maybe
  * repeatedly. */

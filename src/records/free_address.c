@@ -191,6 +191,8 @@ void address_cache_close(struct address_cache *cache)
         free(used);
     }
     buffer_close(&cache->served);
+    buffer_close(&cache->not_floating);
+    target_cache_close(&cache->targets);
     *cache = (struct address_cache){0};
 }
 
@@ -199,6 +201,7 @@ void address_cache_forget_networks(struct address_cache *cache)
     for (struct used_addresses *used = cache->uplinks; used != NULL; used = used->next) {
         used->has_reserved = false;
     }
+    buffer_reset(&cache->not_floating);
 }
 
 /* -- The search ------------------------------------------------------------ */
@@ -211,7 +214,6 @@ struct search {
     int family;
     bool is_served;
     bool is_floating;
-    struct buffer targets; /* Of tenants, like USED. Empty until the search meets one. */
     struct address_cache *cache;
     struct used_addresses *used; /* Of UPLINK, in CACHE. */
     bool is_found;
@@ -329,12 +331,15 @@ static int add_conflict(struct search *search, const struct ip *ip, struct error
     return rv != ERROR_NONE ? rv : sort_used(&cache->served, error);
 }
 
-/* The search for a floating address has met a tenant's target. It skips all of them from now on. */
+/* The search for a floating address has met a tenant's target. The request skips all of them from now on. */
 static int load_targets(struct search *search, struct error *error)
 {
-    int rv = store_dependents_list_targets(search->tx, &search->targets, error);
+    struct buffer *targets = &search->cache->not_floating;
+    int rv;
 
-    return rv != ERROR_NONE ? rv : sort_used(&search->targets, error);
+    buffer_reset(targets);
+    rv = store_dependents_list_targets(search->tx, targets, error);
+    return rv != ERROR_NONE ? rv : sort_used(targets, error);
 }
 
 /* Makes IP the result, unless the request has used it since the cache was filled, it is served
@@ -348,8 +353,8 @@ static int try_address(struct search *search, const struct ip *ip, struct error 
     if (rv != ERROR_NONE) {
         return rv;
     }
-    if (search->is_floating && search->targets.size == 0) {
-        rv = store_dependents_check_floating(search->tx, ip, error);
+    if (search->is_floating) {
+        rv = store_dependents_check_floating(search->tx, &search->cache->targets, ip, error);
     }
     if (rv == ERROR_INVALID) {
         error_clear(error);
@@ -403,7 +408,7 @@ static int search_subnet(struct search *search, const struct ip_subnet *route,
         if (!find_end_of_reserved(&search->used->reserved, &ip, &last) &&
             !find_end_of_used(&search->used->ips, &ip, &last) &&
             !(search->is_served && find_end_of_used(&search->cache->served, &ip, &last)) &&
-            !find_end_of_used(&search->targets, &ip, &last) &&
+            !(search->is_floating && find_end_of_used(&search->cache->not_floating, &ip, &last)) &&
             may_choose(search, route, subnet, &ip)) {
             rv = try_address(search, &ip, error);
         }
@@ -518,7 +523,6 @@ int free_address_find(struct address_cache *cache, struct store_tx *tx,
         address_cache_close(cache); /* The request may have freed an address. */
         rv = search_with_cache(&search, error);
     }
-    buffer_close(&search.targets);
     if (rv != ERROR_NONE) {
         return rv;
     }

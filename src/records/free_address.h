@@ -5,6 +5,7 @@
 #include "base/buffer.h"
 #include "entity/network.h"
 #include "entity/project.h"
+#include "records/targets.h"
 #include "rules/ip.h"
 #include "store/store.h"
 
@@ -12,11 +13,16 @@ struct used_addresses;
 
 /* Caches the addresses in use for one run of a request, so that it reads them once for all its
  * searches. It needn't learn of the request's changes of frontends. A zeroed struct is an empty
- * cache. All members are private. */
+ * cache. */
 struct address_cache {
+    struct target_cache targets; /* This one must learn of them. */
+
+    /* Private. */
     struct used_addresses *uplinks;
     struct buffer served; /* Of struct ip: addresses of served networks, but maybe not all. */
     unsigned n_conflicts; /* How often an address was served that SERVED didn't have. */
+    struct buffer
+        not_floating; /* Of struct ip: the targets of tenants, once a search has met one. */
 };
 
 void address_cache_close(struct address_cache *cache);

@@ -285,8 +285,8 @@ static int create(struct store_frontend_request *r, struct store_tx *tx,
         rv = tenant_check_frontend(tx->rights, r->kind, NULL, &record.frontend, network, error);
     }
     if (rv == ERROR_NONE && r->kind == RECORD_ADDRESS) {
-        rv = store_blame(store_dependents_check_floating(tx, &address.ip, error), "listen_address",
-                         error);
+        rv = store_blame(store_dependents_check_floating(tx, r->targets, &address.ip, error),
+                         "listen_address", error);
     } else if (rv == ERROR_NONE && rights_are_restricted(tx->rights)) {
         rv = store_dependents_check_targets(tx, r->kind, &record.frontend, network, error);
     }
@@ -304,6 +304,7 @@ static int create(struct store_frontend_request *r, struct store_tx *tx,
         return store_blame(rv, "listen_address", error);
     }
     config_drop_empty(&record.frontend.config);
+    target_cache_add(r->targets, r->kind, &record.frontend);
     rv = frontend_record_create(tx, &record, &id, error);
     if (rv == ERROR_CONFLICT) {
         return already_exists(r, error);
@@ -399,6 +400,7 @@ static int update(const struct store_frontend_request *r, struct store_tx *tx,
     if (rv != ERROR_NONE || (!is_adopted && frontend_record_equal(current, &record))) {
         return rv;
     }
+    target_cache_add(r->targets, r->kind, &record.frontend);
     rv = frontend_record_update(tx, &record, error);
     if (rv == ERROR_NONE) {
         rv = owner_get(tx, r->kind, record.frontend.id, tx->arena, frontend_record_owner(&record),

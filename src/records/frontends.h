@@ -30,6 +30,7 @@ struct store_frontend_request {
     struct address_cache *addresses;
     /* May be NULL. Outputs may then point into it, and are valid until its next use. */
     struct network_cache *networks;
+    struct target_cache *targets; /* May be NULL. All changes of one run must have the same. */
 
     /* Outputs, in base.arena. */
     struct network_frontend *record; /* Get: the start of the struct of KIND. */

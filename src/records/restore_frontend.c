@@ -11,6 +11,7 @@
 
 struct restore {
     struct store_tx *tx;
+    struct target_cache *targets; /* May be NULL. */
     struct store_projects projects;
     struct network network;
     struct frontend_address address;
@@ -57,7 +58,8 @@ static int warn(const struct restore *restore, struct warnings *warnings, struct
                                &restore->network, error);
     if (rv == ERROR_NONE) {
         rv = address->kind == RECORD_ADDRESS
-                 ? store_dependents_check_floating(restore->tx, &address->ip, error)
+                 ? store_dependents_check_floating(restore->tx, restore->targets, &address->ip,
+                                                   error)
                  : store_dependents_check_targets(restore->tx, address->kind,
                                                   &restore->record.frontend, &restore->network,
                                                   error);
@@ -113,6 +115,7 @@ static int put(struct restore *restore, const struct frontend_record *current,
         rv = warn(restore, warnings, error);
     }
     if (rv == ERROR_NONE) {
+        target_cache_add(restore->targets, restore->record.kind, &restore->record.frontend);
         rv = current == NULL ? create(restore, error) : replace(restore, error);
     }
     if (rv != ERROR_NONE) {
@@ -125,7 +128,7 @@ int store_frontend_restore(struct store_request *request, struct store_tx *tx,
                            struct warnings *warnings, struct error *error)
 {
     const struct store_frontend_request *r = (const struct store_frontend_request *)request;
-    struct restore restore = {.tx = tx};
+    struct restore restore = {.tx = tx, .targets = r->targets};
     struct frontend_address *address = &restore.address;
     struct frontend_record current = {.kind = r->kind};
     bool is_new;

@@ -6,6 +6,7 @@
 #include "rules/text.h"
 #include "rules/ties.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define TRAFFIC_PREFIX "traffic."
@@ -54,14 +55,15 @@ int tenant_read_targets(const struct network *network, struct tenant_targets *re
     return ERROR_NONE;
 }
 
+static int compare_ips(const void *a, const void *b)
+{
+    return ip_compare(a, b);
+}
+
 static bool is_floating(const struct tenant_targets *targets, const struct ip *ip)
 {
-    for (size_t i = 0; i < targets->n_floating; i++) {
-        if (ip_compare(&targets->floating[i], ip) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return targets->n_floating > 0 &&
+           bsearch(ip, targets->floating, targets->n_floating, sizeof *ip, compare_ips) != NULL;
 }
 
 bool tenant_targets_admit(const struct tenant_targets *targets, const struct ip *ip, bool floats)
@@ -75,6 +77,14 @@ bool tenant_targets_admit(const struct tenant_targets *targets, const struct ip 
     return false;
 }
 
+int tenant_refuse_target(const char *address, bool floats, struct error *error)
+{
+    return error_set(
+        error, ERROR_INVALID, "Target address %s is %s the network's " TENANT_TARGETS_KEY,
+        TEXT_QUOTED(address),
+        floats ? "a floating address, and so must be listed by itself in" : "not within");
+}
+
 static int check_target(const struct tenant_targets *targets, const char *address,
                         const char *field, struct error *error)
 {
@@ -85,9 +95,7 @@ static int check_target(const struct tenant_targets *targets, const char *addres
     if (is_address && tenant_targets_admit(targets, &ip, floats)) {
         return ERROR_NONE;
     }
-    error_set(error, ERROR_INVALID, "Target address %s is %s the network's " TENANT_TARGETS_KEY,
-              TEXT_QUOTED(address),
-              floats ? "a floating address, and so must be listed by itself in" : "not within");
+    tenant_refuse_target(address, floats, error);
     return error_in_field(error, "%s", field);
 }
 

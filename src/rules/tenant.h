@@ -17,7 +17,7 @@
 struct tenant_targets {
     struct ip_subnet subnets[TENANT_TARGETS_MAX];
     size_t n_subnets;
-    /* Borrowed. They lead to a node, so only a subnet of that one address admits them. */
+    /* Borrowed; ascending. They lead to a node, so only a subnet of that one address admits them. */
     const struct ip *floating;
     size_t n_floating;
 };
@@ -33,6 +33,9 @@ MUST_CHECK int tenant_read_targets(const struct network *network,
 
 /* True: the subnets of TARGETS admit IP. FLOATS: it is, or would be, a floating address. */
 bool tenant_targets_admit(const struct tenant_targets *targets, const struct ip *ip, bool floats);
+
+/* Sets ERROR_INVALID for the target ADDRESS, which isn't admitted, and returns it. */
+int tenant_refuse_target(const char *address, bool floats, struct error *error);
 
 /* Checks that TARGETS have all targets of RECORD, the struct of KIND. Checks of health go only to
  * targets. ERROR_INVALID, with the field. */

@@ -316,6 +316,9 @@ static int run_step(const struct record_op *op, const struct record_view *curren
     const struct collection *collection = op->collection;
     int rv;
 
+    if (is_frontend(op)) {
+        ((struct store_frontend_request *)op->request)->targets = &run->addresses.targets;
+    }
     if (op->type == RECORD_OP_RESTORE) {
         return collection->restore(op->request, tx, run->warnings, error);
     }
