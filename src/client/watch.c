@@ -8,6 +8,7 @@
 #include "client/poller.h"
 #include "client/collector.h"
 #include "client/remote.h"
+#include "client/watch_target.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -175,6 +176,14 @@ int lbstate_watch_open(const struct lbstate_client *client,
     }
     *ret_watch = watch;
     return LBSTATE_OK;
+}
+
+int client_watch_set_target(struct lbstate_watch *watch, const char *address,
+                            struct lbstate_error *error)
+{
+    assert(watch->transfer == NULL);
+    path_add_query(&watch->target, "target_address", address);
+    return buffer_failed(&watch->target) ? client_no_memory(error) : LBSTATE_OK;
 }
 
 static void disconnect(struct lbstate_watch *watch)

@@ -2,14 +2,18 @@
 
 #include "base/log.h"
 #include "records/owners.h"
+#include "records/targets.h"
 
 #include <string.h>
 
 struct scan {
     struct store_tx *tx;
+    const struct record_filter *filter;
+    struct record_cursor *cursor;
     bool (*take)(const struct change *change, void *data);
     void *data;
     bool goes_on;
+    size_t n_searched;
 };
 
 bool record_filter_passes(const struct record_filter *filter, const struct change *change)
@@ -25,21 +29,18 @@ static const char *text_of(const struct db_value *value)
     return value->type == DB_TEXT ? value->bytes.data : "";
 }
 
-static int pass_on(struct scan *scan, enum record_kind kind, const struct db_value *row,
+/* CHANGE has the names of the record of KIND with ID. */
+static int pass_on(struct scan *scan, enum record_kind kind, int64_t id, struct change change,
                    struct error *error)
 {
-    struct change change = {.type = CHANGE_CREATE,
-                            .kind = kind,
-                            .project = text_of(&row[KIND_COLUMN_PROJECT]),
-                            .network = text_of(&row[KIND_COLUMN_NETWORK]),
-                            .name = text_of(&row[KIND_COLUMN_NAME])};
     struct arena arena = {0};
     void *object = arena_calloc(&arena, 1, record_entity(kind)->stored->size);
     int rv = object == NULL ? error_no_memory(error)
-                            : owner_get_record(scan->tx, kind, row[KIND_COLUMN_ID].integer, &arena,
-                                               object, error);
+                            : owner_get_record(scan->tx, kind, id, &arena, object, error);
 
     if (rv == ERROR_NONE) {
+        change.type = CHANGE_CREATE;
+        change.kind = kind;
         change.object = object;
         scan->goes_on = scan->take(&change, scan->data);
     } else if (rv == ERROR_CORRUPT) {
@@ -51,38 +52,129 @@ static int pass_on(struct scan *scan, enum record_kind kind, const struct db_val
     return rv;
 }
 
+static bool wants(const struct scan *scan, enum record_kind kind)
+{
+    return (scan->filter->kinds & 1U << kind) != 0 && record_kind_is_stored(scan->tx, kind);
+}
+
+static void end_kind(struct scan *scan)
+{
+    *scan->cursor = (struct record_cursor){.kind = scan->cursor->kind + 1};
+}
+
+/* Passes on the next records of the cursor's kind. */
+static int read_page(struct scan *scan, struct error *error)
+{
+    const struct record_filter *filter = scan->filter;
+    struct record_cursor *cursor = scan->cursor;
+    const enum record_kind kind = (enum record_kind)cursor->kind;
+    const struct db_value params[] = {
+        cursor->has_id ? db_integer(cursor->id) : db_null(),
+        filter->project != NULL ? db_text(filter->project) : db_null(),
+        filter->network != NULL ? db_text(filter->network) : db_null(),
+    };
+    struct db_rows rows = {.n_rows = 0};
+    struct arena arena = {0};
+    int rv = db_query(scan->tx->db, record_entity(kind)->scan, params, &arena, &rows, error);
+
+    if (rv == ERROR_NONE && rows.n_rows == 0) {
+        end_kind(scan);
+    }
+    for (size_t i = 0; rv == ERROR_NONE && scan->goes_on && i < rows.n_rows; i++) {
+        const struct db_value *row = &rows.values[i * (KIND_COLUMN_NAME + 1)];
+        const struct change names = {.project = text_of(&row[KIND_COLUMN_PROJECT]),
+                                     .network = text_of(&row[KIND_COLUMN_NETWORK]),
+                                     .name = text_of(&row[KIND_COLUMN_NAME])};
+
+        cursor->has_id = true;
+        cursor->id = row[KIND_COLUMN_ID].integer;
+        if (rights_have_project(filter->rights, names.project)) {
+            rv = pass_on(scan, kind, cursor->id, names, error);
+        }
+    }
+    arena_close(&arena);
+    return rv;
+}
+
+/* Passes on the record of ROW, its holder and its health. */
+static int pass_on_found(struct scan *scan, enum record_kind kind, const struct target_row *row,
+                         struct error *error)
+{
+    static const struct db_stmt select_ids = {
+        .name = "record_scan.holder_and_health",
+        .sql = "SELECT ?3,"
+               " (SELECT id FROM traffic_holders WHERE network_id = ?1 AND listen_address = ?2),"
+               " (SELECT id FROM traffic_health WHERE network_id = ?1 AND listen_address = ?2)",
+        .n_params = 3,
+        .n_columns = 3,
+    };
+    const enum record_kind kinds[] = {kind, RECORD_HOLDER, RECORD_HEALTH};
+    const struct db_value params[] = {db_integer(row->network_id), db_text(row->listen_address),
+                                      db_integer(row->id)};
+    const struct change names = {
+        .project = row->project, .network = row->network, .name = row->listen_address};
+    struct arena arena = {0};
+    struct db_rows ids;
+    int rv = db_query(scan->tx->db, &select_ids, params, &arena, &ids, error);
+
+    for (size_t i = 0; rv == ERROR_NONE && i < sizeof kinds / sizeof kinds[0]; i++) {
+        if (ids.values[i].type == DB_INTEGER && wants(scan, kinds[i])) {
+            rv = pass_on(scan, kinds[i], ids.values[i].integer, names, error);
+        }
+    }
+    arena_close(&arena);
+    return rv;
+}
+
+/* As read_page(), for the load balancers or forwards with the filter's target. */
+static int search_page(struct scan *scan, struct error *error)
+{
+    const struct record_filter *filter = scan->filter;
+    struct record_cursor *cursor = scan->cursor;
+    struct target_scan page = {.kind = (enum record_kind)cursor->kind,
+                               .project = filter->project,
+                               .network = filter->network,
+                               .after = {.set = cursor->has_id, .value = cursor->id}};
+    int rv = target_scan_next(&page, scan->tx, error);
+
+    if (rv == ERROR_NONE && page.n_rows == 0) {
+        end_kind(scan);
+    }
+    for (size_t i = 0; rv == ERROR_NONE && scan->goes_on && i < page.n_rows; i++) {
+        const struct target_row *row = &page.rows[i];
+
+        cursor->has_id = true;
+        cursor->id = row->id;
+        if (rights_have_project(filter->rights, row->project) &&
+            target_row_has(row, &filter->target)) {
+            rv = pass_on_found(scan, page.kind, row, error);
+        }
+        scan->goes_on &= ++scan->n_searched < RECORD_SEARCH_MAX;
+    }
+    target_scan_close(&page);
+    return rv;
+}
+
 int record_scan(struct store_tx *tx, const struct record_filter *filter,
                 struct record_cursor *cursor, bool (*take)(const struct change *change, void *data),
                 void *data, struct error *error)
 {
-    struct scan scan = {.tx = tx, .take = take, .data = data, .goes_on = true};
+    struct scan scan = {
+        .tx = tx, .filter = filter, .cursor = cursor, .take = take, .data = data, .goes_on = true};
+    const bool has_target = filter->target.family != 0;
     int rv = ERROR_NONE;
 
     while (rv == ERROR_NONE && scan.goes_on && cursor->kind < RECORD_N_KINDS) {
-        const struct db_value params[] = {
-            cursor->has_id ? db_integer(cursor->id) : db_null(),
-            filter->project != NULL ? db_text(filter->project) : db_null(),
-            filter->network != NULL ? db_text(filter->network) : db_null(),
-        };
-        struct db_rows rows = {.n_rows = 0};
-        struct arena arena = {0};
+        const enum record_kind kind = (enum record_kind)cursor->kind;
 
-        if ((filter->kinds & 1U << cursor->kind) != 0 && record_kind_is_stored(tx, cursor->kind)) {
-            rv = db_query(tx->db, record_entity(cursor->kind)->scan, params, &arena, &rows, error);
+        if (has_target && (kind == RECORD_LOAD_BALANCER || kind == RECORD_FORWARD)) {
+            rv = search_page(&scan, error);
+        } else if (wants(&scan, kind) &&
+                   (!has_target || kind == RECORD_PROJECT || kind == RECORD_NETWORK)) {
+            rv = read_page(&scan, error);
+        } else {
+            end_kind(&scan);
         }
-        if (rv == ERROR_NONE && rows.n_rows == 0) {
-            *cursor = (struct record_cursor){.kind = cursor->kind + 1};
-        }
-        for (size_t i = 0; rv == ERROR_NONE && scan.goes_on && i < rows.n_rows; i++) {
-            const struct db_value *row = &rows.values[i * (KIND_COLUMN_NAME + 1)];
-
-            cursor->has_id = true;
-            cursor->id = row[KIND_COLUMN_ID].integer;
-            if (rights_have_project(filter->rights, text_of(&row[KIND_COLUMN_PROJECT]))) {
-                rv = pass_on(&scan, (enum record_kind)cursor->kind, row, error);
-            }
-        }
-        arena_close(&arena);
     }
     return rv;
 }

@@ -2,6 +2,7 @@
 the place of lbtrafficd."""
 import concurrent.futures
 import contextlib
+import itertools
 import json
 import select
 import shlex
@@ -314,6 +315,58 @@ def test_waiting_ends_with_the_last_report(server):
         assert f"{H4}:8080 (drained) {H4}:8081 (draining) " in listed, listed
         report(server, "203.0.113.1", drained=["a", "b"])
         equal((waiter.stdout.read(), waiter.wait()), (f"Host {H4} is drained\n", 0))
+
+
+def test_a_record_that_gets_the_host_later_comes_with_its_holder(server):
+    checked = {"healthcheck": "true"}
+    transact(server, [balancer("203.0.113.1", backend("a", H4), config=checked),
+                      balancer("203.0.113.2", backend("a", H5), config=checked)])
+    with holding(server):
+        report(server, "203.0.113.1", [target(H4, "offline")])
+        report(server, "203.0.113.2", [target(H5, "online")])
+        lbctl(server, f"host drain {H4}")
+        with subprocess.Popen(command(server, f"host drain {H4} --wait --timeout {LIMIT_S}"),
+                              text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as waiter:
+            equal(waiter.stdout.readline(), f"Host {H4}: nothing to change\n")
+            transact(server, [lb_op("patch", "203.0.113.2", network="lan", record={
+                "backends": [backend("a", H5), backend("b", H4, state="drain")]})])
+            report(server, "203.0.113.1", [target(H4, "offline")], drained=["a"])
+            lbctl(server, f"host wait {H4} --timeout 1", 4)
+            equal(waiter.poll(), None)
+            report(server, "203.0.113.2", [target(H5, "online")], drained=["b"])
+            output, errors = waiter.communicate()
+    equal((output, waiter.returncode), (f"Host {H4} is drained\n", 0))
+    assert "No lbtrafficd holds" not in errors, errors
+
+
+def test_only_targets_lead_to_a_host(server):
+    def watched(query):
+        with server.send("GET", f"/2.0/watch?since=0&network=lan&{query}") as stream:
+            lines = itertools.takewhile(lambda line: line["type"] != "progress",
+                                        map(json.loads, stream))
+            return [(line["kind"], line["name"]) for line in lines]
+
+    text = f'"target_address":"{H4}"'
+    transact(server, [
+        balancer("203.0.113.1", backend("a", H5), backend("b", H4)),
+        balancer("203.0.113.2", backend("target_address", H4 + "0", description=text)),
+        balancer("203.0.113.3", backend("a", H5)),
+        op("create", "forward", network="lan", record={
+            "listen_address": "203.0.113.8", "config": {'user."target_address': H4, "user.a": text}}),
+        op("create", "forward", network="lan", record={
+            "listen_address": "203.0.113.9", "config": {"target_address": H4}})])
+    server.lbctl("sql", "UPDATE networks_load_balancers SET backends = replace(backends,"
+                 f""" ':"{H5}"', ' : "::FFFF:a00:4"') WHERE listen_address = '203.0.113.3'""")
+    with holding(server):
+        report(server, "203.0.113.1", [target(H4, "online")])
+        report(server, "203.0.113.2", [target(H4 + "0", "online")])
+        wait_for("the holders", lambda: len(watched("kind=holder")) == 5)
+        equal(watched(f"target_address={H4}"), [
+            ("network", "lan"),
+            ("load-balancer", "203.0.113.1"), ("holder", "203.0.113.1"), ("health", "203.0.113.1"),
+            ("load-balancer", "203.0.113.3"), ("holder", "203.0.113.3"),
+            ("forward", "203.0.113.9"), ("holder", "203.0.113.9")])
+        equal(watched(f"target_address=::ffff:{H4}&kind=health"), [("health", "203.0.113.1")])
 
 
 def test_a_disabled_host_is_not_called_drained(server):

@@ -2,7 +2,8 @@
 import signal
 
 from cluster import CURRENT, running_cluster, step, wait_for
-from watching import Watch, add_uplink_and_network, address, create, stored_descriptions, write
+from watching import (Watch, add_uplink_and_network, address, create, stored_descriptions, summary,
+                      write)
 
 
 class Resuming:
@@ -68,6 +69,9 @@ def test_each_member_streams_the_changes():
         last = add(first, range(10, 40), 20_000)
         assert Resuming(spare, begin).until(last) == expected
         assert all_records(spare, last) == stored_descriptions(first)
+        assert summary(Watch(spare, "since=0&target_address=10.10.10.4").until(last)) == [
+            (last, "create", "project", "default"), (last, "create", "network", "UPLINK"),
+            (last, "create", "network", "ovn0")]
         assert Watch(spare, f"since={last + 1000}").status == 410
         assert Watch(spare, f"since={last}&history=other").status == 410
         wait_for("a refusal of the spare's own copy",

@@ -96,6 +96,7 @@ def test_bad_queries_name_their_parameter(member):
             ("since=" + "9" * 20, 400, "since"), ("since=1&since=2", 400, "since"),
             ("kind=member", 400, "kind"), ("kind=forward,", 400, "kind"),
             ("kind=forward&kind=member", 400, "kind"),
+            ("target_address=web1", 400, "target_address"),
             ("project=" + "p" * 256, 400, "project"), ("revision=1", 400, "revision"),
             ("since=9223372036854775807", 410, "since"), ("since=1&history=other", 410, "history")]:
         watch = Watch(member, query)

@@ -131,6 +131,10 @@ static int make_page(struct store_request *request, struct store_tx *tx, struct 
     reader->next = reader->cursor;
     buffer_reset(&reader->lines);
     rv = record_scan(tx, &reader->filter, &reader->next, add_line, reader, error);
+    if (reader->lines.size == 0 && reader->next.kind < RECORD_N_KINDS) {
+        /* A client gives a silent stream up. */
+        watch_lines_mark(&reader->lines, reader->revision, "searching");
+    }
     return rv == ERROR_NONE && buffer_failed(&reader->lines) ? error_no_memory(error) : rv;
 }
 
@@ -259,6 +263,12 @@ static int read_there(struct moment_reader *reader, struct error *error)
                   reader->history, reader->min_revision, reader->filter.kinds);
     url_append_parameter(target, "project", reader->filter.project);
     url_append_parameter(target, "network", reader->filter.network);
+    if (reader->filter.target.family != 0) {
+        char address[IP_TEXT_SIZE];
+
+        ip_format(&reader->filter.target, address);
+        url_append_parameter(target, "target_address", address);
+    }
     if (reader->has_begun) {
         format_cursor(reader, cursor);
         url_append_parameter(target, "cursor", cursor);
@@ -333,6 +343,7 @@ void moments_serve(struct moments *moments, struct api_call *call)
 {
     const struct http_request *http = call->http;
     const char *cursor = http_query_get(http, "cursor");
+    const char *target = http_query_get(http, "target_address");
     struct moment_reader *reader = api_alloc(call, sizeof *reader);
     struct error error;
     int64_t kinds;
@@ -343,7 +354,8 @@ void moments_serve(struct moments *moments, struct api_call *call)
     reader->history = http_query_get(http, "history");
     if (reader->history == NULL || !parse_numbers(http_query_get(http, "kinds"), &kinds, 1) ||
         !parse_numbers(http_query_get(http, "min"), &reader->min_revision, 1) ||
-        (cursor != NULL && !parse_cursor(cursor, reader))) {
+        (cursor != NULL && !parse_cursor(cursor, reader)) ||
+        (target != NULL && !ip_parse(target, &reader->filter.target))) {
         api_fail(call, ERROR_INVALID, "A parameter is missing or malformed");
         return;
     }
@@ -351,7 +363,8 @@ void moments_serve(struct moments *moments, struct api_call *call)
     reader->moments = moments;
     reader->filter = (struct record_filter){.kinds = (unsigned)kinds & RECORD_KINDS_ALL,
                                             .project = http_query_get(http, "project"),
-                                            .network = http_query_get(http, "network")};
+                                            .network = http_query_get(http, "network"),
+                                            .target = reader->filter.target};
     reader->done = send_page;
     if (read_here(reader, &error) != ERROR_NONE) {
         response_error(call, &error);

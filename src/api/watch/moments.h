@@ -3,7 +3,7 @@
  * A moment is an image of the replica. It keeps old pages of the database in memory, so there are
  * only a few, and readers share them. A member without a fresh replica reads one of the leader:
  *
- *     GET /internal/cluster/records?history=H&min=REVISION&kinds=BITS&project=&network=
+ *     GET /internal/cluster/records?history=H&min=REVISION&kinds=BITS&project=&network=&target_address=
  *
  * The response has the lines, and the header Lbstate-Cursor. Its value is the parameter "cursor" for the next page. All functions run on the loop. */
 #ifndef LBSTATE_API_WATCH_MOMENTS_H

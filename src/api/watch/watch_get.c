@@ -31,7 +31,9 @@ static int parse_query(const struct http_request *http, struct watch_call *w, st
     struct record_filter *filter = &w->query.filter;
     const char *consistency = http_query_get(http, "consistency"); /* The relay checks it. */
     const char *since = NULL;
-    int rv = filter_query_read(http, "since history project network consistency", filter, error);
+    const char *target = NULL;
+    int rv = filter_query_read(http, "since history project network target_address consistency",
+                               filter, error);
 
     if (rv == ERROR_NONE) {
         rv = filter_query_get(http, "since", &since, error);
@@ -39,8 +41,14 @@ static int parse_query(const struct http_request *http, struct watch_call *w, st
     if (rv == ERROR_NONE) {
         rv = filter_query_get(http, "history", &w->wanted_history, error);
     }
+    if (rv == ERROR_NONE) {
+        rv = filter_query_get(http, "target_address", &target, error);
+    }
     if (rv != ERROR_NONE) {
         return rv;
+    }
+    if (target != NULL && !ip_parse(target, &filter->target)) {
+        return query_refuse(error, "target_address", "expected an IP address");
     }
     if (since != NULL && !change_parse_revision(since, &w->query.since)) {
         return query_refuse(error, "since", "expected a revision");

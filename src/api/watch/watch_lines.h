@@ -6,7 +6,7 @@
 #include "records/record_scan.h"
 #include "store/change_log.h"
 
-/* TYPE is "progress" or "reset". */
+/* TYPE is "progress", "reset" or "searching". */
 void watch_lines_mark(struct buffer *out, int64_t revision, const char *type);
 
 /* CHANGE is a create, an update or a delete. Its record is its OBJECT if it has one. */

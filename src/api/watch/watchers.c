@@ -569,6 +569,7 @@ static struct watcher *new_watcher(struct watchers *watchers, const struct watch
     memcpy(watcher->fingerprint, peer->fingerprint, sizeof watcher->fingerprint);
     queue_init(&watcher->waiting);
     watcher->filter.kinds = filter->kinds;
+    watcher->filter.target = filter->target;
     watcher->filter.project = copy_name(&names, filter->project);
     watcher->filter.network = copy_name(&names, filter->network);
     snprintf(watcher->history, sizeof watcher->history, "%s", query->history);

@@ -317,7 +317,7 @@ static int run(struct ctl *ctl, struct change *change, const char *done,
 {
     int rv = host_parse(ctl, &change->host, error);
 
-    change->inventory = (struct inventory){.ctl = ctl, .keeps_lines = true};
+    change->inventory = (struct inventory){.ctl = ctl, .keeps_lines = true, .host = &change->host};
     change->operations_max = LBSTATE_OPERATIONS_MAX;
     rv = rv != LBSTATE_OK ? rv : inventory_open(&change->inventory, NULL, error);
     rv = rv != LBSTATE_OK ? rv : host_check_backends(&change->inventory, &change->host, error);

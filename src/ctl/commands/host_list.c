@@ -261,8 +261,8 @@ static int print(struct inventory *inventory, const struct in6_addr *host,
 int verb_host_list(struct ctl *ctl, struct lbstate_error *error)
 {
     const bool has_host = ctl->arguments->n_words > 0;
-    struct inventory inventory = {.ctl = ctl};
     struct in6_addr host;
+    struct inventory inventory = {.ctl = ctl, .host = has_host ? &host : NULL};
     int rv = list_check(ctl, has_host ? columns_of_uses : columns_of_hosts, error);
 
     if (rv == LBSTATE_OK && has_host) {
@@ -275,7 +275,7 @@ int verb_host_list(struct ctl *ctl, struct lbstate_error *error)
     }
     if (rv == LBSTATE_OK) {
         own_view_apply(&inventory);
-        rv = print(&inventory, has_host ? &host : NULL, error);
+        rv = print(&inventory, inventory.host, error);
     }
     inventory_close(&inventory);
     return rv;

@@ -212,8 +212,8 @@ int host_await(struct inventory *inventory, const struct in6_addr *host,
 
 int verb_host_wait(struct ctl *ctl, struct lbstate_error *error)
 {
-    struct inventory inventory = {.ctl = ctl};
     struct in6_addr host;
+    struct inventory inventory = {.ctl = ctl, .host = &host};
     int rv = host_parse(ctl, &host, error);
 
     rv = rv != LBSTATE_OK ? rv : inventory_open(&inventory, NULL, error);

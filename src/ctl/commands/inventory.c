@@ -1,6 +1,8 @@
 #include "ctl/commands/inventory.h"
 
 #include "base/clock.h"
+#include "client/watch_target.h"
+#include "ctl/commands/endpoint.h"
 #include "ctl/commands/record.h"
 #include "ctl/io/text.h"
 #include "ctl/io/xjson.h"
@@ -140,16 +142,83 @@ static void take_record(struct inventory_entry *entry, struct lbstate_change *ch
     change->record.any = NULL;
 }
 
-static void take_change(struct inventory *inventory, struct lbstate_change *change)
+static bool is_host(const struct inventory *inventory, const char *target)
+{
+    struct in6_addr address;
+
+    return endpoint_parse_address(target, &address) &&
+           memcmp(&address, inventory->host, sizeof address) == 0;
+}
+
+/* True: CHANGE has a load balancer or forward with the inventory's host as a target. */
+static bool leads_to_host(const struct inventory *inventory, const struct lbstate_change *change)
+{
+    const struct lbstate_load_balancer *lb =
+        change->kind == LBSTATE_KIND_LOAD_BALANCER ? change->record.load_balancer : NULL;
+    const struct lbstate_forward *forward =
+        change->kind == LBSTATE_KIND_FORWARD ? change->record.forward : NULL;
+    bool leads =
+        forward != NULL &&
+        is_host(inventory, inventory_config(forward->config, forward->n_config, "target_address"));
+
+    for (size_t i = 0; !leads && lb != NULL && i < lb->n_backends; i++) {
+        leads = is_host(inventory, lb->backends[i].target_address);
+    }
+    for (size_t i = 0; !leads && forward != NULL && i < forward->n_ports; i++) {
+        leads = is_host(inventory, forward->ports[i].target_address);
+    }
+    return leads;
+}
+
+/* True: the inventory has the record of CHANGE. For a holder or a health, the entry suffices, because they
+ * are deleted after their record. */
+static bool has_record(const struct inventory *inventory, const struct lbstate_change *change)
+{
+    const struct inventory_entry *entry =
+        inventory_find(inventory, change->project, change->network, change->name);
+
+    return entry != NULL && (change->kind != LBSTATE_KIND_LOAD_BALANCER || entry->lb != NULL) &&
+           (change->kind != LBSTATE_KIND_FORWARD || entry->forward != NULL);
+}
+
+/* NULL: CHANGE isn't about one of the inventory's networks. */
+static struct inventory_network *find_network(const struct inventory *inventory,
+                                              const struct lbstate_change *change)
 {
     const size_t i = find_index(inventory, change->project, change->network, "");
-    struct inventory_network *network = i != SIZE_MAX ? &inventory->networks[i] : NULL;
 
-    if (network == NULL || strcmp(network->project, change->project) != 0) {
+    return i != SIZE_MAX && strcmp(inventory->networks[i].project, change->project) == 0
+               ? &inventory->networks[i]
+               : NULL;
+}
+
+/* True: EVENT gives the host to a record whose holder and health the inventory has left out. */
+static bool needs_all_again(const struct inventory *inventory,
+                            const struct lbstate_watch_event *event)
+{
+    for (size_t i = 0; inventory->host != NULL && i < event->n_changes; i++) {
+        const struct lbstate_change *change = event->changes[i];
+
+        if (change->type == LBSTATE_CHANGE_UPDATE && leads_to_host(inventory, change) &&
+            find_network(inventory, change) != NULL && !has_record(inventory, change)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void take_change(struct inventory *inventory, struct lbstate_change *change)
+{
+    struct inventory_network *network = find_network(inventory, change);
+
+    if (network == NULL) {
         return;
     }
     if (change->kind != LBSTATE_KIND_NETWORK) {
-        take_record(get_entry(inventory, network, change->name), change);
+        if (inventory->host == NULL || leads_to_host(inventory, change) ||
+            has_record(inventory, change)) {
+            take_record(get_entry(inventory, network, change->name), change);
+        }
     } else if (change->record.network != NULL) {
         const struct lbstate_network *record = change->record.network;
         const char *announce =
@@ -162,7 +231,29 @@ static void take_change(struct inventory *inventory, struct lbstate_change *chan
     }
 }
 
-/* *RET_TYPE is 0 if there was no event until DEADLINE_US. */
+/* Opens a watch, in place of the present one. Its first records are all of one moment. */
+static int start_watch(struct inventory *inventory, struct lbstate_error *error)
+{
+    struct lbstate_problem problem;
+    char host[INET6_ADDRSTRLEN];
+    int rv;
+
+    lbstate_watch_close(inventory->watch);
+    inventory->watch = NULL;
+    rv = lbstate_watch_open(inventory->ctl->client, &inventory->options, &inventory->watch,
+                            &problem);
+    if (rv != LBSTATE_OK) {
+        *error = problem.error;
+        return rv;
+    }
+    if (!inventory->sends_host) {
+        return LBSTATE_OK;
+    }
+    endpoint_format_address(inventory->host, host);
+    return client_watch_set_target(inventory->watch, host, error);
+}
+
+/* *RET_TYPE is 0 if there was no event until DEADLINE_US, or the watch was started anew. */
 static int take_event(struct inventory *inventory, uint64_t deadline_us, int *ret_type,
                       struct lbstate_error *error)
 {
@@ -175,9 +266,17 @@ static int take_event(struct inventory *inventory, uint64_t deadline_us, int *re
     if (rv == LBSTATE_TIMEOUT) {
         return LBSTATE_OK;
     }
+    if (rv == LBSTATE_REFUSED && problem.error.http_status == 400 && inventory->sends_host) {
+        inventory->sends_host = false;
+        return start_watch(inventory, error);
+    }
     if (rv != LBSTATE_OK) {
         *error = problem.error;
         return rv;
+    }
+    if (needs_all_again(inventory, event)) {
+        *ret_type = 0;
+        return start_watch(inventory, error);
     }
     if (event->type == LBSTATE_WATCH_DISCONNECTED) {
         inventory->disconnection = *event->reason;
@@ -206,17 +305,45 @@ int inventory_follow(struct inventory *inventory, uint64_t deadline_us, struct l
     return rv;
 }
 
-/* Only the list of /1.0 tells which networks of the project default another project may use. */
+/* Appends the networks to LIST. Those of /1.0 would each name all their records. */
+static int list_networks(struct inventory *inventory, json_t *list, struct lbstate_error *error)
+{
+    const char *base = has_all_projects(inventory) ? "/2.0/networks?all-projects=true&limit=1000"
+                                                   : "/2.0/networks?limit=1000";
+    struct buffer path = {0};
+    bool has_more = true;
+    int rv = LBSTATE_OK;
+
+    buffer_append_string(&path, base);
+    while (rv == LBSTATE_OK && has_more) {
+        struct lbstate_response response;
+        json_t *page = NULL;
+
+        rv = record_read(inventory->ctl, NULL, xalloc_string(&path), &response, error);
+        if (rv == LBSTATE_OK) {
+            rv = record_decode(&response, JSON_OBJECT, &page, error);
+            lbstate_response_close(&response);
+        }
+        for (size_t i = 0; i < json_array_size(json_object_get(page, "items")); i++) {
+            xjson_append(list, json_incref(json_array_get(json_object_get(page, "items"), i)));
+        }
+        has_more = member_text(page, "next")[0] != '\0';
+        buffer_reset(&path);
+        buffer_printf(&path, "%s&cursor=%s", base, member_text(page, "next"));
+        json_decref(page);
+    }
+    buffer_close(&path);
+    return rv;
+}
+
 static int read_networks(struct inventory *inventory, const char *wanted,
                          struct lbstate_error *error)
 {
-    json_t *list;
-    int rv = record_list(inventory->ctl,
-                         has_all_projects(inventory) ? "/1.0/networks?recursion=1&all-projects=true"
-                                                     : "/1.0/networks?recursion=1",
-                         &list, error);
+    json_t *list = xalloc_check(json_array());
+    int rv = list_networks(inventory, list, error);
 
     if (rv != LBSTATE_OK) {
+        json_decref(list);
         return rv;
     }
     inventory->networks = xcalloc(json_array_size(list), sizeof *inventory->networks);
@@ -270,11 +397,6 @@ static int await_all(struct inventory *inventory, struct lbstate_error *error)
 int inventory_open(struct inventory *inventory, const char *network, struct lbstate_error *error)
 {
     const char *const *values = inventory->ctl->arguments->values;
-    struct lbstate_watch_options options = {.kinds = KINDS,
-                                            .network = network,
-                                            .with_json = inventory->keeps_lines,
-                                            .is_local = values[OPTION_LOCAL] != NULL};
-    struct lbstate_problem problem;
     int rv;
 
     if (has_all_projects(inventory) && values[OPTION_PROJECT] != NULL) {
@@ -285,13 +407,14 @@ int inventory_open(struct inventory *inventory, const char *network, struct lbst
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    options.project = find_common_project(inventory);
-    rv = lbstate_watch_open(inventory->ctl->client, &options, &inventory->watch, &problem);
-    if (rv != LBSTATE_OK) {
-        *error = problem.error;
-        return rv;
-    }
-    return await_all(inventory, error);
+    inventory->options = (struct lbstate_watch_options){.kinds = KINDS,
+                                                        .project = find_common_project(inventory),
+                                                        .network = network,
+                                                        .with_json = inventory->keeps_lines,
+                                                        .is_local = values[OPTION_LOCAL] != NULL};
+    inventory->sends_host = inventory->host != NULL;
+    rv = start_watch(inventory, error);
+    return rv != LBSTATE_OK ? rv : await_all(inventory, error);
 }
 
 void inventory_close(struct inventory *inventory)

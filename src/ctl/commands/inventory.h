@@ -8,6 +8,7 @@
 #include "lbstate/watch.h"
 
 #include <jansson.h>
+#include <netinet/in.h>
 
 struct inventory_network {
     char *project;
@@ -35,10 +36,13 @@ struct inventory_entry {
     const char *stand_in;           /* NULL: none. */
 };
 
-/* Begins zeroed, apart from the first two members. */
+/* Begins zeroed, apart from the first three members. */
 struct inventory {
     struct ctl *ctl;
     bool keeps_lines;
+    /* Borrowed; as endpoint_parse_address() has it. Only the records that have or have had this target
+     * get an entry. NULL: all do. */
+    const struct in6_addr *host;
 
     /* Read-only. An entry keeps its index, but an event may move the array and free its records. */
     struct inventory_entry *entries;
@@ -52,11 +56,13 @@ struct inventory {
     struct inventory_network *networks;
     size_t n_networks;
     json_t *indexes; /* Of networks and entries. */
+    struct lbstate_watch_options options;
+    bool sends_host; /* False if a member has refused the parameter, as those of 0.4.0 do. */
     struct lbstate_watch *watch;
 };
 
 /* Reads the networks of the project, or with --all-projects of all. NETWORK, unless it is NULL,
- * selects one of them. With --local it needs no leader. The errors are those of lbstate_call() and
+ * selects one of them, and is borrowed. With --local it needs no leader. The errors are those of lbstate_call() and
  * lbstate_watch_next(). INVENTORY must be closed after an error, too. */
 int inventory_open(struct inventory *inventory, const char *network, struct lbstate_error *error);
 

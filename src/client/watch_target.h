@@ -1,0 +1,12 @@
+/* watch_target.h - the parameter `target_address` of a watch (doc/reference/watch.md), for lbctl. */
+#ifndef LBSTATE_CLIENT_WATCH_TARGET_H
+#define LBSTATE_CLIENT_WATCH_TARGET_H
+
+#include "lbstate/watch.h"
+
+/* To be called at most once, before the first lbstate_watch_next(). That fails with the status 400 if a
+ * member is of release 0.4.0 or older. LBSTATE_NO_MEMORY: WATCH must be closed. */
+int client_watch_set_target(struct lbstate_watch *watch, const char *address,
+                            struct lbstate_error *error);
+
+#endif
