@@ -190,6 +190,16 @@ static int read_adopt(json_t *object, struct record_op *op, struct error *error)
                : ERROR_NONE;
 }
 
+static int read_omit_warnings(json_t *object, struct transaction_op *t, struct error *error)
+{
+    const json_t *value = json_object_get(object, "omit_warnings");
+
+    t->omits_warnings = json_is_true(value);
+    return value == NULL || json_is_boolean(value)
+               ? ERROR_NONE
+               : refuse("omit_warnings", "expected true or false", error);
+}
+
 /* Completes the reference of an apply or a restore from its RECORD. */
 static int read_ref_in_record(json_t *record, struct arena *arena, struct record_op *op,
                               struct error *error)
@@ -254,6 +264,9 @@ static int read_arguments(json_t *object, const char *project, struct arena *are
         rv = read_adopt(object, op, error);
     }
     if (rv == ERROR_NONE) {
+        rv = read_omit_warnings(object, t, error);
+    }
+    if (rv == ERROR_NONE) {
         rv = read_record(object, arena, op, error);
     }
     return rv != ERROR_NONE ? rv : check_parents(op, names_project, error);
@@ -277,8 +290,8 @@ static int keep_refusal(struct transaction_op *t, struct arena *arena, struct er
 static int read_op(json_t *object, const char *project, bool explains, struct arena *arena,
                    struct transaction_op *t, struct error *error)
 {
-    int rv =
-        check_object(object, "op kind project network name if_revision owner adopt record", error);
+    int rv = check_object(
+        object, "op kind project network name if_revision owner adopt omit_warnings record", error);
 
     if (rv == ERROR_NONE) {
         rv = read_type_and_kind(object, &t->op, error);

@@ -248,7 +248,9 @@ static void write_change(struct pending *pending, struct pending_change *change,
     if (change != NULL && change->batch != pending->batch) {
         change->batch = pending->batch;
         write_needs(pending, &change->step, prelude);
-        step_write(&change->step, NULL, false, &prelude->text);
+        step_write(&change->step, NULL,
+                   pending->takes_warnings ? STEP_FORM_CHECK : STEP_FORM_QUIET_CHECK,
+                   &prelude->text);
         prelude->n_ops++;
     }
 }

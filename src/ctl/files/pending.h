@@ -3,7 +3,8 @@
  * A dry run forgets what it did. So a later dry run begins with the pending changes that its steps
  * need: their projects, networks and uplinks, and the records that take or free their listen
  * addresses. They are sent as restores of what the first dry run returned, so that the daemon
- * chooses no other values. Functions return an enum lbstate_code. */
+ * chooses no other values. They ask for no warnings, because those of a network need all its records.
+ * Functions return an enum lbstate_code. */
 #ifndef LBSTATE_CTL_PENDING_H
 #define LBSTATE_CTL_PENDING_H
 
@@ -15,9 +16,12 @@
 
 struct pending_change;
 
-/* All members but CTL are private, and zero at first. */
+/* All members but CTL are zero at first. */
 struct pending {
     struct ctl *ctl;
+    bool takes_warnings; /* A member has refused omit_warnings, as those of 0.4.0 do. */
+
+    /* Private. */
     struct hash_table changes;
     struct pending_change *uplinks[PENDING_UPLINKS_MAX];
     size_t n_uplinks;

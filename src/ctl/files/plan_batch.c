@@ -75,7 +75,8 @@ int plan_batch_fill(struct plan_batch *batch, struct plan_context *context, stru
             pending_write(&context->pending, step, prelude, error) != LBSTATE_OK) {
             return (int)error->code;
         }
-        step_write(step, context->owner, batch->is_commit, &batch->operations);
+        step_write(step, context->owner, batch->is_commit ? STEP_FORM_COMMIT : STEP_FORM_CHECK,
+                   &batch->operations);
         if (step->spool != NULL && spool_check(step->spool, error) != LBSTATE_OK) {
             return (int)error->code;
         }

@@ -77,7 +77,7 @@ static void write_record(struct json_writer *w, const struct step *step, struct 
     }
 }
 
-void step_write(const struct step *step, const char *owner, bool is_commit, struct buffer *out)
+void step_write(const struct step *step, const char *owner, enum step_form form, struct buffer *out)
 {
     static const char *const ops[] = {
         [STEP_APPLY] = "apply", [STEP_RESTORE] = "restore", [STEP_DELETE] = "delete"};
@@ -96,7 +96,11 @@ void step_write(const struct step *step, const char *owner, bool is_commit, stru
     if (has_owner && step->adopts) {
         json_write_bool_member(&w, "adopt", true);
     }
-    if (is_commit || (step->op == STEP_DELETE && step->revision != STEP_ANY_REVISION)) {
+    if (form == STEP_FORM_QUIET_CHECK) {
+        json_write_bool_member(&w, "omit_warnings", true);
+    }
+    if (form == STEP_FORM_COMMIT ||
+        (step->op == STEP_DELETE && step->revision != STEP_ANY_REVISION)) {
         json_write_integer_member(&w, "if_revision", step->revision);
     }
     if (step->op == STEP_DELETE) {

@@ -6,9 +6,16 @@
 #include "base/json_writer.h"
 #include "ctl/files/plan.h"
 
-/* Appends the operation and a comma. OWNER may be NULL. IS_COMMIT adds the precondition.
+enum step_form {
+    STEP_FORM_CHECK,
+    STEP_FORM_QUIET_CHECK, /* With omit_warnings. */
+    STEP_FORM_COMMIT       /* With the precondition. */
+};
+
+/* Appends the operation and a comma. OWNER may be NULL.
  * A step without a record gets one that has only its name. The caller checks the step's spool. */
-void step_write(const struct step *step, const char *owner, bool is_commit, struct buffer *out);
+void step_write(const struct step *step, const char *owner, enum step_form form,
+                struct buffer *out);
 
 /* Sets what plan_check() sets from RESULT, an item of the results of an explained dry run. */
 int step_read_result(struct step *step, const json_t *result, struct lbstate_error *error);

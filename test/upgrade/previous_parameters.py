@@ -1,0 +1,39 @@
+"""lbctl does without the parameters that a member of the previous release refuses."""
+import json
+import subprocess
+
+from cluster import CURRENT, running_cluster, wait_for
+from programs import build_release
+
+HOST = "10.0.0.4"
+
+
+def lbctl(member, *words, code=0, text=""):
+    result = subprocess.run([CURRENT.lbctl, "--socket", member.socket, *words], input=text,
+                            capture_output=True, text=True)
+    assert result.returncode == code, f"{result!r:.2000}"
+    return result.stdout + result.stderr
+
+
+def balancer(i, target=HOST):
+    return {"kind": "load-balancer", "network": "lan",
+            "listen_address": f"10.64.{i // 250}.{i % 250 + 1}",
+            "backends": [{"name": "a", "target_address": target}]}
+
+
+def test_dry_runs_and_hosts():
+    lan = {"kind": "network", "name": "lan", "type": "lan",
+           "config": {"ipv4.routes": "10.64.0.0/16"}}
+    with running_cluster(build_release(), CURRENT) as cluster:
+        # The second dry run repeats the network. One record is outside its routes.
+        records = json.dumps([lan, *map(balancer, range(1001)),
+                              {**balancer(0), "listen_address": "10.65.0.1"}])
+        for member in cluster.members:
+            wait_for("a leader", lambda: member.call("GET", "/2.0"))
+            output = lbctl(member, "diff", "-", code=1, text=records)
+            assert "10.65.0.1" in output and "1 error was found" in output, output
+
+        lbctl(member, "apply", "-", text=json.dumps([lan, balancer(0), balancer(1, "10.0.0.5")]))
+        for member, verb in zip(cluster.members, ["drain", "enable"]):
+            assert " in 1 load balancer\n" in lbctl(member, "host", verb, HOST)
+            assert lbctl(member, "host", "list", HOST, "-f", "csv", "-c", "l") == "10.64.0.1\n"
