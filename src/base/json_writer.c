@@ -2,7 +2,6 @@
 
 #include "base/utf8.h"
 
-#include <inttypes.h>
 #include <math.h>
 #include <string.h>
 
@@ -45,13 +44,6 @@ void json_write_array_end(struct json_writer *w)
     w->need_comma = true;
 }
 
-void json_write_key(struct json_writer *w, const char *key)
-{
-    json_write_string(w, key);
-    buffer_append_char(w->buffer, ':');
-    w->need_comma = false;
-}
-
 static void append_escape(struct json_writer *w, uint32_t c)
 {
     static const char digits[] = "0123456789abcdef";
@@ -85,42 +77,52 @@ static void append_escape(struct json_writer *w, uint32_t c)
     }
 }
 
-/* Most strings are written as they are. Returns false if VALUE may need an escape. */
+enum { BYTE_SPECIAL = 1, BYTE_HTML = 2 };
+
+static const unsigned char byte_classes[256] = {
+    [0x00 ... 0x1f] = BYTE_SPECIAL,
+    ['"'] = BYTE_SPECIAL,
+    ['\\'] = BYTE_SPECIAL,
+    [0x80 ... 0xff] = BYTE_SPECIAL,
+    ['<'] = BYTE_HTML,
+    ['>'] = BYTE_HTML,
+    ['&'] = BYTE_HTML,
+};
+
+/* Most strings are short, and are written as they are. So one loop copies and checks VALUE. Returns
+ * false, and adds nothing to the buffer, if VALUE may need an escape. */
 static bool write_plain(struct json_writer *w, const char *value, size_t size)
 {
-    char *end;
+    char *start = buffer_reserve(w->buffer, size + 3);
+    unsigned classes = 0;
+    char *text;
 
+    if (start == NULL) {
+        return true; /* The buffer has failed. */
+    }
+    text = start + (w->need_comma ? 2 : 1);
+    start[0] = ',';
+    text[-1] = '"';
     for (size_t i = 0; i < size; i++) {
-        unsigned char byte = (unsigned char)value[i];
+        const char c = value[i];
 
-        if (byte < 0x20 || byte >= 0x80 || byte == '"' || byte == '\\') {
-            return false;
-        }
+        text[i] = c;
+        classes |= byte_classes[(unsigned char)c];
     }
-    end = buffer_reserve(w->buffer, size + 3);
-    if (end != NULL) {
-        size_t comma = w->need_comma ? 1 : 0;
-
-        end[0] = ',';
-        end[comma] = '"';
-        if (size > 0) {
-            memcpy(end + comma + 1, value, size);
-        }
-        end[comma + 1 + size] = '"';
-        w->buffer->size += comma + size + 2;
+    if ((classes & BYTE_SPECIAL) != 0 || (classes != 0 && w->escape_html)) {
+        return false;
     }
+    text[size] = '"';
+    w->buffer->size += (size_t)(text - start) + size + 1;
     w->need_comma = true;
     return true;
 }
 
-void json_write_string_n(struct json_writer *w, const char *value, size_t size)
+static void write_escaped(struct json_writer *w, const char *value, size_t size)
 {
     size_t plain = 0; /* Start of what is copied as it is. */
     size_t i = 0;
 
-    if (!w->escape_html && write_plain(w, value, size)) {
-        return;
-    }
     before_value(w);
     buffer_append_char(w->buffer, '"');
     while (i < size) {
@@ -150,6 +152,20 @@ void json_write_string_n(struct json_writer *w, const char *value, size_t size)
     }
     buffer_append(w->buffer, value + plain, size - plain);
     buffer_append_char(w->buffer, '"');
+}
+
+void json_write_string_n(struct json_writer *w, const char *value, size_t size)
+{
+    if (!write_plain(w, value, size)) {
+        write_escaped(w, value, size);
+    }
+}
+
+void json_write_key(struct json_writer *w, const char *key)
+{
+    json_write_string(w, key);
+    buffer_append_char(w->buffer, ':');
+    w->need_comma = false;
 }
 
 void json_write_string(struct json_writer *w, const char *value)
@@ -193,10 +209,21 @@ void json_write_bool_member(struct json_writer *w, const char *key, bool value)
     json_write_bool(w, value);
 }
 
+/* printf() would take ten times as long. */
 void json_write_integer(struct json_writer *w, int64_t value)
 {
-    before_value(w);
-    buffer_printf(w->buffer, "%" PRId64, value);
+    char text[sizeof "-9223372036854775808"];
+    char *first = text + sizeof text;
+    uint64_t rest = value < 0 ? -(uint64_t)value : (uint64_t)value;
+
+    do {
+        *--first = (char)('0' + rest % 10);
+        rest /= 10;
+    } while (rest > 0);
+    if (value < 0) {
+        *--first = '-';
+    }
+    json_write_raw(w, first, (size_t)(text + sizeof text - first));
 }
 
 void json_write_double(struct json_writer *w, double value)

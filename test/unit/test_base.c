@@ -169,6 +169,10 @@ static void json_strings_are_written_as_go_does(void **state)
                         "\"a\\\"\\\\/\\n\\r\\t\\b\\f\\u0001\\u001f\"");
     assert_string_equal(written(&b, false, "<a>&", 4), "\"<a>&\"");
     assert_string_equal(written(&b, true, "<a>&", 4), "\"\\u003ca\\u003e\\u0026\"");
+    assert_string_equal(written(&b, true, "a/b", 3), "\"a/b\"");
+    for (const char *c = "<>&"; *c != '\0'; c++) {
+        assert_memory_equal(written(&b, true, c, 1), "\"\\u00", 5);
+    }
     assert_string_equal(written(&b, false, "\xe2\x80\xa8\xe2\x80\xa9\xe2\x80\xaa", 9),
                         "\"\\u2028\\u2029\xe2\x80\xaa\"");
     assert_string_equal(written(&b, false, "\xff\xc3\xa9\xc0\x80", 5),
@@ -189,6 +193,10 @@ static void json_values_nest(void **state)
     json_write_key(&w, "a");
     json_write_array_begin(&w);
     json_write_integer(&w, INT64_MIN);
+    json_write_integer(&w, INT64_MAX);
+    json_write_integer(&w, 0);
+    json_write_integer(&w, -10);
+    json_write_string(&w, "a\n");
     json_write_double(&w, 1234567.25);
     json_write_double(&w, NAN);
     json_write_bool(&w, true);
@@ -202,7 +210,8 @@ static void json_values_nest(void **state)
     json_write_string(&w, NULL);
     json_write_object_end(&w);
     assert_string_equal(buffer_string(&b),
-                        "{\"a\":[-9223372036854775808,1234567.25,null,true,null,{}],"
+                        "{\"a\":[-9223372036854775808,9223372036854775807,0,-10,\"a\\n\","
+                        "1234567.25,null,true,null,{}],"
                         "\"b\":[1],\"c\":\"\"}");
     buffer_close(&b);
 }
