@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <limits.h>
 #include <lz4.h>
+#include <pthread.h>
 #include <string.h>
 
 /* A single entry is too short to compress by itself. This text is part of the stored format: every
@@ -23,10 +24,19 @@ static const char dictionary[] =
     "\"listen_port\":\"80\",\"target_backend\":[\"\"]},{\"description\":\"\",\"protocol\":\"udp\","
     "\"listen_port\":\"443\",\"target_port\":\"\",\"snat\":false}],\"revision\":";
 
+/* A stream that has the dictionary. Each entry begins with a copy of it. */
+static LZ4_stream_t loaded;
+static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+static void load_dictionary(void)
+{
+    LZ4_initStream(&loaded, sizeof loaded);
+    LZ4_loadDict(&loaded, dictionary, sizeof dictionary - 1);
+}
+
 void change_pack(struct buffer *out, const char *first, size_t first_size, const char *second,
                  size_t second_size)
 {
-    const size_t dictionary_size = sizeof dictionary - 1;
     const size_t size = first_size + second_size;
     const size_t bound = LZ4_COMPRESSBOUND(size);
     LZ4_stream_t stream;
@@ -35,18 +45,18 @@ void change_pack(struct buffer *out, const char *first, size_t first_size, const
     int packed_size;
 
     assert(size <= (size_t)1 << 30);
-    /* The input lies behind the room for the result, directly after a copy of the dictionary. */
-    packed = buffer_reserve(out, bound + dictionary_size + size);
+    /* The input lies behind the room for the result. */
+    packed = buffer_reserve(out, bound + size);
     if (packed == NULL) {
         return;
     }
-    input = mempcpy(packed + bound, dictionary, dictionary_size);
+    input = packed + bound;
     if (first_size > 0) {
         memcpy(input, first, first_size);
     }
     memcpy(input + first_size, second, second_size);
-    LZ4_initStream(&stream, sizeof stream);
-    LZ4_loadDict(&stream, packed + bound, (int)dictionary_size);
+    pthread_once(&once, load_dictionary);
+    stream = loaded;
     packed_size = LZ4_compress_fast_continue(&stream, input, packed, (int)size, (int)bound, 1);
     assert(packed_size > 0);
     out->size += (size_t)packed_size;
