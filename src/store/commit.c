@@ -56,7 +56,7 @@ static void finish_batch(struct store_batch *batch, const struct error *error)
         } else {
             store->metrics.replays += request->replayed;
         }
-        store_finish_locked(store, request);
+        store_add_finished_locked(store, request);
         n++;
     }
     if (error == NULL) {
@@ -66,7 +66,7 @@ static void finish_batch(struct store_batch *batch, const struct error *error)
             store->metrics.batch_largest = n;
         }
     }
-    pthread_mutex_unlock(&store->mutex);
+    store_unlock_and_wake_loop(store);
 }
 
 bool batch_may_pass(int code)

@@ -198,6 +198,11 @@ void worker_finish(struct worker *worker, struct store_request *request);
  * of a function with the suffix _locked holds store->mutex. */
 void store_finish_locked(struct store *store, struct store_request *request);
 
+/* The same in two steps, so that the loop doesn't wake up only to wait for the mutex. Only for a worker
+ * before worker_end(): until then the loop keeps the store and its handles. */
+void store_add_finished_locked(struct store *store, struct store_request *request);
+void store_unlock_and_wake_loop(struct store *store);
+
 /* True: the request isn't the cause of this error code. Another member leads, or another connection
  * writes. */
 bool store_is_passing(int code);

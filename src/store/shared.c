@@ -5,7 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
-void store_finish_locked(struct store *store, struct store_request *request)
+void store_add_finished_locked(struct store *store, struct store_request *request)
 {
     struct error *error = &request->error;
 
@@ -21,6 +21,17 @@ void store_finish_locked(struct store *store, struct store_request *request)
     }
     request->state = REQUEST_FINISHED;
     queue_push(&store->finished, &request->queue);
+}
+
+void store_finish_locked(struct store *store, struct store_request *request)
+{
+    store_add_finished_locked(store, request);
+    uv_async_send(&store->async);
+}
+
+void store_unlock_and_wake_loop(struct store *store)
+{
+    pthread_mutex_unlock(&store->mutex);
     uv_async_send(&store->async);
 }
 

@@ -427,12 +427,14 @@ static int enqueue_locked(struct store *store, struct store_request *request, st
     request->state = REQUEST_WAITING;
     queue_push(&worker->waiting, &request->queue);
     worker->n_waiting++;
-    pthread_cond_signal(&worker->wake_up);
     return ERROR_NONE;
 }
 
 void store_submit(struct store *store, struct store_request *request)
 {
+    struct worker *worker = worker_of(store, request);
+    bool is_queued;
+
     assert(request->state == REQUEST_IDLE && request->run != NULL && request->done != NULL);
     request->store = store;
     request->context =
@@ -447,11 +449,17 @@ void store_submit(struct store *store, struct store_request *request)
                  (unsigned long long)store->id_prefix, (unsigned long long)++store->n_ids);
     }
     pthread_mutex_lock(&store->mutex);
-    if (request->error.code != ERROR_NONE ||
-        enqueue_locked(store, request, &request->error) != ERROR_NONE) {
+    is_queued = request->error.code == ERROR_NONE &&
+                enqueue_locked(store, request, &request->error) == ERROR_NONE;
+    if (!is_queued) {
         store_finish_locked(store, request);
     }
     pthread_mutex_unlock(&store->mutex);
+    if (is_queued) {
+        /* Under the mutex, the thread would wake up only to wait for it. It can't miss the request,
+         * because it looks at the queue under the mutex before it waits. */
+        pthread_cond_signal(&worker->wake_up);
+    }
     set_timer(store, request->deadline_us);
 }
 

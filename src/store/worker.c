@@ -301,6 +301,6 @@ void worker_finish(struct worker *worker, struct store_request *request)
 {
     pthread_mutex_lock(&worker->store->mutex);
     assert(request->state == REQUEST_RUNNING);
-    store_finish_locked(worker->store, request);
-    pthread_mutex_unlock(&worker->store->mutex);
+    store_add_finished_locked(worker->store, request);
+    store_unlock_and_wake_loop(worker->store);
 }
