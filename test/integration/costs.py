@@ -122,9 +122,9 @@ def test_a_host_s_commands_get_only_its_records(server):
             output = lbctl(server, "host", verb, HOST)
         assert (all(address(i) in output for i in OF_HOST) if verb == "list"
                 else "in 2 load balancers" in output), output
-        # The row at which a part of the search ends may be in the middle of a page.
-        assert N_RECORDS <= rows.pop(SEARCHED) < N_RECORDS + 64, rows
-        assert rows.total() < 200, rows
+        # On a slow machine the watch may begin again, so the numbers vary.
+        assert rows.pop(SEARCHED, 0) >= N_RECORDS, rows
+        assert rows.total() < N_RECORDS / 4, rows
 
 
 def test_a_long_search_isn_t_silent(server):
