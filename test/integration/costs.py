@@ -74,8 +74,8 @@ def server(keep):
     transact(server, [
         op("create", "project", record={"name": "p1", "config": {"features.networks": "true"}}),
         op("create", "network", project="p1", record=NETWORK),
-        op("create", "network",
-           record={"name": "back", "type": "lan", "config": {"ipv4.routes": "10.1.0.4/30, 10.1.1.0/24"}})])
+        op("create", "network", record={
+            "name": "back", "type": "lan", "config": {"ipv4.routes": "10.1.0.4/30, 10.1.1.0/24"}})])
     for first in range(0, N_RECORDS, 300):
         transact(server, [lb_op("create", record=record, project="p1", network="lan")
                           for record in RECORDS[first:first + 300]])
@@ -106,10 +106,9 @@ def test_only_the_check_of_a_changed_network_reads_its_records(server):
 def test_a_restore_can_omit_its_warnings(server):
     narrow = {**NETWORK, "config": {**NETWORK["config"], "traffic.targets": "10.2.0.0/16"}}
     for omits in False, True:
+        restore = op("restore", "network", project="p1", record=narrow, omit_warnings=omits)
         with counting(server) as rows:
-            [result] = transact(
-                server, [op("restore", "network", project="p1", record=narrow, omit_warnings=omits)],
-                dry_run=True, explain=True)["results"]
+            [result] = transact(server, [restore], dry_run=True, explain=True)["results"]
         equal((result["changed"], "warnings" in result, rows[DECODED]),
               (True, not omits, 0 if omits else N_RECORDS))
     refused(400, "operations[0].omit_warnings", server, "POST", "/2.0/transactions",
@@ -147,7 +146,8 @@ def test_floating_addresses_of_a_request_share_one_search(server, tenant):
     # Besides, the first one finds out who has HOST, and then lists all targets.
     with counting(server) as rows:
         results = transact(server, [floating("create", "0.0.0.0")] * 20, dry_run=True)["results"]
-    equal([result["name"] for result in results[:4]], ["10.1.0.5", "10.1.0.6", "10.1.0.7", "10.1.1.0"])
+    equal([result["name"] for result in results[:4]],
+          ["10.1.0.5", "10.1.0.6", "10.1.0.7", "10.1.1.0"])
     equal((rows[DECODED], rows[SEARCHED]), (0, 3 * N_RECORDS))
 
 
@@ -160,7 +160,8 @@ def test_that_search_has_the_changes_of_its_request(server, tenant):
             in_tenant("create", "load-balancer", record=balancer("10.64.200.1", target)),
             in_tenant("patch", "load-balancer", address(0), record),
             in_tenant("restore", "load-balancer", record=record),
-            in_tenant("create", "forward", record={**forward, "config": {"target_address": target}}),
+            in_tenant("create", "forward",
+                      record={**forward, "config": {"target_address": target}}),
             in_tenant("apply", "forward", record={**forward, "ports": [port]})]:
         problem = refused(400, "operations[2].record.listen_address", server, "POST",
                           "/2.0/transactions", {"operations": [

@@ -352,7 +352,8 @@ def test_only_targets_lead_to_a_host(server):
         balancer("203.0.113.2", backend("target_address", H4 + "0", description=text)),
         balancer("203.0.113.3", backend("a", H5)),
         op("create", "forward", network="lan", record={
-            "listen_address": "203.0.113.8", "config": {'user."target_address': H4, "user.a": text}}),
+            "listen_address": "203.0.113.8",
+            "config": {'user."target_address': H4, "user.a": text}}),
         op("create", "forward", network="lan", record={
             "listen_address": "203.0.113.9", "config": {"target_address": H4}})])
     server.lbctl("sql", "UPDATE networks_load_balancers SET backends = replace(backends,"
