@@ -10,6 +10,7 @@ libcorrections_a_SOURCES = \
 	src/engine/extensions/delta.c \
 	src/engine/extensions/delta.h \
 	src/engine/extensions/entries.c \
+	src/engine/extensions/entry_index.h \
 	src/engine/extensions/events.c \
 	src/engine/extensions/events.h \
 	src/engine/extensions/failover.h \

@@ -228,6 +228,7 @@ struct chain {
     bool broken;      /* Later entries are unusable. */
     uint64_t flushed; /* The log once reached this entry (flushed.h); 0: unknown. */
     uint64_t closed;  /* The closed segments once reached this entry; 0: unknown. */
+    bool is_replaced; /* All closed segments are of a log that the snapshot has replaced. */
 };
 
 static void add_segment(struct chain *chain, struct engine_log_file *file,
@@ -260,7 +261,7 @@ static void skip_files(struct chain *chain, size_t end, uint64_t next)
 static void mark_leftovers(struct engine_log *log, size_t first, size_t n)
 {
     for (size_t i = first; i + 1 < first + n; i++) {
-        log->files[i].is_leftover = log->files[i].numbers[0] == log->files[i + 1].numbers[0];
+        log->files[i].is_obsolete = log->files[i].numbers[0] == log->files[i + 1].numbers[0];
     }
 }
 
@@ -272,7 +273,7 @@ static size_t find_first(const struct engine_log *log, size_t first, size_t n)
         const struct engine_log_file *previous = &log->files[i - 1];
         uint64_t begin = log->files[i].numbers[0];
 
-        if (!previous->is_leftover && previous->numbers[1] + 1 != begin &&
+        if (!previous->is_obsolete && previous->numbers[1] + 1 != begin &&
             begin <= log->snapshot_index + 1) {
             return i;
         }
@@ -289,7 +290,7 @@ static int read_closed(struct chain *chain, size_t i, struct error *error)
     struct engine_segment segment;
     int rv;
 
-    if (file->is_leftover) {
+    if (file->is_obsolete) {
         return ERROR_NONE;
     }
     if (file->numbers[0] != chain->next || file->numbers[1] < file->numbers[0]) {
@@ -315,6 +316,12 @@ static int read_closed(struct chain *chain, size_t i, struct error *error)
     if (rv != ERROR_NONE) {
         return rv;
     }
+    if (segment.end == SEGMENT_WHOLE && segment.first_index != 0 &&
+        segment.first_index != file->numbers[0]) {
+        segment = (struct engine_segment){
+            .end = SEGMENT_DAMAGED,
+            .reason = "the entries have other indexes than those in the file's name"};
+    }
     if (segment.end == SEGMENT_WHOLE && segment.n_entries == n_wanted) {
         add_segment(chain, file, &segment);
         return ERROR_NONE;
@@ -336,22 +343,51 @@ static int read_closed(struct chain *chain, size_t i, struct error *error)
     return ERROR_NONE;
 }
 
-static int read_all_closed(struct chain *chain, struct error *error)
+/* The leader's snapshot is stored before the log that it replaces is deleted. Such a log ends before
+ * the snapshot, or has another entry in the place of its last one. A node's own snapshot is stored
+ * only when the closed segments have that entry. Files BEGIN to END are the closed segments. */
+static int find_replaced(struct chain *chain, size_t begin, size_t end, struct error *error)
 {
     const struct engine_log *log = chain->log;
+    const uint64_t index = log->snapshot_index;
+
+    chain->is_replaced = log->files[end - 1].numbers[1] < index;
+    for (size_t i = begin; i < end; i++) {
+        const struct engine_log_file *file = &log->files[i];
+
+        if (!file->is_obsolete && file->numbers[0] <= index && index <= file->numbers[1]) {
+            uint64_t term = 0;
+            int rv = engine_segment_read_term(chain->folder_fd, file->name,
+                                              index - file->numbers[0], &term, error);
+
+            chain->is_replaced = term != 0 && term != log->last_term;
+            return rv;
+        }
+    }
+    return ERROR_NONE;
+}
+
+/* The log's last_term is still that of the snapshot. */
+static int read_all_closed(struct chain *chain, struct error *error)
+{
+    struct engine_log *log = chain->log;
     size_t first;
     size_t n = files_of(log, ENGINE_CLOSED, &first);
     size_t begin;
-    int rv = ERROR_NONE;
+    int rv;
 
-    /* The engine ignores closed segments that all end before the snapshot, if there are no open
-     * ones. */
-    if (n == 0 || (log->files[log->n_files - 1].kind == ENGINE_CLOSED &&
-                   log->files[log->n_files - 1].numbers[1] < log->snapshot_index)) {
+    if (n == 0) {
         return ERROR_NONE;
     }
-    mark_leftovers(chain->log, first, n);
+    mark_leftovers(log, first, n);
     begin = find_first(log, first, n);
+    rv = find_replaced(chain, begin, first + n, error);
+    for (size_t i = first; i < (chain->is_replaced ? first + n : begin); i++) {
+        log->files[i].is_obsolete = true;
+    }
+    if (rv != ERROR_NONE || chain->is_replaced) {
+        return rv;
+    }
     if (log->files[begin].numbers[0] <= log->snapshot_index + 1) {
         chain->next = log->files[begin].numbers[0];
     }
@@ -378,6 +414,26 @@ static enum engine_segment_end judge_end(const struct chain *chain, enum engine_
     return end;
 }
 
+/* Returns why the entries of an open segment can't be the next ones of the chain; NULL: they are. */
+static const char *find_misplacement(const struct chain *chain,
+                                     const struct engine_segment *segment)
+{
+    if (segment->first_index != 0 && segment->first_index != chain->next) {
+        return segment->first_index > chain->next
+                   ? "entries are missing before this file"
+                   : "its entries have indexes that the log has already";
+    }
+    /* A release before 0.5.0 has started beside a replaced log, and stored further entries. They
+     * follow the snapshot if that start has recorded it. Otherwise a segment may be lost. */
+    if (segment->first_index == 0 && segment->n_entries > 0 && chain->is_replaced &&
+        chain->next == chain->log->snapshot_index + 1 &&
+        chain->closed != chain->log->snapshot_index) {
+        return "the closed segments don't reach the snapshot, so the indexes of its entries are "
+               "unknown";
+    }
+    return NULL;
+}
+
 static int read_all_open(struct chain *chain, struct error *error)
 {
     struct engine_log *log = chain->log;
@@ -390,6 +446,7 @@ static int read_all_open(struct chain *chain, struct error *error)
     for (size_t i = first; i < first + n && !chain->broken; i++) {
         struct engine_log_file *file = &log->files[i];
         int rv = engine_segment_read(chain->folder_fd, file->name, true, true, &segment, error);
+        const char *misplacement;
 
         if (rv != ERROR_NONE) {
             return rv;
@@ -397,6 +454,13 @@ static int read_all_open(struct chain *chain, struct error *error)
         if (torn != NULL && (segment.n_entries > 0 || segment.end != SEGMENT_WHOLE)) {
             add_finding(log, LOG_LEVEL_ERROR, torn->name, torn_entry,
                         "the end is damaged, and %s has later entries", file->name);
+            log->lost = true;
+            chain->broken = true;
+            return ERROR_NONE;
+        }
+        misplacement = find_misplacement(chain, &segment);
+        if (misplacement != NULL) {
+            add_finding(log, LOG_LEVEL_ERROR, file->name, chain->next, "%s", misplacement);
             log->lost = true;
             chain->broken = true;
             return ERROR_NONE;
@@ -422,7 +486,7 @@ static int read_all_open(struct chain *chain, struct error *error)
     return ERROR_NONE;
 }
 
-/* An open segment doesn't say at which entry it begins. If entries are missing, they may be those
+/* An open segment may not say at which entry it begins. If entries are missing, they may be those
  * before it. Its pages would then corrupt the database. So it is used only if its own damage explains
  * the loss, and no closed segment is known to be missing. */
 static int read_end(struct chain *chain, struct error *error)
@@ -465,8 +529,8 @@ static int read_flushed(struct chain *chain, struct error *error)
     /* A single reading of a running engine's folder may miss a file that is being renamed. */
     if (chain->depth != ENGINE_LOG_POSITION) {
         chain->flushed = chain->log->flushed_index;
-        chain->closed = engine_read_flushed(fd, ENGINE_CLOSED_OFFSET);
     }
+    chain->closed = engine_read_flushed(fd, ENGINE_CLOSED_OFFSET);
     close(fd);
     return ERROR_NONE;
 }
@@ -486,8 +550,7 @@ static int read_segments(struct chain *chain, struct error *error)
         return rv;
     }
     if (chain->next <= log->snapshot_index) {
-        /* All entries end before the snapshot. Either a crash came between the installation of the
-         * snapshot and the removal of the old entries, or the entries between them are damaged. */
+        /* The usable entries end before the snapshot. */
         skip_files(chain, log->n_files, log->snapshot_index + 1);
         log->last_term = snapshot_term;
     }

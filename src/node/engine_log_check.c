@@ -86,13 +86,12 @@ static int repair(const struct state_dir *dir, const char *folder, const struct 
         return error_errno(error, ERROR_IO, errno, "Failed opening the folder %s", folder);
     }
     for (size_t i = 0; rv == ERROR_NONE && i < log->n_files; i++) {
-        const struct engine_log_file *file = &log->files[i];
-
-        if (file->has_unused_end) {
-            rv = cut(fd, file, error);
-        } else if (file->is_leftover && unlinkat(fd, file->name, 0) != 0) {
-            rv = error_errno(error, ERROR_IO, errno, "Failed removing %s", file->name);
+        if (log->files[i].has_unused_end) {
+            rv = cut(fd, &log->files[i], error);
         }
+    }
+    if (rv == ERROR_NONE) {
+        rv = engine_log_remove_obsolete(log, fd, error);
     }
     if (rv == ERROR_NONE && log->sole_metadata != NULL) {
         rv = abstain(fd, log->sole_metadata, error);

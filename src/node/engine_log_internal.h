@@ -25,7 +25,9 @@ struct engine_log_file {
     uint64_t configuration_offset; /* Segment: see struct engine_segment. */
 
     bool has_unused_end; /* Open segment: zeros or a torn first write follow size_kept. */
-    bool is_leftover;    /* Closed segment: a shortened copy of the next one. */
+    /* Closed segment: a shortened copy of the next one, or a part of a log that the snapshot has
+     * replaced. The engine must not start beside it. */
+    bool is_obsolete;
 };
 
 /* The files metadata1 and metadata2 hold four words: format, version, term, vote. */
@@ -34,6 +36,10 @@ struct engine_log_file {
 
 /* A vote for an id that no member has keeps a node from voting in that term. */
 #define ENGINE_NOBODY UINT64_MAX
+
+/* engine_log_remove.c. Deletes the obsolete files of LOG, and flushes the folder. ERROR_IO. */
+MUST_CHECK int engine_log_remove_obsolete(const struct engine_log *log, int folder_fd,
+                                          struct error *error);
 
 /* engine_log_write.c. NAME is for messages. All return ERROR_IO or ERROR_NO_SPACE. */
 MUST_CHECK int engine_file_create(int folder_fd, const char *name, int *ret_fd,

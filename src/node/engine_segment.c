@@ -1,6 +1,7 @@
 #include "node/engine_segment.h"
 
 #include "base/crc32.h"
+#include "engine/extensions/entry_index.h"
 
 #include <endian.h>
 #include <errno.h>
@@ -33,8 +34,9 @@ struct reader {
     int fd;
     uint64_t size;
     uint64_t n_entries_max;
-    uint8_t *chunk;  /* Has CHUNK_SIZE bytes. */
-    uint8_t *header; /* The header of the current batch, from the number of entries on. */
+    uint64_t next_term; /* Of the entry after the first N_ENTRIES_MAX; 0: there is none. */
+    uint8_t *chunk;     /* Has CHUNK_SIZE bytes. */
+    uint8_t *header;    /* The header of the current batch, from the number of entries on. */
     size_t header_capacity;
 };
 
@@ -271,6 +273,33 @@ static int classify_rest(struct reader *reader, const struct batch *bad,
     return rv;
 }
 
+/* Sets first_index of SEGMENT if an entry of BATCH has an index. BATCH is intact, was read last, and
+ * isn't counted in SEGMENT yet. */
+static int find_first_index(const struct reader *reader, const struct batch *batch,
+                            struct engine_segment *segment, struct error *error)
+{
+    uint64_t offset = segment->size + PREAMBLE_SIZE + batch->n_entries * ENTRY_SIZE;
+
+    for (size_t i = 0; i < batch->n_entries && segment->first_index == 0; i++) {
+        const uint64_t size = word_at(reader->header, 2 + 2 * i) >> 32;
+        const uint64_t n_before = segment->n_entries + i;
+        struct engine_entry_start start;
+
+        if (size >= sizeof start) {
+            int rv = read_exactly(reader, offset, &start, sizeof start, error);
+            uint64_t index;
+
+            if (rv != ERROR_NONE) {
+                return rv;
+            }
+            index = engine_entry_index(&start, sizeof start);
+            segment->first_index = index > n_before ? index - n_before : 0;
+        }
+        offset += size;
+    }
+    return ERROR_NONE;
+}
+
 static int read_batches(struct reader *reader, bool is_open, bool sums,
                         struct engine_segment *segment, struct error *error)
 {
@@ -286,7 +315,12 @@ static int read_batches(struct reader *reader, bool is_open, bool sums,
             return is_open ? classify_rest(reader, &batch, segment, error) : ERROR_NONE;
         }
         if (rv == ERROR_NONE && batch.n_entries > reader->n_entries_max - segment->n_entries) {
+            reader->next_term = word_at(
+                reader->header, 1 + 2 * (size_t)(reader->n_entries_max - segment->n_entries));
             break;
+        }
+        if (rv == ERROR_NONE) {
+            rv = find_first_index(reader, &batch, segment, error);
         }
         if (rv == ERROR_NONE) {
             segment->n_entries += batch.n_entries;
@@ -334,7 +368,7 @@ static int read_segment(struct reader *reader, bool is_open, bool sums,
 
 static int read_file(int folder_fd, const char *name, bool is_open, bool sums,
                      uint64_t n_entries_max, struct engine_segment *ret_segment,
-                     struct error *error)
+                     uint64_t *ret_next_term, struct error *error)
 {
     struct engine_segment segment = {.end = SEGMENT_WHOLE};
     struct reader reader = {.fd = openat(folder_fd, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC),
@@ -366,6 +400,7 @@ static int read_file(int folder_fd, const char *name, bool is_open, bool sums,
             segment.reason[0] = '\0';
         }
         *ret_segment = segment;
+        *ret_next_term = reader.next_term;
     }
     return rv;
 }
@@ -373,13 +408,25 @@ static int read_file(int folder_fd, const char *name, bool is_open, bool sums,
 int engine_segment_read(int folder_fd, const char *name, bool is_open, bool sums,
                         struct engine_segment *ret_segment, struct error *error)
 {
-    return read_file(folder_fd, name, is_open, sums, UINT64_MAX, ret_segment, error);
+    uint64_t next_term;
+
+    return read_file(folder_fd, name, is_open, sums, UINT64_MAX, ret_segment, &next_term, error);
 }
 
 int engine_segment_read_first(int folder_fd, const char *name, uint64_t n_entries_max,
                               struct engine_segment *ret_segment, struct error *error)
 {
-    return read_file(folder_fd, name, false, false, n_entries_max, ret_segment, error);
+    uint64_t next_term;
+
+    return read_file(folder_fd, name, false, false, n_entries_max, ret_segment, &next_term, error);
+}
+
+int engine_segment_read_term(int folder_fd, const char *name, uint64_t n_before, uint64_t *ret_term,
+                             struct error *error)
+{
+    struct engine_segment segment;
+
+    return read_file(folder_fd, name, false, false, n_before, &segment, ret_term, error);
 }
 
 static int split_batch(struct reader *reader, uint64_t offset, uint64_t n_entries,

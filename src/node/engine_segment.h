@@ -25,6 +25,7 @@ enum engine_segment_end {
 
 struct engine_segment {
     uint64_t n_entries;            /* Intact entries from the start of the file. */
+    uint64_t first_index;          /* By the entries themselves (entry_index.h); 0: unknown. */
     uint64_t last_term;            /* The term of the last intact entry; 0: there is none. */
     uint64_t size;                 /* Bytes up to the end of the last intact entry. */
     uint64_t configuration_offset; /* Of the last intact configuration; 0: there is none. */
@@ -41,6 +42,11 @@ MUST_CHECK int engine_segment_read(int folder_fd, const char *name, bool is_open
  * known to have more intact ones. The same errors. */
 MUST_CHECK int engine_segment_read_first(int folder_fd, const char *name, uint64_t n_entries_max,
                                          struct engine_segment *ret_segment, struct error *error);
+
+/* Reads the term of the entry that follows N_BEFORE others in a closed segment; 0: the file has no
+ * such entry, or is damaged before it. The same errors. */
+MUST_CHECK int engine_segment_read_term(int folder_fd, const char *name, uint64_t n_before,
+                                        uint64_t *ret_term, struct error *error);
 
 /* Appends a batch to OUT that has the first N_ENTRIES entries of the intact batch at OFFSET. The same
  * errors, and ERROR_CORRUPT: that batch has fewer. */

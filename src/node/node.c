@@ -420,12 +420,7 @@ static int start_checked(struct node *node, const struct node_options *options, 
         *error = damage;
         return (int)damage.code;
     }
-    /* After a crash during the installation of a snapshot, the engine's first start removes the
-     * remains and fails. The second one succeeds. */
-    log_event(LOG_LEVEL_WARNING, "node", "The engine failed to start: trying again",
-              LOG_TEXT("reason", error->message));
-    error_clear(error);
-    return start_engine(node, options, error);
+    return rv;
 }
 
 /* Called by the watchdog if the engine hangs while it stops. */

@@ -1,10 +1,13 @@
 /* The engine's reaction to errors of the disk and to lack of memory: it tries again, or ends the
  * process with a message. */
+#include "base/crc32.h"
+#include "engine/extensions/entry_index.h"
 #include "engine/extensions/flushed.h"
 #include "test/lib/cmocka_all.h"
 #include "test/unit/raft_rig.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <glob.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -190,6 +193,32 @@ static void truncation_never_leaves_a_gap(void)
         rig_start(NULL);
         assert_int_equal(rig.raft->last_stored, kept[i] + 1);
     }
+}
+
+/* The daemon's reader would refuse the file, but the rig starts the engine without it. */
+static void entry_is_loaded_under_another_index(void)
+{
+    struct {
+        uint64_t format;
+        uint32_t sums[2];
+        uint64_t header[3];
+        struct engine_entry_start entry;
+    } segment = {
+        .format = htole64(1),
+        .header = {htole64(1), htole64(1), htole64((uint64_t)sizeof segment.entry << 32 | 1)},
+        .entry = {.type = ENGINE_ENTRY_FRAMES, .filename = ENGINE_DATABASE, .index = htole64(3)},
+    };
+    int fd;
+
+    segment.sums[0] = htole32(crc32_add(0, segment.header, sizeof segment.header));
+    segment.sums[1] = htole32(crc32_add(0, &segment.entry, sizeof segment.entry));
+    rig_start("123");
+    rig_stop();
+    assert_int_equal(chdir(rig.folder), 0);
+    fd = open("open-9", O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    assert_int_equal(write(fd, &segment, sizeof segment), sizeof segment);
+    close(fd);
+    rig_start(NULL);
 }
 
 static void end_of_closed_segments_is_recorded(void)
@@ -418,6 +447,7 @@ int main(void)
         RIG_TEST(term_that_wasnt_stored_is_taken_from_the_log, 0, "Raising the stored term"),
         RIG_TEST(replaced_entries_cant_be_removed, EX_TEMPFAIL, "removing replaced entries"),
         RIG_TEST(truncation_never_leaves_a_gap, 0, ""),
+        RIG_TEST(entry_is_loaded_under_another_index, EX_TEMPFAIL, "belongs at another index"),
         RIG_TEST(end_of_closed_segments_is_recorded, 0, ""),
         RIG_TEST(segment_cant_be_closed, EX_TEMPFAIL, "closing a segment"),
         RIG_TEST(descriptors_run_out, EX_TEMPFAIL, "appending to the log"),

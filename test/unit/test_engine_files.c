@@ -1,6 +1,7 @@
 /* The engine's folder with files that no engine wrote. */
 #include "base/buffer.h"
 #include "base/crc32.h"
+#include "engine/extensions/entry_index.h"
 #include "node/engine_log.h"
 #include "node/engine_log_internal.h"
 #include "node/state_dir.h"
@@ -233,16 +234,123 @@ static void a_gap_before_the_snapshot_is_no_damage(void **state)
 
     make_metadata(f, "engine/metadata1", 1, 2);
     make_snapshot(f, "engine/snapshot-2-100-1", ENGINE_FORMAT);
-    /* The engine was killed before it removed the old segments. It ignores them. */
+    /* The engine was killed before it removed the old segments. */
     make_segment(f, "engine/1-3", "111", "damage");
     assert_log(f, 100, 2, USABLE);
     make_segment(f, "engine/1-3", "111", "");
-    make_segment(f, "engine/open-1", "1", "");
-    assert_log(f, 100, 2, USABLE);
     /* It went on from the snapshot. */
     make_segment(f, "engine/99-102", "1222", "");
     make_segment(f, "engine/open-1", "22", "");
     assert_log(f, 104, 2, USABLE);
+}
+
+static void check_for_start(const struct fixture *f, int expected)
+{
+    const struct state_dir dir = {.path = f->path, .fd = f->fd};
+    struct error error;
+
+    assert_int_equal(engine_log_check(&dir, "engine", ENGINE_LOG_START, &error), expected);
+}
+
+static bool has_file(const struct fixture *f, const char *name)
+{
+    return faccessat(f->fd, name, F_OK, 0) == 0;
+}
+
+/* The engine would number the next entries from their end. */
+static void segments_of_a_replaced_log_are_removed(void **state)
+{
+    struct fixture *f = *state;
+
+    make_metadata(f, "engine/metadata1", 1, 2);
+    make_snapshot(f, "engine/snapshot-2-100-1", ENGINE_FORMAT);
+    make_segment(f, "engine/1-3", "111", "");
+    check_for_start(f, ERROR_NONE);
+    assert_false(has_file(f, "engine/1-3"));
+    /* A former leader has written beyond the snapshot. */
+    make_segment(f, "engine/98-101", "1111", "");
+    make_segment(f, "engine/102-103", "11", "");
+    assert_log(f, 100, 2, USABLE);
+    check_for_start(f, ERROR_NONE);
+    assert_false(has_file(f, "engine/98-101") || has_file(f, "engine/102-103"));
+    /* An earlier release went on from the snapshot, and closed a segment. */
+    make_segment(f, "engine/1-3", "111", "");
+    make_segment(f, "engine/101-102", "22", "");
+    check_for_start(f, ERROR_NONE);
+    assert_false(has_file(f, "engine/1-3"));
+    assert_log(f, 102, 2, USABLE);
+    /* The snapshot is the node's own. */
+    make_segment(f, "engine/98-100", "112", "");
+    check_for_start(f, ERROR_NONE);
+    assert_true(has_file(f, "engine/98-100"));
+    assert_log(f, 102, 2, USABLE);
+}
+
+static void record_closed(const struct fixture *f, uint64_t index)
+{
+    int fd = openat(f->fd, "engine/" ENGINE_COMMITTED_FILE, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+
+    assert_true(engine_write_flushed(fd, ENGINE_CLOSED_OFFSET, index));
+    close(fd);
+}
+
+/* An earlier release has started beside the replaced log. Its entries have no index. */
+static void entries_beside_a_replaced_log_are_placed_or_refused(void **state)
+{
+    struct fixture *f = *state;
+
+    make_metadata(f, "engine/metadata1", 1, 2);
+    make_snapshot(f, "engine/snapshot-2-100-1", ENGINE_FORMAT);
+    make_segment(f, "engine/96-98", "111", "");
+    make_segment(f, "engine/open-1", "222", "");
+    assert_log(f, 100, 2, LOSES_ENTRIES);
+    record_closed(f, 98); /* A power failure has undone the record of that start. */
+    assert_log(f, 100, 2, LOSES_ENTRIES);
+    record_closed(f, 110); /* The segment before the open one is lost. */
+    check_for_start(f, ERROR_CORRUPT);
+    assert_true(has_file(f, "engine/96-98"));
+    record_closed(f, 100);
+    assert_log(f, 103, 2, USABLE);
+    check_for_start(f, ERROR_NONE);
+    assert_false(has_file(f, "engine/96-98"));
+    assert_log(f, 103, 2, USABLE);
+}
+
+/* A segment with an empty entry, and then a transaction that has INDEX. Both have term 2. */
+static void make_indexed_segment(const struct fixture *f, const char *name, uint64_t index)
+{
+    const struct engine_entry_start entry = {.format = 1,
+                                             .type = ENGINE_ENTRY_FRAMES,
+                                             .filename = ENGINE_DATABASE,
+                                             .index = htole64(index)};
+    const uint64_t header[] = {htole64(1), htole64(2), htole64((uint64_t)sizeof entry << 32 | 1)};
+    struct buffer content = {0};
+
+    add_word(&content, ENGINE_FORMAT);
+    add_batch(&content, "2");
+    add_word(&content, (uint64_t)crc32_add(0, &entry, sizeof entry) << 32 |
+                           crc32_add(0, header, sizeof header));
+    buffer_append(&content, header, sizeof header);
+    buffer_append(&content, &entry, sizeof entry);
+    write_file(f, name, &content);
+}
+
+static void entries_are_read_only_under_their_own_indexes(void **state)
+{
+    struct fixture *f = *state;
+
+    make_metadata(f, "engine/metadata1", 1, 2);
+    make_snapshot(f, "engine/snapshot-2-100-1", ENGINE_FORMAT);
+    make_segment(f, "engine/96-98", "111", "");
+    for (uint64_t index = 101; index <= 103; index++) {
+        make_indexed_segment(f, "engine/open-1", index);
+        assert_log(f, index == 102 ? 102 : 100, 2, index == 102 ? USABLE : LOSES_ENTRIES);
+    }
+    make_indexed_segment(f, "engine/open-1", 104);
+    for (uint64_t index = 101; index <= 103; index++) {
+        make_indexed_segment(f, "engine/101-102", index);
+        assert_log(f, index == 102 ? 104 : 100, 2, index == 102 ? USABLE : LOSES_ENTRIES);
+    }
 }
 
 /* The snapshot has the last entry of the damaged segment, too. */
@@ -441,6 +549,9 @@ int main(void)
         TEST(much_damage_is_told_in_part),
         TEST(the_newer_one_of_two_terms_counts),
         TEST(a_gap_before_the_snapshot_is_no_damage),
+        TEST(segments_of_a_replaced_log_are_removed),
+        TEST(entries_beside_a_replaced_log_are_placed_or_refused),
+        TEST(entries_are_read_only_under_their_own_indexes),
         TEST(damage_up_to_the_snapshot_loses_nothing),
         TEST(an_older_snapshot_replaces_a_damaged_one),
         TEST(a_compressed_snapshot_is_accepted),

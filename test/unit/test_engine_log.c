@@ -507,6 +507,22 @@ static void remove_closed(const char *dir)
     assert_int_equal(unlink(path), 0);
 }
 
+/* The file isn't flushed, so a power failure can leave it empty. */
+static void empty_committed(const char *dir)
+{
+    char path[1024];
+
+    find_file(dir, "committed", "", path);
+    assert_int_equal(truncate(path, 0), 0);
+}
+
+/* Only the indexes in the later entries show it. */
+static void remove_closed_unrecorded(const char *dir)
+{
+    remove_closed(dir);
+    empty_committed(dir);
+}
+
 /* It looks like an incomplete write, but was acknowledged. */
 static void damage_last_entry(const char *dir)
 {
@@ -594,7 +610,9 @@ static const struct damage_case {
     {"open segment, last entry", damage_last_entry, false, "open-", "checksum", LOSS_SOME},
     {"open segment gone", remove_open, false, "committed", "are missing", LOSS_SOME},
     {"open segment, empty", empty_open, false, "committed", "are missing", LOSS_SOME},
-    {"closed segment gone", remove_closed, false, "committed", "are missing", LOSS_SOME},
+    {"closed segment gone", remove_closed, false, "open-", "are missing", LOSS_SOME},
+    {"closed segment and record gone", remove_closed_unrecorded, false, "open-", "are missing",
+     LOSS_SOME},
     {"open segment, middle", damage_open_middle, false, "open-", "checksum", LOSS_SOME},
     {"open segment, cut", truncate_open, false, "open-", "incomplete", LOSS_SOME},
     {"closed segment, cut", truncate_closed, false, "0", "incomplete", LOSS_SOME},
@@ -743,18 +761,35 @@ static void advance_snapshot(const char *dir, uint64_t n_more)
 }
 
 /* A member got a snapshot with much later entries, and was killed before the engine had removed
- * its old ones. */
+ * its old ones. It then stores an entry, and is killed again. */
 static void snapshot_that_was_just_installed_is_used(void **state)
 {
+    struct db_conn *conn;
+    struct node *node;
+    char killed[600];
     char dir[600];
     int64_t last;
 
     (void)state;
     snprintf(dir, sizeof dir, "%s/case", parent);
+    snprintf(killed, sizeof killed, "%s/killed", parent);
     copy(origin, dir);
+    empty_open(dir); /* The engine has closed the segment in use. */
     advance_snapshot(dir, 5000);
     last = last_change(dir);
     assert_true(last > 0 && last < n_changes);
+    temp_dir_remove(strdup(dir));
+
+    copy(origin, dir);
+    empty_open(dir);
+    advance_snapshot(dir, 5000);
+    node = start(dir);
+    conn = connect_to(node);
+    run_sql(conn, "UPDATE t SET n = -1");
+    copy(dir, killed);
+    db_conn_close(conn);
+    node_stop(node, ENGINE_STOP_MS);
+    assert_int_equal(last_change(killed), -1);
     snprintf(dir, sizeof dir, "rm -rf '%s/case'", parent);
     assert_int_equal(system(dir), 0);
 }
@@ -780,15 +815,6 @@ static void leave_one_word(const char *dir)
     find_open(dir, path);
     assert_int_equal(engine_segment_read(AT_FDCWD, path, true, true, &segment, &error), ERROR_NONE);
     assert_int_equal(truncate(path, (off_t)segment.size + 8), 0);
-}
-
-/* The file isn't flushed, so a power failure can leave it empty. */
-static void empty_committed(const char *dir)
-{
-    char path[1024];
-
-    find_file(dir, "committed", "", path);
-    assert_int_equal(truncate(path, 0), 0);
 }
 
 static void remains_of_a_crash_are_no_damage(void **state)

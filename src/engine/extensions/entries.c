@@ -7,6 +7,7 @@
  * entries before it begins a transaction, so each member has the same base when it applies the
  * entry. The follower (control.h) supplies it. */
 #include "engine/extensions/delta.h"
+#include "engine/extensions/entry_index.h"
 #include "engine/raft_types.h"
 #include "engine/state.h"
 
@@ -20,17 +21,12 @@
 #define FORMAT_DELTAS 0x81
 
 /* The second byte. */
-#define TYPE_FRAMES 2
-#define TYPE_MAX    4
+#define TYPE_MAX 4
 
 /* The start of the engine's entry for a transaction in ENGINE_DATABASE. A number of 8 bytes for each
  * page follows, and then the pages or their deltas. The numbers are little-endian. */
 struct head {
-    uint8_t format;
-    uint8_t type;
-    uint8_t unused[6];
-    char filename[8];
-    uint64_t transaction;
+    struct engine_entry_start start;
     uint32_t truncate;
     uint8_t is_commit;
     uint8_t unused_2[3];
@@ -51,8 +47,8 @@ static size_t count_pages(const struct raft_buffer *entry, uint8_t format)
     }
     memcpy(&head, entry->base, sizeof head);
     n_pages = le32toh(head.n_pages);
-    if (head.format != format || head.type != TYPE_FRAMES || !head.is_commit ||
-        memcmp(head.filename, ENGINE_DATABASE, sizeof ENGINE_DATABASE) != 0 ||
+    if (head.start.format != format || head.start.type != ENGINE_ENTRY_FRAMES || !head.is_commit ||
+        memcmp(head.start.filename, ENGINE_DATABASE, sizeof ENGINE_DATABASE) != 0 ||
         le16toh(head.page_size) != DELTA_PAGE_SIZE ||
         n_pages > (entry->len - sizeof head) / sizeof(uint64_t)) {
         return 0;
@@ -138,6 +134,12 @@ int __wrap_command__encode(int type, const void *command, struct raft_buffer *re
     }
     rv = __real_command__encode(type, command, ret_entry);
     n_pages = rv == 0 ? count_pages(ret_entry, FORMAT_PAGES) : 0;
+#ifdef LBSTATE_ENGINE_CORRECTED
+    if (n_pages > 0 && control != NULL) {
+        /* The engine appends the entry next. log_memory.c checks that. */
+        engine_set_entry_index(ret_entry->base, raft_last_index(control->raft) + 1);
+    }
+#endif
     if (n_pages > 0 && control != NULL && control->is_followed &&
         control->follower.allows_deltas != NULL &&
         control->follower.allows_deltas(control->follower.data)) {

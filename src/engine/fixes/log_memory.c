@@ -4,6 +4,7 @@
  * segment's entries share. It frees the block when the log no longer has any of them, but ignores
  * entries that are being sent to another member. So if a snapshot truncates the log meanwhile, the
  * engine sends freed memory and frees it again. */
+#include "engine/extensions/entry_index.h"
 #include "engine/raft_types.h"
 #include "engine/state.h"
 
@@ -95,8 +96,13 @@ int __wrap_logAppend(ENTRY_PARAMETERS)
 {
     struct engine_control *control = engine_state();
     size_t n_bytes = ENTRY_BUFFER.len;
+    const uint64_t index = engine_entry_index(ENTRY_BUFFER.base, n_bytes);
     int rv;
 
+    /* Each entry passes here: when it is made, received, or loaded at the start. */
+    if (index != 0 && index != logLastIndex(log) + 1) {
+        engine_fail("appending to the log", "the entry belongs at another index");
+    }
     if (load.loading && batch != NULL) {
         rv = append_copy(ENTRY_ARGUMENTS(ENTRY_BUFFER, batch));
     } else {

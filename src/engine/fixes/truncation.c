@@ -1,7 +1,10 @@
 /* Deletes the segments at the end of the log in an order that leaves no gap.
  *
  * To remove replaced entries, the engine deletes their segments from the oldest to the newest. A
- * crash between two deletions leaves a gap, which looks like the loss of acknowledged entries. */
+ * crash between two deletions leaves a gap, which looks like the loss of acknowledged entries.
+ *
+ * It does the same when the leader's snapshot replaces the log. Segments after the snapshot would then
+ * pass for its continuation, once the segment that contradicts its last entry is gone. */
 #include "engine/fixes/truncation.h"
 
 #include "engine/raft_types.h"
@@ -32,13 +35,13 @@ uint64_t engine_closed_segment_end(const char *name)
 }
 
 /* The name of a snapshot is snapshot-TERM-INDEX-TIME. */
-static bool is_in_snapshot(struct dirent **files, int n_files, uint64_t index)
+static bool is_before_snapshot(struct dirent **files, int n_files, uint64_t index)
 {
     for (int i = 0; i < n_files; i++) {
         if (strncmp(files[i]->d_name, SNAPSHOT_PREFIX, strlen(SNAPSHOT_PREFIX)) == 0) {
             const char *dash = strchr(files[i]->d_name + strlen(SNAPSHOT_PREFIX), '-');
 
-            if (dash != NULL && strtoull(dash + 1, NULL, 10) >= index) {
+            if (dash != NULL && strtoull(dash + 1, NULL, 10) > index) {
                 return true;
             }
         }
@@ -56,7 +59,7 @@ static int delete_after(int folder_fd, uint64_t index)
     if (n_files < 0) {
         return -errno;
     }
-    leaves_gap = !is_in_snapshot(files, n_files, index);
+    leaves_gap = !is_before_snapshot(files, n_files, index);
     for (int i = n_files - 1; i >= 0; i--) {
         const char *name = files[i]->d_name;
 
