@@ -8,7 +8,8 @@
 #include <unistd.h>
 
 /* The newest goes first, and each deletion is flushed. So what an interruption leaves is still
- * obsolete: a segment after the snapshot shows that only by the one before it. */
+ * obsolete: a segment after the snapshot shows that only by the one before it. A killed process may
+ * not have flushed the snapshot's name, so a flush also precedes each deletion. */
 int engine_log_remove_obsolete(const struct engine_log *log, int folder_fd, struct error *error)
 {
     for (size_t i = log->n_files; i > 0; i--) {
@@ -17,7 +18,7 @@ int engine_log_remove_obsolete(const struct engine_log *log, int folder_fd, stru
         if (!file->is_obsolete) {
             continue;
         }
-        if (unlinkat(folder_fd, file->name, 0) != 0 || fsync(folder_fd) != 0) {
+        if (fsync(folder_fd) != 0 || unlinkat(folder_fd, file->name, 0) != 0 || fsync(folder_fd) != 0) {
             return error_errno(error, ERROR_IO, errno, "Failed removing %s", file->name);
         }
         log_event(LOG_LEVEL_INFO, "node", "Removed an obsolete segment of the log",

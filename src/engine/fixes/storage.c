@@ -188,14 +188,20 @@ static bool is_deleted(const char *folder, const char *name)
     return access(path, F_OK) != 0 && errno == ENOENT;
 }
 
+int UvFsSyncDir(const char *folder, char *message);
+
 /* A segment that stays open before a closed one is a gap at the next start. This runs in the worker
- * pool, except at the start, where the engine reports the error. */
+ * pool, except at the start. There the engine reports the error, but closes one segment after the
+ * other without a flush, so a power failure could undo only the earlier rename. */
 int __wrap_UvFsTruncateAndRenameFile(const char *folder, size_t size, const char *from,
                                      const char *to, char *message)
 {
     int rv = __real_UvFsTruncateAndRenameFile(folder, size, from, to, message);
 
     engine_forget_log_write();
+    if (rv == 0 && engine_state() != NULL) {
+        rv = UvFsSyncDir(folder, message);
+    }
     if (rv != 0 && engine_state() == NULL && is_deleted(folder, from)) {
         engine_note_lost_write(); /* The process would end with the only copy of the entries. */
         return 0;
