@@ -82,6 +82,7 @@ include test/simulation/failover/local.mk
 include test/upgrade/local.mk
 include test/traffic/local.mk
 include test/drills/local.mk
+include test/power/local.mk
 include test/health/local.mk
 include test/shell/local.mk
 include test/mutation/local.mk
