@@ -18,7 +18,8 @@ int engine_log_remove_obsolete(const struct engine_log *log, int folder_fd, stru
         if (!file->is_obsolete) {
             continue;
         }
-        if (fsync(folder_fd) != 0 || unlinkat(folder_fd, file->name, 0) != 0 || fsync(folder_fd) != 0) {
+        if (fsync(folder_fd) != 0 || unlinkat(folder_fd, file->name, 0) != 0 ||
+            fsync(folder_fd) != 0) {
             return error_errno(error, ERROR_IO, errno, "Failed removing %s", file->name);
         }
         log_event(LOG_LEVEL_INFO, "node", "Removed an obsolete segment of the log",
