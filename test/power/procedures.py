@@ -99,6 +99,13 @@ class Restart(Procedure):
         self.serve(self.n1)
 
 
+class Enable(Procedure):
+    def run(self):
+        self.record(r"member\.pem")
+        self.enable()
+        self.write(self.n1)
+
+
 class Snapshot(Procedure):
     def run(self):
         self.make_first_snapshot()
@@ -198,6 +205,16 @@ class Recovery(Procedure):
             self.n1.boot()
         for peer in self.peers:
             peer.boot()
+
+
+class Undo(Recovery):
+    option = "--undo-recovery"
+    n_members = 3
+
+    def prepare(self):
+        super().prepare()
+        self.n1.run(self.n1.lbstated("--recover", "--yes"))
+        self.peers = [self.n2]
 
 
 # -- n2 follows n1 -------------------------------------------------------------------
@@ -331,6 +348,7 @@ class NewCopy(Follower):
 PROCEDURES = {
     "first-start": FirstStart,
     "restart": Restart,
+    "enable": Enable,
     "join": Join,
     "snapshot": Snapshot,
     "deletion": Deletion,
@@ -341,5 +359,6 @@ PROCEDURES = {
     "rewrite": Rewrite,
     "new-copy": NewCopy,
     "recovery": Recovery,
+    "undo": Undo,
     "schema-update": SchemaUpdate,
 }
