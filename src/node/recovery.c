@@ -219,7 +219,9 @@ static int replace_engine(const struct state_dir *dir, const char *backup, struc
     if (renameat(dir->fd, RECOVERY_FOLDER "/" ENGINE_FOLDER, dir->fd, ENGINE_FOLDER) != 0) {
         return fail(dir, "moving", RECOVERY_FOLDER "/" ENGINE_FOLDER, error);
     }
-    return ERROR_NONE;
+    /* If a power cut lost this move but not that of a file, keep_files() would remove that file. */
+    rv = sync_folder(dir, RECOVERY_FOLDER, error);
+    return rv == ERROR_NONE ? sync_folder(dir, ".", error) : rv;
 }
 
 /* Replaces the file NAME with the copy's, if there is one, and keeps the original in BACKUP. Skips

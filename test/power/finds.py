@@ -1,4 +1,4 @@
-"""Without the removal of a replaced log, the search finds a member that can't go on."""
+"""The states in which the search has found faults."""
 from cluster import CURRENT
 from search import Finding, search_in
 
@@ -26,3 +26,12 @@ def test_the_search_finds_a_replaced_log_that_stays():
         print(finding)
         assert has_replaced_log(state)
         search.judge(state)
+
+
+def test_an_undo_survives_the_lost_move_of_its_log():
+    with search_in("undo") as search:
+        states = [state for state in search.states
+                  if "rename /state/recovery/engine " in state.label.partition("lost:")[2]]
+        assert states
+        for state in states:
+            search.judge(state)
