@@ -191,6 +191,14 @@ class Checks:
                       ["traffic-torture", "SEED=3", "TIME=600"],
                       ["test/traffic/torture/torture.py"])]
 
+    def power(self) -> list[Job]:
+        """The recorder is a preloaded library, which a sanitizer forbids."""
+        tests = ["test/power/sample.py", "test/power/older_schema.py"]
+        return [build.job(f"power-cuts-{build.name}", Kind.TIMED, ["make", "power-cuts"],
+                          build.tools, *map(build.release, self.plan.releases_of(tests[1])),
+                          reads=tests)
+                for build in dict.fromkeys([self.gcc, self.builds["gcc-dqlite"]])]
+
     def promises(self) -> list[Job]:
         run = f"{self.gcc.source}/test/promises/run"
         reads = ["test/promises/run", "test/promises/runner.py"]
@@ -229,5 +237,6 @@ PARTS |= {
     "patroni": Part(Checks.patroni, "--patroni --clang"),
     "openapi": Part(Checks.openapi, "--check --clang"),
     "tortures": Part(Checks.tortures, f"--tools {ROOT_SETUP}"),
+    "power": Part(Checks.power, f"--tools {ROOT_SETUP}"),
     "promises": Part(Checks.promises, "--tools"),
 }

@@ -57,6 +57,13 @@ class Machine(Member):
         self.await_start()
         self.ask("GET", "/internal/ready")
 
+    def create_database(self, release):
+        self.install(release)
+        self.boot()
+        self.await_ready()
+        self.daemon.stop()
+        self.install(CURRENT)
+
     def run(self, command):
         result = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                                 stderr=subprocess.STDOUT, text=True, timeout=LIMIT_S)

@@ -4,18 +4,18 @@ import pytest
 import segments
 from cluster import CURRENT
 from finds import has_replaced_log
-from programs import build_release
+from programs import LAST_0_4_0, build_release
 from search import Finding, search_in
 
 
 @pytest.fixture(scope="module")
 def released():
-    return build_release()
+    return build_release(LAST_0_4_0)
 
 
 @pytest.fixture(scope="module")
 def search(released, keep):
-    return keep(search_in("installation"))
+    return keep(search_in("installation", schema_of=released))
 
 
 @pytest.fixture(scope="module")
