@@ -29,6 +29,7 @@ struct store_network_request {
     bool patch;                      /* Update: keep fields that the body doesn't name. */
     const char *owner;               /* Create and restore; NULL: none. */
     bool adopts;                     /* Apply: a record without an owner gets OWNER. */
+    bool is_checked; /* Restore, in a dry run: don't look for conflicts of its listen addresses. */
     bool checks_empty_keys; /* Create and apply: refuse unknown keys also if their values are "". */
     bool checks_type;       /* Update: refuse a body with another type. Incus ignores it. */
     bool is_exact; /* Get: find what a restore replaces, whatever the project allows or shares. */

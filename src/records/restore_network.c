@@ -18,6 +18,7 @@
 
 struct restore {
     struct store_tx *tx;
+    bool is_checked;
     struct store_projects projects;
     const struct network *current; /* NULL: the network is new. */
     struct network network;
@@ -209,7 +210,8 @@ static int replace(struct restore *restore, struct error *error)
     const struct network *network = &restore->network;
     int rv = ERROR_NONE;
 
-    if (network_is_served(network) && !network_is_served(restore->current)) {
+    if (network_is_served(network) && !network_is_served(restore->current) &&
+        !restore->is_checked) {
         rv = store_blame(served_check_network(restore->tx, network, error), "config.traffic.serve",
                          error);
     }
@@ -264,7 +266,7 @@ int store_network_restore(struct store_request *request, struct store_tx *tx,
                           struct warnings *warnings, struct error *error)
 {
     const struct store_network_request *r = (const struct store_network_request *)request;
-    struct restore restore = {.tx = tx};
+    struct restore restore = {.tx = tx, .is_checked = r->is_checked};
     struct network *network = &restore.network;
     struct network current;
     int rv = find_project(&restore, r->project, error);

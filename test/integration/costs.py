@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from api_v2_common import equal, expect, lb_op, op, refused, transact
+from api_v2_common import equal, expect, lb_op, op, ovn, refused, transact
 from cluster import CURRENT, running_cluster
 from remote_common import Remote, enable_https, make_certificate, server_certificate, trust
 
@@ -103,16 +103,32 @@ def test_only_the_check_of_a_changed_network_reads_its_records(server):
     equal((rows[DECODED], rows[NAMED]), (2 * N_RECORDS, 2 * N_RECORDS))
 
 
-def test_a_restore_can_omit_its_warnings(server):
+def test_a_checked_restore_reads_no_records(server):
     narrow = {**NETWORK, "config": {**NETWORK["config"], "traffic.targets": "10.2.0.0/16"}}
-    for omits in False, True:
-        restore = op("restore", "network", project="p1", record=narrow, omit_warnings=omits)
+    for is_checked in False, True:
+        restore = op("restore", "network", project="p1", record=narrow, checked=is_checked)
         with counting(server) as rows:
             [result] = transact(server, [restore], dry_run=True, explain=True)["results"]
         equal((result["changed"], "warnings" in result, rows[DECODED]),
-              (True, not omits, 0 if omits else N_RECORDS))
-    refused(400, "operations[0].omit_warnings", server, "POST", "/2.0/transactions",
-            {"operations": [op("restore", "network", record=narrow, omit_warnings=1)]})
+              (True, not is_checked, 0 if is_checked else N_RECORDS))
+    for checked, fields in (1, {"dry_run": True, "explain": True}), (True, {}):
+        refused(400, "operations[0].checked", server, "POST", "/2.0/transactions", {
+            "operations": [op("restore", "network", record=narrow, checked=checked)], **fields})
+
+
+def test_neither_does_one_that_begins_to_serve_the_network(server):
+    network = ovn("ovn0", **{"volatile.network.ipv4.address": "192.0.2.10"})
+    served = {**network, "config": {**network["config"], "traffic.serve": "true"}}
+    transact(server, [
+        op("create", "network", record={"name": "up", "type": "physical", "config": {
+            "parent": "eth0", "ipv4.gateway": "192.0.2.1/24", "ipv4.routes": "198.51.100.0/24",
+            "ipv4.ovn.ranges": "192.0.2.10-192.0.2.20"}}),
+        op("create", "network", record=network),
+        *(lb_op("create", record={"listen_address": f"198.51.100.{i}"}) for i in range(1, 21))])
+    with counting(server) as rows:
+        [result] = transact(server, [op("restore", "network", record=served, checked=True)],
+                            dry_run=True, explain=True)["results"]
+    equal((result["changed"], rows[NAMED]), (True, 0))
 
 
 def test_a_host_s_commands_get_only_its_records(server):

@@ -37,6 +37,7 @@ static struct store_request *new_request(const struct record_op *op, struct aren
                                                 .target = op->target,
                                                 .owner = op->ref.owner,
                                                 .adopts = op->ref.adopts,
+                                                .is_checked = op->ref.is_checked,
                                                 .checks_empty_keys = op->type == RECORD_OP_APPLY,
                                                 .body = &n->body,
                                                 .patch = op->type == RECORD_OP_PATCH,

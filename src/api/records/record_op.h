@@ -36,6 +36,7 @@ struct record_ref {
     const char *name;
     const char *owner; /* That a create or a restore gives it (records/owners.h); NULL: none. */
     bool adopts;       /* For an apply: a stored record without an owner gets OWNER. */
+    bool is_checked;   /* Only in a plan: an earlier plan had this change, and its warnings. */
 };
 
 struct record_op {

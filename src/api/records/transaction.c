@@ -177,7 +177,8 @@ static int run_in_scratch(struct run *run, size_t index, struct error *error)
 
     record_run_share_network(&run->records, &body->ops[index].op);
     run->tx->arena = &scratch;
-    run->records.warnings = body->explains && !body->ops[index].omits_warnings ? &warnings : NULL;
+    run->records.warnings =
+        body->explains && !body->ops[index].op.ref.is_checked ? &warnings : NULL;
     rv = body->explains ? explain_op(run, index, &warnings, error)
                         : run_op(run, &body->ops[index], &before, error);
     run->records.warnings = NULL;

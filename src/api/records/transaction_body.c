@@ -190,14 +190,17 @@ static int read_adopt(json_t *object, struct record_op *op, struct error *error)
                : ERROR_NONE;
 }
 
-static int read_omit_warnings(json_t *object, struct transaction_op *t, struct error *error)
+/* Only a plan may skip checks, because it stores nothing. */
+static int read_checked(json_t *object, bool explains, struct record_op *op, struct error *error)
 {
-    const json_t *value = json_object_get(object, "omit_warnings");
+    const json_t *checked = json_object_get(object, "checked");
 
-    t->omits_warnings = json_is_true(value);
-    return value == NULL || json_is_boolean(value)
-               ? ERROR_NONE
-               : refuse("omit_warnings", "expected true or false", error);
+    if (checked != NULL && !json_is_boolean(checked)) {
+        return refuse("checked", "expected true or false", error);
+    }
+    op->ref.is_checked = json_is_true(checked);
+    return op->ref.is_checked && !explains ? refuse("checked", "only a plan can skip checks", error)
+                                           : ERROR_NONE;
 }
 
 /* Completes the reference of an apply or a restore from its RECORD. */
@@ -264,9 +267,6 @@ static int read_arguments(json_t *object, const char *project, struct arena *are
         rv = read_adopt(object, op, error);
     }
     if (rv == ERROR_NONE) {
-        rv = read_omit_warnings(object, t, error);
-    }
-    if (rv == ERROR_NONE) {
         rv = read_record(object, arena, op, error);
     }
     return rv != ERROR_NONE ? rv : check_parents(op, names_project, error);
@@ -291,10 +291,13 @@ static int read_op(json_t *object, const char *project, bool explains, struct ar
                    struct transaction_op *t, struct error *error)
 {
     int rv = check_object(
-        object, "op kind project network name if_revision owner adopt omit_warnings record", error);
+        object, "op kind project network name if_revision owner adopt checked record", error);
 
     if (rv == ERROR_NONE) {
         rv = read_type_and_kind(object, &t->op, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = read_checked(object, explains, &t->op, error);
     }
     if (rv != ERROR_NONE) {
         return rv;

@@ -14,7 +14,6 @@
 struct transaction_op {
     struct record_op op;
     int64_t if_revision;
-    bool omits_warnings; /* Its explanation lacks them, which spares the checks that only warn. */
     /* Why OP couldn't be prepared, in a transaction that explains; else NULL. Such an OP has only its
      * type, collection and REF. */
     const struct error *refusal;

@@ -249,8 +249,7 @@ static void write_change(struct pending *pending, struct pending_change *change,
         change->batch = pending->batch;
         write_needs(pending, &change->step, prelude);
         step_write(&change->step, NULL,
-                   pending->takes_warnings ? STEP_FORM_CHECK : STEP_FORM_QUIET_CHECK,
-                   &prelude->text);
+                   pending->checks_again ? STEP_FORM_CHECK : STEP_FORM_REPEATED, &prelude->text);
         prelude->n_ops++;
     }
 }

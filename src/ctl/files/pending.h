@@ -3,7 +3,7 @@
  * A dry run forgets what it did. So a later dry run begins with the pending changes that its steps
  * need: their projects, networks and uplinks, and the records that take or free their listen
  * addresses. They are sent as restores of what the first dry run returned, so that the daemon
- * chooses no other values. They ask for no warnings, because those of a network need all its records.
+ * chooses no other values. They aren't checked again, because that would read all records of a network.
  * Functions return an enum lbstate_code. */
 #ifndef LBSTATE_CTL_PENDING_H
 #define LBSTATE_CTL_PENDING_H
@@ -19,7 +19,7 @@ struct pending_change;
 /* All members but CTL are zero at first. */
 struct pending {
     struct ctl *ctl;
-    bool takes_warnings; /* A member has refused omit_warnings, as those of 0.4.0 do. */
+    bool checks_again; /* A member has refused the field "checked", as those of 0.4.0 do. */
 
     /* Private. */
     struct hash_table changes;

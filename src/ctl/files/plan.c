@@ -98,11 +98,11 @@ static int read_results(struct plan *plan, const struct plan_batch *batch,
     return rv;
 }
 
-static bool refuses_omit_warnings(const struct lbstate_problem *problem)
+static bool refuses_checked(const struct lbstate_problem *problem)
 {
     const char *name = strchr(problem->field, '.');
 
-    return problem->error.http_status == 400 && name != NULL && strcmp(name, ".omit_warnings") == 0;
+    return problem->error.http_status == 400 && name != NULL && strcmp(name, ".checked") == 0;
 }
 
 /* Waits for a dry run. Sets *RET_REPEATS if it has to be repeated in another form, or with fewer steps. */
@@ -119,8 +119,8 @@ static int finish_check(struct plan *plan, struct plan_batch *batch, bool *ret_r
         lbstate_response_close(&batch->post.response);
         return rv;
     }
-    if (refuses_omit_warnings(problem) && !plan->context.pending.takes_warnings) {
-        plan->context.pending.takes_warnings = true;
+    if (refuses_checked(problem) && !plan->context.pending.checks_again) {
+        plan->context.pending.checks_again = true;
         *ret_repeats = true;
         return LBSTATE_OK;
     }

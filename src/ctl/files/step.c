@@ -96,8 +96,8 @@ void step_write(const struct step *step, const char *owner, enum step_form form,
     if (has_owner && step->adopts) {
         json_write_bool_member(&w, "adopt", true);
     }
-    if (form == STEP_FORM_QUIET_CHECK) {
-        json_write_bool_member(&w, "omit_warnings", true);
+    if (form == STEP_FORM_REPEATED) {
+        json_write_bool_member(&w, "checked", true);
     }
     if (form == STEP_FORM_COMMIT ||
         (step->op == STEP_DELETE && step->revision != STEP_ANY_REVISION)) {

@@ -8,8 +8,8 @@
 
 enum step_form {
     STEP_FORM_CHECK,
-    STEP_FORM_QUIET_CHECK, /* With omit_warnings. */
-    STEP_FORM_COMMIT       /* With the precondition. */
+    STEP_FORM_REPEATED, /* An earlier dry run has checked it. */
+    STEP_FORM_COMMIT    /* With the precondition. */
 };
 
 /* Appends the operation and a comma. OWNER may be NULL.
