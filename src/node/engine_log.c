@@ -367,6 +367,27 @@ static int find_replaced(struct chain *chain, size_t begin, size_t end, struct e
     return ERROR_NONE;
 }
 
+/* A release before 0.5.0 may have appended acknowledged entries to a replaced log, under wrong
+ * indexes. Those without an index of their own show only by a term after the snapshot's. LAST is the
+ * last closed segment. */
+static int check_replaced(struct chain *chain, const struct engine_log_file *last,
+                          struct error *error)
+{
+    struct engine_log *log = chain->log;
+    struct engine_segment segment;
+    int rv = engine_segment_read(chain->folder_fd, last->name, false, false, &segment, error);
+
+    if (rv == ERROR_NONE && (segment.first_index != 0 ? segment.first_index != last->numbers[0]
+                                                      : segment.last_term > log->last_term)) {
+        add_finding(
+            log, LOG_LEVEL_ERROR, last->name, chain->next,
+            "its entries seem to follow the snapshot, but the file's name has other indexes");
+        log->lost = true;
+        chain->broken = true;
+    }
+    return rv;
+}
+
 /* The log's last_term is still that of the snapshot. */
 static int read_all_closed(struct chain *chain, struct error *error)
 {
@@ -385,8 +406,11 @@ static int read_all_closed(struct chain *chain, struct error *error)
     for (size_t i = first; i < (chain->is_replaced ? first + n : begin); i++) {
         log->files[i].is_obsolete = true;
     }
-    if (rv != ERROR_NONE || chain->is_replaced) {
+    if (rv != ERROR_NONE) {
         return rv;
+    }
+    if (chain->is_replaced) {
+        return check_replaced(chain, &log->files[first + n - 1], error);
     }
     if (log->files[begin].numbers[0] <= log->snapshot_index + 1) {
         chain->next = log->files[begin].numbers[0];

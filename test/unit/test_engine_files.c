@@ -353,6 +353,24 @@ static void entries_are_read_only_under_their_own_indexes(void **state)
     }
 }
 
+/* An earlier release has numbered the entries after the snapshot from the end of the replaced log. */
+static void misnumbered_segments_are_not_removed(void **state)
+{
+    struct fixture *f = *state;
+
+    make_metadata(f, "engine/metadata1", 1, 3);
+    make_snapshot(f, "engine/snapshot-2-100-1", ENGINE_FORMAT);
+    make_segment(f, "engine/94-96", "111", "");
+    make_indexed_segment(f, "engine/97-98", 102);
+    assert_log(f, 100, 2, LOSES_ENTRIES);
+    make_segment(f, "engine/97-98", "33", "");
+    assert_log(f, 100, 2, LOSES_ENTRIES);
+    make_segment(f, "engine/99-101", "333", "");
+    assert_log(f, 100, 2, LOSES_ENTRIES);
+    check_for_start(f, ERROR_CORRUPT);
+    assert_true(has_file(f, "engine/97-98") && has_file(f, "engine/99-101"));
+}
+
 /* The snapshot has the last entry of the damaged segment, too. */
 static void damage_up_to_the_snapshot_loses_nothing(void **state)
 {
@@ -552,6 +570,7 @@ int main(void)
         TEST(segments_of_a_replaced_log_are_removed),
         TEST(entries_beside_a_replaced_log_are_placed_or_refused),
         TEST(entries_are_read_only_under_their_own_indexes),
+        TEST(misnumbered_segments_are_not_removed),
         TEST(damage_up_to_the_snapshot_loses_nothing),
         TEST(an_older_snapshot_replaces_a_damaged_one),
         TEST(a_compressed_snapshot_is_accepted),
