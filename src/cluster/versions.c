@@ -294,6 +294,20 @@ bool versions_is_outdated(struct cluster *c, const struct member_state *member)
            member->schema_version < store_schema_version(c->options.store);
 }
 
+void versions_hold_vacuum(struct cluster *c)
+{
+    bool holds = false;
+
+    for (struct queue *link = c->members.next; link != &c->members; link = link->next) {
+        const struct member_state *member = queue_object(link, struct member_state, queue);
+        const bool is_asked = member->heard_us > 0 || member->failure[0] != '\0';
+
+        holds |= member->id != c->options.own_id && !member->gone &&
+                 (!is_asked || versions_is_outdated(c, member));
+    }
+    store_hold_vacuum(c->options.store, holds);
+}
+
 bool versions_forbid_vote(struct cluster *c, const struct member_state *member)
 {
     return member != NULL && strcmp(member->version, "0.1.0") == 0 && member->heard_us > 0 &&

@@ -40,6 +40,10 @@ bool versions_check(struct cluster *cluster);
 /* True: according to the last heartbeat, MEMBER's program is older than the schema. */
 bool versions_is_outdated(struct cluster *cluster, const struct member_state *member);
 
+/* Keeps this leader from giving free pages back while a member is outdated, or hasn't been asked. Such a
+ * member may have been downgraded after the update, and would exit at the first step. */
+void versions_hold_vacuum(struct cluster *cluster);
+
 /* True: MEMBER must not vote, because as the leader it would neither serve nor hand over. MEMBER may
  * be NULL. */
 bool versions_forbid_vote(struct cluster *cluster, const struct member_state *member);

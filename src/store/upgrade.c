@@ -95,6 +95,15 @@ void store_update_schema(struct store *store, const struct update_permit *permit
     pthread_mutex_unlock(&store->mutex);
 }
 
+void store_hold_vacuum(struct store *store, bool holds)
+{
+    pthread_mutex_lock(&store->mutex);
+    if (atomic_exchange(&store->holds_vacuum, holds) && !holds) {
+        pthread_cond_signal(&store->workers[EXECUTOR].wake_up);
+    }
+    pthread_mutex_unlock(&store->mutex);
+}
+
 bool store_update_has_failed(struct store *store)
 {
     uint64_t retry_us;
@@ -123,7 +132,7 @@ static void explain(struct store *store, char *text, size_t size)
 
         snprintf(text, size,
                  "The update to schema version %" PRId64 " follows in %" PRIu64 " h %" PRIu64
-                 " min, or when an administrator uses a new feature or runs "
+                 " min, or when an administrator stores a new key or runs "
                  "`lbctl cluster update-schema`",
                  schema_of_program.version, minutes / 60, minutes % 60);
     } else {
