@@ -43,7 +43,7 @@ const struct option_info option_table[OPTION_MAX] = {
     [OPTION_CONNECTIONS] = {"connections", '\0', "NUMBER",
                             "1 to 256; has no effect, because records are sent in batches"},
     [OPTION_ALL_PROJECTS] = {"all-projects", '\0', NULL, "Use the records of all projects"},
-    [OPTION_INCUS_DUMP] = {"incus-dump", '\0', NULL, "The files are dumps of Incus' database"},
+    [OPTION_INCUS_DUMP] = {"incus-dump", '\0', NULL, "The files are SQL dumps of Incus or lbstate"},
     [OPTION_QUIET] = {"quiet", 'q', NULL, "Print neither results of changes nor progress"},
     [OPTION_COLUMNS] = {"columns", 'c', "LETTERS", "The columns of the table, in this order"},
     [OPTION_CONFIG] = {"config", 'c', "KEY=VALUE", "A config key; can be given several times"},

@@ -37,3 +37,5 @@ def test_dry_runs_and_hosts():
         for member, verb in zip(cluster.members, ["drain", "enable"]):
             assert " in 1 load balancer\n" in lbctl(member, "host", verb, HOST)
             assert lbctl(member, "host", "list", HOST, "-f", "csv", "-c", "l") == "10.64.0.1\n"
+
+        assert "older than 0.5.0" in lbctl(cluster.members[0], "network", "list-allocations", code=1)

@@ -314,7 +314,7 @@ const struct verb verbs_cluster[] = {
      .words = "",
      .notes = "Afterwards no node can return to the previous release. All members must be\n"
               "upgraded and online. Without this command the schema is updated a day after the\n"
-              "last node's upgrade, or when an administrator uses a new feature. Also works on\n"
+              "last node's upgrade, or when an administrator stores a new key. Also works on\n"
               "a server without a cluster.",
      .example = "lbctl cluster update-schema"},
     {.name = "verify",
