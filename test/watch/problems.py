@@ -361,19 +361,13 @@ def test_the_failure_of_the_only_node_is_named(member, node):
     await_verdict(member, "served")
 
 
-def test_an_older_lbtrafficd_holds_only_what_it_knows(keep_for_test):
-    def set_failover(value):
-        write(member, "PATCH", "/2.0/networks/lan", {"config": {"traffic.failover_ms": value}})
-
+def test_an_older_lbtrafficd_is_named(keep_for_test):
+    """test/traffic/upgrade_next.py has a record with a key that it doesn't know."""
     member, = keep_for_test(running_cluster(CURRENT)).members
     write(member, "POST", "/1.0/networks", LAN)
     write(member, "POST", LBS, {"listen_address": FIRST})
     node = Node(member, level=LEVEL - 1)
     await_verdict(member, "served", "is older than lbstated")
-    set_failover("801")
-    await_verdict(member, "unserved", "is too old for traffic.failover_ms")
-    set_failover("")
-    await_verdict(member, "served")
     node.set(level=0)
     await_verdict(member, "unserved", "is too old for this lbstated")
     node.set(level=LEVEL)
