@@ -199,9 +199,11 @@ def await_program_schema(member):
 def update_schema(member):
     """Gives the operator's order, which returns when the schema is updated."""
     printed = member.lbctl("cluster", "update-schema")
-    assert printed == f"The database has schema version {member.schema()}\n", printed
     state = member.get(SCHEMA)
+    assert printed == f"The database has schema version {state['version']}\n", printed
     assert (state["version"], state["can_downgrade"]) == (state["newest_version"], False), state
+    # The update takes no revision, so SQL on a follower doesn't wait for it.
+    wait_for("the table of the schema", lambda: member.schema() == state["version"])
 
 
 def await_day(member):

@@ -1,6 +1,6 @@
 """A rolling upgrade from the previous release, with kills and steps back, up to the update of the
 schema. previous_way_back.py has the steps back after the last member's upgrade."""
-from checks import WEIGHTED, Workload, apply_weighted, await_listed, update_schema
+from checks import SCHEMA, WEIGHTED, Workload, apply_weighted, await_listed, update_schema
 from cluster import CURRENT, running_cluster, step, wait_for
 from damage import await_verdicts, set_aside
 from programs import PREVIOUS_SCHEMA, build_release
@@ -26,7 +26,7 @@ def test_rolling_upgrade(keep_for_test):
 
     step("The spare passes the operator's order on")
     update_schema(cluster.members[3])
-    assert (n1.schema(), n1.get("/2.0")["history"]) == (PREVIOUS_SCHEMA + 1, history)
+    assert (n1.get(SCHEMA)["version"], n1.get("/2.0")["history"]) == (PREVIOUS_SCHEMA + 1, history)
     await_listed(n1, "No node can return to the previous release: the schema was updated")
     check_rights(tenants)
     await_verdicts(n1, "equal", "equal", "equal", "none")

@@ -99,7 +99,7 @@ def test_each_node_can_return(keep_for_test, n_members):
         member.restart(CURRENT)
     assert first.schema() == PREVIOUS_SCHEMA
     update_schema(cluster.members[-1])
-    assert first.schema() == PREVIOUS_SCHEMA + 1
+    assert first.get(SCHEMA)["version"] == PREVIOUS_SCHEMA + 1
     assert read_all(first) == answers
     wait_for("the list to say so", lambda: CLOSED in listed(first))
 
