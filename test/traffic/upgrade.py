@@ -1,4 +1,4 @@
-"""A node of release 0.2.0 or 0.3.0 is upgraded with a stop. Its lbtrafficd alone gets no address."""
+"""A node of 0.2.0 or 0.3.0 is upgraded with a stop. Its lbtrafficd alone gets no address."""
 import pathlib
 
 import pytest

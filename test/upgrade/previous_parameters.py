@@ -38,4 +38,5 @@ def test_dry_runs_and_hosts():
             assert " in 1 load balancer\n" in lbctl(member, "host", verb, HOST)
             assert lbctl(member, "host", "list", HOST, "-f", "csv", "-c", "l") == "10.64.0.1\n"
 
-        assert "older than 0.5.0" in lbctl(cluster.members[0], "network", "list-allocations", code=1)
+        old = cluster.members[0]
+        assert "older than 0.5.0" in lbctl(old, "network", "list-allocations", code=1)

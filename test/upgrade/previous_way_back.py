@@ -1,5 +1,5 @@
-"""After the last upgrade, each node and a single server can return to the previous release with their
-state directories, until the schema is updated. The update comes by itself after a day."""
+"""After the last upgrade, each node and a single server can return to the previous release with
+their state directories, until the schema is updated. The update comes by itself after a day."""
 import json
 import signal
 
