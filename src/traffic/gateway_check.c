@@ -163,13 +163,11 @@ static int read_losses(struct gateway_check *check, struct reading *reading)
     return (int)reading->error.code;
 }
 
-/* A leader of release 0.3.0 would refuse a lease with this topic. */
 static void on_timer(uv_timer_t *timer)
 {
     struct gateway_check *check = timer->data;
     struct reading reading = {.check = check, .now_us = clock_monotonic_us()};
-    bool has_failed = check->vips->n_direct > 0 && check->vips->reports_causes &&
-                      read_losses(check, &reading) != ERROR_NONE;
+    bool has_failed = check->vips->n_direct > 0 && read_losses(check, &reading) != ERROR_NONE;
 
     if (has_failed && !check->has_failed) {
         log_event(LOG_LEVEL_WARNING, "traffic",

@@ -15,7 +15,7 @@ static void write_refusal(struct json_writer *w, const struct vip *vip, const ch
     json_write_member(w, "reason", reason);
     if (reason == vip->refusal && vip->is_refused_by_check) {
         json_write_bool_member(w, "by_check", true);
-        if (vip->vips->reports_causes && floats_has_other_role(vip)) {
+        if (floats_has_other_role(vip)) {
             json_write_bool_member(w, "other_role", true);
         }
     }
@@ -93,13 +93,13 @@ uint64_t reports_write_lease(struct vips *vips, const char *phase, struct buffer
 }
 
 static void write_report(struct json_writer *w, const struct vip *vip,
-                         const struct catalog_record *record, bool with_causes)
+                         const struct catalog_record *record)
 {
     json_write_member(w, "project", record->project);
     json_write_member(w, "network", record->network);
     write_address(w, "name", vip);
     json_write_key(w, "record");
-    health_write(vip->health, record, with_causes, w);
+    health_write(vip->health, record, w);
 }
 
 void reports_write_health(struct vips *vips, struct queue *sent, struct buffer *body)
@@ -117,7 +117,7 @@ void reports_write_health(struct vips *vips, struct queue *sent, struct buffer *
         const struct catalog_record *record = catalog_find(&vips->catalog, &vip->address, NULL);
 
         json_write_object_begin(&w);
-        write_report(&w, vip, record, vips->reports_causes);
+        write_report(&w, vip, record);
         json_write_object_end(&w);
         queue_push(sent, &vip->in_reports);
     }
@@ -139,7 +139,7 @@ void reports_write_unstored(const struct vips *vips, struct json_writer *w)
             continue;
         }
         json_write_object_begin(w);
-        write_report(w, vip, record, true);
+        write_report(w, vip, record);
         if (!vip->is_assigned && !vip_stands_in(vip)) {
             json_write_integer_member(w, "standby_for", (int64_t)record->holder);
         }

@@ -95,7 +95,8 @@ static void on_lease_done(void *data, const json_t *metadata)
     }
     lifelines_read_members(session->vips->lifelines, metadata);
     vips_set_evacuated(session->vips, json_is_true(json_object_get(metadata, "evacuated")));
-    vips_set_level(session->vips, json_integer_value(json_object_get(metadata, "level")));
+    catalog_set_level(&session->vips->catalog,
+                      json_integer_value(json_object_get(metadata, "level")));
     take_verdicts(session->vips->link, json_object_get(metadata, "links"));
     if (session->stop == SESSION_LEAVE_SENT) {
         session->stop = SESSION_LEFT;

@@ -146,8 +146,9 @@ static void a_slow_target_is_named_unless_it_is_listed_as_offline(void **state)
     make_service("Lh");
     diversion_apply(&service);
     checks[0].is_too_slow = true;
-    assert_false(obstacles_name_doubted(&service, true, &obstacle));
-    assert_true(obstacles_name_doubted(&service, false, &obstacle));
+    assert_false(obstacles_name_doubted(&service, &obstacle));
+    checks[0].is_too_slow = false;
+    assert_true(obstacles_name_doubted(&service, &obstacle));
     assert_int_equal(obstacle.severity, FINDING_WARNING);
     assert_non_null(strstr(obstacle.cause, "10.0.0.0 port 0 doesn't answer its checks in time"));
 }

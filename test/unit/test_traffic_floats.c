@@ -400,7 +400,6 @@ static void test_another_role_is_a_finding_only_of_the_holder(void **state)
 #define ROLE_CAUSE "Its service at " OWN " port 80 has another role: 503"
     (void)state;
     start_as(MINE, "'config':{" KEYS ",'healthcheck.role':'true'}");
-    vips_set_level(&vips, LEASE_LEVEL);
     pass(ANSWER ADD);
     world_fail(OWN, CAUSE_ANSWER, "503");
     expect("");

@@ -169,7 +169,7 @@ static void test_reports_have_limits(void **state)
     for (const char *i = buffer_string(&body); (i = strstr(i, "offline")) != NULL; i++) {
         n++;
     }
-    assert_int_equal(n, 3 * HEALTH_REPORTED_MAX);
+    assert_int_equal(n, 2 * HEALTH_REPORTED_MAX);
     assert_false(queue_empty(&vips.reports));
     queue_move(&vips.reports, &sent);
     buffer_close(&body);
@@ -181,20 +181,12 @@ static void test_reports_have_limits(void **state)
     "'targets':[{'address':'10.0.0.1','protocol':'tcp','port':8080,'last_port':8080,"              \
     "'status':'offline','reason':'503','since':0,'listen_port':80" more "}]"
 
-static void test_causes_are_reported_once_the_cluster_takes_them(void **state)
+static void test_causes_are_reported(void **state)
 {
     (void)state;
     start_as(MINE, WITH_ROLE);
-    vips_set_level(&vips, LEASE_LEVEL_MIN - 1);
     world_fail("10.0.0.1", CAUSE_ANSWER, "503");
     expect(NULL);
-    assert_report_has("'listen_port':80}]");
-    put("health", A_HAS(""));
-    deliver("");
-    assert_true(queue_empty(&vips.reports));
-
-    vips_set_level(&vips, LEASE_LEVEL);
-    expect("");
     assert_report_has("'listen_port':80,'other_role':true,'cause':'answer'}]");
     put("health", A_HAS(",'other_role':true,'cause':'answer'"));
     deliver("");
@@ -245,7 +237,7 @@ int main(void)
         TEST(test_other_nodes_follow_the_stored_health),
         TEST(test_drained_backends_belong_to_a_revision),
         TEST(test_reports_have_limits),
-        TEST(test_causes_are_reported_once_the_cluster_takes_them),
+        TEST(test_causes_are_reported),
         TEST(test_a_port_says_that_it_lacks_its_role),
         TEST(test_a_backup_may_have_the_role),
     };

@@ -13,7 +13,7 @@
 #define CHECKED "'config':{'healthcheck':'true'}," PLAIN
 #define A_FAILED                                                                                   \
     "'targets':[{'address':'10.0.0.1','protocol':'tcp','port':8080,'last_port':8080,"              \
-    "'status':'offline','reason':'Refused','since':0}]"
+    "'status':'offline','reason':'Refused','since':0,'cause':'other'}]"
 
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
 /* The kernel has VIP from an earlier run. */

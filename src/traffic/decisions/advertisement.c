@@ -687,7 +687,7 @@ static void write_route(void *data, const struct route *route, const char *fault
         json_write_bool_member(writer->w, "is_whole", true);
         json_write_member(writer->w, "rank", offer_rank_name(aggregate->rank));
     }
-    if (fault == NULL && writer->vips->reports_causes) {
+    if (fault == NULL) {
         advertisement_write_sessions(writer->w, writer->vips->advertisements.uplinks,
                                      route->subnet.address.family);
     }

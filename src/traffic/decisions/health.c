@@ -522,7 +522,6 @@ static bool drained_differs(const struct health *health, const struct catalog_re
     return n != (record->health == NULL ? 0 : record->health->n_drained);
 }
 
-/* Without its cause, other nodes would take a slow target for a dead one. */
 static bool is_reported_as_slow(const struct service_check *check, bool with_causes)
 {
     return check->is_too_slow && with_causes;
@@ -577,9 +576,9 @@ bool health_differs(const struct health *health, const struct catalog_record *re
 }
 
 static void write_target(const struct service_check *check, const struct health_target *target,
-                         bool with_causes, struct json_writer *w)
+                         struct json_writer *w)
 {
-    bool is_slow = is_reported_as_slow(check, with_causes);
+    bool is_slow = check->is_too_slow;
     enum probe_cause cause = is_slow ? CAUSE_SLOW : target->cause;
     char address[IP_TEXT_SIZE];
 
@@ -596,17 +595,17 @@ static void write_target(const struct service_check *check, const struct health_
     if (check->listen_port != 0) {
         json_write_integer_member(w, "listen_port", check->listen_port);
     }
-    if (with_causes && check->has_other_role) {
+    if (check->has_other_role) {
         json_write_bool_member(w, "other_role", true);
     }
-    if (with_causes && cause != CAUSE_NONE) {
+    if (cause != CAUSE_NONE) {
         json_write_member(w, "cause", probe_cause_name(cause));
     }
     json_write_object_end(w);
 }
 
 void health_write(const struct health *health, const struct catalog_record *record,
-                  bool with_causes, struct json_writer *w)
+                  struct json_writer *w)
 {
     const struct service *service = health->service;
     size_t n = 0;
@@ -616,8 +615,8 @@ void health_write(const struct health *health, const struct catalog_record *reco
     json_write_key(w, "targets");
     json_write_array_begin(w);
     for (size_t i = 0; i < service->n_checks && n < HEALTH_REPORTED_MAX; i++) {
-        if (is_reported(service, &service->checks[i], with_causes)) {
-            write_target(&service->checks[i], &health->targets[i], with_causes, w);
+        if (is_reported(service, &service->checks[i], true)) {
+            write_target(&service->checks[i], &health->targets[i], w);
             n++;
         }
     }

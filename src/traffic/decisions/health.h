@@ -103,14 +103,13 @@ void health_set_drained(struct health *health, size_t backend);
 bool health_is_drained(const struct health *health, const struct catalog_record *record,
                        size_t backend, bool trusts_store);
 
-/* Only WITH_CAUSES has a report "cause" and "other_role", which release 0.3.0 refuses. */
-
-/* True: a report would change the statuses, the reasons or the drained backends in the store. */
+/* True: a report would change the statuses, the reasons or the drained backends in the store. Only
+ * WITH_CAUSES do "cause" and "other_role" count, and is a target that is too slow offline. */
 bool health_differs(const struct health *health, const struct catalog_record *record,
                     bool with_causes);
 
 /* Writes the "record" of a report. */
 void health_write(const struct health *health, const struct catalog_record *record,
-                  bool with_causes, struct json_writer *w);
+                  struct json_writer *w);
 
 #endif

@@ -224,7 +224,7 @@ static bool name_doubted(const struct host_path_vip *entry, bool is_found,
 {
     struct obstacle doubted;
 
-    if (obstacles_name_doubted(get_service(entry), entry->vip->vips->reports_causes, &doubted) &&
+    if (obstacles_name_doubted(get_service(entry), &doubted) &&
         (!is_found || doubted.severity > obstacle->severity)) {
         *obstacle = doubted;
         return true;

@@ -616,12 +616,12 @@ enum weight { WEIGHT_NONE, WEIGHT_SLOW, WEIGHT_DIVERTED, WEIGHT_DELAYING, WEIGHT
  * serve clients that fails its probes; the traces name one that doesn't. IS_SPARED: repeated SYNs
  * avoid the port's silent targets. */
 static enum weight weigh_doubt(const struct service *service, const struct target *target,
-                               bool lists_slow, bool is_spared)
+                               bool is_spared)
 {
     enum check_doubt doubt = service_target_doubt(service, target);
 
     if (doubt == DOUBT_NONE || !service_target_is_usable(service, target) ||
-        (lists_slow && target->is_diverted && service_check_of(service, target)->is_too_slow)) {
+        (target->is_diverted && service_check_of(service, target)->is_too_slow)) {
         return WEIGHT_NONE;
     }
     if (doubt == DOUBT_SLOW || target->is_diverted) {
@@ -660,8 +660,7 @@ static void blame_doubted(const struct service *service, const struct target *ta
                 : "Check that it is up, and listens on that port");
 }
 
-bool obstacles_name_doubted(const struct service *service, bool lists_slow,
-                            struct obstacle *ret_obstacle)
+bool obstacles_name_doubted(const struct service *service, struct obstacle *ret_obstacle)
 {
     const struct target *worst = NULL;
     enum weight worst_weight = WEIGHT_NONE;
@@ -671,7 +670,7 @@ bool obstacles_name_doubted(const struct service *service, bool lists_slow,
         bool is_spared = !service->is_direct && diversion_leaves_some(service, &in_use);
 
         for (size_t k = 0; k < in_use.n_targets; k++) {
-            enum weight weight = weigh_doubt(service, &in_use.targets[k], lists_slow, is_spared);
+            enum weight weight = weigh_doubt(service, &in_use.targets[k], is_spared);
 
             if (weight > worst_weight) {
                 worst = &in_use.targets[k];

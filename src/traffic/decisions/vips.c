@@ -468,17 +468,6 @@ void vips_set_evacuated(struct vips *vips, bool is_evacuated)
     }
 }
 
-void vips_set_level(struct vips *vips, int64_t level)
-{
-    bool reports_causes = level >= LEASE_LEVEL_MIN;
-
-    catalog_set_level(&vips->catalog, level);
-    if (reports_causes != vips->reports_causes) {
-        vips->reports_causes = reports_causes;
-        mark_all(vips);
-    }
-}
-
 void vips_leave(struct vips *vips)
 {
     vips->is_leaving = true;

@@ -116,7 +116,6 @@ struct vips {
     /* Read-only. */
     bool is_evacuated;
     bool is_leaving;
-    bool reports_causes; /* See health_write(). */
 
     /* For sync_peers.h. */
     bool shares_flows; /* Somebody calls vips_note_flows(). */
@@ -271,9 +270,6 @@ void vips_doubt_health(struct vips *vips);
 
 void vips_set_member(struct vips *vips, uint64_t member_id);
 void vips_set_evacuated(struct vips *vips, bool is_evacuated);
-
-/* LEVEL is what all members understand, by the response to a lease. */
-void vips_set_level(struct vips *vips, int64_t level);
 
 /* The daemon will stop, and doesn't expect to be back. */
 void vips_leave(struct vips *vips);
