@@ -1,5 +1,5 @@
 /* The two functions of forwarding.h that work without the module: the check and the clean-up. */
-#include "traffic/firewall_check.h"
+#include "traffic/diagnosis/firewall_check.h"
 #include "traffic/kernel/barriers.h"
 #include "traffic/kernel/flows.h"
 #include "traffic/kernel/forwarding.h"

@@ -1,4 +1,4 @@
-#include "traffic/firewall_check.h"
+#include "traffic/diagnosis/firewall_check.h"
 
 #include "traffic/diagnosis/firewall.h"
 #include "traffic/net/sysctl.h"
