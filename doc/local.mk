@@ -68,6 +68,7 @@ nobase_dist_doc_DATA = \
 	doc/reference/metrics.md \
 	doc/reference/networks.md \
 	doc/reference/notify.md \
+	doc/reference/problems.md \
 	doc/reference/releases.md \
 	doc/reference/rights.md \
 	doc/reference/self-test.md \

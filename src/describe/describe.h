@@ -1,5 +1,5 @@
-/* describe.h - the documents that come from the declarations of the config keys. Without memory, the
- * functions end the program. The caller checks OUT for errors. */
+/* describe.h - the documents that come from the declarations of the config keys, and from the table
+ * of findings. Without memory, the functions end the program. The caller checks OUT for errors. */
 #ifndef LBSTATE_DESCRIBE_DESCRIBE_H
 #define LBSTATE_DESCRIBE_DESCRIBE_H
 
@@ -7,6 +7,9 @@
 
 /* Prints doc/reference/keys.md. */
 void describe_page(FILE *out);
+
+/* Prints doc/reference/problems.md. */
+void describe_findings(FILE *out);
 
 /* Prints the JSON Schema of the files of `lbctl apply`. */
 void describe_schema(FILE *out);

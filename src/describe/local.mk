@@ -1,7 +1,7 @@
 # Included by the Makefile.am at the top.
 noinst_PROGRAMS += src/describe/describe
 src_describe_describe_SOURCES = src/describe/describe.h src/describe/main.c src/describe/page.c \
-	src/describe/schema.c
+	src/describe/findings.c src/describe/schema.c
 src_describe_describe_LDADD = $(ctl_libraries)
 $(src_describe_describe_OBJECTS): $(client_header) $(entity_kinds)
 EXTRA_DIST += src/describe/README.md
@@ -17,3 +17,8 @@ update-keys: src/describe/describe$(EXEEXT)
 	$(AM_V_GEN)src/describe/describe$(EXEEXT) page >keys.md.tmp && \
 	mv keys.md.tmp $(srcdir)/doc/reference/keys.md
 .PHONY: update-keys
+
+update-findings: src/describe/describe$(EXEEXT)
+	$(AM_V_GEN)src/describe/describe$(EXEEXT) findings >problems.md.tmp && \
+	mv problems.md.tmp $(srcdir)/doc/reference/problems.md
+.PHONY: update-findings

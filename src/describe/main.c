@@ -9,8 +9,10 @@ int main(int argc, char **argv)
         describe_page(stdout);
     } else if (argc == 2 && strcmp(argv[1], "schema") == 0) {
         describe_schema(stdout);
+    } else if (argc == 2 && strcmp(argv[1], "findings") == 0) {
+        describe_findings(stdout);
     } else {
-        fputs("usage: describe page|schema\n", stderr);
+        fputs("usage: describe page|schema|findings\n", stderr);
         return 2;
     }
     if (fflush(stdout) != 0 || ferror(stdout)) {

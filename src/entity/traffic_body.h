@@ -74,22 +74,6 @@ struct lease_link {
     const char *hint; //db: max=64
 };
 
-enum finding_topic {
-    FINDING_LINK,
-    FINDING_CONFLICT,
-    FINDING_PASSAGE,
-    FINDING_BACKENDS,
-    FINDING_PORT,
-    FINDING_TRANSLATION,
-    FINDING_RECORD,
-    FINDING_OFFER,
-    FINDING_CONNECTIONS,
-    FINDING_GATEWAY,
-    FINDING_SELF_TEST,
-};
-
-#define FINDING_TOPICS (FINDING_SELF_TEST + 1)
-
 enum finding_severity {
     FINDING_WARNING,  /* Clients are served, as far as the node knows. */
     FINDING_UNSERVED, /* Clients fail, and another holder wouldn't help. */
@@ -101,8 +85,9 @@ enum finding_severity {
 struct lease_finding {
     /* "": it concerns all addresses. */
     const char *address; //db: max=64
-    enum finding_topic
-        topic; //db: values=link,conflict,passage,backends,port,translation,record,offer,connections,gateway,self_test
+    /* Names of rules/finding.h, or of a later release. Release 0.4.0 sends no code. */
+    const char *code;               //db: max=48 omitempty=yes
+    const char *topic;              //db: max=48
     enum finding_severity severity; //db: values=warning,unserved,unfit
     const char *cause;              //db: max=400
     const char *remedy;             //db: max=400
@@ -141,6 +126,8 @@ struct lease_offer {
     enum offer_rank rank; //db: values=none,standby,preferred
 };
 
+/* Readers pass over what they don't know. Only release 0.4.0 refuses it, so rules/previous_lease.h must
+ * leave out each new member. */
 struct lease_body {
     enum lease_phase phase; //db: values=starting,serving,stopping,leaving
     const char **routes;    //db: max=1024
@@ -151,6 +138,10 @@ struct lease_body {
     struct lease_silence *heard; //db: max=64
     size_t n_heard;
     int64_t level;
+    /* Of the records that the lease is about. 0: the sender hasn't said it. */
+    int64_t revision; //db: omitempty=yes
+    /* What their highest traffic.failover_ms has above the default. */
+    int64_t patience_ms;              //db: omitempty=yes
     struct lease_stand_in *stand_ins; //db: max=64
     size_t n_stand_ins;
     struct lease_link *links; //db: max=256

@@ -4,7 +4,7 @@
 #define LBSTATE_RECORDS_TRAFFIC_PLACES_H
 
 #include "records/traffic_summary.h"
-#include "rules/closed_ports.h"
+#include "rules/health.h"
 
 /* Load balancers that traffic_places_closed() decodes. */
 #define TRAFFIC_SUSPECTS_MAX 5000

@@ -30,7 +30,7 @@ static bool is_silent(const struct lease_table *table, int64_t member_id, bool o
             if (heard->member_id != member_id || silent_ms < 0) {
                 continue;
             }
-            silent_ms -= MIN(silent_ms, slot->lease->patience_ms);
+            silent_ms -= MIN(silent_ms, slot->lease->body.patience_ms);
             if ((uint64_t)silent_ms + age_ms < LEASE_FRESH_MS) {
                 return false;
             }

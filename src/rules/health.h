@@ -6,11 +6,19 @@
 #include "base/json_writer.h"
 #include "entity/network_frontend.h"
 #include "entity/traffic.h"
-#include "rules/closed_ports.h"
 
 /* Maximum number of ports in one answer, of all backends together. One backend with all ports of
  * both protocols has as many. */
 #define HEALTH_PORTS_MAX 131072
+
+/* A listen port without a usable backend. If all three flags are false, it has no backend at all. */
+struct closed_port {
+    bool is_udp;
+    uint16_t number;
+    bool has_offline;    /* An active backend fails its check. */
+    bool has_other_role; /* An active backend answers, but hasn't the role of the port. */
+    bool has_inactive;   /* A backend is drained or disabled. */
+};
 
 /* True: TARGET is offline, and not merely in another role. */
 static inline bool health_target_has_failed(const struct traffic_target *target)

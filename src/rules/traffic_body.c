@@ -106,10 +106,47 @@ const struct lease_link *lease_find_link(const struct lease *lease, const char *
                : bsearch(&key, lease->body.links, lease->body.n_links, sizeof key, compare_links);
 }
 
+static bool is_unknown(int value)
+{
+    return value == JSON_ENUM_UNKNOWN;
+}
+
+static void forget_unknown_values(struct lease_body *body)
+{
+    for (size_t i = 0; i < body->n_findings; i++) {
+        if (is_unknown((int)body->findings[i].severity)) {
+            body->findings[i].severity = FINDING_WARNING;
+        }
+    }
+    for (size_t i = 0; i < body->n_links; i++) {
+        if (is_unknown((int)body->links[i].neighbours)) {
+            body->links[i].neighbours = NEIGHBOURS_UNASKED;
+        }
+    }
+    for (size_t i = 0; i < body->n_offer_routes; i++) {
+        if (is_unknown((int)body->offer_routes[i].rank)) {
+            body->offer_routes[i].rank = OFFER_NONE;
+        }
+        if (is_unknown((int)body->offer_routes[i].sessions)) {
+            body->offer_routes[i].sessions = SESSIONS_OWN;
+        }
+    }
+    for (size_t i = 0; i < body->n_offer_exceptions; i++) {
+        if (is_unknown((int)body->offer_exceptions[i].rank)) {
+            body->offer_exceptions[i].rank = OFFER_NONE;
+        }
+    }
+}
+
 static int check_lease(struct lease *lease, struct arena *arena, struct error *error)
 {
     const struct lease_body *body = &lease->body;
 
+    if (is_unknown((int)body->phase)) {
+        return error_set(error, ERROR_INVALID,
+                         "phase: expected starting, serving, stopping or leaving");
+    }
+    forget_unknown_values(&lease->body);
     lease->routes = arena_calloc(arena, body->n_routes + 1, sizeof *lease->routes);
     lease->refused = arena_calloc(arena, body->n_refused + 1, sizeof *lease->refused);
     if (lease->routes == NULL || lease->refused == NULL) {
@@ -151,7 +188,7 @@ int traffic_body_lease(const char *text, size_t size, struct arena *arena, struc
     if (rv != ERROR_NONE) {
         return rv;
     }
-    rv = json_type_read(&lease_body_json, json, JSON_MODE_STRICT, arena, &ret_lease->body, NULL,
+    rv = json_type_read(&lease_body_json, json, JSON_MODE_LENIENT, arena, &ret_lease->body, NULL,
                         error);
     json_decref(json);
     return rv != ERROR_NONE ? rv : check_lease(ret_lease, arena, error);
@@ -269,11 +306,6 @@ const char *lease_neighbours_name(enum lease_neighbours neighbours)
 const char *offer_rank_name(enum offer_rank rank)
 {
     return json_type_find(&lease_offer_json, "rank")->names[rank];
-}
-
-const char *finding_topic_name(enum finding_topic topic)
-{
-    return json_type_find(&lease_finding_json, "topic")->names[topic];
 }
 
 const char *finding_severity_name(enum finding_severity severity)

@@ -24,10 +24,6 @@ struct lease {
     struct ip *offer_exceptions;    /* The same. */
     struct ip_subnet *unannounced;  /* The offer routes that have a fault. */
     size_t n_unannounced;
-
-    /* From the query, because 0.3.0 refuses unknown members of the body. 0: the sender hasn't said it. */
-    int64_t revision;    /* Of the records that the lease is about. */
-    int64_t patience_ms; /* What their highest traffic.failover_ms has above the default. */
 };
 
 struct health_report {
@@ -45,6 +41,8 @@ struct unstored_health {
     size_t n_reports;
 };
 
+/* Passes over members that it doesn't know. An unknown severity, rank or state counts as missing, but an
+ * unknown phase is refused. */
 MUST_CHECK int traffic_body_lease(const char *text, size_t size, struct arena *arena,
                                   struct lease *ret_lease, struct error *error);
 
@@ -66,7 +64,6 @@ const struct lease_link *lease_find_link(const struct lease *lease, const char *
 
 const char *lease_neighbours_name(enum lease_neighbours neighbours);
 const char *offer_rank_name(enum offer_rank rank);
-const char *finding_topic_name(enum finding_topic topic);
 const char *finding_severity_name(enum finding_severity severity);
 
 #endif

@@ -65,12 +65,7 @@ static void report(uv_work_t *work, int status)
         return;
     }
     if (check->names_interfaces) {
-        findings_set(check->findings, &check->of_host, FINDING_PASSAGE, FINDING_WARNING,
-                     "The file " SAVED_FIREWALL " includes lbstate's tables, which name "
-                     "interfaces. If an interface is missing at boot, nft may refuse the whole "
-                     "file, and the node starts without a firewall",
-                     "Delete the tables named lbstate from the file: \"Save the firewall\" in "
-                     "doc/how-to/firewalls.md has the command");
+        findings_set(check->findings, &check->of_host, CODE_SAVED_FIREWALL_HAS_LBSTATE, NULL);
     } else {
         findings_clear(check->findings, &check->of_host, FINDING_PASSAGE);
     }

@@ -2,9 +2,9 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "traffic/decisions/obstacles.h"
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/kernel/trace.h"
+#include "traffic/net/route_lookup.h"
 #include "traffic/net/sysctl.h"
 
 #include <string.h>
@@ -89,7 +89,6 @@ static void on_timer(uv_timer_t *timer)
     struct vips *vips = check->vips;
     struct reading reading = {.uplinks = vips->advertisements.uplinks};
     bool has_failed = reading.uplinks != NULL && read_detours(check, &reading) != ERROR_NONE;
-    struct obstacle obstacle;
 
     if (has_failed && !check->has_failed) {
         log_event(LOG_LEVEL_WARNING, "traffic", "Can't find out whether rp_filter drops clients",
@@ -101,9 +100,10 @@ static void on_timer(uv_timer_t *timer)
         return;
     }
     /* Other nodes probably have the same setting, so a move wouldn't help. */
-    obstacles_name_filter(&reading.dropping, false, &obstacle);
-    findings_set(&vips->findings, &vips->host_findings, FINDING_PASSAGE, FINDING_UNSERVED,
-                 obstacle.cause, obstacle.remedy);
+    findings_set(&vips->findings, &vips->host_findings,
+                 reading.dropping.lacks_loose_mode ? CODE_RP_FILTER_DROPS_UPLINK_UNNUMBERED
+                                                   : CODE_RP_FILTER_DROPS_UPLINK,
+                 FIELDS(.interface = reading.dropping.interface.name));
 }
 
 void filter_check_start(struct filter_check *check, uv_loop_t *loop, struct vips *vips)

@@ -8,17 +8,13 @@
 #include "traffic/net/route_lookup.h"
 #include "traffic/net/sysctl.h"
 
-#include <stdio.h>
-
 #define PAUSE_MS 1000
-
-enum drop_cause { DROP_FORWARDING, DROP_OWN_ADDRESS, DROP_FILTER, DROP_OTHER };
 
 /* A cause explains only the answers that were lost after it was seen. A backend repeats its SYN-ACK, so
  * a fault that lasts has such ones. One that was just on its way, or whose cause is mended, has none. */
 struct dropped {
     struct ip address;
-    enum drop_cause cause;
+    enum finding_code cause;
     uint64_t since_us;
 };
 
@@ -55,56 +51,26 @@ static bool leads_to_targets(const struct service *service, uint32_t index)
     return false;
 }
 
-static enum drop_cause find_cause(struct route_lookup *routes, const struct ip *address,
-                                  const struct interface *interface)
+static enum finding_code find_cause(struct route_lookup *routes, const struct ip *address,
+                                    const struct interface *interface)
 {
     struct hop back;
 
     if (address->family == 6) {
-        return sysctl_read("ipv6/conf/all/forwarding") == 0 ? DROP_FORWARDING : DROP_OTHER;
+        return sysctl_read("ipv6/conf/all/forwarding") == 0 ? CODE_DSR_GATEWAY_FORWARDING_OFF
+                                                            : CODE_DSR_GATEWAY_DROPS;
     }
     if (sysctl_read("ipv4/conf/%s/forwarding", interface->name) == 0) {
-        return DROP_FORWARDING;
+        return CODE_DSR_GATEWAY_FORWARDING_OFF;
     }
     back = route_lookup_find(routes, address);
     if (back.kind == HOP_LOCAL && sysctl_read_ipv4(interface->name, "accept_local") <= 0) {
-        return DROP_OWN_ADDRESS;
+        return CODE_DSR_GATEWAY_HAS_ADDRESS;
     }
     return sysctl_read_ipv4(interface->name, "rp_filter") == 1 &&
                    back.interface.index != (uint32_t)interface->index
-               ? DROP_FILTER
-               : DROP_OTHER;
-}
-
-static void report(struct vip *vip, enum drop_cause cause, const char *interface)
-{
-    static const struct {
-        const char *reason;
-        const char *setting;
-    } texts[] = {
-        [DROP_FORWARDING] = {"it doesn't forward them", "forwarding=1"},
-        [DROP_OWN_ADDRESS] = {"it has the listen address itself", "accept_local=1"},
-        [DROP_FILTER] = {"its rp_filter is strict", "rp_filter=2"},
-        [DROP_OTHER] = {"its firewall or its routes don't pass them", NULL},
-    };
-    bool is_ipv4 = vip->address.family == 4;
-    char text[FINDING_TEXT_MAX];
-    char remedy[FINDING_TEXT_MAX];
-
-    snprintf(text, sizeof text,
-             "The node is the gateway of backends with direct return, and drops their answers on "
-             "%s: %s",
-             interface, texts[cause].reason);
-    if (texts[cause].setting != NULL) {
-        snprintf(remedy, sizeof remedy, "Run \"sysctl -w net/%s/conf/%s/%s\" on the node",
-                 is_ipv4 ? "ipv4" : "ipv6", is_ipv4 ? interface : "all", texts[cause].setting);
-    } else {
-        snprintf(remedy, sizeof remedy, "%s",
-                 "Let the node's firewall forward packets from the listen address, also those that "
-                 "connection tracking calls invalid, and give the node a route to the clients");
-    }
-    findings_set(&vip->vips->findings, &vip->findings, FINDING_GATEWAY, FINDING_UNSERVED, text,
-                 remedy);
+               ? CODE_DSR_GATEWAY_RP_FILTER
+               : CODE_DSR_GATEWAY_DROPS;
 }
 
 static void take_answer(void *data, const struct lost_answer *lost)
@@ -131,7 +97,9 @@ static void take_answer(void *data, const struct lost_answer *lost)
     buffer_append(&reading->losses, &loss, sizeof loss);
     /* The margin is for the kernel's coarse clock. */
     if (reading->now_us - loss.since_us > (lost->age_ms + UINT64_C(50)) * 1000) {
-        report(vip, loss.cause, interface->name);
+        findings_set(&vips->findings, &vip->findings, loss.cause,
+                     FIELDS(.interface = interface->name, .family = vip->address.family,
+                            .setting = vip->address.family == 4 ? interface->name : "all"));
     } else {
         findings_clear(&vips->findings, &vip->findings, FINDING_GATEWAY);
     }

@@ -7,7 +7,6 @@
 #include "traffic/kernel/sockets.h"
 #include "traffic/net/sysctl.h"
 
-#include <stdio.h>
 #include <sys/param.h>
 
 #define PAUSE_MS     1000
@@ -105,18 +104,10 @@ static const struct examined *visit_target(struct round *round, const struct ser
 
 static void report(struct vips *vips, struct vip *vip, const struct ip *target)
 {
-    char cause[FINDING_TEXT_MAX];
-    char address[IP_TEXT_SIZE];
-    bool is_own = link_is_own_address(vips->link, target);
-
-    ip_format(target, address);
-    snprintf(cause, sizeof cause,
-             "The backend %s is %s, and the kernel can't translate a connection twice", address,
-             is_own ? "a port that the node publishes for a container"
-                    : "a listen address that the node holds");
-    findings_set(&vips->findings, &vip->findings, FINDING_TRANSLATION, FINDING_UNFIT, cause,
-                 "Name the hosts behind it as backends, or check that port with healthcheck=true "
-                 "so that the holder leaves it out");
+    findings_set(&vips->findings, &vip->findings,
+                 link_is_own_address(vips->link, target) ? CODE_BACKEND_IS_PUBLISHED_PORT
+                                                         : CODE_BACKEND_IS_LISTEN_ADDRESS,
+                 FIELDS(.backend = target));
 }
 
 static void visit_vip(struct round *round, struct vip *vip)
@@ -162,11 +153,7 @@ static void check_bridges(struct vips *vips)
     if (forwarding_lacks_bridges(vips->forwarding) &&
         (sysctl_read("bridge/bridge-nf-call-iptables") > 0 ||
          sysctl_read("bridge/bridge-nf-call-ip6tables") > 0)) {
-        findings_set(
-            findings, &findings->all, FINDING_TRANSLATION, FINDING_UNFIT,
-            "br_netfilter drops translated packets on the node's bridge, and the kernel refuses "
-            "the rules against that",
-            "Set net.bridge.bridge-nf-call-iptables and net.bridge.bridge-nf-call-ip6tables to 0");
+        findings_set(findings, &findings->all, CODE_BR_NETFILTER_DROPS, NULL);
     } else {
         findings_clear(findings, &findings->all, FINDING_TRANSLATION);
     }
@@ -174,11 +161,17 @@ static void check_bridges(struct vips *vips)
 
 static void check_barriers(struct vips *vips)
 {
-    const struct barriers_gap *gap = forwarding_get_barriers_gap(vips->forwarding);
+    static const enum finding_code codes[] = {
+        [BARRIERS_REFUSED] = CODE_DSR_FLUSH_WITHOUT_XFRM,
+        [BARRIERS_UNMARKED] = CODE_DSR_FLUSH_WITH_MARKS,
+        [BARRIERS_BYPASSED] = CODE_DSR_FLUSH_POLICY_DISABLED,
+        [BARRIERS_TOO_MANY] = CODE_DSR_FLUSH_TOO_MANY_ADDRESSES,
+    };
+    enum barriers_gap gap = forwarding_get_barriers_gap(vips->forwarding);
 
-    if (gap != NULL) {
-        findings_set(&vips->findings, &vips->host_findings, FINDING_CONNECTIONS, FINDING_WARNING,
-                     gap->cause, gap->remedy);
+    if (gap != BARRIERS_COMPLETE) {
+        findings_set(&vips->findings, &vips->host_findings, codes[gap],
+                     FIELDS(.limit = BARRIERS_MAX));
     } else {
         findings_clear(&vips->findings, &vips->host_findings, FINDING_CONNECTIONS);
     }
@@ -196,12 +189,7 @@ static void check_reloads(const struct round *round)
     near->was_flushed |= forwarding_take_flush(vips->forwarding);
     near->was_flushed &= needs_nat[0] || needs_nat[1];
     if (near->was_flushed && ((needs_nat[0] && !has_nat[0]) || (needs_nat[1] && !has_nat[1]))) {
-        findings_set(
-            &vips->findings, &vips->host_findings, FINDING_TRANSLATION, FINDING_WARNING,
-            "A reload of the firewall has deleted all rules. That resets busy connections "
-            "whose backends see the node's address",
-            "Add the table keep_nat of doc/how-to/firewalls.md to /etc/nftables.conf, and use "
-            "`systemctl reload nftables` instead of a restart");
+        findings_set(&vips->findings, &vips->host_findings, CODE_RELOAD_RESETS_CONNECTIONS, NULL);
     } else {
         findings_clear(&vips->findings, &vips->host_findings, FINDING_TRANSLATION);
     }

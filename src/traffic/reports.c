@@ -66,7 +66,8 @@ static const char *find_failure(const struct vips *vips)
     return vips->failure[0] != '\0' ? vips->failure : routes_failure(&vips->routes);
 }
 
-uint64_t reports_write_lease(struct vips *vips, const char *phase, struct buffer *body)
+uint64_t reports_write_lease(struct vips *vips, const char *phase, enum lease_form form,
+                             struct buffer *body)
 {
     const char *failure = find_failure(vips);
     struct json_writer w;
@@ -85,8 +86,12 @@ uint64_t reports_write_lease(struct vips *vips, const char *phase, struct buffer
     json_write_integer_member(&w, "answered", (int64_t)count_answered(vips));
     json_write_key(&w, "links");
     link_write_segments(vips->link, &w);
-    findings_write(&vips->findings, &w);
+    findings_write(&vips->findings, form, &w);
     advertisement_write(vips, &w);
+    if (form == LEASE_FORM_CURRENT) {
+        json_write_integer_member(&w, "revision", vips->catalog.revision);
+        json_write_integer_member(&w, "patience_ms", vips->liveness.patience_ms);
+    }
     json_write_object_end(&w);
     vips->has_news = false;
     return left_ms;

@@ -152,17 +152,14 @@ static void on_has(void *data, const struct ip *address, bool has)
     notifier_note(data, address, has);
 }
 
-/* A leader of 0.3.0 refuses a new topic. That of the backends also has the node's own services. */
 static void on_notify_result(void *data, bool has_failed)
 {
     struct findings *findings = data;
 
     if (has_failed) {
-        findings_set(findings, &findings->all, FINDING_BACKENDS, FINDING_WARNING,
-                     "The last call of the program of --notify has failed",
-                     "The log of lbtrafficd has the reason");
+        findings_set(findings, &findings->all, CODE_NOTIFY_FAILED, NULL);
     } else {
-        findings_clear(findings, &findings->all, FINDING_BACKENDS);
+        findings_clear(findings, &findings->all, FINDING_NOTIFY);
     }
 }
 

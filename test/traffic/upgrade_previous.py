@@ -4,9 +4,9 @@ import pathlib
 import pytest
 
 import takeovers
-from cluster import Release
+from cluster import Release, step
 from fixture import CHECKED, Site, await_text, running_site
-from lab import running_lab
+from lab import Failure, running_lab, wait_for
 from peers import Connections
 from releases import build_release, restart
 
@@ -24,8 +24,8 @@ def shared_site(released, keep):
 
 
 def test_a_node_returns_with_both_daemons(keep_for_test, released):
-    """The previous release reads what this lbtrafficd has reported. It comes first, so that the
-    shared site doesn't run beside its own."""
+    """The previous release reads what this lbtrafficd has reported. This test and the next come
+    first, so that the shared site doesn't run beside theirs."""
     def install(folder):
         restart(node, folder, lambda: node.member.restart(Release.in_folder(folder)))
 
@@ -42,6 +42,69 @@ def test_a_node_returns_with_both_daemons(keep_for_test, released):
     site.await_backends(working, b1, b2)
     assert node.records("health").keys() == {working, failing}
     site.serve([b2], config=CHECKED)
+
+
+def test_findings_pass_between_the_releases(keep_for_test, released):
+    """The previous release refuses a lease with codes. It reads those of other members, too."""
+    def install(node, folder):
+        node.member.restart(Release.in_folder(folder))
+
+    def await_codes(asked, query, level, *codes):
+        """Each node has a finding, and sends leases of LEVEL. It serves once a leader takes one."""
+        def attempt():
+            status = asked.request("GET", f"/internal/traffic/status{query}")
+            leases = [member.get("lease") or {}
+                      for member in sorted(status["members"], key=lambda each: each["name"])]
+            found = [(lease.get("fresh") and lease["phase"] == "serving", lease.get("level"),
+                      [each.get("code", "") for each in lease.get("findings", [])])
+                     for lease in leases]
+            if found != [(True, level, [code]) for code in codes] or not any(
+                    problem["cause"] == "The last call of the program of --notify has failed" and
+                    problem.get("code", "") == max(codes) and len(problem["members"]) == 2
+                    for problem in status["problems"]):
+                raise Failure(str(status))
+            return True
+        wait_for(f"the codes {codes} on {asked.name}", attempt)
+
+    code, current, local = "notify_failed", pathlib.Path.cwd(), "?consistency=local"
+    site = Site(keep_for_test(running_lab(released)), 2)
+    n1, n2 = site.nodes
+    site.add_network()
+    site.serve(site.backends)
+    for node in site.nodes:
+        node.traffic.command = [*node.traffic.command, f"--notify={site.lab.folder / 'missing'}"]
+        restart(node, released)
+
+    step("a new leader shows the sentences of old nodes")
+    install(n1, current)
+    n1.member.take_lead()
+    await_codes(n1, "", 2, "", "")
+
+    step("a new lbtrafficd sends codes only through a new lbstated")
+    for node in site.nodes:
+        restart(node, current)
+    await_codes(n1, "", 3, code, "")
+    await_codes(n2, local, 3, "", "")
+
+    step("an old leader takes the leases of new nodes")
+    n2.member.take_lead()
+    await_codes(n1, "", 3, "", "")
+    restart(n1, current)
+    await_codes(n1, "", 3, "", "")
+
+    step("the codes come with the last upgrade")
+    install(n2, current)
+    await_codes(n1, "", 3, code, code)
+
+    step("an lbstated that has returned takes the leases, as a follower and as the leader")
+    n1.member.take_lead()
+    install(n2, released)
+    n1.member.take_lead()
+    await_codes(n1, "", 3, code, "")
+    await_codes(n2, local, 3, "", "")
+    install(n1, released)
+    await_codes(n1, "", 3, "", "")
+    site.serve(site.backends)
 
 
 def test_takes_over_table_and_flows(site, released):

@@ -51,8 +51,7 @@ static void set_unfit(bool is_unfit)
     struct vip *vip = vips_find(&vips, &address);
 
     if (is_unfit) {
-        findings_set(&vips.findings, &vip->findings, FINDING_PASSAGE, FINDING_UNFIT, "A rule",
-                     "Remove it");
+        findings_set(&vips.findings, &vip->findings, CODE_CONNTRACK_FULL, NULL);
     } else {
         findings_clear(&vips.findings, &vip->findings, FINDING_PASSAGE);
     }

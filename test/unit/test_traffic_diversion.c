@@ -149,8 +149,9 @@ static void a_slow_target_is_named_unless_it_is_listed_as_offline(void **state)
     assert_false(obstacles_name_doubted(&service, &obstacle));
     checks[0].is_too_slow = false;
     assert_true(obstacles_name_doubted(&service, &obstacle));
-    assert_int_equal(obstacle.severity, FINDING_WARNING);
-    assert_non_null(strstr(obstacle.cause, "10.0.0.0 port 0 doesn't answer its checks in time"));
+    assert_int_equal(obstacle.finding.severity, FINDING_WARNING);
+    assert_non_null(
+        strstr(obstacle.finding.cause, "10.0.0.0 port 0 doesn't answer its checks in time"));
 }
 
 static void an_error_counts_at_once_and_silence_twice(void **state)

@@ -36,7 +36,7 @@ static int tear_down(void **state)
     return 0;
 }
 
-static struct lease send_lease(void)
+static struct lease send_in_form(enum lease_form form)
 {
     struct buffer body = {0};
     struct json_writer w;
@@ -46,7 +46,7 @@ static struct lease send_lease(void)
     json_writer_init(&w, &body, false);
     json_write_object_begin(&w);
     json_write_member(&w, "phase", "serving");
-    findings_write(&findings, &w);
+    findings_write(&findings, form, &w);
     json_write_object_end(&w);
     if (traffic_body_lease(body.data, body.size, &arena, &lease, &error) != ERROR_NONE) {
         fail_msg("%s", error.message);
@@ -55,28 +55,38 @@ static struct lease send_lease(void)
     return lease;
 }
 
+static struct lease send_lease(void)
+{
+    return send_in_form(LEASE_FORM_CURRENT);
+}
+
 static void only_a_change_is_news(void **state)
 {
+    struct finding_text text;
     struct lease lease;
 
     (void)state;
-    findings_set(&findings, &addresses[1], FINDING_PASSAGE, FINDING_UNFIT, "Dropped", "Accept");
+    findings_set(&findings, &addresses[1], CODE_FORWARDING_OFF, FIELDS(.interface = "eth0"));
     assert_true(findings.has_news);
     lease = send_lease();
     assert_int_equal(lease.body.n_findings, 1);
-    assert_string_equal(lease.body.findings[0].remedy, "Accept");
+    assert_string_equal(lease.body.findings[0].code, "forwarding_off");
+    assert_string_equal(lease.body.findings[0].remedy,
+                        "Run \"sysctl -w net/ipv4/conf/eth0/forwarding=1\"");
     assert_true(lease_is_unfit(&lease, &addresses[1].address));
     assert_false(lease_is_unfit(&lease, &addresses[2].address));
 
-    findings_set(&findings, &addresses[1], FINDING_PASSAGE, FINDING_UNFIT, "Dropped", "Accept");
+    findings_set(&findings, &addresses[1], CODE_FORWARDING_OFF, FIELDS(.interface = "eth0"));
     findings_clear(&findings, &addresses[1], FINDING_LINK);
     assert_false(findings.has_news);
-    findings_set(&findings, &addresses[1], FINDING_PASSAGE, FINDING_WARNING, "Dropped", "Accept");
+    finding_describe(CODE_FORWARDING_OFF, FIELDS(.interface = "eth0"), &text);
+    text.severity = FINDING_WARNING;
+    findings_put(&findings, &addresses[1], &text);
     assert_true(findings.has_news);
     lease = send_lease();
     assert_false(lease_is_unfit(&lease, &addresses[1].address));
 
-    findings_set(&findings, &findings.all, FINDING_LINK, FINDING_UNFIT, "Dead", "Plug");
+    findings_set(&findings, &findings.all, CODE_CONNTRACK_FULL, NULL);
     lease = send_lease();
     assert_int_equal(lease.body.n_findings, 2);
     assert_true(lease_is_unfit(&lease, &addresses[2].address));
@@ -89,7 +99,7 @@ static void a_full_lease_has_the_own_addresses(void **state)
 
     (void)state;
     for (size_t i = 0; i < N_ADDRESSES; i++) {
-        findings_set(&findings, &addresses[i], FINDING_BACKENDS, FINDING_UNFIT, "No route", "Add");
+        findings_set(&findings, &addresses[i], CODE_CHECKS_FAILED_AS_HOLDER, NULL);
     }
     lease = send_lease();
     assert_int_equal(lease.body.n_findings, FINDINGS_SENT_MAX);
@@ -109,26 +119,61 @@ static void warnings_displace_no_failed_self_test(void **state)
     (void)state;
     for (size_t i = 1; i < N_ADDRESSES; i++) {
         findings_assign(&findings, &addresses[i], true);
-        findings_set(&findings, &addresses[i], FINDING_PASSAGE, FINDING_WARNING, "Slow", "Wait");
+        findings_set(&findings, &addresses[i], CODE_OFFER_IN_OWN_SUBNET, NULL);
     }
-    findings_set(&findings, &addresses[0], FINDING_SELF_TEST, FINDING_UNSERVED, "Silent", "Look");
+    findings_set(&findings, &addresses[0], CODE_SELF_TEST_FAILS_ELSEWHERE, NULL);
     lease = send_lease();
     assert_int_equal(lease.body.n_findings, FINDINGS_SENT_MAX);
-    assert_string_equal(lease.body.findings[0].cause, "Silent");
+    assert_string_equal(lease.body.findings[0].code, "self_test_fails_elsewhere");
 }
 
 static void a_long_text_is_cut_between_characters(void **state)
 {
-    char text[FINDING_TEXT_MAX + 2] = {0};
+    const struct ip backend = {4, {10, 0, 0, 1}};
+    const size_t n_left = FINDING_TEXT_MAX - strlen("The backend 10.0.0.1 ");
+    char text[FINDING_TEXT_MAX] = {0};
 
     (void)state;
-    memset(text, 'a', FINDING_TEXT_MAX - 1);
-    text[FINDING_TEXT_MAX - 1] = (char)0xc3;
-    text[FINDING_TEXT_MAX] = (char)0xa9;
-    findings_set(&findings, &addresses[0], FINDING_RECORD, FINDING_WARNING, text, "");
+    memset(text, 'a', n_left - 1);
+    text[n_left - 1] = (char)0xc3;
+    text[n_left] = (char)0xa9;
+    findings_set(&findings, &addresses[0], CODE_BACKEND_IS_NO_HOST,
+                 FIELDS(.backend = &backend, .reason = text));
     assert_int_equal(strlen(send_lease().body.findings[0].cause), FINDING_TEXT_MAX - 1);
-    findings_set(&findings, &addresses[0], FINDING_RECORD, FINDING_WARNING, text, "");
+    findings_set(&findings, &addresses[0], CODE_BACKEND_IS_NO_HOST,
+                 FIELDS(.backend = &backend, .reason = text));
     assert_false(findings.has_news);
+}
+
+static void the_previous_form_has_no_code_and_no_new_topic(void **state)
+{
+    struct lease lease;
+
+    (void)state;
+    findings_set(&findings, &findings.all, CODE_NOTIFY_FAILED, NULL);
+    assert_string_equal(send_lease().body.findings[0].topic, "notify");
+    lease = send_in_form(LEASE_FORM_PREVIOUS);
+    assert_string_equal(lease.body.findings[0].code, "");
+    assert_string_equal(lease.body.findings[0].topic, "backends");
+}
+
+static void a_lease_takes_each_code(void **state)
+{
+    (void)state;
+    for (enum finding_code code = CODE_NONE + 1; code < N_CODES; code++) {
+        const struct finding_type *type = finding_type_of(code);
+
+        if (type->topic < FINDING_TOPICS && type->severity != SEVERITY_UNKNOWN) {
+            struct lease lease;
+
+            findings_set(&findings, &addresses[0], code, NULL);
+            lease = send_lease();
+            assert_string_equal(lease.body.findings[0].code, type->name);
+            assert_string_equal(lease.body.findings[0].cause, type->cause);
+            assert_string_equal(lease.body.findings[0].remedy, type->remedy);
+            findings_forget(&findings, &addresses[0]);
+        }
+    }
 }
 
 int main(void)
@@ -138,6 +183,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_full_lease_has_the_own_addresses, set_up, tear_down),
         cmocka_unit_test_setup_teardown(warnings_displace_no_failed_self_test, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_long_text_is_cut_between_characters, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_previous_form_has_no_code_and_no_new_topic, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_lease_takes_each_code, set_up, tear_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

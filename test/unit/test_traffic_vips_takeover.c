@@ -87,7 +87,7 @@ static void expect_in_lease(const char *text, bool is_there)
 {
     struct buffer body = {0};
 
-    reports_write_lease(&vips, "serving", &body);
+    reports_write_lease(&vips, "serving", LEASE_FORM_CURRENT, &body);
     assert_int_equal(strstr(buffer_string(&body), text) != NULL, is_there);
     buffer_close(&body);
 }
@@ -99,9 +99,9 @@ static void test_a_yielded_address_follows_its_successor(void **state)
     (void)state;
     start_and_yield();
     vip = vips_next(&vips, NULL);
-    findings_set(&vips.findings, &vip->findings, FINDING_PASSAGE, FINDING_UNFIT, "Blocked", "");
+    findings_set(&vips.findings, &vip->findings, CODE_CONNTRACK_FULL, NULL);
     assert_false(findings_fail_clients(&vips.findings));
-    expect_in_lease("Blocked", false);
+    expect_in_lease("conntrack_full", false);
     expect_in_lease("\"answered\":1,", true);
 
     tick((struct silence){.daemon_ms = 4900}, "");
@@ -111,7 +111,7 @@ static void test_a_yielded_address_follows_its_successor(void **state)
          "translate " VIP "\ncommit\nobserve " SUCCESSOR " no more\n");
     finish_commit(NULL, "answer " VIP "\n");
     expect_in_lease("\"answered\":1,", true);
-    expect_in_lease("Blocked", true);
+    expect_in_lease("conntrack_full", true);
 }
 
 #define QUICK_LAN                                                                                  \
@@ -182,7 +182,7 @@ static void test_a_stand_in_becomes_the_holder_without_a_pause(void **state)
     finish_commit(NULL, "at once stand in " VIP "\nprobe 10.0.0.1 ?\nprobe 10.0.0.2 ?\n");
     assert_lease_has(
         "'silent_ms':125,'kernel_silent_ms':125,'failing':0}],'stand_ins':[{'holder_id':2,"
-        "'member_id':1,'addresses':1,'failing':false}],'level':2,'answered':0,");
+        "'member_id':1,'addresses':1,'failing':false}],'level':3,'answered':0,");
     world_probe("10.0.0.1", CHECK_OFFLINE, "Refused");
     world_probe("10.0.0.2", CHECK_OFFLINE, "Refused");
     expect("set " VIP " --\ncommit\n");
@@ -191,7 +191,7 @@ static void test_a_stand_in_becomes_the_holder_without_a_pause(void **state)
 
     put("holder", MINE);
     deliver("answer " VIP "\nobserve 2 no more\n");
-    assert_lease_has("'stand_ins':[],'level':2,'answered':1,");
+    assert_lease_has("'stand_ins':[],'level':3,'answered':1,");
     assert_report_has("'status':'offline'");
 }
 
@@ -408,7 +408,7 @@ static void test_each_other_holder_is_observed_by_one_address(void **state)
     put("holder", THEIRS ",'stranded':true");
     deliver("observe 2 " VIP "\nobserve 2 192.0.2.81\n"); /* No lease reports on the first. */
     world.silence.daemon_ms = 770;
-    assert_int_equal(reports_write_lease(&vips, "serving", &body), 30);
+    assert_int_equal(reports_write_lease(&vips, "serving", LEASE_FORM_CURRENT, &body), 30);
     assert_has(&body, "'heard':[{'member_id':2,'silent_ms':770}]");
 }
 

@@ -87,6 +87,7 @@ def test_only_so_many_records_are_decoded_for_a_holder_without_a_lease(keep_for_
     write(member, "POST", LBS, {"listen_address": address(5000), **record})
     problem, = find_port_problems_of_lost_holder(cluster, 5001)
     assert problem["severity"] == "unknown" and "Over 5000 load" in problem["cause"], problem
+    assert problem["code"] == "too_many_ports_to_judge", problem
 
 
 def test_the_ports_of_a_holder_without_a_lease_are_judged_by_the_records(keep_for_test):
@@ -292,11 +293,12 @@ def test_members_share_the_problem_of_one_cause(keep_for_test):
 
     step("failing checks are a problem of their own only while no port is closed")
     unreached = "No backend of port tcp/80 passes the node's health checks"
-    failing = finding("unfit", cause=unreached) | {"topic": "backends"}
+    failing = finding("unfit", cause=unreached) | {"topic": "backends",
+                                                   "code": "backends_fail_checks"}
     first.set(findings=[failing])
     second.set(findings=[failing])
     await_problems(("error", unreached, "n2", ["n2", "n1"], 1))
-    first.set(findings=[failing | {"cause": "No route"}])
+    first.set(findings=[failing | {"cause": "No route", "code": "backend_without_route"}])
     second.set(findings=[failing, finding("unserved", cause="Closed") | {"topic": "port"}])
     await_problems(("error", "Closed", "n2", ["n2"], 1), ("warning", "No route", "n1", ["n1"], 1))
     for node in first, second:
@@ -392,6 +394,13 @@ def test_the_findings_of_the_holder(member, node):
         f'topic="passage",member="none",listen_address="{FIRST}"' in line
         for line in metrics(member, "lbstate_traffic_problem")))
 
+    step("a code, a topic and a field of a later release are passed on or over")
+    node.set(findings=[finding("unserved") | {"code": "later", "topic": "new", "more": 1}], more=[])
+    problem, = problems(await_verdict(member, "unserved", "It is broken"), "error")
+    assert (problem["code"], problem["topic"]) == ("later", "new"), problem
+    wait_for("the label", lambda: 'code="later"' in str(metrics(member, "lbstate_traffic_problem")))
+    node.set(more=None)
+
     step("the lists have limits")
     node.set(findings=[finding("unserved", address(i), f"Fault {i}") for i in range(130)])
     status = await_verdict(member, "unserved", "Fault 99")
@@ -481,7 +490,7 @@ def test_a_cluster(cluster, node):
     no_backend = finding("unserved", address(1), "Port tcp/80 has no usable backend: it has none")
     other.set(refused=[], findings=[no_link])
     await_verdict(n4, "unknown", "No carrier. It is unknown whether n1")
-    other.set(findings=[no_link, no_backend | {"topic": "port"}])
+    other.set(findings=[no_link, no_backend | {"topic": "port", "code": "port_without_backends"}])
     error, = problems(await_verdict(n4, "unserved", "it has none"), "error")
     assert error["cause"].endswith("it has none"), error
     other.set(findings=[], failure="No nftables")

@@ -91,8 +91,8 @@ void leases_entry_set(struct leases_entry *entry, const struct lease *lease, str
 /* An edit or a report may have changed the findings of all members. Some have seen it already. */
 static bool is_behind(const struct leases *leases, const struct leases_entry *entry)
 {
-    return entry->has_lease && entry->lease.revision != 0 &&
-           entry->lease.revision < leases->news_revision;
+    return entry->has_lease && entry->lease.body.revision != 0 &&
+           entry->lease.body.revision < leases->news_revision;
 }
 
 static bool has_unfit_member(const struct leases *leases)
@@ -121,8 +121,8 @@ bool leases_renew(struct leases *leases, int64_t member_id, const struct lease *
     }
     has_changed = !entry->has_lease || !serve_the_same(&entry->lease, lease);
     entry->unsteady_us = has_changed ? now_us : entry->unsteady_us;
-    if (has_changed && lease->revision > leases->news_revision) {
-        leases->news_revision = lease->revision;
+    if (has_changed && lease->body.revision > leases->news_revision) {
+        leases->news_revision = lease->body.revision;
     }
     was_behind = is_behind(leases, entry);
     leases_entry_set(entry, lease, arena, now_us);

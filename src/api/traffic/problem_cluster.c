@@ -15,38 +15,19 @@ static void check_members(struct problem_search *search)
         n_online += search->nodes[i].seen->is_online;
     }
     if (search->request->is_own_view && search->n_nodes > 1) {
-        search_add(
-            search, PROBLEM_WARNING, "cluster", NULL,
-            search_say(
-                search,
-                "No leader answered in time, and this member reaches %zu of %zu members. Without a "
-                "%s no record can change, and addresses leave only a holder that is silent or has "
-                "lost its backends",
-                n_online, search->n_nodes, n_online < search->n_nodes ? "majority" : "leader"),
-            n_online < search->n_nodes
-                ? "Start the missing members, or ask them for the status if they are only cut off. "
-                  "See doc/how-to/recovery.md if they are lost for good"
-                : "Ask again in a moment. If it lasts, look at the members' logs, load and disks");
+        search_add(search, n_online < search->n_nodes ? CODE_NO_MAJORITY : CODE_NO_LEADER, NULL,
+                   FIELDS(.count = (int64_t)n_online, .total = (int64_t)search->n_nodes));
     }
     for (size_t i = 0; i < search->n_nodes; i++) {
         const struct search_node *node = &search->nodes[i];
 
         if (!node->seen->is_online) {
-            search_add(
-                search, PROBLEM_WARNING, TOPIC_MEMBER, node,
-                search_say(search, "lbstated on %s doesn't answer", node->name),
-                "Start it, or repair its network; `lbctl cluster list` has details. If it is lost "
-                "for good, or has lost its state, see doc/how-to/replace-node.md");
+            search_add(search, CODE_LBSTATED_SILENT, node, FIELDS(.member = node->name));
         } else if (node->seen->is_cloned) {
-            search_add(
-                search, PROBLEM_WARNING, TOPIC_MEMBER, node,
-                search_say(search, "Two servers run as %s, which can lose writes", node->name),
-                "Stop the clone, and move its state directory aside. The leader's log has "
-                "both addresses");
+            search_add(search, CODE_MEMBER_CLONED, node, FIELDS(.member = node->name));
         } else if (node->seen->copy_trouble != COPY_TROUBLE_NONE) {
-            search_add(search, PROBLEM_WARNING, "copy", node,
-                       copy_trouble_describe(node->seen->copy_trouble),
-                       "Run `lbctl cluster verify`, and see doc/how-to/damage.md");
+            search_add(search, CODE_COPY_IN_TROUBLE, node,
+                       FIELDS(.reason = copy_trouble_describe(node->seen->copy_trouble)));
         }
     }
 }
@@ -67,13 +48,8 @@ static void check_votes(struct problem_search *search)
         const struct search_node *node = &search->nodes[i];
 
         if (node != voter && node->stored->is_evacuated) {
-            search_add(search, PROBLEM_WARNING, TOPIC_MEMBER, node,
-                       search_say(search,
-                                  "%s is evacuated and has no vote, so %s alone confirms changes. "
-                                  "Those that %s hasn't copied yet are on one disk",
-                                  node->name, voter->name, node->name),
-                       search_say(search, "Run `lbctl cluster restore %s` after the maintenance",
-                                  node->name));
+            search_add(search, CODE_SINGLE_VOTER, node,
+                       FIELDS(.member = node->name, .voter = voter->name));
         }
     }
 }
@@ -84,27 +60,22 @@ static void check_size(struct problem_search *search)
     const double mib = 1024 * 1024;
 
     if (size->fill >= STORE_FILL_HIGH) {
-        search_add(search, PROBLEM_WARNING, "database", NULL,
-                   search_say(search, "The database has %.1f MiB, and its limit is %.0f MiB. %s",
-                              (double)size->size / mib, (double)size->limit / mib,
-                              size->fill == STORE_FILL_FULL ? "It is full: new records are refused"
-                                                            : "It is nearly full"),
-                   "Delete records, or raise database-size-limit in lbstated.conf");
+        search_add(search,
+                   size->fill == STORE_FILL_FULL ? CODE_DATABASE_FULL : CODE_DATABASE_NEARLY_FULL,
+                   NULL,
+                   FIELDS(.size = search_say(search, "%.1f", (double)size->size / mib),
+                          .size_limit = search_say(search, "%.0f", (double)size->limit / mib)));
     }
 }
 
 /* Clients without the right to list certificates read the status, so it names none. */
-static void check_end(struct problem_search *search, const char *subject, int64_t end_s,
-                      const char *remedy)
+static void check_end(struct problem_search *search, int64_t end_s, enum finding_code expires,
+                      enum finding_code expired)
 {
     const int64_t left_s = end_s - clock_wall_s();
 
     if (end_s != 0 && left_s < NOTICE_DAYS * DAY_S) {
-        search_add(search, PROBLEM_WARNING, "certificate", NULL,
-                   left_s <= 0
-                       ? search_say(search, "%s has expired", subject)
-                       : search_say(search, "%s expires within %d days", subject, NOTICE_DAYS),
-                   remedy);
+        search_add(search, left_s <= 0 ? expired : expires, NULL, FIELDS(.count = NOTICE_DAYS));
     }
 }
 
@@ -115,10 +86,10 @@ static void check_certificates(struct problem_search *search)
     if (search->rv == ERROR_NONE) {
         search->rv = store_https_read_ends(search->tx, &ends, search->error);
     }
-    check_end(search, "The server's certificate", ends.server_s,
-              "Renew it with the same key, and run `lbctl cluster update-certificate`");
-    check_end(search, "The certificate of a client", ends.client_s,
-              "Find it with `lbctl trust list`. Trust a new one, and remove the old one");
+    check_end(search, ends.server_s, CODE_SERVER_CERTIFICATE_EXPIRES,
+              CODE_SERVER_CERTIFICATE_EXPIRED);
+    check_end(search, ends.client_s, CODE_CLIENT_CERTIFICATE_EXPIRES,
+              CODE_CLIENT_CERTIFICATE_EXPIRED);
 }
 
 void problem_cluster_check(struct problem_search *search)

@@ -2,8 +2,6 @@
 
 #include "api/traffic/moves.h"
 
-#define TOPIC "evacuation"
-
 /* Each address may have its own cause, and the list of warnings needs room for others. */
 #define EXPLAINED_MAX 20
 
@@ -55,22 +53,19 @@ static const char *find_reason(const struct problem_search *search, const struct
 static struct traffic_problem *warn(struct problem_search *search, const struct search_node *holder,
                                     const char *address)
 {
-    const char *cause = search_say(search, "%s is evacuated, but keeps the address", holder->name);
+    const char *details = "";
     struct ip ip;
 
     for (size_t i = 0; i < search->n_nodes && address != NULL && ip_parse(address, &ip); i++) {
         const struct search_node *node = &search->nodes[i];
 
         if (node != holder) {
-            cause = search_say(search, "%s. On %s: %s", cause, node->name,
-                               find_reason(search, node, &ip));
+            details = search_say(search, "%s. On %s: %s", details, node->name,
+                                 find_reason(search, node, &ip));
         }
     }
-    return search_add(search, PROBLEM_WARNING, TOPIC, holder, cause,
-                      search_say(search,
-                                 "Clients may fail if %s stops. Keep it running until another "
-                                 "member has taken the address",
-                                 holder->name));
+    return search_add(search, CODE_EVACUATED_HOLDER, holder,
+                      FIELDS(.member = holder->name, .details = details));
 }
 
 /* HOLDER doesn't serve its stranded addresses, and other problems name those. */

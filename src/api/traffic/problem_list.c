@@ -2,14 +2,16 @@
 
 #include <assert.h>
 
-bool problem_list_add(struct problem_list *list, const char *topic, const char *cause,
-                      const char *remedy, struct arena *arena, struct traffic_problem **ret_problem)
+bool problem_list_add(struct problem_list *list, struct problem_text text, struct arena *arena,
+                      struct traffic_problem **ret_problem)
 {
     struct traffic_problem *problem;
 
     for (size_t i = 0; i < list->n_listed; i++) {
         problem = list->listed[i];
-        if (strcmp(problem->cause, cause) == 0 && strcmp(problem->remedy, remedy) == 0) {
+        if (strcmp(problem->text.cause, text.cause) == 0 &&
+            strcmp(problem->text.remedy, text.remedy) == 0) {
+            problem->text.code = problem->text.code[0] != '\0' ? problem->text.code : text.code;
             *ret_problem = problem;
             return true;
         }
@@ -20,11 +22,12 @@ bool problem_list_add(struct problem_list *list, const char *topic, const char *
         return true;
     }
     problem = arena_alloc(arena, sizeof *problem);
-    cause = arena_strdup(arena, cause);
-    if (problem == NULL || cause == NULL) {
+    text.cause = arena_strdup(arena, text.cause);
+    text.remedy = arena_strdup(arena, text.remedy);
+    if (problem == NULL || text.cause == NULL || text.remedy == NULL) {
         return false;
     }
-    *problem = (struct traffic_problem){.topic = topic, .cause = cause, .remedy = remedy};
+    *problem = (struct traffic_problem){.text = text};
     list->listed[list->n_listed++] = problem;
     *ret_problem = problem;
     return true;
@@ -58,7 +61,8 @@ static void write_problem(struct json_writer *w, enum problem_severity severity,
 {
     json_write_object_begin(w);
     json_write_member(w, "severity", problem_severity_name(severity));
-    json_write_member(w, "topic", problem->topic);
+    json_write_member(w, "code", problem->text.code);
+    json_write_member(w, "topic", problem->text.topic);
     json_write_member(w, "member", problem_first_member(problem));
     json_write_key(w, "members");
     json_write_array_begin(w);
@@ -77,8 +81,8 @@ static void write_problem(struct json_writer *w, enum problem_severity severity,
         json_write_object_end(w);
     }
     json_write_array_end(w);
-    json_write_member(w, "cause", problem->cause);
-    json_write_member(w, "remedy", problem->remedy);
+    json_write_member(w, "cause", problem->text.cause);
+    json_write_member(w, "remedy", problem->text.remedy);
     json_write_object_end(w);
 }
 

@@ -17,11 +17,16 @@ enum problem_severity {
 
 #define PROBLEM_SEVERITIES (PROBLEM_WARNING + 1)
 
-/* All addresses and members that have the same cause share one. */
-struct traffic_problem {
+struct problem_text {
+    const char *code; /* "": the sender of a lease has named none. */
     const char *topic;
     const char *cause; /* Each is a sentence without its period. */
     const char *remedy;
+};
+
+/* All addresses and members that have the same cause share one. */
+struct traffic_problem {
+    struct problem_text text;
     const char *members[MEMBERS_MAX]; /* Those on which it was found; maybe none. */
     size_t n_members;
     int64_t n_addresses;
@@ -41,11 +46,10 @@ struct traffic_problems {
     int64_t n_unknown; /* Addresses of whose holder nothing is known. */
 };
 
-/* Gets the problem of LIST that has CAUSE and REMEDY, or adds one in ARENA. Of the texts it copies
- * only the cause. *RET_PROBLEM is NULL if LIST is full. False: out of memory. */
-MUST_CHECK bool problem_list_add(struct problem_list *list, const char *topic, const char *cause,
-                                 const char *remedy, struct arena *arena,
-                                 struct traffic_problem **ret_problem);
+/* Gets the problem of LIST that has the cause and the remedy of TEXT, or adds one in ARENA. It copies
+ * these two, and borrows the names. *RET_PROBLEM is NULL if LIST is full. False: out of memory. */
+MUST_CHECK bool problem_list_add(struct problem_list *list, struct problem_text text,
+                                 struct arena *arena, struct traffic_problem **ret_problem);
 
 /* Does nothing if PROBLEM has the member NAME, which is borrowed. */
 void problem_add_member(struct traffic_problem *problem, const char *name);

@@ -6,8 +6,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define TOPIC "offer"
-
 /* Each renewal makes the kernel and the routing daemon search all offers. */
 #define SINGLE_OFFERS_MAX 1000
 
@@ -92,34 +90,25 @@ static bool gets_clients(const struct offerers *offerers, size_t index)
     return offerers->best != OFFER_NONE && offerers->ranks[index] == offerers->best;
 }
 
-/* True: FINDING is that of traffic.withdraw, or of a neighbour that has the address. */
-static bool ends_offer(const struct lease_finding *finding)
-{
-    return finding->severity == FINDING_UNSERVED &&
-           (finding->topic == FINDING_OFFER || finding->topic == FINDING_CONFLICT);
-}
-
 /* NODE has the best known offer, and FINDING says that clients fail there. If NODE is only a standby,
  * the router may use a sound member that sends no report. */
 static void add_fault(struct problem_search *search, const struct offerers *offerers,
                       const struct search_node *node, const struct lease_finding *finding,
                       const struct traffic_place *place)
 {
-    const char *topic = finding_topic_name(finding->topic);
+    struct problem_text text = search_quote(finding);
     char cause[ERROR_MESSAGE_SIZE];
 
-    if (search_is_common(finding) || offerers->best != OFFER_STANDBY || offerers->unknown == NULL ||
-        !search_lacks_leader(search)) {
-        search_add_place(
-            search, search_add(search, PROBLEM_ERROR, topic, node, finding->cause, finding->remedy),
-            place);
+    if (offerers->best != OFFER_STANDBY || offerers->unknown == NULL ||
+        !search_lacks_leader(search) || lease_finding_has_trait(finding, TRAIT_AT_EVERY_NODE)) {
+        search_add_place(search, search_add_text(search, PROBLEM_ERROR, node, text), place);
         return;
     }
     snprintf(cause, sizeof cause,
              "%s. It is unknown whether the router uses %s instead, which sends no report",
              finding->cause, offerers->unknown->name);
-    search_add_place(
-        search, search_add(search, PROBLEM_UNKNOWN, topic, node, cause, finding->remedy), place);
+    text.cause = cause;
+    search_add_place(search, search_add_text(search, PROBLEM_UNKNOWN, node, text), place);
 }
 
 /* All nodes probe, so they would repeat what the holder says of the backends. */
@@ -131,52 +120,41 @@ void problem_offers_add_finding(struct problem_search *search, const struct sear
     bool fails;
 
     survey(search, routed, &offerers);
-    if (offerers.best == OFFER_NONE && offerers.unknown == NULL && ends_offer(finding)) {
+    if (offerers.best == OFFER_NONE && offerers.unknown == NULL &&
+        lease_finding_has_trait(finding, TRAIT_ENDS_OFFER)) {
         return; /* explain_no_offer() names it. */
     }
     if (node != offerers.holder && search_has_finding(offerers.holder, finding) &&
         gets_clients(&offerers, (size_t)(offerers.holder - search->nodes))) {
         return;
     }
-    /* Of another node than the holder, that topic only says whether it would be a better one. A node in
-     * another subnet doesn't see a conflict, and takes the address from its owner. */
+    /* Of another node than the holder, the topic `backends` only says whether it would be a better one.
+     * A node in another subnet doesn't see a conflict, and takes the address from its owner. */
     fails = finding->severity != FINDING_WARNING &&
-            (finding->topic != FINDING_BACKENDS || node == offerers.holder) &&
-            (finding->topic == FINDING_CONFLICT ||
+            (!lease_finding_has_topic(finding, FINDING_BACKENDS) || node == offerers.holder) &&
+            (lease_finding_has_topic(finding, FINDING_CONFLICT) ||
              gets_clients(&offerers, (size_t)(node - search->nodes)));
     if (fails) {
         add_fault(search, &offerers, node, finding, &routed->holding.place);
         return;
     }
-    search_add_place(search,
-                     search_add(search, PROBLEM_WARNING, finding_topic_name(finding->topic), node,
-                                finding->cause, finding->remedy),
+    search_add_place(search, search_add_text(search, PROBLEM_WARNING, node, search_quote(finding)),
                      &routed->holding.place);
 }
 
-/* The texts of one member's problem, which usually concerns many addresses. */
-struct words {
-    const char *fault;
-    const char *cause;
-    const char *out_of_sight; /* NULL until it is needed. */
-};
-
 static void check_member(struct problem_search *search, const struct offerers *offerers,
-                         size_t index, const struct routed_address *routed, struct words *words)
+                         size_t index, const struct routed_address *routed)
 {
     const struct traffic_place *place = &routed->holding.place;
     const struct lease_offer_route *route = offerers->routes[index];
     const struct search_node *node = &search->nodes[index];
 
     if (route != NULL && route->fault[0] != '\0') {
-        if (words->fault != route->fault) {
-            words->fault = route->fault;
-            words->cause =
-                search_say(search, "%s doesn't announce the address: %s", node->name, route->fault);
-        }
-        search_add_place(
-            search, search_add(search, PROBLEM_WARNING, TOPIC, node, words->cause, route->remedy),
-            place);
+        const struct finding_fields fields = {
+            .member = node->name, .reason = route->fault, .advice = route->remedy};
+
+        search_add_place(search, search_add(search, CODE_OFFER_NOT_ANNOUNCED, node, &fields),
+                         place);
     }
     for (size_t i = 0;
          !routed->is_direct && gets_clients(offerers, index) && i < node->body->n_findings; i++) {
@@ -198,7 +176,8 @@ static bool find_obstacle(const struct search_node *node, const struct lease_off
     for (size_t i = 0; i < node->body->n_findings; i++) {
         const struct lease_finding *finding = &node->body->findings[i];
 
-        if (ends_offer(finding) && strcmp(finding->address, address) == 0) {
+        if (strcmp(finding->address, address) == 0 &&
+            lease_finding_has_trait(finding, TRAIT_ENDS_OFFER)) {
             *ret_reason = finding->cause;
             *ret_remedy = finding->remedy;
             return true;
@@ -216,30 +195,27 @@ static struct traffic_problem *explain_no_offer(struct problem_search *search,
                                                 const struct offerers *offerers,
                                                 const char *address)
 {
-    const char *remedy = "Install lbstate-traffic, and run `systemctl start lbtrafficd`";
-    const char *reason = "no lbtrafficd runs";
-    char cause[ERROR_MESSAGE_SIZE];
+    enum finding_code code = CODE_NO_OFFER_WITHOUT_LBTRAFFICD;
+    struct finding_fields fields = {0};
 
     if (offerers->unknown != NULL) {
-        return search_add(search, PROBLEM_UNKNOWN,
-                          offerers->unknown->seen->is_new ? "start" : TOPIC, offerers->unknown,
-                          "It is unknown whether this member offers the address, and no other one "
-                          "is known to",
-                          "Run `lbctl status` on that member, and see the other problems");
+        code =
+            offerers->unknown->seen->is_new ? CODE_OFFER_UNKNOWN_AFTER_START : CODE_OFFER_UNKNOWN;
+        return search_add(search, code, offerers->unknown, NULL);
     }
     for (size_t i = 0; i < search->n_nodes; i++) {
         if (!search->nodes[i].is_running) {
             continue;
         }
-        if (find_obstacle(&search->nodes[i], offerers->routes[i], address, &reason, &remedy)) {
+        if (find_obstacle(&search->nodes[i], offerers->routes[i], address, &fields.reason,
+                          &fields.advice)) {
+            code = CODE_NO_OFFER;
             break;
         }
-        reason = "each is evacuated, can't serve it, or hasn't loaded it yet";
-        remedy = "See the other problems; `lbctl lb check` tests each member";
+        code = CODE_NO_OFFER_IS_READY;
     }
     search->request->problems.n_unheld++;
-    snprintf(cause, sizeof cause, "No member announces the address: %s", reason);
-    return search_add(search, PROBLEM_ERROR, TOPIC, NULL, cause, remedy);
+    return search_add(search, code, NULL, &fields);
 }
 
 /* A standby gets no clients while the holder may be preferred. Without checks it can't tell how they
@@ -251,42 +227,14 @@ static bool is_out_of_sight(const struct problem_search *search, const struct of
            search_lacks_leader(search) && !routed->is_direct && !routed->is_checked;
 }
 
-static struct traffic_problem *explain_out_of_sight(struct problem_search *search,
-                                                    const struct search_node *holder,
-                                                    struct words *words)
-{
-    if (words->out_of_sight == NULL) {
-        words->out_of_sight =
-            search_say(search,
-                       "It is unknown whether the holder, %s, serves: it sends no report, and the "
-                       "address has no health checks",
-                       holder->name);
-    }
-    return search_add(search, PROBLEM_UNKNOWN, TOPIC, holder, words->out_of_sight,
-                      "Run `lbctl status` on that member, or test the address from a client");
-}
-
 /* A session over the other family may carry the address, too, and no node can tell. So this is a warning
  * until a self-test or a client has got through. It is an error if the self-test fails, or if a member
  * has lost such a session. Beside a member that offers the address over one, the warning stays. */
 static void check_sessions(struct problem_search *search, const struct offerers *offerers,
                            const struct traffic_place *place)
 {
-    enum { DOUBTED, UNSEEN, LOST, FAILING } verdict = DOUBTED;
-    static const char *const causes[][2] = {
-        [DOUBTED] = {"There is no BGP session over IPv4, so the router may lack the address",
-                     "There is no BGP session over IPv6, so the router may lack the address"},
-        [UNSEEN] =
-            {"There is no BGP session over IPv4 any more, unless a member without a report has one",
-             "There is no BGP session over IPv6 any more, unless a member without a report has "
-             "one"},
-        [LOST] = {"There is no BGP session over IPv4 any more, and no client gets through",
-                  "There is no BGP session over IPv6 any more, and no client gets through"},
-        [FAILING] = {
-            "There is no BGP session over IPv4, and the self-test through the router fails",
-            "There is no BGP session over IPv6, and the self-test through the router fails"}};
+    enum finding_code code = CODE_BGP_SESSION_MISSING;
     bool has[SESSIONS_PROVEN + 1] = {false};
-    enum problem_severity severity = PROBLEM_WARNING;
 
     for (size_t i = 0; i < search->n_nodes; i++) {
         const struct lease_offer_route *route = offerers->routes[i];
@@ -300,52 +248,42 @@ static void check_sessions(struct problem_search *search, const struct offerers 
         return;
     }
     if (!has[SESSIONS_OWN] && problem_self_tests_fail(search, place->address)) {
-        verdict = FAILING;
-        severity = PROBLEM_ERROR;
+        code = CODE_BGP_SESSION_NEEDED;
     } else if (!has[SESSIONS_OWN] && has[SESSIONS_LOST]) {
         bool is_uncertain = offerers->unknown != NULL && search_lacks_leader(search);
 
-        verdict = is_uncertain ? UNSEEN : LOST;
-        severity = is_uncertain ? PROBLEM_UNKNOWN : PROBLEM_ERROR;
+        code = is_uncertain ? CODE_BGP_SESSION_MAYBE_LOST : CODE_BGP_SESSION_LOST;
     }
     for (size_t i = 0; i < search->n_nodes; i++) {
         if (offerers->ranks[i] != OFFER_NONE && offerers->routes[i]->sessions != SESSIONS_OWN) {
-            search_add_place(
-                search,
-                search_add(search, severity, TOPIC, &search->nodes[i],
-                           causes[verdict][offerers->address.family == 6],
-                           "Repair that session. If one session carries both families, a client or "
-                           "a passed self-test ends this problem; see doc/how-to/bgp.md"),
-                place);
+            search_add_place(search,
+                             search_add(search, code, &search->nodes[i],
+                                        FIELDS(.family = offerers->address.family)),
+                             place);
         }
     }
 }
 
-static void check_address(struct problem_search *search, const struct routed_address *routed,
-                          struct words words[MEMBERS_MAX])
+static void check_address(struct problem_search *search, const struct routed_address *routed)
 {
     const struct traffic_place *place = &routed->holding.place;
     struct offerers offerers;
 
     survey(search, routed, &offerers);
     for (size_t i = 0; i < search->n_nodes; i++) {
-        check_member(search, &offerers, i, routed, &words[i]);
+        check_member(search, &offerers, i, routed);
     }
     check_sessions(search, &offerers, place);
     if (offerers.best == OFFER_NONE) {
         search_add_place(search, explain_no_offer(search, &offerers, place->address), place);
     } else if (is_out_of_sight(search, &offerers, routed)) {
-        search_add_place(
-            search,
-            explain_out_of_sight(search, offerers.holder, &words[offerers.holder - search->nodes]),
-            place);
+        search_add_place(search,
+                         search_add(search, CODE_OFFER_OF_HOLDER_UNKNOWN, offerers.holder,
+                                    FIELDS(.member = offerers.holder->name)),
+                         place);
     } else if (offerers.best == OFFER_STANDBY && !search->request->is_own_view &&
                offerers.holder != offerers.unknown) {
-        search_add_place(search,
-                         search_add(search, PROBLEM_WARNING, TOPIC, NULL,
-                                    "Only standbys offer the address, so the router chooses",
-                                    "See the other problems. A leader will name another holder"),
-                         place);
+        search_add_place(search, search_add(search, CODE_ONLY_STANDBYS_OFFER, NULL, NULL), place);
     }
     search->request->problems.n_unknown += search_has_problem(search, PROBLEM_UNKNOWN, place);
 }
@@ -353,29 +291,20 @@ static void check_address(struct problem_search *search, const struct routed_add
 void problem_offers_check(struct problem_search *search)
 {
     const struct traffic_summary *summary = &search->request->summary.summary;
-    struct words words[MEMBERS_MAX] = {0};
     size_t n_single = 0;
 
     for (size_t i = 0; i < search->routed.n; i++) {
-        check_address(search, &search->routed.all[i], words);
+        check_address(search, &search->routed.all[i]);
         n_single += !search->routed.all[i].is_whole;
     }
     if (n_single > SINGLE_OFFERS_MAX) {
-        search_add(search, PROBLEM_WARNING, TOPIC, NULL,
-                   search_say(search,
-                              "More than %d addresses are announced singly, so a busy node may "
-                              "fail to renew their offers",
-                              SINGLE_OFFERS_MAX),
-                   "Set traffic.announce=bgp-routes for the large networks; see doc/how-to/bgp.md");
+        search_add(search, CODE_TOO_MANY_SINGLE_OFFERS, NULL, FIELDS(.limit = SINGLE_OFFERS_MAX));
     }
     for (size_t i = 0; i < search->n_nodes && search->routed.n > 0; i++) {
         const struct search_node *node = &search->nodes[i];
 
         if (!node->seen->is_online && !search->request->is_own_view) {
-            search_add(
-                search, PROBLEM_WARNING, TOPIC, node,
-                search_say(search, "%s may still announce addresses, with old records", node->name),
-                "If it runs, and its lbstated can't be repaired soon, stop its lbtrafficd");
+            search_add(search, CODE_OFFERS_MAY_BE_STALE, node, FIELDS(.member = node->name));
         }
     }
     for (size_t i = 0; i < summary->n_listed_addresses; i++) {

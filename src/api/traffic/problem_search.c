@@ -1,7 +1,6 @@
 #include "api/traffic/problem_search.h"
 
 #include "rules/assignment.h"
-#include "rules/closed_ports.h"
 
 #include <stdio.h>
 #include <sys/param.h>
@@ -27,20 +26,84 @@ const char *search_say(struct problem_search *search, const char *format, ...)
     return text != NULL ? text : "";
 }
 
-struct traffic_problem *search_add(struct problem_search *search, enum problem_severity severity,
-                                   const char *topic, const struct search_node *node,
-                                   const char *cause, const char *remedy)
+struct traffic_problem *search_add_text(struct problem_search *search,
+                                        enum problem_severity severity,
+                                        const struct search_node *node, struct problem_text text)
 {
     struct traffic_problem *problem = NULL;
 
-    if (!problem_list_add(&search->request->problems.lists[severity], topic, cause, remedy,
-                          search->tx->arena, &problem)) {
+    if (!problem_list_add(&search->request->problems.lists[severity], text, search->tx->arena,
+                          &problem)) {
         search_lack_memory(search);
     }
     if (problem != NULL && node != NULL) {
         problem_add_member(problem, node->stored->name);
     }
     return problem;
+}
+
+/* Returns ROOM if the sentence fits, so that the problem of many addresses takes no memory for each. */
+static const char *fill(struct problem_search *search, const char *pattern,
+                        const struct finding_fields *fields, char room[FINDING_TEXT_MAX])
+{
+    size_t size = finding_fill(pattern, fields, room, FINDING_TEXT_MAX) + 1;
+    char *text = size <= FINDING_TEXT_MAX ? room : arena_alloc(search->tx->arena, size);
+
+    if (text == NULL) {
+        search_lack_memory(search);
+        return room;
+    }
+    if (text != room) {
+        finding_fill(pattern, fields, text, size);
+    }
+    return text;
+}
+
+static struct problem_text describe(struct problem_search *search, enum finding_code code,
+                                    const struct finding_fields *fields,
+                                    char rooms[2][FINDING_TEXT_MAX])
+{
+    const struct finding_type *type = finding_type_of(code);
+
+    return (struct problem_text){.code = type->name,
+                                 .topic = finding_topic_name(type->topic),
+                                 .cause = fill(search, type->cause, fields, rooms[0]),
+                                 .remedy = fill(search, type->remedy, fields, rooms[1])};
+}
+
+enum problem_severity search_severity_of(enum finding_code code)
+{
+    enum code_severity severity = finding_type_of(code)->severity;
+
+    return severity == SEVERITY_WARNING   ? PROBLEM_WARNING
+           : severity == SEVERITY_UNKNOWN ? PROBLEM_UNKNOWN
+                                          : PROBLEM_ERROR;
+}
+
+struct traffic_problem *search_add(struct problem_search *search, enum finding_code code,
+                                   const struct search_node *node,
+                                   const struct finding_fields *fields)
+{
+    char rooms[2][FINDING_TEXT_MAX];
+
+    return search_add_text(search, search_severity_of(code), node,
+                           describe(search, code, fields, rooms));
+}
+
+struct problem_text search_describe(struct problem_search *search, enum finding_code code,
+                                    const struct finding_fields *fields)
+{
+    char rooms[2][FINDING_TEXT_MAX];
+    struct problem_text text = describe(search, code, fields, rooms);
+
+    text.cause = search_say(search, "%s", text.cause);
+    text.remedy = search_say(search, "%s", text.remedy);
+    return text;
+}
+
+struct problem_text search_quote(const struct lease_finding *finding)
+{
+    return (struct problem_text){finding->code, finding->topic, finding->cause, finding->remedy};
 }
 
 /* An entry of problem_search.counted. */
@@ -153,7 +216,8 @@ static bool is_off_link(const struct search_node *node)
     for (size_t i = 0; i < node->body->n_findings; i++) {
         const struct lease_finding *finding = &node->body->findings[i];
 
-        if (finding->topic == FINDING_LINK && finding->severity != FINDING_WARNING) {
+        if (finding->severity != FINDING_WARNING &&
+            lease_finding_has_trait(finding, TRAIT_OFF_LINK)) {
             return true;
         }
     }
@@ -266,18 +330,13 @@ void search_prepare_nodes(struct problem_search *search)
     }
 }
 
-bool search_is_common(const struct lease_finding *finding)
-{
-    return finding->topic == FINDING_CONFLICT ||
-           (finding->topic == FINDING_PORT && closed_port_is_by_record(finding->cause));
-}
-
 bool search_has_finding(const struct search_node *node, const struct lease_finding *finding)
 {
     for (size_t i = 0; node != NULL && node->is_running && i < node->body->n_findings; i++) {
         const struct lease_finding *other = &node->body->findings[i];
 
-        if (other->topic == finding->topic && strcmp(other->address, finding->address) == 0 &&
+        if (strcmp(other->address, finding->address) == 0 &&
+            strcmp(other->topic, finding->topic) == 0 &&
             strcmp(other->cause, finding->cause) == 0) {
             return true;
         }

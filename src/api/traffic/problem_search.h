@@ -6,16 +6,7 @@
 #include "api/traffic/problems.h"
 #include "base/hash_table.h"
 #include "records/traffic_routed.h"
-
-#define TOPIC_HOLDER "holder"
-#define TOPIC_MEMBER "member"
-#define TOPIC_START  "start"
-
-#define START_CAUSE  "lbstated on %s has just started, and has no report of lbtrafficd yet"
-#define START_REMEDY "Ask again in a moment"
-
-#define REPAIR_SERVICE                                                                             \
-    "Start or repair the service on a member; `lbctl address info` has each member's reason"
+#include "rules/lease_finding.h"
 
 /* What is known of one member's lbtrafficd. */
 struct search_node {
@@ -82,10 +73,7 @@ bool search_lacks_leader(const struct problem_search *search);
 /* True: it is known whether the lbtrafficd of NODE runs. */
 bool search_knows_daemon(const struct search_node *node);
 
-/* True: the fault that FINDING names would hit the clients at any node. */
-bool search_is_common(const struct lease_finding *finding);
-
-/* True: NODE, which may be NULL, runs, and has a finding with the address and cause of FINDING. */
+/* True: NODE, which may be NULL, runs, and has a finding with the address, topic and cause of FINDING. */
 bool search_has_finding(const struct search_node *node, const struct lease_finding *finding);
 
 void search_lack_memory(struct problem_search *search);
@@ -94,11 +82,25 @@ void search_lack_memory(struct problem_search *search);
 __attribute__((format(printf, 2, 3))) const char *search_say(struct problem_search *search,
                                                              const char *format, ...);
 
-/* Finds or adds a problem, and gives it NODE, which may be NULL. CAUSE is copied. NULL: the list is
+/* Finds or adds the problem of CODE, and gives it NODE. NODE and FIELDS may be NULL. NULL: the list is
  * full. */
-struct traffic_problem *search_add(struct problem_search *search, enum problem_severity severity,
-                                   const char *topic, const struct search_node *node,
-                                   const char *cause, const char *remedy);
+struct traffic_problem *search_add(struct problem_search *search, enum finding_code code,
+                                   const struct search_node *node,
+                                   const struct finding_fields *fields);
+
+/* The same for a finding of a lease, or for a code whose severity or cause the caller qualifies. */
+struct traffic_problem *search_add_text(struct problem_search *search,
+                                        enum problem_severity severity,
+                                        const struct search_node *node, struct problem_text text);
+
+/* The sentences are in the transaction's arena. */
+struct problem_text search_describe(struct problem_search *search, enum finding_code code,
+                                    const struct finding_fields *fields);
+
+/* The result borrows from FINDING. */
+struct problem_text search_quote(const struct lease_finding *finding);
+
+enum problem_severity search_severity_of(enum finding_code code);
 
 /* Gives PROBLEM, which may be NULL, the address of PLACE, unless it has that one. */
 void search_add_place(struct problem_search *search, struct traffic_problem *problem,

@@ -22,7 +22,7 @@ static bool has_finding(const struct problem_search *search, const char *address
         for (size_t j = 0; node->is_running && j < node->body->n_findings; j++) {
             const struct lease_finding *finding = &node->body->findings[j];
 
-            if (finding->topic == FINDING_SELF_TEST &&
+            if (lease_finding_has_topic(finding, FINDING_SELF_TEST) &&
                 (finding->severity == FINDING_WARNING) == is_warning &&
                 strcmp(finding->address, address) == 0) {
                 return true;
@@ -53,20 +53,19 @@ static void add_finding(struct problem_search *search, const struct search_node 
     bool fails = finding->severity != FINDING_WARNING;
     /* A node doesn't test what it serves on a link. It passes on the complaint of a tester. */
     bool is_complaint = routed == NULL && (tester == holder || finding->stands_in);
+    struct problem_text text = search_quote(finding);
 
     if (holding == NULL || search_has_problem(search, PROBLEM_ERROR, &holding->place) ||
         (routed == NULL && holder != NULL && holder->fails_all) ||
         (routed != NULL && fails && is_excused_elsewhere(search, finding->address))) {
         return;
     }
+    if (!is_complaint) {
+        text.cause = search_say(search, "The self-test fails on %s. %s", tester->name, text.cause);
+    }
     search_add_place(search,
-                     search_add(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING,
-                                finding_topic_name(FINDING_SELF_TEST),
-                                routed == NULL ? holder : NULL,
-                                is_complaint ? finding->cause
-                                             : search_say(search, "The self-test fails on %s. %s",
-                                                          tester->name, finding->cause),
-                                finding->remedy),
+                     search_add_text(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING,
+                                     routed == NULL ? holder : NULL, text),
                      &holding->place);
 }
 
@@ -76,7 +75,7 @@ void problem_self_tests_check(struct problem_search *search)
         const struct search_node *node = &search->nodes[i];
 
         for (size_t j = 0; node->is_running && j < node->body->n_findings; j++) {
-            if (node->body->findings[j].topic == FINDING_SELF_TEST) {
+            if (lease_finding_has_topic(&node->body->findings[j], FINDING_SELF_TEST)) {
                 add_finding(search, node, &node->body->findings[j]);
             }
         }

@@ -3,18 +3,15 @@
 #include "records/traffic_ties.h"
 #include "rules/text.h"
 
-static void warn_of_tie(struct problem_search *search, const struct tie *tie, const char *cause,
-                        const char *remedy)
+static void warn_of_tie(struct problem_search *search, const struct tie *tie,
+                        enum finding_code code, const struct finding_fields *fields)
 {
     char address[IP_TEXT_SIZE];
     struct traffic_place place = {tie->project, tie->network, NULL};
 
     ip_format(&tie->address, address);
     place.address = search_say(search, "%s", address);
-    search_add_place(search,
-                     search_add(search, PROBLEM_WARNING, finding_topic_name(FINDING_RECORD), NULL,
-                                cause, remedy),
-                     &place);
+    search_add_place(search, search_add(search, code, NULL, fields), &place);
 }
 
 static void check_with(struct problem_search *search, const struct tie *tie)
@@ -27,17 +24,10 @@ static void check_with(struct problem_search *search, const struct tie *tie)
         search->rv = traffic_ties_find_networks(search->tx, &tie->with, &networks, search->error);
     }
     if (networks.n_rows == 0) {
-        warn_of_tie(search, tie,
-                    search_say(search, TIES_WITH_KEY " names %s, which no served record has", with),
-                    "Create that record, or correct the key");
+        warn_of_tie(search, tie, CODE_WITH_NAMES_NO_RECORD, FIELDS(.address = with));
     } else if (tie->is_ignored) {
-        warn_of_tie(
-            search, tie,
-            search_say(search,
-                       TIES_WITH_KEY
-                       "=%s has no effect, because at most %d addresses can be tied together",
-                       with, TIES_GROUP_MAX),
-            "Unset the key of some of them");
+        warn_of_tie(search, tie, CODE_WITH_GROUP_TOO_LARGE,
+                    FIELDS(.address = with, .limit = TIES_GROUP_MAX));
     }
 }
 
@@ -55,13 +45,10 @@ static void check_prefer(struct problem_search *search, const struct tie *tie)
         name = text_list_next(&names);
     } while (name != NULL && traffic_members_find_name(members, name) != NULL);
     if (name != NULL) {
-        warn_of_tie(search, tie,
-                    search_say(search, TIES_PREFER_KEY " names %.64s, which is no member", name),
-                    "Correct the key; `lbctl cluster list` shows the members");
+        warn_of_tie(search, tie, CODE_PREFER_NAMES_NO_MEMBER,
+                    FIELDS(.member = search_say(search, "%.64s", name)));
     } else if (strcmp(tie->prefer, tie->first->group_prefer) != 0) {
-        warn_of_tie(search, tie,
-                    TIES_PREFER_KEY " has no effect, because a tied address has another value",
-                    "Give the key to only one of the addresses that " TIES_WITH_KEY " connects");
+        warn_of_tie(search, tie, CODE_PREFER_DIFFERS_IN_GROUP, NULL);
     }
     text_list_close(&names);
 }

@@ -47,15 +47,12 @@ static struct traffic_problem *explain_no_holder(struct problem_search *search,
                                                  const struct traffic_place *place)
 {
     const char *address = place != NULL ? place->address : "";
-    const char *cause = "No member holds the address, because no lbtrafficd runs";
-    const char *remedy = "Install lbstate-traffic, and run `systemctl start lbtrafficd`";
-    const char *reasons = "No member can take the address";
+    enum finding_code code = CODE_NO_HOLDER_WITHOUT_LBTRAFFICD;
+    struct finding_fields fields = {.details = ""};
     const char *last_reason = "";
 
     if (search_lacks_leader(search)) {
-        return search_add(search, PROBLEM_ERROR, TOPIC_HOLDER, NULL,
-                          "No member holds the address, and only a leader can assign it",
-                          "Start enough members for a majority");
+        return search_add(search, CODE_NO_HOLDER_WITHOUT_LEADER, NULL, NULL);
     }
     for (size_t i = 0; i < search->n_nodes; i++) {
         const struct search_node *node = &search->nodes[i];
@@ -67,34 +64,25 @@ static struct traffic_problem *explain_no_holder(struct problem_search *search,
 
         if (obstacle.reason != NULL) {
             if (strcmp(obstacle.reason, last_reason) != 0) {
-                reasons = search_say(search, "%s. On %s: %s", reasons, node->name, obstacle.reason);
+                fields.details = search_say(search, "%s. On %s: %s", fields.details, node->name,
+                                            obstacle.reason);
                 last_reason = obstacle.reason;
             }
-            cause = reasons;
-            remedy = node->stored->is_evacuated ? "Run `lbctl cluster restore` for a member"
-                     : obstacle.by_check        ? REPAIR_SERVICE
-                                         : "Correct that; `lbtrafficd --check` tests the host";
+            code = node->stored->is_evacuated ? CODE_NO_HOLDER_WHILE_EVACUATED
+                   : obstacle.by_check        ? CODE_NO_HOLDER_HAS_SERVICE
+                                              : CODE_NO_HOLDER_CAN_SERVE;
         } else if (node->is_running && node->body->level < LEASE_LEVEL_MIN) {
-            cause = search_say(
-                search,
-                "No member can take the address. The lbtrafficd of %s is too old for this lbstated",
-                node->name);
-            remedy = "Upgrade the package lbstate-traffic";
+            code = CODE_NO_HOLDER_IS_NEW_ENOUGH;
+            fields.member = node->name;
         } else if (misread != NULL) {
-            cause = search_say(
-                search, "No member can take the address. The lbtrafficd of %s is too old for %s",
-                node->name, misread);
-            remedy = "Upgrade the package lbstate-traffic, or do without that setting";
+            code = CODE_NO_HOLDER_KNOWS_SETTING;
+            fields.member = node->name;
+            fields.setting = misread;
         } else if (node->is_running) {
-            return search_add(
-                search, PROBLEM_ERROR, TOPIC_HOLDER, NULL,
-                "No member holds the address yet. That is normal for some seconds after a start, a "
-                "restore or a recovery",
-                "Ask again. If it stays so, see `journalctl -u lbtrafficd -u lbstated` on the "
-                "leader");
+            return search_add(search, CODE_NO_HOLDER_YET, NULL, NULL);
         }
     }
-    return search_add(search, PROBLEM_ERROR, TOPIC_HOLDER, NULL, cause, remedy);
+    return search_add(search, code, NULL, &fields);
 }
 
 static bool is_member(const struct problem_search *search, int64_t id)
@@ -149,10 +137,8 @@ static struct traffic_problem *add_inherited(struct problem_search *search, int6
     if (stand_in == NULL || n > 0) {
         return NULL;
     }
-    return search_add(
-        search, PROBLEM_WARNING, TOPIC_HOLDER, stand_in,
-        search_say(search, "%s stands in for a holder that is no longer a member", stand_in->name),
-        "A leader will record the move");
+    return search_add(search, CODE_STAND_IN_FOR_REMOVED, stand_in,
+                      FIELDS(.stand_in = stand_in->name));
 }
 
 /* The lbtrafficd of a new lbstated may be such a stand-in. NULL: no member is new, or the list is full. */
@@ -162,8 +148,7 @@ static struct traffic_problem *add_start(struct problem_search *search)
         const struct search_node *node = &search->nodes[i];
 
         if (node->seen->is_new && !node->is_running && !node->seen->never_had_traffic) {
-            return search_add(search, PROBLEM_UNKNOWN, TOPIC_START, node,
-                              search_say(search, START_CAUSE, node->name), START_REMEDY);
+            return search_add(search, CODE_LBSTATED_STARTING, node, FIELDS(.member = node->name));
         }
     }
     return NULL;

@@ -6,13 +6,12 @@
 #include "api/traffic/problem_self_tests.h"
 #include "api/traffic/problem_ties.h"
 #include "api/traffic/problem_unassigned.h"
+#include "rules/closed_ports.h"
 #include "store/schema.h"
 
 #include <inttypes.h>
 #include <string.h>
 #include <sys/param.h>
-
-#define SEE_LOG "See `journalctl -u lbtrafficd` on %s"
 
 /* Gives PROBLEM, which may be NULL, the addresses of NODE. */
 static void add_holdings(struct problem_search *search, struct traffic_problem *problem,
@@ -34,18 +33,19 @@ static void add_holdings(struct problem_search *search, struct traffic_problem *
 
 /* -- One member ------------------------------------------------------------ */
 
-/* Like search_add() for a fault of the holder NODE. An error is uncertain if a member may stand in. */
+/* Like search_add_text() for a fault of the holder NODE. An error is uncertain if a member may stand
+ * in. */
 static struct traffic_problem *add_fault(struct problem_search *search,
-                                         enum problem_severity severity, const char *topic,
-                                         const struct search_node *node, const char *cause,
-                                         const char *remedy)
+                                         enum problem_severity severity,
+                                         const struct search_node *node, struct problem_text text)
 {
     if (severity == PROBLEM_ERROR && node->unseen_stand_in != NULL) {
         severity = PROBLEM_UNKNOWN;
-        cause = search_say(search, "%s. It is unknown whether %s, which sends no report, stands in",
-                           cause, node->unseen_stand_in->name);
+        text.cause =
+            search_say(search, "%s. It is unknown whether %s, which sends no report, stands in",
+                       text.cause, node->unseen_stand_in->name);
     }
-    return search_add(search, severity, topic, node, cause, remedy);
+    return search_add_text(search, severity, node, text);
 }
 
 /* The holder NODE doesn't serve N of its addresses, and no stand-in is known to. */
@@ -59,26 +59,22 @@ static void count_unheld(struct problem_search *search, const struct search_node
 }
 
 /* Adds a problem that concerns all addresses of NODE. If it serves none, it is a warning. */
-static void add_for_all(struct problem_search *search, enum problem_severity severity,
-                        const char *topic, struct search_node *node, const char *cause,
-                        const char *remedy)
+static void add_text_for_all(struct problem_search *search, enum problem_severity severity,
+                             struct search_node *node, struct problem_text text)
 {
     if (severity == PROBLEM_WARNING || node->n_assigned == 0 || node->is_idle) {
-        search_add(search, node->replaces ? severity : PROBLEM_WARNING, topic, node, cause, remedy);
+        search_add_text(search, node->replaces ? severity : PROBLEM_WARNING, node, text);
     } else {
-        add_holdings(search, add_fault(search, severity, topic, node, cause, remedy), node, false);
+        add_holdings(search, add_fault(search, severity, node, text), node, false);
         node->is_explained = true;
         node->fails_all = true;
     }
 }
 
-static const char *start_remedy(struct problem_search *search, const struct search_node *node)
+static void add_for_all(struct problem_search *search, enum finding_code code,
+                        struct search_node *node, const struct finding_fields *fields)
 {
-    if (node->seen->is_online) {
-        return search_say(search, "Run `systemctl restart lbtrafficd` on %s, and see its log",
-                          node->name);
-    }
-    return search_say(search, "Start %s, or repair its network", node->name);
+    add_text_for_all(search, search_severity_of(code), node, search_describe(search, code, fields));
 }
 
 /* Only a member that answers can say that it has never had an lbtrafficd. */
@@ -92,35 +88,22 @@ static size_t count_with_traffic(const struct problem_search *search)
     return n;
 }
 
-/* NODE has never had an lbtrafficd. Beside a single node, its vote is of no use. */
-static const char *install_remedy(struct problem_search *search, const struct search_node *node)
-{
-    const char *install =
-        search_say(search, "Install lbstate-traffic on %s, and start lbtrafficd", node->name);
-
-    if (search->n_nodes != 2 || count_with_traffic(search) != 1) {
-        return install;
-    }
-    return search_say(search,
-                      "%s. If %s only votes, run `lbctl cluster remove %s` instead: its failure "
-                      "would stop writes",
-                      install, node->name, node->name);
-}
-
 /* NODE is online and has no address, and its lbtrafficd doesn't run. */
 static void check_missing_daemon(struct problem_search *search, const struct search_node *node)
 {
-    /* Failover takes two members with lbtrafficd. Further ones may be there only to vote. */
-    if (node->seen->never_had_traffic && count_with_traffic(search) >= 2) {
-        return;
+    size_t n_with_traffic = count_with_traffic(search);
+    enum finding_code code = CODE_LBTRAFFICD_STOPPED;
+
+    if (node->seen->never_had_traffic) {
+        /* Failover takes two members with lbtrafficd. Further ones may be there only to vote. */
+        if (n_with_traffic >= 2) {
+            return;
+        }
+        /* Beside a single node, its vote is of no use. */
+        code = search->n_nodes == 2 && n_with_traffic == 1 ? CODE_LBTRAFFICD_MISSING_IN_PAIR
+                                                           : CODE_LBTRAFFICD_MISSING;
     }
-    search_add(
-        search, PROBLEM_WARNING, TOPIC_MEMBER, node,
-        search_say(search, "lbtrafficd doesn't run on %s, which can't take addresses", node->name),
-        node->seen->never_had_traffic
-            ? install_remedy(search, node)
-            : search_say(search, "%s. For a member that only votes, see doc/how-to/members.md",
-                         start_remedy(search, node)));
+    search_add(search, code, node, FIELDS(.member = node->name));
 }
 
 /* Returns false if NODE isn't known to answer for any address. */
@@ -128,74 +111,67 @@ static bool check_presence(struct problem_search *search, struct search_node *no
 {
     struct traffic_problems *problems = &search->request->problems;
     int64_t n_uncovered = node->n_assigned - node->n_covered;
-    const char *cause;
+    const struct finding_fields fields = {.member = node->name};
+    bool is_online = node->seen->is_online;
+    enum finding_code code;
 
     if (node->is_running && node->body->failure[0] != '\0') {
         count_unheld(search, node, n_uncovered);
-        add_for_all(
-            search, PROBLEM_ERROR, TOPIC_HOLDER, node,
-            search_say(search, "%s can serve no address: %s", node->name, node->body->failure),
-            search_say(search, "Correct that; `lbtrafficd --check` on %s tests the host",
-                       node->name));
+        add_for_all(search, CODE_NODE_CANNOT_SERVE, node,
+                    FIELDS(.member = node->name, .reason = node->body->failure));
         return false;
     }
     if (node->is_running || node->is_heard) {
         return true;
     }
     if (n_uncovered == 0) {
-        if (node->seen->is_online && node->seen->is_lease_known) {
+        if (is_online && node->seen->is_lease_known) {
             check_missing_daemon(search, node);
         }
         return false;
     }
     if (node->seen->is_new && !node->is_unheard) {
         problems->n_unknown += n_uncovered;
-        add_for_all(search, PROBLEM_UNKNOWN, TOPIC_START, node,
-                    search_say(search, START_CAUSE, node->name), START_REMEDY);
+        add_for_all(search, CODE_LBSTATED_STARTING, node, &fields);
         return false;
     }
     if (node->is_unheard) {
-        cause = search_say(search, "The holder, %s, doesn't answer on the link", node->name);
-    } else if (node->seen->is_online && node->seen->is_lease_known) {
-        cause = search_say(search, "lbtrafficd is silent on the holder, %s", node->name);
+        code = is_online ? CODE_HOLDER_LBTRAFFICD_UNHEARD : CODE_HOLDER_UNHEARD;
+    } else if (is_online && node->seen->is_lease_known) {
+        code = CODE_HOLDER_LBTRAFFICD_SILENT;
     } else if (node->n_held == 0) {
-        cause = search_say(search, "The holder, %s, is lost, and no other member can take over",
-                           node->name);
+        code = is_online ? CODE_HOLDER_LBTRAFFICD_LOST : CODE_HOLDER_LOST;
     } else {
         problems->n_unknown += n_uncovered;
-        add_for_all(
-            search, PROBLEM_UNKNOWN, TOPIC_HOLDER, node,
-            search_say(search,
-                       "It is unknown whether the holder, %s, serves: it sends no report, and no "
-                       "lbtrafficd in reach listens for it on the link",
-                       node->name),
-            search_say(search, "Run `lbctl status` on %s", node->name));
+        add_for_all(search, CODE_HOLDER_UNKNOWN, node, &fields);
         return false;
     }
     count_unheld(search, node, n_uncovered);
-    add_for_all(search, PROBLEM_ERROR, TOPIC_HOLDER, node, cause, start_remedy(search, node));
+    add_for_all(search, code, node, &fields);
     return false;
 }
 
 /* Refusals with the same reason get the same words, so that they share a problem. */
-static const char *describe_refusal(struct problem_search *search, const struct search_node *node,
-                                    const struct lease_refusal *refusal)
+static struct problem_text describe_refusal(struct problem_search *search, enum finding_code code,
+                                            const struct search_node *node,
+                                            const struct lease_refusal *refusal)
 {
+    struct finding_fields fields = {
+        .member = node->name, .address = refusal->address, .reason = refusal->reason};
+
     for (size_t i = 0; i < node->body->n_refused; i++) {
         const struct lease_refusal *other = &node->body->refused[i];
 
         if (other != refusal && strcmp(other->reason, refusal->reason) == 0) {
-            return search_say(search, "%s refuses the address: %s", node->name, refusal->reason);
+            fields.address = "the address";
+            break;
         }
     }
-    return search_say(search, "%s refuses %s: %s", node->name, refusal->address, refusal->reason);
+    return search_describe(search, code, &fields);
 }
 
 static void check_refusals(struct problem_search *search, struct search_node *node)
 {
-    const char *remedy =
-        search_say(search, "Correct that; `lbtrafficd --check` on %s tests the host", node->name);
-
     for (size_t i = 0; i < node->body->n_refused; i++) {
         const struct lease_refusal *refusal = &node->body->refused[i];
         const struct routed_address *routed = search_find_routed(search, refusal->address);
@@ -205,21 +181,26 @@ static void check_refusals(struct problem_search *search, struct search_node *no
 
         /* A service that fails also has a finding, unless that didn't fit into the lease. */
         if (routed != NULL) {
+            const struct problem_text text =
+                describe_refusal(search, CODE_OFFER_REFUSED, node, refusal);
             const struct lease_finding finding = {.address = refusal->address,
-                                                  .topic = FINDING_OFFER,
+                                                  .code = text.code,
+                                                  .topic = text.topic,
                                                   .severity = FINDING_UNFIT,
-                                                  .cause = describe_refusal(search, node, refusal),
-                                                  .remedy = remedy};
+                                                  .cause = text.cause,
+                                                  .remedy = text.remedy};
 
             problem_offers_add_finding(search, node, &finding, routed);
         } else if (holding != NULL &&
                    (!refusal->by_check ||
                     (holds &&
                      !lease_is_unfit(node->seen->lease, &node->seen->lease->refused[i])))) {
+            enum finding_code code =
+                refusal->by_check ? CODE_ADDRESS_REFUSED_FOR_SERVICE : CODE_ADDRESS_REFUSED;
+
             search_add_place(search,
-                             add_fault(search, holds ? PROBLEM_ERROR : PROBLEM_WARNING,
-                                       TOPIC_HOLDER, node, describe_refusal(search, node, refusal),
-                                       refusal->by_check ? REPAIR_SERVICE : remedy),
+                             add_fault(search, holds ? PROBLEM_ERROR : PROBLEM_WARNING, node,
+                                       describe_refusal(search, code, node, refusal)),
                              &holding->place);
         }
         node->n_refused += holds;
@@ -260,8 +241,8 @@ static bool has_closed_port(const struct search_node *node, const char *address)
     for (size_t i = 0; node->body != NULL && i < node->body->n_findings; i++) {
         const struct lease_finding *finding = &node->body->findings[i];
 
-        if (finding->topic == FINDING_PORT && finding->severity != FINDING_WARNING &&
-            strcmp(finding->address, address) == 0) {
+        if (strcmp(finding->address, address) == 0 &&
+            lease_finding_has_trait(finding, TRAIT_CLOSES_PORT)) {
             return true;
         }
     }
@@ -272,8 +253,8 @@ static bool has_closed_port(const struct search_node *node, const char *address)
  * nodes report that their checks fail, too, so that the leader can tell whether a move would help. */
 static bool repeats_closed_port(const struct search_node *node, const struct lease_finding *finding)
 {
-    return node != NULL && finding->topic == FINDING_BACKENDS &&
-           closed_port_is_unreached(finding->cause) && has_closed_port(node, finding->address);
+    return node != NULL && lease_finding_has_trait(finding, TRAIT_FOLLOWS_CLOSED_PORT) &&
+           has_closed_port(node, finding->address);
 }
 
 /* Returns a running node to which clients of HOLDING go, and that has a fault with it. NULL: there is
@@ -302,13 +283,12 @@ static void add_link_finding(struct problem_search *search, struct search_node *
                              const struct lease_finding *finding,
                              const struct traffic_holding *holding)
 {
-    const char *topic = finding_topic_name(finding->topic);
     const struct search_node *failing = NULL;
     struct traffic_problem *problem;
     bool fails = finding->severity != FINDING_WARNING;
 
     if (fails && gets_clients(search, node, finding, holding)) {
-        node->is_explained |= finding->topic != FINDING_PORT;
+        node->is_explained |= !lease_finding_has_trait(finding, TRAIT_CLOSES_PORT);
         failing = node;
     } else if (fails) {
         failing = find_failing(search, holding, finding->address);
@@ -317,11 +297,11 @@ static void add_link_finding(struct problem_search *search, struct search_node *
     if (repeats_closed_port(failing, finding)) {
         return;
     }
-    if (fails && !search_is_common(finding)) {
-        problem = add_fault(search, PROBLEM_ERROR, topic, failing, finding->cause, finding->remedy);
+    if (fails && !lease_finding_has_trait(finding, TRAIT_AT_EVERY_NODE)) {
+        problem = add_fault(search, PROBLEM_ERROR, failing, search_quote(finding));
     } else {
-        problem = search_add(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING, topic,
-                             fails ? failing : node, finding->cause, finding->remedy);
+        problem = search_add_text(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING,
+                                  fails ? failing : node, search_quote(finding));
     }
     if (problem != NULL) {
         problem_add_member(problem, node->stored->name);
@@ -335,24 +315,20 @@ static void check_findings(struct problem_search *search, struct search_node *no
         const struct lease_finding *finding = &node->body->findings[i];
         const struct traffic_holding *holding = search_find_named(search, finding->address);
         const struct routed_address *routed = search_find_routed(search, finding->address);
+        bool fails = finding->severity != FINDING_WARNING;
+        bool fails_on_standby = fails && lease_finding_has_trait(finding, TRAIT_ALSO_ON_STANDBY);
 
-        if (finding->topic == FINDING_SELF_TEST) {
+        if (lease_finding_has_topic(finding, FINDING_SELF_TEST)) {
             continue;
         }
-        if (finding->address[0] == '\0' && finding->topic == FINDING_PASSAGE &&
-            finding->severity == FINDING_UNSERVED) {
-            /* The node has seen clients fail. Behind BGP, the node needn't hold their addresses. */
-            search_add(search, PROBLEM_ERROR, finding_topic_name(finding->topic), node,
-                       finding->cause, finding->remedy);
+        if (finding->address[0] == '\0' && fails_on_standby) {
+            search_add_text(search, PROBLEM_ERROR, node, search_quote(finding));
         } else if (finding->address[0] == '\0') {
-            add_for_all(search,
-                        finding->severity != FINDING_WARNING ? PROBLEM_ERROR : PROBLEM_WARNING,
-                        finding_topic_name(finding->topic), node, finding->cause, finding->remedy);
-        } else if (finding->topic == FINDING_GATEWAY && holding != NULL) {
-            /* The answers pass this node, whichever one gets the clients. */
+            add_text_for_all(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING, node,
+                             search_quote(finding));
+        } else if (fails_on_standby && holding != NULL) {
             search_add_place(search,
-                             search_add(search, PROBLEM_ERROR, finding_topic_name(finding->topic),
-                                        node, finding->cause, finding->remedy),
+                             search_add_text(search, PROBLEM_ERROR, node, search_quote(finding)),
                              &holding->place);
         } else if (routed != NULL && !repeats_closed_port(node, finding)) {
             problem_offers_add_finding(search, node, finding, routed);
@@ -370,6 +346,8 @@ static void check_answers(struct problem_search *search, struct search_node *nod
     int64_t n_stranded = trusts_store ? node->n_assigned - node->n_held : 0;
     int64_t n_missing =
         node->is_running && node->body->answered >= 0 ? node->n_assigned - node->body->answered : 0;
+    const struct finding_fields fields = {
+        .member = node->name, .count = n_missing, .total = node->n_assigned};
     struct traffic_problem *problem;
 
     count_unheld(search, node,
@@ -378,41 +356,16 @@ static void check_answers(struct problem_search *search, struct search_node *nod
         return;
     }
     if (n_stranded > 0) {
-        problem =
-            add_fault(search, PROBLEM_ERROR, TOPIC_HOLDER, node,
-                      search_say(search,
-                                 "The holder, %s, doesn't serve the address, and no other member "
-                                 "can take over",
-                                 node->name),
-                      search_say(search, SEE_LOG, node->name));
+        problem = add_fault(search, PROBLEM_ERROR, node,
+                            search_describe(search, CODE_ADDRESS_STRANDED, &fields));
         add_holdings(search, problem, node, true);
     } else if (n_missing > 0) {
-        problem =
-            add_fault(search, PROBLEM_ERROR, TOPIC_HOLDER, node,
-                      search_say(search,
-                                 "lbtrafficd on %s doesn't answer for %" PRId64 " of its %" PRId64
-                                 " addresses yet",
-                                 node->name, n_missing, node->n_assigned),
-                      search_say(search, "Wait a moment. " SEE_LOG " if it stays so", node->name));
+        problem = add_fault(search, PROBLEM_ERROR, node,
+                            search_describe(search, CODE_ADDRESSES_NOT_ANSWERED, &fields));
         if (problem != NULL) {
             problem->n_addresses = n_missing;
         }
     }
-}
-
-/* A leader records no move to an evacuated member, and only a leader can restore one. */
-static const char *stand_in_remedy(struct problem_search *search, const struct search_node *node)
-{
-    const char *name = node->stand_in->name;
-
-    if (!node->stand_in->stored->is_evacuated) {
-        return search_say(search, "Repair %s. A leader will record the move", node->name);
-    }
-    return search_say(search,
-                      "Keep %s running, and repair %s. %s is evacuated, so it becomes the holder "
-                      "only after `lbctl cluster restore %s`%s",
-                      name, node->name, name, name,
-                      search->request->roster.has_leader ? "" : ", which needs a majority");
 }
 
 /* Leases only count the addresses of a stand-in. So PROBLEM, which may be NULL, gets those that NODE
@@ -440,24 +393,19 @@ static void add_covered(struct problem_search *search, struct traffic_problem *p
     }
 }
 
+/* A leader records no move to an evacuated member, and only a leader can restore one. */
 static void check_stand_ins(struct problem_search *search, const struct search_node *node)
 {
-    const char *name = node->stand_in->name;
-    struct traffic_problem *problem =
-        node->has_failing_stand_in
-            ? search_add(
-                  search, PROBLEM_ERROR, TOPIC_HOLDER, node,
-                  search_say(
-                      search,
-                      "%s stands in for the holder, %s, and says on the link that clients of "
-                      "one of its addresses fail",
-                      name, node->name),
-                  search_say(search, "Run `lbctl status` on %s, or see its log", name))
-            : search_add(search, PROBLEM_WARNING, TOPIC_HOLDER, node,
-                         search_say(search, "%s stands in for the holder, %s", name, node->name),
-                         stand_in_remedy(search, node));
+    const struct finding_fields fields = {
+        .member = node->name,
+        .stand_in = node->stand_in->name,
+        .condition = search->request->roster.has_leader ? "" : ", which needs a majority",
+    };
+    enum finding_code code = node->has_failing_stand_in             ? CODE_STAND_IN_SAYS_FAILING
+                             : node->stand_in->stored->is_evacuated ? CODE_STAND_IN_EVACUATED
+                                                                    : CODE_STAND_IN;
 
-    add_covered(search, problem, node);
+    add_covered(search, search_add(search, code, node, &fields), node);
 }
 
 static void check_lbtrafficd(struct problem_search *search, struct search_node *node)
@@ -479,26 +427,11 @@ static void check_lbtrafficd(struct problem_search *search, struct search_node *
         }
     }
     if (!node->is_running && node->says_failing) {
-        add_for_all(
-            search, PROBLEM_ERROR, TOPIC_HOLDER, node,
-            search_say(search,
-                       "The holder, %s, sends no report, but says on the link that clients of one "
-                       "of its addresses fail",
-                       node->name),
-            search_say(search, "Run `lbctl status` on %s, or see its log", node->name));
+        add_for_all(search, CODE_HOLDER_SAYS_FAILING, node, FIELDS(.member = node->name));
     } else if (!node->is_running) {
-        search_add(
-            search, PROBLEM_WARNING, TOPIC_MEMBER, node,
-            search_say(search,
-                       "%s answers on the link, but sends no report: what it finds now is unknown",
-                       node->name),
-            search_say(search, "Run `lbctl status` on %s", node->name));
+        search_add(search, CODE_LBTRAFFICD_SENDS_NO_REPORT, node, FIELDS(.member = node->name));
     } else if (node->body->level < LEASE_LEVEL && search->request->roster.is_confirmed) {
-        search_add(search, PROBLEM_WARNING, TOPIC_MEMBER, node,
-                   search_say(search,
-                              "lbtrafficd on %s is older than lbstated, and knows fewer settings",
-                              node->name),
-                   search_say(search, "Upgrade the package lbstate-traffic on %s", node->name));
+        search_add(search, CODE_LBTRAFFICD_OUTDATED, node, FIELDS(.member = node->name));
     }
 }
 
@@ -508,26 +441,26 @@ static void on_closed_port(void *data, const struct traffic_holding *holding,
                            const struct closed_port *port)
 {
     struct problem_search *search = data;
-    char cause[CLOSED_PORT_TEXT_SIZE];
-    const char *remedy = closed_port_describe(port, cause);
+    struct finding_fields fields;
+    enum finding_code code = closed_port_describe(port, &fields);
     /* Without a leader the stored health ages, and the holder may have seen a repair. */
     bool may_be_old = search_lacks_leader(search) && (port->has_offline || port->has_other_role);
 
     for (size_t i = 0; i < search->n_nodes; i++) {
         const struct search_node *node = &search->nodes[i];
-        bool is_uncertain = may_be_old && !node->says_failing;
+        struct problem_text text;
 
-        if (node->stored->id == holding->member_id) {
-            search_add_place(
-                search,
-                search_add(
-                    search, is_uncertain ? PROBLEM_UNKNOWN : PROBLEM_ERROR,
-                    finding_topic_name(FINDING_PORT), node,
-                    is_uncertain
-                        ? search_say(search, "%s. It is unknown whether that still holds", cause)
-                        : cause,
-                    remedy),
-                &holding->place);
+        if (node->stored->id != holding->member_id) {
+            continue;
+        }
+        if (may_be_old && !node->says_failing) {
+            text = search_describe(search, code, &fields);
+            text.cause =
+                search_say(search, "%s. It is unknown whether that still holds", text.cause);
+            search_add_place(search, search_add_text(search, PROBLEM_UNKNOWN, node, text),
+                             &holding->place);
+        } else {
+            search_add_place(search, search_add(search, code, node, &fields), &holding->place);
         }
     }
 }
@@ -559,14 +492,8 @@ static void check_stored_ports(struct problem_search *search)
         search->rv = rv != ERROR_NONE ? rv : search->rv;
     }
     if (closed.is_incomplete) {
-        search_add(
-            search, PROBLEM_UNKNOWN, finding_topic_name(FINDING_PORT), NULL,
-            search_say(
-                search,
-                "Over %d load balancers have unusable backends, so it is unknown whether each "
-                "port has a usable one",
-                TRAFFIC_SUSPECTS_MAX),
-            "Start all members: then the holders report their ports");
+        search_add(search, CODE_TOO_MANY_PORTS_TO_JUDGE, NULL,
+                   FIELDS(.limit = TRAFFIC_SUSPECTS_MAX));
     }
 }
 
@@ -595,12 +522,7 @@ static void check_empty_server(struct problem_search *search)
 
     if (strcmp(node->stored->name, "none") == 0 && node->is_running &&
         node->body->failure[0] != '\0') {
-        search_add(
-            search, PROBLEM_ERROR, TOPIC_HOLDER, node,
-            search_say(search, "This server has no addresses, and lbtrafficd fails: %s",
-                       node->body->failure),
-            "If it had records, see \"A state directory is lost\" in doc/how-to/recovery.md. "
-            "Otherwise `lbtrafficd --check` tests the host");
+        search_add(search, CODE_EMPTY_SERVER, node, FIELDS(.reason = node->body->failure));
     }
 }
 

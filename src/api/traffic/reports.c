@@ -1,4 +1,4 @@
-/* reports.c - what lbtrafficd sends: POST /internal/traffic/lease and /internal/traffic/health. */
+/* reports.c - what lbtrafficd sends to /internal/traffic/lease and /internal/traffic/health. */
 #include "api/handlers.h"
 
 #include "api/relay/relay.h"
@@ -73,14 +73,15 @@ static void write_verdicts(const struct leases *leases, int64_t member_id, struc
     json_write_array_end(w);
 }
 
-/* Returns the number that the query has for KEY. 0: it has none from 1 to MAX. */
-static int64_t read_number(const struct api_call *call, const char *key, int64_t max)
+/* Returns NUMBER, or what the query has for KEY, as in a lease of release 0.4.0. 0: that isn't from 1
+ * to MAX. */
+static int64_t read_number(const struct api_call *call, const char *key, int64_t number,
+                           int64_t max)
 {
     const char *text = http_query_get(call->http, key);
-    int64_t number;
 
-    return text != NULL && config_parse_int(text, &number) && number > 0 && number <= max ? number
-                                                                                          : 0;
+    return (text == NULL || config_parse_int(text, &number)) && number > 0 && number <= max ? number
+                                                                                            : 0;
 }
 
 /* Runs on the confirmed leader. It reads the body into memory that outlives the call. */
@@ -104,8 +105,9 @@ static void finish_lease(struct api_call *call, struct store_request *done)
         return;
     }
     /* A watch that still has the records of another history may name a higher revision. */
-    lease.revision = read_number(call, "revision", done->revision);
-    lease.patience_ms = read_number(call, "patience_ms", FAILOVER_MAX_MS - FAILOVER_SILENT_MS);
+    lease.body.revision = read_number(call, "revision", lease.body.revision, done->revision);
+    lease.body.patience_ms = read_number(call, "patience_ms", lease.body.patience_ms,
+                                         FAILOVER_MAX_MS - FAILOVER_SILENT_MS);
     assigner_renew(call->api, member->id, &lease, &arena);
     response_begin(&response);
     json_write_object_begin(&response.json);
@@ -113,6 +115,7 @@ static void finish_lease(struct api_call *call, struct store_request *done)
     json_write_member(&response.json, "member", member->name);
     json_write_integer_member(&response.json, "revision", done->revision);
     json_write_integer_member(&response.json, "level", l->level);
+    json_write_bool_member(&response.json, "reads_codes", true);
     json_write_bool_member(&response.json, "evacuated", member->is_evacuated);
     member_addresses_write(call->api->cluster, &response.json);
     write_verdicts(assigner_leases(call->api), member->id, &response.json);

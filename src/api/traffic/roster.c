@@ -10,11 +10,14 @@
 #include "cluster/traffic_mark.h"
 #include "entity/traffic_body.mapper.h"
 #include "rules/assignment.h"
+#include "rules/previous_lease.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
-#define LEASE_PATH "/internal/traffic/lease"
+/* Without the parameter, the response has the form that release 0.4.0 reads. */
+#define CODES_KEY  "codes"
+#define LEASE_PATH "/internal/traffic/lease?" CODES_KEY "=true"
 
 #define HEARTBEAT_MISSED_MS (CLUSTER_HEARTBEAT_MS * 3 / 2)
 
@@ -140,9 +143,18 @@ void handle_traffic_lease_get(struct api_call *call)
 {
     struct roster_member own = {0};
     struct response response;
+    struct lease previous;
 
     call->http->is_routine = true;
     take_local(&own, call);
+    if (own.lease != NULL && http_query_get(call->http, CODES_KEY) == NULL) {
+        previous = *own.lease;
+        if (!previous_lease_convert(&previous.body, &call->http->arena)) {
+            api_fail(call, ERROR_NO_MEMORY, "Out of memory");
+            return;
+        }
+        own.lease = &previous;
+    }
     response_begin(&response);
     json_write_object_begin(&response.json);
     json_write_member(&response.json, "copy", copy_trouble_name(own.copy_trouble));

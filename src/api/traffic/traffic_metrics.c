@@ -64,11 +64,12 @@ static void write_problem(struct buffer *out, const char *family, enum problem_s
     char members[MEMBERS_LABEL_SIZE] = "";
     const struct prometheus_label labels[] = {
         {"severity", problem_severity_name(severity)},
-        {"topic", problem->topic},
+        {"topic", problem->text.topic},
         {"member", problem_first_member(problem)},
         {"listen_address", problem->n_places > 0 ? problem->places[0].address : ""},
-        {"cause", problem->cause},
-        {"remedy", problem->remedy},
+        {"cause", problem->text.cause},
+        {"remedy", problem->text.remedy},
+        {"code", problem->text.code},
         {"members", members},
     };
 

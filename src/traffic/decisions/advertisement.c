@@ -2,12 +2,10 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "rules/mode.h"
 #include "rules/offer.h"
 #include "traffic/decisions/open_ports.h"
 #include "traffic/decisions/vips.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -207,10 +205,7 @@ static bool report_shortfall(struct vip *vip)
     if (!vip->advertisement.shortfall.is_behind || vip->advertisement.rank != OFFER_STANDBY) {
         return false;
     }
-    findings_set(&vip->vips->findings, &vip->findings, FINDING_OFFER, FINDING_WARNING,
-                 "More backends fail this node's health checks than another member's, so this "
-                 "node is only a standby",
-                 "Check the node's link and routes to them; `lbctl lb info` names them");
+    findings_set(&vip->vips->findings, &vip->findings, CODE_OFFER_STANDBY_FOR_BACKENDS, NULL);
     return true;
 }
 
@@ -227,11 +222,7 @@ static bool report_kept_share(struct vip *vip, const struct catalog_record *reco
     if (!advertisement_closes_missed(vip, record)) {
         return false;
     }
-    findings_set(&vip->vips->findings, &vip->findings, FINDING_OFFER, FINDING_WARNING,
-                 "More backends fail this node's health checks than another member's, so it resets "
-                 "its connections to them. The node stays preferred, because the route has NAT",
-                 "Check the node's link and routes to them. Give direct return a route of its own, "
-                 "and its connections move to other nodes instead");
+    findings_set(&vip->vips->findings, &vip->findings, CODE_OFFER_RESETS_CONNECTIONS, NULL);
     return true;
 }
 
@@ -242,19 +233,12 @@ static bool report_dissent(struct vip *vip, const struct catalog_record *record)
         record == NULL || record->health == NULL || vip->is_assigned || vip->health == NULL
             ? NULL
             : health_find_dissent(vip->health, record, CHECK_OFFLINE);
-    char cause[FINDING_TEXT_MAX];
-    char target[IP_TEXT_SIZE];
 
     if (check == NULL || check->has_other_role) {
         return false;
     }
-    ip_format(&check->address, target);
-    snprintf(cause, sizeof cause,
-             "The backend %s fails this node's health check of port %u, but not the holder's last "
-             "one, so this node sends it no clients",
-             target, check->first);
-    findings_set(&vip->vips->findings, &vip->findings, FINDING_OFFER, FINDING_WARNING, cause,
-                 "Check the backend, and the node's link and routes to it");
+    findings_set(&vip->vips->findings, &vip->findings, CODE_BACKEND_FAILS_ONLY_HERE,
+                 FIELDS(.backend = &check->address, .port_number = check->first));
     return true;
 }
 
@@ -310,12 +294,8 @@ static bool report_withdrawal(struct vip *vip, const struct catalog_record *reco
     if (!vip->advertisement.is_withdrawn) {
         return false;
     }
-    findings_set(&vip->vips->findings, &vip->findings, FINDING_OFFER, FINDING_UNSERVED,
-                 record->is_whole ? "No port has a usable backend. " WITHDRAW_KEY " withdraws the "
-                                    "route while that holds for all its addresses"
-                                  : "No port has a usable backend, so " WITHDRAW_KEY
-                                    " has withdrawn the node's offer",
-                 "Repair or enable a backend; `lbctl lb info` shows their state and health");
+    findings_set(&vip->vips->findings, &vip->findings,
+                 record->is_whole ? CODE_ROUTE_WITHDRAWN : CODE_OFFER_WITHDRAWN, NULL);
     return true;
 }
 
@@ -346,19 +326,12 @@ static bool report_covered_target(struct vip *vip, const struct catalog_record *
                                       route == NULL || !vip->is_assigned
                                   ? NULL
                                   : find_covered_target(vip->vips, record->service, &route->subnet);
-    char cause[FINDING_TEXT_MAX];
-    char text[IP_TEXT_SIZE];
 
     if (target == NULL) {
         return false;
     }
-    ip_format(target, text);
-    snprintf(cause, sizeof cause,
-             "The backend %s is in a route that the nodes take as a whole, so they drop its "
-             "packets unless they have a narrower route to it",
-             text);
-    findings_set(&vip->vips->findings, &vip->findings, FINDING_OFFER, FINDING_WARNING, cause,
-                 "Choose routes that hold only listen addresses, or set " ANNOUNCE_KEY "=bgp");
+    findings_set(&vip->vips->findings, &vip->findings, CODE_BACKEND_IN_WHOLE_ROUTE,
+                 FIELDS(.backend = target));
     return true;
 }
 
@@ -368,11 +341,7 @@ static bool report_subnet(struct vip *vip, const struct catalog_record *record)
         link_find_place(vip->vips->link, &vip->address, "") == NULL) {
         return false;
     }
-    findings_set(
-        &vip->vips->findings, &vip->findings, FINDING_OFFER, FINDING_WARNING,
-        "The address is in a subnet of the node, but nobody answers neighbours for it, so "
-        "clients on that link fail",
-        "Choose routes outside that subnet, or give those clients a route over the router");
+    findings_set(&vip->vips->findings, &vip->findings, CODE_OFFER_IN_OWN_SUBNET, NULL);
     return true;
 }
 
@@ -491,9 +460,7 @@ void advertisement_update(struct vip *vip, const struct catalog_record *record,
     advertisement->is_routed = record != NULL;
     advertisement->rank = rank;
     if (is_hidden(vip, record)) {
-        findings_set(&vips->findings, &vip->findings, FINDING_OFFER, FINDING_UNFIT,
-                     "FRR can't follow the offer of the address, because it is on the node's lo",
-                     "Take it from there, and run `ip route add local ADDRESS dev lo` instead");
+        findings_set(&vips->findings, &vip->findings, CODE_OFFER_HIDDEN_BY_LO, NULL);
     } else if (!report_kept_share(vip, record) && !report_dissent(vip, record) &&
                !report_shortfall(vip) && !report_withdrawal(vip, record) &&
                !report_covered_target(vip, record, route) && !report_subnet(vip, record)) {
@@ -571,16 +538,13 @@ void advertisement_check_uplinks(struct vips *vips)
 {
     const struct uplinks *uplinks = vips->advertisements.uplinks;
     const char *lost = uplinks == NULL ? NULL : uplinks_find_lost(uplinks);
-    char cause[FINDING_TEXT_MAX];
 
     if (lost == NULL) {
         findings_clear(&vips->findings, &vips->host_findings, FINDING_OFFER);
         return;
     }
-    snprintf(cause, sizeof cause, "The interface %s has lost its BGP sessions", lost);
-    findings_set(&vips->findings, &vips->host_findings, FINDING_OFFER, FINDING_WARNING, cause,
-                 "Check its cable, its switch port and the router. If it is no uplink any more, "
-                 "restart lbtrafficd");
+    findings_set(&vips->findings, &vips->host_findings, CODE_UPLINK_LOST_SESSIONS,
+                 FIELDS(.interface = lost));
 }
 
 enum offer_rank advertisement_get_rank(const struct vip *vip)

@@ -1,7 +1,5 @@
 #include "traffic/decisions/bonds.h"
 
-#include <stdio.h>
-
 /* Returns the index of the interface below all VLANs of that with INDEX. */
 static int find_base(const struct link *link, int index)
 {
@@ -30,7 +28,6 @@ void bonds_check(struct findings *findings, struct address_findings *of, const s
                  const struct entrances *parents)
 {
     const struct interface *port = NULL;
-    char cause[FINDING_TEXT_MAX];
 
     while ((port = link_next_interface(link, port)) != NULL) {
         const struct interface *bond =
@@ -38,11 +35,9 @@ void bonds_check(struct findings *findings, struct address_findings *of, const s
 
         for (size_t i = 0; bond != NULL && bond->is_bond && i < parents->n; i++) {
             if (rests_on(link, parents->all[i].index, bond)) {
-                snprintf(cause, sizeof cause, "The link %s of the bond %s %s", port->name,
-                         bond->name, port->is_up ? "has no carrier" : "is down");
-                findings_set(findings, of, FINDING_LINK, FINDING_WARNING, cause,
-                             "Check that interface, its cable and its switch port, or take it out "
-                             "of the bond");
+                findings_set(findings, of,
+                             port->is_up ? CODE_BOND_LINK_NO_CARRIER : CODE_BOND_LINK_DOWN,
+                             FIELDS(.interface = port->name, .bond = bond->name));
                 return;
             }
         }

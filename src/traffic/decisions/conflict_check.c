@@ -2,7 +2,6 @@
 
 #include "base/clock.h"
 
-#include <stdio.h>
 #include <string.h>
 
 /* A holder that is blocked says so once a second. */
@@ -32,42 +31,25 @@ static bool was_served(const struct conflict_check *conflict_check, const struct
 static void report_conflict(const struct link_report *report, struct findings *findings,
                             struct address_findings *of)
 {
-    char cause[FINDING_TEXT_MAX];
-
     if (report->conflict[0] == '\0') {
         findings_clear(findings, of, FINDING_CONFLICT);
         return;
     }
-    snprintf(
-        cause, sizeof cause,
-        report->is_free
-            ? "The machine with the MAC address %s claims this address too, so clients may reach "
-              "it instead"
-            : "The machine with the MAC address %s has this address, so lbstate doesn't use it",
-        report->conflict);
-    findings_set(findings, of, FINDING_CONFLICT, FINDING_UNSERVED, cause,
-                 "Take the address from that machine, or choose another listen address");
+    findings_set(findings, of, report->is_free ? CODE_ADDRESS_CLAIMED : CODE_ADDRESS_IN_USE,
+                 FIELDS(.mac = report->conflict));
 }
 
 static void report_link(const struct link_report *report, struct findings *findings,
                         struct address_findings *of)
 {
     bool is_deserted = report->fault == SEGMENT_DESERTED;
-    char cause[FINDING_TEXT_MAX];
 
     if (!is_deserted && report->fault != SEGMENT_SPLIT) {
         findings_clear(findings, of, FINDING_LINK);
         return;
     }
-    snprintf(cause, sizeof cause,
-             is_deserted ? "Neither another member nor a neighbour answers on the interface %s"
-                         : "Another member doesn't answer on the interface %s",
-             report->interface);
-    findings_set(
-        findings, of, FINDING_LINK, is_deserted ? FINDING_UNSERVED : FINDING_WARNING, cause,
-        is_deserted ? "Check the switch, and the cables and VLANs of the nodes"
-                    : "Check the cables, switch ports and VLANs of the nodes, and that the "
-                      "link passes the EtherType 0x88b5");
+    findings_set(findings, of, is_deserted ? CODE_LINK_SILENT : CODE_LINK_SPLIT,
+                 FIELDS(.interface = report->interface));
 }
 
 void conflict_check_update(struct conflict_check *conflict_check, struct link *link,

@@ -3,7 +3,9 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/xalloc.h"
+#include "rules/previous_lease.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -63,20 +65,9 @@ static void drop(struct findings *findings, struct finding **slot)
     }
 }
 
-/* Returns how many bytes of TEXT are kept. TEXT isn't cut within a character. */
-static size_t kept_size(const char *text)
+static enum finding_topic topic_of(const struct finding *finding)
 {
-    size_t size = strnlen(text, FINDING_TEXT_MAX);
-
-    while (size > 0 && ((unsigned char)text[size] & 0xc0) == 0x80) {
-        size--;
-    }
-    return size;
-}
-
-static bool is_text(const char *kept, const char *text, size_t size)
-{
-    return strncmp(kept, text, size) == 0 && kept[size] == '\0';
+    return finding_type_of(finding->code)->topic;
 }
 
 static bool is_unfit(const struct finding *finding)
@@ -92,30 +83,40 @@ static void note_change(struct findings *findings, struct address_findings *of,
     }
 }
 
-void findings_set(struct findings *findings, struct address_findings *of, enum finding_topic topic,
-                  enum finding_severity severity, const char *cause, const char *remedy)
+void findings_put(struct findings *findings, struct address_findings *of,
+                  const struct finding_text *text)
 {
-    struct finding *finding = of->topics[topic];
-    size_t cause_size = kept_size(cause);
-    size_t remedy_size = kept_size(remedy);
+    const struct finding_type *type = finding_type_of(text->code);
+    struct finding *finding = of->topics[type->topic];
+    size_t cause_size = strlen(text->cause);
+    size_t remedy_size = strlen(text->remedy);
 
-    if (finding != NULL && finding->severity == severity &&
-        is_text(finding->cause, cause, cause_size) &&
-        is_text(finding->remedy, remedy, remedy_size)) {
+    assert((int)text->severity <= (int)type->severity);
+    if (finding != NULL && finding->code == text->code && finding->severity == text->severity &&
+        strcmp(finding->cause, text->cause) == 0 && strcmp(finding->remedy, text->remedy) == 0) {
         return;
     }
     finding = xcalloc(1, sizeof *finding + cause_size + remedy_size + 2);
-    finding->topic = topic;
-    finding->severity = severity;
-    finding->cause = memcpy(finding->texts, cause, cause_size);
-    finding->remedy = memcpy(finding->texts + cause_size + 1, remedy, remedy_size);
+    finding->code = text->code;
+    finding->severity = text->severity;
+    finding->cause = memcpy(finding->texts, text->cause, cause_size);
+    finding->remedy = memcpy(finding->texts + cause_size + 1, text->remedy, remedy_size);
     finding->owner = of;
-    note_change(findings, of, of->topics[topic], finding);
-    drop(findings, &of->topics[topic]);
-    of->topics[topic] = finding;
-    queue_push(&findings->queues[of->is_assigned][severity], &finding->link);
+    note_change(findings, of, of->topics[type->topic], finding);
+    drop(findings, &of->topics[type->topic]);
+    of->topics[type->topic] = finding;
+    queue_push(&findings->queues[of->is_assigned][text->severity], &finding->link);
     findings->has_news = true;
     log_finding(findings, finding, false);
+}
+
+void findings_set(struct findings *findings, struct address_findings *of, enum finding_code code,
+                  const struct finding_fields *fields)
+{
+    struct finding_text text;
+
+    finding_describe(code, fields, &text);
+    findings_put(findings, of, &text);
 }
 
 void findings_clear(struct findings *findings, struct address_findings *of,
@@ -167,7 +168,7 @@ bool findings_fail_clients(const struct findings *findings)
         }
     }
     for (const struct queue *i = unserved->next; i != unserved; i = i->next) {
-        if (queue_object(i, struct finding, link)->topic != FINDING_SELF_TEST) {
+        if (topic_of(queue_object(i, struct finding, link)) != FINDING_SELF_TEST) {
             return true;
         }
     }
@@ -182,7 +183,7 @@ bool findings_leave_unserved(const struct findings *findings, enum finding_topic
         for (const struct queue *i = queue->next; i != queue; i = i->next) {
             const struct finding *finding = queue_object(i, struct finding, link);
 
-            if (finding->topic == topic && finding->owner->address.family != 0) {
+            if (topic_of(finding) == topic && finding->owner->address.family != 0) {
                 return true;
             }
         }
@@ -190,14 +191,19 @@ bool findings_leave_unserved(const struct findings *findings, enum finding_topic
     return false;
 }
 
-static void write_finding(struct json_writer *w, const struct finding *finding)
+static void write_finding(struct json_writer *w, const struct finding *finding,
+                          enum lease_form form)
 {
+    const char *topic = finding_topic_name(topic_of(finding));
     char address[IP_TEXT_SIZE];
 
     format_address(finding->owner, address);
     json_write_object_begin(w);
     json_write_member(w, "address", address);
-    json_write_member(w, "topic", finding_topic_name(finding->topic));
+    if (form == LEASE_FORM_CURRENT) {
+        json_write_member(w, "code", finding_type_of(finding->code)->name);
+    }
+    json_write_member(w, "topic", form == LEASE_FORM_CURRENT ? topic : previous_lease_topic(topic));
     json_write_member(w, "severity", finding_severity_name(finding->severity));
     json_write_member(w, "cause", finding->cause);
     json_write_member(w, "remedy", finding->remedy);
@@ -207,7 +213,7 @@ static void write_finding(struct json_writer *w, const struct finding *finding)
     json_write_object_end(w);
 }
 
-void findings_write(struct findings *findings, struct json_writer *w)
+void findings_write(struct findings *findings, enum lease_form form, struct json_writer *w)
 {
     /* What moves an address or fails its clients comes first. */
     const struct {
@@ -228,7 +234,7 @@ void findings_write(struct findings *findings, struct json_writer *w)
     json_write_array_begin(w);
     for (size_t i = 0; i < FINDING_TOPICS; i++) {
         if (findings->all.topics[i] != NULL) {
-            write_finding(w, findings->all.topics[i]);
+            write_finding(w, findings->all.topics[i], form);
             n++;
         }
     }
@@ -239,7 +245,7 @@ void findings_write(struct findings *findings, struct json_writer *w)
             const struct finding *finding = queue_object(link, struct finding, link);
 
             if (finding->owner != &findings->all && !finding->owner->is_yielded) {
-                write_finding(w, finding);
+                write_finding(w, finding, form);
                 n++;
             }
         }

@@ -6,13 +6,18 @@
 
 #include "base/json_writer.h"
 #include "base/queue.h"
+#include "rules/finding.h"
 #include "rules/traffic_body.h"
 
 #define FINDINGS_SENT_MAX 256
-#define FINDING_TEXT_MAX  400 /* Bytes of a cause or a remedy. A longer text is cut. */
+
+enum lease_form {
+    LEASE_FORM_CURRENT,
+    LEASE_FORM_PREVIOUS, /* See rules/previous_lease.h. */
+};
 
 struct finding {
-    enum finding_topic topic;
+    enum finding_code code;
     enum finding_severity severity;
     const char *cause;
     const char *remedy;
@@ -49,11 +54,15 @@ struct findings {
 
 void findings_init(struct findings *findings);
 
-/* Replaces the finding of TOPIC, and logs it if it is new; cheap if it isn't. The texts are copied.
- * CAUSE says what is wrong, and REMEDY what the operator can do. Each is a sentence without its
- * period. A text with a changing number would be logged and sent each time. */
-void findings_set(struct findings *findings, struct address_findings *of, enum finding_topic topic,
-                  enum finding_severity severity, const char *cause, const char *remedy);
+/* Replaces the finding of the topic of CODE, and logs it if it is new. FIELDS may be NULL. A field with
+ * a changing number would be logged and sent each time. */
+void findings_set(struct findings *findings, struct address_findings *of, enum finding_code code,
+                  const struct finding_fields *fields);
+
+/* The same for a result of finding_describe(), which is copied. */
+void findings_put(struct findings *findings, struct address_findings *of,
+                  const struct finding_text *text);
+
 void findings_clear(struct findings *findings, struct address_findings *of,
                     enum finding_topic topic);
 
@@ -72,6 +81,6 @@ bool findings_fail_clients(const struct findings *findings);
 bool findings_leave_unserved(const struct findings *findings, enum finding_topic topic);
 
 /* Writes the members "findings" and "omits_unfit" of a lease. */
-void findings_write(struct findings *findings, struct json_writer *w);
+void findings_write(struct findings *findings, enum lease_form form, struct json_writer *w);
 
 #endif

@@ -147,21 +147,16 @@ static bool fails(const struct floating *floating)
 static void describe(struct floating *floating)
 {
     const struct own_service *service = &floating->service;
-    char own[IP_TEXT_SIZE];
+    const struct finding_fields fields = {.backend = &service->check.address,
+                                          .port_number = service->check.first,
+                                          .reason = service->reason};
 
-    floating->cause[0] = '\0';
+    floating->fault.code = CODE_NONE;
+    floating->fault.cause[0] = '\0';
     if (fails(floating)) {
-        ip_format(&service->check.address, own);
-        snprintf(floating->cause, sizeof floating->cause, "Its service at %.50s port %u %s: %s",
-                 own, service->check.first,
-                 own_service_has_other_role(service) ? "has another role"
-                                                     : "fails the health check",
-                 service->reason);
+        finding_describe(own_service_code(service, service->cause), &fields, &floating->fault);
     } else if (service->is_deaf) {
-        ip_format(&service->check.address, own);
-        snprintf(floating->cause, sizeof floating->cause,
-                 "Its service listens at %.50s port %u, but not at the floating address", own,
-                 service->check.first);
+        finding_describe(CODE_SERVICE_LISTENS_ELSEWHERE, &fields, &floating->fault);
     }
 }
 
@@ -253,7 +248,7 @@ const char *floats_get_refusal(const struct vip *vip, bool has_other_holder)
         return NULL;
     }
     if (fails(floating)) {
-        return floating->cause;
+        return floating->fault.cause;
     }
     return has_other_holder ? "The health check of its service has no result yet" : NULL;
 }
@@ -264,15 +259,11 @@ static void report(struct vip *vip)
     struct findings *findings = &vip->vips->findings;
 
     /* Another role is no fault of a standby. Its refusal keeps the address away. */
-    if (floating->cause[0] == '\0' ||
+    if (floating->fault.code == CODE_NONE ||
         (floats_has_other_role(vip) && !floats_is_ready(vip) && !vip->is_assigned)) {
         findings_clear(findings, &vip->findings, FINDING_BACKENDS);
-    } else if (fails(floating)) {
-        findings_set(findings, &vip->findings, FINDING_BACKENDS, FINDING_UNFIT, floating->cause,
-                     own_service_remedy(&floating->service, floating->service.cause));
     } else {
-        findings_set(findings, &vip->findings, FINDING_BACKENDS, FINDING_WARNING, floating->cause,
-                     "If clients use that port, let the service listen on all addresses");
+        findings_put(findings, &vip->findings, &floating->fault);
     }
 }
 

@@ -31,7 +31,7 @@ struct floating {
     uint64_t grace_end_us; /* Until then the node still takes the address. 0: no such time. */
     uint64_t retry_us;     /* Until then the kernel's refusal stands. 0: no refusal. */
     char refusal[FINDING_TEXT_MAX];
-    char cause[FINDING_TEXT_MAX];
+    struct finding_text fault; /* Of the service. CODE_NONE: it has none. */
 };
 
 /* Embedded in struct vips. All members are private. */

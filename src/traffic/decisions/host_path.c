@@ -176,17 +176,18 @@ static bool explain_losses(struct host_path *host_path, struct host_path_vip *en
         is_explained = obstacles_explain(scene, port_index, loss, &obstacle);
         host_path->readings->insists |=
             (loss->kind == LOSS_REQUESTS || loss->kind == LOSS_ANSWERS) &&
-            (!is_explained || obstacle.severity != FINDING_UNFIT);
+            (!is_explained || obstacle.finding.severity != FINDING_UNFIT);
         /* Backends that were all offline or drained meanwhile get a new start. */
         if (!is_explained && loss->kind >= LOSS_SILENCE) {
             *loss = (struct loss){.has_served = loss->has_served};
         }
-        if (!is_explained || (is_found && obstacle.severity <= ret_obstacle->severity)) {
+        if (!is_explained ||
+            (is_found && obstacle.finding.severity <= ret_obstacle->finding.severity)) {
             continue;
         }
         *ret_obstacle = obstacle;
         is_found = true;
-        if (obstacle.severity == FINDING_UNFIT) {
+        if (obstacle.finding.severity == FINDING_UNFIT) {
             if (!entry->is_unfit) {
                 backoff_add_fault(&entry->backoff, now_us);
             }
@@ -225,7 +226,7 @@ static bool name_doubted(const struct host_path_vip *entry, bool is_found,
     struct obstacle doubted;
 
     if (obstacles_name_doubted(get_service(entry), &doubted) &&
-        (!is_found || doubted.severity > obstacle->severity)) {
+        (!is_found || doubted.finding.severity > obstacle->finding.severity)) {
         *obstacle = doubted;
         return true;
     }
@@ -262,7 +263,7 @@ static bool name_stranded(const struct host_path *host_path, const struct host_p
         return is_found;
     }
     obstacles_name_stranded(family, host_path->has_lost_default_route[family == 6], &stranded);
-    if (!is_found || stranded.severity > obstacle->severity) {
+    if (!is_found || stranded.finding.severity > obstacle->finding.severity) {
         *obstacle = stranded;
     }
     return true;
@@ -276,7 +277,7 @@ static bool recall_loss(const struct host_path *host_path, struct host_path_vip 
     entry->is_unfit =
         entry->is_unfit &&
         obstacles_explain(scene, entry->unfit_port_index, &entry->unfit_loss, ret_obstacle) &&
-        ret_obstacle->severity == FINDING_UNFIT &&
+        ret_obstacle->finding.severity == FINDING_UNFIT &&
         !backoff_has_ended(&entry->backoff,
                            entry->unfit_epoch != get_epoch(host_path, ret_obstacle), now_us);
     return entry->is_unfit;
@@ -332,7 +333,7 @@ static void examine(struct host_path *host_path, struct host_path_vip *entry)
         is_found = recall_loss(host_path, entry, &scene, now_us, &obstacle) ||
                    (host_path->crowded_max == 0 &&
                     explain_losses(host_path, entry, &scene, now_us, &obstacle));
-        if (!is_found || obstacle.severity == FINDING_WARNING) {
+        if (!is_found || obstacle.finding.severity == FINDING_WARNING) {
             is_found |= name_suspect(entry, now_us, &obstacle);
         }
         is_found = name_stranded(host_path, entry, now_us, is_found, &obstacle);
@@ -340,8 +341,7 @@ static void examine(struct host_path *host_path, struct host_path_vip *entry)
         is_found = name_doubted(entry, is_found, &obstacle);
     }
     if (is_found) {
-        findings_set(findings, of, FINDING_PASSAGE, obstacle.severity, obstacle.cause,
-                     obstacle.remedy);
+        findings_put(findings, of, &obstacle.finding);
     } else {
         findings_clear(findings, of, FINDING_PASSAGE);
     }
@@ -545,9 +545,7 @@ static void take_tracking(struct host_path *host_path, const struct tracking_sam
     } else if (host_path->crowding.is_full && host_path->crowded_max == 0) {
         host_path->crowded_max = sample->max_flows;
         backoff_add_fault(&host_path->crowding_backoff, now_us);
-        findings_set(findings, &findings->all, FINDING_PASSAGE, FINDING_UNFIT,
-                     "The kernel's table of connection tracking is full, and drops new connections",
-                     "Raise net.netfilter.nf_conntrack_max");
+        findings_set(findings, &findings->all, CODE_CONNTRACK_FULL, NULL);
     } else if (!host_path->crowding.is_full && host_path->crowded_max != 0 &&
                (sample->max_flows > host_path->crowded_max || vips_attract(host_path->vips) ||
                 backoff_has_ended(&host_path->crowding_backoff,

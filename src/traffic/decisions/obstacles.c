@@ -155,96 +155,85 @@ static void name_port_index(const struct path *path, char out[PORT_INDEX_TEXT_SI
     }
 }
 
-#define SAY(text, ...) snprintf(text, sizeof(text), __VA_ARGS__)
+static void blame(struct obstacle *obstacle, enum finding_code code,
+                  const struct finding_fields *fields)
+{
+    obstacle->is_firewall = false;
+    obstacle->is_at_backends = false;
+    finding_describe(code, fields, &obstacle->finding);
+}
+
+static enum finding_code choose_firewall_code(const struct path *path,
+                                              const struct firewall_verdict *verdict,
+                                              bool is_answer)
+{
+    if (path->way.is_floating && is_answer) {
+        return CODE_FIREWALL_DROPS_SERVICE_ANSWERS;
+    }
+    if (path->scene->service->is_direct) {
+        return CODE_FIREWALL_DROPS_OWN_BACKEND;
+    }
+    if (path->way.is_floating) {
+        return CODE_FIREWALL_DROPS_SERVICE_REQUESTS;
+    }
+    if (verdict->is_before_translation) {
+        return is_answer ? CODE_FIREWALL_DROPS_UNTRACKED_ANSWERS
+                         : CODE_FIREWALL_DROPS_UNTRACKED_REQUESTS;
+    }
+    return CODE_FIREWALL_DROPS_FORWARDED;
+}
 
 static bool blame_firewall(const struct path *path, const struct firewall_verdict *verdict,
                            bool is_answer, struct obstacle *obstacle)
 {
     char port_index[PORT_INDEX_TEXT_SIZE];
-    char target[IP_TEXT_SIZE];
+    const struct finding_fields fields = {
+        .packets = is_answer ? "answers of" : "clients' packets to",
+        .backend = &path->way.target,
+        .port = port_index,
+        .certainty = verdict->effect == FIREWALL_BLOCKS ? "in" : "probably in",
+        .chain = verdict->chain,
+        .port_number = path->way.listen_port,
+        .protocol = path->way.protocol == IPPROTO_TCP ? "tcp" : "udp",
+    };
 
     name_port_index(path, port_index);
-    ip_format(&path->way.target, target);
-    *obstacle = (struct obstacle){.severity = FINDING_UNFIT, .is_firewall = true};
-    SAY(obstacle->cause, "The firewall drops the %s %s for %s, %s the chain \"%s\"",
-        is_answer ? "answers of" : "clients' packets to", target, port_index,
-        verdict->effect == FIREWALL_BLOCKS ? "in" : "probably in", verdict->chain);
-    if (path->way.is_floating && is_answer) {
-        SAY(obstacle->remedy, "Let that chain accept the packets from that port");
-    } else if (path->scene->service->is_direct) {
-        SAY(obstacle->remedy,
-            "The node is a backend itself, so let that chain accept the packets for that port");
-    } else if (path->way.is_floating) {
-        SAY(obstacle->remedy,
-            "Let that chain accept the packets for that port, as by \"ufw allow %u/%s\"; "
-            "doc/how-to/firewalls.md says more",
-            path->way.listen_port, path->way.protocol == IPPROTO_TCP ? "tcp" : "udp");
-    } else if (verdict->is_before_translation) {
-        SAY(obstacle->remedy, "Let that chain accept and track the packets %s",
-            is_answer ? "of the backends" : "for the listen address");
-    } else {
-        SAY(obstacle->remedy,
-            "Begin that chain with \"ct status dnat accept\" (iptables: \"-m conntrack --ctstate "
-            "DNAT -j ACCEPT\"); doc/how-to/firewalls.md has recipes for Docker, ufw and firewalld");
-    }
+    blame(obstacle, choose_firewall_code(path, verdict, is_answer), &fields);
+    obstacle->is_firewall = true;
     return true;
 }
 
 static bool blame_forwarding(const struct path *path, struct obstacle *obstacle)
 {
-    const char *name = path->back.interface.name;
-
     if (path->way.family != 4 || !path->back.refuses_forwarding) {
         return false;
     }
-    *obstacle = (struct obstacle){.severity = FINDING_UNFIT};
-    SAY(obstacle->cause, "The interface %s doesn't forward the backends' answers", name);
-    SAY(obstacle->remedy, "Run \"sysctl -w net/ipv4/conf/%s/forwarding=1\"", name);
+    blame(obstacle, CODE_FORWARDING_OFF, FIELDS(.interface = path->back.interface.name));
     return true;
-}
-
-void obstacles_name_filter(const struct hop *hop, bool is_answer, struct obstacle *ret_obstacle)
-{
-    const char *name = hop->interface.name;
-    const char *other_way = is_answer ? "set traffic.source=node" : "correct the routes";
-
-    *ret_obstacle = (struct obstacle){.severity = FINDING_UNFIT};
-    SAY(ret_obstacle->cause,
-        "The strict rp_filter of %s drops the %s, because the route back leads through another "
-        "interface",
-        name, is_answer ? "backends' answers" : "clients' packets");
-    if (hop->lacks_loose_mode) {
-        SAY(ret_obstacle->remedy,
-            "Run \"sysctl -w net/ipv4/conf/all/rp_filter=0 net/ipv4/conf/%s/rp_filter=0\", or %s. "
-            "On an interface without an IPv4 address, the value 2 is strict, too",
-            name, other_way);
-    } else {
-        SAY(ret_obstacle->remedy, "Run \"sysctl -w net/ipv4/conf/%s/rp_filter=2\", or %s", name,
-            other_way);
-    }
 }
 
 static bool blame_filter(const struct path *path, const struct hop *hop, bool is_answer,
                          struct obstacle *obstacle)
 {
+    static const enum finding_code codes[2][2] = {
+        {CODE_RP_FILTER_DROPS_REQUESTS, CODE_RP_FILTER_DROPS_REQUESTS_UNNUMBERED},
+        {CODE_RP_FILTER_DROPS_ANSWERS, CODE_RP_FILTER_DROPS_ANSWERS_UNNUMBERED},
+    };
+
     if (path->way.family != 4 || !hop->has_strict_filter) {
         return false;
     }
-    obstacles_name_filter(hop, is_answer, obstacle);
+    blame(obstacle, codes[is_answer][hop->lacks_loose_mode],
+          FIELDS(.interface = hop->interface.name));
     return true;
 }
 
 static bool blame_route(const struct path *path, struct obstacle *obstacle)
 {
-    char target[IP_TEXT_SIZE];
-
     if (path->back.kind != HOP_NONE) {
         return false;
     }
-    ip_format(&path->way.target, target);
-    *obstacle = (struct obstacle){.severity = FINDING_UNFIT};
-    SAY(obstacle->cause, "The node has no route to the backend %s", target);
-    SAY(obstacle->remedy, "Bring up the interface that leads there, or add a route");
+    blame(obstacle, CODE_FORWARDING_LACKS_ROUTE, FIELDS(.backend = &path->way.target));
     return true;
 }
 
@@ -404,10 +393,8 @@ static bool name_loss(const struct path *path, bool is_answer, enum finding_seve
     char port_index[PORT_INDEX_TEXT_SIZE];
 
     name_port_index(path, port_index);
-    *obstacle = (struct obstacle){.severity = severity};
-    SAY(obstacle->cause, "The node has lost all recent %s for %s",
-        is_answer ? "answers of the backends" : "first packets of clients", port_index);
-    SAY(obstacle->remedy, "Unless that is intended, look at the node's firewall and \"ip rule\"");
+    blame(obstacle, is_answer ? CODE_ANSWERS_LOST : CODE_REQUESTS_LOST, FIELDS(.port = port_index));
+    obstacle->finding.severity = severity;
     return true;
 }
 
@@ -478,14 +465,13 @@ static bool explain_backends(const struct path *path, const struct loss *loss,
     }
     firewall_judge(path->scene->firewall, &path->way, true, &verdict);
     name_port_index(path, port_index);
-    *obstacle = (struct obstacle){.severity = FINDING_UNSERVED, .is_at_backends = true};
-    SAY(obstacle->cause, "No backend has %s the recent clients of %s",
-        is_silent ? "answered" : "accepted", port_index);
-    SAY(obstacle->remedy, "Check that the backends are up and listen on their target ports%s%s",
-        is_silent && verdict.effect >= FIREWALL_MAY_BLOCK
-            ? ", and that the node's firewall passes their answers"
-            : "",
-        is_silent ? ways_back[path->scene->service->source] : "");
+    blame(obstacle, is_silent ? CODE_BACKENDS_IGNORE_CLIENTS : CODE_BACKENDS_REFUSE_CLIENTS,
+          FIELDS(.port = port_index,
+                 .condition = verdict.effect >= FIREWALL_MAY_BLOCK
+                                  ? ", and that the node's firewall passes their answers"
+                                  : "",
+                 .further_advice = ways_back[path->scene->service->source]));
+    obstacle->is_at_backends = true;
     return true;
 }
 
@@ -500,11 +486,9 @@ static bool explain_own_service(const struct path *path, const struct loss *loss
         return false;
     }
     name_port_index(path, port_index);
-    *obstacle = (struct obstacle){.severity = FINDING_UNSERVED};
-    SAY(obstacle->cause, "The node has %s none of the recent clients of %s",
-        loss->kind == LOSS_SILENCE ? "answered" : "accepted", port_index);
-    SAY(obstacle->remedy,
-        "Check that the service accepts connections, and that the firewall passes its answers");
+    blame(obstacle,
+          loss->kind == LOSS_SILENCE ? CODE_SERVICE_IGNORES_CLIENTS : CODE_SERVICE_REFUSES_CLIENTS,
+          FIELDS(.port = port_index));
     return true;
 }
 
@@ -516,23 +500,15 @@ static bool name_unrouted(const struct path *path, const struct loss *loss,
     char port_index[PORT_INDEX_TEXT_SIZE];
 
     name_port_index(path, port_index);
-    *obstacle =
-        (struct obstacle){.severity = is_lasting(loss) ? FINDING_UNSERVED : FINDING_WARNING};
-    SAY(obstacle->cause, "The node has no route back to any recent client of %s", port_index);
-    SAY(obstacle->remedy,
-        "Unless their addresses are forged, give each node a route to them, such as a default "
-        "route for IPv%d",
-        path->way.family);
+    blame(obstacle, CODE_CLIENTS_UNROUTED, FIELDS(.port = port_index, .family = path->way.family));
+    obstacle->finding.severity = is_lasting(loss) ? FINDING_UNSERVED : FINDING_WARNING;
     return true;
 }
 
 void obstacles_name_stranded(int family, bool had_route, struct obstacle *ret_obstacle)
 {
-    *ret_obstacle = (struct obstacle){.severity = had_route ? FINDING_UNSERVED : FINDING_WARNING};
-    SAY(ret_obstacle->cause,
-        "The node has %s default route for IPv%d, and can't answer some clients",
-        had_route ? "lost its" : "no", family);
-    SAY(ret_obstacle->remedy, "Unless their addresses are forged, give each node a route to them");
+    blame(ret_obstacle, had_route ? CODE_DEFAULT_ROUTE_LOST : CODE_DEFAULT_ROUTE_MISSING,
+          FIELDS(.family = family));
 }
 
 bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
@@ -556,7 +532,7 @@ bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
                         : loss->kind == LOSS_ANSWERS ? explain_answers(&path, loss, &obstacle)
                                                      : explain_backends(&path, loss, &obstacle);
 
-        if (explains && (!is_found || obstacle.severity > ret_obstacle->severity)) {
+        if (explains && (!is_found || obstacle.finding.severity > ret_obstacle->finding.severity)) {
             *ret_obstacle = obstacle;
             is_found = true;
         }
@@ -585,7 +561,6 @@ bool obstacles_name_suspect(const struct service *service, const struct suspect 
                             struct obstacle *ret_obstacle)
 {
     const struct obstacle_scene scene = {.service = service};
-    char target[IP_TEXT_SIZE];
     struct path path;
     size_t port_index;
 
@@ -598,14 +573,14 @@ bool obstacles_name_suspect(const struct service *service, const struct suspect 
             return false;
         }
     } while (ip_compare(&path.way.target, &suspect->target) != 0);
-    ip_format(&suspect->target, target);
-    *ret_obstacle = (struct obstacle){.severity = FINDING_UNSERVED, .is_at_backends = true};
-    SAY(ret_obstacle->cause, "The backend %s has %s none of its recent clients of %s port %u",
-        target, suspect->loss.kind == LOSS_SILENCE ? "answered" : "accepted",
-        suspect->protocol == IPPROTO_TCP ? "TCP" : "UDP", suspect->port);
-    SAY(ret_obstacle->remedy,
-        "Check that it is up, listens on its target port, and has a way back%s",
-        get_further_remedy(service, port_index));
+    blame(ret_obstacle,
+          suspect->loss.kind == LOSS_SILENCE ? CODE_BACKEND_IGNORES_CLIENTS
+                                             : CODE_BACKEND_REFUSES_CLIENTS,
+          FIELDS(.backend = &suspect->target,
+                 .protocol = suspect->protocol == IPPROTO_TCP ? "TCP" : "UDP",
+                 .port_number = suspect->port,
+                 .further_advice = get_further_remedy(service, port_index)));
+    ret_obstacle->is_at_backends = true;
     return true;
 }
 
@@ -636,28 +611,21 @@ static enum weight weigh_doubt(const struct service *service, const struct targe
 static void blame_doubted(const struct service *service, const struct target *target,
                           enum weight weight, struct obstacle *obstacle)
 {
-    static const char *const faults[] = {
-        [DOUBT_SLOW] = "doesn't answer its checks in time",
-        [DOUBT_SILENT] = "doesn't answer",
-        [DOUBT_REFUSING] = "doesn't accept connections",
+    static const enum finding_code codes[] = {
+        [DOUBT_SLOW] = CODE_BACKEND_SLOW,
+        [DOUBT_SILENT] = CODE_BACKEND_SILENT,
+        [DOUBT_REFUSING] = CODE_BACKEND_REFUSING,
     };
     const struct service_check *check = service_check_of(service, target);
-    bool is_slow = check->doubt == DOUBT_SLOW;
-    char address[IP_TEXT_SIZE];
+    const char *effect = target->is_diverted ? "gets no new clients"
+                         : weight == WEIGHT_DELAYING
+                             ? "delays its clients by a second, because too few others are left"
+                             : "still gets clients, because too few others are left";
 
-    ip_format(&target->address, address);
-    *obstacle =
-        (struct obstacle){.severity = weight == WEIGHT_FAILING ? FINDING_UNSERVED : FINDING_WARNING,
-                          .is_at_backends = true};
-    SAY(obstacle->cause, "The backend %s port %u %s, and %s", address, check->first,
-        faults[check->doubt],
-        target->is_diverted ? "gets no new clients"
-        : weight == WEIGHT_DELAYING
-            ? "delays its clients by a second, because too few others are left"
-            : "still gets clients, because too few others are left");
-    SAY(obstacle->remedy, "%s",
-        is_slow ? "Check its load. If it may take so long, set healthcheck.timeout"
-                : "Check that it is up, and listens on that port");
+    blame(obstacle, codes[check->doubt],
+          FIELDS(.backend = &target->address, .port_number = check->first, .effect = effect));
+    obstacle->finding.severity = weight == WEIGHT_FAILING ? FINDING_UNSERVED : FINDING_WARNING;
+    obstacle->is_at_backends = true;
 }
 
 bool obstacles_name_doubted(const struct service *service, struct obstacle *ret_obstacle)

@@ -22,11 +22,9 @@ struct obstacle_scene {
 };
 
 struct obstacle {
-    enum finding_severity severity;
+    struct finding_text finding;
     bool is_firewall;
     bool is_at_backends; /* This host passes the packets. */
-    char cause[FINDING_TEXT_MAX];
-    char remedy[FINDING_TEXT_MAX];
 };
 
 /* Finds the port index of a listen port. False: the port has no target that gets connections. */
@@ -51,9 +49,6 @@ bool obstacles_shut_out(const struct obstacle_scene *scene, size_t port_index,
 /* True: the firewall admits certain clients on the way of PORT_INDEX, but only by rules that name no
  * port. Such rules may be meant for administrators. */
 bool obstacles_admit_without_port(const struct obstacle_scene *scene, size_t port_index);
-
-/* Names the strict filter of HOP, which drops the clients' packets, or with IS_ANSWER the backends'. */
-void obstacles_name_filter(const struct hop *hop, bool is_answer, struct obstacle *ret_obstacle);
 
 /* Names the missing default route, for which clients are certainly stranded. Their sources may be forged,
  * so it is an error only if the node has HAD_ROUTE. */

@@ -1,7 +1,5 @@
 #include "traffic/decisions/oddities.h"
 
-#include <stdio.h>
-
 /* Returns the end of a sentence about TARGET, or NULL. */
 static const char *target_fault(const struct ip *target, const uint8_t *ways, size_t at)
 {
@@ -43,19 +41,11 @@ void oddities_check(struct findings *findings, struct address_findings *of,
     const struct ip *target = service == NULL ? NULL : find_odd_target(service, ways, &fault);
 
     if (target != NULL) {
-        char cause[FINDING_TEXT_MAX];
-        char text[IP_TEXT_SIZE];
-
-        ip_format(target, text);
-        snprintf(cause, sizeof cause, "The backend %s %s", text, fault);
-        findings_set(findings, of, FINDING_RECORD, FINDING_WARNING, cause,
-                     "Give the backend an address of one host, which all nodes can route to");
+        findings_set(findings, of, CODE_BACKEND_IS_NO_HOST,
+                     FIELDS(.backend = target, .reason = fault));
     } else if (service != NULL && is_stray) {
-        findings_set(findings, of, FINDING_RECORD, FINDING_WARNING,
-                     "The address is outside the routes of its network",
-                     of->address.family == 4
-                         ? "Add it to the network's ipv4.routes, or delete the record"
-                         : "Add it to the network's ipv6.routes, or delete the record");
+        findings_set(findings, of, CODE_ADDRESS_OUTSIDE_ROUTES,
+                     FIELDS(.family = of->address.family));
     } else {
         findings_clear(findings, of, FINDING_RECORD);
     }

@@ -3,7 +3,6 @@
 #include "rules/closed_ports.h"
 
 #include <netinet/in.h>
-#include <stdio.h>
 
 static bool is_closed(const struct service *service, const struct service_port *port,
                       struct closed_port *ret_port)
@@ -55,15 +54,14 @@ void open_ports_check(struct findings *findings, struct address_findings *of,
                       const struct service *service)
 {
     const struct service_port *on_backups = NULL;
-    char cause[CLOSED_PORT_TEXT_SIZE];
 
     for (size_t i = 0; service != NULL && i < service->n_ports; i++) {
         struct closed_port port;
 
         if (is_closed(service, &service->ports[i], &port)) {
-            const char *remedy = closed_port_describe(&port, cause);
+            struct finding_fields fields;
 
-            findings_set(findings, of, FINDING_PORT, FINDING_UNSERVED, cause, remedy);
+            findings_set(findings, of, closed_port_describe(&port, &fields), &fields);
             return;
         }
         if (on_backups == NULL && has_fallen_back(service, &service->ports[i])) {
@@ -74,9 +72,7 @@ void open_ports_check(struct findings *findings, struct address_findings *of,
         findings_clear(findings, of, FINDING_PORT);
         return;
     }
-    snprintf(cause, sizeof cause,
-             "Port %s/%u is served by its backups, because no other backend is usable",
-             on_backups->protocol == IPPROTO_UDP ? "udp" : "tcp", on_backups->first);
-    findings_set(findings, of, FINDING_PORT, FINDING_WARNING, cause,
-                 "Repair or enable the others; `lbctl lb info` shows their state and health");
+    findings_set(findings, of, CODE_PORT_ON_BACKUPS,
+                 FIELDS(.protocol = on_backups->protocol == IPPROTO_UDP ? "udp" : "tcp",
+                        .port_number = on_backups->first));
 }

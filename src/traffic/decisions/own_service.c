@@ -164,12 +164,10 @@ bool own_service_has_other_role(const struct own_service *service)
            service->cause == CAUSE_ANSWER;
 }
 
-const char *own_service_remedy(const struct own_service *service, enum probe_cause cause)
+enum finding_code own_service_code(const struct own_service *service, enum probe_cause cause)
 {
     if (service->asks_role && cause == CAUSE_ANSWER) {
-        return "Give the service of one node the role that the check asks for";
+        return CODE_SERVICE_HAS_OTHER_ROLE;
     }
-    return cause == CAUSE_REFUSED
-               ? "Start or repair the service, and let it listen on all addresses"
-               : "Repair the service, or correct the healthcheck keys";
+    return cause == CAUSE_REFUSED ? CODE_SERVICE_REFUSES_CHECK : CODE_SERVICE_FAILS_CHECK;
 }

@@ -5,6 +5,7 @@
 #ifndef LBSTATE_TRAFFIC_OWN_SERVICE_H
 #define LBSTATE_TRAFFIC_OWN_SERVICE_H
 
+#include "rules/finding.h"
 #include "traffic/checks/prober.h"
 #include "traffic/decisions/catalog.h"
 
@@ -60,7 +61,7 @@ bool own_service_is_failing(const struct own_service *service);
 /* True: the status is CHECK_OFFLINE, but only because the service has another role. */
 bool own_service_has_other_role(const struct own_service *service);
 
-/* Returns the next step for a check of SERVICE that fails for CAUSE. */
-const char *own_service_remedy(const struct own_service *service, enum probe_cause cause);
+/* Returns the code of a check of SERVICE that fails for CAUSE. */
+enum finding_code own_service_code(const struct own_service *service, enum probe_cause cause);
 
 #endif

@@ -1,6 +1,5 @@
 #include "traffic/decisions/reach.h"
 
-#include "rules/closed_ports.h"
 #include "rules/failover.h"
 
 #include <netinet/in.h>
@@ -18,10 +17,6 @@
 #define BARRED_STEPS_MAX 4
 
 #define NAME_SIZE 32
-
-#define SOURCE_REMEDY                                                                              \
-    "Set traffic.source=node, or let the backend admit the listen address and route it to the "    \
-    "holder. With NAT it must not have that address on lo"
 
 /* What is known of the active targets of one port. Each pointer is the first such target. */
 struct port_state {
@@ -178,12 +173,6 @@ static struct summary summarize(const struct reach *reach, const struct health *
     return summary;
 }
 
-struct reach_finding {
-    enum finding_severity severity;
-    char cause[FINDING_TEXT_MAX];
-    const char *remedy; /* NULL: nothing is wrong. */
-};
-
 static void name_port(const struct port_state *state, char out[NAME_SIZE])
 {
     if (state->port == NULL) {
@@ -194,93 +183,55 @@ static void name_port(const struct port_state *state, char out[NAME_SIZE])
     }
 }
 
-static void say_cut(struct reach_finding *finding, const struct port_state *state,
+static void say_cut(struct finding_text *finding, const struct port_state *state,
                     enum finding_severity severity)
 {
-    bool has_route = state->cut_way != WAY_NO_ROUTE;
-    char target[IP_TEXT_SIZE];
+    static const enum finding_code codes[] = {
+        [WAY_NO_ROUTE] = CODE_BACKEND_WITHOUT_ROUTE,
+        [WAY_NO_CARRIER] = CODE_BACKEND_LINK_NO_CARRIER,
+        [WAY_CUT_OFF] = CODE_BACKEND_LINK_CUT_OFF,
+        [WAY_ROUTED] = CODE_DSR_BACKEND_ROUTED,
+    };
     char port[NAME_SIZE];
 
-    ip_format(state->cut, target);
     name_port(state, port);
+    finding_describe(codes[state->cut_way], FIELDS(.backend = state->cut, .port = port), finding);
     finding->severity = severity;
-    if (state->cut_way == WAY_ROUTED) {
-        snprintf(finding->cause, sizeof finding->cause,
-                 "%s, a backend of %s, isn't in the subnet of an Ethernet interface of the node, "
-                 "as direct return needs",
-                 target, port);
-        finding->remedy = "Put the backend into a subnet of the nodes, or set traffic.mode=nat";
-        return;
-    }
-    snprintf(finding->cause, sizeof finding->cause,
-             state->cut_way == WAY_CUT_OFF ? "The node's interface towards %s, a backend of %s, "
-                                             "has a carrier, but is cut off from the other members"
-             : has_route ? "The node's interface towards %s, a backend of %s, has no carrier"
-                         : "The node has no route to %s, a backend of %s",
-             target, port);
-    finding->remedy = has_route
-                          ? "Check the cable and the switch; `ip route get` names the interface"
-                          : "Add a route on the node, or correct the backend's address";
 }
 
-static void say_unreached(struct reach_finding *finding, const struct port_state *state)
+static void say_unreached(struct finding_text *finding, const struct port_state *state)
 {
     char port[NAME_SIZE];
 
     name_port(state, port);
-    snprintf(finding->cause, sizeof finding->cause,
-             CLOSED_PORT_UNREACHED_START "%s" CLOSED_PORT_UNREACHED_END, port);
-    finding->remedy = "Check the backends, and the node's link and routes to them";
-    finding->severity = FINDING_UNFIT;
+    finding_describe(CODE_BACKENDS_FAIL_CHECKS, FIELDS(.port = port), finding);
 }
 
-static void say_way_back(struct reach_finding *finding, const struct summary *summary)
+static void say_way_back(struct finding_text *finding, const struct summary *summary)
 {
     const struct port_state *state = &summary->without_way_back;
-    char target[IP_TEXT_SIZE];
 
     if (state->n_active > 0) {
-        ip_format(state->without_way_back, target);
-        snprintf(finding->cause, sizeof finding->cause,
-                 "The backend %s passes its check from the node's address, but not from the listen "
-                 "address",
-                 target);
+        finding_describe(CODE_BACKEND_LACKS_WAY_BACK, FIELDS(.backend = state->without_way_back),
+                         finding);
         finding->severity = state->n_usable == 0 ? FINDING_UNSERVED : FINDING_WARNING;
-        finding->remedy = SOURCE_REMEDY;
     } else if (summary->unproven.n_active > 0) {
-        ip_format(summary->unproven.unproven, target);
-        snprintf(finding->cause, sizeof finding->cause,
-                 "The backend %s is behind another interface than the listen address, and no "
-                 "health check shows that its answers come back",
-                 target);
-        finding->severity = FINDING_WARNING;
-        finding->remedy = "Set traffic.source=node, unless the backend routes the listen address "
-                          "to the holder";
+        finding_describe(CODE_BACKEND_WAY_BACK_UNPROVEN,
+                         FIELDS(.backend = summary->unproven.unproven), finding);
     }
 }
 
-static void say_setup(struct reach_finding *finding, const struct port_state *state,
+static void say_setup(struct finding_text *finding, const struct port_state *state,
                       const struct ip *arp_backend)
 {
-    char target[IP_TEXT_SIZE];
-
     if (state->n_active > 0) {
-        ip_format(state->without_way_back, target);
-        snprintf(finding->cause, sizeof finding->cause,
-                 "The backend %s isn't ready for direct return: %s", target, state->reason);
+        finding_describe(CODE_DSR_BACKEND_NOT_READY,
+                         FIELDS(.backend = state->without_way_back, .reason = state->reason),
+                         finding);
+        finding->severity = state->n_usable == 0 ? FINDING_UNSERVED : FINDING_WARNING;
     } else if (arp_backend->family != 0) {
-        ip_format(arp_backend, target);
-        snprintf(finding->cause, sizeof finding->cause,
-                 "The backend %s takes the listen address on the link, so some clients pass by the "
-                 "load balancer",
-                 target);
-    } else {
-        return;
+        finding_describe(CODE_DSR_BACKEND_TAKES_ADDRESS, FIELDS(.backend = arp_backend), finding);
     }
-    finding->severity =
-        state->n_active > 0 && state->n_usable == 0 ? FINDING_UNSERVED : FINDING_WARNING;
-    finding->remedy = "Give the backend what `lbctl lb setup` prints for this load balancer. It "
-                      "gets clients once its next checks have passed";
 }
 
 /* True: the store has just learnt of this holder that a first or a further port is down. */
@@ -293,7 +244,7 @@ static bool has_stored_news(const struct reach *reach, const struct reach_facts 
 }
 
 static void judge_holder(struct reach *reach, const struct reach_facts *facts,
-                         const struct summary *summary, struct reach_finding *finding)
+                         const struct summary *summary, struct finding_text *finding)
 {
     bool is_cut = summary->cut.n_active > 0;
     /* Other nodes would seem better for a port that is about to come up here. */
@@ -331,7 +282,7 @@ static void judge_holder(struct reach *reach, const struct reach_facts *facts,
 
 /* Where a port is down, the node is fit if it would serve more ports than the holder, and no fewer. */
 static void judge_other(struct reach *reach, const struct reach_facts *facts,
-                        const struct summary *summary, struct reach_finding *finding)
+                        const struct summary *summary, struct finding_text *finding)
 {
     bool is_down = summary->down.n_active > 0;
 
@@ -347,11 +298,7 @@ static void judge_other(struct reach *reach, const struct reach_facts *facts,
     } else if ((is_down || reach->has_failed) && summary->missed.n_active > 0) {
         say_unreached(finding, &summary->missed);
     } else if (reach->is_waiting) {
-        snprintf(finding->cause, sizeof finding->cause,
-                 "The node's health checks have failed repeatedly while it held the address");
-        finding->remedy = "Check whether the backends treat the listen address differently from "
-                          "the node's";
-        finding->severity = FINDING_UNFIT;
+        finding_describe(CODE_CHECKS_FAILED_AS_HOLDER, NULL, finding);
     }
 }
 
@@ -422,7 +369,7 @@ static void update_standby_probe(struct reach *reach, const struct reach_facts *
 void reach_update(struct reach *reach, const struct reach_facts *facts, struct findings *findings,
                   struct address_findings *of)
 {
-    struct reach_finding finding = {0};
+    struct finding_text finding = {0};
     struct summary summary;
     bool is_outdated;
     bool is_taken;
@@ -455,11 +402,10 @@ void reach_update(struct reach *reach, const struct reach_facts *facts, struct f
     if (!needs_standby_probe(reach, facts, &summary)) {
         stop_standby_probe(reach);
     }
-    if (finding.remedy == NULL) {
+    if (finding.code == CODE_NONE) {
         findings_clear(findings, of, FINDING_BACKENDS);
     } else {
-        findings_set(findings, of, FINDING_BACKENDS, finding.severity, finding.cause,
-                     finding.remedy);
+        findings_put(findings, of, &finding);
     }
 }
 

@@ -2,8 +2,6 @@
 
 #include "traffic/decisions/vips.h"
 
-#define WHO_HAS_SHARES "The share binds the networks of restricted projects"
-
 void tenants_close(struct tenants *tenants)
 {
     for (size_t i = 0; i < TENANT_BOUNDS; i++) {
@@ -64,24 +62,11 @@ void tenants_follow(struct vip *vip, bool is_held)
     vip->are_rules_stale |= service->is_crowded != is_crowded;
     service->is_crowded = is_crowded;
     if (is_held && is_crowded && service->is_direct) {
-        findings_set(findings, &vip->findings, FINDING_CONNECTIONS, FINDING_WARNING,
-                     "The network has used up its share of the node's connections, so a change of "
-                     "backends may reset new ones",
-                     "Find the busy address in `lbctl lb info`. If it is a flood, filter it before "
-                     "the nodes, or set traffic.allow. " WHO_HAS_SHARES);
+        findings_set(findings, &vip->findings, CODE_SHARE_OF_DSR_USED_UP, NULL);
     } else if (is_held && is_crowded) {
-        findings_set(
-            findings, &vip->findings, FINDING_CONNECTIONS, FINDING_UNSERVED,
-            "The network has used up its share of the node's connections, so new clients are "
-            "refused",
-            "Find the busy address in `lbctl lb info`, or raise "
-            "net.netfilter.nf_conntrack_max. " WHO_HAS_SHARES);
+        findings_set(findings, &vip->findings, CODE_SHARE_OF_FLOWS_USED_UP, NULL);
     } else if (is_held && service->n_checks > 0 && has(&at[BOUND_PROBES], service->tenant)) {
-        findings_set(
-            findings, &vip->findings, FINDING_CONNECTIONS, FINDING_WARNING,
-            "The network has used up its share of the node's probes, so its health checks are late",
-            "Raise healthcheck.interval, lower healthcheck.timeout, or remove silent "
-            "backends. " WHO_HAS_SHARES);
+        findings_set(findings, &vip->findings, CODE_SHARE_OF_PROBES_USED_UP, NULL);
     } else {
         findings_clear(findings, &vip->findings, FINDING_CONNECTIONS);
     }

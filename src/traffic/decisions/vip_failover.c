@@ -402,19 +402,13 @@ static void report_lacking_kernel(struct vips *vips, const struct liveness_group
 {
     const char *name =
         group == NULL ? NULL : catalog_find_member(&vips->catalog, group->key.member_id);
-    char cause[FINDING_TEXT_MAX];
 
     if (group == NULL) {
         findings_clear(&vips->findings, &vips->findings.all, FINDING_LINK);
         return;
     }
-    snprintf(cause, sizeof cause,
-             "Echo requests to the listen addresses of %s get no regular replies, so " FAILOVER_KEY
-             " has no effect",
-             name != NULL ? name : "a stand-in");
-    findings_set(&vips->findings, &vips->findings.all, FINDING_LINK, FINDING_WARNING, cause,
-                 "Give each node an address of that family on the link, and let the firewalls pass "
-                 "40 echo requests a second between the nodes");
+    findings_set(&vips->findings, &vips->findings.all, CODE_ECHO_UNANSWERED,
+                 FIELDS(.member = name != NULL ? name : "a stand-in"));
 }
 
 static bool needs_look(const struct liveness_group *group, const struct silence *silence)

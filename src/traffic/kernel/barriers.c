@@ -9,7 +9,6 @@
 #include "traffic/net/rtnetlink.h"
 #include "traffic/net/sysctl.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <linux/xfrm.h>
 #include <stdlib.h>
@@ -23,9 +22,6 @@
 
 /* The errno of a kernel without XFRM. Each further try would run modprobe. */
 #define UNSUPPORTED EPROTONOSUPPORT
-
-#define RESETS "A flush of nftables would reset direct connections, because "
-#define SPARE  "Let the firewall replace only its own tables, instead of `flush ruleset`"
 
 struct barrier {
     struct hash_entry entry;
@@ -333,36 +329,21 @@ bool barriers_need_plain_marks(const struct barriers *barriers)
     return barriers->needs_plain_marks;
 }
 
-const struct barriers_gap *barriers_get_gap(const struct barriers *barriers)
+enum barriers_gap barriers_get_gap(const struct barriers *barriers)
 {
-    static const struct barriers_gap refused = {
-        RESETS "the node has their address, and its kernel refuses policies of XFRM",
-        SPARE ", or load the module xfrm_user and restart lbtrafficd"};
-    static const struct barriers_gap plain = {
-        RESETS
-        "the node has their address, and its answers or its IPsec depend on the packets' marks",
-        SPARE ", or do without tcp_fwmark_accept, fwmark_reflect and IPsec's marks"};
-    static const struct barriers_gap bypassed = {
-        RESETS "the node has their address, and an interface has disable_policy=1",
-        SPARE ", or set that to 0"};
-    static const struct barriers_gap many = {
-        RESETS "the node has more than 256 of the addresses that it balances",
-        SPARE ", or run those backends on other machines"};
-
-    static_assert(BARRIERS_MAX == 256, "the text has this number");
     if (barriers->n_chosen == 0) {
-        return NULL;
+        return BARRIERS_COMPLETE;
     }
     if (barriers->failure != 0) {
-        return &refused;
+        return BARRIERS_REFUSED;
     }
     if (barriers->needs_plain_marks) {
-        return &plain;
+        return BARRIERS_UNMARKED;
     }
     if (barriers->are_bypassed) {
-        return &bypassed;
+        return BARRIERS_BYPASSED;
     }
-    return barriers->wanted.n_entries > barriers->n_chosen ? &many : NULL;
+    return barriers->wanted.n_entries > barriers->n_chosen ? BARRIERS_TOO_MANY : BARRIERS_COMPLETE;
 }
 
 void barriers_close(struct barriers *barriers)

@@ -32,10 +32,13 @@ struct barriers {
     int failure; /* The errno of the last try. */
 };
 
-/* Why some address lacks a barrier that works, in the words of a finding. */
-struct barriers_gap {
-    const char *cause;
-    const char *remedy;
+/* Why some address lacks a barrier that works. */
+enum barriers_gap {
+    BARRIERS_COMPLETE,
+    BARRIERS_REFUSED,  /* By the kernel. */
+    BARRIERS_UNMARKED, /* The host needs plain marks. */
+    BARRIERS_BYPASSED, /* An interface has disable_policy=1. */
+    BARRIERS_TOO_MANY,
 };
 
 /* Appends the chains that mark packets to the body of the table of the family inet. */
@@ -58,8 +61,7 @@ void barriers_prepare(struct barriers *barriers);
  * must take their rules away. */
 bool barriers_need_plain_marks(const struct barriers *barriers);
 
-/* The result is static. NULL: there is no gap. */
-const struct barriers_gap *barriers_get_gap(const struct barriers *barriers);
+enum barriers_gap barriers_get_gap(const struct barriers *barriers);
 
 /* Removes the barriers. A failure is logged. */
 void barriers_close(struct barriers *barriers);

@@ -97,8 +97,8 @@ struct forwarding {
     bool was_flushed; /* Since forwarding_take_flush(). */
     bool is_running;
     struct job job;
-    struct barriers barriers;                /* While a job runs, the thread owns them. */
-    const struct barriers_gap *barriers_gap; /* After the last job, as is the next. */
+    struct barriers barriers;       /* While a job runs, the thread owns them. */
+    enum barriers_gap barriers_gap; /* After the last job, as is the next. */
     bool needs_plain_marks;
 
     bool is_closing;
@@ -477,7 +477,7 @@ bool forwarding_take_flush(struct forwarding *forwarding)
     return was_flushed;
 }
 
-const struct barriers_gap *forwarding_get_barriers_gap(const struct forwarding *forwarding)
+enum barriers_gap forwarding_get_barriers_gap(const struct forwarding *forwarding)
 {
     return forwarding->barriers_gap;
 }

@@ -7,13 +7,13 @@
 #define LBSTATE_TRAFFIC_FORWARDING_H
 
 #include "base/buffer.h"
+#include "traffic/kernel/barriers.h"
 #include "traffic/kernel/bridges.h"
 #include "traffic/kernel/entrances.h"
 #include "traffic/net/service.h"
 
 #include <uv.h>
 
-struct barriers_gap;
 struct forwarding;
 struct loader;
 struct shared_service;
@@ -86,7 +86,7 @@ bool forwarding_lacks_bridges(const struct forwarding *forwarding);
 bool forwarding_take_flush(struct forwarding *forwarding);
 
 /* As barriers_get_gap(). */
-const struct barriers_gap *forwarding_get_barriers_gap(const struct forwarding *forwarding);
+enum barriers_gap forwarding_get_barriers_gap(const struct forwarding *forwarding);
 
 /* This node knows a floating address. The rules of mute.h come within a second, and stay. */
 void forwarding_expect_floating(struct forwarding *forwarding);

@@ -144,7 +144,7 @@ int caller_send(struct caller *caller, struct error *error)
     caller->sent_us = clock_monotonic_us();
     peer_request_init(request);
     request->data = caller;
-    request->method = caller->options.method;
+    request->method = caller->method != NULL ? caller->method : caller->options.method;
     snprintf(caller->target, sizeof caller->target, "%s%s", caller->options.path, caller->query);
     request->target = caller->target;
     request->headers = caller->headers;

@@ -25,7 +25,8 @@ struct caller_options {
 struct caller {
     /* The owner writes these while the caller isn't busy. */
     struct buffer body;
-    char query[64]; /* With its question mark, or "". */
+    const char *method; /* NULL: that of the options. */
+    char query[64];     /* With its question mark, or "". */
 
     /* Read-only. */
     bool is_busy;

@@ -520,11 +520,12 @@ static void write_service(struct json_writer *w, const struct vip *vip,
         return;
     } else if (service->asks_role && probe->cause == CAUSE_ANSWER) {
         say(&step, is_holder ? FAILED : OK,
-            is_holder ? own_service_remedy(service, probe->cause) : NULL,
+            is_holder ? finding_type_of(own_service_code(service, probe->cause))->remedy : NULL,
             "It has another role%s: %s",
             is_holder ? "" : ", so this member doesn't take the address", probe->reason);
     } else if (probe->outcome == PROBE_DOWN) {
-        say(&step, is_holder ? FAILED : WARNING, own_service_remedy(service, probe->cause),
+        say(&step, is_holder ? FAILED : WARNING,
+            finding_type_of(own_service_code(service, probe->cause))->remedy,
             "It fails the health check%s: %s",
             is_holder ? "" : ", so this member can't take the address", probe->reason);
     } else if (probe->outcome == PROBE_UNKNOWN) {

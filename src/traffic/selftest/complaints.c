@@ -24,10 +24,7 @@ static void hear(void *data, struct vip *vip, const struct frame *frame)
         !witness_lacks_excuse(complaints->witness, vip, frame->protocol, frame->port)) {
         return;
     }
-    findings_set(
-        &vip->vips->findings, &vip->findings, FINDING_SELF_TEST, FINDING_UNSERVED,
-        "A member that can't reach the holder's lbstated says on the link that its self-test fails",
-        "Run `lbctl status` on the other members, and repair the network between them");
+    findings_set(&vip->vips->findings, &vip->findings, CODE_SELF_TEST_FAILS_ELSEWHERE, NULL);
     complaints->address = vip->address;
     complaints->until_us = clock_monotonic_us() + MEMORY_US;
 }

@@ -54,8 +54,9 @@ struct fault {
     unsigned n_excuses;
     bool is_asking;
     struct witness_question question;
-    char cause[FINDING_TEXT_MAX];
-    const char *advice;
+    enum finding_code code;
+    struct finding_fields fields;
+    char text[160]; /* That of one field. */
 };
 
 /* It exists while the port has a try or a misgiving. */
@@ -199,8 +200,8 @@ static void publish(struct self_test *test, const struct ip *address)
     struct findings *findings = &test->vips->findings;
     struct vip *vip = vips_find(test->vips, address);
     const struct fault *fault = find_worst(test, address);
-    char cause[FINDING_TEXT_MAX + 64];
-    char remedy[FINDING_TEXT_MAX];
+    struct finding_fields fields;
+    struct finding_text text;
 
     if (vip == NULL) {
         return;
@@ -209,13 +210,12 @@ static void publish(struct self_test *test, const struct ip *address)
         findings_clear(findings, &vip->findings, FINDING_SELF_TEST);
         return;
     }
-    snprintf(cause, sizeof cause, "%s%s", fault->cause, is_excused(fault) ? fault->excuse : "");
-    snprintf(remedy, sizeof remedy,
-             "Run `lbctl %s check`. %s. If members can't be clients here, set " SELF_TEST_KEY
-             "=false",
-             vip->floating != NULL ? "address" : "lb", fault->advice);
-    findings_set(findings, &vip->findings, FINDING_SELF_TEST,
-                 is_excused(fault) ? FINDING_WARNING : FINDING_UNSERVED, cause, remedy);
+    fields = fault->fields;
+    fields.details = is_excused(fault) ? fault->excuse : "";
+    fields.command = vip->floating != NULL ? "address" : "lb";
+    finding_describe(fault->code, &fields, &text);
+    text.severity = is_excused(fault) ? FINDING_WARNING : text.severity;
+    findings_put(findings, &vip->findings, &text);
 }
 
 static void end_fault(struct self_test *test, struct fault *fault, const struct ip *address)
@@ -342,13 +342,14 @@ static bool admits_this_node(const struct service *service)
 static void blame_port(struct port_test *port, const struct subject *subject)
 {
     const struct try_tally *tally = &port->series.tally;
-    char what[160];
 
-    misgiving_describe(tally, what, sizeof what);
-    snprintf(port->fault.cause, sizeof port->fault.cause, "%s to %s fail: %s",
-             port->misgiving == MISGIVING_TOTAL ? "Its connections" : "Some of its connections",
-             port->text, what);
-    port->fault.advice = misgiving_advise(tally, subject->record->service);
+    misgiving_describe(tally, port->fault.text, sizeof port->fault.text);
+    port->fault.code =
+        port->misgiving == MISGIVING_TOTAL ? CODE_SELF_TEST_FAILS : CODE_SELF_TEST_FAILS_PARTLY;
+    port->fault.fields =
+        (struct finding_fields){.port = port->text,
+                                .reason = port->fault.text,
+                                .advice = misgiving_advise(tally, subject->record->service)};
     port->fault.has_detour = try_tally_has_detour(tally);
     port->fault.lost_way =
         tally->lost_source.family != 0 ? port->series.doubted : (struct try_way){0};
@@ -577,11 +578,11 @@ static void on_looked_up(struct lookup *lookup)
     link->due_us = clock_monotonic_us() + LOOKUP_REPEAT_US;
     link->n_missed = MIN(link->n_missed + 1, LOOKUPS_MISSED_MAX);
     if (link->n_missed == LOOKUPS_MISSED_MAX) {
-        snprintf(link->fault.cause, sizeof link->fault.cause,
-                 "It gets no answer to %s for the address on %s, although the holder is there",
-                 link->address.family == 4 ? "ARP" : "neighbour discovery", lookup->interface);
-        link->fault.advice = "Let the switch or hypervisor pass that for further addresses of the "
-                             "holder's port";
+        snprintf(link->fault.text, sizeof link->fault.text, "%s", lookup->interface);
+        link->fault.code = CODE_SELF_TEST_ADDRESS_UNRESOLVED;
+        link->fault.fields = (struct finding_fields){
+            .protocol = link->address.family == 4 ? "ARP" : "neighbour discovery",
+            .interface = link->fault.text};
         ask_witness(test, &link->fault, &subject);
     }
 }

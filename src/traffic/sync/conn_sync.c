@@ -293,11 +293,7 @@ static void report_room(const struct conn_sync *conn_sync)
     struct findings *findings = &conn_sync->vips->findings;
 
     if (conn_sync->round.is_flooded || conn_sync->round.audit.was_crowded) {
-        findings_set(findings, &findings->all, FINDING_CONNECTIONS, FINDING_WARNING,
-                     "There is no room for further connections of direct return, so a change of "
-                     "backends may reset those, and drains wait",
-                     "Find the address in `lbctl lb info`. If it is a flood, filter it before the "
-                     "nodes, or set traffic.allow");
+        findings_set(findings, &findings->all, CODE_DSR_TABLE_FULL, NULL);
     } else {
         findings_clear(findings, &findings->all, FINDING_CONNECTIONS);
     }

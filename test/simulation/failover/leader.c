@@ -102,12 +102,7 @@ static json_t *judge_links(const struct leases *leases, int64_t member_id)
     return links;
 }
 
-static int64_t read_number(const char *query, const char *key)
-{
-    return strtoll(strstr(query, key) + strlen(key), NULL, 10);
-}
-
-json_t *leader_take_lease(const struct node *sender, const struct buffer *body, const char *query)
+json_t *leader_take_lease(const struct node *sender, const struct buffer *body)
 {
     struct process *caller = running;
     struct arena arena = {0};
@@ -117,8 +112,6 @@ json_t *leader_take_lease(const struct node *sender, const struct buffer *body, 
 
     running = &replicas.leader->lbstated;
     must(traffic_body_lease(body->data, body->size, &arena, &lease, &error), &error);
-    lease.revision = read_number(query, "revision=");
-    lease.patience_ms = read_number(query, "patience_ms=");
     assigner_renew(&own()->api, sender->id, &lease, &arena);
     links = judge_links(assigner_leases(&own()->api), sender->id);
     running = caller;

@@ -18,8 +18,8 @@ void leader_note_commit(void);
 
 /* These need a quorum. */
 
-/* Takes the lease with BODY and QUERY, and returns the metadata of the response. The caller owns the result. */
-json_t *leader_take_lease(const struct node *sender, const struct buffer *body, const char *query);
+/* Takes the lease with BODY, and returns the metadata of the response. The caller owns the result. */
+json_t *leader_take_lease(const struct node *sender, const struct buffer *body);
 
 void leader_take_health(const struct node *sender, const struct buffer *body);
 

@@ -9,7 +9,7 @@ silent-restart) # A restarted node takes for granted that the neighbours still k
     edit='s/^        next = first_announcement(claim);/        next = claim->is_announced ? CLAIM_REST : CLAIM_ANNOUNCE;/'
     ;;
 old-finding) # The leader trusts a finding about the previous version of a record.
-    edit='s/entry->lease.revision < leases->news_revision;/leases->news_revision < 0;/'
+    edit='s/entry->lease.body.revision < leases->news_revision;/leases->news_revision < 0;/'
     ;;
 empty-server) # An empty server passes for a recovered one that has deleted its addresses.
     edit='s/vips->catalog.has_had_network ? \(.*\) : 0,/\1,/'

@@ -44,7 +44,7 @@ static void respond(struct peers *call, unsigned status, json_t *metadata, uint6
 static json_t *ask_leader(const struct caller *caller)
 {
     if (strcmp(caller->options.path, SESSION_LEASE_PATH) == 0) {
-        return leader_take_lease(running->node, &caller->body, caller->query);
+        return leader_take_lease(running->node, &caller->body);
     }
     leader_take_health(running->node, &caller->body);
     return json_object();

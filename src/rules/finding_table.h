@@ -1,0 +1,708 @@
+/* finding_table.h - one row for each code of a finding. finding.h and finding.c include this file,
+ * each with its own definition of
+ *
+ *     ROW(ID, name, topic, severity, traits, page, cause, remedy)
+ *
+ * ID becomes CODE_ID. struct finding_type explains the other columns. Users' queries and alerts have
+ * the names, so a released name keeps its meaning. After a change, run `make update-findings`. */
+
+/* -- Found by lbtrafficd: the link ----------------------------------------- */
+
+ROW(LINK_SILENT, "link_silent", FINDING_LINK, SEVERITY_ERROR, TRAIT_OFF_LINK,
+    "reference/failover.md#dead-links",
+    "Neither another member nor a neighbour answers on the interface {interface}",
+    "Check the switch, and the cables and VLANs of the nodes")
+ROW(LINK_SPLIT, "link_split", FINDING_LINK, SEVERITY_WARNING, 0, "reference/failover.md#dead-links",
+    "Another member doesn't answer on the interface {interface}",
+    "Check the cables, switch ports and VLANs of the nodes, and that the link passes the EtherType "
+    "0x88b5")
+ROW(BOND_LINK_NO_CARRIER, "bond_link_no_carrier", FINDING_LINK, SEVERITY_WARNING, 0,
+    "reference/failover.md#dead-links", "The link {interface} of the bond {bond} has no carrier",
+    "Check that interface, its cable and its switch port, or take it out of the bond")
+ROW(BOND_LINK_DOWN, "bond_link_down", FINDING_LINK, SEVERITY_WARNING, 0,
+    "reference/failover.md#dead-links", "The link {interface} of the bond {bond} is down",
+    "Check that interface, its cable and its switch port, or take it out of the bond")
+ROW(ECHO_UNANSWERED, "echo_unanswered", FINDING_LINK, SEVERITY_WARNING, 0,
+    "reference/failover.md#the-failover-time",
+    "Echo requests to the listen addresses of {member} get no regular replies, so "
+    "traffic.failover_ms has no effect",
+    "Give each node an address of that family on the link, and let the firewalls pass 40 echo "
+    "requests a second between the nodes")
+ROW(ADDRESS_IN_USE, "address_in_use", FINDING_CONFLICT, SEVERITY_ERROR,
+    TRAIT_AT_EVERY_NODE | TRAIT_ENDS_OFFER, "how-to/troubleshooting.md#the-vip-is-in-use",
+    "The machine with the MAC address {mac} has this address, so lbstate doesn't use it",
+    "Take the address from that machine, or choose another listen address")
+ROW(ADDRESS_CLAIMED, "address_claimed", FINDING_CONFLICT, SEVERITY_ERROR,
+    TRAIT_AT_EVERY_NODE | TRAIT_ENDS_OFFER, "how-to/troubleshooting.md#the-vip-is-in-use",
+    "The machine with the MAC address {mac} claims this address too, so clients may reach it "
+    "instead",
+    "Take the address from that machine, or choose another listen address")
+
+/* -- The way through the node ---------------------------------------------- */
+
+ROW(FIREWALL_DROPS_FORWARDED, "firewall_drops_forwarded", FINDING_PASSAGE, SEVERITY_UNFIT, 0,
+    "how-to/firewalls.md",
+    "The firewall drops the {packets} {backend} for {port}, {certainty} the chain \"{chain}\"",
+    "Begin that chain with \"ct status dnat accept\" (iptables: \"-m conntrack --ctstate DNAT -j "
+    "ACCEPT\"); doc/how-to/firewalls.md has recipes for Docker, ufw and firewalld")
+ROW(FIREWALL_DROPS_UNTRACKED_REQUESTS, "firewall_drops_untracked_requests", FINDING_PASSAGE,
+    SEVERITY_UNFIT, 0, "how-to/firewalls.md",
+    "The firewall drops the {packets} {backend} for {port}, {certainty} the chain \"{chain}\"",
+    "Let that chain accept and track the packets for the listen address")
+ROW(FIREWALL_DROPS_UNTRACKED_ANSWERS, "firewall_drops_untracked_answers", FINDING_PASSAGE,
+    SEVERITY_UNFIT, 0, "how-to/firewalls.md",
+    "The firewall drops the {packets} {backend} for {port}, {certainty} the chain \"{chain}\"",
+    "Let that chain accept and track the packets of the backends")
+ROW(FIREWALL_DROPS_OWN_BACKEND, "firewall_drops_own_backend", FINDING_PASSAGE, SEVERITY_UNFIT, 0,
+    "how-to/firewalls.md",
+    "The firewall drops the {packets} {backend} for {port}, {certainty} the chain \"{chain}\"",
+    "The node is a backend itself, so let that chain accept the packets for that port")
+ROW(FIREWALL_DROPS_SERVICE_REQUESTS, "firewall_drops_service_requests", FINDING_PASSAGE,
+    SEVERITY_UNFIT, 0, "reference/floating-addresses.md#firewalls",
+    "The firewall drops the {packets} {backend} for {port}, {certainty} the chain \"{chain}\"",
+    "Let that chain accept the packets for that port, as by \"ufw allow "
+    "{port_number}/{protocol}\"; doc/how-to/firewalls.md says more")
+ROW(FIREWALL_DROPS_SERVICE_ANSWERS, "firewall_drops_service_answers", FINDING_PASSAGE,
+    SEVERITY_UNFIT, 0, "reference/floating-addresses.md#firewalls",
+    "The firewall drops the {packets} {backend} for {port}, {certainty} the chain \"{chain}\"",
+    "Let that chain accept the packets from that port")
+ROW(SAVED_FIREWALL_HAS_LBSTATE, "saved_firewall_has_lbstate", FINDING_PASSAGE, SEVERITY_WARNING, 0,
+    "how-to/firewalls.md#save-the-firewall",
+    "The file /etc/nftables.conf includes lbstate's tables, which name interfaces. If an interface "
+    "is missing at boot, nft may refuse the whole file, and the node starts without a firewall",
+    "Delete the tables named lbstate from the file: \"Save the firewall\" in "
+    "doc/how-to/firewalls.md has the command")
+ROW(FORWARDING_OFF, "forwarding_off", FINDING_PASSAGE, SEVERITY_UNFIT, 0,
+    "reference/firewalls.md#what-lbtrafficd-detects",
+    "The interface {interface} doesn't forward the backends' answers",
+    "Run \"sysctl -w net/ipv4/conf/{interface}/forwarding=1\"")
+ROW(RP_FILTER_DROPS_REQUESTS, "rp_filter_drops_requests", FINDING_PASSAGE, SEVERITY_UNFIT, 0,
+    "reference/firewalls.md#what-lbtrafficd-detects",
+    "The strict rp_filter of {interface} drops the clients' packets, because the route back leads "
+    "through another interface",
+    "Run \"sysctl -w net/ipv4/conf/{interface}/rp_filter=2\", or correct the routes")
+ROW(RP_FILTER_DROPS_REQUESTS_UNNUMBERED, "rp_filter_drops_requests_unnumbered", FINDING_PASSAGE,
+    SEVERITY_UNFIT, 0, "reference/firewalls.md#what-lbtrafficd-detects",
+    "The strict rp_filter of {interface} drops the clients' packets, because the route back leads "
+    "through another interface",
+    "Run \"sysctl -w net/ipv4/conf/all/rp_filter=0 net/ipv4/conf/{interface}/rp_filter=0\", or "
+    "correct the routes. On an interface without an IPv4 address, the value 2 is strict, too")
+ROW(RP_FILTER_DROPS_ANSWERS, "rp_filter_drops_answers", FINDING_PASSAGE, SEVERITY_UNFIT, 0,
+    "reference/firewalls.md#what-lbtrafficd-detects",
+    "The strict rp_filter of {interface} drops the backends' answers, because the route back leads "
+    "through another interface",
+    "Run \"sysctl -w net/ipv4/conf/{interface}/rp_filter=2\", or set traffic.source=node")
+ROW(RP_FILTER_DROPS_ANSWERS_UNNUMBERED, "rp_filter_drops_answers_unnumbered", FINDING_PASSAGE,
+    SEVERITY_UNFIT, 0, "reference/firewalls.md#what-lbtrafficd-detects",
+    "The strict rp_filter of {interface} drops the backends' answers, because the route back leads "
+    "through another interface",
+    "Run \"sysctl -w net/ipv4/conf/all/rp_filter=0 net/ipv4/conf/{interface}/rp_filter=0\", or set "
+    "traffic.source=node. On an interface without an IPv4 address, the value 2 is strict, too")
+ROW(RP_FILTER_DROPS_UPLINK, "rp_filter_drops_uplink", FINDING_PASSAGE, SEVERITY_ERROR,
+    TRAIT_ALSO_ON_STANDBY, "reference/bgp.md#uplinks",
+    "The strict rp_filter of {interface} drops the clients' packets, because the route back leads "
+    "through another interface",
+    "Run \"sysctl -w net/ipv4/conf/{interface}/rp_filter=2\", or correct the routes")
+ROW(RP_FILTER_DROPS_UPLINK_UNNUMBERED, "rp_filter_drops_uplink_unnumbered", FINDING_PASSAGE,
+    SEVERITY_ERROR, TRAIT_ALSO_ON_STANDBY, "reference/bgp.md#uplinks",
+    "The strict rp_filter of {interface} drops the clients' packets, because the route back leads "
+    "through another interface",
+    "Run \"sysctl -w net/ipv4/conf/all/rp_filter=0 net/ipv4/conf/{interface}/rp_filter=0\", or "
+    "correct the routes. On an interface without an IPv4 address, the value 2 is strict, too")
+ROW(FORWARDING_LACKS_ROUTE, "forwarding_lacks_route", FINDING_PASSAGE, SEVERITY_UNFIT, 0,
+    "reference/firewalls.md#what-lbtrafficd-detects",
+    "The node has no route to the backend {backend}",
+    "Bring up the interface that leads there, or add a route")
+ROW(REQUESTS_LOST, "requests_lost", FINDING_PASSAGE, SEVERITY_ERROR, 0,
+    "reference/firewalls.md#what-lbtrafficd-detects",
+    "The node has lost all recent first packets of clients for {port}",
+    "Unless that is intended, look at the node's firewall and \"ip rule\"")
+ROW(ANSWERS_LOST, "answers_lost", FINDING_PASSAGE, SEVERITY_ERROR, 0,
+    "reference/firewalls.md#what-lbtrafficd-detects",
+    "The node has lost all recent answers of the backends for {port}",
+    "Unless that is intended, look at the node's firewall and \"ip rule\"")
+ROW(CLIENTS_UNROUTED, "clients_unrouted", FINDING_PASSAGE, SEVERITY_ERROR, 0,
+    "reference/firewalls.md#what-lbtrafficd-detects",
+    "The node has no route back to any recent client of {port}",
+    "Unless their addresses are forged, give each node a route to them, such as a default route "
+    "for IPv{family}")
+ROW(DEFAULT_ROUTE_LOST, "default_route_lost", FINDING_PASSAGE, SEVERITY_ERROR, 0,
+    "reference/firewalls.md#what-lbtrafficd-detects",
+    "The node has lost its default route for IPv{family}, and can't answer some clients",
+    "Unless their addresses are forged, give each node a route to them")
+ROW(DEFAULT_ROUTE_MISSING, "default_route_missing", FINDING_PASSAGE, SEVERITY_WARNING, 0,
+    "reference/firewalls.md#what-lbtrafficd-detects",
+    "The node has no default route for IPv{family}, and can't answer some clients",
+    "Unless their addresses are forged, give each node a route to them")
+ROW(CONNTRACK_FULL, "conntrack_full", FINDING_PASSAGE, SEVERITY_UNFIT, 0,
+    "reference/firewalls.md#what-lbtrafficd-detects",
+    "The kernel's table of connection tracking is full, and drops new connections",
+    "Raise net.netfilter.nf_conntrack_max")
+ROW(BACKENDS_IGNORE_CLIENTS, "backends_ignore_clients", FINDING_PASSAGE, SEVERITY_ERROR, 0,
+    "how-to/troubleshooting.md#usual-causes",
+    "No backend has answered the recent clients of {port}",
+    "Check that the backends are up and listen on their target ports{condition}{further_advice}")
+ROW(BACKENDS_REFUSE_CLIENTS, "backends_refuse_clients", FINDING_PASSAGE, SEVERITY_ERROR, 0,
+    "how-to/troubleshooting.md#usual-causes",
+    "No backend has accepted the recent clients of {port}",
+    "Check that the backends are up and listen on their target ports")
+ROW(BACKEND_IGNORES_CLIENTS, "backend_ignores_clients", FINDING_PASSAGE, SEVERITY_ERROR, 0,
+    "how-to/troubleshooting.md#usual-causes",
+    "The backend {backend} has answered none of its recent clients of {protocol} port "
+    "{port_number}",
+    "Check that it is up, listens on its target port, and has a way back{further_advice}")
+ROW(BACKEND_REFUSES_CLIENTS, "backend_refuses_clients", FINDING_PASSAGE, SEVERITY_ERROR, 0,
+    "how-to/troubleshooting.md#usual-causes",
+    "The backend {backend} has accepted none of its recent clients of {protocol} port "
+    "{port_number}",
+    "Check that it is up, listens on its target port, and has a way back{further_advice}")
+ROW(SERVICE_IGNORES_CLIENTS, "service_ignores_clients", FINDING_PASSAGE, SEVERITY_ERROR, 0,
+    "reference/floating-addresses.md#requirements-of-the-service",
+    "The node has answered none of the recent clients of {port}",
+    "Check that the service accepts connections, and that the firewall passes its answers")
+ROW(SERVICE_REFUSES_CLIENTS, "service_refuses_clients", FINDING_PASSAGE, SEVERITY_ERROR, 0,
+    "reference/floating-addresses.md#requirements-of-the-service",
+    "The node has accepted none of the recent clients of {port}",
+    "Check that the service accepts connections, and that the firewall passes its answers")
+ROW(BACKEND_SLOW, "backend_slow", FINDING_PASSAGE, SEVERITY_WARNING, 0,
+    "reference/health-checks.md#slow-targets",
+    "The backend {backend} port {port_number} doesn't answer its checks in time, and {effect}",
+    "Check its load. If it may take so long, set healthcheck.timeout")
+ROW(BACKEND_SILENT, "backend_silent", FINDING_PASSAGE, SEVERITY_ERROR, 0,
+    "reference/health-checks.md#the-second-try",
+    "The backend {backend} port {port_number} doesn't answer, and {effect}",
+    "Check that it is up, and listens on that port")
+ROW(BACKEND_REFUSING, "backend_refusing", FINDING_PASSAGE, SEVERITY_ERROR, 0,
+    "reference/health-checks.md#the-second-try",
+    "The backend {backend} port {port_number} doesn't accept connections, and {effect}",
+    "Check that it is up, and listens on that port")
+
+/* -- The backends, and the service of a floating address ------------------- */
+
+ROW(BACKEND_WITHOUT_ROUTE, "backend_without_route", FINDING_BACKENDS, SEVERITY_UNFIT, 0,
+    "reference/failover.md#when-a-vip-moves",
+    "The node has no route to {backend}, a backend of {port}",
+    "Add a route on the node, or correct the backend's address")
+ROW(BACKEND_LINK_NO_CARRIER, "backend_link_no_carrier", FINDING_BACKENDS, SEVERITY_UNFIT, 0,
+    "reference/failover.md#when-a-vip-moves",
+    "The node's interface towards {backend}, a backend of {port}, has no carrier",
+    "Check the cable and the switch; `ip route get` names the interface")
+ROW(BACKEND_LINK_CUT_OFF, "backend_link_cut_off", FINDING_BACKENDS, SEVERITY_UNFIT, 0,
+    "reference/failover.md#dead-links",
+    "The node's interface towards {backend}, a backend of {port}, has a carrier, but is cut off "
+    "from the other members",
+    "Check the cable and the switch; `ip route get` names the interface")
+ROW(BACKENDS_FAIL_CHECKS, "backends_fail_checks", FINDING_BACKENDS, SEVERITY_UNFIT,
+    TRAIT_FOLLOWS_CLOSED_PORT, "reference/failover.md#when-a-vip-moves",
+    "No backend of {port} passes the node's health checks",
+    "Check the backends, and the node's link and routes to them")
+ROW(CHECKS_FAILED_AS_HOLDER, "checks_failed_as_holder", FINDING_BACKENDS, SEVERITY_UNFIT, 0,
+    "reference/failover.md#when-a-vip-moves",
+    "The node's health checks have failed repeatedly while it held the address",
+    "Check whether the backends treat the listen address differently from the node's")
+ROW(BACKEND_LACKS_WAY_BACK, "backend_lacks_way_back", FINDING_BACKENDS, SEVERITY_ERROR, 0,
+    "how-to/backends.md#choose-the-source-address",
+    "The backend {backend} passes its check from the node's address, but not from the listen "
+    "address",
+    "Set traffic.source=node, or let the backend admit the listen address and route it to the "
+    "holder. With NAT it must not have that address on lo")
+ROW(BACKEND_WAY_BACK_UNPROVEN, "backend_way_back_unproven", FINDING_BACKENDS, SEVERITY_WARNING, 0,
+    "how-to/backends.md#choose-the-source-address",
+    "The backend {backend} is behind another interface than the listen address, and no health "
+    "check shows that its answers come back",
+    "Set traffic.source=node, unless the backend routes the listen address to the holder")
+ROW(DSR_BACKEND_ROUTED, "dsr_backend_routed", FINDING_BACKENDS, SEVERITY_UNFIT, 0,
+    "how-to/dsr.md#set-up-the-backends",
+    "{backend}, a backend of {port}, isn't in the subnet of an Ethernet interface of the node, as "
+    "direct return needs",
+    "Put the backend into a subnet of the nodes, or set traffic.mode=nat")
+ROW(DSR_BACKEND_NOT_READY, "dsr_backend_not_ready", FINDING_BACKENDS, SEVERITY_ERROR, 0,
+    "how-to/dsr.md#set-up-the-backends",
+    "The backend {backend} isn't ready for direct return: {reason}",
+    "Give the backend what `lbctl lb setup` prints for this load balancer. It gets clients once "
+    "its next checks have passed")
+ROW(DSR_BACKEND_TAKES_ADDRESS, "dsr_backend_takes_address", FINDING_BACKENDS, SEVERITY_WARNING, 0,
+    "how-to/dsr.md#set-up-the-backends",
+    "The backend {backend} takes the listen address on the link, so some clients pass by the load "
+    "balancer",
+    "Give the backend what `lbctl lb setup` prints for this load balancer. It gets clients once "
+    "its next checks have passed")
+ROW(SERVICE_REFUSES_CHECK, "service_refuses_check", FINDING_BACKENDS, SEVERITY_UNFIT, 0,
+    "reference/floating-addresses.md#the-health-check",
+    "Its service at {backend} port {port_number} fails the health check: {reason}",
+    "Start or repair the service, and let it listen on all addresses")
+ROW(SERVICE_FAILS_CHECK, "service_fails_check", FINDING_BACKENDS, SEVERITY_UNFIT, 0,
+    "reference/floating-addresses.md#the-health-check",
+    "Its service at {backend} port {port_number} fails the health check: {reason}",
+    "Repair the service, or correct the healthcheck keys")
+ROW(SERVICE_HAS_OTHER_ROLE, "service_has_other_role", FINDING_BACKENDS, SEVERITY_UNFIT, 0,
+    "reference/health-checks.md#roles",
+    "Its service at {backend} port {port_number} has another role: {reason}",
+    "Give the service of one node the role that the check asks for")
+ROW(SERVICE_LISTENS_ELSEWHERE, "service_listens_elsewhere", FINDING_BACKENDS, SEVERITY_WARNING, 0,
+    "reference/floating-addresses.md#requirements-of-the-service",
+    "Its service listens at {backend} port {port_number}, but not at the floating address",
+    "If clients use that port, let the service listen on all addresses")
+
+/* -- Ports ----------------------------------------------------------------- */
+
+ROW(PORT_WITHOUT_BACKENDS, "port_without_backends", FINDING_PORT, SEVERITY_ERROR,
+    TRAIT_CLOSES_PORT | TRAIT_AT_EVERY_NODE, "how-to/backends.md#add-a-backend",
+    "Port {protocol}/{port_number} has no usable backend: it has none",
+    "Add one with `lbctl lb backend add`, or remove the port")
+ROW(PORT_BACKENDS_INACTIVE, "port_backends_inactive", FINDING_PORT, SEVERITY_ERROR,
+    TRAIT_CLOSES_PORT | TRAIT_AT_EVERY_NODE,
+    "reference/load-balancers.md#states-and-health-of-a-backend",
+    "Port {protocol}/{port_number} has no usable backend: all are drained or disabled",
+    "Put one back with `lbctl lb backend enable`")
+ROW(PORT_BACKENDS_OFFLINE, "port_backends_offline", FINDING_PORT, SEVERITY_ERROR, TRAIT_CLOSES_PORT,
+    "reference/load-balancers.md#states-and-health-of-a-backend",
+    "Port {protocol}/{port_number} has no usable backend: {reason}",
+    "Repair the backends; `lbctl lb info` shows why each one fails its check")
+ROW(PORT_BACKENDS_OTHER_ROLE, "port_backends_other_role", FINDING_PORT, SEVERITY_ERROR,
+    TRAIT_CLOSES_PORT, "reference/health-checks.md#roles",
+    "Port {protocol}/{port_number} has no usable backend: {reason}",
+    "Give a backend the role that the port's check asks for; `lbctl lb info` shows what each one "
+    "answers")
+ROW(PORT_ON_BACKUPS, "port_on_backups", FINDING_PORT, SEVERITY_WARNING, 0,
+    "reference/load-balancers.md#backup-servers",
+    "Port {protocol}/{port_number} is served by its backups, because no other backend is usable",
+    "Repair or enable the others; `lbctl lb info` shows their state and health")
+
+/* -- Translation, and odd records ------------------------------------------ */
+
+ROW(BACKEND_IS_PUBLISHED_PORT, "backend_is_published_port", FINDING_TRANSLATION, SEVERITY_UNFIT, 0,
+    "reference/load-balancers.md#backends-on-the-nodes",
+    "The backend {backend} is a port that the node publishes for a container, and the kernel can't "
+    "translate a connection twice",
+    "Name the hosts behind it as backends, or check that port with healthcheck=true so that the "
+    "holder leaves it out")
+ROW(BACKEND_IS_LISTEN_ADDRESS, "backend_is_listen_address", FINDING_TRANSLATION, SEVERITY_UNFIT, 0,
+    "reference/load-balancers.md#backends-on-the-nodes",
+    "The backend {backend} is a listen address that the node holds, and the kernel can't translate "
+    "a connection twice",
+    "Name the hosts behind it as backends, or check that port with healthcheck=true so that the "
+    "holder leaves it out")
+ROW(BR_NETFILTER_DROPS, "br_netfilter_drops", FINDING_TRANSLATION, SEVERITY_UNFIT, 0,
+    "how-to/firewalls.md#docker",
+    "br_netfilter drops translated packets on the node's bridge, and the kernel refuses the rules "
+    "against that",
+    "Set net.bridge.bridge-nf-call-iptables and net.bridge.bridge-nf-call-ip6tables to 0")
+ROW(RELOAD_RESETS_CONNECTIONS, "reload_resets_connections", FINDING_TRANSLATION, SEVERITY_WARNING,
+    0, "how-to/firewalls.md#reload-without-losing-packets",
+    "A reload of the firewall has deleted all rules. That resets busy connections whose backends "
+    "see the node's address",
+    "Add the table keep_nat of doc/how-to/firewalls.md to /etc/nftables.conf, and use `systemctl "
+    "reload nftables` instead of a restart")
+ROW(BACKEND_IS_NO_HOST, "backend_is_no_host", FINDING_RECORD, SEVERITY_WARNING, 0,
+    "how-to/backends.md#add-a-backend", "The backend {backend} {reason}",
+    "Give the backend an address of one host, which all nodes can route to")
+ROW(ADDRESS_OUTSIDE_ROUTES, "address_outside_routes", FINDING_RECORD, SEVERITY_WARNING, 0,
+    "reference/networks.md", "The address is outside the routes of its network",
+    "Add it to the network's ipv{family}.routes, or delete the record")
+
+/* -- A node's offers behind BGP -------------------------------------------- */
+
+ROW(OFFER_STANDBY_FOR_BACKENDS, "offer_standby_for_backends", FINDING_OFFER, SEVERITY_WARNING, 0,
+    "reference/bgp.md#which-node-gets-the-clients",
+    "More backends fail this node's health checks than another member's, so this node is only a "
+    "standby",
+    "Check the node's link and routes to them; `lbctl lb info` names them")
+ROW(OFFER_RESETS_CONNECTIONS, "offer_resets_connections", FINDING_OFFER, SEVERITY_WARNING, 0,
+    "reference/bgp.md#whole-prefixes",
+    "More backends fail this node's health checks than another member's, so it resets its "
+    "connections to them. The node stays preferred, because the route has NAT",
+    "Check the node's link and routes to them. Give direct return a route of its own, and its "
+    "connections move to other nodes instead")
+ROW(BACKEND_FAILS_ONLY_HERE, "backend_fails_only_here", FINDING_OFFER, SEVERITY_WARNING, 0,
+    "reference/bgp.md#which-node-gets-the-clients",
+    "The backend {backend} fails this node's health check of port {port_number}, but not the "
+    "holder's last one, so this node sends it no clients",
+    "Check the backend, and the node's link and routes to it")
+ROW(OFFER_WITHDRAWN, "offer_withdrawn", FINDING_OFFER, SEVERITY_ERROR, TRAIT_ENDS_OFFER,
+    "reference/bgp.md#withdrawal",
+    "No port has a usable backend, so traffic.withdraw has withdrawn the node's offer",
+    "Repair or enable a backend; `lbctl lb info` shows their state and health")
+ROW(ROUTE_WITHDRAWN, "route_withdrawn", FINDING_OFFER, SEVERITY_ERROR, TRAIT_ENDS_OFFER,
+    "reference/bgp.md#withdrawal",
+    "No port has a usable backend. traffic.withdraw withdraws the route while that holds for all "
+    "its addresses",
+    "Repair or enable a backend; `lbctl lb info` shows their state and health")
+ROW(BACKEND_IN_WHOLE_ROUTE, "backend_in_whole_route", FINDING_OFFER, SEVERITY_WARNING, 0,
+    "reference/bgp.md#whole-prefixes",
+    "The backend {backend} is in a route that the nodes take as a whole, so they drop its packets "
+    "unless they have a narrower route to it",
+    "Choose routes that hold only listen addresses, or set traffic.announce=bgp")
+ROW(OFFER_IN_OWN_SUBNET, "offer_in_own_subnet", FINDING_OFFER, SEVERITY_WARNING, 0,
+    "reference/bgp.md#differences-from-arp",
+    "The address is in a subnet of the node, but nobody answers neighbours for it, so clients on "
+    "that link fail",
+    "Choose routes outside that subnet, or give those clients a route over the router")
+ROW(OFFER_HIDDEN_BY_LO, "offer_hidden_by_lo", FINDING_OFFER, SEVERITY_UNFIT, 0,
+    "how-to/bgp.md#set-up-the-nodes",
+    "FRR can't follow the offer of the address, because it is on the node's lo",
+    "Take it from there, and run `ip route add local ADDRESS dev lo` instead")
+ROW(UPLINK_LOST_SESSIONS, "uplink_lost_sessions", FINDING_OFFER, SEVERITY_WARNING, 0,
+    "reference/bgp.md#uplinks", "The interface {interface} has lost its BGP sessions",
+    "Check its cable, its switch port and the router. If it is no uplink any more, restart "
+    "lbtrafficd")
+
+/* -- Connections ----------------------------------------------------------- */
+
+ROW(SHARE_OF_FLOWS_USED_UP, "share_of_flows_used_up", FINDING_CONNECTIONS, SEVERITY_ERROR, 0,
+    "reference/rights.md#shares-of-a-node",
+    "The network has used up its share of the node's connections, so new clients are refused",
+    "Find the busy address in `lbctl lb info`, or raise net.netfilter.nf_conntrack_max. The share "
+    "binds the networks of restricted projects")
+ROW(SHARE_OF_DSR_USED_UP, "share_of_dsr_used_up", FINDING_CONNECTIONS, SEVERITY_WARNING, 0,
+    "reference/rights.md#shares-of-a-node",
+    "The network has used up its share of the node's connections, so a change of backends may "
+    "reset new ones",
+    "Find the busy address in `lbctl lb info`. If it is a flood, filter it before the nodes, or "
+    "set traffic.allow. The share binds the networks of restricted projects")
+ROW(SHARE_OF_PROBES_USED_UP, "share_of_probes_used_up", FINDING_CONNECTIONS, SEVERITY_WARNING, 0,
+    "reference/rights.md#shares-of-a-node",
+    "The network has used up its share of the node's probes, so its health checks are late",
+    "Raise healthcheck.interval, lower healthcheck.timeout, or remove silent backends. The share "
+    "binds the networks of restricted projects")
+ROW(DSR_TABLE_FULL, "dsr_table_full", FINDING_CONNECTIONS, SEVERITY_WARNING, 0,
+    "reference/dsr.md#limits",
+    "There is no room for further connections of direct return, so a change of backends may reset "
+    "those, and drains wait",
+    "Find the address in `lbctl lb info`. If it is a flood, filter it before the nodes, or set "
+    "traffic.allow")
+ROW(DSR_FLUSH_WITHOUT_XFRM, "dsr_flush_without_xfrm", FINDING_CONNECTIONS, SEVERITY_WARNING, 0,
+    "reference/dsr.md#firewall-reloads",
+    "A flush of nftables would reset direct connections, because the node has their address, and "
+    "its kernel refuses policies of XFRM",
+    "Let the firewall replace only its own tables, instead of `flush ruleset`, or load the module "
+    "xfrm_user and restart lbtrafficd")
+ROW(DSR_FLUSH_WITH_MARKS, "dsr_flush_with_marks", FINDING_CONNECTIONS, SEVERITY_WARNING, 0,
+    "reference/dsr.md#firewall-reloads",
+    "A flush of nftables would reset direct connections, because the node has their address, and "
+    "its answers or its IPsec depend on the packets' marks",
+    "Let the firewall replace only its own tables, instead of `flush ruleset`, or do without "
+    "tcp_fwmark_accept, fwmark_reflect and IPsec's marks")
+ROW(DSR_FLUSH_POLICY_DISABLED, "dsr_flush_policy_disabled", FINDING_CONNECTIONS, SEVERITY_WARNING,
+    0, "reference/dsr.md#firewall-reloads",
+    "A flush of nftables would reset direct connections, because the node has their address, and "
+    "an interface has disable_policy=1",
+    "Let the firewall replace only its own tables, instead of `flush ruleset`, or set that to 0")
+ROW(DSR_FLUSH_TOO_MANY_ADDRESSES, "dsr_flush_too_many_addresses", FINDING_CONNECTIONS,
+    SEVERITY_WARNING, 0, "reference/dsr.md#firewall-reloads",
+    "A flush of nftables would reset direct connections, because the node has more than {limit} of "
+    "the addresses that it balances",
+    "Let the firewall replace only its own tables, instead of `flush ruleset`, or run those "
+    "backends on other machines")
+
+/* -- A node as the gateway of backends with direct return ------------------ */
+
+ROW(DSR_GATEWAY_FORWARDING_OFF, "dsr_gateway_forwarding_off", FINDING_GATEWAY, SEVERITY_ERROR,
+    TRAIT_ALSO_ON_STANDBY, "reference/dsr.md#a-node-as-the-backends-gateway",
+    "The node is the gateway of backends with direct return, and drops their answers on "
+    "{interface}: it doesn't forward them",
+    "Run \"sysctl -w net/ipv{family}/conf/{setting}/forwarding=1\" on the node")
+ROW(DSR_GATEWAY_HAS_ADDRESS, "dsr_gateway_has_address", FINDING_GATEWAY, SEVERITY_ERROR,
+    TRAIT_ALSO_ON_STANDBY, "reference/dsr.md#a-node-as-the-backends-gateway",
+    "The node is the gateway of backends with direct return, and drops their answers on "
+    "{interface}: it has the listen address itself",
+    "Run \"sysctl -w net/ipv4/conf/{interface}/accept_local=1\" on the node")
+ROW(DSR_GATEWAY_RP_FILTER, "dsr_gateway_rp_filter", FINDING_GATEWAY, SEVERITY_ERROR,
+    TRAIT_ALSO_ON_STANDBY, "reference/dsr.md#a-node-as-the-backends-gateway",
+    "The node is the gateway of backends with direct return, and drops their answers on "
+    "{interface}: its rp_filter is strict",
+    "Run \"sysctl -w net/ipv4/conf/{interface}/rp_filter=2\" on the node")
+ROW(DSR_GATEWAY_DROPS, "dsr_gateway_drops", FINDING_GATEWAY, SEVERITY_ERROR, TRAIT_ALSO_ON_STANDBY,
+    "reference/dsr.md#a-node-as-the-backends-gateway",
+    "The node is the gateway of backends with direct return, and drops their answers on "
+    "{interface}: its firewall or its routes don't pass them",
+    "Let the node's firewall forward packets from the listen address, also those that connection "
+    "tracking calls invalid, and give the node a route to the clients")
+
+/* -- The self-test, and --notify ------------------------------------------- */
+
+ROW(SELF_TEST_FAILS, "self_test_fails", FINDING_SELF_TEST, SEVERITY_ERROR, 0,
+    "reference/self-test.md", "Its connections to {port} fail: {reason}{details}",
+    "Run `lbctl {command} check`. {advice}. If members can't be clients here, set "
+    "traffic.self_test=false")
+ROW(SELF_TEST_FAILS_PARTLY, "self_test_fails_partly", FINDING_SELF_TEST, SEVERITY_ERROR, 0,
+    "reference/self-test.md", "Some of its connections to {port} fail: {reason}{details}",
+    "Run `lbctl {command} check`. {advice}. If members can't be clients here, set "
+    "traffic.self_test=false")
+ROW(SELF_TEST_ADDRESS_UNRESOLVED, "self_test_address_unresolved", FINDING_SELF_TEST, SEVERITY_ERROR,
+    0, "reference/self-test.md",
+    "It gets no answer to {protocol} for the address on {interface}, although the holder is "
+    "there{details}",
+    "Run `lbctl {command} check`. Let the switch or hypervisor pass that for further addresses of "
+    "the holder's port. If members can't be clients here, set traffic.self_test=false")
+ROW(SELF_TEST_FAILS_ELSEWHERE, "self_test_fails_elsewhere", FINDING_SELF_TEST, SEVERITY_ERROR, 0,
+    "reference/self-test.md",
+    "A member that can't reach the holder's lbstated says on the link that its self-test fails",
+    "Run `lbctl status` on the other members, and repair the network between them")
+ROW(NOTIFY_FAILED, "notify_failed", FINDING_NOTIFY, SEVERITY_WARNING, 0, "reference/notify.md",
+    "The last call of the program of --notify has failed", "The log of lbtrafficd has the reason")
+
+/* -- Found by lbstated: holders -------------------------------------------- */
+
+ROW(NODE_CANNOT_SERVE, "node_cannot_serve", FINDING_HOLDER, SEVERITY_ERROR, 0,
+    "how-to/troubleshooting.md#usual-causes", "{member} can serve no address: {reason}",
+    "Correct that; `lbtrafficd --check` on {member} tests the host")
+ROW(HOLDER_UNHEARD, "holder_unheard", FINDING_HOLDER, SEVERITY_ERROR, 0,
+    "reference/failover.md#takeover", "The holder, {member}, doesn't answer on the link",
+    "Start {member}, or repair its network")
+ROW(HOLDER_LBTRAFFICD_UNHEARD, "holder_lbtrafficd_unheard", FINDING_HOLDER, SEVERITY_ERROR, 0,
+    "reference/failover.md#takeover", "The holder, {member}, doesn't answer on the link",
+    "Run `systemctl restart lbtrafficd` on {member}, and see its log")
+ROW(HOLDER_LBTRAFFICD_SILENT, "holder_lbtrafficd_silent", FINDING_HOLDER, SEVERITY_ERROR, 0,
+    "reference/failover.md#takeover", "lbtrafficd is silent on the holder, {member}",
+    "Run `systemctl restart lbtrafficd` on {member}, and see its log")
+ROW(HOLDER_LOST, "holder_lost", FINDING_HOLDER, SEVERITY_ERROR, 0, "reference/failover.md#takeover",
+    "The holder, {member}, is lost, and no other member can take over",
+    "Start {member}, or repair its network")
+ROW(HOLDER_LBTRAFFICD_LOST, "holder_lbtrafficd_lost", FINDING_HOLDER, SEVERITY_ERROR, 0,
+    "reference/failover.md#takeover",
+    "The holder, {member}, is lost, and no other member can take over",
+    "Run `systemctl restart lbtrafficd` on {member}, and see its log")
+ROW(HOLDER_UNKNOWN, "holder_unknown", FINDING_HOLDER, SEVERITY_UNKNOWN, 0,
+    "reference/status.md#without-a-quorum",
+    "It is unknown whether the holder, {member}, serves: it sends no report, and no lbtrafficd in "
+    "reach listens for it on the link",
+    "Run `lbctl status` on {member}")
+ROW(HOLDER_SAYS_FAILING, "holder_says_failing", FINDING_HOLDER, SEVERITY_ERROR, 0,
+    "reference/status.md#without-a-quorum",
+    "The holder, {member}, sends no report, but says on the link that clients of one of its "
+    "addresses fail",
+    "Run `lbctl status` on {member}, or see its log")
+ROW(ADDRESS_REFUSED, "address_refused", FINDING_HOLDER, SEVERITY_ERROR, 0,
+    "how-to/troubleshooting.md#usual-causes", "{member} refuses {address}: {reason}",
+    "Correct that; `lbtrafficd --check` on {member} tests the host")
+ROW(ADDRESS_REFUSED_FOR_SERVICE, "address_refused_for_service", FINDING_HOLDER, SEVERITY_ERROR, 0,
+    "reference/floating-addresses.md#the-health-check", "{member} refuses {address}: {reason}",
+    "Start or repair the service on a member; `lbctl address info` has each member's reason")
+ROW(ADDRESS_STRANDED, "address_stranded", FINDING_HOLDER, SEVERITY_ERROR, 0,
+    "reference/failover.md#when-a-vip-moves",
+    "The holder, {member}, doesn't serve the address, and no other member can take over",
+    "See `journalctl -u lbtrafficd` on {member}")
+ROW(ADDRESSES_NOT_ANSWERED, "addresses_not_answered", FINDING_HOLDER, SEVERITY_ERROR, 0,
+    "reference/failover.md#when-a-vip-moves",
+    "lbtrafficd on {member} doesn't answer for {count} of its {total} addresses yet",
+    "Wait a moment. See `journalctl -u lbtrafficd` on {member} if it stays so")
+ROW(STAND_IN, "stand_in", FINDING_HOLDER, SEVERITY_WARNING, 0,
+    "reference/failover.md#without-a-quorum", "{stand_in} stands in for the holder, {member}",
+    "Repair {member}. A leader will record the move")
+ROW(STAND_IN_EVACUATED, "stand_in_evacuated", FINDING_HOLDER, SEVERITY_WARNING, 0,
+    "reference/failover.md#without-a-quorum", "{stand_in} stands in for the holder, {member}",
+    "Keep {stand_in} running, and repair {member}. {stand_in} is evacuated, so it becomes the "
+    "holder only after `lbctl cluster restore {stand_in}`{condition}")
+ROW(STAND_IN_SAYS_FAILING, "stand_in_says_failing", FINDING_HOLDER, SEVERITY_ERROR, 0,
+    "reference/failover.md#without-a-quorum",
+    "{stand_in} stands in for the holder, {member}, and says on the link that clients of one of "
+    "its addresses fail",
+    "Run `lbctl status` on {stand_in}, or see its log")
+ROW(STAND_IN_FOR_REMOVED, "stand_in_for_removed", FINDING_HOLDER, SEVERITY_WARNING, 0,
+    "reference/failover.md#without-a-quorum",
+    "{stand_in} stands in for a holder that is no longer a member", "A leader will record the move")
+ROW(NO_HOLDER_YET, "no_holder_yet", FINDING_HOLDER, SEVERITY_ERROR, 0,
+    "reference/failover.md#when-a-vip-moves",
+    "No member holds the address yet. That is normal for some seconds after a start, a restore or "
+    "a recovery",
+    "Ask again. If it stays so, see `journalctl -u lbtrafficd -u lbstated` on the leader")
+ROW(NO_HOLDER_WITHOUT_LEADER, "no_holder_without_leader", FINDING_HOLDER, SEVERITY_ERROR, 0,
+    "reference/failover.md#without-a-quorum",
+    "No member holds the address, and only a leader can assign it",
+    "Start enough members for a majority")
+ROW(NO_HOLDER_WITHOUT_LBTRAFFICD, "no_holder_without_lbtrafficd", FINDING_HOLDER, SEVERITY_ERROR, 0,
+    "getting-started/install.md", "No member holds the address, because no lbtrafficd runs",
+    "Install lbstate-traffic, and run `systemctl start lbtrafficd`")
+ROW(NO_HOLDER_CAN_SERVE, "no_holder_can_serve", FINDING_HOLDER, SEVERITY_ERROR, 0,
+    "how-to/troubleshooting.md#usual-causes", "No member can take the address{details}",
+    "Correct that; `lbtrafficd --check` tests the host")
+ROW(NO_HOLDER_HAS_SERVICE, "no_holder_has_service", FINDING_HOLDER, SEVERITY_ERROR, 0,
+    "reference/floating-addresses.md#the-health-check", "No member can take the address{details}",
+    "Start or repair the service on a member; `lbctl address info` has each member's reason")
+ROW(NO_HOLDER_WHILE_EVACUATED, "no_holder_while_evacuated", FINDING_HOLDER, SEVERITY_ERROR, 0,
+    "reference/cluster.md#evacuation", "No member can take the address{details}",
+    "Run `lbctl cluster restore` for a member")
+ROW(NO_HOLDER_IS_NEW_ENOUGH, "no_holder_is_new_enough", FINDING_HOLDER, SEVERITY_ERROR, 0,
+    "how-to/upgrade.md",
+    "No member can take the address. The lbtrafficd of {member} is too old for this lbstated",
+    "Upgrade the package lbstate-traffic")
+ROW(NO_HOLDER_KNOWS_SETTING, "no_holder_knows_setting", FINDING_HOLDER, SEVERITY_ERROR, 0,
+    "how-to/upgrade.md",
+    "No member can take the address. The lbtrafficd of {member} is too old for {setting}",
+    "Upgrade the package lbstate-traffic, or do without that setting")
+ROW(EMPTY_SERVER, "empty_server", FINDING_HOLDER, SEVERITY_ERROR, 0,
+    "how-to/recovery.md#a-state-directory-is-lost",
+    "This server has no addresses, and lbtrafficd fails: {reason}",
+    "If it had records, see \"A state directory is lost\" in doc/how-to/recovery.md. Otherwise "
+    "`lbtrafficd --check` tests the host")
+ROW(EVACUATED_HOLDER, "evacuated_holder", FINDING_EVACUATION, SEVERITY_WARNING, 0,
+    "reference/cluster.md#evacuation", "{member} is evacuated, but keeps the address{details}",
+    "Clients may fail if {member} stops. Keep it running until another member has taken the "
+    "address")
+ROW(LBSTATED_STARTING, "lbstated_starting", FINDING_START, SEVERITY_UNKNOWN, 0,
+    "reference/status.md#problems",
+    "lbstated on {member} has just started, and has no report of lbtrafficd yet",
+    "Ask again in a moment")
+
+/* -- Records --------------------------------------------------------------- */
+
+ROW(TOO_MANY_PORTS_TO_JUDGE, "too_many_ports_to_judge", FINDING_PORT, SEVERITY_UNKNOWN, 0,
+    "reference/status.md#without-a-quorum",
+    "Over {limit} load balancers have unusable backends, so it is unknown whether each port has a "
+    "usable one",
+    "Start all members: then the holders report their ports")
+ROW(WITH_NAMES_NO_RECORD, "with_names_no_record", FINDING_RECORD, SEVERITY_WARNING, 0,
+    "reference/failover.md#groups-and-preferred-nodes",
+    "traffic.with names {address}, which no served record has",
+    "Create that record, or correct the key")
+ROW(WITH_GROUP_TOO_LARGE, "with_group_too_large", FINDING_RECORD, SEVERITY_WARNING, 0,
+    "reference/failover.md#groups-and-preferred-nodes",
+    "traffic.with={address} has no effect, because at most {limit} addresses can be tied together",
+    "Unset the key of some of them")
+ROW(PREFER_NAMES_NO_MEMBER, "prefer_names_no_member", FINDING_RECORD, SEVERITY_WARNING, 0,
+    "reference/failover.md#groups-and-preferred-nodes",
+    "traffic.prefer names {member}, which is no member",
+    "Correct the key; `lbctl cluster list` shows the members")
+ROW(PREFER_DIFFERS_IN_GROUP, "prefer_differs_in_group", FINDING_RECORD, SEVERITY_WARNING, 0,
+    "reference/failover.md#groups-and-preferred-nodes",
+    "traffic.prefer has no effect, because a tied address has another value",
+    "Give the key to only one of the addresses that traffic.with connects")
+
+/* -- The offers of all members --------------------------------------------- */
+
+ROW(OFFER_REFUSED, "offer_refused", FINDING_OFFER, SEVERITY_ERROR, 0,
+    "reference/bgp.md#addresses-that-the-nodes-refuse", "{member} refuses {address}: {reason}",
+    "Correct that; `lbtrafficd --check` on {member} tests the host")
+ROW(OFFER_NOT_ANNOUNCED, "offer_not_announced", FINDING_OFFER, SEVERITY_WARNING, 0,
+    "reference/bgp.md#what-the-status-detects", "{member} doesn't announce the address: {reason}",
+    "{advice}")
+ROW(NO_OFFER, "no_offer", FINDING_OFFER, SEVERITY_ERROR, 0,
+    "reference/bgp.md#what-the-status-detects", "No member announces the address: {reason}",
+    "{advice}")
+ROW(NO_OFFER_WITHOUT_LBTRAFFICD, "no_offer_without_lbtrafficd", FINDING_OFFER, SEVERITY_ERROR, 0,
+    "getting-started/install.md", "No member announces the address: no lbtrafficd runs",
+    "Install lbstate-traffic, and run `systemctl start lbtrafficd`")
+ROW(NO_OFFER_IS_READY, "no_offer_is_ready", FINDING_OFFER, SEVERITY_ERROR, 0,
+    "reference/bgp.md#what-the-status-detects",
+    "No member announces the address: each is evacuated, can't serve it, or hasn't loaded it yet",
+    "See the other problems; `lbctl lb check` tests each member")
+ROW(OFFER_UNKNOWN, "offer_unknown", FINDING_OFFER, SEVERITY_UNKNOWN, 0,
+    "reference/bgp.md#what-the-status-detects",
+    "It is unknown whether this member offers the address, and no other one is known to",
+    "Run `lbctl status` on that member, and see the other problems")
+ROW(OFFER_UNKNOWN_AFTER_START, "offer_unknown_after_start", FINDING_START, SEVERITY_UNKNOWN, 0,
+    "reference/bgp.md#what-the-status-detects",
+    "It is unknown whether this member offers the address, and no other one is known to",
+    "Run `lbctl status` on that member, and see the other problems")
+ROW(OFFER_OF_HOLDER_UNKNOWN, "offer_of_holder_unknown", FINDING_OFFER, SEVERITY_UNKNOWN, 0,
+    "reference/bgp.md#what-the-status-detects",
+    "It is unknown whether the holder, {member}, serves: it sends no report, and the address has "
+    "no health checks",
+    "Run `lbctl status` on that member, or test the address from a client")
+ROW(ONLY_STANDBYS_OFFER, "only_standbys_offer", FINDING_OFFER, SEVERITY_WARNING, 0,
+    "reference/bgp.md#which-node-gets-the-clients",
+    "Only standbys offer the address, so the router chooses",
+    "See the other problems. A leader will name another holder")
+ROW(OFFERS_MAY_BE_STALE, "offers_may_be_stale", FINDING_OFFER, SEVERITY_WARNING, 0,
+    "reference/bgp.md#a-node-without-the-database",
+    "{member} may still announce addresses, with old records",
+    "If it runs, and its lbstated can't be repaired soon, stop its lbtrafficd")
+ROW(TOO_MANY_SINGLE_OFFERS, "too_many_single_offers", FINDING_OFFER, SEVERITY_WARNING, 0,
+    "reference/bgp.md#whole-prefixes",
+    "More than {limit} addresses are announced singly, so a busy node may fail to renew their "
+    "offers",
+    "Set traffic.announce=bgp-routes for the large networks; see doc/how-to/bgp.md")
+ROW(BGP_SESSION_MISSING, "bgp_session_missing", FINDING_OFFER, SEVERITY_WARNING, 0,
+    "reference/bgp.md#what-the-status-detects",
+    "There is no BGP session over IPv{family}, so the router may lack the address",
+    "Repair that session. If one session carries both families, a client or a passed self-test "
+    "ends this problem; see doc/how-to/bgp.md")
+ROW(BGP_SESSION_MAYBE_LOST, "bgp_session_maybe_lost", FINDING_OFFER, SEVERITY_UNKNOWN, 0,
+    "reference/bgp.md#what-the-status-detects",
+    "There is no BGP session over IPv{family} any more, unless a member without a report has one",
+    "Repair that session. If one session carries both families, a client or a passed self-test "
+    "ends this problem; see doc/how-to/bgp.md")
+ROW(BGP_SESSION_LOST, "bgp_session_lost", FINDING_OFFER, SEVERITY_ERROR, 0,
+    "reference/bgp.md#what-the-status-detects",
+    "There is no BGP session over IPv{family} any more, and no client gets through",
+    "Repair that session. If one session carries both families, a client or a passed self-test "
+    "ends this problem; see doc/how-to/bgp.md")
+ROW(BGP_SESSION_NEEDED, "bgp_session_needed", FINDING_OFFER, SEVERITY_ERROR, 0,
+    "reference/bgp.md#what-the-status-detects",
+    "There is no BGP session over IPv{family}, and the self-test through the router fails",
+    "Repair that session. If one session carries both families, a client or a passed self-test "
+    "ends this problem; see doc/how-to/bgp.md")
+
+/* -- Members, and the cluster ---------------------------------------------- */
+
+ROW(LBTRAFFICD_STOPPED, "lbtrafficd_stopped", FINDING_MEMBER, SEVERITY_WARNING, 0,
+    "how-to/members.md#add-a-witness",
+    "lbtrafficd doesn't run on {member}, which can't take addresses",
+    "Run `systemctl restart lbtrafficd` on {member}, and see its log. For a member that only "
+    "votes, see doc/how-to/members.md")
+ROW(LBTRAFFICD_MISSING, "lbtrafficd_missing", FINDING_MEMBER, SEVERITY_WARNING, 0,
+    "getting-started/install.md", "lbtrafficd doesn't run on {member}, which can't take addresses",
+    "Install lbstate-traffic on {member}, and start lbtrafficd")
+ROW(LBTRAFFICD_MISSING_IN_PAIR, "lbtrafficd_missing_in_pair", FINDING_MEMBER, SEVERITY_WARNING, 0,
+    "how-to/members.md#add-a-witness",
+    "lbtrafficd doesn't run on {member}, which can't take addresses",
+    "Install lbstate-traffic on {member}, and start lbtrafficd. If {member} only votes, run `lbctl "
+    "cluster remove {member}` instead: its failure would stop writes")
+ROW(LBTRAFFICD_SENDS_NO_REPORT, "lbtrafficd_sends_no_report", FINDING_MEMBER, SEVERITY_WARNING, 0,
+    "reference/status.md#without-a-quorum",
+    "{member} answers on the link, but sends no report: what it finds now is unknown",
+    "Run `lbctl status` on {member}")
+ROW(LBTRAFFICD_OUTDATED, "lbtrafficd_outdated", FINDING_MEMBER, SEVERITY_WARNING, 0,
+    "how-to/upgrade.md", "lbtrafficd on {member} is older than lbstated, and knows fewer settings",
+    "Upgrade the package lbstate-traffic on {member}")
+ROW(LBSTATED_SILENT, "lbstated_silent", FINDING_MEMBER, SEVERITY_WARNING, 0,
+    "how-to/replace-node.md", "lbstated on {member} doesn't answer",
+    "Start it, or repair its network; `lbctl cluster list` has details. If it is lost for good, or "
+    "has lost its state, see doc/how-to/replace-node.md")
+ROW(MEMBER_CLONED, "member_cloned", FINDING_MEMBER, SEVERITY_WARNING, 0,
+    "reference/cluster.md#states", "Two servers run as {member}, which can lose writes",
+    "Stop the clone, and move its state directory aside. The leader's log has both addresses")
+ROW(SINGLE_VOTER, "single_voter", FINDING_MEMBER, SEVERITY_WARNING, 0,
+    "reference/cluster.md#evacuation",
+    "{member} is evacuated and has no vote, so {voter} alone confirms changes. Those that {member} "
+    "hasn't copied yet are on one disk",
+    "Run `lbctl cluster restore {member}` after the maintenance")
+ROW(NO_MAJORITY, "no_majority", FINDING_CLUSTER, SEVERITY_WARNING, 0,
+    "reference/cluster.md#without-a-quorum",
+    "No leader answered in time, and this member reaches {count} of {total} members. Without a "
+    "majority no record can change, and addresses leave only a holder that is silent or has lost "
+    "its backends",
+    "Start the missing members, or ask them for the status if they are only cut off. See "
+    "doc/how-to/recovery.md if they are lost for good")
+ROW(NO_LEADER, "no_leader", FINDING_CLUSTER, SEVERITY_WARNING, 0,
+    "reference/cluster.md#time-to-elect-a-leader",
+    "No leader answered in time, and this member reaches {count} of {total} members. Without a "
+    "leader no record can change, and addresses leave only a holder that is silent or has lost its "
+    "backends",
+    "Ask again in a moment. If it lasts, look at the members' logs, load and disks")
+ROW(COPY_IN_TROUBLE, "copy_in_trouble", FINDING_COPY, SEVERITY_WARNING, 0, "how-to/damage.md",
+    "{reason}", "Run `lbctl cluster verify`, and see doc/how-to/damage.md")
+ROW(DATABASE_NEARLY_FULL, "database_nearly_full", FINDING_DATABASE, SEVERITY_WARNING, 0,
+    "how-to/recovery.md#full-database",
+    "The database has {size} MiB, and its limit is {size_limit} MiB. It is nearly full",
+    "Delete records, or raise database-size-limit in lbstated.conf")
+ROW(DATABASE_FULL, "database_full", FINDING_DATABASE, SEVERITY_WARNING, 0,
+    "how-to/recovery.md#full-database",
+    "The database has {size} MiB, and its limit is {size_limit} MiB. It is full: new records are "
+    "refused",
+    "Delete records, or raise database-size-limit in lbstated.conf")
+ROW(SERVER_CERTIFICATE_EXPIRES, "server_certificate_expires", FINDING_CERTIFICATE, SEVERITY_WARNING,
+    0, "reference/https.md#the-servers-certificate",
+    "The server's certificate expires within {count} days",
+    "Renew it with the same key, and run `lbctl cluster update-certificate`")
+ROW(SERVER_CERTIFICATE_EXPIRED, "server_certificate_expired", FINDING_CERTIFICATE, SEVERITY_WARNING,
+    0, "reference/https.md#the-servers-certificate", "The server's certificate has expired",
+    "Renew it with the same key, and run `lbctl cluster update-certificate`")
+ROW(CLIENT_CERTIFICATE_EXPIRES, "client_certificate_expires", FINDING_CERTIFICATE, SEVERITY_WARNING,
+    0, "reference/rights.md#tokens-and-certificates",
+    "The certificate of a client expires within {count} days",
+    "Find it with `lbctl trust list`. Trust a new one, and remove the old one")
+ROW(CLIENT_CERTIFICATE_EXPIRED, "client_certificate_expired", FINDING_CERTIFICATE, SEVERITY_WARNING,
+    0, "reference/rights.md#tokens-and-certificates", "The certificate of a client has expired",
+    "Find it with `lbctl trust list`. Trust a new one, and remove the old one")

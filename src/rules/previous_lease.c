@@ -1,0 +1,76 @@
+#include "rules/previous_lease.h"
+
+#include "rules/finding.h"
+
+#include <string.h>
+
+/* The topics of 0.4.0, with the traits of their findings above a warning. */
+static const struct topic {
+    const char *name;
+    unsigned traits;
+} topics[] = {
+    {"link", TRAIT_OFF_LINK},
+    {"conflict", TRAIT_AT_EVERY_NODE | TRAIT_ENDS_OFFER},
+    {"passage", 0},
+    {"backends", 0},
+    {"port", TRAIT_CLOSES_PORT},
+    {"translation", 0},
+    {"record", 0},
+    {"offer", 0},
+    {"connections", 0},
+    {"gateway", TRAIT_ALSO_ON_STANDBY},
+    {"self_test", 0},
+};
+
+static const struct topic *find_topic(const char *name)
+{
+    for (size_t i = 0; i < sizeof topics / sizeof topics[0]; i++) {
+        if (strcmp(topics[i].name, name) == 0) {
+            return &topics[i];
+        }
+    }
+    return NULL;
+}
+
+/* 0.4.0 has --notify under `backends`. It judges a finding of `connections` by its severity alone. */
+const char *previous_lease_topic(const char *topic)
+{
+    if (find_topic(topic) != NULL) {
+        return topic;
+    }
+    return strcmp(topic, "notify") == 0 ? "backends" : "connections";
+}
+
+unsigned previous_lease_traits(const struct lease_finding *finding)
+{
+    const struct topic *topic = find_topic(finding->topic);
+
+    if (topic == NULL || finding->severity == FINDING_WARNING) {
+        return 0;
+    }
+    if (finding->severity == FINDING_UNSERVED && strcmp(topic->name, "offer") == 0) {
+        return TRAIT_ENDS_OFFER;
+    }
+    if (finding->severity == FINDING_UNSERVED && strcmp(topic->name, "passage") == 0) {
+        return finding->address[0] == '\0' ? TRAIT_ALSO_ON_STANDBY : 0;
+    }
+    return topic->traits;
+}
+
+bool previous_lease_convert(struct lease_body *body, struct arena *arena)
+{
+    struct lease_finding *findings = arena_calloc(arena, body->n_findings + 1, sizeof *findings);
+
+    if (findings == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < body->n_findings; i++) {
+        findings[i] = body->findings[i];
+        findings[i].code = "";
+        findings[i].topic = previous_lease_topic(findings[i].topic);
+    }
+    body->findings = findings;
+    body->revision = 0;
+    body->patience_ms = 0;
+    return true;
+}
