@@ -45,7 +45,7 @@ static unsigned judge(const struct probe_key *key, struct probe_result *result)
     const struct ip *target = &key->target.address;
     const struct address *source =
         key->listen.family == 0 ? NULL : world_find_address(&key->listen);
-    unsigned number = target->bytes[target->family == 4 ? 3 : 15];
+    unsigned number = world_host_of(target);
     const struct ip front = world_ip(NETWORK_FRONT, target->family, number);
     unsigned link = ip_compare(target, &front) != 0;
 

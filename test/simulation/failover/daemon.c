@@ -1,5 +1,6 @@
 #include "test/simulation/failover/daemon.h"
 
+#include "traffic/selftest/self_test.h"
 #include "traffic/session.h"
 
 #include <assert.h>
@@ -7,6 +8,8 @@
 static struct lbtrafficd {
     struct vips vips;
     struct session session;
+    struct witness witness;
+    struct self_test *self_test;
     struct wakeup signal;
     bool is_ending;
 } daemons[NODES_MAX];
@@ -20,6 +23,8 @@ static struct lbtrafficd *own(void)
 static void finish(void)
 {
     wakeup_cancel(&own()->signal);
+    self_test_close(own()->self_test);
+    witness_close(&own()->witness);
     session_close(&own()->session);
     vips_close(&own()->vips);
     running->runs = running->is_frozen = false;
@@ -49,6 +54,8 @@ void lbtrafficd_start(struct node *node)
     own()->is_ending = false;
     must(vips_open(&own()->vips, &running->loop, &error), &error);
     must(session_open(&own()->session, &running->loop, "", &own()->vips, &error), &error);
+    must(witness_open(&own()->witness, &running->loop, "", &own()->vips, &error), &error);
+    own()->self_test = self_test_open(&running->loop, &own()->vips, NULL, &own()->witness);
     advance(node);
 }
 
@@ -110,4 +117,22 @@ bool lbtrafficd_answers_for(const struct node *node, const struct address *addre
                                 : NULL;
 
     return vip != NULL && (vip->state == VIP_HOLDER || vip->state == VIP_STAND_IN);
+}
+
+json_t *lbtrafficd_tell_served(struct node *node, const struct ip *address)
+{
+    struct process *caller = running;
+    struct buffer text = {0};
+    struct json_writer w;
+    json_t *answer;
+
+    running = &node->lbtrafficd;
+    json_writer_init(&w, &text, false);
+    json_write_object_begin(&w);
+    witness_write(&own()->witness, address, &w);
+    json_write_object_end(&w);
+    running = caller;
+    answer = json_loadb(text.data, text.size, 0, NULL);
+    buffer_close(&text);
+    return answer;
 }

@@ -4,6 +4,8 @@
 
 #include "test/simulation/failover/world.h"
 
+#include <jansson.h>
+
 void lbtrafficd_start(struct node *node);
 
 /* These do nothing unless it runs. After the first two it ends by itself. */
@@ -19,5 +21,9 @@ bool lbtrafficd_is_evacuated(const struct node *node);
 
 /* True: it is awake, and would answer a neighbour that asks for ADDRESS. */
 bool lbtrafficd_answers_for(const struct node *node, const struct address *address);
+
+/* Answers another node's self-test, which asks about the clients of ADDRESS. The daemon must be awake. The
+ * caller owns the result. */
+json_t *lbtrafficd_tell_served(struct node *node, const struct ip *address);
 
 #endif

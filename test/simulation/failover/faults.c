@@ -1,5 +1,9 @@
 #include "test/simulation/failover/faults.h"
 
+#include "test/simulation/failover/tries.h"
+#include "test/simulation/failover/bgp.h"
+#include "test/simulation/failover/exports.h"
+#include "test/simulation/failover/routes.h"
 #include "test/simulation/failover/backends.h"
 #include "test/simulation/failover/daemon.h"
 #include "test/simulation/failover/kernel.h"
@@ -19,7 +23,6 @@
 #define NOTICE_MS      (2 * PINGS_INTERVAL_MS) /* For a daemon's first frame after a repair. */
 
 enum kind {
-    /* Of a node. */
     POWER_OFF,
     SHUTDOWN,
     STALL,
@@ -37,61 +40,86 @@ enum kind {
     STORE_SLOW,
     SERVICE_FAILS,
     BACKENDS_FILTERED,
-
-    /* Of a node's port. */
     UNPLUGGED,
     DEAD_PORT,
     DEAF_PORT,
     MUTE_PORT,
-
-    /* Of a link. */
     SPLIT,
     SPLIT_FROM_FIRST,
     SPLIT_FROM_SECOND,
     FRAMES_LOST,
     FRAMES_LATE,
     FRAMES_REPEATED,
-
-    /* Of no node. */
     FIRST_BACKEND_DOWN,
     SECOND_BACKEND_DOWN,
-    N_KINDS
+    BOND_LINK_DOWN,
+    ROUTING_KILLED,
+    ROUTING_FROZEN,
+    BRIDGES_DELETED,
+    BRIDGES_BLOCKED,
+    SESSION_REFUSED,
+    ROUTER_WITHOUT_BGP,
+    SWITCH_OFF,
+    PORT_FILTERED,
+    GATEWAY_IGNORES,
+    DEFAULT_ROUTE_DELETED,
+    N_KINDS,
 };
+
+/* What a fault is of. A bit says that it has a node, and one that it has a link. */
+enum scope { OF_ALL, OF_NODE, OF_LINK, OF_PORT };
+
+/* What the set-up must have. */
+enum need { ANY, TWO_SWITCHES, BONDS, BGP };
 
 static const struct {
     const char *name;
-    unsigned weight;
-    bool is_burst; /* It has new effects all the time, so no rule is judged before its end. */
+    enum scope scope;
+    enum need need;
+    unsigned weight; /* Up to 8. */
+    bool is_burst;   /* It has new effects all the time, so no rule is judged before its end. */
 } kinds[N_KINDS] = {
-    [POWER_OFF] = {"fault: power off", 8, false},
-    [SHUTDOWN] = {"fault: shutdown", 3, false},
-    [STALL] = {"fault: stalled machine", 3, false},
-    [TRAFFIC_KILLED] = {"fault: lbtrafficd killed", 4, false},
-    [TRAFFIC_STOPPED] = {"fault: lbtrafficd stopped", 5, false},
-    [TRAFFIC_FROZEN] = {"fault: lbtrafficd frozen", 3, false},
-    [TRAFFIC_EMPTIED] = {"fault: lbtrafficd killed, and its rules flushed", 2, false},
-    [STORE_KILLED] = {"fault: lbstated killed", 4, false},
-    [STORE_FROZEN] = {"fault: lbstated frozen", 1, false},
-    [STORE_EMPTIED] = {"fault: lbstated without its state directory", 2, false},
-    [STORE_CUT_OFF] = {"fault: lbstated cut off", 2, false},
-    [STORE_CANNOT_CALL] = {"fault: lbstated can't call", 1, false},
-    [STORE_CANNOT_BE_CALLED] = {"fault: lbstated can't be called", 1, false},
-    [STORE_LOSES_ANSWERS] = {"fault: lbstated gets no answers", 1, false},
-    [STORE_SLOW] = {"fault: lbstated slow", 1, true},
-    [SERVICE_FAILS] = {"fault: own service fails", 3, false},
-    [BACKENDS_FILTERED] = {"fault: backends unreachable", 2, false},
-    [UNPLUGGED] = {"fault: cable pulled", 4, false},
-    [DEAD_PORT] = {"fault: dead port", 4, false},
-    [DEAF_PORT] = {"fault: port that only sends", 2, false},
-    [MUTE_PORT] = {"fault: port that only receives", 2, false},
-    [SPLIT] = {"fault: switches apart", 6, false},
-    [SPLIT_FROM_FIRST] = {"fault: no frames from switch 0 to 1", 2, false},
-    [SPLIT_FROM_SECOND] = {"fault: no frames from switch 1 to 0", 2, false},
-    [FRAMES_LOST] = {"fault: lost frames", 3, true},
-    [FRAMES_LATE] = {"fault: late frames", 2, true},
-    [FRAMES_REPEATED] = {"fault: repeated frames", 2, true},
-    [FIRST_BACKEND_DOWN] = {"fault: first backend down", 2, false},
-    [SECOND_BACKEND_DOWN] = {"fault: second backend down", 2, false},
+    [POWER_OFF] = {"fault: power off", OF_NODE, ANY, 8, false},
+    [SHUTDOWN] = {"fault: shutdown", OF_NODE, ANY, 3, false},
+    [STALL] = {"fault: stalled machine", OF_NODE, ANY, 3, false},
+    [TRAFFIC_KILLED] = {"fault: lbtrafficd killed", OF_NODE, ANY, 4, false},
+    [TRAFFIC_STOPPED] = {"fault: lbtrafficd stopped", OF_NODE, ANY, 5, false},
+    [TRAFFIC_FROZEN] = {"fault: lbtrafficd frozen", OF_NODE, ANY, 3, false},
+    [TRAFFIC_EMPTIED] = {"fault: lbtrafficd killed, and its rules flushed", OF_NODE, ANY, 2, false},
+    [STORE_KILLED] = {"fault: lbstated killed", OF_NODE, ANY, 4, false},
+    [STORE_FROZEN] = {"fault: lbstated frozen", OF_NODE, ANY, 1, false},
+    [STORE_EMPTIED] = {"fault: lbstated without its state directory", OF_NODE, ANY, 2, false},
+    [STORE_CUT_OFF] = {"fault: lbstated cut off", OF_NODE, ANY, 2, false},
+    [STORE_CANNOT_CALL] = {"fault: lbstated can't call", OF_NODE, ANY, 1, false},
+    [STORE_CANNOT_BE_CALLED] = {"fault: lbstated can't be called", OF_NODE, ANY, 1, false},
+    [STORE_LOSES_ANSWERS] = {"fault: lbstated gets no answers", OF_NODE, ANY, 1, false},
+    [STORE_SLOW] = {"fault: lbstated slow", OF_NODE, ANY, 1, true},
+    [SERVICE_FAILS] = {"fault: own service fails", OF_NODE, ANY, 3, false},
+    [BACKENDS_FILTERED] = {"fault: backends unreachable", OF_NODE, ANY, 2, false},
+    [UNPLUGGED] = {"fault: cable pulled", OF_PORT, ANY, 4, false},
+    [DEAD_PORT] = {"fault: dead port", OF_PORT, ANY, 4, false},
+    [DEAF_PORT] = {"fault: port that only sends", OF_PORT, ANY, 2, false},
+    [MUTE_PORT] = {"fault: port that only receives", OF_PORT, ANY, 2, false},
+    [SPLIT] = {"fault: switches apart", OF_LINK, TWO_SWITCHES, 6, false},
+    [SPLIT_FROM_FIRST] = {"fault: no frames from switch 0 to 1", OF_LINK, TWO_SWITCHES, 2, false},
+    [SPLIT_FROM_SECOND] = {"fault: no frames from switch 1 to 0", OF_LINK, TWO_SWITCHES, 2, false},
+    [FRAMES_LOST] = {"fault: lost frames", OF_LINK, ANY, 3, true},
+    [FRAMES_LATE] = {"fault: late frames", OF_LINK, ANY, 2, true},
+    [FRAMES_REPEATED] = {"fault: repeated frames", OF_LINK, ANY, 2, true},
+    [FIRST_BACKEND_DOWN] = {"fault: first backend down", OF_ALL, ANY, 2, false},
+    [SECOND_BACKEND_DOWN] = {"fault: second backend down", OF_ALL, ANY, 2, false},
+    [BOND_LINK_DOWN] = {"fault: dead link of a bond", OF_PORT, BONDS, 8, false},
+    [ROUTING_KILLED] = {"fault: routing daemon killed", OF_NODE, BGP, 8, false},
+    [ROUTING_FROZEN] = {"fault: routing daemon frozen", OF_NODE, BGP, 5, false},
+    [BRIDGES_DELETED] = {"fault: bridges deleted", OF_NODE, BGP, 4, true},
+    [BRIDGES_BLOCKED] = {"fault: bridges can't be made", OF_NODE, BGP, 4, false},
+    [SESSION_REFUSED] = {"fault: router refuses a session", OF_PORT, BGP, 8, false},
+    [ROUTER_WITHOUT_BGP] = {"fault: router ends all sessions", OF_LINK, BGP, 5, false},
+    [SWITCH_OFF] = {"fault: no node has a carrier", OF_LINK, BGP, 5, false},
+    [PORT_FILTERED] = {"fault: switches drop a listen port", OF_ALL, BGP, 8, false},
+    /* lbtrafficd moves no address for these, so they are off. */
+    [GATEWAY_IGNORES] = {"fault: gateway ignores a node", OF_PORT, ANY, 0, false},
+    [DEFAULT_ROUTE_DELETED] = {"fault: default route deleted", OF_NODE, ANY, 0, false},
 };
 
 struct fault {
@@ -218,9 +246,13 @@ static void apply_to_link(unsigned link)
     FOR_NODES(node) {
         struct port *port = wire_port(node, link);
 
-        if (port->is_unplugged != (find(UNPLUGGED, node, link) != NULL)) {
+        if (port->is_unplugged != (find(UNPLUGGED, node, link) || find(SWITCH_OFF, NULL, link))) {
             kernel_set_carrier(node, link, port->is_unplugged);
         }
+        kernel_set_bond_fault(node, link, find(BOND_LINK_DOWN, node, link) != NULL);
+        wire_router(link)->ignores[node->index] = find(GATEWAY_IGNORES, node, link) != NULL;
+        bgp.is_refused[link][node->index] =
+            find(SESSION_REFUSED, node, link) || find(ROUTER_WITHOUT_BGP, NULL, link);
         port->drops_received = find(DEAD_PORT, node, link) || find(DEAF_PORT, node, link);
         port->drops_sent = find(DEAD_PORT, node, link) || find(MUTE_PORT, node, link);
     }
@@ -232,11 +264,16 @@ static void apply(void)
     for (unsigned link = 0; link < world.n_links; link++) {
         apply_to_link(link);
     }
+    tries_are_filtered = has(PORT_FILTERED, NULL);
     backends.is_down[0] = has(FIRST_BACKEND_DOWN, NULL);
     backends.is_down[1] = has(SECOND_BACKEND_DOWN, NULL);
     FOR_NODES(node) {
         backends.has_failed_service[node->index] = has(SERVICE_FAILS, node);
         backends.is_filtered[node->index] = has(BACKENDS_FILTERED, node);
+        bgp.is_killed[node->index] = has(ROUTING_KILLED, node);
+        bgp.is_frozen[node->index] = has(ROUTING_FROZEN, node);
+        exports_block(node, has(BRIDGES_BLOCKED, node));
+        routes_set_default(node, !has(DEFAULT_ROUTE_DELETED, node));
         apply_to_power(node);
         apply_to_lbstated(node);
         apply_to_lbtrafficd(node);
@@ -260,7 +297,9 @@ static bool has_daemons_at_both_switches(unsigned link)
 /* N_FAULTS is 1 when FAULT begins, and -1 when it ends. */
 static void note(const struct fault *fault, int n_faults)
 {
-    bool has_link = fault->kind >= UNPLUGGED && fault->kind < FIRST_BACKEND_DOWN;
+    bool has_link = (kinds[fault->kind].scope & OF_LINK) != 0;
+    bool allows_moves =
+        !fault->is_harmless && kinds[fault->kind].scope != OF_ALL && fault->kind != BOND_LINK_DOWN;
 
     TRACE("== %s%s%s%s%s%s", n_faults > 0 ? "" : "end of ", fault->is_harmless ? "harmless " : "",
           kinds[fault->kind].name, fault->node == NULL ? "" : "; ",
@@ -273,10 +312,11 @@ static void note(const struct fault *fault, int n_faults)
         rules_note_bad_frames(fault->link);
     } else if (fault->kind >= SPLIT && fault->kind < FRAMES_LOST) {
         noticed_ms[fault->link] = world.now_ms + NOTICE_MS;
+    } else if (fault->kind == BRIDGES_DELETED && n_faults > 0) {
+        exports_delete_bridges(fault->node);
     }
     FOR_NODES(node) {
-        if (!fault->is_harmless && fault->kind < FIRST_BACKEND_DOWN &&
-            (fault->node == NULL || fault->node == node)) {
+        if (allows_moves && (fault->node == NULL || fault->node == node)) {
             rules_count_faults(node, n_faults);
         }
     }
@@ -307,13 +347,28 @@ static void end(size_t index)
     note(&fault, -1);
 }
 
+static bool is_possible(enum kind kind)
+{
+    const bool is_met[] = {[ANY] = true,
+                           [TWO_SWITCHES] = world.has_two_switches,
+                           [BONDS] = world.has_bonds,
+                           [BGP] = world.n_uplinks > 0};
+
+    return kinds[kind].weight > 0 && is_met[kinds[kind].need];
+}
+
+/* A new kind at the end changes only the runs whose set-up allows it. */
 static enum kind choose_kind(void)
 {
-    for (;;) {
-        enum kind kind = (enum kind)random_below(N_KINDS);
+    unsigned n_kinds = N_KINDS;
 
-        if (random_below(8) < kinds[kind].weight &&
-            (world.has_two_switches || kind < SPLIT || kind > SPLIT_FROM_SECOND)) {
+    while (!is_possible((enum kind)(n_kinds - 1))) {
+        n_kinds--;
+    }
+    for (;;) {
+        enum kind kind = (enum kind)random_below(n_kinds);
+
+        if (random_below(8) < kinds[kind].weight && is_possible(kind)) {
             return kind;
         }
     }
@@ -327,7 +382,11 @@ static struct node *choose_node(void)
 
     if (random_percent(50)) {
         FOR_NODES(node) {
-            chosen = lbtrafficd_answers_for(node, address) ? node : chosen;
+            bool has_it = address->network == NETWORK_BGP
+                              ? node->id == store_record(address)->holder.member_id
+                              : lbtrafficd_answers_for(node, address);
+
+            chosen = has_it ? node : chosen;
         }
     }
     return chosen;
@@ -337,11 +396,11 @@ void faults_begin_one(void)
 {
     struct fault fault = {.kind = choose_kind(), .end_ms = NEVER};
 
-    if (fault.kind < SPLIT) {
+    if ((kinds[fault.kind].scope & OF_NODE) != 0) {
         fault.node = choose_node();
     }
-    if (fault.kind >= UNPLUGGED && fault.kind < FIRST_BACKEND_DOWN) {
-        fault.link = random_below(world.n_links);
+    if ((kinds[fault.kind].scope & OF_LINK) != 0) {
+        fault.link = random_below(kinds[fault.kind].need == BGP ? world.n_uplinks : world.n_links);
     }
     fault.percent = RANDOM_OF(5, 30, 60, 90);
     if (kinds[fault.kind].is_burst || random_percent(20)) {
@@ -357,6 +416,7 @@ static unsigned get_harmless_stall_ms(void)
     FOR_ADDRESSES(address) {
         failover_ms = MIN(failover_ms, world_failover_ms(address->network));
     }
+    failover_ms = world.n_uplinks > 0 ? MIN(failover_ms, world.hold_ms) : failover_ms;
     return failover_ms - MIN(failover_ms / 2, 400);
 }
 
@@ -365,6 +425,9 @@ void faults_begin_harmless(void)
     struct fault fault = {.kind = (enum kind)RANDOM_OF(TRAFFIC_STOPPED, STORE_KILLED, STALL),
                           .is_harmless = true};
 
+    if (world.n_uplinks > 0 && random_percent(25)) {
+        fault.kind = ROUTING_KILLED;
+    }
     fault.node = choose_node();
     fault.end_ms = world.now_ms + 1 +
                    random_below(fault.kind == STALL ? get_harmless_stall_ms() : RESTART_MS_MAX);
@@ -380,6 +443,11 @@ bool faults_end_one(void)
     }
     end(random_below((unsigned)n_active));
     return true;
+}
+
+unsigned faults_count(void)
+{
+    return (unsigned)n_active;
 }
 
 static bool awaits_daemon(const struct node *node)

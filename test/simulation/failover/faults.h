@@ -21,6 +21,8 @@ void faults_tick(void);
 /* True: a fault will end by itself, or a daemon is about to start or stop. */
 bool faults_are_changing(void);
 
+unsigned faults_count(void);
+
 /* Kills all daemons. */
 void faults_power_off(void);
 

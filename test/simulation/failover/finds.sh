@@ -1,5 +1,5 @@
 #!/bin/bash
-# With an old fault put back, the random search finds a broken rule. Without it, the same seed holds.
+# With a fault put into the product, the random search finds a broken rule. Without it, the same seed holds.
 set -u
 folder=test/simulation/failover
 
@@ -24,3 +24,4 @@ expect() {
 expect silent-restart "unknown holder" 885
 expect old-finding "needless move" 3287
 expect empty-server "not served" 6
+expect parting-offers "needless move" 455

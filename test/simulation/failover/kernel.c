@@ -1,13 +1,11 @@
 #include "test/simulation/failover/kernel.h"
 
-#include "rules/traffic_body.h"
+#include "test/simulation/failover/exports.h"
+#include "test/simulation/failover/routes.h"
 #include "test/simulation/failover/wire.h"
-#include "traffic/bgp/offers.h"
-#include "traffic/bgp/uplinks.h"
-#include "traffic/decisions/target_routes.h"
 #include "traffic/kernel/forwarding.h"
 #include "traffic/kernel/mute.h"
-#include "traffic/link/link.h"
+#include "traffic/link/frame_socket.h"
 #include "traffic/net/addresses.h"
 #include "traffic/net/inventory.h"
 
@@ -18,17 +16,14 @@
 
 #define NOTIFICATIONS_FD (FD_FIRST + N_FRAME_SOCKETS)
 
-#define OFFER_RENEWAL_MS  1000
-#define OFFER_LIFETIME_MS 3000
-#define OFFER_PARTING_MS  5000
+#define BOND_PORT_FIRST 10 /* The index of the first interface in a bond. */
 
 static struct kernel {
     bool translates[ADDRESSES_MAX];
     uint64_t floats_until_ms[ADDRESSES_MAX];
     uint64_t
         vouched_until_ms[ADDRESSES_MAX]; /* The kernel is mute for MUTE_S from then. 0: never. */
-    enum offer_rank offers[ADDRESSES_MAX];
-    uint64_t offers_until_ms;
+    bool has_bond_fault[LINKS_MAX];
     uint32_t n_carrier_changes[LINKS_MAX];
 
     /* Of the running lbtrafficd. */
@@ -38,8 +33,6 @@ static struct kernel {
     uint64_t n_commits;
     bool has_committed;
     struct wakeup commit;
-    struct wakeup offer_renewal;
-    struct link *link;
 } kernels[NODES_MAX];
 
 static struct kernel *own(void)
@@ -58,6 +51,7 @@ static unsigned index_of(const struct ip *ip)
 void kernel_reset(const struct node *node)
 {
     kernels[node->index] = (struct kernel){0};
+    exports_delete_bridges(node);
 }
 
 void kernel_flush_rules(const struct node *node)
@@ -67,11 +61,30 @@ void kernel_flush_rules(const struct node *node)
     memset(kernels[node->index].vouched_until_ms, 0, sizeof kernels->vouched_until_ms);
 }
 
+static void notify(struct node *node)
+{
+    process_set_readable(&node->lbtrafficd, NOTIFICATIONS_FD);
+    routes_note_change(node);
+}
+
 void kernel_set_carrier(struct node *node, unsigned link, bool has_carrier)
 {
     wire_port(node, link)->is_unplugged = !has_carrier;
     kernels[node->index].n_carrier_changes[link]++;
-    process_set_readable(&node->lbtrafficd, NOTIFICATIONS_FD);
+    notify(node);
+}
+
+void kernel_set_bond_fault(struct node *node, unsigned link, bool has_fault)
+{
+    if (kernels[node->index].has_bond_fault[link] != has_fault) {
+        kernels[node->index].has_bond_fault[link] = has_fault;
+        notify(node);
+    }
+}
+
+bool kernel_has_bond_fault(const struct node *node, unsigned link)
+{
+    return kernels[node->index].has_bond_fault[link];
 }
 
 static bool is_on_interface(const struct node *node, const struct address *address)
@@ -93,21 +106,30 @@ bool kernel_serves(const struct node *node, const struct address *address)
     return kernels[node->index].translates[address->index] || is_on_interface(node, address);
 }
 
-enum offer_rank kernel_offer(const struct node *node, const struct address *address)
-{
-    const struct kernel *kernel = &kernels[node->index];
-
-    return world.now_ms < kernel->offers_until_ms ? kernel->offers[address->index] : OFFER_NONE;
-}
-
 /* -- Interfaces ------------------------------------------------------------ */
+
+static void add_bond_ports(struct inventory *inventory, unsigned link)
+{
+    const struct interface *bond = &inventory->interfaces[link];
+
+    for (unsigned i = 0; i < 2; i++) {
+        struct interface *port = &inventory->interfaces[inventory->n_interfaces++];
+
+        port->index = BOND_PORT_FIRST + (int)(2 * link + i);
+        snprintf(port->name, sizeof port->name, "eth%u%c", link, i == 0 ? 'a' : 'b');
+        port->mac = bond->mac;
+        port->master = bond->index;
+        port->is_ethernet = port->is_up = port->is_port = true;
+        port->has_carrier = bond->has_carrier && (i == 0 || !own()->has_bond_fault[link]);
+    }
+}
 
 int inventory_read(struct inventory *inventory, struct error *error)
 {
     const struct node *node = running->node;
 
     (void)error;
-    inventory->interfaces = allocate(world.n_links * sizeof *inventory->interfaces);
+    inventory->interfaces = allocate(world.n_links * sizeof *inventory->interfaces * 3);
     inventory->addresses = allocate(world.n_links * sizeof *inventory->addresses * 2);
     for (unsigned link = 0; link < world.n_links; link++) {
         struct interface *interface = &inventory->interfaces[inventory->n_interfaces++];
@@ -116,6 +138,7 @@ int inventory_read(struct inventory *inventory, struct error *error)
         snprintf(interface->name, sizeof interface->name, "eth%u", link);
         interface->mac = wire_port(node, link)->mac;
         interface->is_ethernet = interface->is_up = true;
+        interface->is_bond = world.has_bonds;
         interface->forwards_ipv4 = interface->forwards_ipv6 = interface->has_ipv6 = true;
         interface->has_carrier = !wire_port(node, link)->is_unplugged;
         interface->n_carrier_changes = own()->n_carrier_changes[link];
@@ -125,6 +148,9 @@ int inventory_read(struct inventory *inventory, struct error *error)
             interface->ipv4, {interface->ipv4, 24}, interface->index, RT_SCOPE_UNIVERSE};
         inventory->addresses[inventory->n_addresses++] = (struct interface_address){
             interface->ipv6, {interface->ipv6, 64}, interface->index, RT_SCOPE_UNIVERSE};
+    }
+    for (unsigned link = 0; link < world.n_links && world.has_bonds; link++) {
+        add_bond_ports(inventory, link);
     }
     qsort(inventory->addresses, inventory->n_addresses, sizeof *inventory->addresses,
           inventory_compare_addresses);
@@ -258,114 +284,4 @@ bool forwarding_vouch(struct forwarding *forwarding, const struct ip *address, u
             vouch_s == 0 ? 0 : world.now_ms + vouch_s * UINT64_C(1000);
     }
     return own()->has_committed;
-}
-
-/* -- Offers ---------------------------------------------------------------- */
-
-static void renew_offers(struct wakeup *wakeup)
-{
-    own()->offers_until_ms = world.now_ms + OFFER_LIFETIME_MS;
-    wakeup_set(wakeup, OFFER_RENEWAL_MS, renew_offers);
-}
-
-void offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct exported_address *shown),
-                 void *data, struct offers **ret_offers)
-{
-    (void)loop;
-    FOR_ADDRESSES(address) {
-        const struct exported_address shown = {{address->ip, address->ip.family == 4 ? 32 : 128},
-                                               kernel_offer(running->node, address)};
-
-        own()->offers[address->index] =
-            shown.rank != OFFER_NONE && adopts(data, &shown) ? shown.rank : OFFER_NONE;
-    }
-    renew_offers(&own()->offer_renewal);
-    *ret_offers = (void *)own();
-}
-
-void offers_close(struct offers *offers, bool withdraws)
-{
-    (void)offers;
-    wakeup_cancel(&own()->offer_renewal);
-    if (running->runs) {
-        own()->offers_until_ms = withdraws ? 0 : world.now_ms + OFFER_PARTING_MS;
-    }
-}
-
-void offers_set(struct offers *offers, const struct exported_address *wanted)
-{
-    enum offer_rank *rank = &own()->offers[index_of(&wanted->subnet.address)];
-
-    (void)offers;
-    if (*rank != wanted->rank) {
-        TRACE("    %s offers %s: %s", running->node->name,
-              world_find_address(&wanted->subnet.address)->text, offer_rank_name(wanted->rank));
-    }
-    *rank = wanted->rank;
-}
-
-int uplinks_open(uv_loop_t *loop, const struct interfaces *interfaces,
-                 void (*on_changed)(void *data), void *data, struct uplinks **ret_uplinks,
-                 struct error *error)
-{
-    (void)loop;
-    (void)interfaces;
-    (void)on_changed;
-    (void)data;
-    (void)error;
-    *ret_uplinks = (void *)own();
-    return ERROR_NONE;
-}
-
-const char *uplinks_guess_name(const struct uplinks *uplinks, int family)
-{
-    (void)uplinks;
-    (void)family;
-    return "eth0";
-}
-
-/* The session ends when the router can't be reached. */
-bool uplinks_lack_peering(const struct uplinks *uplinks)
-{
-    (void)uplinks;
-    return !wire_connects(wire_port(running->node, 0), &wires[0].hosts[0].port);
-}
-
-/* -- Routes ---------------------------------------------------------------- */
-
-int target_routes_open(uv_loop_t *loop, struct link *link, struct prober *prober,
-                       struct target_routes **ret_target_routes, struct error *error)
-{
-    (void)loop;
-    (void)prober;
-    (void)error;
-    own()->link = link;
-    *ret_target_routes = (void *)own();
-    return ERROR_NONE;
-}
-
-/* The default route is on the first link. */
-void target_routes_expect_gateway(struct target_routes *target_routes, int family, uint32_t index)
-{
-    const struct ip gateway = world_ip(NETWORK_FRONT, family, HOST_ROUTER);
-
-    (void)target_routes;
-    if ((int)index == wire_interface(0)) {
-        link_expect_neighbour(own()->link, wire_interface(0), &gateway);
-    }
-}
-
-/* The backends are on the link of their address. */
-void target_routes_set(struct target_routes *target_routes, struct service_routes *service_routes,
-                       const struct service *service, const char *parent)
-{
-    const struct address *address = world_find_address(&service->address);
-
-    snprintf(service_routes->parent, sizeof service_routes->parent, "%s", parent);
-    for (size_t i = 0; i < service->n_ports; i++) {
-        link_expect_neighbour(own()->link, wire_interface(address->link),
-                              &service->ports[i].targets[0].address);
-    }
-    target_routes_expect_gateway(target_routes, address->ip.family,
-                                 (uint32_t)wire_interface(address->link));
 }

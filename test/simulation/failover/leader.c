@@ -121,6 +121,18 @@ json_t *leader_take_lease(const struct node *sender, const struct buffer *body)
                      links);
 }
 
+const struct lease *leader_get_lease(const struct node *node)
+{
+    const struct leases *leases =
+        store_has_quorum() ? assigner_leases(&daemons[replicas.leader->index].api) : NULL;
+    const struct leases_entry *entry = leases == NULL ? NULL : leases_find(leases, node->id);
+
+    return entry != NULL && entry->has_lease && entry->lease.body.phase == LEASE_SERVING &&
+                   clock_monotonic_us() < entry->renewed_us + LEASE_FRESH_MS * UINT64_C(1000)
+               ? &entry->lease
+               : NULL;
+}
+
 /* NULL: the report deletes the health. */
 static const char *write_health(const struct traffic_health *health)
 {

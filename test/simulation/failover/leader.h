@@ -8,6 +8,8 @@
 
 #include <jansson.h>
 
+struct lease;
+
 void lbstated_start(struct node *node);
 
 /* Does nothing unless it runs. */
@@ -15,6 +17,10 @@ void lbstated_end(struct node *node);
 
 /* Passes the newest revision to the leader's assigner. */
 void leader_note_commit(void);
+
+/* Returns the last lease of NODE, valid until a daemon runs. NULL: no leader has a fresh one that is
+ * serving. */
+const struct lease *leader_get_lease(const struct node *node);
 
 /* These need a quorum. */
 

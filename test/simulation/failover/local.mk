@@ -11,7 +11,7 @@ test_simulation_failover_simulate_SOURCES = $(failover_sources)
 test_simulation_failover_simulate_LDADD = $(failover_libraries)
 $(test_simulation_failover_simulate_OBJECTS): $(client_header)
 
-# Each of these has one file with an old fault in place of the real one.
+# Each of these has one file with a fault in place of the real one.
 failover_put_back = $(AM_V_GEN)$(MKDIR_P) $(@D) && \
 	$(SHELL) $(srcdir)/test/simulation/failover/put-back.sh
 
@@ -41,6 +41,15 @@ $(test_simulation_failover_with_empty_server_OBJECTS): $(client_header)
 test/simulation/failover/empty-server.c: src/traffic/decisions/vips.c test/simulation/failover/put-back.sh
 	$(failover_put_back) empty-server $(srcdir)/src/traffic/decisions/vips.c >$@.new && mv $@.new $@
 CLEANFILES += test/simulation/failover/empty-server.c
+
+test_tools += test/simulation/failover/with-parting-offers
+test_simulation_failover_with_parting_offers_SOURCES = $(failover_sources)
+nodist_test_simulation_failover_with_parting_offers_SOURCES = test/simulation/failover/parting-offers.c
+test_simulation_failover_with_parting_offers_LDADD = $(failover_libraries)
+$(test_simulation_failover_with_parting_offers_OBJECTS): $(client_header)
+test/simulation/failover/parting-offers.c: src/traffic/bgp/offers.c test/simulation/failover/put-back.sh
+	$(failover_put_back) parting-offers $(srcdir)/src/traffic/bgp/offers.c >$@.new && mv $@.new $@
+CLEANFILES += test/simulation/failover/parting-offers.c
 
 FAILOVER_SEEDS = 10000
 simulate-failover: test/simulation/failover/simulate

@@ -1,4 +1,6 @@
 /* Runs the simulation of the failover for a range of seeds. See README.md. */
+#include "test/simulation/failover/bgp.h"
+#include "test/simulation/failover/routes.h"
 #include "test/simulation/failover/faults.h"
 #include "test/simulation/failover/leader.h"
 #include "test/simulation/failover/orders.h"
@@ -52,6 +54,7 @@ static void tick(void)
     tick_ms += TICK_MS;
     faults_tick();
     store_tick();
+    bgp_tick();
     if (world.now_ms % 1000 == 0) {
         wire_ask();
     }
@@ -137,6 +140,8 @@ static void run_seed(uint64_t seed)
     world_reset(seed);
     tick_ms = world.now_ms;
     wire_reset();
+    routes_reset();
+    bgp_reset();
     store_reset(on_commit);
     rules_reset();
     faults_reset();

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Prints a source file with an old fault put back.
+# Prints a source file with a fault put in.
 #
 #   put-back.sh FAULT FILE
 set -eu
@@ -13,6 +13,9 @@ old-finding) # The leader trusts a finding about the previous version of a recor
     ;;
 empty-server) # An empty server passes for a recovered one that has deleted its addresses.
     edit='s/vips->catalog.has_had_network ? \(.*\) : 0,/\1,/'
+    ;;
+parting-offers) # A daemon that stops for a restart withdraws its offers.
+    edit='s/if (withdraws && offers->has_bridges &&/if (offers->has_bridges \&\&/'
     ;;
 esac
 if sed "$edit" "$2" | cmp -s - "$2"; then

@@ -1,5 +1,6 @@
 /* The requests of an lbtrafficd to its lbstated. It takes the place of traffic/net/caller.c. */
 #include "base/clock.h"
+#include "test/simulation/failover/daemon.h"
 #include "test/simulation/failover/leader.h"
 #include "test/simulation/failover/store.h"
 #include "traffic/session.h"
@@ -11,6 +12,8 @@
 #define RETRY_MS    40 /* lbstated waits for a leader until the request's time is over. */
 #define SLOW_MS_MAX 350
 #define EMPTY_ID    1 /* That of a server that has never been a member. */
+
+#define PARTNERS_PATH "/internal/traffic/partners/"
 
 struct peers {
     struct wakeup wakeup; /* First, for the callbacks. */
@@ -84,6 +87,24 @@ static void on_request(struct wakeup *wakeup)
     }
 }
 
+/* The path goes on with ID/served/ADDRESS. The request needs no leader. */
+static void on_question(struct wakeup *wakeup)
+{
+    struct peers *call = (struct peers *)wakeup;
+    const struct caller_options *options = &call->caller->options;
+    struct node *partner =
+        world_find_node(strtoll(options->path + strlen(PARTNERS_PATH), NULL, 10));
+    struct ip address;
+
+    if (partner != NULL && store_calls(running->node, partner) &&
+        process_is_awake(&partner->lbtrafficd) &&
+        ip_parse(strrchr(options->path, '/') + 1, &address)) {
+        respond(call, 200, lbtrafficd_tell_served(partner, &address), 1);
+    } else {
+        respond(call, 503, NULL, options->timeout_ms);
+    }
+}
+
 int caller_open(struct caller *caller, const struct caller_options *options, struct error *error)
 {
     (void)error;
@@ -106,6 +127,10 @@ int caller_send(struct caller *caller, struct error *error)
     assert(!caller->is_busy);
     caller->is_busy = true;
     caller->sent_us = clock_monotonic_us();
-    wakeup_set(&caller->peers->wakeup, 1 + random_below(3), on_request);
+    if (strncmp(caller->options.path, PARTNERS_PATH, strlen(PARTNERS_PATH)) == 0) {
+        wakeup_set(&caller->peers->wakeup, 1, on_question);
+    } else {
+        wakeup_set(&caller->peers->wakeup, 1 + random_below(3), on_request);
+    }
     return ERROR_NONE;
 }

@@ -1,5 +1,9 @@
 #include "test/simulation/failover/rules.h"
 
+#include "test/simulation/failover/reports.h"
+#include "test/simulation/failover/bgp.h"
+#include "test/simulation/failover/exports.h"
+#include "test/simulation/failover/routes.h"
 #include "rules/failover.h"
 #include "test/simulation/failover/backends.h"
 #include "test/simulation/failover/daemon.h"
@@ -16,6 +20,9 @@
 #define SERVED_MS              25000
 #define QUICK_MS               1500
 #define RECORDED_MS            20000
+#define WITHDRAWN_MS           10000
+
+#define OFFER_LIFETIME_MS 3000
 
 /* Since the address has had this holder. */
 #define KNOWN_MS            4000
@@ -87,14 +94,19 @@ static bool is_faulty(const struct node *node)
     return judge.n_faults[node->index] > 0 || world.now_ms < judge.excused_until_ms[node->index];
 }
 
-bool rules_are_calm(void)
+static bool has_faulty_node(void)
 {
-    bool is_calm = world.now_ms >= judge.changed_ms + CALM_MS;
+    bool has_any = false;
 
     FOR_NODES(node) {
-        is_calm &= !is_faulty(node);
+        has_any |= is_faulty(node);
     }
-    return is_calm;
+    return has_any;
+}
+
+bool rules_are_calm(void)
+{
+    return world.now_ms >= judge.changed_ms + CALM_MS && !has_faulty_node();
 }
 
 /* Returns a bit for each address that traffic.with connects to ADDRESS in STATE, and for itself. */
@@ -142,7 +154,7 @@ static bool attracts(const struct node *node, const struct address *address)
         return false;
     }
     return address->network == NETWORK_BGP
-               ? kernel_offer(node, address) != OFFER_NONE
+               ? exports_get_rank(node, address) != OFFER_NONE
                : lbtrafficd_answers_for(node, address) || kernel_answers_for(node, address);
 }
 
@@ -154,15 +166,12 @@ static bool is_reached(const struct node *node, const struct host *host)
 /* Returns the node that HOST should send the clients of ADDRESS to, or NULL. */
 static const struct node *find_answerer(const struct host *host, const struct address *address)
 {
-    const struct node *best = NULL;
-
     FOR_NODES(node) {
-        if (attracts(node, address) && is_reached(node, host) &&
-            (best == NULL || kernel_offer(node, address) > kernel_offer(best, address))) {
-            best = node;
+        if (attracts(node, address) && is_reached(node, host)) {
+            return node;
         }
     }
-    return best;
+    return NULL;
 }
 
 static void check_one_holder(const struct address *address)
@@ -285,14 +294,33 @@ static bool passes(const struct node *node, const struct address *address)
     return backends_are_reached(node, address) || lacks_backends(address);
 }
 
+/* Behind BGP the backends may be on another link than the clients. */
+static bool reaches_backends(const struct node *node, const struct address *address)
+{
+    return address->is_checked ? backends_are_reached(node, address)
+                               : is_reached(node, &wires[address->link].hosts[1]);
+}
+
+static bool can_announce(const struct node *node)
+{
+    bool can = false;
+
+    for (unsigned link = 0; link < world.n_uplinks; link++) {
+        can |= bgp_can_talk(node, link) && routes_connect_clients(node, link);
+    }
+    return can && !exports_are_blocked(node);
+}
+
 static bool can_serve(const struct node *node, const struct address *address)
 {
-    /* Behind BGP, an address without any backend may be withdrawn. */
-    if (address->network == NETWORK_BGP && address->is_checked && lacks_backends(address)) {
+    if (!process_is_awake(&node->lbtrafficd)) {
         return false;
     }
-    return process_is_awake(&node->lbtrafficd) && passes(node, address) &&
-           is_reached(node, &wires[address->link].hosts[0]);
+    /* Behind BGP, an address without any backend may be withdrawn. */
+    return address->network == NETWORK_BGP
+               ? can_announce(node) && reaches_backends(node, address) &&
+                     !(address->is_checked && lacks_backends(address))
+               : passes(node, address) && routes_connect_clients(node, address->link);
 }
 
 static bool is_confirmed(const struct node *node)
@@ -380,7 +408,7 @@ static const char *find_refusal(const struct node *node, const struct address *a
     }
     known = store_at(watch_revision(node));
     if (is_evacuated(node) &&
-        (holder != NULL || address->network == NETWORK_BGP || hears_willing_node(node, address) ||
+        (holder != NULL || hears_willing_node(node, address) ||
          (store_record(address)->holder.member_id == 0 && has_serving_member(address)))) {
         return "refusal: the node is evacuated, and another one answers";
     }
@@ -418,11 +446,20 @@ static const char *find_refusal(const struct node *node, const struct address *a
 }
 
 /* HOLDER answers the router, or is NULL. Each further node may add its turn. */
-static uint64_t get_served_ms(const struct address *address, const struct node *holder)
+static uint64_t get_served_ms(const struct node *holder)
 {
-    return judge.expects_quick_failover && holder == NULL && address->network != NETWORK_BGP
+    return judge.expects_quick_failover && holder == NULL
                ? QUICK_MS + FAILOVER_TURN_MS * (uint64_t)(world.n_nodes - 2)
                : SERVED_MS;
+}
+
+static void count_refusal(const struct address *address, const char *refusal)
+{
+    if (refusal != NULL && refusal != judge.addresses[address->index].refusal) {
+        TRACE("%s: %s", address->text, refusal);
+        world_count(refusal);
+        judge.addresses[address->index].refusal = refusal;
+    }
 }
 
 static void check_served(const struct address *address)
@@ -431,7 +468,8 @@ static void check_served(const struct address *address)
     uint64_t *served_ms = &judge.addresses[address->index].served_ms;
     const char *refusal = NULL;
 
-    if (holder != NULL && kernel_serves(holder, address) && passes(holder, address)) {
+    if (holder != NULL && kernel_serves(holder, address) && passes(holder, address) &&
+        routes_connect_clients(holder, address->link)) {
         *served_ms = world.now_ms;
         judge.addresses[address->index].refusal = NULL;
         return;
@@ -442,7 +480,7 @@ static void check_served(const struct address *address)
         }
         refusal = find_refusal(node, address, holder);
         if (refusal == NULL) {
-            if (is_overdue(judge.changed_ms, get_served_ms(address, holder)) &&
+            if (is_overdue(judge.changed_ms, get_served_ms(holder)) &&
                 world.now_ms > *served_ms + HAND_OVER_MS) {
                 world_fail("not served: %s could serve %s, but %s%s", node->name, address->text,
                            holder == NULL ? "no node answers" : "its clients fail at ",
@@ -452,11 +490,175 @@ static void check_served(const struct address *address)
         }
     }
     *served_ms = world.now_ms;
-    if (refusal != NULL && refusal != judge.addresses[address->index].refusal) {
-        TRACE("%s: %s", address->text, refusal);
-        world_count(refusal);
-        judge.addresses[address->index].refusal = refusal;
+    count_refusal(address, refusal);
+}
+
+/* -- Behind BGP ------------------------------------------------------------ */
+
+static bool is_routed(const struct address *address)
+{
+    unsigned hops = 0;
+
+    for (unsigned link = 0; link < world.n_uplinks; link++) {
+        hops |= bgp_get_next_hops(link, address);
     }
+    return hops != 0;
+}
+
+/* Returns a node at which some of the clients that a router sends to it fail, or NULL. */
+static const struct node *find_failing_hop(const struct address *address)
+{
+    for (unsigned link = 0; link < world.n_uplinks; link++) {
+        unsigned hops = bgp_get_next_hops(link, address);
+
+        FOR_NODES(node) {
+            if ((hops & 1U << node->index) != 0 &&
+                (!kernel_serves(node, address) || node->is_stalled ||
+                 !routes_connect_clients(node, link) || !reaches_backends(node, address))) {
+                return node;
+            }
+        }
+    }
+    return NULL;
+}
+
+static unsigned count_heard(const struct node *node, unsigned link)
+{
+    unsigned n = 0;
+
+    FOR_NODES(other) {
+        n += other != node && process_is_awake(&other->lbtrafficd) && watch_revision(other) > 0 &&
+             wire_connects(wire_port(node, link), wire_port(other, link));
+    }
+    return n;
+}
+
+/* HOP has lost its link to the backends of ADDRESS, which has no checks. */
+static const char *find_unchecked_refusal(const struct node *node, const struct address *address,
+                                          const struct node *hop)
+{
+    if (!is_confirmed(hop) && !world.has_whole_routes && watch_revision(hop) > 0 &&
+        store_at(watch_revision(hop))->records[address->index].holder.member_id == hop->id &&
+        exports_get_rank(hop, address) == OFFER_STANDBY) {
+        return "refusal: no leader, and the holder of an address without checks stays a standby";
+    }
+    /* Only hellos tell, and those go to no backends on the usual uplink. */
+    if (!wire_port(hop, address->link)->is_unplugged &&
+        (address->link == 0 || !is_confirmed(node) ||
+         count_heard(node, address->link) <= count_heard(hop, address->link))) {
+        return "refusal: no checks, and nothing shows which link to the backends is dead";
+    }
+    return NULL;
+}
+
+/* As find_refusal(). Clients fail at HOP. That is NULL if no router has a route. */
+static const char *find_routed_refusal(const struct node *node, const struct address *address,
+                                       const struct node *hop)
+{
+    if (watch_revision(node) == 0) {
+        return "refusal: the node has no records";
+    }
+    if (is_evacuated(node)) {
+        return "refusal: the node is evacuated, and the address is behind BGP";
+    }
+    if (!store_at(watch_revision(node))->records[address->index].exists) {
+        return "refusal: no leader, and the node hasn't learnt of the address";
+    }
+    /* The holder goes on offering until the leader has moved the group. */
+    FOR_GROUP(tied, store_head(), address) {
+        if (hop != NULL && hop->id == store_record(address)->holder.member_id &&
+            can_announce(hop) && tied != address &&
+            (!can_serve(node, tied) || has_dead_port(tied))) {
+            return "refusal: the node can't serve a tied address";
+        }
+    }
+    if (hop != NULL && can_announce(hop) && !address->is_checked &&
+        !reaches_backends(hop, address)) {
+        return find_unchecked_refusal(node, address, hop);
+    }
+    return NULL;
+}
+
+/* After a plain fault the router must end the session, or the offer must expire. */
+static uint64_t get_routed_ms(void)
+{
+    return judge.expects_quick_failover ? MAX(world.hold_ms, OFFER_LIFETIME_MS) + QUICK_MS
+                                        : SERVED_MS + world.hold_ms;
+}
+
+static void check_routed(const struct address *address)
+{
+    const struct node *hop = find_failing_hop(address);
+    uint64_t *served_ms = &judge.addresses[address->index].served_ms;
+    const char *refusal = NULL;
+
+    if (hop == NULL && is_routed(address)) {
+        *served_ms = world.now_ms;
+        judge.addresses[address->index].refusal = NULL;
+        return;
+    }
+    FOR_NODES(node) {
+        if (!can_serve(node, address)) {
+            continue;
+        }
+        refusal = find_routed_refusal(node, address, hop);
+        if (refusal == NULL) {
+            if (is_overdue(judge.changed_ms, get_routed_ms()) &&
+                world.now_ms > *served_ms + HAND_OVER_MS) {
+                world_fail("not served: %s could serve %s, but %s%s", node->name, address->text,
+                           hop == NULL ? "no router has a route" : "its clients fail at ",
+                           hop == NULL ? "" : hop->name);
+            }
+            return;
+        }
+    }
+    *served_ms = world.now_ms;
+    count_refusal(address, refusal);
+}
+
+/* True: a route to ADDRESS would keep its clients from another site. */
+static bool is_unwanted(const struct address *address)
+{
+    return !store_record(address)->exists || (address->withdraws && lacks_backends(address));
+}
+
+static void check_withdrawn(const struct address *address)
+{
+    bool is_wanted = !is_unwanted(address);
+
+    FOR_ADDRESSES(i) {
+        is_wanted |= world.has_whole_routes && i->network == NETWORK_BGP &&
+                     i->ip.family == address->ip.family && !is_unwanted(i);
+    }
+    FOR_NODES(node) {
+        /* A node without a leader may have older records. */
+        if (node->lbtrafficd.runs && (is_wanted || !is_confirmed(node))) {
+            continue;
+        }
+        for (unsigned link = 0; link < world.n_uplinks; link++) {
+            if (bgp_get_rank(node, link, address) != OFFER_NONE &&
+                is_overdue(judge.changed_ms, WITHDRAWN_MS + world.hold_ms)) {
+                world_fail("stale route: the router still has %s from %s", address->text,
+                           node->name);
+            }
+        }
+    }
+}
+
+/* True: a router has a session with HOLDER, but sends it no clients of ADDRESS. The fault of any node
+ * may change who shares a whole route. */
+static bool is_routed_away(const struct node *holder, const struct address *address)
+{
+    bool is_away = false;
+
+    if (address->network != NETWORK_BGP || address->withdraws ||
+        (world.has_whole_routes && has_faulty_node())) {
+        return false;
+    }
+    for (unsigned link = 0; link < world.n_uplinks; link++) {
+        is_away |= bgp_has_session(holder, link) && !bgp_is_next_hop(holder, link, address);
+    }
+    return is_away;
 }
 
 /* -- Moves ----------------------------------------------------------------- */
@@ -496,7 +698,8 @@ static void check_kept(const struct address *address)
         *keeper = NULL;
     } else if (*keeper == NULL) {
         bool is_settled = holder != NULL && !is_faulty(holder) && attracts(holder, address) &&
-                          kernel_serves(holder, address) && !is_apart(address);
+                          kernel_serves(holder, address) && !is_apart(address) &&
+                          !is_routed_away(holder, address);
 
         *keeper = is_settled ? holder : NULL;
     } else if (holder != *keeper) {
@@ -504,18 +707,42 @@ static void check_kept(const struct address *address)
                    (*keeper)->name);
     } else if (!kernel_serves(holder, address)) {
         world_fail("needless move: %s has given up %s", holder->name, address->text);
+    } else if (is_routed_away(holder, address)) {
+        world_fail("needless move: the router has turned %s away from %s", address->text,
+                   holder->name);
     }
+}
+
+static bool has_faults(void)
+{
+    bool has_any = false;
+
+    FOR_NODES(node) {
+        has_any |= judge.n_faults[node->index] > store_head()->is_evacuated[node->index];
+    }
+    return has_any;
+}
+
+/* NULL: there is none, or the nodes share the clients of a whole route. */
+static const struct node *find_receiver(const struct address *address)
+{
+    if (address->network != NETWORK_BGP) {
+        return find_answerer(wire_router(address->link), address);
+    }
+    FOR_NODES(node) {
+        if (!world.has_whole_routes && node->id != store_record(address)->holder.member_id &&
+            bgp_is_next_hop(node, 0, address)) {
+            return node;
+        }
+    }
+    return NULL;
 }
 
 static void check_recorded(const struct address *address)
 {
-    const struct node *answerer = find_answerer(&wires[address->link].hosts[0], address);
-    bool has_faults = false;
+    const struct node *answerer = has_faults() ? NULL : find_receiver(address);
 
-    FOR_NODES(node) {
-        has_faults |= judge.n_faults[node->index] > store_head()->is_evacuated[node->index];
-    }
-    if (!has_faults && answerer != NULL && !store_head()->is_evacuated[answerer->index] &&
+    if (answerer != NULL && !store_head()->is_evacuated[answerer->index] &&
         answerer->id != store_record(address)->holder.member_id &&
         is_overdue(judge.changed_ms, RECORDED_MS)) {
         world_fail("wrong record: %s answers for %s, but isn't its holder", answerer->name,
@@ -527,6 +754,9 @@ bool rules_check(void)
 {
     judge.holds = true;
     FOR_ADDRESSES(address) {
+        if (address->network == NETWORK_BGP) {
+            check_withdrawn(address);
+        }
         if (!store_record(address)->exists) {
             judge.addresses[address->index].keeper = NULL;
             continue;
@@ -540,9 +770,9 @@ bool rules_check(void)
         FOR_NODES(node) {
             judge.addresses[address->index].has_attracted[node->index] = attracts(node, address);
         }
-        check_served(address);
+        (address->network == NETWORK_BGP ? check_routed : check_served)(address);
         check_kept(address);
         check_recorded(address);
     }
-    return judge.holds;
+    return reports_check(world.now_ms - judge.changed_ms) && judge.holds;
 }

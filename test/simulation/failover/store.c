@@ -45,8 +45,7 @@ static bool takes_part(const struct node *node)
     return process_is_awake(&node->lbstated) && !replicas.members[node->index].is_emptied;
 }
 
-/* True: FROM can send requests to TO. */
-static bool calls(const struct node *from, const struct node *to)
+bool store_calls(const struct node *from, const struct node *to)
 {
     const struct member *a = &replicas.members[from->index];
     const struct member *b = &replicas.members[to->index];
@@ -66,7 +65,7 @@ static bool has_majority(const struct node *candidate)
     FOR_NODES(node) {
         if (!store_head()->is_evacuated[node->index]) {
             n_voters++;
-            n_votes += calls(candidate, node) && calls(node, candidate);
+            n_votes += store_calls(candidate, node) && store_calls(node, candidate);
         }
     }
     return 2 * n_votes > n_voters;
@@ -79,13 +78,13 @@ bool store_has_quorum(void)
 
 bool store_reaches_leader(const struct node *node)
 {
-    return store_has_quorum() && calls(node, replicas.leader);
+    return store_has_quorum() && store_calls(node, replicas.leader);
 }
 
 static void replicate(void)
 {
     FOR_NODES(node) {
-        if (calls(replicas.leader, node)) {
+        if (store_calls(replicas.leader, node)) {
             replicas.copies[node->index] = head;
         }
     }

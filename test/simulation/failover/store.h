@@ -57,6 +57,9 @@ static inline const struct record *store_record(const struct address *address)
     return &store_head()->records[address->index];
 }
 
+/* True: the lbstated of FROM can send requests to that of TO. */
+bool store_calls(const struct node *from, const struct node *to);
+
 /* True: there is a leader that a majority confirms. */
 bool store_has_quorum(void);
 

@@ -78,7 +78,9 @@ static void write_networks(struct buffer *out, int64_t revision)
                           "\"%s/124\",\"" FAILOVER_KEY "\":\"%u\"%s}}}\n",
                           format(i, 4, HOST_LISTEN, texts[0]), format(i, 6, HOST_LISTEN, texts[1]),
                           world_failover_ms(i),
-                          i == NETWORK_BGP ? ",\"traffic.announce\":\"bgp\"" : "");
+                          i != NETWORK_BGP         ? ""
+                          : world.has_whole_routes ? ",\"traffic.announce\":\"bgp-routes\""
+                                                   : ",\"traffic.announce\":\"bgp\"");
         }
     }
 }
@@ -91,9 +93,10 @@ static void write_record(struct buffer *out, const struct address *address,
 
     buffer_printf(out,
                   "{\"listen_address\":\"%s\",\"revision\":%" PRId64
-                  ",\"config\":{\"traffic.with\":\"%s\"%s%s}",
+                  ",\"config\":{\"traffic.with\":\"%s\"%s%s%s}",
                   address->text, record->revision, record->with == NULL ? "" : record->with->text,
                   address->is_checked ? CHECK_KEYS : "",
+                  address->withdraws ? ",\"traffic.withdraw\":\"true\"" : "",
                   address->is_checked && address->is_floating ? ",\"healthcheck.port\":\"80\""
                                                               : "");
     if (!address->is_floating) {

@@ -81,6 +81,12 @@ bool wire_connects(const struct port *a, const struct port *b)
     return carries(a, b) && carries(b, a);
 }
 
+bool wire_resolves(const struct node *node, const struct host *host)
+{
+    return !host->ignores[node->index] &&
+           wire_connects(wire_port(node, host->port.link), &host->port);
+}
+
 static struct flight *flight_of(struct queue *link)
 {
     return queue_object(link, struct flight, link);
@@ -145,6 +151,32 @@ static bool is_address_of(const struct ip *ip, unsigned link, unsigned number)
     return ip_compare(ip, &own) == 0;
 }
 
+static bool has_address(const struct host *host, const struct ip *ip)
+{
+    return is_address_of(ip, host->port.link, host->number) ||
+           (host->number == HOST_BACKEND && is_address_of(ip, host->port.link, HOST_BACKEND + 1));
+}
+
+const struct host *wire_find_host(unsigned link, const struct ip *ip)
+{
+    for (unsigned i = 0; i < wires[link].n_hosts; i++) {
+        if (has_address(&wires[link].hosts[i], ip)) {
+            return &wires[link].hosts[i];
+        }
+    }
+    return NULL;
+}
+
+static bool ignores(const struct host *host, const struct port *from)
+{
+    FOR_NODES(node) {
+        if (from == wire_port(node, from->link)) {
+            return host->ignores[node->index];
+        }
+    }
+    return false;
+}
+
 static void pass_to_node(struct node *node, const struct port *port, const struct frame *frame)
 {
     const struct address *address = world_find_address(&frame->address);
@@ -179,9 +211,7 @@ static void pass_to_host(struct host *host, const struct port *from, const struc
     const struct address *address = world_find_address(&frame->address);
     unsigned link = host->port.link;
 
-    if (is_request(frame) && (is_address_of(&frame->address, link, host->number) ||
-                              (host->number == HOST_BACKEND &&
-                               is_address_of(&frame->address, link, HOST_BACKEND + 1)))) {
+    if (is_request(frame) && has_address(host, &frame->address) && !ignores(host, from)) {
         answer(&host->port, frame);
     } else if (frame->kind == FRAME_CLAIM && !frame->is_private && address != NULL) {
         const struct node *node = &world.nodes[from - wires[link].ports];
@@ -316,7 +346,7 @@ static void trace_frame(const struct frame *frame)
 
 int frame_socket_send(int fd, int interface, const struct frame *frame, struct error *error)
 {
-    const struct port *port = wire_port(running->node, (unsigned)(interface - wire_interface(0)));
+    const struct port *port = wire_port(running->node, wire_link(interface));
     uint8_t bytes[FRAME_SIZE_MAX];
     struct frame parsed = *frame;
 

@@ -28,6 +28,9 @@ struct host {
     unsigned number; /* The last byte of its addresses. */
     struct port port;
     const struct node *entries[ADDRESSES_MAX]; /* NULL: it has none. */
+
+    /* Set by faults. It answers no ARP and no neighbour discovery of that node. */
+    bool ignores[NODES_MAX];
 };
 
 struct wire {
@@ -56,8 +59,24 @@ static inline int wire_interface(unsigned link)
     return (int)link + 2;
 }
 
+static inline unsigned wire_link(int interface)
+{
+    return (unsigned)(interface - wire_interface(0));
+}
+
+static inline struct host *wire_router(unsigned link)
+{
+    return &wires[link].hosts[0];
+}
+
+/* NULL: no host on LINK has IP. */
+const struct host *wire_find_host(unsigned link, const struct ip *ip);
+
 /* True: frames pass between A and B in both directions. */
 bool wire_connects(const struct port *a, const struct port *b);
+
+/* The same for NODE and HOST, and NODE can learn the host's MAC address. */
+bool wire_resolves(const struct node *node, const struct host *host);
 
 /* Returns when the next frame arrives, or NEVER. */
 uint64_t wire_due_ms(void);

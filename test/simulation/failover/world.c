@@ -13,7 +13,7 @@
 #include <string.h>
 
 #define START_MS   1000000 /* The product takes the time 0 for "never". */
-#define COUNTS_MAX 96
+#define COUNTS_MAX 128
 
 struct world world;
 
@@ -49,7 +49,7 @@ struct ip world_ip(enum network_id network, int family, unsigned host)
 
 const struct address *world_find_address(const struct ip *ip)
 {
-    unsigned index = ip->bytes[ip->family == 4 ? 3 : 15] - (unsigned)HOST_LISTEN;
+    unsigned index = world_host_of(ip) - (unsigned)HOST_LISTEN;
 
     return index < world.n_addresses && ip_compare(&world.addresses[index].ip, ip) == 0
                ? &world.addresses[index]
@@ -91,20 +91,33 @@ static void choose_address(struct address *address, bool has_bgp)
     *address = (struct address){.index = (unsigned)(address - world.addresses)};
     address->link = random_below(world.n_links);
     address->network = (enum network_id)address->link;
-    if (has_bgp && random_percent(50)) {
-        address->link = 0;
+    if (has_bgp && (address->index == 0 || random_percent(60))) {
         address->network = NETWORK_BGP;
     } else {
         address->is_floating = random_percent(25);
     }
     address->is_checked = random_percent(50);
+    address->withdraws = address->network == NETWORK_BGP && address->is_checked &&
+                         random_percent(30) && !world.has_whole_routes;
     address->ip = world_ip(address->network, family, HOST_LISTEN + address->index);
     ip_format(&address->ip, address->text);
 }
 
+static void choose_bgp(void)
+{
+    world.n_links = random_percent(45) ? 2 : world.n_links;
+    world.n_uplinks = 1 + random_below(world.n_links);
+    world.has_bonds = random_percent(25);
+    world.hold_ms = RANDOM_OF(150, 150, 900, 9000);
+    world.has_whole_routes = random_percent(35);
+    TRACE("BGP on %s, for %s; a silent session ends after %u ms",
+          world.n_uplinks == 1 ? "eth0" : "both links",
+          world.has_whole_routes ? "whole routes" : "single addresses", world.hold_ms);
+}
+
 void world_reset(uint64_t seed)
 {
-    bool has_bgp;
+    unsigned variant;
 
     rng_init(&rng, seed, 0);
     world = (struct world){.seed = seed,
@@ -117,16 +130,21 @@ void world_reset(uint64_t seed)
     world.has_cluster_link = random_percent(50);
     world.failover_ms = RANDOM_OF(800, 800, 800, 800, 800, 800, 120, 120, 3000, 10000);
     world.n_addresses = 1 + random_below(ADDRESSES_MAX);
-    has_bgp = random_percent(15);
-    TRACE("%u nodes%s on %s, %s; the members talk over %s; " FAILOVER_KEY "=%u", world.n_nodes,
+    variant = random_below(100);
+    world.has_bonds = variant < 10;
+    if (variant >= 45 && variant < 70) {
+        choose_bgp();
+    }
+    TRACE("%u nodes%s on %s%s, %s; the members talk over %s; " FAILOVER_KEY "=%u", world.n_nodes,
           world.nodes[2].only_votes ? ", of which n3 only votes," : "",
-          world.n_links == 1 ? "one link" : "two links",
+          world.n_links == 1 ? "one link" : "two links", world.has_bonds ? " with bonds" : "",
           world.has_two_switches ? "with two switches each" : "with one switch each",
           world.has_cluster_link ? "a link of their own" : "eth0", world.failover_ms);
     for (struct address *i = world.addresses; i < world.addresses + world.n_addresses; i++) {
-        choose_address(i, has_bgp);
-        TRACE("%s: %s%s%s", i->text, i->is_floating ? "floating" : "load balancer",
-              i->is_checked ? ", checked" : "", i->network == NETWORK_BGP ? ", behind BGP" : "");
+        choose_address(i, world.n_uplinks > 0);
+        TRACE("%s: %s on eth%u%s%s%s", i->text, i->is_floating ? "floating" : "load balancer",
+              i->link, i->is_checked ? ", checked" : "",
+              i->network == NETWORK_BGP ? ", behind BGP" : "", i->withdraws ? ", withdraws" : "");
     }
 }
 

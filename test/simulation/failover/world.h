@@ -32,9 +32,10 @@ struct address {
     struct ip ip;
     char text[IP_TEXT_SIZE];
     enum network_id network;
-    unsigned link; /* Of its clients and its backends. */
+    unsigned link; /* Of its backends, and without BGP of its clients. */
     bool is_floating;
     bool is_checked;
+    bool withdraws; /* The key traffic.withdraw. */
 };
 
 struct node {
@@ -60,6 +61,10 @@ struct world {
     bool has_two_switches;
     bool has_cluster_link; /* Otherwise the members talk over the first link. */
     unsigned failover_ms;  /* Of the first network. The others have the default. */
+    bool has_bonds;        /* Each interface is a bond of two links. */
+    unsigned n_uplinks; /* The first links, whose routers speak BGP. 0: no address is behind BGP. */
+    unsigned hold_ms;   /* A silent session ends after this time, with or without BFD. */
+    bool has_whole_routes; /* traffic.announce=bgp-routes. */
     bool has_failed;
 
     /* Of all runs. */
@@ -79,6 +84,11 @@ void world_reset(uint64_t seed);
 
 /* Returns the address with the last byte HOST in the subnet of NETWORK. FAMILY is 4 or 6. */
 struct ip world_ip(enum network_id network, int family, unsigned host);
+
+static inline unsigned world_host_of(const struct ip *ip)
+{
+    return ip->bytes[ip->family == 4 ? 3 : 15];
+}
 
 static inline unsigned world_failover_ms(enum network_id network)
 {

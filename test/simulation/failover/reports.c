@@ -1,0 +1,125 @@
+#include "test/simulation/failover/reports.h"
+
+#include "rules/finding.h"
+#include "rules/traffic_body.h"
+#include "test/simulation/failover/bgp.h"
+#include "test/simulation/failover/faults.h"
+#include "test/simulation/failover/kernel.h"
+#include "test/simulation/failover/leader.h"
+#include "test/simulation/failover/store.h"
+#include "test/simulation/failover/tries.h"
+
+#include <string.h>
+
+#define REPORTED_MS 20000
+
+/* ADDRESS is "" for a finding of the whole node. */
+static bool has_finding(const struct node *node, const char *address, enum finding_topic topic)
+{
+    const struct lease *lease = leader_get_lease(node);
+
+    for (size_t i = 0; lease != NULL && i < lease->body.n_findings; i++) {
+        const struct lease_finding *finding = &lease->body.findings[i];
+
+        if (strcmp(finding->topic, finding_topic_name(topic)) == 0 &&
+            strcmp(finding->address, address) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_dead_bond_link(const struct node *node)
+{
+    return kernel_has_bond_fault(node, 0) || kernel_has_bond_fault(node, 1);
+}
+
+static bool has_lost_one_uplink(const struct node *node)
+{
+    return world.n_uplinks == 2 && bgp_can_talk(node, 0) != bgp_can_talk(node, 1) &&
+           bgp_was_listed(node, bgp_can_talk(node, 0) ? 1 : 0);
+}
+
+/* Returns what is wrong with the lease of NODE, or NULL. */
+static const char *judge_node(const struct node *node)
+{
+    if (has_dead_bond_link(node) && !has_finding(node, "", FINDING_LINK)) {
+        return "the dead link of its bond";
+    }
+    if (has_lost_one_uplink(node) && !has_finding(node, "", FINDING_OFFER)) {
+        return "its lost uplink";
+    }
+    return NULL;
+}
+
+/* Some node must be a client of another one. */
+static bool is_tested(const struct address *address)
+{
+    unsigned n_willing = 0;
+
+    FOR_NODES(node) {
+        n_willing += !node->only_votes && !store_head()->is_evacuated[node->index];
+    }
+    return address->is_checked && store_record(address)->exists && n_willing > 1;
+}
+
+static bool fails_self_test(const struct address *address)
+{
+    bool fails = false;
+
+    FOR_NODES(node) {
+        fails |= has_finding(node, address->text, FINDING_SELF_TEST);
+    }
+    return fails;
+}
+
+static bool check_missing(bool is_overdue)
+{
+    FOR_NODES(node) {
+        const char *missing = leader_get_lease(node) == NULL ? NULL : judge_node(node);
+
+        if (missing != NULL && is_overdue) {
+            world_fail("missing finding: %s doesn't report %s", node->name, missing);
+        }
+        if (missing != NULL) {
+            return false;
+        }
+    }
+    FOR_ADDRESSES(address) {
+        if (tries_are_filtered && faults_count() == 1 && is_tested(address) &&
+            !fails_self_test(address)) {
+            if (is_overdue) {
+                world_fail("missing finding: no self-test of %s fails", address->text);
+            }
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool check_false(bool is_overdue)
+{
+    FOR_NODES(node) {
+        const char *subject =
+            has_finding(node, "", FINDING_LINK) || has_finding(node, "", FINDING_OFFER) ? "a link"
+                                                                                        : NULL;
+
+        FOR_ADDRESSES(address) {
+            subject = has_finding(node, address->text, FINDING_SELF_TEST) ? address->text : subject;
+        }
+        if (subject != NULL && is_overdue) {
+            world_fail("false finding: %s reports a fault of %s", node->name, subject);
+        }
+        if (subject != NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool reports_check(uint64_t quiet_ms)
+{
+    bool is_overdue = quiet_ms >= REPORTED_MS + world.hold_ms;
+
+    return faults_count() == 0 ? check_false(is_overdue) : check_missing(is_overdue);
+}
