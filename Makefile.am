@@ -59,6 +59,7 @@ include src/store/local.mk
 include src/records/local.mk
 include src/http/local.mk
 include src/cluster/local.mk
+include src/status/local.mk
 include src/api/local.mk
 include src/ui/local.mk
 include src/daemon/local.mk

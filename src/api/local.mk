@@ -1,6 +1,6 @@
 # Included by the Makefile.am at the top.
 noinst_LIBRARIES += libapi.a
-api_libraries = libapi.a $(cluster_libraries)
+api_libraries = libapi.a libstatus.a $(cluster_libraries)
 libapi_a_SOURCES = $(api_sources)
 EXTRA_DIST += src/api/README.md src/api/cluster/README.md src/api/records/README.md \
 	src/api/relay/README.md src/api/traffic/README.md src/api/watch/README.md

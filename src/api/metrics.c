@@ -431,7 +431,7 @@ static void read_traffic(struct api_call *call)
     request->kind = STORE_READ_LOCAL;
     request->no_wait = true;
     request->name = "traffic_metrics";
-    request->run = problems_find;
+    request->run = status_read;
     request->done = on_traffic_read;
     request->deadline_us = clock_monotonic_us() + TRAFFIC_TIMEOUT_US;
     store_submit(call->api->store, request);

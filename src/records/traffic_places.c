@@ -102,16 +102,6 @@ int traffic_places_of_member(struct store_tx *tx, int64_t member_id, bool only_s
     return query(tx, &of_member, params, ret_holdings, error);
 }
 
-const struct traffic_holding *traffic_places_find(const struct traffic_holdings *holdings,
-                                                  const char *address)
-{
-    const struct traffic_holding key = {.place.address = address};
-
-    return holdings->n == 0
-               ? NULL
-               : bsearch(&key, holdings->all, holdings->n, sizeof key, compare_holdings);
-}
-
 static int compare_to_report(const void *address, const void *report)
 {
     return strcmp(address, ((const struct health_report *)report)->health.listen_address);

@@ -6,20 +6,6 @@
 #include "records/traffic_summary.h"
 #include "rules/health.h"
 
-/* Load balancers that traffic_places_closed() decodes. */
-#define TRAFFIC_SUSPECTS_MAX 5000
-
-struct traffic_holding {
-    struct traffic_place place;
-    int64_t member_id;
-    bool is_stranded;
-};
-
-struct traffic_holdings {
-    struct traffic_holding *all; /* Ordered by the text of the address. */
-    size_t n;
-};
-
 /* ADDRESSES is a JSON array of canonical addresses. Those without a holder are left out. */
 MUST_CHECK int traffic_places_of_addresses(struct store_tx *tx, const char *addresses,
                                            struct traffic_holdings *ret_holdings,
@@ -29,10 +15,6 @@ MUST_CHECK int traffic_places_of_addresses(struct store_tx *tx, const char *addr
 MUST_CHECK int traffic_places_of_member(struct store_tx *tx, int64_t member_id, bool only_stranded,
                                         size_t limit, struct traffic_holdings *ret_holdings,
                                         struct error *error);
-
-/* NULL: HOLDINGS lacks the canonical ADDRESS. */
-const struct traffic_holding *traffic_places_find(const struct traffic_holdings *holdings,
-                                                  const char *address);
 
 struct traffic_closed_search {
     const char *member_ids;                 /* A JSON array. */

@@ -83,11 +83,3 @@ int traffic_routed_read(struct store_tx *tx, const struct traffic_summary *summa
     }
     return rv;
 }
-
-const struct routed_address *traffic_routed_find(const struct routed_addresses *routed,
-                                                 const char *address)
-{
-    const struct routed_address key = {.holding.place.address = address};
-
-    return routed->n == 0 ? NULL : bsearch(&key, routed->all, routed->n, sizeof key, compare);
-}

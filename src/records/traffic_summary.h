@@ -6,25 +6,9 @@
 #include "entity/traffic.h"
 #include "records/traffic_members.h"
 #include "rules/traffic_body.h"
-
-#define TRAFFIC_LISTED_MAX 100 /* Items of each list. */
+#include "rules/traffic_place.h"
 
 struct network;
-
-struct traffic_place {
-    const char *project;
-    const char *network;
-    const char *address;
-};
-
-struct traffic_listed_address {
-    struct traffic_place place;
-    const char *member; /* "": it has no holder. */
-    int64_t since;
-    bool is_stranded;
-    bool is_floating;
-    bool is_routed; /* Its network has traffic.announce=bgp. */
-};
 
 struct traffic_listed_target {
     struct traffic_place place;

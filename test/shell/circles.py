@@ -11,7 +11,7 @@ import subprocess
 import pytest
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-FOLDERS = ["api", "cluster", "ctl", "db", "node", "records", "store", "traffic"]
+FOLDERS = ["api", "cluster", "ctl", "db", "node", "records", "status", "store", "traffic"]
 
 
 def read_calls(objects):

@@ -1,6 +1,7 @@
 #include "api/traffic/moves.h"
 
 #include "base/log.h"
+#include "rules/lease_finding.h"
 
 /* Returns the member as the write has seen it. */
 static struct assignment_member find_standing(const struct store_assign_request *done,
@@ -12,25 +13,6 @@ static struct assignment_member find_standing(const struct store_assign_request 
         }
     }
     return (struct assignment_member){.standing = STANDING_KEEPING};
-}
-
-const char *moves_find_fault(const struct lease *lease, const struct ip *address)
-{
-    for (size_t i = 0; i < lease->body.n_refused; i++) {
-        if (ip_compare(&lease->refused[i], address) == 0) {
-            return lease->body.refused[i].reason;
-        }
-    }
-    for (size_t i = 0; i < lease->body.n_findings; i++) {
-        const struct lease_finding *finding = &lease->body.findings[i];
-        struct ip ip;
-
-        if (finding->severity == FINDING_UNFIT &&
-            (!ip_parse(finding->address, &ip) || ip_compare(&ip, address) == 0)) {
-            return finding->cause;
-        }
-    }
-    return NULL;
 }
 
 /* The texts come from the newest lease, because the write had only a copy without them. */
@@ -53,7 +35,7 @@ static const char *find_reason(const struct traffic_move *move,
         return lease != NULL && lease->body.failure[0] != '\0' ? lease->body.failure
                                                                : "Its lbtrafficd is silent";
     }
-    fault = lease != NULL ? moves_find_fault(lease, &move->ip) : NULL;
+    fault = lease != NULL ? lease_find_fault(lease, &move->ip) : NULL;
     if (fault != NULL) {
         return fault;
     }

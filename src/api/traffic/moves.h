@@ -14,9 +14,6 @@ struct moves {
     size_t n_stranded;
 };
 
-/* Returns the text of LEASE that refuses ADDRESS, or makes its node unfit for it. NULL: none does. */
-const char *moves_find_fault(const struct lease *lease, const struct ip *address);
-
 /* Logs the moves of DONE, which is committed, and counts them. */
 void moves_log(struct moves *moves, const struct store_assign_request *done,
                const struct leases *leases);

@@ -130,7 +130,7 @@ static void take_local(struct roster_member *member, struct api_call *call)
     uint64_t uptime_ms = (clock_monotonic_us() - api->started_us) / 1000;
 
     member->is_online = true;
-    member->is_new = uptime_ms < ROSTER_SILENT_MS;
+    member->is_new = uptime_ms < STATUS_SILENT_MS;
     member->is_lease_known |= !member->is_new;
     take_entry(member, assigner_own_lease(api), &call->http->arena);
     if (api->cluster != NULL) {
@@ -159,7 +159,7 @@ void handle_traffic_lease_get(struct api_call *call)
     json_write_object_begin(&response.json);
     json_write_member(&response.json, "copy", copy_trouble_name(own.copy_trouble));
     json_write_bool_member(&response.json, "never_had_traffic", own.never_had_traffic);
-    roster_write_lease(&response.json, &own, ROSTER_SILENT_MS);
+    roster_write_lease(&response.json, &own, STATUS_SILENT_MS);
     json_write_object_end(&response.json);
     response_send(&response, call, NULL, 0);
 }

@@ -6,15 +6,12 @@
 
 #include "api/api.h"
 #include "rules/traffic_body.h"
+#include "status/facts.h"
 
 /* How long members may take to tell their leases, and then their unstored health. With both,
  * `lbctl status` stays below 2 s. */
 #define ROSTER_WAIT_MS        600
 #define ROSTER_HEALTH_WAIT_MS 400
-
-/* An lbtrafficd without a lease for this long is silent. One that finds no leader sends a lease
- * each second. */
-#define ROSTER_SILENT_MS 2000
 
 struct roster_member {
     int64_t id;

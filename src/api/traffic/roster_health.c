@@ -177,7 +177,7 @@ void roster_health_gather(struct roster *roster, struct api_call *call,
         struct roster_member *member = &roster->members[i];
         struct question *question = &gathering->questions[i];
 
-        if (member->lease == NULL || member->age_ms >= ROSTER_SILENT_MS ||
+        if (member->lease == NULL || member->age_ms >= STATUS_SILENT_MS ||
             (i > 0 && call->api->peers == NULL)) {
             continue;
         }

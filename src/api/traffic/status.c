@@ -3,7 +3,7 @@
 
 #include "api/relay/relay.h"
 #include "api/response.h"
-#include "api/traffic/problems.h"
+#include "api/traffic/status_read.h"
 #include "entity/traffic.mapper.h"
 #include "records/frontends.h"
 #include "records/marked_backends.h"
@@ -23,15 +23,15 @@
 #define LEADER_WAIT_MS 200
 
 struct status_request {
-    struct problems_request found; /* First, for problems_find(). */
+    struct problems_request found; /* First, for status_read(). */
     struct marked_backends marked[N_MARKS];
     struct store_request locating;
 };
 
-static int read_status(struct store_request *request, struct store_tx *tx, struct error *error)
+static int read_all(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     struct status_request *r = (struct status_request *)request;
-    int rv = problems_find(request, tx, error);
+    int rv = status_read(request, tx, error);
 
     return rv != ERROR_NONE ? rv : store_marked_backends(tx, r->marked, error);
 }
@@ -51,17 +51,17 @@ static void write_members(struct json_writer *w, const struct problems_request *
         json_write_member(w, "name", member->name);
         json_write_bool_member(w, "evacuated", member->is_evacuated);
         json_write_integer_member(w, "held_addresses", member->n_held);
-        if (found->stand_ins[i] != NULL) {
-            json_write_member(w, "stand_in", found->stand_ins[i]);
+        if (found->result.members[i].stand_in != NULL) {
+            json_write_member(w, "stand_in", found->result.members[i].stand_in);
         }
-        if (found->lacks_health[i]) {
+        if (found->result.members[i].lacks_health) {
             json_write_bool_member(w, "health_unknown", true);
         }
         json_write_bool_member(w, "online", seen->is_online);
         if (roster->is_confirmed) {
             json_write_bool_member(w, "leads", seen->leads);
         }
-        roster_write_lease(w, seen, roster->is_confirmed ? LEASE_FRESH_MS : ROSTER_SILENT_MS);
+        roster_write_lease(w, seen, roster->is_confirmed ? LEASE_FRESH_MS : STATUS_SILENT_MS);
         json_write_object_end(w);
     }
     json_write_array_end(w);
@@ -96,9 +96,10 @@ static void write_stand_in(struct json_writer *w, const struct problems_request 
     const struct traffic_members *members = &found->summary.summary.members;
 
     for (size_t i = 0; i < members->n; i++) {
-        if (found->stand_ins[i] != NULL && (found->is_idle[i] || address->is_stranded) &&
+        if (found->result.members[i].stand_in != NULL &&
+            (found->result.members[i].is_idle || address->is_stranded) &&
             strcmp(members->all[i].name, address->member) == 0) {
-            json_write_member(w, "stand_in", found->stand_ins[i]);
+            json_write_member(w, "stand_in", found->result.members[i].stand_in);
         }
     }
 }
@@ -121,7 +122,7 @@ static void write_addresses(struct json_writer *w, const struct problems_request
             json_write_bool_member(w, "floating", true);
         }
         if (address->is_routed) {
-            write_offers(w, &summary->members, found->listed_ranks[i]);
+            write_offers(w, &summary->members, found->result.listed_ranks[i]);
         } else {
             write_stand_in(w, found, address);
         }
@@ -212,10 +213,10 @@ static void finish_status(struct api_call *call, struct store_request *done)
     json_write_object_begin(w);
     json_write_member(w, "member", api_location(call->api));
     json_write_bool_member(w, "own_view", r->found.is_own_view);
-    problems_write(w, &r->found.problems);
+    problems_write(w, &r->found.result.problems);
     json_write_integer_member(w, "served_addresses", summary->n_addresses);
-    json_write_integer_member(w, "unheld_addresses", r->found.problems.n_unheld);
-    json_write_integer_member(w, "unknown_addresses", r->found.problems.n_unknown);
+    json_write_integer_member(w, "unheld_addresses", r->found.result.problems.n_unheld);
+    json_write_integer_member(w, "unknown_addresses", r->found.result.problems.n_unknown);
     json_write_integer_member(w, "offline_targets", summary->offline.n_targets);
     json_write_integer_member(w, "offline_hosts", summary->offline.n_hosts);
     json_write_key(w, "members");
@@ -234,7 +235,7 @@ static void finish_status(struct api_call *call, struct store_request *done)
 static void on_roster(struct api_call *call)
 {
     static const struct request_type type = {
-        .reads_records = true, .run = read_status, .finish = finish_status};
+        .reads_records = true, .run = read_all, .finish = finish_status};
     struct status_request *r = call->data;
 
     if (call->api->cluster == NULL) {

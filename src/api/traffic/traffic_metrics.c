@@ -113,7 +113,7 @@ void traffic_metrics_write(struct buffer *out, const struct problems_request *fo
     static const char target[] = "lbstate_traffic_target_offline";
     static const char host[] = "lbstate_traffic_host_offline";
 
-    write_problems(out, found != NULL ? &found->problems : NULL);
+    write_problems(out, found != NULL ? &found->result.problems : NULL);
     prometheus_family(out, held, PROMETHEUS_GAUGE, "Listen addresses that the member holds.");
     for (size_t i = 0; summary != NULL && i < summary->members.n; i++) {
         const struct prometheus_label label = {"member", summary->members.all[i].name};

@@ -2,10 +2,10 @@
 #ifndef LBSTATE_API_TRAFFIC_TRAFFIC_METRICS_H
 #define LBSTATE_API_TRAFFIC_TRAFFIC_METRICS_H
 
-#include "api/traffic/problems.h"
+#include "api/traffic/status_read.h"
 #include "base/buffer.h"
 
-/* Prepares FOUND, which is zeroed, for problems_find(). Calls DONE, maybe before it returns. The
+/* Prepares FOUND, which is zeroed, for status_read(). Calls DONE, maybe before it returns. The
  * cluster must be open. */
 void traffic_metrics_prepare(struct problems_request *found, struct api_call *call,
                              void (*done)(struct api_call *call));

@@ -1,8 +1,9 @@
-#include "api/traffic/problem_offers.h"
+#include "status/problem_offers.h"
 
-#include "api/traffic/problem_self_tests.h"
 #include "rules/offer.h"
+#include "status/problem_self_tests.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -25,8 +26,8 @@ static const struct lease_offer_route *find_route(const struct search_node *node
 {
     const struct lease_offer_route *found = NULL;
 
-    for (size_t i = 0; node->is_running && i < node->body->n_offer_routes; i++) {
-        if (ip_subnet_contains(&node->seen->lease->offer_routes[i], address) &&
+    for (size_t i = 0; node_is_running(node) && i < node->body->n_offer_routes; i++) {
+        if (ip_subnet_contains(&node->member->lease->offer_routes[i], address) &&
             (found == NULL || found->fault[0] != '\0')) {
             found = &node->body->offer_routes[i];
         }
@@ -41,14 +42,14 @@ static bool find_rank(const struct search_node *node, const struct routed_addres
     const struct lease_body *body = node->body;
 
     for (size_t i = 0; i < body->n_offer_exceptions; i++) {
-        if (ip_compare(&node->seen->lease->offer_exceptions[i], address) == 0) {
+        if (ip_compare(&node->member->lease->offer_exceptions[i], address) == 0) {
             *ret_rank = body->offer_exceptions[i].rank;
             return true;
         }
     }
     if (!body->omits_exceptions) {
         *ret_rank = offer_usual_rank(
-            (struct offer_facts){.is_holder = routed->holding.member_id == node->stored->id,
+            (struct offer_facts){.is_holder = routed->holding.member_id == node->member->id,
                                  .is_direct = routed->is_direct,
                                  .is_willing = !body->offers_only_held,
                                  .is_stale = body->offers_stale});
@@ -66,7 +67,7 @@ static void survey(const struct problem_search *search, const struct routed_addr
     is_address = ip_parse(routed->holding.place.address, &out->address);
     for (size_t i = 0; i < search->n_nodes && is_address; i++) {
         const struct search_node *node = &search->nodes[i];
-        bool is_known = search_knows_daemon(node);
+        bool is_known = node_has_known_daemon(node);
 
         out->routes[i] = find_route(node, &out->address);
         if (out->routes[i] != NULL && out->routes[i]->fault[0] == '\0' &&
@@ -77,7 +78,7 @@ static void survey(const struct problem_search *search, const struct routed_addr
         }
         out->best = MAX(out->best, out->ranks[i]);
         out->unknown = !is_known && out->unknown == NULL ? node : out->unknown;
-        if (node->stored->id == routed->holding.member_id) {
+        if (node->member->id == routed->holding.member_id) {
             out->holder = node;
             out->is_holder_unknown = !is_known;
         }
@@ -100,7 +101,8 @@ static void add_fault(struct problem_search *search, const struct offerers *offe
     char cause[ERROR_MESSAGE_SIZE];
 
     if (offerers->best != OFFER_STANDBY || offerers->unknown == NULL ||
-        !search_lacks_leader(search) || lease_finding_has_trait(finding, TRAIT_AT_EVERY_NODE)) {
+        !nodes_lack_leader(search->facts) ||
+        lease_finding_has_trait(finding, TRAIT_AT_EVERY_NODE)) {
         search_add_place(search, search_add_text(search, PROBLEM_ERROR, node, text), place);
         return;
     }
@@ -200,11 +202,11 @@ static struct traffic_problem *explain_no_offer(struct problem_search *search,
 
     if (offerers->unknown != NULL) {
         code =
-            offerers->unknown->seen->is_new ? CODE_OFFER_UNKNOWN_AFTER_START : CODE_OFFER_UNKNOWN;
+            offerers->unknown->member->is_new ? CODE_OFFER_UNKNOWN_AFTER_START : CODE_OFFER_UNKNOWN;
         return search_add(search, code, offerers->unknown, NULL);
     }
     for (size_t i = 0; i < search->n_nodes; i++) {
-        if (!search->nodes[i].is_running) {
+        if (!node_is_running(&search->nodes[i])) {
             continue;
         }
         if (find_obstacle(&search->nodes[i], offerers->routes[i], address, &fields.reason,
@@ -214,7 +216,7 @@ static struct traffic_problem *explain_no_offer(struct problem_search *search,
         }
         code = CODE_NO_OFFER_IS_READY;
     }
-    search->request->problems.n_unheld++;
+    search->result->problems.n_unheld++;
     return search_add(search, code, NULL, &fields);
 }
 
@@ -224,7 +226,7 @@ static bool is_out_of_sight(const struct problem_search *search, const struct of
                             const struct routed_address *routed)
 {
     return offerers->best == OFFER_STANDBY && offerers->is_holder_unknown &&
-           search_lacks_leader(search) && !routed->is_direct && !routed->is_checked;
+           nodes_lack_leader(search->facts) && !routed->is_direct && !routed->is_checked;
 }
 
 /* A session over the other family may carry the address, too, and no node can tell. So this is a warning
@@ -250,7 +252,7 @@ static void check_sessions(struct problem_search *search, const struct offerers 
     if (!has[SESSIONS_OWN] && problem_self_tests_fail(search, place->address)) {
         code = CODE_BGP_SESSION_NEEDED;
     } else if (!has[SESSIONS_OWN] && has[SESSIONS_LOST]) {
-        bool is_uncertain = offerers->unknown != NULL && search_lacks_leader(search);
+        bool is_uncertain = offerers->unknown != NULL && nodes_lack_leader(search->facts);
 
         code = is_uncertain ? CODE_BGP_SESSION_MAYBE_LOST : CODE_BGP_SESSION_LOST;
     }
@@ -281,42 +283,41 @@ static void check_address(struct problem_search *search, const struct routed_add
                          search_add(search, CODE_OFFER_OF_HOLDER_UNKNOWN, offerers.holder,
                                     FIELDS(.member = offerers.holder->name)),
                          place);
-    } else if (offerers.best == OFFER_STANDBY && !search->request->is_own_view &&
+    } else if (offerers.best == OFFER_STANDBY && !search->facts->is_own_view &&
                offerers.holder != offerers.unknown) {
         search_add_place(search, search_add(search, CODE_ONLY_STANDBYS_OFFER, NULL, NULL), place);
     }
-    search->request->problems.n_unknown += search_has_problem(search, PROBLEM_UNKNOWN, place);
+    search->result->problems.n_unknown += search_has_problem(search, PROBLEM_UNKNOWN, place);
 }
 
 void problem_offers_check(struct problem_search *search)
 {
-    const struct traffic_summary *summary = &search->request->summary.summary;
     size_t n_single = 0;
 
-    for (size_t i = 0; i < search->routed.n; i++) {
-        check_address(search, &search->routed.all[i]);
-        n_single += !search->routed.all[i].is_whole;
+    for (size_t i = 0; i < search->facts->routed.n; i++) {
+        check_address(search, &search->facts->routed.all[i]);
+        n_single += !search->facts->routed.all[i].is_whole;
     }
     if (n_single > SINGLE_OFFERS_MAX) {
         search_add(search, CODE_TOO_MANY_SINGLE_OFFERS, NULL, FIELDS(.limit = SINGLE_OFFERS_MAX));
     }
-    for (size_t i = 0; i < search->n_nodes && search->routed.n > 0; i++) {
+    for (size_t i = 0; i < search->n_nodes && search->facts->routed.n > 0; i++) {
         const struct search_node *node = &search->nodes[i];
 
-        if (!node->seen->is_online && !search->request->is_own_view) {
+        if (!node->member->is_online && !search->facts->is_own_view) {
             search_add(search, CODE_OFFERS_MAY_BE_STALE, node, FIELDS(.member = node->name));
         }
     }
-    for (size_t i = 0; i < summary->n_listed_addresses; i++) {
+    for (size_t i = 0; i < search->facts->n_listed; i++) {
         const struct routed_address *routed =
-            traffic_routed_find(&search->routed, summary->addresses[i].place.address);
+            traffic_routed_find(&search->facts->routed, search->facts->listed[i].place.address);
         struct offerers offerers = {0};
 
         if (routed != NULL) {
             survey(search, routed, &offerers);
         }
         for (size_t j = 0; j < search->n_nodes; j++) {
-            search->request->listed_ranks[i][j] = (uint8_t)offerers.ranks[j];
+            search->result->listed_ranks[i][j] = (uint8_t)offerers.ranks[j];
         }
     }
 }

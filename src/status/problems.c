@@ -1,29 +1,33 @@
-#include "api/traffic/problems.h"
+#include "status/problems.h"
 
-#include "api/traffic/problem_cluster.h"
-#include "api/traffic/problem_evacuation.h"
-#include "api/traffic/problem_offers.h"
-#include "api/traffic/problem_self_tests.h"
-#include "api/traffic/problem_ties.h"
-#include "api/traffic/problem_unassigned.h"
 #include "rules/closed_ports.h"
-#include "store/schema.h"
+#include "status/problem_cluster.h"
+#include "status/problem_evacuation.h"
+#include "status/problem_offers.h"
+#include "status/problem_self_tests.h"
+#include "status/problem_ties.h"
+#include "status/problem_unassigned.h"
 
-#include <inttypes.h>
+#include <assert.h>
 #include <string.h>
 #include <sys/param.h>
+
+/* What the refusals and findings of one holder have shown. */
+struct own_faults {
+    int64_t n_refused; /* Of its addresses that no stand-in has. */
+    bool are_named;    /* A problem says why it doesn't answer for some. */
+};
 
 /* Gives PROBLEM, which may be NULL, the addresses of NODE. */
 static void add_holdings(struct problem_search *search, struct traffic_problem *problem,
                          const struct search_node *node, bool only_stranded)
 {
-    struct traffic_holdings holdings = {0};
+    const struct traffic_holdings holdings =
+        only_stranded ? node->member->stranded : node->member->addresses;
 
-    if (problem == NULL || search->rv != ERROR_NONE) {
+    if (problem == NULL) {
         return;
     }
-    search->rv = traffic_places_of_member(search->tx, node->stored->id, only_stranded,
-                                          PROBLEM_PLACES_MAX, &holdings, search->error);
     for (size_t i = 0; i < holdings.n; i++) {
         search_add_place(search, problem, &holdings.all[i].place);
     }
@@ -52,27 +56,26 @@ static struct traffic_problem *add_fault(struct problem_search *search,
 static void count_unheld(struct problem_search *search, const struct search_node *node, int64_t n)
 {
     if (node->unseen_stand_in != NULL) {
-        search->request->problems.n_unknown += n;
+        search->result->problems.n_unknown += n;
     } else {
-        search->request->problems.n_unheld += n;
+        search->result->problems.n_unheld += n;
     }
 }
 
 /* Adds a problem that concerns all addresses of NODE. If it serves none, it is a warning. */
 static void add_text_for_all(struct problem_search *search, enum problem_severity severity,
-                             struct search_node *node, struct problem_text text)
+                             const struct search_node *node, struct problem_text text)
 {
-    if (severity == PROBLEM_WARNING || node->n_assigned == 0 || node->is_idle) {
-        search_add_text(search, node->replaces ? severity : PROBLEM_WARNING, node, text);
+    if (severity == PROBLEM_WARNING || node->n_assigned == 0 || node_is_idle(node)) {
+        search_add_text(search, node->n_taken > 0 ? severity : PROBLEM_WARNING, node, text);
     } else {
         add_holdings(search, add_fault(search, severity, node, text), node, false);
-        node->is_explained = true;
-        node->fails_all = true;
+        search->fails_all[node - search->nodes] = true;
     }
 }
 
 static void add_for_all(struct problem_search *search, enum finding_code code,
-                        struct search_node *node, const struct finding_fields *fields)
+                        const struct search_node *node, const struct finding_fields *fields)
 {
     add_text_for_all(search, search_severity_of(code), node, search_describe(search, code, fields));
 }
@@ -83,7 +86,7 @@ static size_t count_with_traffic(const struct problem_search *search)
     size_t n = 0;
 
     for (size_t i = 0; i < search->n_nodes; i++) {
-        n += !search->nodes[i].seen->never_had_traffic || !search->nodes[i].seen->is_online;
+        n += !search->nodes[i].member->never_had_traffic || !search->nodes[i].member->is_online;
     }
     return n;
 }
@@ -94,7 +97,7 @@ static void check_missing_daemon(struct problem_search *search, const struct sea
     size_t n_with_traffic = count_with_traffic(search);
     enum finding_code code = CODE_LBTRAFFICD_STOPPED;
 
-    if (node->seen->never_had_traffic) {
+    if (node->member->never_had_traffic) {
         /* Failover takes two members with lbtrafficd. Further ones may be there only to vote. */
         if (n_with_traffic >= 2) {
             return;
@@ -106,49 +109,44 @@ static void check_missing_daemon(struct problem_search *search, const struct sea
     search_add(search, code, node, FIELDS(.member = node->name));
 }
 
-/* Returns false if NODE isn't known to answer for any address. */
-static bool check_presence(struct problem_search *search, struct search_node *node)
+/* NODE neither sends leases nor answers on the link. */
+static enum finding_code find_absence(const struct search_node *node)
 {
-    struct traffic_problems *problems = &search->request->problems;
-    int64_t n_uncovered = node->n_assigned - node->n_covered;
-    const struct finding_fields fields = {.member = node->name};
-    bool is_online = node->seen->is_online;
-    enum finding_code code;
+    bool is_online = node->member->is_online;
 
-    if (node->is_running && node->body->failure[0] != '\0') {
-        count_unheld(search, node, n_uncovered);
-        add_for_all(search, CODE_NODE_CANNOT_SERVE, node,
-                    FIELDS(.member = node->name, .reason = node->body->failure));
-        return false;
+    if (node->state == NODE_UNHEARD) {
+        return is_online ? CODE_HOLDER_LBTRAFFICD_UNHEARD : CODE_HOLDER_UNHEARD;
     }
-    if (node->is_running || node->is_heard) {
-        return true;
+    if (node->state == NODE_STARTING) {
+        return CODE_LBSTATED_STARTING;
     }
+    if (node->state == NODE_STOPPED) {
+        return CODE_HOLDER_LBTRAFFICD_SILENT;
+    }
+    /* Only a leader that has lost the member strands all its addresses. */
+    if (node->n_held == 0) {
+        return is_online ? CODE_HOLDER_LBTRAFFICD_LOST : CODE_HOLDER_LOST;
+    }
+    return CODE_HOLDER_UNKNOWN;
+}
+
+static void check_absent(struct problem_search *search, const struct search_node *node)
+{
+    int64_t n_uncovered = node->n_assigned - node->n_covered;
+    enum finding_code code = find_absence(node);
+
     if (n_uncovered == 0) {
-        if (is_online && node->seen->is_lease_known) {
+        if (node_has_known_daemon(node)) {
             check_missing_daemon(search, node);
         }
-        return false;
+        return;
     }
-    if (node->seen->is_new && !node->is_unheard) {
-        problems->n_unknown += n_uncovered;
-        add_for_all(search, CODE_LBSTATED_STARTING, node, &fields);
-        return false;
-    }
-    if (node->is_unheard) {
-        code = is_online ? CODE_HOLDER_LBTRAFFICD_UNHEARD : CODE_HOLDER_UNHEARD;
-    } else if (is_online && node->seen->is_lease_known) {
-        code = CODE_HOLDER_LBTRAFFICD_SILENT;
-    } else if (node->n_held == 0) {
-        code = is_online ? CODE_HOLDER_LBTRAFFICD_LOST : CODE_HOLDER_LOST;
+    if (search_severity_of(code) == PROBLEM_UNKNOWN) {
+        search->result->problems.n_unknown += n_uncovered;
     } else {
-        problems->n_unknown += n_uncovered;
-        add_for_all(search, CODE_HOLDER_UNKNOWN, node, &fields);
-        return false;
+        count_unheld(search, node, n_uncovered);
     }
-    count_unheld(search, node, n_uncovered);
-    add_for_all(search, code, node, &fields);
-    return false;
+    add_for_all(search, code, node, FIELDS(.member = node->name));
 }
 
 /* Refusals with the same reason get the same words, so that they share a problem. */
@@ -170,14 +168,15 @@ static struct problem_text describe_refusal(struct problem_search *search, enum 
     return search_describe(search, code, &fields);
 }
 
-static void check_refusals(struct problem_search *search, struct search_node *node)
+static void check_refusals(struct problem_search *search, const struct search_node *node,
+                           struct own_faults *faults)
 {
     for (size_t i = 0; i < node->body->n_refused; i++) {
         const struct lease_refusal *refusal = &node->body->refused[i];
         const struct routed_address *routed = search_find_routed(search, refusal->address);
         const struct traffic_holding *holding = search_find_named(search, refusal->address);
-        bool holds = routed == NULL && holding != NULL && holding->member_id == node->stored->id &&
-                     !node->is_covered;
+        bool holds = routed == NULL && holding != NULL && holding->member_id == node->member->id &&
+                     !node_is_covered(node);
 
         /* A service that fails also has a finding, unless that didn't fit into the lease. */
         if (routed != NULL) {
@@ -194,7 +193,7 @@ static void check_refusals(struct problem_search *search, struct search_node *no
         } else if (holding != NULL &&
                    (!refusal->by_check ||
                     (holds &&
-                     !lease_is_unfit(node->seen->lease, &node->seen->lease->refused[i])))) {
+                     !lease_is_unfit(node->member->lease, &node->member->lease->refused[i])))) {
             enum finding_code code =
                 refusal->by_check ? CODE_ADDRESS_REFUSED_FOR_SERVICE : CODE_ADDRESS_REFUSED;
 
@@ -203,8 +202,8 @@ static void check_refusals(struct problem_search *search, struct search_node *no
                                        describe_refusal(search, code, node, refusal)),
                              &holding->place);
         }
-        node->n_refused += holds;
-        node->is_explained |= holds;
+        faults->n_refused += holds;
+        faults->are_named |= holds;
     }
 }
 
@@ -218,22 +217,19 @@ static bool has_let_go(const struct problem_search *search, const struct search_
             return true;
         }
     }
-    return holding->is_stranded && search->request->roster.has_leader;
+    return holding->is_stranded && search->facts->has_leader;
 }
 
 /* True: clients of HOLDING go to NODE, which has FINDING about it. */
 static bool gets_clients(const struct problem_search *search, const struct search_node *node,
                          const struct lease_finding *finding, const struct traffic_holding *holding)
 {
-    if (holding->member_id == node->stored->id) {
-        return !node->is_idle && !(node->is_covered && has_let_go(search, node, holding));
+    const struct search_node *holder = search_find_node(search, holding->member_id);
+
+    if (holder == node) {
+        return !node_is_idle(node) && !(node_is_covered(node) && has_let_go(search, node, holding));
     }
-    for (size_t i = 0; i < search->n_nodes && finding->stands_in; i++) {
-        if (search->nodes[i].stored->id == holding->member_id) {
-            return search->nodes[i].n_covered > 0;
-        }
-    }
-    return false;
+    return finding->stands_in && holder != NULL && holder->n_covered > 0;
 }
 
 static bool has_closed_port(const struct search_node *node, const char *address)
@@ -266,11 +262,11 @@ static const struct search_node *find_failing(const struct problem_search *searc
     for (size_t i = 0; i < search->n_nodes; i++) {
         const struct search_node *node = &search->nodes[i];
 
-        for (size_t j = 0; node->is_running && j < node->body->n_findings; j++) {
+        for (size_t j = 0; node->state == NODE_REPORTING && j < node->body->n_findings; j++) {
             const struct lease_finding *finding = &node->body->findings[j];
 
             if (finding->severity != FINDING_WARNING && strcmp(finding->address, address) == 0 &&
-                node->body->failure[0] == '\0' && gets_clients(search, node, finding, holding)) {
+                gets_clients(search, node, finding, holding)) {
                 return node;
             }
         }
@@ -279,16 +275,16 @@ static const struct search_node *find_failing(const struct problem_search *searc
 }
 
 /* If the clients of HOLDING fail for a cause that NODE has, too, both nodes share the error. */
-static void add_link_finding(struct problem_search *search, struct search_node *node,
+static void add_link_finding(struct problem_search *search, const struct search_node *node,
                              const struct lease_finding *finding,
-                             const struct traffic_holding *holding)
+                             const struct traffic_holding *holding, struct own_faults *faults)
 {
     const struct search_node *failing = NULL;
     struct traffic_problem *problem;
     bool fails = finding->severity != FINDING_WARNING;
 
     if (fails && gets_clients(search, node, finding, holding)) {
-        node->is_explained |= !lease_finding_has_trait(finding, TRAIT_CLOSES_PORT);
+        faults->are_named |= !lease_finding_has_trait(finding, TRAIT_CLOSES_PORT);
         failing = node;
     } else if (fails) {
         failing = find_failing(search, holding, finding->address);
@@ -304,12 +300,13 @@ static void add_link_finding(struct problem_search *search, struct search_node *
                                   fails ? failing : node, search_quote(finding));
     }
     if (problem != NULL) {
-        problem_add_member(problem, node->stored->name);
+        problem_add_member(problem, node->member->name);
     }
     search_add_place(search, problem, &holding->place);
 }
 
-static void check_findings(struct problem_search *search, struct search_node *node)
+static void check_findings(struct problem_search *search, const struct search_node *node,
+                           struct own_faults *faults)
 {
     for (size_t i = 0; i < node->body->n_findings; i++) {
         const struct lease_finding *finding = &node->body->findings[i];
@@ -333,26 +330,28 @@ static void check_findings(struct problem_search *search, struct search_node *no
         } else if (routed != NULL && !repeats_closed_port(node, finding)) {
             problem_offers_add_finding(search, node, finding, routed);
         } else if (routed == NULL && holding != NULL) {
-            add_link_finding(search, node, finding, holding);
+            add_link_finding(search, node, finding, holding, faults);
         }
     }
 }
 
 /* Names the addresses that NODE doesn't answer for, if its lease gives no reason. Without a leader
  * nobody ends the stranding of a holder that has returned, so only its lease counts. */
-static void check_answers(struct problem_search *search, struct search_node *node)
+static void check_answers(struct problem_search *search, const struct search_node *node,
+                          const struct own_faults *faults)
 {
-    bool trusts_store = search->request->roster.has_leader || !node->is_running;
+    bool trusts_store = search->facts->has_leader || !node_is_running(node);
     int64_t n_stranded = trusts_store ? node->n_assigned - node->n_held : 0;
-    int64_t n_missing =
-        node->is_running && node->body->answered >= 0 ? node->n_assigned - node->body->answered : 0;
+    int64_t n_missing = node_is_running(node) && node->body->answered >= 0
+                            ? node->n_assigned - node->body->answered
+                            : 0;
     const struct finding_fields fields = {
         .member = node->name, .count = n_missing, .total = node->n_assigned};
     struct traffic_problem *problem;
 
     count_unheld(search, node,
-                 MAX(MAX(MAX(n_stranded, n_missing), node->n_refused) - node->n_covered, 0));
-    if (node->is_explained) {
+                 MAX(MAX(MAX(n_stranded, n_missing), faults->n_refused) - node->n_covered, 0));
+    if (faults->are_named || search->fails_all[node - search->nodes]) {
         return;
     }
     if (n_stranded > 0) {
@@ -375,14 +374,14 @@ static void add_covered(struct problem_search *search, struct traffic_problem *p
 {
     if (node->n_covered == node->n_assigned) {
         add_holdings(search, problem, node, false);
-    } else if (node->is_covered && node->n_covered == node->n_assigned - node->n_held) {
+    } else if (node_is_covered(node) && node->n_covered == node->n_assigned - node->n_held) {
         add_holdings(search, problem, node, true);
-    } else if (node->is_covered && node->body != NULL) {
+    } else if (node_is_covered(node) && node->body != NULL) {
         for (size_t i = 0; i < node->body->n_refused; i++) {
             const char *address = node->body->refused[i].address;
             const struct traffic_holding *holding = search_find_named(search, address);
 
-            if (holding != NULL && holding->member_id == node->stored->id &&
+            if (holding != NULL && holding->member_id == node->member->id &&
                 search_find_routed(search, address) == NULL) {
                 search_add_place(search, problem, &holding->place);
             }
@@ -399,99 +398,116 @@ static void check_stand_ins(struct problem_search *search, const struct search_n
     const struct finding_fields fields = {
         .member = node->name,
         .stand_in = node->stand_in->name,
-        .condition = search->request->roster.has_leader ? "" : ", which needs a majority",
+        .condition = search->facts->has_leader ? "" : ", which needs a majority",
     };
-    enum finding_code code = node->has_failing_stand_in             ? CODE_STAND_IN_SAYS_FAILING
-                             : node->stand_in->stored->is_evacuated ? CODE_STAND_IN_EVACUATED
+    enum finding_code code = node->failing_stand_in != NULL         ? CODE_STAND_IN_SAYS_FAILING
+                             : node->stand_in->member->is_evacuated ? CODE_STAND_IN_EVACUATED
                                                                     : CODE_STAND_IN;
 
     add_covered(search, search_add(search, code, node, &fields), node);
 }
 
-static void check_lbtrafficd(struct problem_search *search, struct search_node *node)
+/* Judges the addresses of NODE by its last lease, if there is one, and by the records. */
+static void check_addresses(struct problem_search *search, const struct search_node *node)
 {
+    struct own_faults faults = {0};
+
+    if (node->body != NULL) {
+        check_refusals(search, node, &faults);
+        check_findings(search, node, &faults);
+    }
+    if (!node_is_covered(node)) {
+        check_answers(search, node, &faults);
+    }
+}
+
+static void check_lbtrafficd(struct problem_search *search, const struct search_node *node)
+{
+    const struct finding_fields fields = {.member = node->name};
+
     if (node->stand_in != NULL) {
         check_stand_ins(search, node);
     }
-    if (!check_presence(search, node)) {
-        return;
-    }
-    /* Its word on the link is newer than its last lease. */
-    if (node->is_running || node->says_failing || !node->says_serving) {
-        if (node->body != NULL) {
-            check_refusals(search, node);
-            check_findings(search, node);
+    switch (node->state) {
+    case NODE_CANNOT_SERVE:
+        count_unheld(search, node, node->n_assigned - node->n_covered);
+        add_for_all(search, CODE_NODE_CANNOT_SERVE, node,
+                    FIELDS(.member = node->name, .reason = node->body->failure));
+        break;
+    case NODE_REPORTING:
+        check_addresses(search, node);
+        if (node->body->level < LEASE_LEVEL && search->facts->is_confirmed) {
+            search_add(search, CODE_LBTRAFFICD_OUTDATED, node, &fields);
         }
-        if (!node->is_covered) {
-            check_answers(search, node);
-        }
-    }
-    if (!node->is_running && node->says_failing) {
-        add_for_all(search, CODE_HOLDER_SAYS_FAILING, node, FIELDS(.member = node->name));
-    } else if (!node->is_running) {
-        search_add(search, CODE_LBTRAFFICD_SENDS_NO_REPORT, node, FIELDS(.member = node->name));
-    } else if (node->body->level < LEASE_LEVEL && search->request->roster.is_confirmed) {
-        search_add(search, CODE_LBTRAFFICD_OUTDATED, node, FIELDS(.member = node->name));
+        break;
+    case NODE_HEARD_FAILING:
+        check_addresses(search, node);
+        add_for_all(search, CODE_HOLDER_SAYS_FAILING, node, &fields);
+        break;
+    case NODE_HEARD_SERVING: /* Its word on the link is newer than its last lease. */
+        search_add(search, CODE_LBTRAFFICD_SENDS_NO_REPORT, node, &fields);
+        break;
+    case NODE_HEARD:
+        check_addresses(search, node);
+        search_add(search, CODE_LBTRAFFICD_SENDS_NO_REPORT, node, &fields);
+        break;
+    case NODE_UNHEARD:
+    case NODE_STARTING:
+    case NODE_STOPPED:
+    case NODE_UNREACHABLE:
+        check_absent(search, node);
+        break;
     }
 }
 
 /* -- Ports ----------------------------------------------------------------- */
 
-static void on_closed_port(void *data, const struct traffic_holding *holding,
-                           const struct closed_port *port)
+/* A holder names its ports without a backend in its findings. The records count only for a holder whose
+ * lease is missing, unless its newer word on the link is that no clients fail. */
+static bool is_judged_by_records(const struct search_node *node)
 {
-    struct problem_search *search = data;
-    struct finding_fields fields;
-    enum finding_code code = closed_port_describe(port, &fields);
-    /* Without a leader the stored health ages, and the holder may have seen a repair. */
-    bool may_be_old = search_lacks_leader(search) && (port->has_offline || port->has_other_role);
-
-    for (size_t i = 0; i < search->n_nodes; i++) {
-        const struct search_node *node = &search->nodes[i];
-        struct problem_text text;
-
-        if (node->stored->id != holding->member_id) {
-            continue;
-        }
-        if (may_be_old && !node->says_failing) {
-            text = search_describe(search, code, &fields);
-            text.cause =
-                search_say(search, "%s. It is unknown whether that still holds", text.cause);
-            search_add_place(search, search_add_text(search, PROBLEM_UNKNOWN, node, text),
-                             &holding->place);
-        } else {
-            search_add_place(search, search_add(search, code, node, &fields), &holding->place);
-        }
-    }
+    return node->member->n_held > 0 && !node_is_idle(node) && node->body == NULL &&
+           node->state != NODE_HEARD_SERVING;
 }
 
-/* A holder names its ports without a backend in its findings. The records are searched only for
- * holders whose lease is missing, unless their newer word on the link is that no clients fail. */
+static void add_closed_port(struct problem_search *search, const struct search_node *holder,
+                            const struct status_closed_port *closed)
+{
+    struct finding_fields fields;
+    enum finding_code code = closed_port_describe(&closed->port, &fields);
+    /* Without a leader the stored health ages, and the holder may have seen a repair. */
+    bool may_be_old = nodes_lack_leader(search->facts) &&
+                      (closed->port.has_offline || closed->port.has_other_role);
+    struct traffic_problem *problem;
+
+    if (may_be_old && holder->state != NODE_HEARD_FAILING) {
+        struct problem_text text = search_describe(search, code, &fields);
+
+        text.cause = search_say(search, "%s. It is unknown whether that still holds", text.cause);
+        problem = search_add_text(search, PROBLEM_UNKNOWN, holder, text);
+    } else {
+        problem = search_add(search, code, holder, &fields);
+    }
+    search_add_place(search, problem, &closed->holding.place);
+}
+
 static void check_stored_ports(struct problem_search *search)
 {
-    struct traffic_closed_search closed = {
-        .unstored = &search->request->roster.unstored, .data = search, .found = on_closed_port};
-    const char *ids = NULL;
+    const struct status_facts *facts = search->facts;
+    bool needs_records = false;
 
-    for (size_t i = 0; i < search->n_nodes; i++) {
-        const struct search_node *node = &search->nodes[i];
+    for (size_t i = 0; i < facts->n_closed_ports; i++) {
+        const struct search_node *holder =
+            search_find_node(search, facts->closed_ports[i].holding.member_id);
 
-        if (node->stored->n_held > 0 && !node->is_idle && node->body == NULL &&
-            (node->says_failing || !node->says_serving)) {
-            ids = search_say(search, "%s%s%" PRId64, ids == NULL ? "" : ids, ids == NULL ? "" : ",",
-                             node->stored->id);
+        if (holder != NULL && is_judged_by_records(holder)) {
+            add_closed_port(search, holder, &facts->closed_ports[i]);
         }
     }
-    if (ids == NULL) {
-        return;
+    for (size_t i = 0; i < search->n_nodes; i++) {
+        needs_records |= is_judged_by_records(&search->nodes[i]);
     }
-    closed.member_ids = search_say(search, "[%s]", ids);
-    if (search->rv == ERROR_NONE) {
-        int rv = traffic_places_closed(search->tx, &closed, search->error);
-
-        search->rv = rv != ERROR_NONE ? rv : search->rv;
-    }
-    if (closed.is_incomplete) {
+    if (needs_records && facts->omits_closed_ports) {
         search_add(search, CODE_TOO_MANY_PORTS_TO_JUDGE, NULL,
                    FIELDS(.limit = TRAFFIC_SUSPECTS_MAX));
     }
@@ -501,17 +517,17 @@ static void check_stored_ports(struct problem_search *search)
  * know. Behind BGP, each node checks the backends of all addresses. */
 static bool lacks_health(const struct problem_search *search, const struct search_node *node)
 {
-    bool asks = search->request->roster.asks_health;
+    bool asks = search->facts->asks_health;
     bool has_witness = false;
 
     for (size_t i = 0; i < search->n_nodes; i++) {
-        has_witness |= search->nodes[i].seen->has_told_health;
+        has_witness |= search->nodes[i].member->has_told_health;
     }
-    if (asks ? node->seen->has_told_health : node->is_running) {
+    if (asks ? node->member->has_told_health : node_is_running(node)) {
         return false;
     }
-    return node->replaces || (node->n_assigned > 0 && !node->is_idle) ||
-           (node->stored->n_held > node->n_held && !has_witness);
+    return node->n_taken > 0 || (node->n_assigned > 0 && !node_is_idle(node)) ||
+           (node->member->n_held > node->n_held && !has_witness);
 }
 
 /* A member that has lost its state directory starts as a single server without records. Only its
@@ -520,41 +536,42 @@ static void check_empty_server(struct problem_search *search)
 {
     const struct search_node *node = &search->nodes[0];
 
-    if (strcmp(node->stored->name, "none") == 0 && node->is_running &&
-        node->body->failure[0] != '\0') {
+    if (strcmp(node->member->name, "none") == 0 && node->state == NODE_CANNOT_SERVE) {
         search_add(search, CODE_EMPTY_SERVER, node, FIELDS(.reason = node->body->failure));
     }
 }
 
 /* -- Interface ------------------------------------------------------------- */
 
-int problems_find(struct store_request *request, struct store_tx *tx, struct error *error)
+static struct judged_member judge_member(const struct problem_search *search,
+                                         const struct search_node *node)
 {
-    struct problems_request *r = (struct problems_request *)request;
-    struct problem_search search = {.request = r, .tx = tx, .error = error};
-    int rv;
+    bool has_one_stand_in = node_is_covered(node) && node->n_at_stand_in >= node->n_covered;
 
-    r->summary.unstored = r->roster.unstored;
-    rv = store_traffic_summarize(request, tx, error);
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    memset(&r->problems, 0, sizeof r->problems);
-    search_prepare_nodes(&search);
+    return (struct judged_member){.stand_in =
+                                      has_one_stand_in ? node->stand_in->member->name : NULL,
+                                  .is_idle = node_is_idle(node),
+                                  .lacks_health = lacks_health(search, node)};
+}
+
+int problems_judge(const struct status_facts *facts, struct arena *arena,
+                   struct status_result *result, struct error *error)
+{
+    struct problem_search search = {
+        .facts = facts, .result = result, .arena = arena, .n_nodes = facts->n_members};
+
+    assert(facts->n_members > 0 && facts->n_members <= MEMBERS_MAX);
+    assert(facts->n_listed <= TRAFFIC_LISTED_MAX);
+    memset(result, 0, sizeof *result);
+    nodes_derive(facts, search.nodes);
     for (size_t i = 0; i < search.n_nodes; i++) {
-        const struct search_node *node = &search.nodes[i];
-
-        r->stand_ins[i] =
-            node->is_covered && node->has_one_stand_in ? node->stand_in->stored->name : NULL;
-        r->is_idle[i] = node->is_idle;
-        r->lacks_health[i] = lacks_health(&search, node);
+        result->members[i] = judge_member(&search, &search.nodes[i]);
     }
-    if (!r->omits_cluster) {
+    if (facts->store != NULL) {
         problem_cluster_check(&search);
     }
     /* Without served records, a cluster needs no lbtrafficd. */
-    if (r->summary.summary.n_addresses > 0) {
-        search_prepare_named(&search);
+    if (facts->n_addresses > 0) {
         problem_unassigned_check(&search);
         problem_evacuation_check(&search);
         for (size_t i = 0; i < search.n_nodes; i++) {
@@ -563,12 +580,10 @@ int problems_find(struct store_request *request, struct store_tx *tx, struct err
         check_stored_ports(&search);
         problem_offers_check(&search);
         problem_self_tests_check(&search);
+        problem_ties_check(&search);
     } else {
         check_empty_server(&search);
     }
-    if (r->summary.summary.n_addresses > 0 && !r->omits_cluster) {
-        problem_ties_check(&search);
-    }
     hash_table_close(&search.counted);
-    return search.rv;
+    return search.lacks_memory ? error_no_memory(error) : ERROR_NONE;
 }

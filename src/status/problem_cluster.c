@@ -1,7 +1,4 @@
-#include "api/traffic/problem_cluster.h"
-
-#include "base/clock.h"
-#include "records/https.h"
+#include "status/problem_cluster.h"
 
 /* Authorities that renew by themselves do so 30 days ahead, so they cause no warning. */
 #define NOTICE_DAYS 14
@@ -12,22 +9,22 @@ static void check_members(struct problem_search *search)
     size_t n_online = 0;
 
     for (size_t i = 0; i < search->n_nodes; i++) {
-        n_online += search->nodes[i].seen->is_online;
+        n_online += search->nodes[i].member->is_online;
     }
-    if (search->request->is_own_view && search->n_nodes > 1) {
+    if (search->facts->is_own_view && search->n_nodes > 1) {
         search_add(search, n_online < search->n_nodes ? CODE_NO_MAJORITY : CODE_NO_LEADER, NULL,
                    FIELDS(.count = (int64_t)n_online, .total = (int64_t)search->n_nodes));
     }
     for (size_t i = 0; i < search->n_nodes; i++) {
         const struct search_node *node = &search->nodes[i];
 
-        if (!node->seen->is_online) {
+        if (!node->member->is_online) {
             search_add(search, CODE_LBSTATED_SILENT, node, FIELDS(.member = node->name));
-        } else if (node->seen->is_cloned) {
+        } else if (node->member->is_cloned) {
             search_add(search, CODE_MEMBER_CLONED, node, FIELDS(.member = node->name));
-        } else if (node->seen->copy_trouble != COPY_TROUBLE_NONE) {
+        } else if (node->member->copy_trouble != NULL) {
             search_add(search, CODE_COPY_IN_TROUBLE, node,
-                       FIELDS(.reason = copy_trouble_describe(node->seen->copy_trouble)));
+                       FIELDS(.reason = node->member->copy_trouble));
         }
     }
 }
@@ -39,7 +36,7 @@ static void check_votes(struct problem_search *search)
     size_t n_voters = 0;
 
     for (size_t i = 0; i < search->n_nodes; i++) {
-        if (search->nodes[i].seen->votes) {
+        if (search->nodes[i].member->votes) {
             voter = &search->nodes[i];
             n_voters++;
         }
@@ -47,7 +44,7 @@ static void check_votes(struct problem_search *search)
     for (size_t i = 0; i < search->n_nodes && n_voters == 1; i++) {
         const struct search_node *node = &search->nodes[i];
 
-        if (node != voter && node->stored->is_evacuated) {
+        if (node != voter && node->member->is_evacuated) {
             search_add(search, CODE_SINGLE_VOTER, node,
                        FIELDS(.member = node->name, .voter = voter->name));
         }
@@ -56,15 +53,14 @@ static void check_votes(struct problem_search *search)
 
 static void check_size(struct problem_search *search)
 {
-    const struct store_size *size = &search->request->size;
+    const struct status_store *store = search->facts->store;
     const double mib = 1024 * 1024;
 
-    if (size->fill >= STORE_FILL_HIGH) {
-        search_add(search,
-                   size->fill == STORE_FILL_FULL ? CODE_DATABASE_FULL : CODE_DATABASE_NEARLY_FULL,
-                   NULL,
-                   FIELDS(.size = search_say(search, "%.1f", (double)size->size / mib),
-                          .size_limit = search_say(search, "%.0f", (double)size->limit / mib)));
+    if (store->is_nearly_full || store->is_full) {
+        search_add(
+            search, store->is_full ? CODE_DATABASE_FULL : CODE_DATABASE_NEARLY_FULL, NULL,
+            FIELDS(.size = search_say(search, "%.1f", (double)store->size / mib),
+                   .size_limit = search_say(search, "%.0f", (double)store->size_limit / mib)));
     }
 }
 
@@ -72,7 +68,7 @@ static void check_size(struct problem_search *search)
 static void check_end(struct problem_search *search, int64_t end_s, enum finding_code expires,
                       enum finding_code expired)
 {
-    const int64_t left_s = end_s - clock_wall_s();
+    const int64_t left_s = end_s - search->facts->store->now_s;
 
     if (end_s != 0 && left_s < NOTICE_DAYS * DAY_S) {
         search_add(search, left_s <= 0 ? expired : expires, NULL, FIELDS(.count = NOTICE_DAYS));
@@ -81,14 +77,11 @@ static void check_end(struct problem_search *search, int64_t end_s, enum finding
 
 static void check_certificates(struct problem_search *search)
 {
-    struct https_ends ends = {0};
+    const struct status_store *store = search->facts->store;
 
-    if (search->rv == ERROR_NONE) {
-        search->rv = store_https_read_ends(search->tx, &ends, search->error);
-    }
-    check_end(search, ends.server_s, CODE_SERVER_CERTIFICATE_EXPIRES,
+    check_end(search, store->server_certificate_end_s, CODE_SERVER_CERTIFICATE_EXPIRES,
               CODE_SERVER_CERTIFICATE_EXPIRED);
-    check_end(search, ends.client_s, CODE_CLIENT_CERTIFICATE_EXPIRES,
+    check_end(search, store->client_certificate_end_s, CODE_CLIENT_CERTIFICATE_EXPIRES,
               CODE_CLIENT_CERTIFICATE_EXPIRED);
 }
 

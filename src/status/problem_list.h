@@ -1,13 +1,12 @@
 /* problem_list.h - the problems of a cluster, as the status and the metrics show them. Pure
  * functions. */
-#ifndef LBSTATE_API_TRAFFIC_PROBLEM_LIST_H
-#define LBSTATE_API_TRAFFIC_PROBLEM_LIST_H
+#ifndef LBSTATE_STATUS_PROBLEM_LIST_H
+#define LBSTATE_STATUS_PROBLEM_LIST_H
 
 #include "base/json_writer.h"
-#include "records/traffic_summary.h"
+#include "status/facts.h"
 
 #define PROBLEMS_LISTED_MAX 100 /* Of each severity. */
-#define PROBLEM_PLACES_MAX  10
 
 enum problem_severity {
     PROBLEM_ERROR,   /* Clients fail. */
@@ -56,6 +55,9 @@ void problem_add_member(struct traffic_problem *problem, const char *name);
 
 /* "": PROBLEM concerns no member. */
 const char *problem_first_member(const struct traffic_problem *problem);
+
+/* Returns the severity of the worst problem. PROBLEM_WARNING: clients are served. */
+enum problem_severity problems_verdict(const struct traffic_problems *problems);
 
 /* Writes the members "verdict", "problems" and "omitted_problems". */
 void problems_write(struct json_writer *w, const struct traffic_problems *problems);

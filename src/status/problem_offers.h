@@ -1,11 +1,11 @@
 /* problem_offers.h - the problems of the addresses that are announced through BGP. Their clients
  * depend on the members that offer them, and not on their holders. */
-#ifndef LBSTATE_API_TRAFFIC_PROBLEM_OFFERS_H
-#define LBSTATE_API_TRAFFIC_PROBLEM_OFFERS_H
+#ifndef LBSTATE_STATUS_PROBLEM_OFFERS_H
+#define LBSTATE_STATUS_PROBLEM_OFFERS_H
 
-#include "api/traffic/problem_search.h"
+#include "status/problem_search.h"
 
-/* Also fills LISTED_RANKS of the request. */
+/* Also fills LISTED_RANKS of the result. */
 void problem_offers_check(struct problem_search *search);
 
 /* Adds FINDING of NODE, which concerns ROUTED. */

@@ -1,6 +1,7 @@
-#include "api/traffic/problem_list.h"
+#include "status/problem_list.h"
 
 #include <assert.h>
+#include <string.h>
 
 bool problem_list_add(struct problem_list *list, struct problem_text text, struct arena *arena,
                       struct traffic_problem **ret_problem)
@@ -86,13 +87,20 @@ static void write_problem(struct json_writer *w, enum problem_severity severity,
     json_write_object_end(w);
 }
 
+enum problem_severity problems_verdict(const struct traffic_problems *problems)
+{
+    if (problems->lists[PROBLEM_ERROR].n_listed > 0) {
+        return PROBLEM_ERROR;
+    }
+    return problems->lists[PROBLEM_UNKNOWN].n_listed > 0 ? PROBLEM_UNKNOWN : PROBLEM_WARNING;
+}
+
 void problems_write(struct json_writer *w, const struct traffic_problems *problems)
 {
-    const char *verdict = problems->lists[PROBLEM_UNKNOWN].n_listed > 0 ? "unknown" : "served";
+    static const char *const verdicts[PROBLEM_SEVERITIES] = {"unserved", "unknown", "served"};
     int64_t n_omitted = 0;
 
-    json_write_member(w, "verdict",
-                      problems->lists[PROBLEM_ERROR].n_listed > 0 ? "unserved" : verdict);
+    json_write_member(w, "verdict", verdicts[problems_verdict(problems)]);
     json_write_key(w, "problems");
     json_write_array_begin(w);
     for (enum problem_severity severity = 0; severity < PROBLEM_SEVERITIES; severity++) {

@@ -1,8 +1,8 @@
 /* problem_self_tests.h - the addresses whose self-test fails although no other problem explains that. */
-#ifndef LBSTATE_API_TRAFFIC_PROBLEM_SELF_TESTS_H
-#define LBSTATE_API_TRAFFIC_PROBLEM_SELF_TESTS_H
+#ifndef LBSTATE_STATUS_PROBLEM_SELF_TESTS_H
+#define LBSTATE_STATUS_PROBLEM_SELF_TESTS_H
 
-#include "api/traffic/problem_search.h"
+#include "status/problem_search.h"
 
 /* True: the self-test of ADDRESS, which is behind BGP, fails, and no member has served clients meanwhile. */
 bool problem_self_tests_fail(const struct problem_search *search, const char *address);

@@ -1,7 +1,8 @@
-#include "api/traffic/problem_ties.h"
+#include "status/problem_ties.h"
 
-#include "records/traffic_ties.h"
 #include "rules/text.h"
+
+#include <string.h>
 
 static void warn_of_tie(struct problem_search *search, const struct tie *tie,
                         enum finding_code code, const struct finding_fields *fields)
@@ -14,16 +15,12 @@ static void warn_of_tie(struct problem_search *search, const struct tie *tie,
     search_add_place(search, search_add(search, code, NULL, fields), &place);
 }
 
-static void check_with(struct problem_search *search, const struct tie *tie)
+static void check_with(struct problem_search *search, const struct tie *tie, bool is_served)
 {
     char with[IP_TEXT_SIZE];
-    struct db_rows networks = {.n_rows = 0};
 
     ip_format(&tie->with, with);
-    if (search->rv == ERROR_NONE) {
-        search->rv = traffic_ties_find_networks(search->tx, &tie->with, &networks, search->error);
-    }
-    if (networks.n_rows == 0) {
+    if (!is_served) {
         warn_of_tie(search, tie, CODE_WITH_NAMES_NO_RECORD, FIELDS(.address = with));
     } else if (tie->is_ignored) {
         warn_of_tie(search, tie, CODE_WITH_GROUP_TOO_LARGE,
@@ -31,9 +28,18 @@ static void check_with(struct problem_search *search, const struct tie *tie)
     }
 }
 
+static bool is_member(const struct problem_search *search, const char *name)
+{
+    for (size_t i = 0; i < search->n_nodes; i++) {
+        if (strcmp(search->nodes[i].member->name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void check_prefer(struct problem_search *search, const struct tie *tie)
 {
-    const struct traffic_members *members = &search->request->summary.summary.members;
     struct text_list names;
     const char *name;
 
@@ -43,7 +49,7 @@ static void check_prefer(struct problem_search *search, const struct tie *tie)
     }
     do {
         name = text_list_next(&names);
-    } while (name != NULL && traffic_members_find_name(members, name) != NULL);
+    } while (name != NULL && is_member(search, name));
     if (name != NULL) {
         warn_of_tie(search, tie, CODE_PREFER_NAMES_NO_MEMBER,
                     FIELDS(.member = search_say(search, "%.64s", name)));
@@ -55,14 +61,11 @@ static void check_prefer(struct problem_search *search, const struct tie *tie)
 
 void problem_ties_check(struct problem_search *search)
 {
-    struct ties ties = {0};
+    const struct ties ties = search->facts->ties;
 
-    if (search->rv == ERROR_NONE) {
-        search->rv = traffic_ties_read(search->tx, &ties, search->error);
-    }
     for (size_t i = 0; i < ties.n; i++) {
         if (ties.all[i].with.family != 0) {
-            check_with(search, &ties.all[i]);
+            check_with(search, &ties.all[i], search->facts->is_with_served[i]);
         }
         if (ties.all[i].prefer[0] != '\0') {
             check_prefer(search, &ties.all[i]);

@@ -1,8 +1,8 @@
 /* problem_cluster.h - warns of the store: its leader, members, votes, copies, size and certificates. */
-#ifndef LBSTATE_API_TRAFFIC_PROBLEM_CLUSTER_H
-#define LBSTATE_API_TRAFFIC_PROBLEM_CLUSTER_H
+#ifndef LBSTATE_STATUS_PROBLEM_CLUSTER_H
+#define LBSTATE_STATUS_PROBLEM_CLUSTER_H
 
-#include "api/traffic/problem_search.h"
+#include "status/problem_search.h"
 
 void problem_cluster_check(struct problem_search *search);
 

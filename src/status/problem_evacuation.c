@@ -1,9 +1,4 @@
-#include "api/traffic/problem_evacuation.h"
-
-#include "api/traffic/moves.h"
-
-/* Each address may have its own cause, and the list of warnings needs room for others. */
-#define EXPLAINED_MAX 20
+#include "status/problem_evacuation.h"
 
 static bool has_route(const struct lease *lease, const struct ip *address)
 {
@@ -21,29 +16,29 @@ static const char *find_reason(const struct problem_search *search, const struct
 {
     const char *fault;
 
-    if (node->stored->is_evacuated) {
+    if (node->member->is_evacuated) {
         return "It is evacuated, too";
     }
-    if (!node->is_running) {
+    if (!node_is_running(node)) {
         return "Its lbtrafficd sends no report";
     }
-    if (node->body->failure[0] != '\0') {
+    if (node->state == NODE_CANNOT_SERVE) {
         return node->body->failure;
     }
     if (node->body->phase != LEASE_SERVING) {
         return "Its lbtrafficd is starting or stopping";
     }
-    fault = moves_find_fault(node->seen->lease, address);
+    fault = lease_find_fault(node->member->lease, address);
     if (fault != NULL) {
         return fault;
     }
-    if (!has_route(node->seen->lease, address)) {
+    if (!has_route(node->member->lease, address)) {
         return "It has no working interface for the address";
     }
     if (node->body->omits_unfit) {
         return "It has more faults than fit into its report";
     }
-    return node->body->level < leases_level_of_schema(search->tx->schema)
+    return node->body->level < search->facts->needed_level
                ? "Its lbtrafficd may be too old for the record"
                : "It reports no fault, so the address is about to move, or " TIES_WITH_KEY
                  " ties it to one that stays";
@@ -71,23 +66,20 @@ static struct traffic_problem *warn(struct problem_search *search, const struct 
 /* HOLDER doesn't serve its stranded addresses, and other problems name those. */
 static bool keeps(const struct search_node *holder, const struct traffic_holding *holding)
 {
-    return holding->member_id == holder->stored->id && !holding->is_stranded;
+    return holding->member_id == holder->member->id && !holding->is_stranded;
 }
 
-/* Addresses beyond EXPLAINED_MAX count for the cause of the last one. */
+/* Addresses beyond STATUS_EVACUATED_MAX count for the cause of the last one. */
 static void check_holder(struct problem_search *search, const struct search_node *holder)
 {
-    struct traffic_holdings holdings = {0};
+    const struct traffic_holdings holdings = holder->member->addresses;
     struct traffic_problem *last = NULL;
     int64_t n_explained = 0;
 
-    if (search->rv == ERROR_NONE) {
-        search->rv = traffic_places_of_member(search->tx, holder->stored->id, false, EXPLAINED_MAX,
-                                              &holdings, search->error);
-    }
-    for (size_t i = 0; i < holdings.n + search->routed.n && n_explained < EXPLAINED_MAX; i++) {
+    for (size_t i = 0;
+         i < holdings.n + search->facts->routed.n && n_explained < STATUS_EVACUATED_MAX; i++) {
         const struct traffic_holding *holding =
-            i < holdings.n ? &holdings.all[i] : &search->routed.all[i - holdings.n].holding;
+            i < holdings.n ? &holdings.all[i] : &search->facts->routed.all[i - holdings.n].holding;
 
         if (keeps(holder, holding)) {
             last = warn(search, holder, holding->place.address);
@@ -99,7 +91,7 @@ static void check_holder(struct problem_search *search, const struct search_node
         last = warn(search, holder, NULL);
     }
     if (last != NULL) {
-        last->n_addresses += holder->stored->n_held - n_explained;
+        last->n_addresses += holder->member->n_held - n_explained;
     }
 }
 
@@ -109,8 +101,8 @@ void problem_evacuation_check(struct problem_search *search)
         const struct search_node *node = &search->nodes[i];
 
         /* A holder that has stopped already has other problems. */
-        if (node->stored->is_evacuated && node->stored->n_held > 0 && !node->is_idle &&
-            (node->is_running || node->is_heard)) {
+        if (node->member->is_evacuated && node->member->n_held > 0 && !node_is_idle(node) &&
+            (node_is_running(node) || node_is_heard(node))) {
             check_holder(search, node);
         }
     }

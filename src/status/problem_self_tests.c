@@ -1,25 +1,13 @@
-#include "api/traffic/problem_self_tests.h"
+#include "status/problem_self_tests.h"
 
 #include <string.h>
-
-/* NULL: the holder is no member. */
-static const struct search_node *find_holder(const struct problem_search *search,
-                                             const struct traffic_holding *holding)
-{
-    for (size_t i = 0; i < search->n_nodes; i++) {
-        if (search->nodes[i].stored->id == holding->member_id) {
-            return &search->nodes[i];
-        }
-    }
-    return NULL;
-}
 
 static bool has_finding(const struct problem_search *search, const char *address, bool is_warning)
 {
     for (size_t i = 0; i < search->n_nodes; i++) {
         const struct search_node *node = &search->nodes[i];
 
-        for (size_t j = 0; node->is_running && j < node->body->n_findings; j++) {
+        for (size_t j = 0; node_is_running(node) && j < node->body->n_findings; j++) {
             const struct lease_finding *finding = &node->body->findings[j];
 
             if (lease_finding_has_topic(finding, FINDING_SELF_TEST) &&
@@ -49,14 +37,15 @@ static void add_finding(struct problem_search *search, const struct search_node 
     const struct routed_address *routed = search_find_routed(search, finding->address);
     const struct traffic_holding *holding =
         routed != NULL ? &routed->holding : search_find_named(search, finding->address);
-    const struct search_node *holder = holding == NULL ? NULL : find_holder(search, holding);
+    const struct search_node *holder =
+        holding == NULL ? NULL : search_find_node(search, holding->member_id);
     bool fails = finding->severity != FINDING_WARNING;
     /* A node doesn't test what it serves on a link. It passes on the complaint of a tester. */
     bool is_complaint = routed == NULL && (tester == holder || finding->stands_in);
     struct problem_text text = search_quote(finding);
 
     if (holding == NULL || search_has_problem(search, PROBLEM_ERROR, &holding->place) ||
-        (routed == NULL && holder != NULL && holder->fails_all) ||
+        (routed == NULL && holder != NULL && search->fails_all[holder - search->nodes]) ||
         (routed != NULL && fails && is_excused_elsewhere(search, finding->address))) {
         return;
     }
@@ -74,7 +63,7 @@ void problem_self_tests_check(struct problem_search *search)
     for (size_t i = 0; i < search->n_nodes; i++) {
         const struct search_node *node = &search->nodes[i];
 
-        for (size_t j = 0; node->is_running && j < node->body->n_findings; j++) {
+        for (size_t j = 0; node_is_running(node) && j < node->body->n_findings; j++) {
             if (lease_finding_has_topic(&node->body->findings[j], FINDING_SELF_TEST)) {
                 add_finding(search, node, &node->body->findings[j]);
             }

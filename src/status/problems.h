@@ -1,0 +1,26 @@
+/* problems.h - what keeps clients from being served, and what may do so later. The status and the
+ * metrics get all their verdicts from here (doc/development/traffic-protocol.md). A pure function. */
+#ifndef LBSTATE_STATUS_PROBLEMS_H
+#define LBSTATE_STATUS_PROBLEMS_H
+
+#include "status/problem_list.h"
+
+struct judged_member {
+    /* The name of the one member that answers for all addresses that this one doesn't serve, or NULL. */
+    const char *stand_in;
+    bool is_idle;      /* Stand-ins have all its addresses on links. */
+    bool lacks_health; /* It is unknown what its checks find now. */
+};
+
+/* The arrays are in the order of the facts. */
+struct status_result {
+    struct traffic_problems problems;
+    struct judged_member members[MEMBERS_MAX];
+    uint8_t listed_ranks[TRAFFIC_LISTED_MAX][MEMBERS_MAX]; /* Each is an enum offer_rank. */
+};
+
+/* The result points into ARENA, and to the texts of FACTS. ERROR_NO_MEMORY: the result is incomplete. */
+MUST_CHECK int problems_judge(const struct status_facts *facts, struct arena *arena,
+                              struct status_result *result, struct error *error);
+
+#endif

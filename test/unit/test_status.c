@@ -1,0 +1,356 @@
+/* The problems that follow from records and leases. No store takes part. */
+#include "test/lib/cmocka_all.h"
+
+#include "status/nodes.h"
+#include "status/problems.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define N_MEMBERS   3
+#define N_ADDRESSES 2
+#define A           "192.0.2.1"
+#define B           "192.0.2.2"
+
+/* Parts of leases. A single quote stands for a double one. */
+#define HEARS_N1(SILENT_MS, FAILING)                                                               \
+    ",'heard':[{'member_id':1,'silent_ms':" #SILENT_MS ",'failing':" #FAILING "}]"
+#define STAND_IN(HOLDER, MEMBER, N, FAILING)                                                       \
+    ",'stand_ins':[{'holder_id':" #HOLDER ",'member_id':" #MEMBER ",'addresses':" #N               \
+    ",'failing':" #FAILING "}]"
+#define FINDINGS(LIST) ",'findings':[" LIST "]"
+#define FINDING(ADDRESS, CODE, TOPIC, SEVERITY, REST)                                              \
+    "{'address':'" ADDRESS "','code':'" CODE "','topic':'" TOPIC "','severity':'" SEVERITY         \
+    "','cause':'" CODE "','remedy':''" REST "}"
+#define BLOCKED(ADDRESS)   FINDING(ADDRESS, "forwarding_off", "passage", "unfit", "")
+#define CLOSED(ADDRESS)    FINDING(ADDRESS, "port_backends_offline", "port", "unserved", "")
+#define NO_CHECK(ADDRESS)  FINDING(ADDRESS, "backends_fail_checks", "backends", "unfit", "")
+#define SELF_TEST(ADDRESS) FINDING(ADDRESS, "self_test_fails", "self_test", "unserved", "")
+#define OFFERS(FAULT)      ",'offer_routes':[{'route':'192.0.2.0/24','fault':'" FAULT "'}]"
+
+enum { N1, N2, N3 };
+
+static struct arena arena;
+static struct status_member members[N_MEMBERS];
+static struct traffic_holding holdings[N_ADDRESSES];
+static struct status_store store;
+static struct status_facts facts;
+static struct status_result result;
+
+static void set_lease(size_t member, const char *parts)
+{
+    char *text = arena_printf(&arena, "{'phase':'serving','level':%d%s}", LEASE_LEVEL, parts);
+    struct lease *lease = arena_calloc(&arena, 1, sizeof *lease);
+    struct error error;
+
+    for (char *quote = strchr(text, '\''); quote != NULL; quote = strchr(quote, '\'')) {
+        *quote = '"';
+    }
+    if (traffic_body_lease(text, strlen(text), &arena, lease, &error) != ERROR_NONE) {
+        fail_msg("%s: %s", text, error.message);
+    }
+    members[member].lease = lease;
+}
+
+/* The member neither answers nor has a lease. */
+static void lose(size_t member)
+{
+    members[member].is_online = false;
+    members[member].is_lease_known = false;
+    members[member].lease = NULL;
+}
+
+static void lose_leader(void)
+{
+    facts.has_leader = false;
+    facts.is_confirmed = false;
+    facts.is_own_view = true;
+}
+
+/* Three members serve, and n1 holds both addresses. */
+static int set_up(void **state)
+{
+    static const char *const names[N_MEMBERS] = {"n1", "n2", "n3"};
+
+    (void)state;
+    holdings[0] = (struct traffic_holding){{"default", "lan", A}, .member_id = 1};
+    holdings[1] = (struct traffic_holding){{"default", "lan", B}, .member_id = 1};
+    for (size_t i = 0; i < N_MEMBERS; i++) {
+        members[i] = (struct status_member){.id = (int64_t)i + 1,
+                                            .name = names[i],
+                                            .is_online = true,
+                                            .votes = true,
+                                            .is_lease_known = true};
+        set_lease(i, "");
+    }
+    members[N1].n_held = N_ADDRESSES;
+    members[N1].addresses = (struct traffic_holdings){holdings, N_ADDRESSES};
+    store = (struct status_store){0};
+    facts = (struct status_facts){.members = members,
+                                  .n_members = N_MEMBERS,
+                                  .has_leader = true,
+                                  .is_confirmed = true,
+                                  .n_addresses = N_ADDRESSES,
+                                  .named = members[N1].addresses};
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    arena_close(&arena);
+    return 0;
+}
+
+/* Returns the severity, code, members and number of addresses of each problem. */
+static const char *judge(void)
+{
+    const char *text = "";
+    struct error error;
+
+    assert_int_equal(problems_judge(&facts, &arena, &result, &error), ERROR_NONE);
+    for (enum problem_severity severity = 0; severity < PROBLEM_SEVERITIES; severity++) {
+        for (size_t i = 0; i < result.problems.lists[severity].n_listed; i++) {
+            const struct traffic_problem *problem = result.problems.lists[severity].listed[i];
+
+            text = arena_printf(&arena, "%s%s%s %s", text, text[0] != '\0' ? "; " : "",
+                                problem_severity_name(severity), problem->text.code);
+            for (size_t j = 0; j < problem->n_members; j++) {
+                text = arena_printf(&arena, "%s %s", text, problem->members[j]);
+            }
+            text = arena_printf(&arena, "%s %" PRId64, text, problem->n_addresses);
+        }
+    }
+    return text;
+}
+
+static void a_calm_cluster_has_no_problem(void **state)
+{
+    (void)state;
+    facts.store = &store;
+    assert_string_equal(judge(), "");
+    assert_int_equal(problems_verdict(&result.problems), PROBLEM_WARNING);
+}
+
+static void each_state_of_a_holder_has_its_problem(void **state)
+{
+    static const struct {
+        const char *own; /* The lease of n1; NULL: none. */
+        const char *witness;
+        bool is_online;
+        bool is_new;
+        enum node_state state;
+        const char *problems;
+    } cases[] = {
+        {"", HEARS_N1(5000, 1), true, false, NODE_REPORTING, ""},
+        {",'failure':'x'", "", true, false, NODE_CANNOT_SERVE, "error node_cannot_serve n1 2"},
+        {NULL, HEARS_N1(0, 1), false, false, NODE_HEARD_FAILING, "error holder_says_failing n1 2"},
+        {NULL, HEARS_N1(0, 0), false, false, NODE_HEARD_SERVING,
+         "warning lbtrafficd_sends_no_report n1 0"},
+        {NULL, HEARS_N1(0, -1), true, true, NODE_HEARD, "warning lbtrafficd_sends_no_report n1 0"},
+        {NULL, HEARS_N1(800, 0), false, false, NODE_UNHEARD, "error holder_unheard n1 2"},
+        {NULL, HEARS_N1(800, 0), true, true, NODE_UNHEARD, "error holder_lbtrafficd_unheard n1 2"},
+        {NULL, "", true, true, NODE_STARTING, "unknown lbstated_starting n1 2"},
+        {NULL, "", true, false, NODE_STOPPED, "error holder_lbtrafficd_silent n1 2"},
+        {NULL, "", false, false, NODE_UNREACHABLE, "unknown holder_unknown n1 2"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct search_node nodes[MEMBERS_MAX];
+
+        members[N1].lease = NULL;
+        members[N1].is_online = cases[i].is_online;
+        members[N1].is_new = cases[i].is_new;
+        if (cases[i].own != NULL) {
+            set_lease(N1, cases[i].own);
+        }
+        set_lease(N2, cases[i].witness);
+        nodes_derive(&facts, nodes);
+        assert_int_equal(nodes[N1].state, cases[i].state);
+        assert_string_equal(judge(), cases[i].problems);
+    }
+}
+
+static void the_word_on_the_link_replaces_an_old_lease(void **state)
+{
+    (void)state;
+    set_lease(N1, FINDINGS(BLOCKED(A)));
+    members[N1].lease_age_ms = STATUS_SILENT_MS - 1;
+    assert_string_equal(judge(), "error forwarding_off n1 1");
+    members[N1].lease_age_ms = STATUS_SILENT_MS;
+    set_lease(N2, HEARS_N1(0, -1));
+    set_lease(N3, HEARS_N1(5000, -1));
+    assert_string_equal(judge(),
+                        "error forwarding_off n1 1; warning lbtrafficd_sends_no_report n1 0");
+    set_lease(N3, HEARS_N1(0, 0));
+    assert_string_equal(judge(), "warning lbtrafficd_sends_no_report n1 0");
+}
+
+static void a_finding_is_an_error_where_clients_go(void **state)
+{
+    (void)state;
+    set_lease(N2, FINDINGS(BLOCKED(A)));
+    assert_string_equal(judge(), "warning forwarding_off n2 1");
+    set_lease(N1, FINDINGS(BLOCKED(A)));
+    assert_string_equal(judge(), "error forwarding_off n1 n2 1");
+    assert_int_equal(problems_verdict(&result.problems), PROBLEM_ERROR);
+    set_lease(N1, FINDINGS(BLOCKED("")));
+    set_lease(N2, "");
+    assert_string_equal(judge(), "error forwarding_off n1 2");
+}
+
+static void one_cause_is_named_once(void **state)
+{
+    (void)state;
+    set_lease(N1, FINDINGS(NO_CHECK(A) "," CLOSED(A)));
+    set_lease(N2, FINDINGS(NO_CHECK(A) "," SELF_TEST(A) "," SELF_TEST(B)));
+    assert_string_equal(judge(), "error port_backends_offline n1 1; error self_test_fails n1 1");
+    assert_string_equal(result.problems.lists[PROBLEM_ERROR].listed[1]->places[0].address, B);
+}
+
+static void a_holder_must_answer_for_all_its_addresses(void **state)
+{
+    (void)state;
+    set_lease(N1, ",'answered':1");
+    assert_string_equal(judge(), "error addresses_not_answered n1 1");
+    assert_int_equal(result.problems.n_unheld, 1);
+    set_lease(N1, ",'answered':1,'refused':[{'address':'" A "','reason':'x'}]");
+    assert_string_equal(judge(), "error address_refused n1 1");
+    assert_int_equal(result.problems.n_unheld, 1);
+}
+
+static void stand_ins_must_have_all_addresses(void **state)
+{
+    (void)state;
+    lose_leader();
+    lose(N1);
+    set_lease(N2, HEARS_N1(5000, -1) STAND_IN(1, 2, 1, false));
+    assert_string_equal(judge(), "error holder_unheard n1 2; warning stand_in n1 1");
+    assert_int_equal(result.problems.n_unheld, 1);
+    set_lease(N3, STAND_IN(1, 3, 1, false));
+    assert_string_equal(judge(), "warning stand_in n1 2");
+    assert_true(result.members[N1].is_idle);
+    assert_null(result.members[N1].stand_in);
+
+    lose(N3);
+    set_lease(N2, STAND_IN(1, 3, 2, true));
+    assert_string_equal(judge(), "error stand_in_says_failing n1 2");
+    assert_string_equal(result.members[N1].stand_in, "n3");
+}
+
+static void a_silent_member_may_stand_in(void **state)
+{
+    (void)state;
+    members[N1].lease = NULL;
+    lose(N3);
+    assert_string_equal(judge(), "error holder_lbtrafficd_silent n1 2");
+    lose_leader();
+    assert_string_equal(judge(), "unknown holder_lbtrafficd_silent n1 2");
+    assert_int_equal(problems_verdict(&result.problems), PROBLEM_UNKNOWN);
+    assert_int_equal(result.problems.n_unknown, 2);
+}
+
+static void stored_health_counts_only_without_a_lease(void **state)
+{
+    const struct status_closed_port closed = {holdings[0], {.number = 80, .has_offline = true}};
+
+    (void)state;
+    facts.closed_ports = &closed;
+    facts.n_closed_ports = 1;
+    assert_string_equal(judge(), "");
+    lose(N1);
+    set_lease(N2, HEARS_N1(0, 0));
+    assert_string_equal(judge(), "warning lbtrafficd_sends_no_report n1 0");
+    set_lease(N2, HEARS_N1(0, -1));
+    assert_string_equal(
+        judge(), "error port_backends_offline n1 1; warning lbtrafficd_sends_no_report n1 0");
+    lose_leader();
+    assert_string_equal(
+        judge(), "unknown port_backends_offline n1 1; warning lbtrafficd_sends_no_report n1 0");
+}
+
+static void an_address_without_a_holder_has_a_reason(void **state)
+{
+    const struct traffic_listed_address listed = {{"default", "lan", "192.0.2.3"}, .member = ""};
+
+    (void)state;
+    facts.n_addresses += 5;
+    facts.listed = &listed;
+    facts.n_listed = 1;
+    assert_string_equal(judge(), "error no_holder_yet 5");
+    for (size_t i = 0; i < N_MEMBERS; i++) {
+        set_lease(i, ",'refused':[{'address':'192.0.2.3','reason':'x'}]");
+    }
+    assert_string_equal(judge(), "error no_holder_can_serve 5");
+    lose_leader();
+    assert_string_equal(judge(), "error no_holder_without_leader 5");
+}
+
+static void behind_bgp_the_offers_decide(void **state)
+{
+    struct routed_address routed[] = {{.holding = holdings[0]}, {.holding = holdings[1]}};
+
+    (void)state;
+    facts.routed = (struct routed_addresses){routed, N_ADDRESSES};
+    members[N1].addresses.n = 0;
+    set_lease(N1, OFFERS(""));
+    set_lease(N2, OFFERS("") FINDINGS(BLOCKED(A)));
+    assert_string_equal(judge(), "warning forwarding_off n2 1");
+    set_lease(N1, OFFERS("x"));
+    assert_string_equal(judge(), "error forwarding_off n2 1; warning offer_not_announced n1 2; "
+                                 "warning only_standbys_offer 2");
+    set_lease(N2, "");
+    assert_string_equal(judge(), "error no_offer 2; warning offer_not_announced n1 2");
+}
+
+static void an_evacuated_holder_says_why_it_keeps_addresses(void **state)
+{
+    (void)state;
+    members[N1].is_evacuated = true;
+    members[N3].is_evacuated = true;
+    set_lease(N2, FINDINGS(BLOCKED("")));
+    assert_string_equal(judge(), "warning evacuated_holder n1 2; warning forwarding_off n2 0");
+    assert_non_null(strstr(result.problems.lists[PROBLEM_WARNING].listed[0]->text.cause,
+                           "On n2: forwarding_off. On n3: It is evacuated, too"));
+}
+
+static void the_store_causes_only_warnings(void **state)
+{
+    (void)state;
+    store = (struct status_store){.is_full = true,
+                                  .now_s = 1000,
+                                  .server_certificate_end_s = 1000,
+                                  .client_certificate_end_s = 1001};
+    members[N2].copy_trouble = "x";
+    lose(N3);
+    assert_string_equal(judge(), "");
+    facts.store = &store;
+    assert_string_equal(judge(), "warning copy_in_trouble n2 0; warning lbstated_silent n3 0; "
+                                 "warning database_full 0; warning server_certificate_expired 0; "
+                                 "warning client_certificate_expires 0");
+}
+
+#define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_calm_cluster_has_no_problem),
+        TEST(each_state_of_a_holder_has_its_problem),
+        TEST(the_word_on_the_link_replaces_an_old_lease),
+        TEST(a_finding_is_an_error_where_clients_go),
+        TEST(one_cause_is_named_once),
+        TEST(a_holder_must_answer_for_all_its_addresses),
+        TEST(stand_ins_must_have_all_addresses),
+        TEST(a_silent_member_may_stand_in),
+        TEST(stored_health_counts_only_without_a_lease),
+        TEST(an_address_without_a_holder_has_a_reason),
+        TEST(behind_bgp_the_offers_decide),
+        TEST(an_evacuated_holder_says_why_it_keeps_addresses),
+        TEST(the_store_causes_only_warnings),
+    };
+
+    return cmocka_run_group_tests_name("status", tests, NULL, NULL);
+}
