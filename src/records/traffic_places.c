@@ -2,7 +2,7 @@
 
 #include "entity/network_frontend.mapper.h"
 #include "records/traffic_health.h"
-#include "rules/health.h"
+#include "rules/closed_ports.h"
 #include "rules/mode.h"
 
 #include <stdlib.h>
@@ -123,6 +123,26 @@ static int get_health(struct store_tx *tx, const struct unstored_health *unstore
     return ERROR_NONE;
 }
 
+static int report_first(struct traffic_closed_search *search, const struct traffic_holding *holding,
+                        const struct network_load_balancer *lb, const struct traffic_health *health,
+                        struct arena *arena, struct error *error)
+{
+    struct port_verdict *verdicts = arena_calloc(arena, lb->n_ports + 1, sizeof *verdicts);
+    int rv;
+
+    if (verdicts == NULL) {
+        return error_no_memory(error);
+    }
+    rv = load_balancer_judge_ports(lb, health, true, verdicts, error);
+    for (size_t i = 0; rv == ERROR_NONE && i < lb->n_ports; i++) {
+        if (verdicts[i].n_closed > 0) {
+            search->found(search->data, holding, &verdicts[i].first);
+            break;
+        }
+    }
+    return rv;
+}
+
 /* A record that doesn't decode is skipped: its holder refuses it. */
 static int examine(const struct store_tx *outer, const struct db_value *row,
                    struct traffic_closed_search *search, struct error *error)
@@ -132,7 +152,6 @@ static int examine(const struct store_tx *outer, const struct db_value *row,
     struct store_tx tx = *outer;
     struct network_load_balancer lb;
     struct traffic_health health;
-    struct closed_port port;
     struct arena arena = {0};
     int rv;
 
@@ -142,8 +161,8 @@ static int examine(const struct store_tx *outer, const struct db_value *row,
     if (rv == ERROR_NONE) {
         rv = get_health(&tx, search->unstored, network_id, holding.place.address, &health, error);
     }
-    if (rv == ERROR_NONE && load_balancer_find_closed_port(&lb, &health, &port)) {
-        search->found(search->data, &holding, &port);
+    if (rv == ERROR_NONE) {
+        rv = report_first(search, &holding, &lb, &health, &arena, error);
     }
     arena_close(&arena);
     return rv == ERROR_NOT_FOUND || rv == ERROR_CORRUPT ? ERROR_NONE : rv;

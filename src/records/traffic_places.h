@@ -4,7 +4,7 @@
 #define LBSTATE_RECORDS_TRAFFIC_PLACES_H
 
 #include "records/traffic_summary.h"
-#include "rules/health.h"
+#include "rules/target_use.h"
 
 /* ADDRESSES is a JSON array of canonical addresses. Those without a holder are left out. */
 MUST_CHECK int traffic_places_of_addresses(struct store_tx *tx, const char *addresses,

@@ -16,7 +16,6 @@ struct port_sets {
     uint64_t online[PORT_WORDS];
     uint64_t offline[PORT_WORDS];
     uint64_t other_role[PORT_WORDS]; /* These are offline, too. */
-    uint64_t slow[PORT_WORDS];       /* So are these, but they serve when no better one is left. */
 };
 
 static bool has_port(const uint64_t set[PORT_WORDS], unsigned port)
@@ -53,9 +52,6 @@ static void add_health(struct port_sets *sets, const struct traffic_health *heal
             ip_compare(&ip, &wanted) == 0) {
             add_ports(target->status == HEALTH_ONLINE ? sets->online : sets->offline,
                       (uint16_t)target->port, (uint16_t)target->last_port);
-            if (target->cause != NULL && strcmp(target->cause, "slow") == 0) {
-                add_ports(sets->slow, (uint16_t)target->port, (uint16_t)target->last_port);
-            }
             if (target->other_role) {
                 add_ports(sets->other_role, (uint16_t)target->port, (uint16_t)target->last_port);
             }
@@ -103,7 +99,7 @@ static bool write_ports(struct json_writer *w, const char *protocol, const char 
     return true;
 }
 
-static bool leads_to(const struct network_load_balancer_port *port, const char *backend)
+bool load_balancer_port_leads_to(const struct network_load_balancer_port *port, const char *backend)
 {
     for (size_t i = 0; i < port->n_target_backend; i++) {
         if (strcmp(port->target_backend[i], backend) == 0) {
@@ -141,7 +137,7 @@ static bool write_check(struct json_writer *w, struct listing *l,
             backend->target_port[0] == '\0' ? port->listen_port : backend->target_port;
 
         if ((l->own == NULL || l->own[i] == own) && strcmp(port->protocol, protocol) == 0 &&
-            leads_to(port, backend->name) &&
+            load_balancer_port_leads_to(port, backend->name) &&
             !write_ports(w, protocol, list, own, &sets, &l->n_left)) {
             return false;
         }
@@ -163,7 +159,7 @@ static bool write_backend(struct json_writer *w, struct listing *l,
     for (size_t i = 0; fits && l->own != NULL && i < l->lb->n_ports; i++) {
         const struct network_load_balancer_port *port = &l->lb->ports[i];
 
-        fits = l->own[i] == NULL || !leads_to(port, backend->name) ||
+        fits = l->own[i] == NULL || !load_balancer_port_leads_to(port, backend->name) ||
                write_check(w, l, backend, port->protocol, l->own[i]);
     }
     json_write_array_end(w);
@@ -217,110 +213,4 @@ int load_balancer_health_to_json(struct json_writer *w, const struct network_loa
                             "The backends of load balancer %s have more than %d ports in all, too "
                             "many for a list of their states",
                             lb->frontend.listen_address, HEALTH_PORTS_MAX);
-}
-
-/* -- Ports without a usable backend ---------------------------------------- */
-
-/* Goes through a list of ranges port by port. Valid with only REST set. */
-struct port_cursor {
-    const char *rest;
-    unsigned port;
-    unsigned last;
-};
-
-/* False: the list has ended, or is invalid. The cursor then keeps its port. */
-static bool next_port(struct port_cursor *cursor)
-{
-    struct port_range range;
-
-    if (cursor->port < cursor->last) {
-        cursor->port++;
-        return true;
-    }
-    if (!port_list_next(&cursor->rest, &range)) {
-        return false;
-    }
-    cursor->port = range.first;
-    cursor->last = range.last;
-    return true;
-}
-
-/* Adds the listen ports of PORT whose target on BACKEND is usable to OPEN. Returns true if
- * that is all of them. Notes in CLOSED why the others aren't open. */
-static bool add_open_ports(uint64_t open[PORT_WORDS], const struct network_load_balancer_port *port,
-                           const struct network_load_balancer_backend *backend,
-                           const struct traffic_health *health, const struct check_keys *own,
-                           struct closed_port *closed)
-{
-    struct port_cursor listen = {.rest = port->listen_port};
-    struct port_cursor target = {.rest = backend->target_port[0] == '\0' ? port->listen_port
-                                                                         : backend->target_port};
-    struct port_sets sets = {0};
-    bool are_all = true;
-
-    add_health(&sets, health, backend->target_address, port->protocol, own);
-    while (next_port(&listen)) {
-        next_port(&target); /* A single target port stays for all listen ports. */
-        if (!has_port(sets.offline, target.port) || has_port(sets.slow, target.port)) {
-            add_ports(open, (uint16_t)listen.port, (uint16_t)listen.port);
-        } else if (has_port(sets.other_role, target.port)) {
-            closed->has_other_role = true;
-        } else {
-            closed->has_offline = true;
-        }
-        are_all &= has_port(open, listen.port);
-    }
-    return are_all;
-}
-
-static bool is_closed(const struct network_load_balancer *lb,
-                      const struct network_load_balancer_port *port,
-                      const struct traffic_health *health, const struct check_keys *own,
-                      struct closed_port *ret_port)
-{
-    struct closed_port closed = {.is_udp = strcmp(port->protocol, "udp") == 0};
-    struct port_cursor listen = {.rest = port->listen_port};
-    uint64_t open[PORT_WORDS] = {0};
-
-    for (size_t i = 0; i < lb->n_backends; i++) {
-        const struct network_load_balancer_backend *backend = &lb->backends[i];
-
-        if (!leads_to(port, backend->name)) {
-            continue;
-        }
-        if (backend->state != BACKEND_ACTIVE) {
-            closed.has_inactive = true;
-        } else if (add_open_ports(open, port, backend, health, own, &closed)) {
-            return false;
-        }
-    }
-    while (next_port(&listen)) {
-        if (!has_port(open, listen.port)) {
-            closed.number = (uint16_t)listen.port;
-            *ret_port = closed;
-            return true;
-        }
-    }
-    return false;
-}
-
-bool load_balancer_find_closed_port(const struct network_load_balancer *lb,
-                                    const struct traffic_health *health,
-                                    struct closed_port *ret_port)
-{
-    static const struct traffic_health unchecked = {0};
-    struct check_config checks;
-
-    check_config_of_map(&checks, &lb->frontend.config);
-    for (size_t i = 0; i < lb->n_ports; i++) {
-        const struct network_load_balancer_port *port = &lb->ports[i];
-        const struct check_keys *own =
-            check_config_find(&checks, port->protocol, port->listen_port, NULL);
-
-        if (is_closed(lb, port, check_config_is_on(&checks, own) ? health : &unchecked, own,
-                      ret_port)) {
-            return true;
-        }
-    }
-    return false;
 }

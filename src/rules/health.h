@@ -11,15 +11,6 @@
  * both protocols has as many. */
 #define HEALTH_PORTS_MAX 131072
 
-/* A listen port without a usable backend. If all three flags are false, it has no backend at all. */
-struct closed_port {
-    bool is_udp;
-    uint16_t number;
-    bool has_offline;    /* An active backend fails its check. */
-    bool has_other_role; /* An active backend answers, but hasn't the role of the port. */
-    bool has_inactive;   /* A backend is drained or disabled. */
-};
-
 /* True: TARGET is offline, and not merely in another role. */
 static inline bool health_target_has_failed(const struct traffic_target *target)
 {
@@ -37,10 +28,8 @@ MUST_CHECK int load_balancer_health_to_json(struct json_writer *w,
                                             const struct traffic_health *health,
                                             struct error *error);
 
-/* Finds the first listen port whose backends are all offline, in another role, drained or disabled, or
- * that has none. A slow backend is usable. False: there is no such port. */
-bool load_balancer_find_closed_port(const struct network_load_balancer *lb,
-                                    const struct traffic_health *health,
-                                    struct closed_port *ret_port);
+/* True: PORT has the backend with the name BACKEND. */
+bool load_balancer_port_leads_to(const struct network_load_balancer_port *port,
+                                 const char *backend);
 
 #endif

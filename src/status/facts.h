@@ -5,7 +5,7 @@
 #ifndef LBSTATE_STATUS_FACTS_H
 #define LBSTATE_STATUS_FACTS_H
 
-#include "rules/health.h"
+#include "rules/target_use.h"
 #include "rules/ties.h"
 #include "rules/traffic_body.h"
 #include "rules/traffic_place.h"

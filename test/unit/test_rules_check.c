@@ -259,7 +259,6 @@ static void each_check_of_a_port_has_its_health(void **state)
     };
     const struct traffic_health health = {.targets = targets, .n_targets = 2};
     struct error error = ERROR_INIT;
-    struct closed_port closed;
     struct buffer text = {0};
     struct json_writer w;
 
@@ -278,17 +277,6 @@ static void each_check_of_a_port_has_its_health(void **state)
         "{\"protocol\":\"tcp\",\"port\":5432,\"status\":\"offline\",\"other_role\":true,"
         "\"listen_port\":5001}]}}}");
     buffer_close(&text);
-
-    assert_true(load_balancer_find_closed_port(&lb, &health, &closed));
-    assert_int_equal(closed.number, 5001);
-    assert_true(closed.has_other_role && !closed.has_offline);
-    targets[1].other_role = false;
-    targets[1].cause = "slow";
-    assert_false(load_balancer_find_closed_port(&lb, &health, &closed));
-    targets[1].cause = "timeout";
-    assert_true(load_balancer_find_closed_port(&lb, &health, &closed));
-    set("tcp.5001.healthcheck", "false");
-    assert_false(load_balancer_find_closed_port(&lb, &health, &closed));
 }
 
 static bool is_on(void)

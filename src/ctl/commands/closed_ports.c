@@ -8,12 +8,14 @@
 #include "ctl/io/text.h"
 
 #include <assert.h>
+#include <stdlib.h>
 
 void closed_ports_find(struct mention *ports, const struct inventory_entry *entry,
                        bool (*is_changed)(const void *data, const struct lbstate_backend *backend),
                        const void *data)
 {
     const struct lbstate_load_balancer *lb = entry->lb;
+    struct port_verdict *verdicts = stored_health_judge_ports(entry);
 
     for (size_t i = 0; i < lb->n_ports; i++) {
         const struct lbstate_load_balancer_port *port = &lb->ports[i];
@@ -23,11 +25,12 @@ void closed_ports_find(struct mention *ports, const struct inventory_entry *entr
             is_concerned = is_changed(data, &lb->backends[j]) &&
                            stored_health_leads_to(port, &lb->backends[j]);
         }
-        if (is_concerned && stored_health_is_closed(entry, port) && mention_add(ports)) {
+        if (is_concerned && verdicts[i].n_closed > 0 && mention_add(ports)) {
             inventory_append_place(&ports->text, entry);
             buffer_printf(&ports->text, " %s:%s", port->protocol, port->listen_port);
         }
     }
+    free(verdicts);
 }
 
 void closed_ports_warn(const struct ctl *ctl, struct mention *ports)

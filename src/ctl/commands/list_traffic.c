@@ -7,6 +7,7 @@
 #include "ctl/commands/stored_health.h"
 #include "ctl/io/xjson.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* Load balancers whose holder is asked. */
@@ -125,11 +126,12 @@ static bool describe_holder(struct buffer *out, const struct inventory_entry *en
 static bool describe_health(struct buffer *out, const struct inventory_entry *entry)
 {
     const struct lbstate_load_balancer *lb = entry->lb;
+    struct port_verdict *verdicts = stored_health_judge_ports(entry);
     json_t *words = xalloc_check(json_object());
     bool has_problem = false;
 
     for (size_t i = 0; !has_problem && i < lb->n_ports; i++) {
-        has_problem = stored_health_is_closed(entry, &lb->ports[i]);
+        has_problem = verdicts[i].n_closed > 0;
         if (has_problem) {
             buffer_printf(out, "no usable backend for %s:%s", lb->ports[i].protocol,
                           lb->ports[i].listen_port);
@@ -144,6 +146,7 @@ static bool describe_health(struct buffer *out, const struct inventory_entry *en
     list_write_words(out, words);
     has_problem |= member_integer(words, "offline") + member_integer(words, "degraded") > 0;
     json_decref(words);
+    free(verdicts);
     return has_problem;
 }
 

@@ -11,9 +11,6 @@
 
 #define CHECK_KEY "healthcheck"
 
-/* With more checks than this, a holder stores only the offline targets. */
-#define STORED_CHECKS_MAX 1024
-
 /* The check of a port entry (doc/reference/health-checks.md). */
 struct check {
     const struct inventory_entry *entry;
@@ -21,7 +18,6 @@ struct check {
     long listen_port; /* That in the keys of its own; 0: it has none. */
     bool is_on;
     bool asks_role;
-    bool needs_online; /* A target that isn't stored as online gets no connections. */
 };
 
 /* Numbers of target ports. */
@@ -29,7 +25,6 @@ struct tally {
     size_t n_all;
     size_t n_online;
     size_t n_offline;
-    size_t n_slow; /* These are offline, too. */
     size_t n_other_role;
 };
 
@@ -114,7 +109,6 @@ static void add_span(struct tally *tally, const struct check *check,
             tally->n_other_role += (size_t)n;
         } else {
             tally->n_offline += (size_t)n;
-            tally->n_slow += strcmp(target->cause, "slow") == 0 ? (size_t)n : 0;
         }
     }
 }
@@ -201,26 +195,88 @@ const char *stored_health_state(const struct inventory_entry *entry,
                                                                              : "draining";
 }
 
-/* True: an online target of ENTRY would be in its health. Ports may share checks, so this counts too
- * many rather than too few. */
-static bool stores_online(const struct inventory_entry *entry)
+/* -- The rules of lbstated ------------------------------------------------- */
+
+static void *allocate(struct arena *arena, size_t n, size_t size)
 {
-    const struct lbstate_load_balancer *lb = entry->lb;
-    size_t n_checks = 0;
+    return xalloc_check(arena_calloc(arena, n + 1, size));
+}
 
-    for (size_t i = 0; i < lb->n_ports && n_checks <= STORED_CHECKS_MAX; i++) {
-        const struct check check = find_check(entry, &lb->ports[i]);
+/* Returns what the rules read of LB. The texts are borrowed. */
+static struct network_load_balancer convert_record(const struct lbstate_load_balancer *lb,
+                                                   struct arena *arena)
+{
+    struct network_load_balancer out = {.backends =
+                                            allocate(arena, lb->n_backends, sizeof *out.backends),
+                                        .n_backends = lb->n_backends,
+                                        .ports = allocate(arena, lb->n_ports, sizeof *out.ports),
+                                        .n_ports = lb->n_ports};
 
-        for (size_t j = 0; check.is_on && j < lb->n_backends; j++) {
-            const char *list = target_ports(&check, &lb->backends[j]);
-            const bool is_target = stored_health_leads_to(check.port, &lb->backends[j]);
-
-            for (struct port_span span; is_target && port_list_take(&list, &span);) {
-                n_checks++;
-            }
+    for (size_t i = 0; i < lb->n_config; i++) {
+        if (!string_map_set(&out.frontend.config, arena, lb->config[i].key, lb->config[i].value)) {
+            xalloc_die();
         }
     }
-    return entry->network->is_served && !entry->is_outdated && n_checks <= STORED_CHECKS_MAX;
+    for (size_t i = 0; i < lb->n_backends; i++) {
+        const struct lbstate_backend *backend = &lb->backends[i];
+
+        out.backends[i] = (struct network_load_balancer_backend){
+            .name = backend->name,
+            .target_port = backend->target_port,
+            .target_address = backend->target_address,
+            .state =
+                backend->state == LBSTATE_BACKEND_STATE_ACTIVE ? BACKEND_ACTIVE : BACKEND_DRAIN};
+    }
+    for (size_t i = 0; i < lb->n_ports; i++) {
+        const struct lbstate_load_balancer_port *port = &lb->ports[i];
+
+        out.ports[i] =
+            (struct network_load_balancer_port){.protocol = port->protocol,
+                                                .listen_port = port->listen_port,
+                                                .target_backend = port->target_backend,
+                                                .n_target_backend = port->n_target_backend};
+    }
+    return out;
+}
+
+/* The same for HEALTH, which may be NULL. */
+static struct traffic_health convert_health(const struct lbstate_health *health,
+                                            struct arena *arena)
+{
+    struct traffic_health out = {.n_targets = health != NULL ? health->n_targets : 0};
+
+    out.targets = allocate(arena, out.n_targets, sizeof *out.targets);
+    for (size_t i = 0; i < out.n_targets; i++) {
+        const struct lbstate_health_target *target = &health->targets[i];
+
+        out.targets[i] = (struct traffic_target){
+            .address = target->address,
+            .protocol = target->protocol,
+            .port = target->port,
+            .last_port = target->last_port,
+            .status =
+                target->status == LBSTATE_HEALTH_STATUS_ONLINE ? HEALTH_ONLINE : HEALTH_OFFLINE,
+            .listen_port = target->listen_port,
+            .other_role = target->other_role,
+            .cause = target->cause};
+    }
+    return out;
+}
+
+static bool is_reported(const struct inventory_entry *entry)
+{
+    return entry->network->is_served && !entry->is_outdated;
+}
+
+/* True: an online target of ENTRY would be in its health. */
+static bool stores_online(const struct inventory_entry *entry)
+{
+    struct arena arena = {0};
+    const struct network_load_balancer lb = convert_record(entry->lb, &arena);
+    const bool stores = is_reported(entry) && load_balancer_stores_online(&lb);
+
+    arena_close(&arena);
+    return stores;
 }
 
 size_t stored_health_count_awaited(const struct inventory_entry *entry,
@@ -245,60 +301,19 @@ size_t stored_health_count_awaited(const struct inventory_entry *entry,
     return n;
 }
 
-/* Returns how many of the target ports in TALLY can get new connections. A slow one gets them when no
- * better one is left. */
-static size_t count_usable(const struct check *check, const struct tally *tally)
+struct port_verdict *stored_health_judge_ports(const struct inventory_entry *entry)
 {
-    const size_t n_out = tally->n_offline - tally->n_slow + tally->n_other_role;
+    struct arena arena = {0};
+    const struct network_load_balancer lb = convert_record(entry->lb, &arena);
+    const struct traffic_health health =
+        convert_health(entry->is_outdated ? entry->offline : entry->health, &arena);
+    struct port_verdict *verdicts = xcalloc(lb.n_ports + 1, sizeof *verdicts);
+    struct error error;
 
-    return check->needs_online ? tally->n_online + tally->n_slow
-                               : tally->n_all - MIN(tally->n_all, n_out);
-}
-
-/* BACKEND has a target port for each of the N listen ports. Sets those of IS_OPEN that it serves. */
-static void mark_open(bool *is_open, size_t n, const struct check *check,
-                      const struct lbstate_backend *backend)
-{
-    const char *list = target_ports(check, backend);
-    size_t i = 0;
-
-    for (struct port_span span; port_list_take(&list, &span);) {
-        for (long number = span.first; number <= span.last && i < n; number++) {
-            struct tally tally = {0};
-
-            add_span(&tally, check, backend, (struct port_span){number, number});
-            is_open[i++] |= count_usable(check, &tally) > 0;
-        }
+    if (load_balancer_judge_ports(&lb, &health, is_reported(entry), verdicts, &error) !=
+        ERROR_NONE) {
+        xalloc_die();
     }
-}
-
-bool stored_health_is_closed(const struct inventory_entry *entry,
-                             const struct lbstate_load_balancer_port *port)
-{
-    struct check check = find_check(entry, port);
-    bool *is_open = NULL; /* For each listen port, once a backend serves only some. */
-    bool is_closed = true;
-    size_t n = 0;
-
-    check.needs_online =
-        strcmp(get_setting(&check, CHECK_KEY ".initial"), "offline") == 0 && stores_online(entry);
-    for (size_t i = 0; is_closed && i < entry->lb->n_backends; i++) {
-        const struct lbstate_backend *backend = &entry->lb->backends[i];
-        struct tally tally = {0};
-
-        if (backend->state != LBSTATE_BACKEND_STATE_ACTIVE ||
-            !stored_health_leads_to(port, backend)) {
-            continue;
-        }
-        add_backend(&tally, &check, backend);
-        is_closed = count_usable(&check, &tally) < tally.n_all;
-        if (is_closed && count_usable(&check, &tally) > 0) {
-            n = n != 0 ? n : tally.n_all;
-            is_open = is_open != NULL ? is_open : xcalloc(n, sizeof *is_open);
-            mark_open(is_open, n, &check, backend);
-            is_closed = memchr(is_open, false, n * sizeof *is_open) != NULL;
-        }
-    }
-    free(is_open);
-    return is_closed;
+    arena_close(&arena);
+    return verdicts;
 }

@@ -4,6 +4,7 @@
 #define LBSTATE_CTL_STORED_HEALTH_H
 
 #include "ctl/commands/inventory.h"
+#include "rules/closed_ports.h"
 
 /* Returns the word of `lb info`, such as "online" or "degraded"; or "other role" if all its
  * targets have one. */
@@ -27,8 +28,7 @@ const char *stored_health_state(const struct inventory_entry *entry,
 bool stored_health_leads_to(const struct lbstate_load_balancer_port *port,
                             const struct lbstate_backend *backend);
 
-/* True: a listen port of PORT has no usable backend. */
-bool stored_health_is_closed(const struct inventory_entry *entry,
-                             const struct lbstate_load_balancer_port *port);
+/* Returns one verdict for each port entry, for free(). */
+struct port_verdict *stored_health_judge_ports(const struct inventory_entry *entry);
 
 #endif

@@ -8,7 +8,7 @@
 #include "traffic/decisions/catalog.h"
 
 /* Targets in a report. If a service has more checks, only the offline targets are reported. */
-#define HEALTH_REPORTED_MAX 1024
+#define HEALTH_REPORTED_MAX HEALTH_STORED_CHECKS_MAX
 
 struct health {
     /* Set by the owner. A probe has changed a status. */

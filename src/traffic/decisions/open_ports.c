@@ -10,13 +10,9 @@ static bool is_closed(const struct service *service, const struct service_port *
     struct closed_port closed = {.is_udp = port->protocol == IPPROTO_UDP, .number = port->first};
 
     for (size_t i = 0; i < port->n_targets; i++) {
-        if (port->targets[i].state != TARGET_ACTIVE) {
-            closed.has_inactive = true;
-        } else if (service_target_has_other_role(service, &port->targets[i])) {
-            closed.has_other_role = true;
-        } else if (service_target_has_failed(service, &port->targets[i])) {
-            closed.has_offline = true;
-        } else {
+        enum target_use use = target_use_of(service_target_facts(service, &port->targets[i]));
+
+        if (closed_port_add_target(&closed, use)) {
             return false;
         }
     }

@@ -9,6 +9,7 @@
 #include "rules/check.h"
 #include "rules/ip.h"
 #include "rules/source.h"
+#include "rules/target_use.h"
 
 /* Ports and targets of one service. Each port of a range that maps to other ports counts. */
 #define SERVICE_TARGETS_MAX 65536
@@ -53,8 +54,6 @@ struct service_port {
     struct target *targets;
     size_t n_targets;
 };
-
-enum check_status { CHECK_UNKNOWN, CHECK_ONLINE, CHECK_OFFLINE };
 
 /* What speaks against a target that isn't offline. A later one weighs more. */
 enum check_doubt {
@@ -186,14 +185,28 @@ static inline bool service_target_has_other_role(const struct service *service,
     return check != NULL && check->has_other_role;
 }
 
+static inline struct target_facts service_target_facts(const struct service *service,
+                                                       const struct target *target)
+{
+    const struct service_check *check = service_check_of(service, target);
+    struct target_facts facts = {.is_active = target->state == TARGET_ACTIVE};
+
+    if (check != NULL) {
+        facts.status = check->status;
+        facts.starts_offline = check->starts_offline;
+        facts.has_other_role = check->has_other_role;
+    }
+    return facts;
+}
+
 /* True: its check keeps new connections from TARGET. It is offline, or must pass a probe first. */
 static inline bool service_target_has_failed(const struct service *service,
                                              const struct target *target)
 {
-    const struct service_check *check = service_check_of(service, target);
+    struct target_facts facts = service_target_facts(service, target);
 
-    return check != NULL && (check->status == CHECK_OFFLINE ||
-                             (check->status == CHECK_UNKNOWN && check->starts_offline));
+    facts.is_active = true;
+    return target_use_of(facts) != USE_USABLE;
 }
 
 /* True: direct return has no interface that leads to TARGET. */
@@ -214,7 +227,7 @@ static inline bool service_trusts_checks(const struct service *service)
 static inline bool service_target_is_usable(const struct service *service,
                                             const struct target *target)
 {
-    return target->state == TARGET_ACTIVE && !service_target_has_failed(service, target);
+    return target_use_of(service_target_facts(service, target)) == USE_USABLE;
 }
 
 /* True: TARGET gets new connections, if it is in use. */
