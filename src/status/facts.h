@@ -15,7 +15,9 @@
  * each second. */
 #define STATUS_SILENT_MS 2000
 
-#define PROBLEM_PLACES_MAX 10 /* Addresses that a problem names. */
+/* Addresses that a problem names: by default, and on request. */
+#define PROBLEM_PLACES_MAX        10
+#define PROBLEM_WANTED_PLACES_MAX 10000
 
 /* Addresses of an evacuated holder that get a cause of their own. The list of warnings needs room for
  * others. */
@@ -75,6 +77,8 @@ struct status_facts {
     bool is_own_view;     /* No leader has answered. */
     bool asks_health;     /* It has asked each running lbtrafficd for health that isn't stored. */
     int64_t needed_level; /* Of a lease, for all that the schema admits in records. */
+
+    size_t n_wanted_places; /* Of each problem, if that is more than PROBLEM_PLACES_MAX. */
 
     /* The addresses of served records. */
     int64_t n_addresses;

@@ -34,15 +34,45 @@ bool problem_list_add(struct problem_list *list, struct problem_text text, struc
     return true;
 }
 
-void problem_add_member(struct traffic_problem *problem, const char *name)
+static void add_name(const char *names[MEMBERS_MAX], size_t *n_names, const char *name)
 {
-    for (size_t i = 0; i < problem->n_members; i++) {
-        if (strcmp(problem->members[i], name) == 0) {
+    for (size_t i = 0; i < *n_names; i++) {
+        if (strcmp(names[i], name) == 0) {
             return;
         }
     }
-    assert(problem->n_members < MEMBERS_MAX);
-    problem->members[problem->n_members++] = name;
+    assert(*n_names < MEMBERS_MAX);
+    names[(*n_names)++] = name;
+}
+
+void problem_add_member(struct traffic_problem *problem, const char *name)
+{
+    add_name(problem->members, &problem->n_members, name);
+}
+
+void problem_add_holder(struct traffic_problem *problem, const char *name)
+{
+    add_name(problem->holders, &problem->n_holders, name);
+}
+
+bool problem_add_place(struct traffic_problem *problem, const struct traffic_place *place,
+                       struct arena *arena)
+{
+    if (problem->n_places == problem->places_capacity) {
+        size_t capacity = 2 * problem->n_places + PROBLEM_PLACES_MAX;
+        struct traffic_place *places = arena_calloc(arena, capacity, sizeof *places);
+
+        if (places == NULL) {
+            return false;
+        }
+        for (size_t i = 0; i < problem->n_places; i++) {
+            places[i] = problem->places[i];
+        }
+        problem->places = places;
+        problem->places_capacity = capacity;
+    }
+    problem->places[problem->n_places++] = *place;
+    return true;
 }
 
 const char *problem_first_member(const struct traffic_problem *problem)
@@ -57,6 +87,16 @@ const char *problem_severity_name(enum problem_severity severity)
     return names[severity];
 }
 
+static void write_names(struct json_writer *w, const char *key, const char *const *names, size_t n)
+{
+    json_write_key(w, key);
+    json_write_array_begin(w);
+    for (size_t i = 0; i < n; i++) {
+        json_write_string(w, names[i]);
+    }
+    json_write_array_end(w);
+}
+
 static void write_problem(struct json_writer *w, enum problem_severity severity,
                           const struct traffic_problem *problem)
 {
@@ -65,12 +105,10 @@ static void write_problem(struct json_writer *w, enum problem_severity severity,
     json_write_member(w, "code", problem->text.code);
     json_write_member(w, "topic", problem->text.topic);
     json_write_member(w, "member", problem_first_member(problem));
-    json_write_key(w, "members");
-    json_write_array_begin(w);
-    for (size_t i = 0; i < problem->n_members; i++) {
-        json_write_string(w, problem->members[i]);
+    write_names(w, "members", problem->members, problem->n_members);
+    if (problem->n_holders > 0) {
+        write_names(w, "holders", problem->holders, problem->n_holders);
     }
-    json_write_array_end(w);
     json_write_integer_member(w, "addresses", problem->n_addresses);
     json_write_key(w, "places");
     json_write_array_begin(w);

@@ -28,9 +28,12 @@ struct traffic_problem {
     struct problem_text text;
     const char *members[MEMBERS_MAX]; /* Those on which it was found; maybe none. */
     size_t n_members;
+    const char *holders[MEMBERS_MAX]; /* It concerns all addresses that these have on links. */
+    size_t n_holders;
     int64_t n_addresses;
-    struct traffic_place places[PROBLEM_PLACES_MAX]; /* The first of them. */
+    struct traffic_place *places; /* The first of them. */
     size_t n_places;
+    size_t places_capacity; /* Private. */
 };
 
 struct problem_list {
@@ -52,6 +55,13 @@ MUST_CHECK bool problem_list_add(struct problem_list *list, struct problem_text 
 
 /* Does nothing if PROBLEM has the member NAME, which is borrowed. */
 void problem_add_member(struct traffic_problem *problem, const char *name);
+
+/* The same for its holders. */
+void problem_add_holder(struct traffic_problem *problem, const char *name);
+
+/* Appends PLACE, whose texts are borrowed. False: out of memory. */
+MUST_CHECK bool problem_add_place(struct traffic_problem *problem,
+                                  const struct traffic_place *place, struct arena *arena);
 
 /* "": PROBLEM concerns no member. */
 const char *problem_first_member(const struct traffic_problem *problem);

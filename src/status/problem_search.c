@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* -- The lists ------------------------------------------------------------- */
 
@@ -155,8 +156,9 @@ void search_add_place(struct problem_search *search, struct traffic_problem *pro
     memcpy(&counted->key, &key, sizeof key);
     hash_table_add(&search->counted, &counted->entry, &counted->key, sizeof key);
     problem->n_addresses++;
-    if (problem->n_places < PROBLEM_PLACES_MAX) {
-        problem->places[problem->n_places++] = *place;
+    if (problem->n_places < MAX(PROBLEM_PLACES_MAX, search->facts->n_wanted_places) &&
+        !problem_add_place(problem, place, search->arena)) {
+        search_lack_memory(search);
     }
 }
 

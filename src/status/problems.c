@@ -28,6 +28,9 @@ static void add_holdings(struct problem_search *search, struct traffic_problem *
     if (problem == NULL) {
         return;
     }
+    if (!only_stranded) {
+        problem_add_holder(problem, node->member->name);
+    }
     for (size_t i = 0; i < holdings.n; i++) {
         search_add_place(search, problem, &holdings.all[i].place);
     }

@@ -195,10 +195,12 @@ static void a_finding_is_an_error_where_clients_go(void **state)
     assert_string_equal(judge(), "warning forwarding_off n2 1");
     set_lease(N1, FINDINGS(BLOCKED(A)));
     assert_string_equal(judge(), "error forwarding_off n1 n2 1");
+    assert_int_equal(result.problems.lists[PROBLEM_ERROR].listed[0]->n_holders, 0);
     assert_int_equal(problems_verdict(&result.problems), PROBLEM_ERROR);
     set_lease(N1, FINDINGS(BLOCKED("")));
     set_lease(N2, "");
     assert_string_equal(judge(), "error forwarding_off n1 2");
+    assert_string_equal(result.problems.lists[PROBLEM_ERROR].listed[0]->holders[0], "n1");
 }
 
 static void one_cause_is_named_once(void **state)

@@ -401,6 +401,17 @@ def test_the_findings_of_the_holder(member, node):
     wait_for("the label", lambda: 'code="later"' in str(metrics(member, "lbstate_traffic_problem")))
     node.set(more=None)
 
+    step("the list of problems has each load balancer that the status has")
+    for findings, expected in [
+            ([finding("unserved", address(i)) for i in range(40)], range(0, 40, 2)),
+            ([finding("unserved", "")], range(0, N_ADDRESSES, 2))]:
+        node.set(findings=findings)
+        wait_for("the list", lambda: sorted(
+            member.lbctl("lb", "list", "--problems", "-f", "csv", "-c", "lH").splitlines()) ==
+            sorted(f"{address(i)},error in `lbctl status`" for i in expected))
+    for places, code in ("10000", 200), ("10001", 400), ("x", 400):
+        assert member.request("GET", f"/internal/traffic/status?places={places}")[0] == code
+
     step("the lists have limits")
     node.set(findings=[finding("unserved", address(i), f"Fault {i}") for i in range(130)])
     status = await_verdict(member, "unserved", "Fault 99")

@@ -11,6 +11,7 @@
 #include "records/traffic_records.h"
 #include "records/traffic_summary.h"
 #include "rules/assignment.h"
+#include "rules/config_key.h"
 #include "rules/mode.h"
 #include "rules/network.h"
 #include "store/schema.h"
@@ -277,15 +278,23 @@ static int read_nothing(struct store_request *request, struct store_tx *tx, stru
 void handle_traffic_status_get(struct api_call *call)
 {
     static const struct request_type type = {.run = read_nothing, .finish = on_located};
+    const char *places = http_query_get(call->http, "places");
+    uint64_t n_places = 0;
     struct status_request *r;
 
     if (call->api->cluster == NULL) {
         api_fail(call, ERROR_UNAVAILABLE, "Daemon is starting up");
         return;
     }
+    if (places != NULL && !config_parse_uint(places, PROBLEM_WANTED_PLACES_MAX, &n_places)) {
+        api_fail(call, ERROR_INVALID, "The parameter places must be a number up to %d",
+                 PROBLEM_WANTED_PLACES_MAX);
+        return;
+    }
     r = api_alloc(call, sizeof *r);
     if (r != NULL) {
         r->found.summary.own_id = (int64_t)cluster_own_id(call->api->cluster);
+        r->found.n_wanted_places = n_places;
         call->data = r;
         call->min_schema = SCHEMA_WITH_LEASES;
         api_submit(call, &r->locating, "traffic_locate", &type);

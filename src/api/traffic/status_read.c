@@ -263,6 +263,7 @@ int status_read(struct store_request *request, struct store_tx *tx, struct error
                         .facts = {.has_leader = found->roster.has_leader,
                                   .is_confirmed = found->roster.is_confirmed,
                                   .is_own_view = found->is_own_view,
+                                  .n_wanted_places = found->n_wanted_places,
                                   .asks_health = found->roster.asks_health,
                                   .needed_level = leases_level_of_schema(tx->schema)}};
     int rv;

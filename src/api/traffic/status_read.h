@@ -12,7 +12,8 @@ struct problems_request {
     /* Inputs. */
     struct roster roster;
     struct store_size size;
-    bool is_own_view; /* No leader has answered. */
+    size_t n_wanted_places; /* See struct status_facts. */
+    bool is_own_view;       /* No leader has answered. */
     bool
         omits_cluster; /* No warnings about lbstated, its copies, the database and ties are wanted. */
 

@@ -252,6 +252,9 @@ static int get_traffic(struct ctl *ctl, struct parts *parts, bool has_columns,
     if (has_drain || is_wanted) {
         rv = list_traffic_open(ctl, &parts->traffic, parts->network, has_drain, error);
     }
+    if (rv == LBSTATE_OK && parts->wants_problems) {
+        list_traffic_read_problems(&parts->traffic);
+    }
     /* A member that has too many watchers still lists its records. */
     return rv == LBSTATE_REFUSED && !is_wanted ? LBSTATE_OK : rv;
 }

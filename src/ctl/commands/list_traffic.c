@@ -5,6 +5,7 @@
 #include "ctl/commands/list.h"
 #include "ctl/commands/own_view.h"
 #include "ctl/commands/stored_health.h"
+#include "ctl/io/text.h"
 #include "ctl/io/xjson.h"
 
 #include <stdlib.h>
@@ -74,11 +75,96 @@ int list_traffic_open(struct ctl *ctl, struct list_traffic *traffic, const char 
     return rv;
 }
 
+/* The status has its worst problems first. */
+static void note_problem(struct list_traffic *traffic, const struct inventory_entry *entry,
+                         json_t *problem)
+{
+    const size_t index = (size_t)(entry - traffic->inventory.entries);
+
+    if (json_is_null(json_array_get(traffic->problems, index)) &&
+        json_array_set(traffic->problems, index, problem) != 0) {
+        xalloc_die();
+    }
+}
+
+static bool is_held_by(const struct inventory_entry *entry, const json_t *holders)
+{
+    for (size_t i = 0; entry->holder != NULL && i < json_array_size(holders); i++) {
+        const char *name = json_string_value(json_array_get(holders, i));
+
+        if (name != NULL && strcmp(name, entry->holder->member) == 0) {
+            return !entry->network->is_bgp;
+        }
+    }
+    return false;
+}
+
+static void spread_problem(struct list_traffic *traffic, json_t *problem)
+{
+    const struct inventory *inventory = &traffic->inventory;
+    const json_t *places = json_object_get(problem, "places");
+    const json_t *holders = json_object_get(problem, "holders");
+
+    for (size_t i = 0; i < json_array_size(places); i++) {
+        const json_t *place = json_array_get(places, i);
+        const struct inventory_entry *entry =
+            inventory_find(inventory, member_text(place, "project"), member_text(place, "network"),
+                           member_text(place, "listen_address"));
+
+        if (entry != NULL && member_is(place, "project", entry->network->project)) {
+            note_problem(traffic, entry, problem);
+        }
+    }
+    for (size_t i = 0; holders != NULL && i < inventory->n_entries; i++) {
+        if (is_held_by(&inventory->entries[i], holders)) {
+            note_problem(traffic, &inventory->entries[i], problem);
+        }
+    }
+}
+
+/* True: PROBLEM is an error of addresses that neither it nor the records name. */
+static bool has_unnamed_addresses(const json_t *problem)
+{
+    return member_is(problem, "severity", "error") && json_object_get(problem, "holders") == NULL &&
+           !member_is(problem, "topic", "port") && member_text(problem, "member")[0] != '\0' &&
+           !member_is(problem, "code", "address_stranded") &&
+           member_integer(problem, "addresses") >
+               (json_int_t)json_array_size(json_object_get(problem, "places"));
+}
+
+void list_traffic_read_problems(struct list_traffic *traffic)
+{
+    static const char warning[] = "Warning: Further load balancers may have problems";
+    struct ctl *ctl = traffic->inventory.ctl;
+    struct lbstate_error error;
+    json_t *status = NULL;
+    int rv = traffic_read_problems(ctl, &status, &error);
+    const json_t *problems = json_object_get(status, "problems");
+    bool has_unnamed = member_integer(status, "omitted_problems") > 0;
+
+    traffic->problems = xalloc_check(json_array());
+    for (size_t i = 0; i < traffic->inventory.n_entries; i++) {
+        xjson_append(traffic->problems, json_null());
+    }
+    for (size_t i = 0; i < json_array_size(problems); i++) {
+        spread_problem(traffic, json_array_get(problems, i));
+        has_unnamed |= has_unnamed_addresses(json_array_get(problems, i));
+    }
+    if (rv != LBSTATE_OK && !(rv == LBSTATE_REFUSED && error.http_status == 403)) {
+        text_print_line(ctl->err, warning, error.message);
+    } else if (has_unnamed) {
+        text_print_line(ctl->err, warning, "`lbctl status` counts more than it names");
+    }
+    json_decref(status);
+}
+
 void list_traffic_close(struct list_traffic *traffic)
 {
     inventory_close(&traffic->inventory);
     json_decref(traffic->draining);
+    json_decref(traffic->problems);
     traffic->draining = NULL;
+    traffic->problems = NULL;
 }
 
 static void add_drains(json_t *lb, const json_t *draining)
@@ -150,6 +236,15 @@ static bool describe_health(struct buffer *out, const struct inventory_entry *en
     return has_problem;
 }
 
+/* The cause is too long for a column. */
+static void describe_problem(struct buffer *out, const json_t *problem)
+{
+    buffer_printf(out, "%s%s in `lbctl status`", out->size > 0 ? "; " : "",
+                  member_is(problem, "severity", "error")     ? "error"
+                  : member_is(problem, "severity", "warning") ? "warning"
+                                                              : "problem");
+}
+
 bool list_traffic_add(const struct list_traffic *traffic, const char *network, json_t *lb)
 {
     const struct inventory *inventory = &traffic->inventory;
@@ -159,6 +254,7 @@ bool list_traffic_add(const struct list_traffic *traffic, const char *network, j
                                                    member_text(lb, "listen_address"));
     struct buffer holder = {0};
     struct buffer health = {0};
+    const json_t *problem;
     bool has_problem;
 
     if (entry == NULL || entry->lb == NULL) {
@@ -168,6 +264,11 @@ bool list_traffic_add(const struct list_traffic *traffic, const char *network, j
     }
     has_problem = describe_holder(&holder, entry);
     has_problem |= describe_health(&health, entry);
+    problem = json_array_get(traffic->problems, (size_t)(entry - inventory->entries));
+    if (!has_problem && json_is_object(problem)) {
+        describe_problem(&health, problem);
+        has_problem = true;
+    }
     if (list_has_columns(inventory->ctl)) {
         xjson_set(lb, "holder", json_string(xalloc_string(&holder)));
         xjson_set(lb, "health", json_string(xalloc_string(&health)));

@@ -9,6 +9,7 @@
 struct list_traffic {
     struct inventory inventory;
     json_t *draining; /* For each entry, the array of its backends in the state drain; or null. */
+    json_t *problems; /* For each entry, the worst problem that the status has for it; or null. */
 };
 
 /* NETWORK and the errors are as for inventory_open(). WITH_DRAINS: it asks the holders for the counts
@@ -16,11 +17,15 @@ struct list_traffic {
 int list_traffic_open(struct ctl *ctl, struct list_traffic *traffic, const char *network,
                       bool with_drains, struct lbstate_error *error);
 
+/* Adds the problems of the status to TRAFFIC, which is open. It warns if it can't tell all, unless the
+ * client may not read the status. */
+void list_traffic_read_problems(struct list_traffic *traffic);
+
 void list_traffic_close(struct list_traffic *traffic);
 
 /* Adds the members that the columns need to LB, a record of the list in NETWORK, unless the format has
- * no columns. True: LB has a problem, that is no holder that works, a port without a usable backend, or
- * an active backend that fails its check. */
+ * no columns. True: LB has a problem, that is no holder that works, a port without a usable backend, an
+ * active backend that fails its check, or a problem of the status. */
 bool list_traffic_add(const struct list_traffic *traffic, const char *network, json_t *lb);
 
 /* The columns. */

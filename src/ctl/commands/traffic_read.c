@@ -79,7 +79,7 @@ static int read_own_copy(struct traffic_reader *reader, const char *path, json_t
                            "Nothing is known here: no leader answered in time, and this member "
                            "has no copy of the records. Run the command on a voter or stand-by");
     }
-    buffer_printf(&local, "%s?consistency=local", path);
+    buffer_printf(&local, "%s%cconsistency=local", path, strchr(path, '?') != NULL ? '&' : '?');
     rv = get(reader, xalloc_string(&local), 0, ret_object, error);
     reader->is_own_view |= rv == LBSTATE_OK;
     buffer_close(&local);
@@ -131,6 +131,13 @@ int traffic_read_optional_status(struct traffic_reader *reader, json_t **ret_sta
     int rv = read_status(reader, ret_status, error);
 
     return rv == LBSTATE_REFUSED && error->http_status == 403 ? LBSTATE_OK : rv;
+}
+
+int traffic_read_problems(struct ctl *ctl, json_t **ret_status, struct lbstate_error *error)
+{
+    struct traffic_reader reader = {.ctl = ctl};
+
+    return read_path(&reader, xstrdup("/internal/traffic/status?places=10000"), ret_status, error);
 }
 
 int traffic_read_record(struct traffic_reader *reader, json_t **ret_object,
