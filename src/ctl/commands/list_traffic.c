@@ -125,11 +125,12 @@ static void spread_problem(struct list_traffic *traffic, json_t *problem)
 /* True: PROBLEM is an error of addresses that neither it nor the records name. */
 static bool has_unnamed_addresses(const json_t *problem)
 {
+    const json_int_t n = member_integer(problem, "addresses");
+
     return member_is(problem, "severity", "error") && json_object_get(problem, "holders") == NULL &&
            !member_is(problem, "topic", "port") && member_text(problem, "member")[0] != '\0' &&
            !member_is(problem, "code", "address_stranded") &&
-           member_integer(problem, "addresses") >
-               (json_int_t)json_array_size(json_object_get(problem, "places"));
+           (n == 0 || n > (json_int_t)json_array_size(json_object_get(problem, "places")));
 }
 
 void list_traffic_read_problems(struct list_traffic *traffic)
@@ -153,7 +154,7 @@ void list_traffic_read_problems(struct list_traffic *traffic)
     if (rv != LBSTATE_OK && !(rv == LBSTATE_REFUSED && error.http_status == 403)) {
         text_print_line(ctl->err, warning, error.message);
     } else if (has_unnamed) {
-        text_print_line(ctl->err, warning, "`lbctl status` counts more than it names");
+        text_print_line(ctl->err, warning, "`lbctl status` doesn't name all their addresses");
     }
     json_decref(status);
 }
