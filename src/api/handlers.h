@@ -113,8 +113,9 @@ void handle_network_leases_get(struct api_call *call);
 void handle_network_state_get(struct api_call *call);
 void handle_project_state_get(struct api_call *call);
 
-/* ui.c */
+/* ui.c, ui_ports.c */
 void handle_ui_get(struct api_call *call);
+void handle_ui_ports_get(struct api_call *call);
 
 /* openapi.c */
 void handle_openapi_get(struct api_call *call);

@@ -247,6 +247,7 @@ const struct route api_routes[] = {
     {.pattern = "/internal/traffic/status", .callers = VIEWERS, .get = handle_traffic_status_get},
     {.pattern = "/ui", .callers = ANYONE, .get = handle_ui_get},
     {.pattern = "/ui/", .callers = ANYONE, .get = handle_ui_get},
+    {.pattern = "/ui/ports", .callers = TENANT_READERS, .get = handle_ui_ports_get},
     {.pattern = "/ui/{}", .callers = ANYONE, .get = handle_ui_get},
     {.pattern = "/2.0", .callers = TENANT_READERS, .get = handle_v2_get},
     {.pattern = "/2.0/history",

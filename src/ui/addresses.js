@@ -29,7 +29,7 @@ function findFaults(holder, {ports, backends}) {
     } else if (holder.stranded) {
         add("Its holder doesn't serve this address, and no other member can take it.", askStatus);
     }
-    const dead = ports.filter(port => port.usable.length === 0).map(portName);
+    const dead = ports.filter(port => port.isClosed).map(portName);
     if (dead.length > 0) {
         add(`No backend is usable for ${listText(dead)}.`,
             "Repair a backend, enable one, or add one.");
@@ -99,6 +99,7 @@ export class Addresses {
         // derive() adds.
         this.entries = new Map();
         this.inOrder = undefined; // See sorted.
+        this.unjudged = new Set(); // See takeUnjudged().
         this.servedNetworks = new Set();
         this.bgpNetworks = new Set();
         this.hosts = new Hosts();
@@ -116,14 +117,17 @@ export class Addresses {
             const key = keyOf(project, network, name);
             let entry = this.entries.get(key);
             if (kind === "network") {
-                this.setNetwork(project, network, record).forEach(each => changed.add(each));
+                this.setNetwork(project, network, record).forEach(each => {
+                    changed.add(each);
+                    this.unjudged.add(each);
+                });
             } else if (kind in KIND_NAMES && !record) {
                 this.remove(entry);
                 changed.delete(entry);
             } else if (kind in KIND_NAMES || kind === "holder" || kind === "health") {
                 // A holder can come before its floating address.
                 if (!entry && record) {
-                    entry = {key, project, network, name, backends: []};
+                    entry = {key, project, network, name, backends: [], closed: []};
                     entry.order = [project, network, addressKey(name)].join("\0");
                     this.entries.set(key, entry);
                 }
@@ -131,6 +135,9 @@ export class Addresses {
                     this.inOrder = kind in KIND_NAMES && !entry.record ? undefined : this.inOrder;
                     Object.assign(entry, kind in KIND_NAMES ? {kind, record} : {[kind]: record});
                     changed.add(entry);
+                }
+                if (entry && kind !== "holder") {
+                    this.unjudged.add(entry);
                 }
             }
         }
@@ -145,6 +152,25 @@ export class Addresses {
             this.entries.delete(entry.key);
             this.reports.delete(entry);
             this.inOrder = undefined;
+        }
+    }
+
+    // Returns the load balancers whose closed ports may have changed since the last call.
+    takeUnjudged() {
+        const entries = [...this.unjudged].filter(
+            entry => entry.kind === "load-balancer" && this.entries.get(entry.key) === entry);
+        this.unjudged.clear();
+        return entries;
+    }
+
+    // PORTS are lbstated's answer. Undefined: there was none, so ENTRY waits again.
+    setClosedPorts(entry, ports) {
+        if (!ports) {
+            this.unjudged.add(entry);
+        } else if (this.entries.get(entry.key) === entry &&
+                   ports.length + entry.closed.length > 0) {
+            entry.closed = ports;
+            this.derive(entry);
         }
     }
 
@@ -199,11 +225,15 @@ export class Addresses {
         const {kind, project, network, name, record, holder, backends: before} = entry;
         const health = withTargets(entry.health, this.unstored.get(entry.key));
         const isServed = this.servedNetworks.has(keyOf(project, network));
-        const judged = kind !== "load-balancer" ? {ports: [], backends: []} : judge(
-            record, health, this.reports.get(entry),
-            {isServed, isOwnView: Boolean(this.unstoredIn)});
+        const judged = kind !== "load-balancer" ? {ports: [], backends: []}
+            : judge(record, health, this.reports.get(entry));
+        // Without a leader the stored health ages. The status then has what the holders find.
+        const closed = new Set(
+            entry.closed.filter(port => !(this.unstoredIn && port.by_health)).map(portName));
+        judged.ports.forEach(port => Object.assign(port, {isClosed: closed.has(portName(port))}));
         // Behind BGP, other members may have clients, of which the holder's report says nothing.
-        if (this.bgpNetworks.has(keyOf(project, network))) {
+        entry.isBgp = this.bgpNetworks.has(keyOf(project, network));
+        if (entry.isBgp) {
             const drainedOn = holder ? memberName(holder.member) : "the holder";
             judged.backends.forEach(backend => Object.assign(backend, {drainedOn}));
         }
@@ -242,14 +272,9 @@ export class Addresses {
             }
         }
         this.members = new Map(members.map(member => [member.name, {...member, problems: []}]));
-        // A problem names only its first addresses, and without a leader nobody marks the others as
-        // stranded. So one that has as many as its members hold counts for all of those.
-        for (const problem of status && status.own_view ? this.problems : []) {
-            const holders = problem.members.map(name => this.members.get(name)).filter(Boolean);
-            if (problem.topic === "holder" && problem.addresses > problem.places.length &&
-                problem.addresses >= holders.reduce((n, each) => n + each.held_addresses, 0)) {
-                holders.forEach(holder => holder.problems.push(problem));
-            }
+        for (const problem of this.problems) {
+            (problem.holders || []).map(name => this.members.get(name)).filter(Boolean)
+                .forEach(holder => holder.problems.push(problem));
         }
         // The status has only the first hundred.
         this.offers = new Map(addresses.map(each => [keyOfPlace(each), each.offers]));
@@ -274,7 +299,8 @@ export class Addresses {
 
     // The status knows the causes better, but names only some addresses, and not to each client.
     faultsOf(entry) {
-        const {problems = []} = entry.holder && this.members.get(entry.holder.member) || {};
+        const {problems = []} =
+            entry.holder && !entry.isBgp && this.members.get(entry.holder.member) || {};
         const listed = this.reported.get(entry.key);
         if (!listed && problems.length === 0) {
             return entry.faults;

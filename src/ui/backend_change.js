@@ -3,7 +3,7 @@
 import {request, url} from "./api.js";
 import {explain, openDialog} from "./dialog.js";
 import {h} from "./dom.js";
-import {portsLostWithout} from "./health.js";
+import {portsLostWithBackend} from "./ports.js";
 import {listText, portName} from "./words.js";
 
 const WEIGHT_MAX = 1000;
@@ -46,7 +46,6 @@ function patch({project, network, name}, record, backendName, fields) {
 export function changeBackend(actionName, entry, backend, onDone) {
     const action = ACTIONS[actionName];
     const {record} = entry;
-    const lost = actionName === "drain" ? portsLostWithout(entry.ports, [backend.name]) : [];
     openDialog({
         title: action.title(backend.name),
         body: [
@@ -57,8 +56,9 @@ export function changeBackend(actionName, entry, backend, onDone) {
                 h("input", {name: "weight", type: "number", min: 1, max: WEIGHT_MAX, required: true,
                             value: backend.weight, onfocus: event => event.target.select()})),
         ],
-        warning: lost.length > 0 && `It is the last usable backend of ${
-            listText(lost.map(portName))}. New clients will be refused.`,
+        warns: actionName === "drain" && portsLostWithBackend(entry, backend.name).then(
+            lost => lost.length > 0 && `It is the last usable backend of ${
+                listText(lost.map(({port}) => portName(port)))}. New clients will be refused.`),
         button: action.button,
         write: inputs => {
             const fields = action.fields(inputs);

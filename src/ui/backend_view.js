@@ -23,7 +23,7 @@ function groupPorts({ports, backends}) {
     const unused = backends.filter(backend => !used.has(backend));
     for (const port of ports) {
         const key = JSON.stringify(
-            port.rows.map(row => [row.backend.name, row.health, row.passes]).sort());
+            [port.isClosed, port.rows.map(row => [row.backend.name, row.health]).sort()]);
         groups.set(key, groups.get(key) || {ports: [], rows: port.rows});
         groups.get(key).ports.push(port);
     }
@@ -31,11 +31,13 @@ function groupPorts({ports, backends}) {
         : [{ports: [], rows: unused.map(backend => ({...backend, backend}))}]];
 }
 
+const passesCheck = row => row.health !== "offline" && row.health !== "other role";
+
 // The holder counts the connections of a backend in all ports together. So they are in only one of
-// its rows: the first that gets clients. Returns that row's group for each backend.
+// its rows: the first that passes its check. Returns that row's group for each backend.
 function placeFigures(groups) {
     const places = new Map();
-    for (const wanted of [row => row.passes, () => true]) {
+    for (const wanted of [passesCheck, () => true]) {
         for (const group of groups) {
             group.shown.filter(row => wanted(row) && !places.has(row.backend))
                 .forEach(row => places.set(row.backend, group));
@@ -46,8 +48,13 @@ function placeFigures(groups) {
 
 const isFailing = row => row.offline.length > 0 && row.backend.state === "active";
 
-function toneOf({ports: [port], rows}) {
-    return port.usable.length === 0 ? "error" : rows.some(isFailing) ? "warning" : "ok";
+// The holder keeps new clients from a backend that has failed some, before its check fails.
+const isDiverted = (entry, row, connections) =>
+    row.health === "online" && Boolean(connections.ofBackend(entry, row.backend.name).isDiverted);
+
+function toneOf(entry, {ports: [port], rows}, connections) {
+    const hasTrouble = row => isFailing(row) || isDiverted(entry, row, connections);
+    return port.isClosed ? "error" : rows.some(hasTrouble) ? "warning" : "ok";
 }
 
 const seconds = ms => `${number(ms / 1000)}\u00a0s`;
@@ -85,7 +92,7 @@ function portsView(entry, group, {connections, isOwnView, expanded}) {
         byText.get(text).push(portName(port));
     }
     const isExpanded = expanded.has(entry.key);
-    const tone = entry.isServed ? toneOf(group) : "plain";
+    const tone = entry.isServed ? toneOf(entry, group, connections) : "plain";
     group.isCut = group.isCut || byText.size > CHECKS_SHOWN || group.ports.length > NAMES_SHOWN;
     return shorten([...byText], CHECKS_SHOWN, isExpanded).map(([text, names]) =>
         row(state(tone, shortList(names, isExpanded ? Infinity : NAMES_SHOWN)), text));
@@ -93,11 +100,10 @@ function portsView(entry, group, {connections, isOwnView, expanded}) {
 
 // What a holder reports without a majority has no time and no reason. The answer of a backend with
 // another role reads like a fault, so it shows only if the port ISCLOSED.
-function healthView({health, offline: [first], otherRole}, isClosed, isDiverted, isOwnView) {
+function healthView({health, offline: [first], otherRole}, isClosed, diverted, isOwnView) {
     const port = health === "degraded" && first.port ? `${first.protocol}/${first.port} ` : "";
     return [
-        healthState(health),
-        health === "online" && Boolean(isDiverted) && h("span.muted", {}, " · diverted"),
+        healthState(diverted ? "diverted" : health),
         first && first.since > 0 && h("span.muted", {}, ` ${port}${since(first.since)}`),
         first && Boolean(first.reason) && h("div.muted", {}, first.reason),
         health === "other role" && (isClosed ? h("div.muted", {}, otherRole.reason)
@@ -129,10 +135,10 @@ function rowView(entry, group, row, countedIn, context) {
             backend.description !== "" && h("div.muted", {}, backend.description)),
         cell("target", h("a.quiet", {href: linkToHost(backend.hostAddress)},
             endpoint(backend.target_address, backend.target_port))),
-        cell("health", healthView(row, group.ports.some(port => port.usable.length === 0),
-            context.connections.ofBackend(entry, backend.name).isDiverted, context.isOwnView)),
+        cell("health", healthView(row, group.ports.some(port => port.isClosed),
+            isDiverted(entry, row, context.connections), context.isOwnView)),
         countedIn !== group ? h("td.elsewhere.muted", {"role": "cell", "aria-colspan": 3},
-            row.passes && `counted under ${portName(countedIn.ports[0])}`)
+            passesCheck(row) && `counted under ${portName(countedIn.ports[0])}`)
             : figuresView(entry, backend, context.connections),
         h("td.weight", {key: "weight", role: "cell"},
             h("span.unit", {}, "weight "), backend.weight),
@@ -156,7 +162,7 @@ export function loadBalancerView(entry, context) {
     const isExpanded = context.expanded.has(entry.key);
     const all = groupPorts(entry);
     const groups = shorten(all, GROUPS_SHOWN, isExpanded,
-        group => group.ports.length > 0 && toneOf(group) !== "ok");
+        group => group.ports.length > 0 && toneOf(entry, group, context.connections) !== "ok");
     if (all.length === 0) {
         return h("p.note.muted", {}, "It has no ports and no backends.");
     }

@@ -13,22 +13,30 @@ export function explain({status, message}, subject) {
     return sentence(message) + (mayBeApplied ? " The change may have been made." : "");
 }
 
-// BODY describes elements, and WARNING is a text or false. WRITE gets the form's elements, and
-// returns a sentence as `done` or as `failure`. ONDONE gets that if the dialog can't show it.
-export function openDialog({title, body, warning, button, write}, onDone) {
+// BODY describes elements. WARNS is false, or the promise of a warning or of false. WRITE gets the
+// form's elements, and returns a sentence as `done` or as `failure`. ONDONE gets that if the dialog
+// can't show it.
+export function openDialog({title, body, warns, button, write}, onDone) {
     const dialog = byId("change");
     let isBusy = false;
+    let warning; // Undefined until it is known.
 
     async function submit(event) {
-        const form = event.target;
         event.preventDefault();
         if (isBusy) {
             return;
         }
         isBusy = true;
         show("");
+        const seen = warning || false;
+        await warned;
+        if (warning !== seen || !isShown()) {
+            isBusy = false; // The user must read the warning first, or has cancelled.
+            refresh();
+            return;
+        }
         const {done, failure} = await write(form.elements);
-        const isOpen = dialog.open && dialog.contains(form); // Else the user has gone on.
+        const isOpen = isShown();
         isBusy = false;
         if (isOpen && failure) {
             show(failure);
@@ -44,7 +52,8 @@ export function openDialog({title, body, warning, button, write}, onDone) {
         render(dialog, h("form", {onsubmit: submit},
             h("h2", {id: "change-title"}, title),
             body,
-            warning && h("p.fault.error", {}, warning),
+            h("div", {"aria-live": "polite", "aria-busy": warning === undefined && "true"},
+                warning && h("p.fault.error", {}, warning)),
             h("div", {role: "alert"}, failure !== "" && h("p.fault.error", {}, failure)),
             h("footer", {},
                 h("button", {type: "button", onclick: () => dialog.close()}, "Cancel"),
@@ -55,4 +64,13 @@ export function openDialog({title, body, warning, button, write}, onDone) {
     render(dialog);
     show("");
     dialog.showModal();
+    const form = dialog.firstChild;
+    const isShown = () => dialog.open && dialog.contains(form); // Else the user has gone on.
+    const refresh = () => isShown() && show("");
+    const warned = Promise.resolve(warns)
+        .catch(error => `It is unknown whether each port stays served: ${sentence(error.message)}`)
+        .then(text => {
+            warning = text;
+            refresh();
+        });
 }

@@ -1,7 +1,4 @@
-// Derives the health of a load balancer's backends and ports from its record and the holder's
-// results. Pure functions.
-
-const STORED_CHECKS_MAX = 1024; // With more, a holder stores only the offline targets.
+// Finds the holder's results for the backends and ports of a load balancer. Pure functions.
 
 export const isTrue = value => /^(true|yes|1|on)$/i.test(value || "");
 
@@ -34,9 +31,6 @@ function ranges(ports) {
 
 const overlaps = (all, from, to) => all.some(([first, last]) => first <= to && from <= last);
 
-const countWithin = (all, from, to) => all.reduce(
-    (n, [first, last]) => n + Math.max(0, Math.min(last, to) - Math.max(first, from) + 1), 0);
-
 // Whether the listen ports of PORT include NUMBER.
 export const hasPort = (port, number) => overlaps(ranges(port.listen_port), number, number);
 
@@ -58,15 +52,6 @@ function checkOf(config, port) {
     const isChecked = setting("healthcheck") ? isTrue(setting("healthcheck"))
                                              : config["traffic.mode"] === "direct";
     return {keyed, setting, isChecked};
-}
-
-// Ports may share checks, so this counts too many rather than too few.
-function countChecks({config, ports, backends}) {
-    const targetPorts = new Map(backends.map(backend => [backend.name, backend.target_port]));
-    return ports.filter(port => checkOf(config, port).isChecked)
-        .flatMap(port => (port.target_backend || []).map(
-            name => (targetPorts.get(name) || port.listen_port).split(",").length))
-        .reduce((a, b) => a + b, 0);
 }
 
 function groupByAddress(targets) {
@@ -102,7 +87,6 @@ function replaceHealth(judged, reported, asksRole) {
     const isFailing = reported === "offline" || reported === "degraded";
     judged.health = asksRole && reported === "online" ? "unknown" : reported;
     judged.offline = isFailing ? [{}] : [];
-    judged.passes = reported !== "offline";
 }
 
 // Returns HEALTH with TARGETS in place of its own results for those. Both may be undefined.
@@ -117,14 +101,9 @@ export function withTargets(health, targets) {
 // HEALTH may be outdated, as it is in the own view of a member without a majority. Returns
 //   backends: the record's, each with the result of summarise(), `isDrained`, `hostKey` and
 //     `hostAddress`;
-//   ports: the record's, each with `isChecked`, `asksRole`, the `path` of its check, the names of
-//     its `usable` backends, and `rows`: a `backend` with the result of summarise() for this port.
-export function judge(record, health, reports = new Map(),
-                      {isServed = true, isOwnView = false} = {}) {
-    const storesOnline = isServed && !isOwnView && countChecks(record) <= STORED_CHECKS_MAX;
-    // A slow target gets the clients when no better one is left. A stored role may have changed.
-    const isUsable = target =>
-        target.status === "online" || target.cause === "slow" || isOwnView && target.other_role;
+//   ports: the record's, each with `isChecked`, `asksRole`, the `path` of its check, and `rows`: a
+//     `backend` with the result of summarise() for this port.
+export function judge(record, health, reports = new Map()) {
     const results = groupByAddress(health ? health.targets : []);
     const drained = new Set(health && health.record_revision >= record.revision ? health.drained
                                                                                 : []);
@@ -149,12 +128,7 @@ export function judge(record, health, reports = new Map(),
                     (target.listen_port || 0) === keyed &&
                     overlaps(targetPorts, target.port, target.last_port));
             const hasUnknown = isChecked && targets.length === 0;
-            const nStored = targets.reduce(
-                (n, target) => n + countWithin(targetPorts, target.port, target.last_port), 0);
-            const passes = !isChecked || targets.some(isUsable) ||
-                (storesOnline ? hasUnknown && setting("healthcheck.initial") !== "offline"
-                              : nStored < countWithin(targetPorts, 0, Infinity));
-            const row = {backend, passes, ...summarise({isChecked, hasUnknown, targets})};
+            const row = {backend, ...summarise({isChecked, hasUnknown, targets})};
             if (isChecked) {
                 targets.forEach(target => tally.targets.add(target));
                 tally.isChecked = true;
@@ -179,13 +153,5 @@ export function judge(record, health, reports = new Map(),
             tally.checkedRows.forEach(([row, asksRole]) => replaceHealth(row, reported, asksRole));
         }
     }
-    for (const port of ports) {
-        port.usable = port.rows.filter(row => row.passes && row.backend.state === "active")
-            .map(row => row.backend.name);
-    }
     return {ports, backends};
 }
-
-// Returns those of the judged PORTS whose usable backends are all among NAMES.
-export const portsLostWithout = (ports, names) => ports.filter(
-    ({usable}) => usable.length > 0 && usable.every(name => names.includes(name)));

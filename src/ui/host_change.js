@@ -3,8 +3,8 @@
 import {request} from "./api.js";
 import {explain, openDialog} from "./dialog.js";
 import {h} from "./dom.js";
-import {portsLostWithout} from "./health.js";
 import {describe} from "./hosts.js";
+import {portsLostWithHost} from "./ports.js";
 import {count, number, portName, shortList} from "./words.js";
 
 const OPERATIONS_MAX = 1000; // Of a transaction.
@@ -70,17 +70,16 @@ function scopeView({entries, names}) {
         `: ${shortList(entries.map(entry => entry.name))}`);
 }
 
-function drainDialog({key, address, summary: {all, disabled}}, records) {
+function drainDialog({address, summary: {all, disabled}}, records) {
     const active = describe(all.uses.filter(use => use.backend.state === "active"));
-    const lost = active.entries.flatMap(({name, ports, backends}) => portsLostWithout(
-        ports, backends.filter(backend => backend.hostKey === key).map(backend => backend.name))
-        .map(port => `${portName(port)} at ${name}`));
+    const placeName = ({entry, port}) => `${portName(port)} at ${entry.name}`;
     return {
         title: `Drain ${address}?`,
         body: [scopeView(active), h("p", {}, "It gets no new connections. The open ones go on.",
             disabled.uses.length > 0 && " Its disabled backends stay so.")],
-        warning: lost.length > 0 &&
-            `It has the last usable backend of ${shortList(lost)}. New clients will be refused.`,
+        warns: portsLostWithHost(active.entries, address).then(lost => lost.length > 0 &&
+            `It has the last usable backend of ${shortList(lost.map(placeName))}. ` +
+                "New clients will be refused."),
         button: "Drain",
         write: () => write(makeOperations(active.uses, records, "drain"),
                            `${address} gets no new connections`),
@@ -101,7 +100,7 @@ function enableDialog({address, summary}, records) {
                 h("span", {}, `Also enable ${count(disabled.length, "disabled backend")}: `,
                     shortList(useNames(disabled)))),
         ],
-        warning: false,
+        warns: false,
         button: "Enable",
         write: ({all}) => write(
             makeOperations(all && all.checked ? [...drained, ...disabled] : drained, records,

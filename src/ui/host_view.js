@@ -23,12 +23,14 @@ function statesView(summary) {
             tag(disabled, stateName({state: "off"}))];
 }
 
-function healthView(host) {
+function healthView(host, connections) {
     const {summary, reported} = host;
     const {uses} = summary.offline;
     const n = host.countEntries(summary.offline);
     if (n === 0) {
-        return healthState(summary.health);
+        const isDiverted = summary.all.uses.some(
+            ({entry, backend}) => connections.ofBackend(entry, backend.name).isDiverted);
+        return healthState(isDiverted ? "diverted" : summary.health);
     }
     const first = reported ? reported.target : uses[0].backend.offline[0];
     return [
@@ -72,7 +74,7 @@ function hostView(host, {connections, mayChange, isLive, onChangeHost}) {
             h("a", {href: linkToAddresses(address)}, count(entries.length, "load balancer")),
             h("div.muted", {},
                 shortList(entries.map(entry => entry.record.description || entry.name), 2))),
-        cell("health", healthView(host)),
+        cell("health", healthView(host, connections)),
         figureCell("open", "open", open),
         figureCell("rate", "new/s", fresh, rateText),
         mayChange && cell("actions", button("drain", "Drain", nActive > 0),

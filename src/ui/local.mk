@@ -19,6 +19,7 @@ ui_files = \
 	src/ui/main.js \
 	src/ui/parts.js \
 	src/ui/place.js \
+	src/ui/ports.js \
 	src/ui/status_view.js \
 	src/ui/style.css \
 	src/ui/watch.js \

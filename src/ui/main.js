@@ -1,7 +1,7 @@
 // Starts the page. It has the state, and draws everything again after each change of it.
 import {addressesView} from "./address_view.js";
 import {Addresses} from "./addresses.js";
-import {LEADER_WAIT_MS, exchange, repeat, request} from "./api.js";
+import {LEADER_WAIT_MS, exchange, repeat, request, sleep} from "./api.js";
 import {changeBackend} from "./backend_change.js";
 import {Connections} from "./connections.js";
 import {byId, h, render} from "./dom.js";
@@ -10,6 +10,7 @@ import {historyView} from "./history_view.js";
 import {changeHost} from "./host_change.js";
 import {hostsView} from "./host_view.js";
 import {currentPlace, link} from "./place.js";
+import {askClosedPorts} from "./ports.js";
 import {membersView, problemsView, verdictOf} from "./status_view.js";
 import {Watch} from "./watch.js";
 import {count, memberName, sentence, state, timeText} from "./words.js";
@@ -21,6 +22,7 @@ const CONNECTIONS_PAUSE_MS = 2000;
 const NOTICE_MS = 6000;
 const OWN_VIEW_MS = 12000;      // Two of the longest pauses between readings of the status.
 const LEADERLESS_WAIT_MS = 500; // For a leader that didn't answer the last time either.
+const PLACES_WANTED = 1000;     // Addresses that each problem of the status names.
 const QUESTIONS_MAX = 100;      // To holders, for one reading of the hosts' connections.
 
 const VIEWS = {
@@ -46,6 +48,8 @@ let status;             // Undefined while it can't be read.
 let statusAt;
 let statusFailure = "";
 let hasAskedStatus = false;
+let portsFailure = "";
+let hasAskedPorts = false;
 let shownAt = new Date();
 let drawTimer;
 let noticeTimer;
@@ -128,9 +132,10 @@ function draw() {
         addresses.setUnstored(isOwnView ? status : undefined);
     }
     const {entries, counts} = addresses.select(place.filter, place.only);
-    const facts = {status, statusFailure, isOwnView, counts, hasCounts: watch.hasRecords,
-                   isStale: !isLive && !isOwnView};
-    const hasVerdict = fresh === "stale" || hasAskedStatus && watch.hasRecords;
+    const facts = {status, statusFailure, portsFailure, isOwnView, counts,
+                   hasCounts: watch.hasRecords, isStale: !isLive && !isOwnView};
+    const hasVerdict = fresh === "stale" ||
+        hasAskedStatus && watch.hasRecords && (Boolean(status) || hasAskedPorts);
     const [tone, verdict] = verdictOf(facts);
     const mayChange = rights !== undefined && rights.type === "client";
 
@@ -239,19 +244,37 @@ async function readNames() {
 
 // A restricted client may not read the status.
 async function readStatus() {
-    const target = "/internal/traffic/status";
+    const target = `/internal/traffic/status?places=${PLACES_WANTED}`;
     let failure = "";
     const timeoutMs = freshness() === "own" ? LEADERLESS_WAIT_MS : LEADER_WAIT_MS;
     await Promise.all([readNames(), readRights()]);
     status = rights && rights.restricted ? undefined
         : await request(target, {timeoutMs})
-            .catch(() => request(`${target}?consistency=local`))
+            .catch(() => request(`${target}&consistency=local`))
             .catch(error => { failure = error.status === 403 ? "" : error.message; });
     statusFailure = failure;
     hasAskedStatus = true;
     statusAt = new Date();
     addresses.setStatus(status);
     drawSoon();
+}
+
+// Only what has changed is asked for, so a calm page sends nothing.
+async function readClosedPorts() {
+    const {hasRecords} = watch;
+    const waiting = new Set(addresses.takeUnjudged());
+    const onAnswered = (entry, ports) => {
+        waiting.delete(entry);
+        addresses.setClosedPorts(entry, ports);
+        drawSoon();
+    };
+    portsFailure = await askClosedPorts([...waiting], onAnswered,
+        {isOwnView: freshness() === "own"}).then(() => "", error => error.message);
+    hasAskedPorts = hasAskedPorts || hasRecords;
+    if (waiting.size > 0) {
+        waiting.forEach(entry => addresses.setClosedPorts(entry, undefined));
+        await sleep(STATUS_PAUSE_MS);
+    }
 }
 
 function onScreen(selector) {
@@ -295,4 +318,5 @@ draw();
 watch.run();
 repeat(STALE_MS / 4, drawSoon);
 repeat(STATUS_PAUSE_MS, readStatus);
+repeat(DRAW_PAUSE_MS, readClosedPorts);
 repeat(CONNECTIONS_PAUSE_MS, () => connections.refresh(entriesOnScreen(), onAnswer));

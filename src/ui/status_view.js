@@ -49,7 +49,7 @@ const problemView = problem => h("li", {},
     h("div", {}, problem.host ? failingHostView(problem) : causeView(problem)));
 
 // Returns the tone and the text. It says that all is well only if it knows that.
-export function verdictOf({status, statusFailure, isStale, counts}) {
+export function verdictOf({status, statusFailure, portsFailure, isStale, counts}) {
     const verdict = status ? status.verdict : "served";
     if (isStale) {
         return ["unknown", "The present state is unknown"];
@@ -57,7 +57,7 @@ export function verdictOf({status, statusFailure, isStale, counts}) {
     if (verdict === "unserved" || counts.error > 0) {
         return ["error", "Some clients can't connect"];
     }
-    if (verdict !== "served" || statusFailure) {
+    if (verdict !== "served" || statusFailure || !status && portsFailure) {
         return ["unknown", "It is unknown whether all addresses are served"];
     }
     const hasWarnings = counts.warning > 0 || status && status.problems.length > 0;
@@ -67,7 +67,7 @@ export function verdictOf({status, statusFailure, isStale, counts}) {
 }
 
 export function problemsView(facts, problems) {
-    const {status, statusFailure, counts, hasCounts} = facts;
+    const {status, statusFailure, portsFailure, counts, hasCounts} = facts;
     const [tone, text] = verdictOf(facts);
     const nAll = problems.length + (status ? status.omitted_problems : 0);
     const folded = problems.slice(PROBLEMS_SHOWN, PROBLEMS_MAX);
@@ -84,6 +84,8 @@ export function problemsView(facts, problems) {
             hasCounts && h("p.muted", {}, figures.filter(Boolean).join(" · "))),
         statusFailure !== "" &&
             h("p.note", {}, `The status can't be read: ${sentence(statusFailure)}`),
+        portsFailure !== "" &&
+            h("p.note", {}, `The ports can't be judged: ${sentence(portsFailure)}`),
         status && status.own_view && !facts.isOwnView &&
             h("p.note", {}, `No leader answers. This is the view of ${memberName(status.member)}.`),
         problems.length > 0 &&

@@ -112,6 +112,7 @@ def open_dialog(page, label):
     page.await_text(f"button[aria-label='{label}']")
     tab_to(page, label)
     wait_for("the dialog", lambda: page.press("Enter") or page.texts("dialog[open]"))
+    wait_for("its warning", lambda: not page.texts("dialog [aria-busy]"))
 
 
 def submit(page):
@@ -232,6 +233,23 @@ def test_changes_backends_by_keyboard(site, page):
     equal(submit(page), "")
     equal(settings(site, address), [("active", 25), ("active", 1)])
     equal(record(site, address)["description"], "theirs")
+
+
+def test_warns_if_a_drain_closes_one_port_of_an_entry(site, page):
+    half, whole = (backend(host, target_port="") for host in site.backends[:2])
+    address = site.create(site.backends[:2], config=CHECKED)
+    with contextlib.closing(Server(site.backends[1], 8443)):
+        site.write("PATCH", f"networks/lan/load-balancers/{address}", {
+            "backends": [half, whole], "ports": [
+                {"protocol": "tcp", "listen_port": "8080,8443", "target_backend": ["b1", "b2"]}]})
+        page.await_text(f"{card(address)} tr", "b1", "degraded", "tcp/8443")
+        page.await_text(f"{card(address)} tr", "b2", "online")
+        equal(page.texts(f"{card(address)} .port .error"), [])
+        open_dialog(page, f"Drain: b2 of {address}")
+        page.await_text("dialog", "It is the last usable backend of tcp/8080,8443")
+        tab_to(page, "Drain")
+        equal(submit(page), "")
+        page.await_text(f"{card(address)} .port .error", "tcp/8080,8443")
 
 
 def test_changes_hosts_by_keyboard(site, page):
@@ -396,42 +414,43 @@ def test_judges_ports_with_keys_of_their_own(page):
         result = page.run(f"import('/ui/health.js').then(({{judge}}) => judge(...{arguments}, "
                           f"new Map([['b', {json.dumps(reported)}]])))")
         equal(result["backends"][0]["isDrained"], False)
-        return result["backends"][0]["health"], [len(port["usable"]) for port in result["ports"]]
+        return result["backends"][0]["health"]
 
     checked = {"healthcheck": "true"}
-    equal(judge({}), ("unchecked", [1, 1]))
-    equal(judge(checked), ("unknown", [1, 1]))
-    equal(judge({**checked, "tcp.81.healthcheck.initial": "offline"}), ("unknown", [0, 1]))
-    equal(judge(checked, target(80, "online"), target(443, "offline")), ("degraded", [1, 0]))
+    equal(judge({}), "unchecked")
+    equal(judge(checked), "unknown")
+    equal(judge(checked, target(80, "online"), target(443, "offline")), "degraded")
     equal(judge({**checked, "tcp.443.healthcheck": "false"}, target(80, "offline"),
-                target(81, "offline")), ("offline", [0, 1]))
+                target(81, "offline")), "offline")
     other = {"status": "offline", "other_role": True}
-    equal(judge(checked, target(80, "online"), target(443, **other)), ("online", [1, 0]))
-    equal(judge(checked, target(80, **other), target(443, **other)), ("other role", [0, 0]))
+    equal(judge(checked, target(80, "online"), target(443, **other)), "online")
+    equal(judge(checked, target(80, **other), target(443, **other)), "other role")
     equal(judge(checked, target(80, "online"), target(443, "online"), reported="offline"),
-          ("offline", [0, 0]))
+          "offline")
     equal(judge(checked, target(80, "offline"), target(443, "offline"), reported="online"),
-          ("online", [1, 1]))
+          "online")
     equal(judge({"tcp.443.healthcheck": "yes"}, target(443, "offline"),
-                target(443, "online", listen_port=443)), ("online", [1, 1]))
+                target(443, "online", listen_port=443)), "online")
 
 
 def test_claims_only_what_the_stored_health_shows(page):
-    def shown(targets=(), config=(), network=(), ports="80", state="active", is_own_view=False):
-        """Returns the number of usable backends, and the texts of both lists."""
+    def shown(targets=(), network=(), state="active", is_own_view=False, by_health=None):
+        """Returns the marks of the port and the backend, and the texts of both lists."""
+        closed = [] if by_health is None else [
+            {"protocol": "tcp", "listen_port": "80", "by_health": by_health}]
         lines = [{"project": "default", "network": "lan", "name": "192.0.2.1", "kind": kind,
                   "record": record} for kind, record in {
             "network": {"type": "lan", "config": {}, **dict(network)},
             "load-balancer": {
-                "revision": 1, "description": "", "config": {"healthcheck": "true", **dict(config)},
+                "revision": 1, "description": "", "config": {"healthcheck": "true"},
                 "backends": [{"name": "b", "target_address": "192.0.2.4", "target_port": "",
                               "state": state, "description": "", "weight": 1}],
-                "ports": [{"protocol": "tcp", "listen_port": ports, "target_backend": ["b"]}]},
+                "ports": [{"protocol": "tcp", "listen_port": "80", "target_backend": ["b"]}]},
             "holder": {"member": "n1"},
             "health": {"record_revision": 1, "drained": ["b"], "targets": [
                 {"address": "192.0.2.4", "protocol": "tcp", "port": 80, "last_port": 80,
                  "status": "offline", "reason": "r", **target} for target in targets]}}.items()]
-        return page.run("""(async (lines, isOwnView) => {
+        return page.run("""(async (lines, isOwnView, closed) => {
             const {Addresses, Connections, loadBalancerView, hostsView, render} = Object.assign({},
                 ...await Promise.all("addresses connections backend_view host_view dom".split(" ")
                     .map(name => import(`/ui/${name}.js`))));
@@ -440,28 +459,27 @@ def test_claims_only_what_the_stored_health_shows(page):
             addresses.apply(lines);
             addresses.setUnstored(isOwnView ? {} : undefined);
             const [entry] = addresses.sorted;
+            addresses.setClosedPorts(entry, closed);
             connections.add(entry, "n1", {backends: {b: {diverted: true}}}, performance.now());
             const context = {addresses, connections, isOwnView, expanded: new Set(),
                              place: {filter: "", page: 0}};
-            return [entry.ports[0].usable.length, ...[
-                loadBalancerView(entry, context), hostsView(context)].map(view => {
-                    const element = document.createElement("div");
-                    render(element, view);
-                    return element.textContent;
-                })];
-        })(...%s)""" % json.dumps([lines, is_own_view]))
+            const elements = [loadBalancerView(entry, context), hostsView(context)].map(view => {
+                const element = document.createElement("div");
+                render(element, view);
+                return element;
+            });
+            return [Array.from(elements[0].querySelectorAll(".state"), each => each.classList[1]),
+                    ...elements.map(element => element.textContent)];
+        })(...%s)""" % json.dumps([lines, is_own_view, closed]))
 
     role = [{"other_role": True}]
-    equal([shown(role)[0], shown(role, is_own_view=True)[0]], [0, 1])
     assert "other role · as last stored" in shown(role, is_own_view=True)[1]
-    equal([shown([{}])[0], shown([{}], is_own_view=True)[0], shown([{"cause": "slow"}])[0]],
-          [0, 0, 1])
+    equal([shown([{}], by_health=by_health, is_own_view=is_own_view)[0][0]
+           for is_own_view in (False, True) for by_health in (None, True, False)],
+          ["warning", "error", "error", "warning", "warning", "error"])
 
-    closed = {"healthcheck.initial": "offline"}
-    many = ",".join(map(str, range(1, 1026)))
-    equal([shown([], closed)[0], shown([], closed, {"type": "ovn"})[0],
-           shown([], closed, ports=many)[0], shown([{}], closed, ports=many)[0]], [0, 1, 1, 1])
-    assert "online · diverted" in shown([{"status": "online"}])[1]
+    marks, *texts = shown([{"status": "online"}])
+    equal((marks, ["diverted" in text for text in texts]), (["warning", "warning"], [True, True]))
 
     for config, is_limited in ({}, False), ({"traffic.announce": "bgp"}, True):
         for text in shown(network={"config": config}, state="drain")[1:]:

@@ -127,6 +127,34 @@ def test_the_ports_of_a_holder_without_a_lease_are_judged_by_the_records(keep_fo
         assert found[name]["severity"] == ("unknown" if "offline" in cause else "error"), found
 
 
+def test_the_page_is_told_the_closed_ports(keep_for_test):
+    def ask(*names, query=""):
+        code, answer = member.request(
+            "GET", f"/ui/ports?network=lan&addresses={','.join(names)}{query}")
+        return code if code != 200 else [[port["listen_port"] for port in ports]
+                                         for ports in answer["metadata"]]
+
+    def create(name, backends, names):
+        write(member, "POST", LBS, {
+            "listen_address": name,
+            "backends": [{"name": f"b{i}", "target_address": f"10.0.{i >> 8}.{i & 255}"}
+                         for i in range(1, backends + 1)],
+            "ports": [{"protocol": "tcp", "listen_port": str(i), "target_backend": each}
+                      for i, each in enumerate(names, 1)]})
+
+    member, = keep_for_test(running_cluster(CURRENT)).members
+    large, missing = address(1), address(2)
+    write(member, "POST", "/1.0/networks", LAN)
+    create(FIRST, 2, [[], ["b1"], ["b1", "b2"], ["b2"]])
+    create(large, 256, [["b1"]] * 256)
+    assert ask(missing, FIRST, large, FIRST) == [[], ["1"], []]
+    assert ask(FIRST, query="&drain_backend=b1") == [["2"]]
+    assert ask(FIRST, query="&drain_host=10.0.0.2") == [["4"]]
+    assert ask(*[FIRST] * 200) == [["1"]] * 200
+    assert [ask(*[FIRST] * 201), ask(), ask("x"), ask(FIRST, query="&drain_host=x")] == [400] * 4
+    assert ask(FIRST, query="&project=missing") == 404
+
+
 def test_an_empty_server_names_the_failure_of_its_lbtrafficd(keep_for_test):
     member, = keep_for_test(running_cluster(CURRENT)).members
     node = Node(member, failure="Its member has become an empty server")
@@ -404,11 +432,15 @@ def test_the_findings_of_the_holder(member, node):
     step("the list of problems has each load balancer that the status has")
     for findings, expected in [
             ([finding("unserved", address(i)) for i in range(40)], range(0, 40, 2)),
-            ([finding("unserved", "")], range(0, N_ADDRESSES, 2))]:
+            ([finding("unfit", "")], range(0, N_ADDRESSES, 2))]:
         node.set(findings=findings)
         wait_for("the list", lambda: sorted(
             member.lbctl("lb", "list", "--problems", "-f", "csv", "-c", "lH").splitlines()) ==
             sorted(f"{address(i)},error in `lbctl status`" for i in expected))
+    node.set(findings=[finding("unserved", "") | {"topic": "gateway"}])
+    wait_for("the warning", lambda: "Further load balancers may have problems" in subprocess.run(
+        [member.release.lbctl, "--socket", member.socket, "lb", "list", "--problems"],
+        capture_output=True, text=True, check=True).stderr)
     for places, code in ("10000", 200), ("10001", 400), ("x", 400):
         assert member.request("GET", f"/internal/traffic/status?places={places}")[0] == code
 
