@@ -5,6 +5,9 @@
 #include "records/traffic_records.h"
 #include "store/schema.h"
 
+#include <stdlib.h>
+#include <string.h>
+
 int store_health_get(struct store_tx *tx, int64_t network_id, const char *address,
                      struct traffic_health *ret_health, struct error *error)
 {
@@ -92,4 +95,17 @@ int store_health_report(struct store_request *request, struct store_tx *tx, stru
         rv = apply(tx, r->member_id, &r->reports[i], error);
     }
     return rv;
+}
+
+static int compare_to_report(const void *address, const void *report)
+{
+    return strcmp(address, ((const struct health_report *)report)->health.listen_address);
+}
+
+const struct health_report *unstored_health_find(const struct unstored_health *unstored,
+                                                 const char *address)
+{
+    return unstored->n_reports == 0 ? NULL
+                                    : bsearch(address, unstored->reports, unstored->n_reports,
+                                              sizeof *unstored->reports, compare_to_report);
 }

@@ -26,4 +26,8 @@ MUST_CHECK int store_health_get(struct store_tx *tx, int64_t network_id, const c
 MUST_CHECK int store_holder_get(struct store_tx *tx, int64_t network_id, const char *address,
                                 struct traffic_holder *ret_holder, struct error *error);
 
+/* UNSTORED is ordered by the text of the address. NULL: it has no report for the canonical ADDRESS. */
+const struct health_report *unstored_health_find(const struct unstored_health *unstored,
+                                                 const char *address);
+
 #endif

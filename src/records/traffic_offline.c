@@ -1,184 +1,378 @@
 #include "records/traffic_offline.h"
 
+#include "base/hash_table.h"
 #include "base/json_read.h"
 #include "base/json_writer.h"
 #include "entity/network.h"
 #include "entity/traffic.mapper.h"
+#include "records/traffic_health.h"
 
-#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
 
-/* SQLite reads the targets, because decoding 10,000 records here would take several times as long.
- * ?1 has the ids of the networks, and ?2 the unstored health. A row that an administrator's SQL has
- * spoilt is skipped: its holder will replace it. */
-#define WITH_OFFLINE                                                                               \
-    "WITH health (network_id, listen_address, targets) AS ("                                       \
-    "SELECT json_extract(value, '$.network_id'), key, json_extract(value, '$.targets')"            \
-    " FROM json_each(?2) UNION ALL"                                                                \
-    " SELECT network_id, listen_address, targets FROM traffic_health"                              \
-    " WHERE network_id IN (SELECT value FROM json_each(?1)) AND n_offline > 0"                     \
-    " AND listen_address NOT IN (SELECT key FROM json_each(?2))),"                                 \
-    " offline (network_id, listen_address, target) AS ("                                           \
-    "SELECT CAST(network_id AS INTEGER), CAST(listen_address AS TEXT), t.value FROM health,"       \
-    " json_each(CASE WHEN json_valid(CAST(targets AS TEXT)) THEN CAST(targets AS TEXT) END) AS t"  \
-    " WHERE CASE t.type WHEN 'object' THEN json_extract(t.value, '$.status') = 'offline'"          \
-    " AND json_extract(t.value, '$.other_role') IS NOT TRUE END)"
+/* Rows of one query. A row may have 1,024 targets. */
+#define PAGE_ROWS 64
 
-enum { COLUMN_NETWORK_ID, COLUMN_ADDRESS, COLUMN_TARGET, N_TARGET_COLUMNS };
-enum {
-    COLUMN_TARGETS = N_TARGET_COLUMNS,
-    COLUMN_LOAD_BALANCERS,
-    COLUMN_PORTS,
-    COLUMN_ALL_TARGETS,
-    COLUMN_ALL_HOSTS,
-    N_HOST_COLUMNS
+enum { COLUMN_ADDRESS, COLUMN_TARGETS, N_COLUMNS };
+
+static const struct db_stmt list_page = {
+    "traffic_offline.page",
+    "SELECT listen_address, CAST(targets AS TEXT) FROM traffic_health"
+    " WHERE network_id = ? AND listen_address > ? AND n_offline > 0"
+    " AND typeof(listen_address) = 'text' ORDER BY listen_address LIMIT ?",
+    3, N_COLUMNS};
+
+/* A part of a text. */
+struct span {
+    const char *data;
+    size_t size;
 };
 
-static const struct db_stmt list_targets = {
-    "traffic_offline.targets",
-    WITH_OFFLINE " SELECT network_id, listen_address, target FROM offline LIMIT ?3", 3,
-    N_TARGET_COLUMNS};
+/* What the counts need of a target in JSON. */
+struct scanned_target {
+    struct span text;
+    struct span address;
+    bool is_udp;
+    int64_t port;
+    int64_t since;
+    bool has_failed;
+};
 
-/* With min(), SQLite takes the other columns from the row that has the minimum. */
-static const struct db_stmt list_hosts = {
-    "traffic_offline.hosts",
-    WITH_OFFLINE ", host AS (SELECT json_extract(target, '$.address') AS address,"
-                 " min(json_extract(target, '$.since')), network_id, listen_address, target,"
-                 " count(*) AS n_targets, count(DISTINCT listen_address) AS n_load_balancers,"
-                 " count(DISTINCT json_extract(target, '$.protocol', '$.port')) AS n_ports"
-                 " FROM offline GROUP BY address)"
-                 " SELECT network_id, listen_address, target, n_targets, n_load_balancers, n_ports,"
-                 " sum(n_targets) OVER (), count(*) OVER () FROM host"
-                 " ORDER BY n_load_balancers DESC, address LIMIT ?3",
-    3, N_HOST_COLUMNS};
+struct host {
+    struct hash_entry entry;
+    struct span address;
+    struct traffic_offline_host counts; /* Of FIRST, it has only the place. */
+    struct span first;                  /* That target in JSON. */
+    int64_t since;
+    size_t last_record; /* The last one that counts for it. */
+};
+
+/* A protocol and a port of a host. */
+struct host_port {
+    struct hash_entry entry;
+    struct host_port_key {
+        const struct host *host;
+        int64_t port;
+        int64_t is_udp;
+    } key;
+};
 
 struct offline_search {
     struct store_tx *tx;
-    const struct network *networks;
-    size_t n_networks;
+    struct traffic_offline *offline;
+    struct arena arena; /* For the entries of the two tables. */
+    struct hash_table hosts;
+    struct hash_table ports;
+    size_t n_records;
 };
 
-static void write_network_ids(struct buffer *out, const struct offline_search *search)
-{
-    struct json_writer w;
+/* -- Targets in JSON ------------------------------------------------------- */
 
-    json_writer_init(&w, out, false);
-    json_write_array_begin(&w);
-    for (size_t i = 0; i < search->n_networks; i++) {
-        json_write_integer(&w, search->networks[i].id);
-    }
-    json_write_array_end(&w);
+/* Decoding 10,000 targets takes 80 ms, here or in SQLite. So the counts skip the check of the syntax, and
+ * read the members in the order in which the mapper writes them. The targets that are listed are decoded.
+ * A text that an administrator's SQL has spoilt counts up to the flaw; its holder will replace it. */
+
+static bool skip(const char **at, const char *literal)
+{
+    size_t size = strlen(literal);
+    bool is_there = strncmp(*at, literal, size) == 0;
+
+    *at += is_there ? size : 0;
+    return is_there;
 }
 
-static void write_report(struct json_writer *w, int64_t network_id,
-                         const struct traffic_health *health)
+/* KEY ends with the opening quote. */
+static bool take_string(const char **at, const char *key, struct span *ret_string)
 {
-    json_write_key(w, health->listen_address);
-    json_write_object_begin(w);
-    json_write_integer_member(w, "network_id", network_id);
-    json_write_key(w, "targets");
-    json_write_array_begin(w);
-    for (size_t i = 0; i < health->n_targets; i++) {
-        json_type_write(w, &traffic_target_json, &health->targets[i]);
+    const char *end;
+
+    if (!skip(at, key)) {
+        return false;
     }
-    json_write_array_end(w);
-    json_write_object_end(w);
+    end = *at + strcspn(*at, "\"\\");
+    while (*end == '\\' && end[1] != '\0') {
+        end += 2 + strcspn(end + 2, "\"\\");
+    }
+    *ret_string = (struct span){*at, (size_t)(end - *at)};
+    *at = end;
+    return skip(at, "\"");
 }
 
-static void write_unstored(struct buffer *out, const struct offline_search *search,
-                           const struct unstored_health *unstored)
+static bool take_number(const char **at, const char *key, int64_t *ret_number)
 {
-    struct json_writer w;
+    char *end;
 
-    json_writer_init(&w, out, false);
-    json_write_object_begin(&w);
-    for (size_t i = 0; i < search->n_networks; i++) {
-        const struct network *network = &search->networks[i];
+    if (!skip(at, key)) {
+        return false;
+    }
+    *ret_number = strtoll(*at, &end, 10);
+    *at = end;
+    return true;
+}
 
-        for (size_t j = 0; j < unstored->n_reports; j++) {
-            const struct health_report *report = &unstored->reports[j];
+/* Takes the object at *AT. False: there is none. */
+static bool take_target(const char **at, struct scanned_target *target)
+{
+    const char *begin = *at;
+    struct span protocol;
+    struct span status;
+    struct span text;
+    int64_t number;
 
-            if (strcmp(report->network, network->name) == 0 &&
-                strcmp(report->project, network->project_name) == 0) {
-                write_report(&w, network->id, &report->health);
-            }
+    if (!take_string(at, "{\"address\":\"", &target->address) ||
+        !take_string(at, ",\"protocol\":\"", &protocol) ||
+        !take_number(at, ",\"port\":", &target->port) ||
+        !take_number(at, ",\"last_port\":", &number) ||
+        !take_string(at, ",\"status\":\"", &status) || !take_string(at, ",\"reason\":\"", &text) ||
+        !take_number(at, ",\"since\":", &target->since)) {
+        return false;
+    }
+    target->is_udp = skip(&protocol.data, "udp\"");
+    target->has_failed = skip(&status.data, "offline\"");
+    /* The other members are optional. */
+    while (!skip(at, "}")) {
+        if (skip(at, ",\"other_role\":true")) {
+            target->has_failed = false;
+        } else if (!take_string(at, ",\"", &text) || !skip(at, ":")) {
+            return false;
+        } else if (!take_string(at, "\"", &text)) {
+            *at += strcspn(*at, ",}");
         }
     }
-    json_write_object_end(&w);
+    target->text = (struct span){begin, (size_t)(*at - begin)};
+    return true;
 }
 
 /* ERROR_CORRUPT, ERROR_NO_MEMORY. */
-static int read_target(const struct offline_search *search, const struct db_value *row,
-                       struct traffic_listed_target *ret_listed, struct error *error)
+static int decode(const struct offline_search *search, struct span text,
+                  struct traffic_listed_target *listed, struct error *error)
 {
-    json_t *json = json_read(row[COLUMN_TARGET].bytes.data, row[COLUMN_TARGET].bytes.size, 0, NULL);
-    size_t i = 0;
-    int rv = json == NULL ? error_no_memory(error)
-                          : json_type_read(&traffic_target_json, json, JSON_MODE_STORED,
-                                           search->tx->arena, &ret_listed->target, NULL, error);
+    json_error_t failure;
+    json_t *json = json_read(text.data, text.size, JSON_READ_REPAIR, &failure);
+    int rv = ERROR_INVALID;
 
-    json_decref(json);
-    while (i < search->n_networks && search->networks[i].id != row[COLUMN_NETWORK_ID].integer) {
-        i++;
+    if (json != NULL) {
+        rv = json_type_read(&traffic_target_json, json, JSON_MODE_STORED, search->tx->arena,
+                            &listed->target, NULL, error);
+        json_decref(json);
+    } else if (json_error_code(&failure) == json_error_out_of_memory) {
+        return error_no_memory(error);
     }
-    assert(i < search->n_networks);
-    ret_listed->place = (struct traffic_place){
-        search->networks[i].project_name, search->networks[i].name, row[COLUMN_ADDRESS].bytes.data};
+    listed->place.address = arena_strdup(search->tx->arena, listed->place.address);
+    if (listed->place.address == NULL) {
+        return error_no_memory(error);
+    }
     return rv != ERROR_INVALID
                ? rv
                : error_set(error, ERROR_CORRUPT, "The health of %s has a bad target",
-                           ret_listed->place.address);
+                           listed->place.address);
 }
 
-static int add_hosts(const struct offline_search *search, const struct db_value *params,
-                     struct traffic_offline *offline, struct error *error)
+/* -- Hosts ----------------------------------------------------------------- */
+
+/* NULL: out of memory. */
+static struct host *find_or_add_host(struct offline_search *search, struct span address)
 {
-    struct db_rows rows;
-    int rv = db_query(search->tx->db, &list_hosts, params, search->tx->arena, &rows, error);
+    struct host *host = hash_table_object(
+        hash_table_find(&search->hosts, address.data, address.size), struct host, entry);
 
-    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
-        const struct db_value *row = &rows.values[i * N_HOST_COLUMNS];
-        struct traffic_offline_host *host = &offline->hosts[offline->n_listed_hosts++];
+    if (host != NULL) {
+        return host;
+    }
+    host = arena_calloc(&search->arena, 1, sizeof *host);
+    address.data = arena_memdup(&search->arena, address.data, address.size);
+    if (host == NULL || address.data == NULL) {
+        return NULL;
+    }
+    host->address = address;
+    hash_table_add(&search->hosts, &host->entry, address.data, address.size);
+    return host;
+}
 
-        offline->n_targets = row[COLUMN_ALL_TARGETS].integer;
-        offline->n_hosts = row[COLUMN_ALL_HOSTS].integer;
-        host->n_targets = row[COLUMN_TARGETS].integer;
-        host->n_load_balancers = row[COLUMN_LOAD_BALANCERS].integer;
-        host->n_ports = row[COLUMN_PORTS].integer;
-        rv = read_target(search, row, &host->first, error);
+/* False: out of memory. */
+static bool count_port(struct offline_search *search, struct host *host,
+                       const struct scanned_target *target)
+{
+    const struct host_port_key key = {host, target->port, target->is_udp};
+    struct host_port *port;
+
+    if (hash_table_find(&search->ports, &key, sizeof key) != NULL) {
+        return true;
+    }
+    port = arena_alloc(&search->arena, sizeof *port);
+    if (port == NULL) {
+        return false;
+    }
+    port->key = key;
+    hash_table_add(&search->ports, &port->entry, &port->key, sizeof key);
+    host->counts.n_ports++;
+    return true;
+}
+
+/* False: out of memory. */
+static bool count_for_host(struct offline_search *search, const struct traffic_place *place,
+                           const struct scanned_target *target)
+{
+    struct host *host = find_or_add_host(search, target->address);
+
+    if (host == NULL) {
+        return false;
+    }
+    if (host->counts.n_targets++ == 0 || target->since < host->since) {
+        host->since = target->since;
+        host->first = (struct span){
+            arena_memdup(&search->arena, target->text.data, target->text.size), target->text.size};
+        host->counts.first.place = *place;
+        host->counts.first.place.address = arena_strdup(&search->arena, place->address);
+    }
+    host->counts.n_load_balancers += host->last_record != search->n_records;
+    host->last_record = search->n_records;
+    return host->first.data != NULL && host->counts.first.place.address != NULL &&
+           count_port(search, host, target);
+}
+
+static int compare_hosts(const void *left, const void *right)
+{
+    const struct host *a = *(const struct host *const *)left;
+    const struct host *b = *(const struct host *const *)right;
+
+    if (a->counts.n_load_balancers != b->counts.n_load_balancers) {
+        return a->counts.n_load_balancers > b->counts.n_load_balancers ? -1 : 1;
+    }
+    return strcmp(a->address.data, b->address.data);
+}
+
+static int list_hosts(struct offline_search *search, struct error *error)
+{
+    struct traffic_offline *offline = search->offline;
+    const size_t n = search->hosts.n_entries;
+    const struct host **hosts =
+        (const struct host **)arena_calloc(&search->arena, n + 1, sizeof(void *));
+    struct hash_entry *entry = NULL;
+    int rv = ERROR_NONE;
+
+    if (hosts == NULL) {
+        return error_no_memory(error);
+    }
+    for (size_t i = 0; i < n; i++) {
+        entry = hash_table_next(&search->hosts, entry);
+        hosts[i] = hash_table_object(entry, struct host, entry);
+    }
+    qsort((void *)hosts, n, sizeof(void *), compare_hosts);
+    offline->n_hosts = (int64_t)n;
+    for (size_t i = 0; rv == ERROR_NONE && i < n && i < TRAFFIC_LISTED_MAX; i++) {
+        offline->hosts[offline->n_listed_hosts++] = hosts[i]->counts;
+        rv = decode(search, hosts[i]->first, &offline->hosts[i].first, error);
     }
     return rv;
 }
 
-static int add_all(const struct offline_search *search, const char *ids, const char *unstored,
-                   struct traffic_offline *offline, struct error *error)
-{
-    const struct db_value params[] = {db_text(ids), db_text(unstored),
-                                      db_integer(TRAFFIC_LISTED_MAX)};
-    struct db_rows rows;
-    int rv = db_query(search->tx->db, &list_targets, params, search->tx->arena, &rows, error);
+/* -- Records --------------------------------------------------------------- */
 
-    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
-        rv = read_target(search, &rows.values[i * N_TARGET_COLUMNS],
-                         &offline->targets[offline->n_listed_targets++], error);
+/* TARGETS is the JSON of the health at PLACE. */
+static int add_record(struct offline_search *search, const struct traffic_place *place,
+                      const char *targets, struct error *error)
+{
+    struct traffic_offline *offline = search->offline;
+    struct scanned_target target;
+    int rv = ERROR_NONE;
+
+    search->n_records++;
+    while (rv == ERROR_NONE && (skip(&targets, "[") || skip(&targets, ",")) &&
+           take_target(&targets, &target)) {
+        if (!target.has_failed) {
+            continue;
+        }
+        offline->n_targets++;
+        if (!count_for_host(search, place, &target)) {
+            rv = error_no_memory(error);
+        } else if (offline->n_listed_targets < TRAFFIC_LISTED_MAX) {
+            struct traffic_listed_target *listed = &offline->targets[offline->n_listed_targets++];
+
+            listed->place = *place;
+            rv = decode(search, target.text, listed, error);
+        }
     }
-    return rv != ERROR_NONE || rows.n_rows == 0 ? rv : add_hosts(search, params, offline, error);
+    return rv;
+}
+
+static int add_report(struct offline_search *search, const struct network *network,
+                      const struct traffic_health *health, struct error *error)
+{
+    const struct traffic_place place = {network->project_name, network->name,
+                                        health->listen_address};
+    struct buffer text = {0};
+    struct json_writer w;
+    int rv;
+
+    json_writer_init(&w, &text, false);
+    json_write_array_begin(&w);
+    for (size_t i = 0; i < health->n_targets; i++) {
+        json_type_write(&w, &traffic_target_json, &health->targets[i]);
+    }
+    json_write_array_end(&w);
+    rv = buffer_string(&text) == NULL ? error_no_memory(error)
+                                      : add_record(search, &place, text.data, error);
+    buffer_close(&text);
+    return rv;
+}
+
+static bool is_of_network(const struct health_report *report, const struct network *network)
+{
+    return strcmp(report->network, network->name) == 0 &&
+           strcmp(report->project, network->project_name) == 0;
+}
+
+static int add_stored(struct offline_search *search, const struct network *network,
+                      const struct unstored_health *unstored, struct error *error)
+{
+    struct db_value params[] = {db_integer(network->id), db_text(""), db_integer(PAGE_ROWS)};
+    struct db_rows rows = {.n_rows = PAGE_ROWS};
+    struct arena last_page = {0};
+    int rv = ERROR_NONE;
+
+    while (rv == ERROR_NONE && rows.n_rows == PAGE_ROWS) {
+        struct arena page = {0};
+
+        rv = db_query(search->tx->db, &list_page, params, &page, &rows, error);
+        for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
+            const struct db_value *row = &rows.values[i * N_COLUMNS];
+            const struct traffic_place place = {network->project_name, network->name,
+                                                row[COLUMN_ADDRESS].bytes.data};
+            const struct health_report *report = unstored_health_find(unstored, place.address);
+
+            if (report == NULL || !is_of_network(report, network)) {
+                rv = add_record(search, &place, row[COLUMN_TARGETS].bytes.data, error);
+            }
+            params[1] = row[COLUMN_ADDRESS];
+        }
+        arena_close(&last_page);
+        last_page = page;
+    }
+    arena_close(&last_page);
+    return rv;
 }
 
 int traffic_offline_read(struct store_tx *tx, const struct network *networks, size_t n_networks,
                          const struct unstored_health *unstored, struct traffic_offline *offline,
                          struct error *error)
 {
-    const struct offline_search search = {tx, networks, n_networks};
-    struct buffer ids = {0};
-    struct buffer reports = {0};
-    int rv;
+    struct offline_search search = {.tx = tx, .offline = offline};
+    int rv = ERROR_NONE;
 
-    write_network_ids(&ids, &search);
-    write_unstored(&reports, &search, unstored);
-    rv = buffer_string(&ids) == NULL || buffer_string(&reports) == NULL
-             ? error_no_memory(error)
-             : add_all(&search, ids.data, reports.data, offline, error);
-    buffer_close(&ids);
-    buffer_close(&reports);
+    for (size_t i = 0; i < n_networks; i++) {
+        for (size_t j = 0; rv == ERROR_NONE && j < unstored->n_reports; j++) {
+            if (is_of_network(&unstored->reports[j], &networks[i])) {
+                rv = add_report(&search, &networks[i], &unstored->reports[j].health, error);
+            }
+        }
+    }
+    for (size_t i = 0; rv == ERROR_NONE && i < n_networks; i++) {
+        rv = add_stored(&search, &networks[i], unstored, error);
+    }
+    rv = rv != ERROR_NONE ? rv : list_hosts(&search, error);
+    hash_table_close(&search.hosts);
+    hash_table_close(&search.ports);
+    arena_close(&search.arena);
     return rv;
 }

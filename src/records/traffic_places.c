@@ -102,19 +102,11 @@ int traffic_places_of_member(struct store_tx *tx, int64_t member_id, bool only_s
     return query(tx, &of_member, params, ret_holdings, error);
 }
 
-static int compare_to_report(const void *address, const void *report)
-{
-    return strcmp(address, ((const struct health_report *)report)->health.listen_address);
-}
-
 static int get_health(struct store_tx *tx, const struct unstored_health *unstored,
                       int64_t network_id, const char *address, struct traffic_health *ret_health,
                       struct error *error)
 {
-    const struct health_report *report =
-        unstored->n_reports == 0 ? NULL
-                                 : bsearch(address, unstored->reports, unstored->n_reports,
-                                           sizeof *report, compare_to_report);
+    const struct health_report *report = unstored_health_find(unstored, address);
 
     if (report == NULL) {
         return store_health_get(tx, network_id, address, ret_health, error);

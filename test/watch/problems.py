@@ -347,8 +347,9 @@ def test_each_dead_host_is_named_once(keep_for_test):
              "record": {"listen_address": address(i)}} for i in part]})
     await_verdict(member, "served")
     reports = [{"project": "default", "network": "lan", "name": address(i), "record": {
-        "targets": [target(4 if i < 900 else 5), target(6, status="online"),
-                    target(8, other_role=True)]}} for i in range(1020)]
+        "targets": [target(6, status="online", reason='"},{\\'),
+                    target(8, other_role=True, listen_port=80, cause="},"),
+                    target(4 if i < 900 else 5)]}} for i in range(1020)]
     reports[1000]["record"]["targets"] += [target(5, 53, 1798222600), target(7)]
     for part in reports[:510], reports[510:]:
         wait_for("the reports", lambda: [member.call("POST", HEALTH, {"reports": part})])
