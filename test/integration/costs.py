@@ -41,7 +41,8 @@ def read_rows(server):
         found = re.findall(r'^lbstate_statement_rows_total{statement="(.*)"} (\d+)$',
                            response.read().decode(), re.MULTILINE)
     return collections.Counter({name: int(n) for name, n in found
-                                if not name.startswith("traffic_summary.")})
+                                if not name.startswith(("traffic_summary.", "traffic_places.",
+                                                        "traffic_offline."))})
 
 
 @contextlib.contextmanager
