@@ -502,6 +502,11 @@ ROW(STAND_IN_SAYS_FAILING, "stand_in_says_failing", FINDING_HOLDER, SEVERITY_ERR
 ROW(STAND_IN_FOR_REMOVED, "stand_in_for_removed", FINDING_HOLDER, SEVERITY_WARNING, 0,
     "reference/failover.md#without-a-quorum",
     "{stand_in} stands in for a holder that is no longer a member", "A leader will record the move")
+ROW(STAND_IN_FOR_REMOVED_UNKNOWN, "stand_in_for_removed_unknown", FINDING_HOLDER, SEVERITY_UNKNOWN,
+    0, "reference/failover.md#without-a-quorum",
+    "The holder is no longer a member. It is unknown whether {member}, which sends no report, "
+    "stands in",
+    "Start lbstated on {member}, or run `lbctl status` there")
 ROW(NO_HOLDER_YET, "no_holder_yet", FINDING_HOLDER, SEVERITY_ERROR, 0,
     "reference/failover.md#when-a-vip-moves",
     "No member holds the address yet. That is normal for some seconds after a start, a restore or "

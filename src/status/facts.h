@@ -82,6 +82,7 @@ struct status_facts {
 
     /* The addresses of served records. */
     int64_t n_addresses;
+    int64_t n_of_removed; /* Those whose holder is no longer a member, and that aren't stranded. */
     /* Up to TRAFFIC_LISTED_MAX of them. Those without a working holder come first. */
     const struct traffic_listed_address *listed;
     size_t n_listed;

@@ -1,6 +1,7 @@
 #include "status/problem_unassigned.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 /* Returns why NODE, which runs, doesn't take ADDRESS. The reason is NULL if nothing speaks against
  * it. */
@@ -63,51 +64,82 @@ static struct traffic_problem *explain_no_holder(struct problem_search *search,
     return search_add(search, code, NULL, &fields);
 }
 
-/* Returns how many addresses NODE serves in place of holders that are no longer members. 0 also if it
- * knows that clients of a stand-in's address fail. */
-static int64_t count_inherited(const struct problem_search *search, const struct search_node *node)
+/* True: NODE knows that clients of an address fail that it has as a stand-in. */
+static bool fails_as_stand_in(const struct search_node *node)
 {
-    int64_t n = 0;
-
-    if (node->state != NODE_REPORTING) {
-        return 0;
-    }
-    for (size_t i = 0; i < node->body->n_findings; i++) {
+    for (size_t i = 0; node_is_running(node) && i < node->body->n_findings; i++) {
         const struct lease_finding *finding = &node->body->findings[i];
 
         if (finding->severity != FINDING_WARNING &&
             (finding->stands_in || finding->address[0] == '\0')) {
-            return 0;
+            return true;
         }
     }
-    for (size_t i = 0; i < node->body->n_stand_ins; i++) {
-        const struct lease_stand_in *item = &node->body->stand_ins[i];
-
-        if (item->member_id == node->member->id &&
-            search_find_node(search, item->holder_id) == NULL) {
-            n += item->addresses;
-        }
-    }
-    return n;
+    return node->state == NODE_CANNOT_SERVE;
 }
 
-/* Returns the warning for N addresses without a holder, if stand-ins serve them all. NULL: they don't,
- * or the list is full. */
+/* Returns how many addresses NODE has in place of holders that are no longer members. Without a lease of
+ * its own, the members that hear it tell. */
+static int64_t count_inherited(const struct problem_search *search, const struct search_node *node,
+                               bool *ret_is_failing)
+{
+    int64_t n_most = 0;
+
+    *ret_is_failing = fails_as_stand_in(node);
+    for (size_t i = 0; i < search->n_nodes; i++) {
+        const struct search_node *witness = &search->nodes[i];
+        bool counts = node_is_running(witness) && (witness == node || !node_is_running(node));
+        int64_t n = 0;
+
+        for (size_t j = 0; counts && j < witness->body->n_stand_ins; j++) {
+            const struct lease_stand_in *item = &witness->body->stand_ins[j];
+
+            if (item->member_id == node->member->id &&
+                search_find_node(search, item->holder_id) == NULL) {
+                n += MIN(MAX(item->addresses, 0), search->facts->n_addresses);
+                *ret_is_failing |= item->failing;
+            }
+        }
+        n_most = MAX(n_most, n);
+    }
+    return n_most;
+}
+
+/* Returns the problem of N addresses without a holder, if stand-ins serve them all, or may do so. NULL:
+ * they don't, or the list is full. */
 static struct traffic_problem *add_inherited(struct problem_search *search, int64_t n)
 {
     const struct search_node *stand_in = NULL;
+    const struct search_node *silent = NULL;
+    int64_t n_served = 0;
+    bool has_failing = false;
 
     for (size_t i = 0; i < search->n_nodes; i++) {
-        int64_t n_inherited = count_inherited(search, &search->nodes[i]);
+        const struct search_node *node = &search->nodes[i];
+        bool is_failing;
+        int64_t n_inherited = count_inherited(search, node, &is_failing);
 
-        stand_in = n_inherited > 0 ? &search->nodes[i] : stand_in;
-        n -= n_inherited;
+        if (n_inherited > 0 && !is_failing) {
+            stand_in = node;
+            n_served += n_inherited;
+        }
+        has_failing |= n_inherited > 0 && is_failing;
+        if (silent == NULL && !node_has_known_daemon(node) && node->state != NODE_UNHEARD &&
+            node->state != NODE_STARTING) {
+            silent = node;
+        }
     }
-    if (stand_in == NULL || n > 0) {
+    if (stand_in != NULL && n_served >= n) {
+        return search_add(search, CODE_STAND_IN_FOR_REMOVED, stand_in,
+                          FIELDS(.stand_in = stand_in->name));
+    }
+    /* An address that has never had a holder has no stand-in. */
+    if (silent == NULL || has_failing || search->facts->n_of_removed < n) {
         return NULL;
     }
-    return search_add(search, CODE_STAND_IN_FOR_REMOVED, stand_in,
-                      FIELDS(.stand_in = stand_in->name));
+    search->result->problems.n_unknown += n - n_served;
+    return search_add(search, CODE_STAND_IN_FOR_REMOVED_UNKNOWN, silent,
+                      FIELDS(.member = silent->name));
 }
 
 /* The lbtrafficd of a new lbstated may be such a stand-in. NULL: no member is new, or the list is full. */

@@ -334,6 +334,31 @@ static void the_store_causes_only_warnings(void **state)
                                  "warning client_certificate_expires 0");
 }
 
+static void a_removed_holder_may_have_a_silent_stand_in(void **state)
+{
+    (void)state;
+    lose_leader();
+    members[N1].n_held = 0;
+    facts.n_of_removed = N_ADDRESSES;
+    assert_string_equal(judge(), "error no_holder_without_leader 2");
+    set_lease(N2, STAND_IN(9, 2, 2, false));
+    assert_string_equal(judge(), "warning stand_in_for_removed n2 2");
+
+    lose(N2);
+    assert_string_equal(judge(), "unknown stand_in_for_removed_unknown n2 2");
+    assert_int_equal(result.problems.n_unknown, 2);
+    set_lease(N1, STAND_IN(9, 2, 2, false));
+    set_lease(N3, STAND_IN(9, 2, 2, false));
+    assert_string_equal(judge(), "warning stand_in_for_removed n2 2");
+    set_lease(N3, STAND_IN(9, 2, 2, true));
+    assert_string_equal(judge(), "error no_holder_without_leader 2");
+
+    set_lease(N1, "");
+    set_lease(N3, "");
+    facts.n_of_removed = 0;
+    assert_string_equal(judge(), "error no_holder_without_leader 2");
+}
+
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
 
 int main(void)
@@ -352,6 +377,7 @@ int main(void)
         TEST(behind_bgp_the_offers_decide),
         TEST(an_evacuated_holder_says_why_it_keeps_addresses),
         TEST(the_store_causes_only_warnings),
+        TEST(a_removed_holder_may_have_a_silent_stand_in),
     };
 
     return cmocka_run_group_tests_name("status", tests, NULL, NULL);

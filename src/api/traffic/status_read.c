@@ -227,7 +227,9 @@ static int read_addresses(struct reading *r, struct error *error)
     r->facts.n_addresses = summary->n_addresses;
     r->facts.listed = summary->addresses;
     r->facts.n_listed = summary->n_listed_addresses;
+    r->facts.n_of_removed = summary->n_addresses - summary->n_unheld;
     for (size_t i = 0; rv == ERROR_NONE && i < r->facts.n_members; i++) {
+        r->facts.n_of_removed -= r->members[i].n_held;
         rv = read_holdings(r, &r->members[i], error);
     }
     rv = rv != ERROR_NONE ? rv : read_named(r, error);
