@@ -668,6 +668,13 @@ ROW(LBSTATED_SILENT, "lbstated_silent", FINDING_MEMBER, SEVERITY_WARNING, 0,
 ROW(MEMBER_CLONED, "member_cloned", FINDING_MEMBER, SEVERITY_WARNING, 0,
     "reference/cluster.md#states", "Two servers run as {member}, which can lose writes",
     "Stop the clone, and move its state directory aside. The leader's log has both addresses")
+ROW(LBSTATED_OUTDATED, "lbstated_outdated", FINDING_MEMBER, SEVERITY_WARNING, 0,
+    "reference/releases.md#the-schema",
+    "lbstated on {member} is too old for the schema of the database, so the member is blocked",
+    "Upgrade the packages on {member}")
+ROW(MEMBER_BLOCKED, "member_blocked", FINDING_MEMBER, SEVERITY_WARNING, 0,
+    "reference/cluster.md#states", "{member} is blocked. {reason}",
+    "See `lbctl cluster list`, and `journalctl -u lbstated` on {member}")
 ROW(SINGLE_VOTER, "single_voter", FINDING_MEMBER, SEVERITY_WARNING, 0,
     "reference/cluster.md#evacuation",
     "{member} is evacuated and has no vote, so {voter} alone confirms changes. Those that {member} "

@@ -37,8 +37,10 @@ struct status_member {
     /* Of its lbstated. */
     bool is_online;
     bool is_new; /* It has just started, so its lbtrafficd may not have found it yet. */
-    bool votes;  /* Only the leader knows that. */
+    bool votes;  /* Only the leader knows this, and the next three. */
     bool is_cloned;
+    bool is_outdated;         /* It is older than the schema. */
+    const char *stall;        /* Why it stores no changes, in words; NULL: it does. */
     const char *copy_trouble; /* In words; NULL: its copy has none. */
 
     /* Of its lbtrafficd. */

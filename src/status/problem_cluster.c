@@ -22,9 +22,14 @@ static void check_members(struct problem_search *search)
             search_add(search, CODE_LBSTATED_SILENT, node, FIELDS(.member = node->name));
         } else if (node->member->is_cloned) {
             search_add(search, CODE_MEMBER_CLONED, node, FIELDS(.member = node->name));
+        } else if (node->member->is_outdated) {
+            search_add(search, CODE_LBSTATED_OUTDATED, node, FIELDS(.member = node->name));
         } else if (node->member->copy_trouble != NULL) {
             search_add(search, CODE_COPY_IN_TROUBLE, node,
                        FIELDS(.reason = node->member->copy_trouble));
+        } else if (node->member->stall != NULL) {
+            search_add(search, CODE_MEMBER_BLOCKED, node,
+                       FIELDS(.member = node->name, .reason = node->member->stall));
         }
     }
 }

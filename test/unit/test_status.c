@@ -359,6 +359,15 @@ static void a_removed_holder_may_have_a_silent_stand_in(void **state)
     assert_string_equal(judge(), "error no_holder_without_leader 2");
 }
 
+static void a_blocked_member_causes_a_warning(void **state)
+{
+    (void)state;
+    facts.store = &store;
+    members[N2].is_outdated = true;
+    members[N3].stall = "x";
+    assert_string_equal(judge(), "warning lbstated_outdated n2 0; warning member_blocked n3 0");
+}
+
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
 
 int main(void)
@@ -378,6 +387,7 @@ int main(void)
         TEST(an_evacuated_holder_says_why_it_keeps_addresses),
         TEST(the_store_causes_only_warnings),
         TEST(a_removed_holder_may_have_a_silent_stand_in),
+        TEST(a_blocked_member_causes_a_warning),
     };
 
     return cmocka_run_group_tests_name("status", tests, NULL, NULL);

@@ -43,6 +43,7 @@ def test_rolling_upgrade(keep_for_test):
     wait_for("n3 not to be ready",
              lambda: "install a newer one" in n3.request("GET", "/internal/ready")[1]["error"])
     assert "BLOCKED" in await_listed(n1, "Needs updating")
+    wait_for("the warning", lambda: "Warning: n3: lbstated on n3 is too old" in n1.lbctl("status"))
     apply_weighted(n3, 1)
     assert n3.get(WEIGHTED)["backends"][0]["weight"] == 1
     n_hand_overs = n3.log.read_text().count(HAND_OVER)

@@ -13,6 +13,7 @@
 #include "rules/previous_lease.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 /* Without the parameter, the response has the form that release 0.4.0 reads. */
@@ -212,6 +213,9 @@ void roster_take_own(struct roster *roster, struct api_call *call)
         member->votes = status.in_raft && status.role == RAFT_VOTER;
         member->copy_trouble = status.copy_trouble;
         member->is_cloned = status.is_cloned;
+        member->is_outdated = status.outdated;
+        snprintf(member->stall, sizeof member->stall, "%s",
+                 status.disk_full ? CLUSTER_DISK_FULL : status.stall);
         member->is_lease_known = true;
         take_entry(member, leases == NULL ? NULL : leases_find(leases, member->id),
                    &call->http->arena);

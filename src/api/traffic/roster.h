@@ -23,10 +23,12 @@ struct roster_member {
     bool never_had_traffic; /* No lbtrafficd is known to have run there. */
     enum copy_trouble copy_trouble;
     bool is_cloned;
-    bool is_lease_known;       /* If so, and LEASE is NULL, its lbtrafficd doesn't run. */
-    const struct lease *lease; /* May be NULL. */
-    int64_t age_ms;            /* Of LEASE. */
-    bool has_told_health;      /* The roster has all the unstored health of its lbtrafficd. */
+    bool is_outdated;
+    char stall[CLUSTER_STALL_SIZE]; /* Why it stores no changes; "": it does. */
+    bool is_lease_known;            /* If so, and LEASE is NULL, its lbtrafficd doesn't run. */
+    const struct lease *lease;      /* May be NULL. */
+    int64_t age_ms;                 /* Of LEASE. */
+    bool has_told_health;           /* The roster has all the unstored health of its lbtrafficd. */
 };
 
 /* Valid when zeroed. */

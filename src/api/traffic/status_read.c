@@ -30,6 +30,8 @@ static struct status_member make_member(const struct traffic_member *stored,
         .is_new = seen->is_new,
         .votes = seen->votes,
         .is_cloned = seen->is_cloned,
+        .is_outdated = seen->is_outdated,
+        .stall = seen->stall[0] != '\0' ? seen->stall : NULL,
         .copy_trouble = seen->copy_trouble == COPY_TROUBLE_NONE
                             ? NULL
                             : copy_trouble_describe(seen->copy_trouble),
