@@ -264,6 +264,10 @@ ROW(PORT_BACKENDS_OTHER_ROLE, "port_backends_other_role", FINDING_PORT, SEVERITY
     "Port {protocol}/{port_number} has no usable backend: {reason}",
     "Give a backend the role that the port's check asks for; `lbctl lb info` shows what each one "
     "answers")
+ROW(LOAD_BALANCER_WITHOUT_PORTS, "load_balancer_without_ports", FINDING_PORT, SEVERITY_WARNING, 0,
+    "how-to/backends.md#serve-several-ports",
+    "The load balancer has no ports, so all its clients are refused",
+    "Add one with `lbctl lb port add`, or delete the load balancer")
 ROW(PORT_ON_BACKUPS, "port_on_backups", FINDING_PORT, SEVERITY_WARNING, 0,
     "reference/load-balancers.md#backup-servers",
     "Port {protocol}/{port_number} is served by its backups, because no other backend is usable",

@@ -70,6 +70,18 @@ def test_port_needs_a_usable_backend(site):
     await_verdict(site.node, "served")
 
 
+def test_load_balancer_without_ports_gets_a_warning(site):
+    address = site.serve(site.backends[:1])
+    site.write("PATCH", f"networks/lan/load-balancers/{address}", {"ports": []})
+    await_outcomes(site.client, address, 80, {"refused"})
+    problem, = await_verdict(site.node, "served", "has no ports")["problems"]
+    assert (problem["code"], problem["places"][0]["listen_address"]) == (
+        "load_balancer_without_ports", address), problem
+    await_text("the list", lambda: site.node.lbctl("lb", "list", "--problems"), address)
+    site.set_backends(address, backend(site.backends[0]))
+    wait_for("no problem", lambda: await_verdict(site.node, "served")["problems"] == [])
+
+
 def test_wrong_port_is_one_problem(site):
     addresses = [site.create(site.backends[:2], target_port="9002", config=CHECKED)
                  for _ in site.nodes]

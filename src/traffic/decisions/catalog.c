@@ -363,6 +363,7 @@ static void follow_network(struct catalog *catalog, struct entry *entry)
     if (entry->network->is_whole && entry->record.revision > catalog->whole_revision) {
         catalog->whole_revision = entry->record.revision;
     }
+    entry->record.needs_ports = is_lan && entry->kind == LBSTATE_KIND_LOAD_BALANCER;
     entry->record.has_bounded_targets = entry->network->has_bounded_targets;
     if (entry->inherits_withdrawal) {
         entry->record.withdraws = entry->network->withdraws;

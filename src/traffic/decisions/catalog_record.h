@@ -38,6 +38,7 @@ struct catalog_record {
     struct service *service; /* NULL: the address floats, or there is a FAULT. */
     char *fault;             /* Why the record can't be served. */
     bool is_floating;
+    bool needs_ports; /* It is a load balancer of a lan network. A forward may be just a gateway. */
     bool has_bounded_targets; /* Its network has traffic.targets. */
     bool has_self_test;       /* By its key or that of its network; it also takes a health check. */
     struct check_settings *own_check; /* Of a floating address, with its texts. NULL: none. */

@@ -47,10 +47,14 @@ bool open_ports_are_none(const struct service *service)
 }
 
 void open_ports_check(struct findings *findings, struct address_findings *of,
-                      const struct service *service)
+                      const struct service *service, bool needs_ports)
 {
     const struct service_port *on_backups = NULL;
 
+    if (service != NULL && needs_ports && service->n_ports == 0) {
+        findings_set(findings, of, CODE_LOAD_BALANCER_WITHOUT_PORTS, NULL);
+        return;
+    }
     for (size_t i = 0; service != NULL && i < service->n_ports; i++) {
         struct closed_port port;
 

@@ -6,9 +6,10 @@
 #include "traffic/decisions/findings.h"
 #include "traffic/net/service.h"
 
-/* Sets or clears the topic FINDING_PORT of OF. SERVICE is NULL unless this node holds the address. */
+/* Sets or clears the topic FINDING_PORT of OF. SERVICE is NULL unless this node holds the address.
+ * NEEDS_PORTS: a SERVICE without any gets a warning. */
 void open_ports_check(struct findings *findings, struct address_findings *of,
-                      const struct service *service);
+                      const struct service *service, bool needs_ports);
 
 /* True: no port of SERVICE has a usable backend. */
 bool open_ports_are_none(const struct service *service);

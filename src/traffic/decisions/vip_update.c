@@ -641,7 +641,8 @@ void vip_update(struct vip *vip)
     update_handover(vip, &facts);
     assert(!vip->is_held || vip->health != NULL);
     held = vip->is_held ? vip->health->service : NULL;
-    open_ports_check(&vips->findings, &vip->findings, held);
+    open_ports_check(&vips->findings, &vip->findings, held,
+                     facts.record != NULL && facts.record->needs_ports);
     findings_assign(&vips->findings, &vip->findings, facts.is_mine);
     advertisement_update(vip, facts.is_routed ? facts.record : NULL, facts.route,
                          vip->is_held && facts.refusal == NULL && vips->failure[0] == '\0',
