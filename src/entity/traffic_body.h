@@ -93,6 +93,8 @@ struct lease_finding {
     const char *remedy;             //db: max=400
     /* The node serves the address in place of its holder. */
     bool stands_in;
+    /* Further addresses with this cause, of which no finding has fit into the lease. */
+    int64_t more; //db: omitempty=yes range=0..1000000000
 };
 
 enum offer_rank {
@@ -150,6 +152,8 @@ struct lease_body {
     size_t n_findings;
     /* Findings of the severity unfit didn't fit into the lease. */
     bool omits_unfit;
+    /* Its own addresses with a finding above a warning that FINDINGS neither name nor count. */
+    int64_t more_failing; //db: omitempty=yes range=0..1000000000
     /* How many of its addresses the node answers for, or has yielded to a machine that isn't in
      * STAND_INS. -1: it doesn't say. */
     int64_t answered; //db: default=-1

@@ -491,6 +491,11 @@ ROW(ADDRESSES_NOT_ANSWERED, "addresses_not_answered", FINDING_HOLDER, SEVERITY_E
     "reference/failover.md#when-a-vip-moves",
     "lbtrafficd on {member} doesn't answer for {count} of its {total} addresses yet",
     "Wait a moment. See `journalctl -u lbtrafficd` on {member} if it stays so")
+ROW(FINDINGS_OMITTED, "findings_omitted", FINDING_HOLDER, SEVERITY_ERROR, 0,
+    "reference/status.md#problems",
+    "{member} has found faults of {count} further addresses, whose causes don't fit into its "
+    "report",
+    "Correct the other problems first. `lbctl lb check` finds the cause for one address")
 ROW(STAND_IN, "stand_in", FINDING_HOLDER, SEVERITY_WARNING, 0,
     "reference/failover.md#without-a-quorum", "{stand_in} stands in for the holder, {member}",
     "Repair {member}. A leader will record the move")

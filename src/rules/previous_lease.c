@@ -67,9 +67,11 @@ bool previous_lease_convert(struct lease_body *body, struct arena *arena)
     for (size_t i = 0; i < body->n_findings; i++) {
         findings[i] = body->findings[i];
         findings[i].code = "";
+        findings[i].more = 0;
         findings[i].topic = previous_lease_topic(findings[i].topic);
     }
     body->findings = findings;
+    body->more_failing = 0;
     body->revision = 0;
     body->patience_ms = 0;
     return true;

@@ -33,7 +33,11 @@ struct traffic_problem {
     int64_t n_addresses;
     struct traffic_place *places; /* The first of them. */
     size_t n_places;
-    size_t places_capacity; /* Private. */
+
+    /* Private. */
+    size_t places_capacity;
+    int64_t n_more_held;  /* What leases count beyond their findings: the sum of the holders, */
+    int64_t n_more_other; /* and the most of any other member. */
 };
 
 struct problem_list {

@@ -93,9 +93,10 @@ static bool gets_clients(const struct offerers *offerers, size_t index)
 
 /* NODE has the best known offer, and FINDING says that clients fail there. If NODE is only a standby,
  * the router may use a sound member that sends no report. */
-static void add_fault(struct problem_search *search, const struct offerers *offerers,
-                      const struct search_node *node, const struct lease_finding *finding,
-                      const struct traffic_place *place)
+static struct traffic_problem *add_fault(struct problem_search *search,
+                                         const struct offerers *offerers,
+                                         const struct search_node *node,
+                                         const struct lease_finding *finding)
 {
     struct problem_text text = search_quote(finding);
     char cause[ERROR_MESSAGE_SIZE];
@@ -103,14 +104,13 @@ static void add_fault(struct problem_search *search, const struct offerers *offe
     if (offerers->best != OFFER_STANDBY || offerers->unknown == NULL ||
         !nodes_lack_leader(search->facts) ||
         lease_finding_has_trait(finding, TRAIT_AT_EVERY_NODE)) {
-        search_add_place(search, search_add_text(search, PROBLEM_ERROR, node, text), place);
-        return;
+        return search_add_text(search, PROBLEM_ERROR, node, text);
     }
     snprintf(cause, sizeof cause,
              "%s. It is unknown whether the router uses %s instead, which sends no report",
              finding->cause, offerers->unknown->name);
     text.cause = cause;
-    search_add_place(search, search_add_text(search, PROBLEM_UNKNOWN, node, text), place);
+    return search_add_text(search, PROBLEM_UNKNOWN, node, text);
 }
 
 /* All nodes probe, so they would repeat what the holder says of the backends. */
@@ -118,6 +118,7 @@ void problem_offers_add_finding(struct problem_search *search, const struct sear
                                 const struct lease_finding *finding,
                                 const struct routed_address *routed)
 {
+    struct traffic_problem *problem;
     struct offerers offerers;
     bool fails;
 
@@ -136,12 +137,9 @@ void problem_offers_add_finding(struct problem_search *search, const struct sear
             (!lease_finding_has_topic(finding, FINDING_BACKENDS) || node == offerers.holder) &&
             (lease_finding_has_topic(finding, FINDING_CONFLICT) ||
              gets_clients(&offerers, (size_t)(node - search->nodes)));
-    if (fails) {
-        add_fault(search, &offerers, node, finding, &routed->holding.place);
-        return;
-    }
-    search_add_place(search, search_add_text(search, PROBLEM_WARNING, node, search_quote(finding)),
-                     &routed->holding.place);
+    problem = fails ? add_fault(search, &offerers, node, finding)
+                    : search_add_text(search, PROBLEM_WARNING, node, search_quote(finding));
+    search_add_finding_places(search, problem, node, finding, &routed->holding);
 }
 
 static void check_member(struct problem_search *search, const struct offerers *offerers,
@@ -166,7 +164,7 @@ static void check_member(struct problem_search *search, const struct offerers *o
             break; /* Those that concern all addresses come first. */
         }
         if (finding->severity != FINDING_WARNING) {
-            add_fault(search, offerers, node, finding, place);
+            search_add_place(search, add_fault(search, offerers, node, finding), place);
         }
     }
 }

@@ -162,6 +162,38 @@ void search_add_place(struct problem_search *search, struct traffic_problem *pro
     }
 }
 
+/* Holders count different addresses. Other members count those of the holders again. */
+void search_add_finding_places(struct problem_search *search, struct traffic_problem *problem,
+                               const struct search_node *node, const struct lease_finding *finding,
+                               const struct traffic_holding *holding)
+{
+    if (problem == NULL) {
+        return;
+    }
+    search_add_place(search, problem, &holding->place);
+    if (holding->member_id == node->member->id || finding->stands_in) {
+        problem->n_more_held += finding->more;
+    } else {
+        problem->n_more_other = MAX(problem->n_more_other, finding->more);
+    }
+}
+
+void search_sum_up(struct problem_search *search)
+{
+    for (size_t i = 0; i < PROBLEM_SEVERITIES; i++) {
+        const struct problem_list *list = &search->result->problems.lists[i];
+
+        for (size_t j = 0; j < list->n_listed; j++) {
+            struct traffic_problem *problem = list->listed[j];
+            int64_t n_more = MAX(problem->n_more_held, problem->n_more_other);
+
+            /* A lease may be older than a delete. */
+            problem->n_addresses +=
+                MIN(n_more, MAX(search->facts->n_addresses - problem->n_addresses, 0));
+        }
+    }
+}
+
 /* -- What is known --------------------------------------------------------- */
 
 const struct search_node *search_find_node(const struct problem_search *search, int64_t id)

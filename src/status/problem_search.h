@@ -62,6 +62,14 @@ enum problem_severity search_severity_of(enum finding_code code);
 void search_add_place(struct problem_search *search, struct traffic_problem *problem,
                       const struct traffic_place *place);
 
+/* The same for FINDING of NODE, which is about HOLDING and may count further addresses. */
+void search_add_finding_places(struct problem_search *search, struct traffic_problem *problem,
+                               const struct search_node *node, const struct lease_finding *finding,
+                               const struct traffic_holding *holding);
+
+/* Adds those further addresses to the counts, after the last problem. */
+void search_sum_up(struct problem_search *search);
+
 /* True: a problem of SEVERITY has the address of PLACE. */
 bool search_has_problem(const struct problem_search *search, enum problem_severity severity,
                         const struct traffic_place *place);

@@ -52,10 +52,10 @@ static void add_finding(struct problem_search *search, const struct search_node 
     if (!is_complaint) {
         text.cause = search_say(search, "The self-test fails on %s. %s", tester->name, text.cause);
     }
-    search_add_place(search,
-                     search_add_text(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING,
-                                     routed == NULL ? holder : NULL, text),
-                     &holding->place);
+    search_add_finding_places(search,
+                              search_add_text(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING,
+                                              routed == NULL ? holder : NULL, text),
+                              tester, finding, holding);
 }
 
 void problem_self_tests_check(struct problem_search *search)

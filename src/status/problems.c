@@ -305,7 +305,7 @@ static void add_link_finding(struct problem_search *search, const struct search_
     if (problem != NULL) {
         problem_add_member(problem, node->member->name);
     }
-    search_add_place(search, problem, &holding->place);
+    search_add_finding_places(search, problem, node, finding, holding);
 }
 
 static void check_findings(struct problem_search *search, const struct search_node *node,
@@ -327,14 +327,44 @@ static void check_findings(struct problem_search *search, const struct search_no
             add_text_for_all(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING, node,
                              search_quote(finding));
         } else if (fails_on_standby && holding != NULL) {
-            search_add_place(search,
-                             search_add_text(search, PROBLEM_ERROR, node, search_quote(finding)),
-                             &holding->place);
+            search_add_finding_places(
+                search, search_add_text(search, PROBLEM_ERROR, node, search_quote(finding)), node,
+                finding, holding);
         } else if (routed != NULL && !repeats_closed_port(node, finding)) {
             problem_offers_add_finding(search, node, finding, routed);
         } else if (routed == NULL && holding != NULL) {
             add_link_finding(search, node, finding, holding, faults);
         }
+    }
+}
+
+static bool has_error(const struct problem_search *search, const struct search_node *node)
+{
+    const struct problem_list *errors = &search->result->problems.lists[PROBLEM_ERROR];
+
+    for (size_t i = 0; i < errors->n_listed; i++) {
+        for (size_t j = 0; j < errors->listed[i]->n_members; j++) {
+            if (errors->listed[i]->members[j] == node->member->name) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* The findings that have fit show whether NODE gets the clients. */
+static void check_omitted(struct problem_search *search, const struct search_node *node)
+{
+    const struct finding_fields fields = {.member = node->name, .count = node->body->more_failing};
+    struct traffic_problem *problem;
+
+    if (fields.count == 0 || search->fails_all[node - search->nodes]) {
+        return;
+    }
+    problem = search_add_text(search, has_error(search, node) ? PROBLEM_ERROR : PROBLEM_WARNING,
+                              node, search_describe(search, CODE_FINDINGS_OMITTED, &fields));
+    if (problem != NULL) {
+        problem->n_addresses = fields.count;
     }
 }
 
@@ -418,6 +448,7 @@ static void check_addresses(struct problem_search *search, const struct search_n
     if (node->body != NULL) {
         check_refusals(search, node, &faults);
         check_findings(search, node, &faults);
+        check_omitted(search, node);
     }
     if (!node_is_covered(node)) {
         check_answers(search, node, &faults);
@@ -584,6 +615,7 @@ int problems_judge(const struct status_facts *facts, struct arena *arena,
         problem_offers_check(&search);
         problem_self_tests_check(&search);
         problem_ties_check(&search);
+        search_sum_up(&search);
     } else {
         check_empty_server(&search);
     }

@@ -24,6 +24,7 @@
     "{'address':'" ADDRESS "','code':'" CODE "','topic':'" TOPIC "','severity':'" SEVERITY         \
     "','cause':'" CODE "','remedy':''" REST "}"
 #define BLOCKED(ADDRESS)   FINDING(ADDRESS, "forwarding_off", "passage", "unfit", "")
+#define MORE(ADDRESS, N)   FINDING(ADDRESS, "forwarding_off", "passage", "unfit", ",'more':" #N)
 #define CLOSED(ADDRESS)    FINDING(ADDRESS, "port_backends_offline", "port", "unserved", "")
 #define NO_CHECK(ADDRESS)  FINDING(ADDRESS, "backends_fail_checks", "backends", "unfit", "")
 #define SELF_TEST(ADDRESS) FINDING(ADDRESS, "self_test_fails", "self_test", "unserved", "")
@@ -368,6 +369,22 @@ static void a_blocked_member_causes_a_warning(void **state)
     assert_string_equal(judge(), "warning lbstated_outdated n2 0; warning member_blocked n3 0");
 }
 
+static void a_full_lease_counts_further_addresses(void **state)
+{
+    (void)state;
+    holdings[1].member_id = 2;
+    members[N1].n_held = 600;
+    members[N2].n_held = 400;
+    facts.n_addresses = 1000;
+    set_lease(N1, FINDINGS(MORE(A, 499)) ",'more_failing':100");
+    set_lease(N2, FINDINGS(MORE(B, 399)));
+    set_lease(N3, FINDINGS(MORE(A, 898)));
+    assert_string_equal(judge(),
+                        "error forwarding_off n1 n2 n3 900; error findings_omitted n1 100");
+    set_lease(N1, FINDINGS(MORE(A, 5000)));
+    assert_string_equal(judge(), "error forwarding_off n1 n2 n3 1000");
+}
+
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
 
 int main(void)
@@ -388,6 +405,7 @@ int main(void)
         TEST(the_store_causes_only_warnings),
         TEST(a_removed_holder_may_have_a_silent_stand_in),
         TEST(a_blocked_member_causes_a_warning),
+        TEST(a_full_lease_counts_further_addresses),
     };
 
     return cmocka_run_group_tests_name("status", tests, NULL, NULL);

@@ -112,6 +112,36 @@ static void a_full_lease_has_the_own_addresses(void **state)
     assert_true(lease_is_unfit(&lease, &last->address));
 }
 
+static void a_full_lease_counts_each_other_address_once(void **state)
+{
+    struct lease lease;
+
+    (void)state;
+    for (size_t i = 0; i < N_ADDRESSES; i++) {
+        findings_assign(&findings, &addresses[i], true);
+        findings_set(&findings, &addresses[i], CODE_PORT_BACKENDS_INACTIVE,
+                     FIELDS(.protocol = "tcp", .port_number = 80));
+        if (i < 290) {
+            findings_set(&findings, &addresses[i], CODE_FORWARDING_OFF,
+                         FIELDS(.interface = i >= 285 ? "eth2"
+                                             : i % 2  ? "eth1"
+                                                      : "eth0"));
+        }
+    }
+    addresses[256].is_yielded = true;
+    for (int i = 0; i < 2; i++) {
+        lease = send_lease();
+        assert_int_equal(lease.body.n_findings, FINDINGS_SENT_MAX);
+        assert_int_equal(lease.body.findings[0].more, 14);
+        assert_int_equal(lease.body.findings[1].more, 14);
+        assert_int_equal(lease.body.findings[2].more, 0);
+        assert_int_equal(lease.body.more_failing, 15);
+    }
+    lease = send_in_form(LEASE_FORM_PREVIOUS);
+    assert_int_equal(lease.body.findings[0].more, 0);
+    assert_int_equal(lease.body.more_failing, 0);
+}
+
 static void warnings_displace_no_failed_self_test(void **state)
 {
     struct lease lease;
@@ -181,6 +211,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(only_a_change_is_news, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_full_lease_has_the_own_addresses, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_full_lease_counts_each_other_address_once, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(warnings_displace_no_failed_self_test, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_long_text_is_cut_between_characters, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_previous_form_has_no_code_and_no_new_topic, set_up,

@@ -1,6 +1,7 @@
 #include "traffic/decisions/findings.h"
 
 #include "base/clock.h"
+#include "base/hash_table.h"
 #include "base/log.h"
 #include "base/xalloc.h"
 #include "rules/previous_lease.h"
@@ -191,9 +192,90 @@ bool findings_leave_unserved(const struct findings *findings, enum finding_topic
     return false;
 }
 
-static void write_finding(struct json_writer *w, const struct finding *finding,
+/* -- The findings of a lease ----------------------------------------------- */
+
+struct sent_finding {
+    const struct finding *finding;
+    int64_t n_more;
+    struct hash_entry by_cause;
+};
+
+struct selection {
+    uint64_t lease; /* Its number. */
+    struct sent_finding sent[FINDINGS_SENT_MAX];
+    size_t n_sent;
+    bool omits_unfit;
+    int64_t n_more_failing;
+};
+
+static void select_finding(struct selection *selection, const struct finding *finding)
+{
+    selection->sent[selection->n_sent++] = (struct sent_finding){.finding = finding};
+    finding->owner->counted_in = selection->lease;
+}
+
+/* Counts the findings from LINK to the end of QUEUE, each address once. The sent ones of that queue begin
+ * at FIRST. */
+static void count_rest(struct selection *selection, size_t first, const struct queue *queue,
+                       const struct queue *link)
+{
+    struct hash_table causes = {0};
+
+    for (size_t i = first; i < selection->n_sent; i++) {
+        struct sent_finding *sent = &selection->sent[i];
+        const char *cause = sent->finding->cause;
+
+        if (hash_table_find(&causes, cause, strlen(cause)) == NULL) {
+            hash_table_add(&causes, &sent->by_cause, cause, strlen(cause));
+        }
+    }
+    for (; link != queue; link = link->next) {
+        const struct finding *finding = queue_object(link, struct finding, link);
+        struct address_findings *of = finding->owner;
+        struct sent_finding *same;
+
+        if (of->address.family == 0 || of->is_yielded || of->counted_in == selection->lease) {
+            continue;
+        }
+        of->counted_in = selection->lease;
+        same = hash_table_object(hash_table_find(&causes, finding->cause, strlen(finding->cause)),
+                                 struct sent_finding, by_cause);
+        if (same != NULL) {
+            same->n_more++;
+        } else if (of->is_assigned && finding->severity != FINDING_WARNING) {
+            selection->n_more_failing++;
+        }
+    }
+    hash_table_close(&causes);
+}
+
+static void select_queue(struct selection *selection, const struct findings *findings,
+                         bool is_assigned, enum finding_severity severity)
+{
+    const struct queue *queue = &findings->queues[is_assigned][severity];
+    const struct queue *link = queue->next;
+    const size_t first = selection->n_sent;
+
+    for (; link != queue && selection->n_sent < FINDINGS_SENT_MAX; link = link->next) {
+        const struct finding *finding = queue_object(link, struct finding, link);
+
+        if (finding->owner != &findings->all && !finding->owner->is_yielded) {
+            select_finding(selection, finding);
+        }
+    }
+    if (link == queue) {
+        return;
+    }
+    selection->omits_unfit |= severity == FINDING_UNFIT;
+    if (selection->n_sent > first || (is_assigned && severity != FINDING_WARNING)) {
+        count_rest(selection, first, queue, link);
+    }
+}
+
+static void write_finding(struct json_writer *w, const struct sent_finding *sent,
                           enum lease_form form)
 {
+    const struct finding *finding = sent->finding;
     const char *topic = finding_topic_name(topic_of(finding));
     char address[IP_TEXT_SIZE];
 
@@ -210,49 +292,38 @@ static void write_finding(struct json_writer *w, const struct finding *finding,
     if (finding->owner->stands_in) {
         json_write_bool_member(w, "stands_in", true);
     }
+    if (form == LEASE_FORM_CURRENT && sent->n_more > 0) {
+        json_write_integer_member(w, "more", sent->n_more);
+    }
     json_write_object_end(w);
 }
 
 void findings_write(struct findings *findings, enum lease_form form, struct json_writer *w)
 {
+    struct selection selection = {.lease = ++findings->n_leases};
+
+    for (size_t i = 0; i < FINDING_TOPICS; i++) {
+        if (findings->all.topics[i] != NULL) {
+            select_finding(&selection, findings->all.topics[i]);
+        }
+    }
     /* What moves an address or fails its clients comes first. */
-    const struct {
-        const struct queue *queue;
-        bool is_unfit;
-    } order[] = {
-        {&findings->queues[true][FINDING_UNFIT], true},
-        {&findings->queues[true][FINDING_UNSERVED], false},
-        {&findings->queues[false][FINDING_UNFIT], true},
-        {&findings->queues[false][FINDING_UNSERVED], false},
-        {&findings->queues[true][FINDING_WARNING], false},
-        {&findings->queues[false][FINDING_WARNING], false},
-    };
-    bool omits_unfit = false;
-    size_t n = 0;
+    select_queue(&selection, findings, true, FINDING_UNFIT);
+    select_queue(&selection, findings, true, FINDING_UNSERVED);
+    select_queue(&selection, findings, false, FINDING_UNFIT);
+    select_queue(&selection, findings, false, FINDING_UNSERVED);
+    select_queue(&selection, findings, true, FINDING_WARNING);
+    select_queue(&selection, findings, false, FINDING_WARNING);
 
     json_write_key(w, "findings");
     json_write_array_begin(w);
-    for (size_t i = 0; i < FINDING_TOPICS; i++) {
-        if (findings->all.topics[i] != NULL) {
-            write_finding(w, findings->all.topics[i], form);
-            n++;
-        }
-    }
-    for (size_t i = 0; i < sizeof order / sizeof order[0]; i++) {
-        const struct queue *link = order[i].queue->next;
-
-        for (; link != order[i].queue && n < FINDINGS_SENT_MAX; link = link->next) {
-            const struct finding *finding = queue_object(link, struct finding, link);
-
-            if (finding->owner != &findings->all && !finding->owner->is_yielded) {
-                write_finding(w, finding, form);
-                n++;
-            }
-        }
-        omits_unfit |= order[i].is_unfit && link != order[i].queue;
+    for (size_t i = 0; i < selection.n_sent; i++) {
+        write_finding(w, &selection.sent[i], form);
     }
     json_write_array_end(w);
-    json_write_key(w, "omits_unfit");
-    json_write_bool(w, omits_unfit);
+    json_write_bool_member(w, "omits_unfit", selection.omits_unfit);
+    if (form == LEASE_FORM_CURRENT && selection.n_more_failing > 0) {
+        json_write_integer_member(w, "more_failing", selection.n_more_failing);
+    }
     findings->has_news = false;
 }

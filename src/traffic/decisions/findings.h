@@ -23,7 +23,7 @@ struct finding {
     const char *remedy;
 
     /* Private. */
-    const struct address_findings *owner;
+    struct address_findings *owner;
     struct queue link;
     char texts[];
 };
@@ -36,6 +36,8 @@ struct address_findings {
     bool stands_in;   /* Set by the owner. This node serves the address in place of its holder. */
     bool is_assigned; /* Read-only, as is the next. */
     struct finding *topics[FINDING_TOPICS]; /* NULL: nothing is wrong. */
+
+    uint64_t counted_in; /* Private: the last lease that has named or counted the address. */
 };
 
 struct findings {
@@ -48,6 +50,7 @@ struct findings {
 
     /* Private. */
     struct queue queues[2][FINDING_SEVERITIES]; /* By is_assigned and severity. */
+    uint64_t n_leases;
     uint64_t log_period_us;
     unsigned n_logged;
 };
@@ -80,7 +83,7 @@ bool findings_fail_clients(const struct findings *findings);
  * that severity. */
 bool findings_leave_unserved(const struct findings *findings, enum finding_topic topic);
 
-/* Writes the members "findings" and "omits_unfit" of a lease. */
+/* Writes the members "findings", "omits_unfit" and "more_failing" of a lease. */
 void findings_write(struct findings *findings, enum lease_form form, struct json_writer *w);
 
 #endif
