@@ -445,6 +445,7 @@ static void check_addresses(struct problem_search *search, const struct search_n
 {
     struct own_faults faults = {0};
 
+    assert(node->body != NULL || !node_is_running(node));
     if (node->body != NULL) {
         check_refusals(search, node, &faults);
         check_findings(search, node, &faults);
