@@ -16,7 +16,7 @@ struct rpc_sources {
     struct counters *counters;
     struct conn_sync *conn_sync;
     struct tries *tries;
-    const struct witness *witness;
+    struct witness *witness;
 };
 
 /* Private. */

@@ -137,7 +137,8 @@ def test_an_unknown_fault_fails_the_status_unless_clients_are_served(site):
             with dropping(site, *(f"{to(address)} {OF_TRIES}" for address in ports)):
                 await_problems(site.node, dict.fromkeys(ports, "Real clients were served"),
                                "warning")
-                await_check(site.node, nat, 0, r"warning +connection tcp/80")
+                await_check(site.node, nat, 0,
+                            r"warning +connection tcp/80.*\n +Next: Real clients are served")
             # The holder sees the SYNs of these clients, and that their answers leave.
             with dropping(site, "tcp dport 61000-61063", *(
                     f"{to(own)} tcp flags == (syn | ack)"

@@ -3,6 +3,7 @@
 #include "traffic/net/checksum.h"
 #include "traffic/net/try_mark.h"
 #include "traffic/selftest/misgiving.h"
+#include "traffic/selftest/try_excuse.h"
 
 #include <netinet/tcp.h>
 #include <setjmp.h>
@@ -221,9 +222,31 @@ static void test_only_the_first_ports_are_tried(void **state)
     assert_null(try_plan_find(&plan, IPPROTO_TCP, 96));
 }
 
+static void only_the_fate_of_real_clients_excuses_failed_tries(void **state)
+{
+    static const struct {
+        struct try_evidence evidence;
+        enum try_excuse excuse;
+    } cases[] = {
+        {{.clients = CLIENTS_UNKNOWN}, EXCUSE_NONE},
+        {{.clients = CLIENTS_SERVED, .is_guarded = true}, EXCUSE_SERVED},
+        {{.clients = CLIENTS_SERVED, .hits_clients = true}, EXCUSE_NONE},
+        {{.was_singled_out = true}, EXCUSE_SERVED},
+        {{.is_guarded = true, .has_detour = true}, EXCUSE_GUARDED},
+        {{.has_detour = true}, EXCUSE_DETOUR},
+        {{.clients = CLIENTS_FAILING, .is_guarded = true, .has_detour = true}, EXCUSE_NONE},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        assert_int_equal(try_excuse_find(&cases[i].evidence), cases[i].excuse);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_the_fate_of_real_clients_excuses_failed_tries),
         cmocka_unit_test(test_segments),
         cmocka_unit_test(test_datagrams),
         cmocka_unit_test(test_errors),

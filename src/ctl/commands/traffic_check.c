@@ -222,7 +222,7 @@ static bool has_visitor_reached(const struct check *check)
 }
 
 /* True: some answer has the port of STEP, which has a self-test, in its list KEY; for the link, any
- * port. The status only warns then, too. */
+ * port. */
 static bool lists_port(const struct check *check, const char *key, const struct step *step)
 {
     const char *space = strrchr(step->subject, ' ');
@@ -242,6 +242,19 @@ static bool lists_port(const struct check *check, const char *key, const struct 
         }
     }
     return false;
+}
+
+/* An lbtrafficd of release 0.4.0 leaves the excuses of its failed STEP to lbctl. */
+static void excuse_for_previous_release(const struct check *check, bool is_holder,
+                                        struct step *step)
+{
+    if (!is_holder && lists_port(check, "served", step)) {
+        step->result = "warning";
+        step->remedy = "Real clients are served, so see what singles this member out";
+    } else if (strcmp(step->name, "connection") == 0 && lists_port(check, "guarded", step)) {
+        step->result = "warning";
+        step->remedy = "The firewall admits only other clients. Let it admit the members, too";
+    }
 }
 
 /* True: the router has delivered the family of the address, although no member that offers it has a BGP
@@ -296,14 +309,9 @@ static void add_answer(struct check *check, const struct traffic_question *quest
                 step.remedy =
                     "Another member gets through, so check this member's link and firewall";
             }
-        } else if (!is_holder && !fails_status && has_result(item, "failed") &&
-                   lists_port(check, "served", &step)) {
-            step.result = "warning";
-            step.remedy = "Real clients are served, so see what singles this member out";
-        } else if (!fails_status && has_result(item, "failed") &&
-                   strcmp(step.name, "connection") == 0 && lists_port(check, "guarded", &step)) {
-            step.result = "warning";
-            step.remedy = "The firewall admits only other clients. Let it admit the members, too";
+        } else if (!member_flag(question->answer, "judges_excuses") && !fails_status &&
+                   has_result(item, "failed")) {
+            excuse_for_previous_release(check, is_holder, &step);
         }
         add(check, step);
     }

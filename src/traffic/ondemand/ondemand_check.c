@@ -27,6 +27,7 @@ struct ondemand_check {
     int64_t revision; /* Of the record at the start. */
     uint64_t started_us;
     bool is_looked_up;
+    bool has_asked; /* About real clients, which is the last part. */
     bool was_ready;
     bool announced; /* Through BGP. */
     bool stood_in;
@@ -50,7 +51,7 @@ static void write_steps(const struct ondemand_check *e)
         steps_write_holder(w, vips, address, &e->lookup);
         steps_write_targets(w, &e->probes);
     } else if (e->visit.has_begun) {
-        steps_write_heard(w, &e->lookup);
+        steps_write_heard(w, vips, address, &e->lookup, &e->visit);
         steps_write_floating_standby(w, vips, address, &e->probes);
     }
     if (e->is_visitor) {
@@ -86,6 +87,7 @@ static void write_answer(const struct ondemand_check *e)
     if (e->is_routed && uplinks != NULL) {
         advertisement_write_sessions(w, uplinks, e->options.address.family);
     }
+    json_write_bool_member(w, "judges_excuses", true);
     json_write_bool_member(w, "self_test_fails", fails_self_test(e));
     witness_write(e->options.witness, &e->options.address, w);
     json_write_key(w, "steps");
@@ -94,11 +96,28 @@ static void write_answer(const struct ondemand_check *e)
     json_write_array_end(w);
 }
 
+/* True: on_visited() follows. */
+static bool ask_about_clients(struct ondemand_check *e)
+{
+    const struct ip *address = &e->options.address;
+    const struct vip *vip = vips_find(e->options.vips, address);
+    const struct catalog_record *record = catalog_find(&e->options.vips->catalog, address, NULL);
+
+    e->has_asked = true;
+    return e->visit.has_begun && vip != NULL && record != NULL &&
+           visit_ask_about_clients(&e->visit, e->options.witness, address,
+                                   witness_choose_member(vip, record),
+                                   !e->is_routed && e->lookup.n_macs == 0);
+}
+
 static void release(struct ondemand_check *e)
 {
     const struct ondemand_check_options options = e->options;
 
-    if (--e->n_pending == 0) {
+    if (--e->n_pending == 0 && !e->has_asked) {
+        e->n_pending += ask_about_clients(e);
+    }
+    if (e->n_pending == 0) {
         write_answer(e);
         ondemand_check_cancel(e);
         options.done(options.data);

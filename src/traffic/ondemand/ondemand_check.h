@@ -17,13 +17,13 @@ struct ondemand_check_options {
     uv_loop_t *loop;
     const struct vips *vips;
     struct tries *tries;
-    const struct witness *witness;
+    struct witness *witness;
     enum ondemand_check_kind kind;
     struct ip address;
     struct json_writer *writer; /* Gets the members of the answer, just before DONE. */
 
     void *data;
-    /* Called within about 4 s, but not before ondemand_check_start() returns. The on-demand check
+    /* Called within about 4.5 s, but not before ondemand_check_start() returns. The on-demand check
      * has ended by then. */
     void (*done)(void *data);
 };

@@ -3,6 +3,7 @@
 #include "base/traffic_rpc.h"
 #include "traffic/decisions/host_path.h"
 #include "traffic/selftest/misgiving.h"
+#include "traffic/selftest/try_excuse.h"
 
 #include <netinet/in.h>
 #include <stdarg.h>
@@ -378,9 +379,31 @@ void steps_write_targets(struct json_writer *w, const struct ondemand_probes *pr
 
 /* -- A visit --------------------------------------------------------------- */
 
-void steps_write_heard(struct json_writer *w, const struct lookup *lookup)
+/* The regular tries have seen more than one visit can, so their finding decides where it exists. TALLY is
+ * NULL for the link. */
+static enum try_excuse find_excuse(const struct vips *vips, const struct ip *address,
+                                   const struct real_clients *real, const struct try_tally *tally)
+{
+    const struct vip *vip = vips_find(vips, address);
+    const struct finding *finding = vip == NULL ? NULL : vip->findings.topics[FINDING_SELF_TEST];
+
+    return try_excuse_find(&(struct try_evidence){
+        .clients = real->clients,
+        .is_guarded = real->question.is_guarded,
+        .has_detour = tally != NULL && try_tally_has_detour(tally),
+        .hits_clients = finding != NULL && finding->severity != FINDING_WARNING});
+}
+
+static const char *advise(enum try_excuse excuse, const char *usual)
+{
+    return try_excuse_advise(excuse) != NULL ? try_excuse_advise(excuse) : usual;
+}
+
+void steps_write_heard(struct json_writer *w, const struct vips *vips, const struct ip *address,
+                       const struct lookup *lookup, const struct visit *visit)
 {
     const struct step step = {w, "link", NULL};
+    enum try_excuse excuse = find_excuse(vips, address, &visit->at_any_port, NULL);
     char macs[MACS_SIZE];
 
     format_macs(lookup, macs);
@@ -391,15 +414,16 @@ void steps_write_heard(struct json_writer *w, const struct lookup *lookup)
             "Unless they are routers with proxy ARP, take the address from the others",
             "It hears the address at several machines: %s", macs);
     } else {
-        say(&step, FAILED, "Check the holder's lbtrafficd, the cables and the switch",
+        say(&step, excuse == EXCUSE_NONE ? FAILED : WARNING,
+            advise(excuse, "Check the holder's lbtrafficd, the cables and the switch"),
             "It hears no answer for the address on %s", lookup->interface);
     }
 }
 
 /* SERVICE is NULL for a floating address, whose service needn't listen for clients at the checked
- * port. FAILURE is the result of failed tries. */
+ * port. Failed tries of a member that IS_UNUSUAL as a client only warn, as with an EXCUSE. */
 static void write_connection(const struct step *step, const struct visited_port *visited,
-                             const struct service *service, const char *failure)
+                             const struct service *service, enum try_excuse excuse, bool is_unusual)
 {
     const struct try_tally *tally = &visited->series.tally;
     enum try_outcome outcome = tally->result.outcome;
@@ -409,7 +433,8 @@ static void write_connection(const struct step *step, const struct visited_port 
         say(step, UNKNOWN, "Try again", "It couldn't connect: %s", visited->error.message);
     } else if (tally->n_failed > 0 && (visited->needs_answer || outcome != TRY_SILENT)) {
         misgiving_describe(tally, what, sizeof what);
-        say(step, failure, misgiving_advise(tally, service),
+        say(step, excuse != EXCUSE_NONE || is_unusual ? WARNING : FAILED,
+            advise(excuse, misgiving_advise(tally, service)),
             "%u of %u connections to the listen address failed: %s", tally->n_failed,
             tally->n_tries, what);
     } else if (outcome == TRY_REFUSED) {
@@ -466,7 +491,7 @@ void steps_write_connections(struct json_writer *w, const struct vips *vips,
     const struct vip *vip = vips_find(vips, address);
     const struct finding *finding = vip == NULL ? NULL : vip->findings.topics[FINDING_SELF_TEST];
     /* Either says that this member is no ordinary client. */
-    bool is_excused = (record != NULL && !record->has_self_test) ||
+    bool is_unusual = (record != NULL && !record->has_self_test) ||
                       (finding != NULL && finding->severity == FINDING_WARNING);
     char prefix[IP_TEXT_SIZE] = "";
 
@@ -478,14 +503,13 @@ void steps_write_connections(struct json_writer *w, const struct vips *vips,
     }
     for (size_t i = 0; i < visit->n_ports; i++) {
         const struct visited_port *visited = &visit->ports[i];
-        /* The self-test also knows whether real clients fail. */
-        bool has_detour = finding == NULL && try_tally_has_detour(&visited->series.tally);
         char subject[SUBJECT_SIZE];
 
-        snprintf(subject, sizeof subject, "%s%s%s/%u", prefix, service == NULL ? " " : "",
-                 protocol_name(visited->port.protocol), visited->port.number);
+        snprintf(subject, sizeof subject, "%s%s%s", prefix, service == NULL ? " " : "",
+                 visited->text);
         write_connection(&(struct step){w, "connection", subject}, visited, service,
-                         is_excused || has_detour ? WARNING : FAILED);
+                         find_excuse(vips, address, &visited->real, &visited->series.tally),
+                         is_unusual);
     }
     if (visit->has_more) {
         say(&all, UNKNOWN, NULL, "Only the first %d ports are tried", TRY_PLAN_PORTS_MAX);

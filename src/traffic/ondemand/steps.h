@@ -15,7 +15,8 @@ void steps_write_holder(struct json_writer *w, const struct vips *vips, const st
 void steps_write_targets(struct json_writer *w, const struct ondemand_probes *probes);
 
 /* The link, and the listen ports, as another member finds them. */
-void steps_write_heard(struct json_writer *w, const struct lookup *lookup);
+void steps_write_heard(struct json_writer *w, const struct vips *vips, const struct ip *address,
+                       const struct lookup *lookup, const struct visit *visit);
 void steps_write_connections(struct json_writer *w, const struct vips *vips,
                              const struct ip *address, const struct visit *visit);
 

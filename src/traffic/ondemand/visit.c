@@ -9,7 +9,7 @@
 /* With so many tries for each, one of a few equal targets is missed in 1 of 100 visits or less. */
 #define TRIES_PER_TARGET 4
 
-static void on_series_done(void *data)
+static void on_part_done(void *data)
 {
     struct visit *visit = data;
 
@@ -42,9 +42,10 @@ static void add_port(struct visit *visit, struct tries *tries, const struct vip 
     unsigned turn = (unsigned)clock_monotonic_us();
 
     visited->port = planned != NULL ? *planned : port;
+    try_port_format(port.protocol, port.number, visited->text);
     visited->needs_answer = planned != NULL || port.protocol == IPPROTO_TCP;
     visited->series =
-        (struct try_series){.data = visit, .done = on_series_done, .wants_detour = true};
+        (struct try_series){.data = visit, .done = on_part_done, .wants_detour = true};
     visit->n_open += try_series_start(&visited->series, tries, vip, &visited->port,
                                       (unsigned)n_tries, turn, &visited->error) == ERROR_NONE;
 }
@@ -83,10 +84,59 @@ bool visit_start(struct visit *visit, struct tries *tries, const struct vip *vip
     return visit->n_open > 0;
 }
 
+static void on_answer(void *data, enum clients clients)
+{
+    struct real_clients *real = data;
+    struct visit *visit = real->visit;
+
+    real->clients = clients;
+    real->visit = NULL;
+    on_part_done(visit);
+}
+
+static void ask(struct visit *visit, struct real_clients *real, struct witness_question question)
+{
+    real->visit = visit;
+    real->question = question;
+    real->question.data = real;
+    real->question.done = on_answer;
+    visit->n_open++;
+    witness_ask(visit->witness, &real->question);
+}
+
+bool visit_ask_about_clients(struct visit *visit, struct witness *witness, const struct ip *address,
+                             uint64_t member_id, bool is_unheard)
+{
+    struct witness_question question = {.address = *address, .member_id = member_id};
+
+    visit->witness = witness;
+    visit->n_open++; /* An answer may come at once. */
+    if (is_unheard) {
+        ask(visit, &visit->at_any_port, question);
+    }
+    for (size_t i = 0; i < visit->n_ports; i++) {
+        if (visit->ports[i].series.tally.n_failed > 0) {
+            question.port = visit->ports[i].text;
+            ask(visit, &visit->ports[i].real, question);
+        }
+    }
+    return --visit->n_open > 0;
+}
+
+static void cancel_question(struct real_clients *real)
+{
+    if (real->visit != NULL) {
+        witness_cancel(real->visit->witness, &real->question);
+        real->visit = NULL;
+    }
+}
+
 void visit_cancel(struct visit *visit)
 {
+    cancel_question(&visit->at_any_port);
     for (size_t i = 0; i < visit->n_ports; i++) {
         try_series_cancel(&visit->ports[i].series);
+        cancel_question(&visit->ports[i].real);
     }
 }
 

@@ -6,6 +6,7 @@
 #include "rules/self_test.h"
 #include "traffic/selftest/complaints.h"
 #include "traffic/selftest/misgiving.h"
+#include "traffic/selftest/try_excuse.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -46,7 +47,7 @@
 /* The fault of a port, or of the answers on the link. */
 struct fault {
     bool is_set;
-    const char *excuse; /* Follows the cause, and makes it a warning. NULL: clients fail. */
+    enum try_excuse excuse; /* Makes it a warning. */
     bool
         is_inexcusable; /* The router spreads the tries, and real clients, over good and bad ways. */
     bool has_detour;    /* See try_tally_has_detour(). */
@@ -171,7 +172,7 @@ static struct port_test *next_port(const struct self_test *test, const struct po
 
 static bool is_excused(const struct fault *fault)
 {
-    return fault->excuse != NULL;
+    return fault->excuse != EXCUSE_NONE;
 }
 
 static const struct fault *find_worst(const struct self_test *test, const struct ip *address)
@@ -211,7 +212,7 @@ static void publish(struct self_test *test, const struct ip *address)
         return;
     }
     fields = fault->fields;
-    fields.details = is_excused(fault) ? fault->excuse : "";
+    fields.details = try_excuse_describe(fault->excuse);
     fields.command = vip->floating != NULL ? "address" : "lb";
     finding_describe(fault->code, &fields, &text);
     text.severity = is_excused(fault) ? FINDING_WARNING : text.severity;
@@ -241,23 +242,15 @@ static bool passes_routed_clients(const struct fault *fault, const struct vip *v
             !try_ways_share_link(vip, &fault->lost_way, gateway));
 }
 
-static const char *find_excuse(const struct fault *fault, const struct vip *vip,
-                               enum clients clients)
+static enum try_excuse find_excuse(const struct fault *fault, const struct vip *vip,
+                                   enum clients clients)
 {
-    bool is_lasting = fault->n_excuses == LASTING_EXCUSES && vip != NULL && !vip->was_reached;
-
-    if (fault->is_inexcusable) {
-        return NULL;
-    }
-    if (clients == CLIENTS_SERVED || is_lasting) {
-        return ". Real clients were served meanwhile";
-    }
-    if (clients != CLIENTS_FAILING && fault->question.is_guarded) {
-        return ". The holder's firewall admits only other clients";
-    }
-    return clients != CLIENTS_FAILING && passes_routed_clients(fault, vip)
-               ? ". So routed clients get through"
-               : NULL;
+    return try_excuse_find(&(struct try_evidence){
+        .clients = clients,
+        .is_guarded = fault->question.is_guarded,
+        .has_detour = passes_routed_clients(fault, vip),
+        .was_singled_out = fault->n_excuses == LASTING_EXCUSES && vip != NULL && !vip->was_reached,
+        .hits_clients = fault->is_inexcusable});
 }
 
 /* The PORT 0: the fault is that of the link. */
@@ -282,14 +275,10 @@ static void take_testimony(struct self_test *test, struct fault *fault, enum cli
 /* The finding follows the answer. The caller has set the DATA, DONE and PORT of the question. */
 static void ask_witness(struct self_test *test, struct fault *fault, const struct subject *subject)
 {
-    const struct liveness_group *group = subject->vip->monitored.group;
-
     if (!fault->is_asking) {
         fault->is_asking = true;
         fault->question.address = subject->vip->address;
-        fault->question.member_id = group != NULL && liveness_is_member(group->key.member_id)
-                                        ? group->key.member_id
-                                        : subject->record->holder;
+        fault->question.member_id = witness_choose_member(subject->vip, subject->record);
         witness_ask(test->witness, &fault->question);
     }
 }

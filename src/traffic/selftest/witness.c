@@ -146,6 +146,14 @@ void witness_close(struct witness *witness)
     witness->socket = NULL;
 }
 
+uint64_t witness_choose_member(const struct vip *vip, const struct catalog_record *record)
+{
+    const struct liveness_group *group = vip->monitored.group;
+
+    return group != NULL && liveness_is_member(group->key.member_id) ? group->key.member_id
+                                                                     : record->holder;
+}
+
 /* Behind BGP this node may serve clients, too. */
 void witness_ask(struct witness *witness, struct witness_question *question)
 {

@@ -1,4 +1,4 @@
-/* witness.h - finds out whether real clients of a port are served, for the self-test. It reads this
+/* witness.h - finds out whether real clients of a port are served, after failed tries. It reads this
  * node's kernel, and asks the holder by an RPC, which needs no leader. On the loop. */
 #ifndef LBSTATE_TRAFFIC_WITNESS_H
 #define LBSTATE_TRAFFIC_WITNESS_H
@@ -41,6 +41,9 @@ MUST_CHECK int witness_open(struct witness *witness, uv_loop_t *loop, const char
 
 /* All questions must have ended. WITNESS may be zeroed. */
 void witness_close(struct witness *witness);
+
+/* Returns the id of the member that gets the clients of VIP, which has RECORD. */
+uint64_t witness_choose_member(const struct vip *vip, const struct catalog_record *record);
 
 void witness_ask(struct witness *witness, struct witness_question *question);
 

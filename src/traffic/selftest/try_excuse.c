@@ -1,0 +1,40 @@
+#include "traffic/selftest/try_excuse.h"
+
+static const struct {
+    const char *details;
+    const char *advice;
+} texts[] = {
+    [EXCUSE_NONE] = {"", NULL},
+    [EXCUSE_SERVED] = {". Real clients were served meanwhile",
+                       "Real clients are served, so see what singles this member out"},
+    [EXCUSE_GUARDED] = {". The holder's firewall admits only other clients",
+                        "The firewall admits only other clients. Let it admit the members, too"},
+    [EXCUSE_DETOUR] = {". So routed clients get through", NULL},
+};
+
+enum try_excuse try_excuse_find(const struct try_evidence *evidence)
+{
+    if (evidence->hits_clients) {
+        return EXCUSE_NONE;
+    }
+    if (evidence->clients == CLIENTS_SERVED || evidence->was_singled_out) {
+        return EXCUSE_SERVED;
+    }
+    if (evidence->clients == CLIENTS_FAILING) {
+        return EXCUSE_NONE;
+    }
+    if (evidence->is_guarded) {
+        return EXCUSE_GUARDED;
+    }
+    return evidence->has_detour ? EXCUSE_DETOUR : EXCUSE_NONE;
+}
+
+const char *try_excuse_describe(enum try_excuse excuse)
+{
+    return texts[excuse].details;
+}
+
+const char *try_excuse_advise(enum try_excuse excuse)
+{
+    return texts[excuse].advice;
+}

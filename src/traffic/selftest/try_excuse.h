@@ -1,0 +1,32 @@
+/* try_excuse.h - whether failed tries mean that real clients fail, too. The self-test and `lbctl lb
+ * check` judge alike. Pure functions. */
+#ifndef LBSTATE_TRAFFIC_TRY_EXCUSE_H
+#define LBSTATE_TRAFFIC_TRY_EXCUSE_H
+
+#include "traffic/kernel/served.h"
+
+enum try_excuse {
+    EXCUSE_NONE,    /* Clients fail. */
+    EXCUSE_SERVED,  /* Real clients are served. */
+    EXCUSE_GUARDED, /* The holder's firewall admits only other clients. */
+    EXCUSE_DETOUR,  /* A try on the way of routed clients was answered. */
+};
+
+/* What is known beside the failed tries of one port, or the unanswered requests of ARP. */
+struct try_evidence {
+    enum clients clients;
+    bool is_guarded; /* See host_path_shuts_members_out(). */
+    bool has_detour;
+    bool was_singled_out; /* Earlier clients have shown that this node is no ordinary one. */
+    bool hits_clients;    /* Some real clients must be failing, also if others are served. */
+};
+
+enum try_excuse try_excuse_find(const struct try_evidence *evidence);
+
+/* Returns the words that follow the cause of a finding; "" for EXCUSE_NONE. */
+const char *try_excuse_describe(enum try_excuse excuse);
+
+/* Returns the operator's next step. NULL: it is the same as without an excuse. */
+const char *try_excuse_advise(enum try_excuse excuse);
+
+#endif
