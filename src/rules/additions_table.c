@@ -2,6 +2,9 @@
  * place of this file in tests. */
 #include "rules/additions.h"
 
+#include "rules/client_ports.h"
+
 const struct addition additions[] = {
+    {.name = CLIENT_PORTS_KEY},
     {0},
 };

@@ -2,6 +2,7 @@
 
 #include "base/guess.h"
 #include "rules/check_value.h"
+#include "rules/client_ports.h"
 #include "rules/config_address.h"
 #include "rules/restricted_subnet.h"
 #include "rules/server_value.h"

@@ -66,6 +66,12 @@ ROW(FIREWALL_DROPS_SERVICE_ANSWERS, "firewall_drops_service_answers", FINDING_PA
     SEVERITY_UNFIT, 0, "reference/floating-addresses.md#firewalls",
     "The firewall drops the {packets} {backend} for {port}, {certainty} the chain \"{chain}\"",
     "Let that chain accept the packets from that port")
+ROW(FIREWALL_CLOSES_CHECKED_PORT, "firewall_closes_checked_port", FINDING_PASSAGE, SEVERITY_WARNING,
+    0, "reference/floating-addresses.md#the-clients-ports",
+    "The firewall closes {port}, {certainty} the chain \"{chain}\". The health check uses that "
+    "port, but no client is known to",
+    "If clients need it, let that chain accept its packets. Otherwise name their ports in "
+    "traffic.ports")
 ROW(SAVED_FIREWALL_HAS_LBSTATE, "saved_firewall_has_lbstate", FINDING_PASSAGE, SEVERITY_WARNING, 0,
     "how-to/firewalls.md#save-the-firewall",
     "The file /etc/nftables.conf includes lbstate's tables, which name interfaces. If an interface "

@@ -1,6 +1,7 @@
 #include "rules/keys.h"
 
 #include "rules/check.h"
+#include "rules/client_ports.h"
 #include "rules/tenant.h"
 
 #include <assert.h>

@@ -1,6 +1,7 @@
 /* The keys of load balancers, forwards and floating addresses. */
 #include "rules/allow.h"
 #include "rules/check_value.h"
+#include "rules/client_ports.h"
 #include "rules/keys.h"
 #include "rules/mode.h"
 #include "rules/self_test.h"
@@ -34,6 +35,10 @@ const struct config_rule keys_of_traffic[] = {
      .values = "up to " KEY_TEXT(ALLOW_SUBNETS_MAX) " subnets and addresses, with commas",
      .default_note = "all clients",
      .meaning = "The clients that are served (an ACL); the others are refused."},
+    {CLIENT_PORTS_KEY, OF_FLOATING, KEY_CLIENT_PORTS,
+     .default_note = "the ports that have served clients",
+     .meaning = "The ports that clients use, which the self-test tries and each node's firewall "
+                "must admit."},
     {TIES_PREFER_KEY, OF_FRONTENDS,
      .values = "up to " KEY_TEXT(TIES_PREFERRED_MAX) " names of members, with commas",
      .default_note = "any member",

@@ -136,7 +136,8 @@ LOAD_BALANCER = FRONTEND | CHECK | keys(
     ("traffic.affinity traffic.close_offline traffic.preserve_source traffic.withdraw", BOOL),
     ("traffic.self_test", BOOL), ("traffic.mode", ("nat", "nat", "direct")))
 
-FLOATING = CHECK | TIES | keys(("traffic.self_test", BOOL), ("healthcheck.initial", ("offline",)))
+FLOATING = CHECK | TIES | keys(("traffic.self_test", BOOL), ("healthcheck.initial", ("offline",)),
+                               ("traffic.ports", ("80", "tcp/443, udp/53")))
 
 FORWARD = FRONTEND | keys(("target_address", ("10.10.{n}.9", "fd10:{n}::9")),
                           ("traffic.preserve_source", BOOL))

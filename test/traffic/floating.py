@@ -273,6 +273,53 @@ def test_stays_behind_a_firewall_that_serves_some(site):
         site.unless_moved(scenario)
 
 
+def test_a_closed_port_for_monitoring_only_warns(site):
+    """The check uses port 80, and the clients port 81. A scan comes to both."""
+    def use():
+        knock(site.backends[0], [address])
+        assert ask(site.client, address, 81).port == 81
+
+    def scenario():
+        await_findings(site, {(node, address): "warning: The firewall closes TCP port 80"
+                              for node in site.nodes}, use)
+        await_text("the failed tries", lambda: use() or lbctl(site.node, "status", "--check"),
+                   "exit=0", "tcp/80 fail: no answer comes. No client is known to use that port")
+        await_check(site.node, address, "exit=0", "Name their ports in traffic.ports")
+
+    with Services(site), Server(site.nodes[0], 81), Server(site.nodes[1], 81), firewalls(site):
+        for node in site.nodes:
+            load_firewall(node, "tcp dport 81 accept")
+        address = create(site)
+        await_only(site, [address], site.nodes)
+        site.unless_moved(scenario)
+        site.node.lbctl("address", "set", "lan", address, "traffic.ports=81")
+        wait_for("no problem", lambda: "Problems" not in lbctl(site.node, "status"), PAUSE_S)
+        await_check(site.node, address, "exit=0", f"ok connection {address} tcp/81")
+
+
+def test_the_checked_port_counts_when_its_first_clients_are_dropped(site):
+    with Services(site), firewalls(site):
+        for node in site.nodes:
+            load_firewall(node)
+        address = create(site)
+        await_findings(site, {(node, address): "error: The firewall drops" for node in site.nodes},
+                       lambda: knock(site.client, [address]))
+
+
+def test_named_ports_count_without_any_client(site):
+    n1, n2 = site.nodes
+    with Services(site), firewalls(site):
+        address = create(site, config={"traffic.ports": "80,81", "traffic.prefer": n1.name})
+        await_only(site, [address], [n1])
+        await_status(n1, "exit=1", "Its connections to tcp/81 fail: they are refused")
+        await_check(n1, address, "exit=1", f"failed connection {address} tcp/81")
+        with Server(n1, 81), Server(n2, 81):
+            load_firewall(n1, "tcp dport 80 accept")
+            await_only(site, [address], [n2])
+            await_status(n1, "exit=0", "The firewall drops", "TCP port 81")
+    assert "no port such as" in lbctl(n1, "address", "set", "lan", address, "traffic.ports=80-81")
+
+
 def test_leaves_a_dead_daemon(site):
     def survives_restarts_and_pauses():
         holder = await_served(site, addresses, site.nodes)

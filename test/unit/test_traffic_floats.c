@@ -338,7 +338,7 @@ static void test_the_kind_changes_in_one_revision(void **state)
     assert_lease_has(NO_FINDING);
     put("address", PLAIN);
     put("forward", NULL);
-    deliver("remove " VIP "\n" ADD "commit\n");
+    deliver("remove " VIP "\nset " VIP "\n" ADD "commit\n");
     assert_lease_has("'answered':1,");
 }
 

@@ -546,7 +546,8 @@ static void a_restart_keeps_flows_and_counters(void **state)
 static void a_floating_address_keeps_the_flows_of_other_programs(void **state)
 {
     const struct ip address = lan_address(LISTEN_ADDRESS);
-    struct service *service = service_from_floating(&address, IPPROTO_TCP, 80);
+    struct service *service =
+        service_from_floating(&address, &(struct client_ports){{{IPPROTO_TCP, 80}}, 1}, false);
     int fd = open_udp(53);
 
     (void)state;

@@ -551,6 +551,7 @@ static void read_record(struct catalog *catalog, struct entry *entry,
     if (record->is_floating) {
         record->revision = change->record.address->revision;
         read_keys(entry, change->record.address->config, change->record.address->n_config);
+        catalog_record_read_client_ports(record, change->record.address);
         rv = catalog_record_read_own_check(record, change->record.address, &error);
     } else if (change->kind == LBSTATE_KIND_FORWARD) {
         record->revision = change->record.forward->revision;

@@ -12,11 +12,13 @@ void catalog_record_clear_service(struct catalog_record *record)
     free(record->backends);
     free(record->fault);
     free(record->own_check);
+    free(record->client_ports);
     service_release(record->service);
     record->n_backends = 0;
     record->backends = NULL;
     record->fault = NULL;
     record->own_check = NULL;
+    record->client_ports = NULL;
     record->service = NULL;
 }
 
@@ -80,6 +82,24 @@ int catalog_record_read_own_check(struct catalog_record *record,
     }
     *record->own_check = settings;
     return ERROR_NONE;
+}
+
+/* Only SQL can store an invalid value. The key moves no packet, so that must not end the service. */
+void catalog_record_read_client_ports(struct catalog_record *record,
+                                      const struct lbstate_address *address)
+{
+    const char *value = service_config_get(address->config, address->n_config, CLIENT_PORTS_KEY);
+    struct client_ports ports;
+    struct error error;
+    int rv = client_ports_parse(value, &ports, &error);
+
+    if (rv == ERROR_NO_MEMORY) {
+        xalloc_die();
+    }
+    if (rv == ERROR_NONE && ports.n > 0) {
+        record->client_ports = xmalloc(sizeof ports);
+        *record->client_ports = ports;
+    }
 }
 
 static struct service_check read_check(const struct lbstate_health_target *target)

@@ -41,8 +41,9 @@ struct catalog_record {
     bool needs_ports; /* It is a load balancer of a lan network. A forward may be just a gateway. */
     bool has_bounded_targets; /* Its network has traffic.targets. */
     bool has_self_test;       /* By its key or that of its network; it also takes a health check. */
-    struct check_settings *own_check; /* Of a floating address, with its texts. NULL: none. */
-    struct catalog_backend *backends; /* A forward has none. */
+    struct check_settings *own_check;  /* Of a floating address, with its texts. NULL: none. */
+    struct client_ports *client_ports; /* Of a floating address. NULL: it names none. */
+    struct catalog_backend *backends;  /* A forward has none. */
     size_t n_backends;
     struct ip with; /* The key traffic.with. The family 0: none. */
 
@@ -56,7 +57,7 @@ struct catalog_record {
     uint64_t n_reports;           /* Counts the changes of HEALTH. */
 };
 
-/* Frees SERVICE, FAULT, OWN_CHECK and BACKENDS. HEALTH stays. */
+/* Frees SERVICE, FAULT, OWN_CHECK, CLIENT_PORTS and BACKENDS. HEALTH stays. */
 void catalog_record_clear_service(struct catalog_record *record);
 
 /* Sets BACKENDS, which must be NULL. */
@@ -67,6 +68,10 @@ void catalog_record_read_backends(struct catalog_record *record,
 MUST_CHECK int catalog_record_read_own_check(struct catalog_record *record,
                                              const struct lbstate_address *address,
                                              struct error *error);
+
+/* Sets CLIENT_PORTS, which must be NULL, if ADDRESS names any. An invalid value names none. */
+void catalog_record_read_client_ports(struct catalog_record *record,
+                                      const struct lbstate_address *address);
 
 /* Sets HEALTH, which must be NULL. The owner of RECORD frees it with free(). */
 void catalog_record_read_health(struct catalog_record *record, const struct lbstate_health *health);

@@ -21,7 +21,7 @@
 /* A firewall that is being loaded may block for a moment. */
 #define SETTLING_US 1500000
 
-/* Only few VIPs have a range or a default target, so these have an allocation of their own. */
+/* Only few VIPs have a range, a default target or a guessed port, so these have an allocation of their own. */
 struct wide_ports {
     struct address_ports ports;
     struct host_path_vip *entry;
@@ -38,7 +38,9 @@ struct host_path_vip {
     uint64_t blocked_since_us; /* By a foreseen obstacle. 0: the VIP isn't blocked. */
     bool was_held;
     bool was_examined;
-    bool blames_backends; /* The VIP's finding blames the backends. */
+    bool
+        has_dropped_clients; /* Since the last edit. It outlasts a move, which would else repeat. */
+    bool blames_backends;    /* The VIP's finding blames the backends. */
 
     struct loss *losses; /* One for each port index. NULL: no client has come. */
     uint64_t losses_epoch;
@@ -111,7 +113,12 @@ static void forget_suspects(struct host_path_vip *entry)
 /* The ports that have failed so far may just be closed. */
 static void on_first_port(struct address_ports *ports)
 {
-    forget_suspects(queue_object(ports, struct wide_ports, ports)->entry);
+    struct host_path_vip *entry = queue_object(ports, struct wide_ports, ports)->entry;
+
+    forget_suspects(entry);
+    if (get_service(entry)->is_guessed) {
+        mark(entry->vip->vips->host_path, entry);
+    }
 }
 
 static struct address_ports *get_ports(struct host_path_vip *entry)
@@ -298,6 +305,22 @@ static bool foresee(struct host_path_vip *entry, const struct obstacle_scene *sc
     return entry->losses == NULL || obstacles_foresee(scene, entry->losses, ret_obstacle);
 }
 
+/* The checked port of a floating address may be one for monitoring. It counts as the clients' port once
+ * it has served one, or if it loses clients while no other port has served any. */
+static bool is_port_unused(const struct host_path_vip *entry)
+{
+    const struct service *service = get_service(entry);
+    const struct known_ports *known;
+
+    if (!service->is_guessed || entry->wide == NULL) {
+        return false;
+    }
+    known = shared_ports_get_known(&entry->wide->ports);
+    return known_ports_are_empty(known)
+               ? !entry->has_dropped_clients
+               : !known_ports_have(known, service->ports->protocol, service->ports->first);
+}
+
 static struct obstacle_scene get_scene(const struct host_path *host_path,
                                        const struct host_path_vip *entry)
 {
@@ -305,9 +328,12 @@ static struct obstacle_scene get_scene(const struct host_path *host_path,
         link_find_place(host_path->vips->link, &entry->vip->address, entry->parent);
     const struct floating *floating = entry->vip->floating;
 
-    return (struct obstacle_scene){&host_path->readings->firewall, host_path->route_lookup,
-                                   get_service(entry), front == NULL ? "" : front->name,
-                                   floating != NULL && own_service_is_failing(&floating->service)};
+    return (struct obstacle_scene){&host_path->readings->firewall,
+                                   host_path->route_lookup,
+                                   get_service(entry),
+                                   front == NULL ? "" : front->name,
+                                   floating != NULL && own_service_is_failing(&floating->service),
+                                   is_port_unused(entry)};
 }
 
 static void examine(struct host_path *host_path, struct host_path_vip *entry)
@@ -329,6 +355,7 @@ static void examine(struct host_path *host_path, struct host_path_vip *entry)
                 host_path->readings->started_us < host_path->readings->changed_us + SETTLING_US &&
                 now_us < entry->blocked_since_us + 2 * SETTLING_US;
         is_found = !waits;
+        waits |= scene.is_port_unused; /* Another node may have served a client there. */
     } else {
         is_found = recall_loss(host_path, entry, &scene, now_us, &obstacle) ||
                    (host_path->crowded_max == 0 &&
@@ -384,6 +411,7 @@ static void add_sample(struct host_path *host_path, struct host_path_vip *entry,
         entry->is_unfit = false;
         entry->backoff = (struct backoff){0};
     }
+    entry->has_dropped_clients |= loss->kind == LOSS_REQUESTS && loss->n_samples >= LOSS_SAMPLES;
     if (entry->vip->floating != NULL && loss->kind >= LOSS_SILENCE) {
         own_service_hurry(&entry->vip->floating->service);
     }
@@ -518,6 +546,29 @@ static void add_samples(struct host_path *host_path, const struct trace *traces,
     }
 }
 
+/* Finds the ports of floating addresses that have served a client, under whatever firewall. */
+static void learn_ports(struct host_path *host_path, const struct buffer *buffer)
+{
+    const struct trace *traces = (const void *)buffer->data;
+
+    for (size_t i = 0; i < buffer->size / sizeof(*traces); i++) {
+        const struct vip *vip = traces[i].stage == TRACE_DELIVERED
+                                    ? vips_find(host_path->vips, &traces[i].address)
+                                    : NULL;
+        struct host_path_vip *entry = vip == NULL ? NULL : vip->host_path;
+
+        if (entry != NULL && get_service(entry)->is_guessed) {
+            bool was_unused = is_port_unused(entry);
+
+            shared_ports_add_sample(&host_path->ports, get_ports(entry), &traces[i],
+                                    1U << TRACE_DELIVERED, host_path->readings->started_us);
+            if (was_unused != is_port_unused(entry)) {
+                mark(host_path, entry);
+            }
+        }
+    }
+}
+
 static void take_traces(struct host_path *host_path, const struct buffer *buffer)
 {
     const struct trace *traces = (const void *)buffer->data;
@@ -586,6 +637,7 @@ static void take_reading(void *data, const struct host_reading *reading)
     host_path->routes_epoch += (route_changes & ROUTE_LOOKUP_CHANGED_IPV4) != 0;
     host_path->n_at_once = 0;
     take_tracking(host_path, &reading->tracking);
+    learn_ports(host_path, &reading->traces);
     /* After a change of the firewall, some traces are from before the change. */
     if (!has_changed) {
         take_traces(host_path, &reading->traces);
@@ -669,6 +721,7 @@ void host_path_follow(struct host_path *host_path, struct vip *vip, const char *
         vip->traced != NULL || vip->advertisement.is_routed ? vip_attracts(vip) : vip->is_held;
 
     if (entry->version != version) {
+        entry->has_dropped_clients = false;
         entry->is_unfit = false;
         entry->backoff = (struct backoff){0};
     }
@@ -760,6 +813,11 @@ bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16
            obstacles_shut_out(&scene, port_index, sources, n) &&
            !(entry->losses != NULL && drops_all_clients(&entry->losses[port_index]) &&
              obstacles_admit_without_port(&scene, port_index));
+}
+
+bool host_path_is_port_unused(const struct vip *vip)
+{
+    return vip->host_path != NULL && is_port_unused(vip->host_path);
 }
 
 bool host_path_catch_up(const struct vip *vip, uint64_t since_us)

@@ -26,7 +26,7 @@ MUST_CHECK int host_path_open(uv_loop_t *loop, struct vips *vips, struct host_pa
 /* All VIPs must be forgotten. The loop must run afterwards, to free the memory. */
 void host_path_close(struct host_path *host_path);
 
-/* To be called after each change of VIP, which must have rules or a traced port. PARENT is that of
+/* To be called after each change of VIP, which must have rules or a floating address. PARENT is that of
  * its route. */
 void host_path_follow(struct host_path *host_path, struct vip *vip, const char *parent);
 
@@ -45,6 +45,9 @@ const struct finding *host_path_get_finding(const struct vip *vip);
  * addresses on its link. This node's own address there stands for their other ones. False if
  * the admitted ones may be just administrators, while the node drops clients and has served none. */
 bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16_t port);
+
+/* True: VIP floats, its record names no ports, and no client is known to use the checked one. */
+bool host_path_is_port_unused(const struct vip *vip);
 
 /* True: the finding on VIP reflects the host at SINCE_US or later. Otherwise this brings the next
  * reading forward. A firewall that has just begun to block takes up to 3 s. */

@@ -167,6 +167,9 @@ static enum finding_code choose_firewall_code(const struct path *path,
                                               const struct firewall_verdict *verdict,
                                               bool is_answer)
 {
+    if (path->scene->is_port_unused) {
+        return CODE_FIREWALL_CLOSES_CHECKED_PORT;
+    }
     if (path->way.is_floating && is_answer) {
         return CODE_FIREWALL_DROPS_SERVICE_ANSWERS;
     }
@@ -394,7 +397,7 @@ static bool name_loss(const struct path *path, bool is_answer, enum finding_seve
 
     name_port_index(path, port_index);
     blame(obstacle, is_answer ? CODE_ANSWERS_LOST : CODE_REQUESTS_LOST, FIELDS(.port = port_index));
-    obstacle->finding.severity = severity;
+    obstacle->finding.severity = path->scene->is_port_unused ? FINDING_WARNING : severity;
     return true;
 }
 

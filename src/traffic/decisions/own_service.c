@@ -94,6 +94,17 @@ uint8_t own_service_protocol(const struct catalog_record *record)
     return resolve(&settings);
 }
 
+struct client_ports own_service_list_ports(const struct catalog_record *record)
+{
+    if (record->client_ports != NULL) {
+        return *record->client_ports;
+    }
+    if (record->own_check == NULL) {
+        return (struct client_ports){.n = 0};
+    }
+    return (struct client_ports){{{own_service_protocol(record), record->own_check->port}}, 1};
+}
+
 void own_service_follow(struct own_service *service, struct prober *prober,
                         const struct catalog_record *record, const struct ip *own)
 {

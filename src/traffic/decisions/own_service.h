@@ -38,6 +38,10 @@ struct own_service {
 /* Returns the protocol of the probes for RECORD, which must have a check of its own. */
 uint8_t own_service_protocol(const struct catalog_record *record);
 
+/* Returns the ports that the clients of RECORD, whose address floats, are taken to use: those that it
+ * names, or else that of its check, if it has one. */
+struct client_ports own_service_list_ports(const struct catalog_record *record);
+
 /* Probes OWN as RECORD says, whose address floats. The status survives a change of OWN or RECORD. */
 void own_service_follow(struct own_service *service, struct prober *prober,
                         const struct catalog_record *record, const struct ip *own);

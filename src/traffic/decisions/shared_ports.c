@@ -36,8 +36,8 @@ bool shared_ports_concern(const struct service *service)
     for (size_t i = 0; i < service->n_ports && !has_range; i++) {
         has_range = service->ports[i].first != service->ports[i].last;
     }
-    return (has_range || service->has_default) && !service->is_direct &&
-           !service_trusts_checks(service);
+    return service->is_guessed || ((has_range || service->has_default) && !service->is_direct &&
+                                   !service_trusts_checks(service));
 }
 
 void shared_ports_follow(struct shared_ports *shared, struct address_ports *ports,
@@ -72,6 +72,11 @@ bool shared_ports_add_sample(const struct shared_ports *shared, struct address_p
         shared->on_first(ports);
     }
     return counts;
+}
+
+const struct known_ports *shared_ports_get_known(const struct address_ports *ports)
+{
+    return &ports->known;
 }
 
 void shared_ports_note_edit(struct address_ports *ports)

@@ -1,4 +1,5 @@
-/* shared_ports.h - the open ports of ranges and default targets, which the nodes tell each other.
+/* shared_ports.h - the open ports of ranges, default targets and floating addresses, which the nodes
+ * tell each other.
  *
  * Only a served client shows that such a port is meant to be open. A new holder needs to know that
  * before its own clients fail there. All functions run on the loop. */
@@ -35,7 +36,8 @@ void shared_ports_init(struct shared_ports *shared, void (*on_first)(struct addr
 /* All addresses must be forgotten. */
 void shared_ports_close(struct shared_ports *shared);
 
-/* True: SERVICE passes ports to a target that may have closed them on purpose. */
+/* True: SERVICE passes ports to a target that may have closed them on purpose, or only guesses
+ * the port of its clients. */
 bool shared_ports_concern(const struct service *service);
 
 /* Shares PORTS while SERVICE needs them. The caller owns PORTS, and must forget them before it frees
@@ -47,6 +49,8 @@ void shared_ports_forget(struct shared_ports *shared, struct address_ports *port
 /* Takes the trace of a client. See known_ports_update() for the result. */
 bool shared_ports_add_sample(const struct shared_ports *shared, struct address_ports *ports,
                              const struct trace *key, unsigned stages, uint64_t now_us);
+
+const struct known_ports *shared_ports_get_known(const struct address_ports *ports);
 
 /* See known_ports_note_edit(). */
 void shared_ports_note_edit(struct address_ports *ports);

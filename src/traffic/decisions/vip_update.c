@@ -443,13 +443,14 @@ static void update_rules(struct vip *vip, const struct facts *facts)
     }
 }
 
-/* Has the kernel trace the checked port of a floating address. Must follow the update of the rules,
+/* Has the kernel trace the clients of a floating address. Must follow the update of the rules,
  * because the address may have had rules until now, or have them from now on. */
 static void update_traced(struct vip *vip, const struct facts *facts)
 {
     const struct catalog_record *record = facts->record;
     struct vips *vips = vip->vips;
-    int64_t version = facts->is_floating && record->own_check != NULL ? record->version : 0;
+    int64_t version = facts->is_floating ? record->version : 0;
+    struct client_ports ports;
 
     if (version == vip->traced_version) {
         return;
@@ -465,8 +466,9 @@ static void update_traced(struct vip *vip, const struct facts *facts)
         }
         return;
     }
+    ports = own_service_list_ports(record);
     vip->traced =
-        service_from_floating(&vip->address, own_service_protocol(record), record->own_check->port);
+        service_from_floating(&vip->address, &ports, record->client_ports == NULL && ports.n > 0);
     forwarding_set(vips->forwarding, vip->traced, version);
 }
 

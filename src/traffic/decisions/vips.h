@@ -49,7 +49,7 @@ struct vip {
     struct floating *floating; /* NULL: the address doesn't float. If it does, HEALTH is NULL. */
 
     /* What was done. */
-    struct service *traced; /* The checked port of a floating address. NULL: there is none. */
+    struct service *traced; /* The ports of a floating address. NULL: it doesn't float. */
     int64_t traced_version; /* Of its record; 0 without one. */
     /* The commit that takes IS_HELD to the kernel. 0: done. UINT64_MAX: the next. */
     uint64_t commit;

@@ -145,6 +145,18 @@ bool known_ports_update(struct known_ports *known, const struct trace *key, unsi
            (is_same_port(entry, &port) && !is_retired(known, entry));
 }
 
+bool known_ports_have(const struct known_ports *known, uint8_t protocol, uint16_t number)
+{
+    const struct known_port port = {protocol, number, 0};
+
+    for (size_t i = 0; i < KNOWN_PORTS_MAX; i++) {
+        if (is_same_port(&known->ports[i], &port)) {
+            return !is_retired(known, &known->ports[i]);
+        }
+    }
+    return false;
+}
+
 static void age_if_before_edit(const struct known_ports *known, struct known_port *port)
 {
     if (known->was_edited && port->served_s <= known->edited_s) {

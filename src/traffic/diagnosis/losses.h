@@ -101,6 +101,9 @@ static inline bool known_ports_are_empty(const struct known_ports *known)
 bool known_ports_update(struct known_ports *known, const struct trace *key, unsigned stages,
                         int32_t now_s);
 
+/* True: that port has served a client, and doesn't count as closed since. */
+bool known_ports_have(const struct known_ports *known, uint8_t protocol, uint16_t number);
+
 /* Takes what another node knows of PORT. */
 void known_ports_merge(struct known_ports *known, struct known_port port);
 

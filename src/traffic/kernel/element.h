@@ -35,7 +35,7 @@ enum set_id {
     SET_SPARES,         /* A pool with silent targets, to the one for repeated SYNs, */
     SET_SPARED,         /* and the addresses that have such a pool. */
     SET_PARENTS,        /* No rule uses it. It tells the next run on which interface to answer. */
-    SET_FLOATING,       /* The checked ports of floating addresses, for trace.h. */
+    SET_FLOATING,       /* Floating addresses, for trace.h. */
     SET_TRIED,          /* The checked UDP ports, whose answers may be for a try. */
     SET_PASSED,         /* Addresses with direct return. */
 

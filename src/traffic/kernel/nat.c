@@ -298,6 +298,19 @@ void nat_add_hold_elements(const struct service *service, bool is_held, struct e
     }
 }
 
+static void add_floating(const struct service *service, struct elements *out)
+{
+    add_address(service, SET_FLOATING, NULL, out);
+    for (size_t i = 0; i < service->n_ports; i++) {
+        if (service->ports[i].protocol == IPPROTO_UDP) {
+            elements_add(out, &(struct element){.address = service->address,
+                                                .set = SET_TRIED,
+                                                .protocol = IPPROTO_UDP,
+                                                .port = service->ports[i].first});
+        }
+    }
+}
+
 void nat_add_elements(const struct service *service, bool is_held, struct elements *out)
 {
     size_t n_targets = 0;
@@ -305,10 +318,7 @@ void nat_add_elements(const struct service *service, bool is_held, struct elemen
 
     if (service->is_floating) {
         assert(!is_held);
-        elements_add(out, &(struct element){.address = service->address,
-                                            .set = SET_FLOATING,
-                                            .protocol = service->ports->protocol,
-                                            .port = service->ports->first});
+        add_floating(service, out);
         return;
     }
     add_address(service, SET_CONNECTIONS, NULL, out);

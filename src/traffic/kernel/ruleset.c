@@ -327,12 +327,6 @@ static const char shared_chains[] =
     "    meta nfproto @" RULESET_ALIVE_SET " goto screen\n"
     "}\n";
 
-static const char floating_tries[] =
-    "chain screen_try {\n"
-    "    meta l4proto udp ip saddr . meta l4proto . th sport @floating_ip drop\n"
-    "    meta l4proto udp ip6 saddr . meta l4proto . th sport @floating_ip6 drop\n"
-    "}\n";
-
 static void write_lookups(struct buffer *text, const struct rule_family *family,
                           struct picker picker)
 {
@@ -435,9 +429,6 @@ static void write_table(struct buffer *text, const struct bridges *bridges,
     doubts_write_rules(text);
     served_write_rules(text);
     trace_write_rules(text, extras.has_floating);
-    if (extras.has_floating) {
-        buffer_append_string(text, floating_tries);
-    }
     if (extras.has_bgp) {
         buffer_append_string(text, shield_hook);
         buffer_append_string(text, neighbour_hook);

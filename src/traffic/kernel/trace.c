@@ -148,8 +148,8 @@ static const char chains[] =
  * for a container, takes the way of a load balancer's. */
 static const char floating_chains[] =
     "chain trace_arrival {\n"
-    "    ip daddr . meta l4proto . th dport @floating_ip goto trace_floating_arrival\n"
-    "    ip6 daddr . meta l4proto . th dport @floating_ip6 goto trace_floating_arrival\n"
+    "    ip daddr @floating_hosts_ip goto trace_floating_arrival\n"
+    "    ip6 daddr @floating_hosts_ip6 goto trace_floating_arrival\n"
     "}\n"
 
     "chain trace_tracked {\n"
@@ -269,9 +269,9 @@ static void write_translated_rule(struct buffer *text, const struct family *fami
 
     snprintf(key, sizeof(key), "ct original %s daddr . ct protocol . ct original proto-dst", ip);
     buffer_printf(text,
-                  "    %s version %d ct protocol %s %s @floating_%s"
+                  "    %s version %d ct protocol %s ct original %s daddr @floating_hosts_%s"
                   " update @trace_passed_%s { %s . ct original %s daddr } accept\n",
-                  ip, family->number, protocol, key, ip, ip, key, ip);
+                  ip, family->number, protocol, ip, ip, ip, key, ip);
 }
 
 static void write_floating_stage(struct buffer *text, enum trace_stage stage)
@@ -281,9 +281,8 @@ static void write_floating_stage(struct buffer *text, enum trace_stage stage)
 
     buffer_printf(text, "chain trace_floating_%s {\n", name);
     if (stage == TRACE_DELIVERED) {
-        buffer_append_string(
-            text, "    ip saddr . meta l4proto . th sport @floating_ip jump served_answer\n"
-                  "    ip6 saddr . meta l4proto . th sport @floating_ip6 jump served_answer\n");
+        buffer_append_string(text, "    ip saddr @floating_hosts_ip jump served_answer\n"
+                                   "    ip6 saddr @floating_hosts_ip6 jump served_answer\n");
     }
     buffer_printf(text, "    th %cport " TRY_PORTS_TEXT " return\n",
                   stage == TRACE_PASSED ? 's' : 'd');
@@ -292,8 +291,10 @@ static void write_floating_stage(struct buffer *text, enum trace_stage stage)
         char key[80];
 
         snprintf(key, sizeof(key), "%s %caddr . meta l4proto . th %cport", ip, end, end);
-        buffer_printf(text, "    %s @floating_%s update @trace_%s_%s { %s . %s %caddr } accept\n",
-                      key, ip, name, ip, key, ip, end);
+        buffer_printf(
+            text,
+            "    %s %caddr @floating_hosts_%s update @trace_%s_%s { %s . %s %caddr } accept\n", ip,
+            end, ip, name, ip, key, ip, end);
         if (stage == TRACE_PASSED) {
             write_translated_rule(text, &families[i], "tcp");
             write_translated_rule(text, &families[i], "udp");

@@ -228,17 +228,25 @@ struct service *service_copy(const struct service *service)
     return copy;
 }
 
-struct service *service_from_floating(const struct ip *address, uint8_t protocol, uint16_t port)
+struct service *service_from_floating(const struct ip *address, const struct client_ports *ports,
+                                      bool is_guessed)
 {
     struct target target = {.address = *address, .weight = 1, .check = SERVICE_NO_CHECK};
-    struct service_port only = {
-        .protocol = protocol, .first = port, .last = port, .targets = &target, .n_targets = 1};
+    struct service_port all[CLIENT_PORTS_MAX];
 
+    for (size_t i = 0; i < ports->n; i++) {
+        all[i] = (struct service_port){.protocol = ports->all[i].protocol,
+                                       .first = ports->all[i].number,
+                                       .last = ports->all[i].number,
+                                       .targets = &target,
+                                       .n_targets = 1};
+    }
     return service_copy(&(struct service){.address = *address,
                                           .is_floating = true,
+                                          .is_guessed = is_guessed,
                                           .source = SOURCE_LISTEN,
-                                          .ports = &only,
-                                          .n_ports = 1});
+                                          .ports = all,
+                                          .n_ports = ports->n});
 }
 
 struct service *service_share(struct service *service)

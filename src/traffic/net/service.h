@@ -7,6 +7,7 @@
 #include "lbstate/records.h"
 #include "rules/allow.h"
 #include "rules/check.h"
+#include "rules/client_ports.h"
 #include "rules/ip.h"
 #include "rules/source.h"
 #include "rules/target_use.h"
@@ -88,6 +89,7 @@ struct service {
     enum service_source source;     /* The catalog applies the network's default. */
     struct source_keys source_keys; /* Of the record itself. */
     bool is_floating;               /* See service_from_floating(). */
+    bool is_guessed;                /* The same. */
     bool is_direct; /* Direct return. All ports are TCP, none changes, and SOURCE is the client. */
     bool has_own_target;   /* A port's target is this node. The owner of the service sets it. */
     bool is_local;         /* It is direct, and this node has ADDRESS. The same. */
@@ -124,9 +126,11 @@ MUST_CHECK int service_from_load_balancer(const struct lbstate_load_balancer *re
 MUST_CHECK int service_from_forward(const struct lbstate_forward *record,
                                     struct service **ret_service, struct error *error);
 
-/* Describes the checked port of a floating address, whose one target is that address. Nothing translates
- * it: it is only traced, and must never be held. For free(). */
-struct service *service_from_floating(const struct ip *address, uint8_t protocol, uint16_t port);
+/* Describes the PORTS of a floating address, whose one target is that address. Nothing translates
+ * it: it is only traced, and must never be held. IS_GUESSED: the one port is that of the health check,
+ * which clients may not use. For free(). */
+struct service *service_from_floating(const struct ip *address, const struct client_ports *ports,
+                                      bool is_guessed);
 
 /* Returns a copy in one block of memory. */
 struct service *service_copy(const struct service *service);

@@ -390,6 +390,8 @@ static enum try_excuse find_excuse(const struct vips *vips, const struct ip *add
     return try_excuse_find(&(struct try_evidence){
         .clients = real->clients,
         .is_guarded = real->question.is_guarded,
+        .is_unused = real->question.is_unused,
+        .has_wrong_source = tally != NULL && tally->result.outcome == TRY_WRONG_SOURCE,
         .has_detour = tally != NULL && try_tally_has_detour(tally),
         .hits_clients = finding != NULL && finding->severity != FINDING_WARNING});
 }
@@ -514,7 +516,8 @@ void steps_write_connections(struct json_writer *w, const struct vips *vips,
     if (visit->has_more) {
         say(&all, UNKNOWN, NULL, "Only the first %d ports are tried", TRY_PLAN_PORTS_MAX);
     } else if (visit->n_ports == 0 && service == NULL) {
-        say(&all, UNKNOWN, NULL, "It tries no port: that takes a health check");
+        say(&all, UNKNOWN, NULL,
+            "It tries no port: that takes a health check, or " CLIENT_PORTS_KEY);
     }
 }
 

@@ -54,6 +54,7 @@ bool visit_start(struct visit *visit, struct tries *tries, const struct vip *vip
                  const struct catalog_record *record)
 {
     const struct service *service = vip_service(vip, record);
+    const struct client_ports floating = own_service_list_ports(record);
     struct try_plan plan;
     struct try_way way;
 
@@ -64,10 +65,10 @@ bool visit_start(struct visit *visit, struct tries *tries, const struct vip *vip
         return false;
     }
     try_plan_make(record, service, &plan);
-    if (record->own_check != NULL) {
-        const struct try_port port = {.protocol = own_service_protocol(record),
-                                      .number = record->own_check->port,
-                                      .may_refuse = true};
+    for (size_t i = 0; i < floating.n; i++) {
+        const struct try_port port = {.protocol = floating.all[i].protocol,
+                                      .number = floating.all[i].number,
+                                      .may_refuse = record->client_ports == NULL};
 
         add_port(visit, tries, vip, &plan, port, 1);
     }

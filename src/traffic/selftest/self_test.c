@@ -51,6 +51,7 @@ struct fault {
     bool
         is_inexcusable; /* The router spreads the tries, and real clients, over good and bad ways. */
     bool has_detour;    /* See try_tally_has_detour(). */
+    bool has_wrong_source;
     struct try_way lost_way; /* Whose source gets no answers. The interface 0: there is none. */
     unsigned n_excuses;
     bool is_asking;
@@ -248,6 +249,8 @@ static enum try_excuse find_excuse(const struct fault *fault, const struct vip *
     return try_excuse_find(&(struct try_evidence){
         .clients = clients,
         .is_guarded = fault->question.is_guarded,
+        .is_unused = fault->question.is_unused,
+        .has_wrong_source = fault->has_wrong_source,
         .has_detour = passes_routed_clients(fault, vip),
         .was_singled_out = fault->n_excuses == LASTING_EXCUSES && vip != NULL && !vip->was_reached,
         .hits_clients = fault->is_inexcusable});
@@ -340,6 +343,7 @@ static void blame_port(struct port_test *port, const struct subject *subject)
                                 .reason = port->fault.text,
                                 .advice = misgiving_advise(tally, subject->record->service)};
     port->fault.has_detour = try_tally_has_detour(tally);
+    port->fault.has_wrong_source = tally->result.outcome == TRY_WRONG_SOURCE;
     port->fault.lost_way =
         tally->lost_source.family != 0 ? port->series.doubted : (struct try_way){0};
     port->fault.is_inexcusable |=

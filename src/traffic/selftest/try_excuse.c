@@ -9,6 +9,8 @@ static const struct {
                        "Real clients are served, so see what singles this member out"},
     [EXCUSE_GUARDED] = {". The holder's firewall admits only other clients",
                         "The firewall admits only other clients. Let it admit the members, too"},
+    [EXCUSE_UNUSED] = {". No client is known to use that port, and traffic.ports isn't set",
+                       "No client is known to use that port. Name their ports in traffic.ports"},
     [EXCUSE_DETOUR] = {". So routed clients get through", NULL},
 };
 
@@ -25,6 +27,9 @@ enum try_excuse try_excuse_find(const struct try_evidence *evidence)
     }
     if (evidence->is_guarded) {
         return EXCUSE_GUARDED;
+    }
+    if (evidence->is_unused && !evidence->has_wrong_source) {
+        return EXCUSE_UNUSED;
     }
     return evidence->has_detour ? EXCUSE_DETOUR : EXCUSE_NONE;
 }

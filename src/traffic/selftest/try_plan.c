@@ -5,6 +5,8 @@
 
 #include <stdio.h>
 
+_Static_assert(CLIENT_PORTS_MAX <= TRY_PLAN_PORTS_MAX, "Each named port has room");
+
 static void add(struct try_plan *plan, struct try_port port)
 {
     uint8_t protocol = check_settings_resolve(&port.check, port.protocol);
@@ -43,15 +45,29 @@ static void add_listen_port(struct try_plan *plan, const struct service *service
     }
 }
 
+static void add_floating_ports(struct try_plan *plan, const struct catalog_record *record)
+{
+    const struct client_ports ports = own_service_list_ports(record);
+
+    for (size_t i = 0; i < ports.n; i++) {
+        struct try_port port = {.protocol = ports.all[i].protocol,
+                                .number = ports.all[i].number,
+                                .may_refuse = record->client_ports == NULL};
+
+        if (record->own_check != NULL && record->own_check->port == port.number &&
+            own_service_protocol(record) == port.protocol) {
+            port.check = *record->own_check;
+        }
+        add(plan, port);
+    }
+}
+
 void try_plan_make(const struct catalog_record *record, const struct service *service,
                    struct try_plan *ret_plan)
 {
     ret_plan->n_ports = 0;
-    if (record->is_floating && record->own_check != NULL) {
-        add(ret_plan, (struct try_port){.protocol = own_service_protocol(record),
-                                        .number = record->own_check->port,
-                                        .may_refuse = true,
-                                        .check = *record->own_check});
+    if (record->is_floating) {
+        add_floating_ports(ret_plan, record);
     }
     for (size_t i = 0; service != NULL && service->n_checks > 0 && i < service->n_ports &&
                        ret_plan->n_ports < TRY_PLAN_PORTS_MAX;

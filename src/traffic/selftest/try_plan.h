@@ -14,7 +14,7 @@ struct try_port {
     uint8_t protocol;
     uint16_t number;
     /* It may rightly be closed: no check looks at this first port of a range, or it is the checked port
-     * of a floating address, which needn't be meant for clients. */
+     * of a floating address that doesn't name its clients' ports. */
     bool may_refuse;
     struct check_settings
         check; /* For UDP; borrows the record's texts. Zeroed: an empty datagram. */
@@ -25,8 +25,8 @@ struct try_plan {
     size_t n_ports;
 };
 
-/* Lists the first checked ports of RECORD that have a usable target; of a range, its first port. UDP
- * needs a check of that very port which expects an answer. SERVICE is that of RECORD with the statuses
+/* Lists the first checked ports of RECORD that have a usable target; of a range, its first port. A
+ * floating address has those of own_service_list_ports(). UDP needs a check of that very port which expects an answer. SERVICE is that of RECORD with the statuses
  * of its checks, and NULL if it has none. */
 void try_plan_make(const struct catalog_record *record, const struct service *service,
                    struct try_plan *ret_plan);

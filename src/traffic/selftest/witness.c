@@ -14,6 +14,7 @@
 /* The members of an answer. */
 static const char *const keys[] = {[CLIENTS_SERVED] = "served", [CLIENTS_FAILING] = "failing"};
 #define GUARDED_KEY "guarded"
+#define UNUSED_KEY  "unused"
 
 struct served_ports {
     struct try_plan plan;
@@ -108,6 +109,8 @@ static void on_answer(void *data, const json_t *metadata)
         }
         question->is_answered = json_object_get(metadata, keys[CLIENTS_SERVED]) != NULL;
         question->is_guarded = question->port != NULL && lists(metadata, GUARDED_KEY, question);
+        question->is_unused =
+            question->port != NULL && json_is_true(json_object_get(metadata, UNUSED_KEY));
         question->done(question->data,
                        lists(metadata, keys[CLIENTS_SERVED], question)    ? CLIENTS_SERVED
                        : lists(metadata, keys[CLIENTS_FAILING], question) ? CLIENTS_FAILING
@@ -162,6 +165,7 @@ void witness_ask(struct witness *witness, struct witness_question *question)
     question->gateway = (struct ip){0};
     question->is_answered = false;
     question->is_guarded = false;
+    question->is_unused = false;
     queue_init(&question->link);
     for (size_t i = 0; i < own.plan.n_ports; i++) {
         if (own.clients[i] == CLIENTS_SERVED && matches(question, own.texts[i])) {
@@ -196,7 +200,8 @@ bool witness_lacks_excuse(const struct witness *witness, const struct vip *vip, 
             is_tested = true;
         }
     }
-    return is_tested && (port == 0 || !host_path_shuts_members_out(vip, protocol, port));
+    return is_tested && (port == 0 || !(host_path_shuts_members_out(vip, protocol, port) ||
+                                        host_path_is_port_unused(vip)));
 }
 
 struct search {
@@ -257,6 +262,9 @@ void witness_write(const struct witness *witness, const struct ip *address, stru
             }
         }
         json_write_array_end(w);
+    }
+    if (served.plan.n_ports > 0 && host_path_is_port_unused(vips_find(witness->vips, address))) {
+        json_write_bool_member(w, UNUSED_KEY, true);
     }
     json_write_key(w, GUARDED_KEY);
     json_write_array_begin(w);

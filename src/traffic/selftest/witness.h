@@ -20,6 +20,7 @@ struct witness_question {
     bool is_answered;  /* By the member. */
     struct ip gateway; /* Of the member's default route. The family 0: unknown. */
     bool is_guarded;   /* See host_path_shuts_members_out(). */
+    bool is_unused;    /* See host_path_is_port_unused(). */
 
     struct queue link; /* Private. */
 };
@@ -61,7 +62,8 @@ bool witness_has_routed_client(const struct witness *witness, int family, unsign
 /* Writes the member "served": the ports of ADDRESS that have a self-test, and whose clients this node
  * has served within SERVED_MEMORY_MS. "failing" has those with CLIENTS_FAILING instead. "gateway" is that of
  * the default route, if there is one. A link-local one wouldn't tell the asker its link, so the route's
- * source stands for it. "guarded" has the ports of host_path_shuts_members_out(). */
+ * source stands for it. "guarded" has the ports of host_path_shuts_members_out(), and
+ * "unused" is true for host_path_is_port_unused(). */
 void witness_write(const struct witness *witness, const struct ip *address, struct json_writer *w);
 
 #endif

@@ -41,6 +41,7 @@ void host_path_follow(struct host_path *host_path, struct vip *vip, const char *
 void host_path_forget(struct vip *vip) {}
 struct route_lookup *host_path_get_routes(const struct host_path *host_path) { return NULL; }
 bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16_t port) { return false; }
+bool host_path_is_port_unused(const struct vip *vip) { return false; }
 void host_path_close(struct host_path *host_path) {}
 int second_try_open(struct vips *vips, struct second_try **ret_second_try, struct error *error) { return ERROR_NONE; }
 void second_try_follow(struct vip *vip) {}
