@@ -46,6 +46,7 @@ const char *finding_topic_name(enum finding_topic topic)
         [FINDING_LINK] = "link",
         [FINDING_CONFLICT] = "conflict",
         [FINDING_PASSAGE] = "passage",
+        [FINDING_REPLIES] = "replies",
         [FINDING_BACKENDS] = "backends",
         [FINDING_PORT] = "port",
         [FINDING_TRANSLATION] = "translation",

@@ -14,6 +14,7 @@ enum finding_topic {
     FINDING_LINK,
     FINDING_CONFLICT,
     FINDING_PASSAGE,
+    FINDING_REPLIES,
     FINDING_BACKENDS,
     FINDING_PORT,
     FINDING_TRANSLATION,
@@ -89,6 +90,7 @@ struct finding_type {
     TEXT(stand_in)                                                                                 \
     TEXT(voter)                                                                                    \
     TEXT(address)                                                                                  \
+    IP(client)                                                                                     \
     IP(backend)                                                                                    \
     TEXT(port) /* In words, as "TCP ports 80-81" or "the default target". */                       \
     TEXT(protocol)                                                                                 \

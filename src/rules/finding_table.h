@@ -183,6 +183,31 @@ ROW(BACKEND_REFUSING, "backend_refusing", FINDING_PASSAGE, SEVERITY_ERROR, 0,
     "The backend {backend} port {port_number} doesn't accept connections, and {effect}",
     "Check that it is up, and listens on that port")
 
+/* -- Clients that were served before --------------------------------------- */
+
+ROW(HANDSHAKES_ENDED, "handshakes_ended", FINDING_REPLIES, SEVERITY_ERROR, 0,
+    "reference/firewalls.md#replies",
+    "Clients that were served at {port}, such as {client}, no longer finish their handshakes, "
+    "although the node sends the replies",
+    "`ip route get {client}` on the node leads to {interface}. Correct that route if it is wrong. "
+    "Otherwise check the routers and firewalls on the way to the client")
+ROW(DSR_HANDSHAKES_ENDED, "dsr_handshakes_ended", FINDING_REPLIES, SEVERITY_ERROR, 0,
+    "reference/firewalls.md#replies",
+    "Clients that were served at {port}, such as {client}, no longer finish their handshakes, "
+    "although the node passes them to the backends",
+    "Check that the backends admit {client} and have a route to it, and that the routers on that "
+    "way pass packets from the listen address")
+ROW(UDP_ANSWERS_ENDED, "udp_answers_ended", FINDING_REPLIES, SEVERITY_ERROR, 0,
+    "reference/firewalls.md#replies",
+    "Clients that were answered at {port}, such as {client}, get no more answers",
+    "Check the backends' servers, their firewalls and their way back. A health check that expects "
+    "an answer takes silent backends out")
+ROW(SERVICE_ANSWERS_ENDED, "service_answers_ended", FINDING_REPLIES, SEVERITY_ERROR, 0,
+    "reference/floating-addresses.md#the-clients-ports",
+    "Clients that were served at {port}, such as {client}, are now refused or get no answer",
+    "Check that the service listens at the floating address, and the node's rules of filters and "
+    "NAT. If the port is closed on purpose, name the open ones in traffic.ports")
+
 /* -- The backends, and the service of a floating address ------------------- */
 
 ROW(BACKEND_WITHOUT_ROUTE, "backend_without_route", FINDING_BACKENDS, SEVERITY_UNFIT, 0,

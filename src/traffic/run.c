@@ -11,6 +11,7 @@
 #include "traffic/metrics.h"
 #include "traffic/near_targets.h"
 #include "traffic/notifier.h"
+#include "traffic/reply_check.h"
 #include "traffic/rpcs.h"
 #include "traffic/selftest/self_test.h"
 #include "traffic/sync/sync_peers.h"
@@ -43,6 +44,7 @@ struct run {
     struct near_targets near_targets;
     struct gateway_check gateway_check;
     struct filter_check filter_check;
+    struct reply_check reply_check;
     struct boot_check boot_check;
     struct tenant_watch tenant_watch;
     struct notifier notifier;
@@ -190,6 +192,7 @@ static void serve(struct run *run)
     near_targets_start(&run->near_targets, &run->loop, &run->vips);
     gateway_check_start(&run->gateway_check, &run->loop, &run->vips);
     filter_check_start(&run->filter_check, &run->loop, &run->vips);
+    reply_check_start(&run->reply_check, &run->loop, &run->vips);
     boot_check_start(&run->boot_check, &run->loop, &run->vips.findings);
     tenant_watch_start(&run->tenant_watch, &run->loop, &run->vips);
     run->self_test = self_test_open(&run->loop, &run->vips, run->tries, &run->witness);
@@ -208,6 +211,7 @@ static void finish(struct run *run)
     near_targets_stop(&run->near_targets);
     gateway_check_stop(&run->gateway_check);
     filter_check_stop(&run->filter_check);
+    reply_check_stop(&run->reply_check);
     boot_check_stop(&run->boot_check);
     tenant_watch_stop(&run->tenant_watch);
     metrics_stop(&run->metrics);

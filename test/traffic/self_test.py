@@ -95,13 +95,13 @@ def counting(site, **matches):
 
 
 @contextlib.contextmanager
-def clients(site, targets, kind=TCP):
+def clients(site, targets, kind=TCP, host=None):
     """Real clients keep coming to each address and port of TARGETS."""
     done = threading.Event()
 
     def knock(address, port):
         while not done.wait(0.3):
-            outcome(ask, site.client, address, port, kind, timeout_s=0.3)
+            outcome(ask, host or site.client, address, port, kind, timeout_s=0.3)
     threads = [start_thread(knock, *target) for target in targets.items()]
     try:
         yield
@@ -139,16 +139,17 @@ def test_an_unknown_fault_fails_the_status_unless_clients_are_served(site):
                                "warning")
                 await_check(site.node, nat, 0,
                             r"warning +connection tcp/80.*\n +Next: Real clients are served")
-            # The holder sees the SYNs of these clients, and that their answers leave.
-            with dropping(site, "tcp dport 61000-61063", *(
-                    f"{to(own)} tcp flags == (syn | ack)"
-                    for own in (site.client.ipv4, site.client.ipv6))):
-                found = await_problems(site.node, causes)
-                await_check(site.node, nat, 1, r"failed +connection tcp/80")
+        # The holder sees the SYNs of this client, which it has never served, and that answers leave.
+        with dropping(site, "tcp dport 61000-61063", *(
+                f"{to(own)} tcp flags == (syn | ack)" for own in (stranger.ipv4, stranger.ipv6))
+                      ), clients(site, ports, host=stranger):
+            found = await_problems(site.node, causes)
+            await_check(site.node, nat, 1, r"failed +connection tcp/80")
         assert found[nat]["member"] == site.holder(nat).name
         assert found[nat]["remedy"].startswith("Run `lbctl lb check`")
         await_problems(site.node, {})
 
+    stranger = site.lab.add_host("stranger", 101)
     with all_kinds(site) as ports:
         nat = next(iter(ports))
         site.unless_moved(scenario)

@@ -2,6 +2,7 @@
 #include "test/lib/cmocka_all.h"
 #include "traffic/decisions/shared_ports.h"
 #include "traffic/diagnosis/losses.h"
+#include "traffic/diagnosis/reply_loss.h"
 
 #include <netinet/in.h>
 
@@ -264,9 +265,53 @@ static void another_node_learns_an_open_port(void **state)
     }
 }
 
+/* EVENTS has a letter for each second: a new attempt has failed (f), the last one is read again (a), a client
+ * is served beside a failed attempt (s), or nothing happens. STATES has the first letter of each result. */
+static void assert_reply_states(const char *events, const char *states)
+{
+    struct reply_loss loss = {0};
+    char seen[64] = "";
+
+    for (size_t i = 0; events[i] != '\0'; i++) {
+        struct reply_sample sample = {.now_us = (i + 10) * UINT64_C(1000000),
+                                      .is_served = events[i] == 's'};
+
+        if (events[i] == 'a') {
+            sample.failed_us = loss.last_us + 10000;
+        } else if (events[i] != ' ') {
+            sample.failed_us = sample.now_us - UINT64_C(1000000);
+        }
+        loss = reply_loss_advance(loss, &sample);
+        seen[i] = "AML"[loss.state];
+    }
+    assert_string_equal(seen, states);
+}
+
+static void replies_are_lost_after_three_attempts_over_four_seconds(void **state)
+{
+    (void)state;
+    assert_reply_states("   ", "AAA");
+    assert_reply_states("ffffff", "MMMMLL");
+    assert_reply_states("fa fa  fa", "MMMMMMMLL");
+    assert_reply_states("faaaaa  faa", "MMMMMMMMMMM");
+    assert_reply_states("fffaaaa", "MMMMMMM");
+}
+
+static void a_served_client_or_time_ends_a_loss_of_replies(void **state)
+{
+    (void)state;
+    assert_reply_states("ffffsffffs", "MMMMAMMMMA");
+    assert_reply_states("fffffs f", "MMMMLAAM");
+    assert_reply_states("fffff                              f",
+                        "MMMMLLLLLLLLLLLLLLLLLLLLLLLLLLLLLLAM");
+    assert_reply_states("ff                              ff", "MMMMMMMMMMMMMMMMMMMMMMMMMMMMMMMAMM");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(replies_are_lost_after_three_attempts_over_four_seconds),
+        cmocka_unit_test(a_served_client_or_time_ends_a_loss_of_replies),
         cmocka_unit_test(the_last_stage_names_the_loss),
         cmocka_unit_test(udp_needs_no_answer),
         cmocka_unit_test(served_clients_dont_hide_those_without_a_route),

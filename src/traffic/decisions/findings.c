@@ -169,7 +169,9 @@ bool findings_fail_clients(const struct findings *findings)
         }
     }
     for (const struct queue *i = unserved->next; i != unserved; i = i->next) {
-        if (topic_of(queue_object(i, struct finding, link)) != FINDING_SELF_TEST) {
+        enum finding_topic topic = topic_of(queue_object(i, struct finding, link));
+
+        if (topic != FINDING_SELF_TEST && topic != FINDING_REPLIES) {
             return true;
         }
     }

@@ -324,8 +324,7 @@ static bool is_port_unused(const struct host_path_vip *entry)
 static struct obstacle_scene get_scene(const struct host_path *host_path,
                                        const struct host_path_vip *entry)
 {
-    const struct interface *front =
-        link_find_place(host_path->vips->link, &entry->vip->address, entry->parent);
+    const struct interface *front = host_path_get_front(entry->vip);
     const struct floating *floating = entry->vip->floating;
 
     return (struct obstacle_scene){&host_path->readings->firewall,
@@ -789,8 +788,7 @@ bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16
 {
     const struct link *link = vip->vips->link;
     const struct host_path_vip *entry = vip->host_path;
-    const struct interface *front =
-        entry == NULL ? NULL : link_find_place(link, &vip->address, entry->parent);
+    const struct interface *front = host_path_get_front(vip);
     size_t n_members;
     const struct ip *members = lifelines_get_members(vip->vips->lifelines, &n_members);
     struct ip sources[LIFELINES_MEMBERS_MAX + 1];
@@ -813,6 +811,24 @@ bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16
            obstacles_shut_out(&scene, port_index, sources, n) &&
            !(entry->losses != NULL && drops_all_clients(&entry->losses[port_index]) &&
              obstacles_admit_without_port(&scene, port_index));
+}
+
+bool host_path_singles_clients_out(const struct vip *vip, uint8_t protocol, uint16_t port)
+{
+    struct obstacle_scene scene;
+
+    if (vip->host_path == NULL) {
+        return false;
+    }
+    scene = get_scene(vip->vips->host_path, vip->host_path);
+    return obstacles_single_clients_out(&scene, protocol, port);
+}
+
+const struct interface *host_path_get_front(const struct vip *vip)
+{
+    return vip->host_path == NULL
+               ? NULL
+               : link_find_place(vip->vips->link, &vip->address, vip->host_path->parent);
 }
 
 bool host_path_is_port_unused(const struct vip *vip)

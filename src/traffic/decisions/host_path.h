@@ -15,6 +15,7 @@
 
 struct firewall;
 struct host_path;
+struct interface;
 struct route_lookup;
 struct vip;
 struct vips;
@@ -45,6 +46,12 @@ const struct finding *host_path_get_finding(const struct vip *vip);
  * addresses on its link. This node's own address there stands for their other ones. False if
  * the admitted ones may be just administrators, while the node drops clients and has served none. */
 bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16_t port);
+
+/* True: the firewall may drop the packets of certain clients to that port of VIP, and pass others. */
+bool host_path_singles_clients_out(const struct vip *vip, uint8_t protocol, uint16_t port);
+
+/* Returns the interface on the link of the address of VIP, or NULL. It is valid until the loop goes on. */
+const struct interface *host_path_get_front(const struct vip *vip);
 
 /* True: VIP floats, its record names no ports, and no client is known to use the checked one. */
 bool host_path_is_port_unused(const struct vip *vip);

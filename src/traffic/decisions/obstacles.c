@@ -358,6 +358,30 @@ bool obstacles_shut_out(const struct obstacle_scene *scene, size_t port_index,
            blocks_sources(&path, path.way, (struct sources){sources, n_sources});
 }
 
+bool obstacles_single_clients_out(const struct obstacle_scene *scene, uint8_t protocol,
+                                  uint16_t port)
+{
+    const struct service *service = scene->service;
+    struct firewall_verdict verdict;
+    struct path path;
+    size_t port_index;
+
+    if (!obstacles_find_port_index(service, protocol, port, &port_index) && !service->is_floating) {
+        return false;
+    }
+    path = begin_paths(scene, find_front(scene), port_index, 1);
+    if (service->is_floating) {
+        path.way.protocol = protocol;
+        path.way.listen_port = path.way.target_port = port;
+        path.way.target = service->address;
+        path.way.is_local = true;
+    } else if (!next_path(&path)) {
+        return false;
+    }
+    firewall_judge(scene->firewall, &path.way, false, &verdict);
+    return verdict.is_selective && verdict.effect != FIREWALL_BLOCKS;
+}
+
 static struct firewall_way to_unused_port(struct firewall_way way)
 {
     way.listen_port = UNUSED_PORT;

@@ -47,6 +47,11 @@ bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
 bool obstacles_shut_out(const struct obstacle_scene *scene, size_t port_index,
                         const struct ip *sources, size_t n_sources);
 
+/* True: the firewall may drop the packets of certain clients to that listen port, and pass others. A
+ * floating address needn't list the port. */
+bool obstacles_single_clients_out(const struct obstacle_scene *scene, uint8_t protocol,
+                                  uint16_t port);
+
 /* True: the firewall admits certain clients on the way of PORT_INDEX, but only by rules that name no
  * port. Such rules may be meant for administrators. */
 bool obstacles_admit_without_port(const struct obstacle_scene *scene, size_t port_index);

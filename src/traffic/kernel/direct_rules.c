@@ -4,6 +4,7 @@
 
 #include "traffic/kernel/direct.h"
 #include "traffic/kernel/doubts.h"
+#include "traffic/kernel/replies.h"
 #include "traffic/kernel/rule_text.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/served.h"
@@ -96,18 +97,25 @@ static const char flow_chains[] =
     " update @failing_$ { $ daddr . meta l4proto . tcp dport }\n"
     "}\n"
 
+    /* Without room for its entry the handshake isn't seen, so the attempt must not be followed. */
     "chain first_$ {\n"
     FORGET
     "    jump choose_$\n"
-    "   " UPDATE("opening") "\n"
+    "   " UPDATE("opening") " jump replies_request\n"
     "    jump count_$\n"
     "    " WAY " != @proven_$ jump unproven_$\n"
     "    goto send_$\n"
     "}\n"
 
+    "chain proven_$ {\n"
+    "    jump replies_ack\n"
+    "    goto send_$\n"
+    "}\n"
+
     "chain opened_$ {\n"
     "   " UPDATE("flows") DELETE("opening") "\n"
-    "    " WAY " @proven_$ goto send_$\n"
+    "    " WAY " @proven_$ goto proven_$\n"
+    "    jump replies_completion\n"
     "    add @proven_$ { " WAY " }\n"
     "    delete @doubted_$ { " WAY " }\n"
     "    delete @asked_$ { " WAY " }\n"
@@ -143,6 +151,7 @@ static const char flow_chains[] =
     "   " END_KEPT " goto close_$\n"
     "   " FIND("flows") " goto close_$\n"
     "   " FIND("closing") " goto close_$\n"
+    "    jump replies_reset\n"
     "   " FIND("opening") DELETE("opening") " goto close_$\n"
     AWAIT_MAPS
     "    jump choose_$\n"
@@ -404,6 +413,7 @@ void direct_rules_write(const struct entrances *entrances, struct buffer *text)
     write_family(text, &rule_families[0]);
     write_family(text, &rule_families[1]);
     buffer_append_string(text, shared_chains);
+    replies_write_direct_rules(text);
     for (size_t i = 0; i < entrances->n; i++) {
         write_hook(text, &entrances->all[i]);
     }

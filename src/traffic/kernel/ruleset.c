@@ -6,6 +6,7 @@
 #include "traffic/kernel/mute.h"
 #include "traffic/kernel/nat.h"
 #include "traffic/kernel/nfnetlink.h"
+#include "traffic/kernel/replies.h"
 #include "traffic/kernel/rule_text.h"
 #include "traffic/kernel/served.h"
 #include "traffic/kernel/sets.h"
@@ -428,6 +429,7 @@ static void write_table(struct buffer *text, const struct bridges *bridges,
     transit_write_rules(text);
     doubts_write_rules(text);
     served_write_rules(text);
+    replies_write_rules(text);
     trace_write_rules(text, extras.has_floating);
     if (extras.has_bgp) {
         buffer_append_string(text, shield_hook);

@@ -34,9 +34,23 @@ static const char family_rules[] =
     "    $ saddr . udp sport != @echoed_$ update @served_$ { $ saddr . meta l4proto . th sport }\n"
     "}\n"
 
+    /* The element goes, so that the client's further ACKs cost only the lookup. */
     "chain served_request {\n"
     "    $ daddr . tcp dport . $ saddr . tcp sport @greeted_$"
-    " update @served_$ { $ daddr . meta l4proto . th dport }\n"
+    " delete @greeted_$ { $ daddr . tcp dport . $ saddr . tcp sport } goto served_completion\n"
+    "}\n"
+
+    "chain served_completion {\n"
+    "    update @served_$ { $ daddr . meta l4proto . th dport }\n"
+    "}\n";
+
+static const char last_rules[] =
+    "chain served_answer {\n"
+    "    meta l4proto udp goto replies_datagram\n"
+    "}\n"
+
+    "chain served_completion {\n"
+    "    goto replies_completion\n"
     "}\n";
 
 // clang-format on
@@ -45,6 +59,7 @@ void served_write_rules(struct buffer *text)
 {
     rule_text_expand(text, &rule_families[0], family_rules);
     rule_text_expand(text, &rule_families[1], family_rules);
+    buffer_append_string(text, last_rules);
 }
 
 static int find_in(struct mnl_socket *socket, bool is_direct, const char *set,
@@ -127,6 +142,21 @@ int served_visit(struct mnl_socket *socket, int family, unsigned age_ms,
         error_clear(error);
     }
     return ERROR_NONE;
+}
+
+int served_find_way_back(struct mnl_socket *socket, bool is_direct, const struct ip *address,
+                         uint8_t protocol, uint16_t port, bool is_routed, bool *ret_is_served,
+                         struct error *error)
+{
+    const char *set = is_routed || protocol == IPPROTO_UDP ? "served_routed" : "served";
+    int rv = find_in(socket, is_direct, set, address, protocol, port, error);
+
+    *ret_is_served = rv == ERROR_NONE;
+    if (rv == ERROR_NOT_FOUND) {
+        error_clear(error);
+        return ERROR_NONE;
+    }
+    return rv;
 }
 
 int served_find(struct mnl_socket *socket, bool is_direct, const struct ip *address,

@@ -37,6 +37,12 @@ MUST_CHECK int served_find(struct mnl_socket *socket, bool is_direct, const stru
                            uint8_t protocol, uint16_t port, enum clients *ret_clients,
                            struct error *error);
 
+/* As served_find(), for one way back. If that IS_ROUTED, only TCP clients behind a router count; the rules
+ * of replies.h note those. For UDP any answer that leaves counts, also beside the answers to tries. */
+MUST_CHECK int served_find_way_back(struct mnl_socket *socket, bool is_direct,
+                                    const struct ip *address, uint8_t protocol, uint16_t port,
+                                    bool is_routed, bool *ret_is_served, struct error *error);
+
 /* Calls VISIT for each port of FAMILY at which a client was served within AGE_MS, in both tables. This may
  * run on the loop, too, but takes longer with each such port. Errors of nfnetlink.h; a table may be missing. */
 MUST_CHECK int served_visit(struct mnl_socket *socket, int family, unsigned age_ms,

@@ -458,7 +458,7 @@ static void read_raw_message(void *data, const struct nlmsghdr *message)
     }
 }
 
-int sets_read_raw(struct mnl_socket *socket, const char *name,
+int sets_read_raw(struct mnl_socket *socket, bool is_direct, const char *name,
                   void (*on_element)(void *data, const struct raw_element *element), void *data,
                   struct error *error)
 {
@@ -469,7 +469,8 @@ int sets_read_raw(struct mnl_socket *socket, const char *name,
         char full_name[SET_NAME_SIZE];
 
         snprintf(full_name, sizeof full_name, "%s_%s", name, family == 4 ? "ip" : "ip6");
-        code = dump(socket, NFPROTO_INET, full_name, read_raw_message, &reader, error);
+        code = dump(socket, is_direct ? NFPROTO_NETDEV : NFPROTO_INET, full_name, read_raw_message,
+                    &reader, error);
     }
     return code;
 }

@@ -44,8 +44,9 @@ struct raw_element {
     uint64_t left_ms;  /* Until it expires. */
 };
 
-/* As sets_read(), for a set of the table inet that the packets fill. NAME lacks the family. */
-MUST_CHECK int sets_read_raw(struct mnl_socket *socket, const char *name,
+/* As sets_read(), for a set that the packets fill, in the table inet or in that for direct return.
+ * NAME lacks the family. */
+MUST_CHECK int sets_read_raw(struct mnl_socket *socket, bool is_direct, const char *name,
                              void (*on_element)(void *data, const struct raw_element *element),
                              void *data, struct error *error);
 

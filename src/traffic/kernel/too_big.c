@@ -68,7 +68,8 @@ int too_big_read(struct mnl_socket *socket,
                  void (*visit)(void *data, const struct too_big *too_big), void *data,
                  struct error *error)
 {
-    return sets_read_raw(socket, "too_big", read_element, &(struct reader){visit, data}, error);
+    return sets_read_raw(socket, false, "too_big", read_element, &(struct reader){visit, data},
+                         error);
 }
 
 struct ip too_big_get_address(const struct too_big *too_big)

@@ -50,6 +50,7 @@ static const char chains[] =
     "    type filter hook prerouting priority -199; policy accept;\n"
     "    " IS_BARE_ACK " ct direction original jump served_request\n"
     "    ct status assured accept\n"
+    "    tcp flags & rst == rst jump replies_reset\n"
     "    ct status dnat ct direction reply goto trace_answer\n"
     "    meta l4proto udp ct status & confirmed == 0 goto trace_arrival\n"
     "}\n"
@@ -63,6 +64,7 @@ static const char chains[] =
     "chain trace_arrival {\n"
     "    meta iiftype loopback accept\n"
     "    th sport " TRY_PORTS_TEXT " accept\n"
+    "    jump replies_request\n"
     "    ip daddr @held_ip fib saddr . iif oif exists"
     " update @trace_arrived_ip { ip daddr . meta l4proto . th dport } accept\n"
     "    ip6 daddr @held_ip6 fib saddr oif exists"
@@ -120,6 +122,7 @@ static const char chains[] =
     /* A try isn't traced, so it must not let a client skip the traces. */
     "chain trace_acceptance {\n"
     "    tcp dport " TRY_PORTS_TEXT " goto doubts_answer_own\n"
+    "    jump replies_syn_ack\n"
     "    jump doubts_skip\n"
     "    jump trace_delivered\n"
     "    goto doubts_answer\n"
@@ -174,9 +177,14 @@ static const char floating_chains[] =
     "    meta l4proto udp ct status & confirmed == 0 goto trace_floating_passed\n"
     "}\n"
 
+    "chain trace_floating_acceptance {\n"
+    "    jump replies_syn_ack\n"
+    "    goto trace_floating_delivered\n"
+    "}\n"
+
     "chain trace_exit {\n"
     "    meta oiftype loopback accept\n"
-    "    tcp flags & (syn | ack) == syn | ack goto trace_floating_delivered\n"
+    "    tcp flags & (syn | ack) == syn | ack goto trace_floating_acceptance\n"
     "    tcp flags & rst == rst goto trace_floating_refused\n"
     "    meta l4proto udp ct status & assured == 0 ct direction reply"
     " goto trace_floating_delivered\n"
@@ -445,6 +453,6 @@ int trace_read_detours(struct mnl_socket *socket,
                        void (*visit)(void *data, const char *entry, const struct ip *client),
                        void *data, struct error *error)
 {
-    return sets_read_raw(socket, "trace_detours", read_detour, &(struct detour_reader){visit, data},
-                         error);
+    return sets_read_raw(socket, false, "trace_detours", read_detour,
+                         &(struct detour_reader){visit, data}, error);
 }

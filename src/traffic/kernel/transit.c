@@ -63,6 +63,6 @@ int transit_read(struct mnl_socket *socket,
                  void (*visit)(void *data, const struct lost_answer *lost), void *data,
                  struct error *error)
 {
-    return sets_read_raw(socket, "transit_lost", read_element, &(struct reader){visit, data},
+    return sets_read_raw(socket, false, "transit_lost", read_element, &(struct reader){visit, data},
                          error);
 }

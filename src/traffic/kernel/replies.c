@@ -1,0 +1,163 @@
+#include "traffic/kernel/replies.h"
+
+#include "traffic/kernel/rule_text.h"
+#include "traffic/kernel/served.h"
+#include "traffic/kernel/sets.h"
+
+#include <assert.h>
+#include <string.h>
+
+static_assert(REPLIES_MEMORY_MS == 3000, "ATTEMPT_SET has this number");
+
+/* The keys of a client's packet, and those of a reply. */
+#define PORT            "$ daddr . meta l4proto . th dport"
+#define CLIENT          PORT " . $ saddr"
+#define FLOW            CLIENT " . th sport"
+#define PORT_OF_REPLY   "$ saddr . meta l4proto . th sport"
+#define CLIENT_OF_REPLY PORT_OF_REPLY " . $ daddr"
+#define FLOW_OF_REPLY   CLIENT_OF_REPLY " . th dport"
+
+#define CLIENT_TYPE "type ~ . inet_proto . inet_service . ~"
+
+// clang-format off
+
+#define ATTEMPT_SET(NAME)                                                                          \
+    "set " NAME "_$ { " CLIENT_TYPE " . inet_service; flags dynamic, timeout; timeout 3s;"         \
+    " size 4096; }\n"
+
+/* A statement that finds its set full ends the rule. So the size of the set `sampled_clients` limits the
+ * followed connections to about a thousand a second. Its timeout lets a repeated SYN through. */
+static const char shared_rules[] =
+    "set known_clients_$ { " CLIENT_TYPE "; flags dynamic, timeout; timeout 1h; gc-interval 1m;"
+    " size 65536; }\n"
+    "set sampled_clients_$ { " CLIENT_TYPE "; flags dynamic, timeout; timeout 900ms; size 1024; }\n"
+    ATTEMPT_SET("attempts")
+    SERVED_SET("served_routed")
+
+    "chain replies_request {\n"
+    "    " CLIENT " @known_clients_$ " CLIENT " != @sampled_clients_$"
+    " add @sampled_clients_$ { " CLIENT " } update @known_clients_$ { " CLIENT " }"
+    " add @attempts_$ { " FLOW " }\n"
+    "}\n"
+
+    "chain replies_completion {\n"
+    "    update @known_clients_$ { " CLIENT " }\n"
+    "}\n";
+
+/* A packet with one of the usual first TTLs has passed no router. */
+static const char routed_rules[] =
+    "chain replies_completion {\n"
+    "    ip ttl != { 64, 128, 255 }"
+    " update @served_routed_ip { ip daddr . meta l4proto . th dport }\n"
+    "    ip6 hoplimit != { 64, 128, 255 }"
+    " update @served_routed_ip6 { ip6 daddr . meta l4proto . th dport }\n"
+    "}\n";
+
+/* Only an element of served.c's set `greeted` lets the ACK be seen. Without room for one, as in a flood, the
+ * attempt is forgotten. */
+static const char translated_rules[] =
+    ATTEMPT_SET("replied")
+
+    "chain replies_syn_ack {\n"
+    "    " FLOW_OF_REPLY " @attempts_$ delete @attempts_$ { " FLOW_OF_REPLY " }"
+    " update @greeted_$ { $ saddr . th sport . $ daddr . th dport }"
+    " add @replied_$ { " FLOW_OF_REPLY " }\n"
+    "}\n"
+
+    "chain replies_datagram {\n"
+    "    delete @attempts_$ { " FLOW_OF_REPLY " }\n"
+    "    update @known_clients_$ { " CLIENT_OF_REPLY " }\n"
+    "    update @served_routed_$ { " PORT_OF_REPLY " }\n"
+    "}\n"
+
+    "chain replies_completion {\n"
+    "    delete @replied_$ { " FLOW " }\n"
+    "}\n"
+
+    "chain replies_reset {\n"
+    "    delete @replied_$ { " FLOW " }\n"
+    "}\n";
+
+/* A try ends with a reset, and is no client. */
+static const char direct_first_rules[] =
+    "chain replies_request {\n"
+    "    % return\n"
+    "}\n";
+
+static const char direct_rules[] =
+    "chain replies_completion {\n"
+    "    delete @attempts_$ { " FLOW " }\n"
+    "}\n"
+
+    "chain replies_ack {\n"
+    "    " FLOW " @attempts_$ goto replies_completion\n"
+    "}\n"
+
+    "chain replies_reset {\n"
+    "    delete @attempts_$ { " FLOW " }\n"
+    "}\n";
+
+// clang-format on
+
+static void write_both_families(struct buffer *text, const char *rules)
+{
+    rule_text_expand(text, &rule_families[0], rules);
+    rule_text_expand(text, &rule_families[1], rules);
+}
+
+void replies_write_rules(struct buffer *text)
+{
+    write_both_families(text, shared_rules);
+    buffer_append_string(text, routed_rules);
+    write_both_families(text, translated_rules);
+}
+
+void replies_write_direct_rules(struct buffer *text)
+{
+    write_both_families(text, direct_first_rules);
+    write_both_families(text, shared_rules);
+    buffer_append_string(text, routed_rules);
+    write_both_families(text, direct_rules);
+}
+
+struct reader {
+    enum attempt_stage stage;
+    void (*visit)(void *data, const struct open_attempt *attempt);
+    void *data;
+};
+
+/* Each field of a key is padded to four bytes. */
+static void read_attempt(void *data, const struct raw_element *element)
+{
+    const struct reader *reader = data;
+    size_t size = element->family == 4 ? 4 : 16;
+    struct open_attempt attempt = {.address.family = element->family,
+                                   .client.family = element->family,
+                                   .stage = reader->stage};
+
+    if (element->key_size != 2 * size + 12 || element->left_ms > REPLIES_MEMORY_MS) {
+        return;
+    }
+    memcpy(attempt.address.bytes, element->key, size);
+    attempt.protocol = element->key[size];
+    attempt.port = (uint16_t)(element->key[size + 4] << 8 | element->key[size + 5]);
+    memcpy(attempt.client.bytes, element->key + size + 8, size);
+    attempt.age_ms = (uint32_t)(REPLIES_MEMORY_MS - element->left_ms);
+    reader->visit(reader->data, &attempt);
+}
+
+int replies_read(struct mnl_socket *socket,
+                 void (*visit)(void *data, const struct open_attempt *attempt), void *data,
+                 struct error *error)
+{
+    static const char *const sets[] = {[ATTEMPT_ARRIVED] = "attempts",
+                                       [ATTEMPT_REPLIED] = "replied",
+                                       [ATTEMPT_PASSED_ON] = "attempts"};
+    int rv = ERROR_NONE;
+
+    for (enum attempt_stage stage = 0; stage <= ATTEMPT_PASSED_ON && rv == ERROR_NONE; stage++) {
+        rv = sets_read_raw(socket, stage == ATTEMPT_PASSED_ON, sets[stage], read_attempt,
+                           &(struct reader){stage, visit, data}, error);
+    }
+    return rv;
+}

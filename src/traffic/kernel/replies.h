@@ -1,0 +1,54 @@
+/* replies.h - the new connections of known clients that haven't been completed.
+ *
+ * A client is *known* at a port for an hour after it has finished a handshake there, or was sent an answer of
+ * UDP. Each further attempt renews that. Scans and forged sources finish nothing, so the rules don't follow
+ * them. Of a known client they follow about one connection a second. A new connection costs up to three lookups,
+ * and a packet of an open one nothing. So a reading costs little while all is well. */
+#ifndef LBSTATE_TRAFFIC_REPLIES_H
+#define LBSTATE_TRAFFIC_REPLIES_H
+
+#include "base/buffer.h"
+#include "base/error.h"
+#include "rules/ip.h"
+
+struct mnl_socket;
+
+/* For so long an attempt that isn't completed can be read. */
+#define REPLIES_MEMORY_MS 3000
+
+enum attempt_stage {
+    ATTEMPT_ARRIVED,   /* No reply has left this node. */
+    ATTEMPT_REPLIED,   /* A SYN-ACK has, and the client has neither acknowledged nor reset it. */
+    ATTEMPT_PASSED_ON, /* Direct return: the SYN has gone to a backend, and the same holds. */
+};
+
+struct open_attempt {
+    struct ip address;
+    uint8_t protocol;
+    uint16_t port;
+    struct ip client;
+    enum attempt_stage stage;
+    uint32_t age_ms;
+};
+
+/* Appends the sets and chains, for the body of the table inet. trace.c and served.c lead packets to these
+ * chains, which return:
+ *
+ *     replies_request     takes the first packet of a client, before the filters and the translation
+ *     replies_syn_ack     takes a SYN-ACK on its way from a listen address to a client
+ *     replies_datagram    takes an answer of UDP on that way
+ *     replies_completion  takes the ACK that ends a handshake, before its translation
+ *     replies_reset       takes a reset in its place */
+void replies_write_rules(struct buffer *text);
+
+/* The same for the table for direct return, which sees no replies. It has replies_request,
+ * replies_completion and replies_reset. replies_ack takes the ACK only if its attempt is followed. */
+void replies_write_direct_rules(struct buffer *text);
+
+/* Calls VISIT for each open attempt of both tables; a table may be missing. There are at most a few
+ * thousand, so this may run on the loop. It has the errors of nfnetlink.h. */
+MUST_CHECK int replies_read(struct mnl_socket *socket,
+                            void (*visit)(void *data, const struct open_attempt *attempt),
+                            void *data, struct error *error);
+
+#endif

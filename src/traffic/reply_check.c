@@ -1,0 +1,334 @@
+#include "traffic/reply_check.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/xalloc.h"
+#include "traffic/decisions/obstacles.h"
+#include "traffic/diagnosis/reply_loss.h"
+#include "traffic/kernel/nfnetlink.h"
+#include "traffic/kernel/replies.h"
+#include "traffic/kernel/served.h"
+
+#include <netinet/in.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define PAUSE_MS 1000
+
+/* These limit the requests to the kernel in a large outage. */
+#define PORTS_MAX        FINDINGS_SENT_MAX
+#define CLIENTS_PER_PORT 4 /* In one reading. */
+
+/* Replies to the link of the address may arrive while those through a router don't. */
+enum way_back { BACK_ON_LINK, BACK_ROUTED, N_WAYS_BACK };
+
+/* It has no padding. */
+struct port_key {
+    struct ip address;
+    uint16_t protocol;
+    uint16_t number;
+};
+
+struct failing_way {
+    struct reply_loss loss;
+    uint64_t failed_us; /* As in struct reply_sample. */
+    /* The attempt that the finding names. It stays during a loss, so that the text does. */
+    struct open_attempt example;
+};
+
+struct failing_port {
+    struct hash_entry entry;
+    struct queue link;
+    struct port_key key;
+    int64_t version; /* Of the record. An edit may be the repair. */
+    unsigned n_clients;
+    struct failing_way ways[N_WAYS_BACK];
+};
+
+static struct failing_port *next_port(const struct reply_check *check,
+                                      const struct failing_port *port)
+{
+    struct queue *link = port == NULL ? check->ports.next : port->link.next;
+
+    return link == &check->ports ? NULL : queue_object(link, struct failing_port, link);
+}
+
+static void end_port(struct reply_check *check, struct failing_port *port)
+{
+    hash_table_remove(&check->table, &port->entry);
+    queue_remove(&port->link);
+    free(port);
+}
+
+/* NULL: this node gets no clients of ADDRESS. */
+static struct vip *find_vip(const struct reply_check *check, const struct ip *address,
+                            const struct catalog_record **ret_record)
+{
+    struct vip *vip = vips_find(check->vips, address);
+
+    *ret_record = catalog_find(&check->vips->catalog, address, NULL);
+    return vip != NULL && *ret_record != NULL && vip_attracts(vip) ? vip : NULL;
+}
+
+/* -- Reading --------------------------------------------------------------- */
+
+/* The traces know more about a SYN that a load balancer leaves without a reply. A port of a range may be
+ * closed on purpose, and a crowded tenant's clients are refused on purpose. */
+static bool should_be_answered(const struct service *service, const struct open_attempt *attempt)
+{
+    size_t index;
+
+    return attempt->protocol == IPPROTO_UDP && !service->is_crowded &&
+           allow_has(&service->allowed, &attempt->client) &&
+           obstacles_find_port_index(service, attempt->protocol, attempt->port, &index) &&
+           index < service->n_ports && service->ports[index].first == service->ports[index].last;
+}
+
+static bool counts(const struct vip *vip, const struct catalog_record *record,
+                   const struct open_attempt *attempt)
+{
+    if (record->is_floating) {
+        return record->client_ports == NULL ||
+               client_ports_have(record->client_ports, attempt->protocol, attempt->port);
+    }
+    return vip->health != NULL &&
+           (attempt->stage != ATTEMPT_ARRIVED || should_be_answered(vip->health->service, attempt));
+}
+
+static struct hop find_route(const struct vip *vip, const struct ip *client)
+{
+    return route_lookup_find(host_path_get_routes(vip->vips->host_path), client);
+}
+
+static enum way_back find_way_back(const struct vip *vip, const struct ip *client)
+{
+    const struct interface *front = host_path_get_front(vip);
+    const struct hop hop = find_route(vip, client);
+
+    return front != NULL && hop.interface.index == (uint32_t)front->index && hop.gateway.family == 0
+               ? BACK_ON_LINK
+               : BACK_ROUTED;
+}
+
+/* NULL: there is no room for a further port. */
+static struct failing_port *get_port(struct reply_check *check, const struct open_attempt *attempt,
+                                     int64_t version)
+{
+    const struct port_key key = {attempt->address, attempt->protocol, attempt->port};
+    struct failing_port *port = hash_table_object(hash_table_find(&check->table, &key, sizeof key),
+                                                  struct failing_port, entry);
+
+    if (port == NULL && check->table.n_entries < PORTS_MAX) {
+        port = xcalloc(1, sizeof *port);
+        port->key = key;
+        port->version = version;
+        hash_table_add(&check->table, &port->entry, &port->key, sizeof port->key);
+        queue_push(&check->ports, &port->link);
+    }
+    return port;
+}
+
+static void take_attempt(void *data, const struct open_attempt *attempt)
+{
+    struct reply_check *check = data;
+    const struct catalog_record *record;
+    const struct vip *vip = find_vip(check, &attempt->address, &record);
+    uint64_t begun_us = check->now_us - attempt->age_ms * UINT64_C(1000);
+    struct failing_port *port;
+    struct failing_way *way;
+
+    if (attempt->age_ms < REPLY_LOSS_WAIT_MS || vip == NULL || !counts(vip, record, attempt)) {
+        return;
+    }
+    port = get_port(check, attempt, record->version);
+    if (port == NULL || port->n_clients == CLIENTS_PER_PORT) {
+        return;
+    }
+    port->n_clients++;
+    way = &port->ways[find_way_back(vip, &attempt->client)];
+    if (begun_us > way->failed_us) {
+        way->failed_us = begun_us;
+        way->example = way->loss.state == REPLIES_LOST ? way->example : *attempt;
+    }
+}
+
+/* -- Judging --------------------------------------------------------------- */
+
+static bool has_other_fault(const struct address_findings *of)
+{
+    for (size_t i = 0; i < FINDING_TOPICS; i++) {
+        if (i != FINDING_REPLIES && i != FINDING_SELF_TEST && of->topics[i] != NULL &&
+            of->topics[i]->severity != FINDING_WARNING) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Attempts that have failed for a known cause must not be reported after its repair. */
+static bool is_explained(const struct vip *vip)
+{
+    return has_other_fault(&vip->findings) || has_other_fault(&vip->vips->findings.all) ||
+           has_other_fault(&vip->vips->host_findings);
+}
+
+static int advance(struct reply_check *check, struct failing_port *port, struct error *error)
+{
+    const struct catalog_record *record;
+    const struct vip *vip = find_vip(check, &port->key.address, &record);
+    bool is_void = vip == NULL || record->version != port->version || is_explained(vip);
+    int rv = ERROR_NONE;
+
+    for (enum way_back back = 0; back < N_WAYS_BACK && rv == ERROR_NONE; back++) {
+        struct failing_way *way = &port->ways[back];
+        struct reply_sample sample = {.now_us = check->now_us, .failed_us = way->failed_us};
+
+        if (is_void) {
+            way->loss = (struct reply_loss){.state = REPLIES_ARRIVE};
+        } else if (way->failed_us != 0 || way->loss.state != REPLIES_ARRIVE) {
+            rv = served_find_way_back(check->socket, vip->is_direct, &port->key.address,
+                                      (uint8_t)port->key.protocol, port->key.number,
+                                      back == BACK_ROUTED, &sample.is_served, error);
+            way->loss = rv == ERROR_NONE ? reply_loss_advance(way->loss, &sample) : way->loss;
+        }
+        way->failed_us = 0;
+    }
+    port->n_clients = 0;
+    return rv;
+}
+
+/* -- Findings -------------------------------------------------------------- */
+
+/* NULL: PORT has no fault. A firewall may have banned a client on purpose, as fail2ban does. */
+static const struct open_attempt *find_fault(const struct vip *vip, const struct failing_port *port)
+{
+    for (enum way_back back = 0; back < N_WAYS_BACK; back++) {
+        const struct open_attempt *example = &port->ways[back].example;
+
+        if (port->ways[back].loss.state == REPLIES_LOST &&
+            (example->stage != ATTEMPT_ARRIVED ||
+             !host_path_singles_clients_out(vip, example->protocol, example->port))) {
+            return example;
+        }
+    }
+    return NULL;
+}
+
+static enum finding_code choose_code(const struct vip *vip, const struct open_attempt *attempt)
+{
+    if (attempt->stage == ATTEMPT_ARRIVED) {
+        return vip->floating != NULL ? CODE_SERVICE_ANSWERS_ENDED : CODE_UDP_ANSWERS_ENDED;
+    }
+    return attempt->stage == ATTEMPT_REPLIED ? CODE_HANDSHAKES_ENDED : CODE_DSR_HANDSHAKES_ENDED;
+}
+
+static void report(struct vip *vip, const struct open_attempt *attempt)
+{
+    const struct hop hop = find_route(vip, &attempt->client);
+    char port[sizeof "TCP port 65535"];
+
+    snprintf(port, sizeof port, "%s port %u", attempt->protocol == IPPROTO_TCP ? "TCP" : "UDP",
+             attempt->port);
+    findings_set(
+        &vip->vips->findings, &vip->findings, choose_code(vip, attempt),
+        FIELDS(.port = port, .client = &attempt->client,
+               .interface = hop.kind == HOP_INTERFACE ? hop.interface.name : "no interface"));
+}
+
+/* An address has one finding, which names the port that has failed first. */
+static void publish(struct reply_check *check, const struct failing_port *first)
+{
+    struct vip *vip = vips_find(check->vips, &first->key.address);
+
+    for (const struct failing_port *port = first; vip != NULL && port != NULL;
+         port = next_port(check, port)) {
+        const struct open_attempt *fault =
+            ip_compare(&port->key.address, &vip->address) == 0 ? find_fault(vip, port) : NULL;
+
+        if (fault != NULL) {
+            report(vip, fault);
+            return;
+        }
+    }
+    if (vip != NULL) {
+        findings_clear(&check->vips->findings, &vip->findings, FINDING_REPLIES);
+    }
+}
+
+static bool is_first_of_address(const struct reply_check *check, const struct failing_port *port)
+{
+    const struct failing_port *first = next_port(check, NULL);
+
+    while (ip_compare(&first->key.address, &port->key.address) != 0) {
+        first = next_port(check, first);
+    }
+    return first == port;
+}
+
+static int read_and_judge(struct reply_check *check, struct error *error)
+{
+    int rv = check->socket != NULL ? ERROR_NONE : nfnetlink_open(&check->socket, error);
+
+    check->now_us = clock_monotonic_us();
+    rv = rv != ERROR_NONE ? rv : replies_read(check->socket, take_attempt, check, error);
+    for (struct failing_port *port = next_port(check, NULL); port != NULL && rv == ERROR_NONE;
+         port = next_port(check, port)) {
+        rv = advance(check, port, error);
+    }
+    if (rv != ERROR_NONE) {
+        nfnetlink_close(check->socket); /* It may have the rest of a dump. */
+        check->socket = NULL;
+    }
+    return rv;
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct reply_check *check = timer->data;
+    struct error error = ERROR_INIT;
+    bool has_failed = (vips_attract(check->vips) || !queue_empty(&check->ports)) &&
+                      read_and_judge(check, &error) != ERROR_NONE;
+
+    if (has_failed && !check->has_failed) {
+        log_event(LOG_LEVEL_WARNING, "traffic", "Can't find out whether replies reach the clients",
+                  LOG_TEXT("error", error.message));
+    }
+    check->has_failed = has_failed;
+    for (const struct failing_port *port = next_port(check, NULL); port != NULL;
+         port = next_port(check, port)) {
+        if (is_first_of_address(check, port)) {
+            publish(check, port);
+        }
+    }
+    for (struct failing_port *port = next_port(check, NULL), *next; port != NULL; port = next) {
+        next = next_port(check, port);
+        if (port->ways[BACK_ON_LINK].loss.state == REPLIES_ARRIVE &&
+            port->ways[BACK_ROUTED].loss.state == REPLIES_ARRIVE) {
+            end_port(check, port);
+        }
+    }
+}
+
+void reply_check_start(struct reply_check *check, uv_loop_t *loop, struct vips *vips)
+{
+    *check = (struct reply_check){.vips = vips};
+    queue_init(&check->ports);
+    uv_timer_init(loop, &check->timer);
+    check->timer.data = check;
+    uv_timer_start(&check->timer, on_timer, PAUSE_MS, PAUSE_MS);
+}
+
+void reply_check_stop(struct reply_check *check)
+{
+    if (check->vips == NULL) {
+        return;
+    }
+    for (struct failing_port *port = next_port(check, NULL), *next; port != NULL; port = next) {
+        next = next_port(check, port);
+        end_port(check, port);
+    }
+    hash_table_close(&check->table);
+    check->vips = NULL;
+    uv_close((uv_handle_t *)&check->timer, NULL);
+    nfnetlink_close(check->socket);
+}

@@ -1,0 +1,26 @@
+/* reply_check.h - the findings of the topic `replies`: clients that a port has served before are no longer
+ * served, and no other finding says why. Another node may be no better, so they move no address. All
+ * functions run on the loop. */
+#ifndef LBSTATE_TRAFFIC_REPLY_CHECK_H
+#define LBSTATE_TRAFFIC_REPLY_CHECK_H
+
+#include "traffic/decisions/vips.h"
+
+/* Private. */
+struct reply_check {
+    struct vips *vips; /* NULL: it doesn't run. */
+    uv_timer_t timer;
+    struct mnl_socket *socket;
+    bool has_failed;
+    uint64_t now_us;         /* Of the reading. */
+    struct hash_table table; /* The ports with failed attempts, */
+    struct queue ports;      /* and the same in the order of their first one. */
+};
+
+/* Reads the kernel's open attempts once a second while the node gets clients. VIPS is borrowed. */
+void reply_check_start(struct reply_check *check, uv_loop_t *loop, struct vips *vips);
+
+/* CHECK may be zeroed. It must live until the loop has ended. */
+void reply_check_stop(struct reply_check *check);
+
+#endif

@@ -1,0 +1,174 @@
+"""A pair behind a router: the status fails when clients that were served no longer are.
+
+A fault takes over ten seconds to be certain. So each case has many addresses, with one fault each.
+"""
+import contextlib
+import itertools
+import json
+import time
+
+import pytest
+
+import direct_lab
+from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, running_site
+from lab import Failure, wait_for
+from passage import knock, repeating
+from peers import TCP, UDP, Server, ask, outcome, send_segment
+from stalls import Stopwatch
+
+PORT = direct_lab.PORT
+SYN = 2
+UNFINISHED = "no longer finish their handshakes"
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(2))
+    far = site.lab.add_link("far")
+    site.router = site.lab.add_router("router", 254, site.front, far)
+    site.remote = site.lab.add_host("remote", 200, far)
+    site.remote.route(site.router.on(far))
+    for host in (*site.nodes, *site.backends):
+        host.route(site.router.on(site.front))
+    site.add_network()
+    site.lab.await_serving()
+    return site
+
+
+def create_floating(site, family="ipv4", config=None):
+    address = site.free_address(family)
+    site.write("POST", "networks/lan/addresses", {"listen_address": address,
+                                                  "config": config or {}})
+    return address
+
+
+def create_nat(site, family="ipv4", config=None, target_port=PORT):
+    return site.create(site.backends[:1], family, str(PORT), str(target_port), config)
+
+
+def word(address):
+    return "ip6" if ":" in address else "ip"
+
+
+def serve(host, addresses, kind=TCP):
+    """HOST becomes a known client. The pause ends the proof that another client has left."""
+    for address in addresses:
+        for _ in range(2):
+            wait_for(f"an answer at {address}", lambda at=address: outcome(
+                ask, host, at, PORT, kind, timeout_s=0.5) not in ("refused", "reset", "silent"))
+            time.sleep(0.15)
+
+
+@contextlib.contextmanager
+def filtering(hosts, hook, *rules, kind="filter"):
+    for host in hosts:
+        host.run("nft", "-f", "-", stdin=f"table inet {hook}_wall {{ chain c {{ type {kind} hook "
+                 f"{hook} priority 0; {'; '.join(rules)}; }}; }}")
+    try:
+        yield
+    finally:
+        for host in hosts:
+            host.run("nft", f"delete table inet {hook}_wall")
+
+
+def attempt_lbctl(node, *arguments):
+    return node.attempt(node.lab.build / "lbctl", "--socket", node.socket, *arguments)
+
+
+def await_errors(node, expected):
+    """EXPECTED maps each address with an error to words of it. Any other error fails at once."""
+    def attempt():
+        result = attempt_lbctl(node, "status", "--check", "--format", "json")
+        found = {place["listen_address"]: f"{problem['cause']}. {problem['remedy']}"
+                 for problem in json.loads(result.stdout)["problems"]
+                 if problem["severity"] == "error" for place in problem["places"]}
+        assert found.keys() <= expected.keys() or not expected, found
+        if result.returncode != bool(expected) or not all(
+                words in found.get(address, "") for address, words in expected.items()):
+            raise Failure(json.dumps(found, indent=1))
+        return True
+    wait_for(f"the errors {expected}", attempt, 2 * COMMAND_PAUSE_S)
+
+
+def test_lost_replies_fail_the_status(site):
+    """The router drops the replies of some addresses, while clients on the link are served."""
+    def use():
+        for address in (*lost, *working):
+            knock(site.remote, address, port=PORT)
+            outcome(ask, site.client, address, PORT, timeout_s=0.5)
+
+    def scenario(stalls):
+        serve(site.remote, (*lost, *working))
+        with repeating(use):
+            with filtering([site.router], "forward", *(
+                    f"{word(each)} saddr {each} drop" for each in lost)):
+                with Stopwatch(stalls, usual_s=15, limit_s=20) as watch:
+                    await_errors(site.node, lost)
+                nat = next(iter(lost))
+                result = attempt_lbctl(site.node, "lb", "check", "lan", nat)
+                assert result.returncode == 1 and UNFINISHED in result.stdout, result
+                assert f"such as {site.remote.ipv4}," in result.stdout
+            await_errors(site.node, {})
+        watch.check("the errors")
+
+    with Server(site.nodes[0], PORT), Server(site.nodes[1], PORT):
+        lost, working = {}, []
+        for family in FAMILIES:
+            for _ in range(2):
+                created = {create_nat(site, family, CHECKED): "on the node leads to eth0",
+                           create_floating(site, family): UNFINISHED,
+                           direct_lab.create(site, site.backends[:2], family): "the backends admit"}
+                working += created
+            lost |= created
+        working = [address for address in working if address not in lost]
+        serve(site.client, (*lost, *working))
+        site.unless_moved(lambda: site.with_stalls(scenario))
+
+
+def test_ended_answers_fail_the_status_and_strangers_do_not(site):
+    """The errors of the first addresses show that the others have had the time for one."""
+    b1, scanner, client = site.backends[0], site.backends[2], site.client
+    ports = itertools.cycle(range(2000, 60000))
+
+    def use():
+        for address in (silent_udp, mute_udp, denied_udp):
+            knock(client, address, UDP, port=PORT)
+        for address in (redirected, dropped, banned, unnamed):
+            knock(client, address, port=PORT)
+        knock(scanner, scanned_udp, UDP, port=PORT)
+        for address in scanned:
+            send_segment(scanner, (scanner.ipv4, next(ports)), (address, PORT), 1, 0, SYN)
+            # A known client that only checks the port, and resets the SYN-ACK.
+            send_segment(client, (client.ipv4, next(ports)), (address, PORT), 1, 0, SYN)
+
+    def scenario():
+        with contextlib.ExitStack() as stack:
+            for hosts, hook, *rules in (
+                    ([b1], "input", "udp dport 9001 drop"),
+                    ([scanner], "input", f"tcp sport {PORT} drop"),
+                    (site.nodes, "input",
+                     f"ip daddr {{ {dropped}, {unnamed} }} tcp dport {PORT} drop",
+                     f"ip daddr {banned} ip saddr {client.ipv4} drop")):
+                stack.enter_context(filtering(hosts, hook, *rules))
+            stack.enter_context(filtering(site.nodes, "prerouting", f"ip daddr {redirected} "
+                                          f"tcp dport {PORT} redirect to 1", kind="nat"))
+            with repeating(use):
+                await_errors(site.node, errors)
+                time.sleep(2)
+                await_errors(site.node, errors)
+        serve(client, [silent_udp], UDP)
+        serve(client, [redirected, dropped])
+        await_errors(site.node, {})
+
+    with Server(site.nodes[0], PORT), Server(site.nodes[1], PORT), Server(b1, 9001):
+        silent_udp, mute_udp, denied_udp, scanned_udp = (
+            create_nat(site, target_port=9001) for _ in range(4))
+        redirected, dropped, banned, unnamed = (create_floating(site) for _ in range(4))
+        scanned = [create_nat(site), create_floating(site), direct_lab.create(site, [b1])]
+        errors = {silent_udp: f"answered at UDP port {PORT}, such as {client.ipv4}, get no more",
+                  redirected: "are now refused or get no answer", dropped: "traffic.ports"}
+        serve(client, [silent_udp, denied_udp, scanned_udp], UDP)
+        serve(client, [mute_udp, redirected, dropped, banned, unnamed, *scanned])
+        site.node.lbctl("lb", "set", "lan", denied_udp, f"traffic.allow={scanner.ipv4}")
+        site.node.lbctl("address", "set", "lan", unnamed, "traffic.ports=udp/53")
+        site.unless_moved(scenario)
