@@ -90,6 +90,7 @@ struct finding_type {
     TEXT(stand_in)                                                                                 \
     TEXT(voter)                                                                                    \
     TEXT(address)                                                                                  \
+    IP(router)                                                                                     \
     IP(client)                                                                                     \
     IP(backend)                                                                                    \
     TEXT(port) /* In words, as "TCP ports 80-81" or "the default target". */                       \

@@ -474,6 +474,11 @@ ROW(SELF_TEST_FAILS_ELSEWHERE, "self_test_fails_elsewhere", FINDING_SELF_TEST, S
     "reference/self-test.md",
     "A member that can't reach the holder's lbstated says on the link that its self-test fails",
     "Run `lbctl status` on the other members, and repair the network between them")
+ROW(ROUTER_MISSES_ADDRESS, "router_misses_address", FINDING_SELF_TEST, SEVERITY_ERROR, 0,
+    "reference/self-test.md#through-the-router",
+    "The router {router} no longer brings packets for the address to the node that has it{details}",
+    "Check the router's ARP or neighbour entry for the address, which must not be static, and its "
+    "filters and routes. If it only stops the members, set traffic.self_test=false")
 ROW(NOTIFY_FAILED, "notify_failed", FINDING_NOTIFY, SEVERITY_WARNING, 0, "reference/notify.md",
     "The last call of the program of --notify has failed", "The log of lbtrafficd has the reason")
 

@@ -13,6 +13,7 @@
 #include "traffic/notifier.h"
 #include "traffic/reply_check.h"
 #include "traffic/rpcs.h"
+#include "traffic/selftest/router_test.h"
 #include "traffic/selftest/self_test.h"
 #include "traffic/sync/sync_peers.h"
 #include "traffic/tenant_watch.h"
@@ -38,6 +39,7 @@ struct run {
     struct tries *tries;
     struct witness witness;
     struct self_test *self_test;
+    struct router_test router_test;
     struct rpcs rpcs;
     struct floods *floods;
     struct metrics metrics;
@@ -196,6 +198,7 @@ static void serve(struct run *run)
     boot_check_start(&run->boot_check, &run->loop, &run->vips.findings);
     tenant_watch_start(&run->tenant_watch, &run->loop, &run->vips);
     run->self_test = self_test_open(&run->loop, &run->vips, run->tries, &run->witness);
+    router_test_start(&run->router_test, &run->loop, &run->vips, run->tries);
     run->prepare.data = run;
     uv_prepare_start(&run->prepare, on_prepare);
     log_event(LOG_LEVEL_INFO, "daemon", "Serving",
@@ -217,6 +220,7 @@ static void finish(struct run *run)
     metrics_stop(&run->metrics);
     rpcs_close(&run->rpcs);
     self_test_close(run->self_test);
+    router_test_stop(&run->router_test);
     witness_close(&run->witness);
     tries_close(run->tries);
     sync_peers_close(&run->peers);

@@ -210,7 +210,7 @@ def test_leaves_a_firewall(site):
             time.sleep(0.25)
 
     def count_rules(node):
-        return node.run("nft", "list", "table", "inet", "lbstate").count("@floating_")
+        return node.run("nft", "list", "table", "inet", "lbstate").count("goto trace_floating_")
 
     with Services(site), firewalls(site):
         addresses = create_pair(site)

@@ -5,6 +5,7 @@ A fault takes over ten seconds to be certain. So each case has many addresses, w
 import contextlib
 import itertools
 import json
+import re
 import time
 
 import pytest
@@ -172,3 +173,41 @@ def test_ended_answers_fail_the_status_and_strangers_do_not(site):
         site.node.lbctl("lb", "set", "lan", denied_udp, f"traffic.allow={scanner.ipv4}")
         site.node.lbctl("address", "set", "lan", unnamed, "traffic.ports=udp/53")
         site.unless_moved(scenario)
+
+
+def test_a_static_arp_entry_is_noticed_after_a_move(site):
+    """The router never sends packets for the last address back to their link, which is no fault."""
+    first, second = site.nodes
+    config = CHECKED | {"traffic.prefer": first.name}
+    pinned = [site.free_address(family) for family in FAMILIES]
+    filtered = site.free_address()
+
+    def count_tries():
+        return map(int, re.findall(r"packets (\d+)", site.router.run("nft", "list ruleset")))
+
+    def scenario(stalls):
+        with Stopwatch(stalls, usual_s=12, limit_s=20) as watch:
+            first.cut_off()
+            try:
+                await_text("the status", lambda: attempt_lbctl(second, "status").stdout,
+                           "no longer brings packets for the address")
+                result = attempt_lbctl(second, "status", "--check")
+                assert outcome(ask, site.remote, pinned[0], PORT, timeout_s=0.3) == "silent"
+            finally:
+                first.plug_in()
+        assert result.returncode == 1 and filtered not in "".join(
+            line for line in result.stdout.splitlines() if "Error: " in line), result
+        site.lab.await_serving()
+        await_errors(second, {})
+        watch.check("the error")
+
+    site.router.ip(*(f"neighbour replace {each} lladdr {first.mac} dev eth0 nud permanent"
+                     for each in pinned))
+    with filtering([site.router], "forward", f"iif eth0 ip daddr {filtered} counter drop", *(
+            f"ether saddr {second.mac} {word(each)} daddr {each} tcp flags == rst counter"
+            for each in pinned)):
+        for address, family in zip((*pinned, filtered), (*FAMILIES, "ipv4")):
+            site.create(site.backends[:1], family, str(PORT), config=config, address=address)
+        wait_for("the holder", lambda: all(site.holder(each) is first for each in pinned))
+        wait_for("the tries of the standby", lambda: min(count_tries()) > 0, COMMAND_PAUSE_S)
+        site.with_stalls(scenario)

@@ -3,6 +3,7 @@
 #include "traffic/net/checksum.h"
 #include "traffic/net/try_mark.h"
 #include "traffic/selftest/misgiving.h"
+#include "traffic/selftest/router_way.h"
 #include "traffic/selftest/try_excuse.h"
 
 #include <netinet/tcp.h>
@@ -245,9 +246,39 @@ static void only_the_fate_of_real_clients_excuses_failed_tries(void **state)
     }
 }
 
+/* EVENTS has a letter for each enum router_event, and STATES one for each result. */
+static struct router_way assert_router_states(const char *events, const char *states)
+{
+    static const char letters[] = "pfcv";
+    struct router_way way = {0};
+    char seen[32] = "";
+
+    for (size_t i = 0; events[i] != '\0'; i++) {
+        way = router_way_advance(way, (enum router_event)(strchr(letters, events[i]) - letters));
+        seen[i] = "UPSF"[way.state];
+    }
+    assert_string_equal(seen, states);
+    return way;
+}
+
+static void only_a_way_through_the_router_that_has_worked_can_fail(void **state)
+{
+    struct router_way way = assert_router_states("ffffffffffv", "UUUUUUUUUUU");
+
+    (void)state;
+    assert_false(router_way_is_due(way, true, 128));
+    assert_true(router_way_is_due(way, false, 256));
+    assert_router_states("pfpfffp", "PSPSFFP");
+    assert_router_states("pffcff", "PSFUUU");
+    way = assert_router_states("pffv", "PSFP");
+    assert_true(router_way_is_due(way, true, 1));
+    assert_false(router_way_is_due(way, false, 0));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_a_way_through_the_router_that_has_worked_can_fail),
         cmocka_unit_test(only_the_fate_of_real_clients_excuses_failed_tries),
         cmocka_unit_test(test_segments),
         cmocka_unit_test(test_datagrams),

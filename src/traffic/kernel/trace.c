@@ -51,8 +51,19 @@ static const char chains[] =
     "    " IS_BARE_ACK " ct direction original jump served_request\n"
     "    ct status assured accept\n"
     "    tcp flags & rst == rst jump replies_reset\n"
+    "    th sport " TRY_PORTS_TEXT " jump trace_returned\n"
     "    ct status dnat ct direction reply goto trace_answer\n"
     "    meta l4proto udp ct status & confirmed == 0 goto trace_arrival\n"
+    "}\n"
+
+    /* A router has sent this node's try back, and the daemon has read it. The kernel would log a martian. */
+    "chain trace_returned {\n"
+    "    meta iiftype loopback return\n"
+    "    fib saddr type != local return\n"
+    "    ip id " TRY_MARK_TEXT " ip daddr @held_ip drop\n"
+    "    ip id " TRY_MARK_TEXT " ip daddr @floating_hosts_ip drop\n"
+    "    ip6 flowlabel " TRY_MARK_TEXT " ip6 daddr @held_ip6 drop\n"
+    "    ip6 flowlabel " TRY_MARK_TEXT " ip6 daddr @floating_hosts_ip6 drop\n"
     "}\n"
 
     /* The set has names, because saved rules with an interface's index load only while that

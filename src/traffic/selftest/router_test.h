@@ -1,0 +1,33 @@
+/* router_test.h - tries the checked addresses through the default gateway, if that is on their link. The
+ * holder's try comes back to it, unless the router has a wrong ARP entry or a filter. Any other node tries only
+ * until it has passed once, so that it knows the way when it takes over.
+ *
+ * The holder's finding has the topic `self_test`, and moves no address. On the loop. */
+#ifndef LBSTATE_TRAFFIC_ROUTER_TEST_H
+#define LBSTATE_TRAFFIC_ROUTER_TEST_H
+
+#include "traffic/decisions/vips.h"
+#include "traffic/selftest/tries.h"
+
+/* Private. */
+struct router_test {
+    struct vips *vips; /* NULL: it doesn't run. */
+    struct tries *tries;
+    struct mnl_socket *socket; /* NULL: it isn't open. */
+    uv_timer_t timer;
+    unsigned round;
+    struct hash_table ways;  /* What is known of each address that has had a try. */
+    struct buffer addresses; /* Of the round. */
+    size_t next;
+    struct tried_address *current; /* NULL: none has a try or a fault. */
+    struct trial *trial;
+};
+
+/* VIPS and TRIES are borrowed. */
+void router_test_start(struct router_test *test, uv_loop_t *loop, struct vips *vips,
+                       struct tries *tries);
+
+/* TEST may be zeroed. It must live until the loop has ended. */
+void router_test_stop(struct router_test *test);
+
+#endif

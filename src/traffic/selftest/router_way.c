@@ -1,0 +1,29 @@
+#include "traffic/selftest/router_way.h"
+
+#include <sys/param.h>
+
+#define DOUBLINGS_MAX 8
+
+struct router_way router_way_advance(struct router_way way, enum router_event event)
+{
+    if (event == ROUTER_TRY_PASSED) {
+        return (struct router_way){.state = ROUTER_PASSES};
+    }
+    if (way.state == ROUTER_UNPROVEN) {
+        way.n_refuted = (uint8_t)MIN(way.n_refuted + (event == ROUTER_TRY_FAILED), DOUBLINGS_MAX);
+        return way;
+    }
+    if (event == ROUTER_TRY_FAILED) {
+        way.state = way.state == ROUTER_PASSES ? ROUTER_SUSPECT : ROUTER_FAILS;
+    } else if (event == ROUTER_CLIENT_SERVED && way.state != ROUTER_PASSES) {
+        way.state = ROUTER_UNPROVEN;
+    } else {
+        way.state = ROUTER_PASSES;
+    }
+    return way;
+}
+
+bool router_way_is_due(struct router_way way, bool is_holder, unsigned round)
+{
+    return way.state == ROUTER_UNPROVEN ? round % (1U << way.n_refuted) == 0 : is_holder;
+}

@@ -1,0 +1,35 @@
+/* router_way.h - whether the default gateway brings packets for one listen address to its holder. Many routers
+ * send nothing back to the link that it came from, so only a way that has worked can be broken. Pure functions. */
+#ifndef LBSTATE_TRAFFIC_ROUTER_WAY_H
+#define LBSTATE_TRAFFIC_ROUTER_WAY_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum router_state {
+    ROUTER_UNPROVEN, /* No try has passed. */
+    ROUTER_PASSES,
+    ROUTER_SUSPECT, /* One try of the holder has failed since, */
+    ROUTER_FAILS,   /* or several in a row. That is a fault. */
+};
+
+enum router_event {
+    ROUTER_TRY_PASSED,
+    ROUTER_TRY_FAILED,
+    ROUTER_CLIENT_SERVED, /* A routed one, while tries fail. So the router singles this node out. */
+    ROUTER_TRIES_VOID,    /* This node has lost the address, or the router itself is silent. */
+};
+
+/* A zeroed one has had no try. */
+struct router_way {
+    uint8_t state;     /* An enum router_state. */
+    uint8_t n_refuted; /* The failed tries while ROUTER_UNPROVEN, up to a limit. */
+};
+
+struct router_way router_way_advance(struct router_way way, enum router_event event);
+
+/* True: the way gets a try in the round with that number. A router may log what it drops, so an unproven way
+ * gets ever fewer. */
+bool router_way_is_due(struct router_way way, bool is_holder, unsigned round);
+
+#endif
