@@ -60,8 +60,8 @@ ROW(FIREWALL_DROPS_OWN_BACKEND, "firewall_drops_own_backend", FINDING_PASSAGE, S
 ROW(FIREWALL_DROPS_SERVICE_REQUESTS, "firewall_drops_service_requests", FINDING_PASSAGE,
     SEVERITY_UNFIT, 0, "reference/floating-addresses.md#firewalls",
     "The firewall drops the {packets} {backend} for {port}, {certainty} the chain \"{chain}\"",
-    "Let that chain accept the packets for that port, as by \"ufw allow "
-    "{port_number}/{protocol}\"; doc/how-to/firewalls.md says more")
+    "Let that chain accept the packets for that port{further_advice}; doc/how-to/firewalls.md says "
+    "more")
 ROW(FIREWALL_DROPS_SERVICE_ANSWERS, "firewall_drops_service_answers", FINDING_PASSAGE,
     SEVERITY_UNFIT, 0, "reference/floating-addresses.md#firewalls",
     "The firewall drops the {packets} {backend} for {port}, {certainty} the chain \"{chain}\"",
@@ -72,6 +72,11 @@ ROW(FIREWALL_CLOSES_CHECKED_PORT, "firewall_closes_checked_port", FINDING_PASSAG
     "port, but no client is known to",
     "If clients need it, let that chain accept its packets. Otherwise name their ports in "
     "traffic.ports")
+ROW(FIREWALL_DROPS_NEIGHBOUR_DISCOVERY, "firewall_drops_neighbour_discovery", FINDING_PASSAGE,
+    SEVERITY_ERROR, 0, "how-to/firewalls.md",
+    "The firewall drops the neighbour discovery of IPv6 on {interface}, in the chain \"{chain}\", "
+    "so the node can't reach the backends",
+    "Let that chain accept ICMPv6, at least neighbour solicitations and advertisements")
 ROW(SAVED_FIREWALL_HAS_LBSTATE, "saved_firewall_has_lbstate", FINDING_PASSAGE, SEVERITY_WARNING, 0,
     "how-to/firewalls.md#save-the-firewall",
     "The file /etc/nftables.conf includes lbstate's tables, which name interfaces. If an interface "
@@ -104,13 +109,13 @@ ROW(RP_FILTER_DROPS_ANSWERS_UNNUMBERED, "rp_filter_drops_answers_unnumbered", FI
     "through another interface",
     "Run \"sysctl -w net/ipv4/conf/all/rp_filter=0 net/ipv4/conf/{interface}/rp_filter=0\", or set "
     "traffic.source=node. On an interface without an IPv4 address, the value 2 is strict, too")
-ROW(RP_FILTER_DROPS_UPLINK, "rp_filter_drops_uplink", FINDING_PASSAGE, SEVERITY_ERROR,
-    TRAIT_ALSO_ON_STANDBY, "reference/bgp.md#uplinks",
+ROW(RP_FILTER_DROPS_SOME, "rp_filter_drops_some", FINDING_PASSAGE, SEVERITY_ERROR,
+    TRAIT_ALSO_ON_STANDBY, "reference/firewalls.md#what-lbtrafficd-detects",
     "The strict rp_filter of {interface} drops the clients' packets, because the route back leads "
     "through another interface",
     "Run \"sysctl -w net/ipv4/conf/{interface}/rp_filter=2\", or correct the routes")
-ROW(RP_FILTER_DROPS_UPLINK_UNNUMBERED, "rp_filter_drops_uplink_unnumbered", FINDING_PASSAGE,
-    SEVERITY_ERROR, TRAIT_ALSO_ON_STANDBY, "reference/bgp.md#uplinks",
+ROW(RP_FILTER_DROPS_SOME_UNNUMBERED, "rp_filter_drops_some_unnumbered", FINDING_PASSAGE,
+    SEVERITY_ERROR, TRAIT_ALSO_ON_STANDBY, "reference/firewalls.md#what-lbtrafficd-detects",
     "The strict rp_filter of {interface} drops the clients' packets, because the route back leads "
     "through another interface",
     "Run \"sysctl -w net/ipv4/conf/all/rp_filter=0 net/ipv4/conf/{interface}/rp_filter=0\", or "
@@ -236,7 +241,8 @@ ROW(BACKEND_LACKS_WAY_BACK, "backend_lacks_way_back", FINDING_BACKENDS, SEVERITY
     "The backend {backend} passes its check from the node's address, but not from the listen "
     "address",
     "Set traffic.source=node, or let the backend admit the listen address and route it to the "
-    "holder. With NAT it must not have that address on lo")
+    "holder. With NAT it must not have that address on lo. A switch or hypervisor must let the "
+    "holder send from that address")
 ROW(BACKEND_WAY_BACK_UNPROVEN, "backend_way_back_unproven", FINDING_BACKENDS, SEVERITY_WARNING, 0,
     "how-to/backends.md#choose-the-source-address",
     "The backend {backend} is behind another interface than the listen address, and no health "
@@ -289,7 +295,8 @@ ROW(PORT_BACKENDS_INACTIVE, "port_backends_inactive", FINDING_PORT, SEVERITY_ERR
 ROW(PORT_BACKENDS_OFFLINE, "port_backends_offline", FINDING_PORT, SEVERITY_ERROR, TRAIT_CLOSES_PORT,
     "reference/load-balancers.md#states-and-health-of-a-backend",
     "Port {protocol}/{port_number} has no usable backend: {reason}",
-    "Repair the backends; `lbctl lb info` shows why each one fails its check")
+    "`lbctl lb info` shows why each one fails its check. Unless another problem names the cause, "
+    "check the backends and the way to them")
 ROW(PORT_BACKENDS_OTHER_ROLE, "port_backends_other_role", FINDING_PORT, SEVERITY_ERROR,
     TRAIT_CLOSES_PORT, "reference/health-checks.md#roles",
     "Port {protocol}/{port_number} has no usable backend: {reason}",
@@ -309,15 +316,13 @@ ROW(PORT_ON_BACKUPS, "port_on_backups", FINDING_PORT, SEVERITY_WARNING, 0,
 ROW(BACKEND_IS_PUBLISHED_PORT, "backend_is_published_port", FINDING_TRANSLATION, SEVERITY_UNFIT, 0,
     "reference/load-balancers.md#backends-on-the-nodes",
     "The backend {backend} is a port that the node publishes for a container, and the kernel can't "
-    "translate a connection twice",
-    "Name the hosts behind it as backends, or check that port with healthcheck=true so that the "
-    "holder leaves it out")
+    "translate a connection twice{details}",
+    "Name the hosts behind it as backends{further_advice}")
 ROW(BACKEND_IS_LISTEN_ADDRESS, "backend_is_listen_address", FINDING_TRANSLATION, SEVERITY_UNFIT, 0,
     "reference/load-balancers.md#backends-on-the-nodes",
     "The backend {backend} is a listen address that the node holds, and the kernel can't translate "
-    "a connection twice",
-    "Name the hosts behind it as backends, or check that port with healthcheck=true so that the "
-    "holder leaves it out")
+    "a connection twice{details}",
+    "Name the hosts behind it as backends{further_advice}")
 ROW(BR_NETFILTER_DROPS, "br_netfilter_drops", FINDING_TRANSLATION, SEVERITY_UNFIT, 0,
     "how-to/firewalls.md#docker",
     "br_netfilter drops translated packets on the node's bridge, and the kernel refuses the rules "

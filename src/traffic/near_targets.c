@@ -102,19 +102,51 @@ static const struct examined *visit_target(struct round *round, const struct ser
     return target->state == TARGET_ACTIVE ? failing : NULL;
 }
 
-static void report(struct vips *vips, struct vip *vip, const struct ip *target)
+/* A target at which this node would translate a connection twice. */
+struct near_target {
+    const struct ip *target; /* NULL: there is none. */
+    const char *further_advice;
+    bool is_avoided; /* The second try gives its clients another target. */
+};
+
+static void report(struct vips *vips, struct vip *vip, const struct near_target *near)
 {
-    findings_set(&vips->findings, &vip->findings,
-                 link_is_own_address(vips->link, target) ? CODE_BACKEND_IS_PUBLISHED_PORT
-                                                         : CODE_BACKEND_IS_LISTEN_ADDRESS,
-                 FIELDS(.backend = target));
+    struct finding_text text;
+
+    finding_describe(link_is_own_address(vips->link, near->target) ? CODE_BACKEND_IS_PUBLISHED_PORT
+                                                                   : CODE_BACKEND_IS_LISTEN_ADDRESS,
+                     FIELDS(.backend = near->target, .further_advice = near->further_advice,
+                            .details = near->is_avoided ? ". Its clients get another backend" : ""),
+                     &text);
+    text.severity = near->is_avoided ? FINDING_WARNING : text.severity;
+    findings_put(&vips->findings, &vip->findings, &text);
+}
+
+static struct near_target describe(const struct vip *vip, const struct service_port *port,
+                                   const struct target *target)
+{
+    const struct service *service = vip->health->service;
+    const struct service_check *check = service_check_of(service, target);
+    const struct catalog_record *record = catalog_find(&vip->vips->catalog, &vip->address, NULL);
+    struct near_target near = {.target = &target->address, .further_advice = ""};
+
+    if (check != NULL) {
+        near.further_advice =
+            ", or let the health check use that very port, so that the holder leaves it out";
+        near.is_avoided = port->protocol == IPPROTO_TCP && port->first == port->last &&
+                          check->has_second_try && service_port_count_usable(service, port) > 1;
+    } else if (record != NULL && record->n_backends > 0) { /* A forward has no checks. */
+        near.further_advice =
+            ", or check that port with healthcheck=true so that the holder leaves it out";
+    }
+    return near;
 }
 
 static void visit_vip(struct round *round, struct vip *vip)
 {
     const struct service *service = vip->health == NULL ? NULL : vip->health->service;
     struct vips *vips = round->near->vips;
-    const struct ip *failing = NULL;
+    struct near_target worst = {.target = NULL, .is_avoided = true};
 
     round->has_node_source[vip->address.family == 6] |=
         service != NULL && service->source == SOURCE_NODE;
@@ -127,20 +159,22 @@ static void visit_vip(struct round *round, struct vip *vip)
             const struct service_check *check = service_check_of(service, &port->targets[j]);
 
             /* A check of that very port takes the target out. */
-            if (failing == NULL && result != NULL && (check == NULL || check->is_elsewhere) &&
+            if (worst.is_avoided && result != NULL && (check == NULL || check->is_elsewhere) &&
                 !service_target_has_failed(service, &port->targets[j]) &&
                 port->targets[j].is_backup == service_port_has_backups(&in_use)) {
-                failing = &result->target.address;
+                worst = describe(vip, port, &port->targets[j]);
             }
         }
     }
-    if (failing == NULL && service != NULL && service->has_default) {
+    if (worst.is_avoided && service != NULL && service->has_default) {
         const struct vip *other = vips_find(vips, &service->default_target);
 
-        failing = other != NULL && other->is_held ? &other->address : NULL;
+        if (other != NULL && other->is_held) {
+            worst = (struct near_target){.target = &other->address, .further_advice = ""};
+        }
     }
-    if (failing != NULL) {
-        report(vips, vip, failing);
+    if (worst.target != NULL) {
+        report(vips, vip, &worst);
     } else if (round->error.code == ERROR_NONE) {
         findings_clear(&vips->findings, &vip->findings, FINDING_TRANSLATION);
     }

@@ -225,7 +225,7 @@ def test_leaves_a_firewall(site):
         load_firewall(second, f"{UNCLEAR} reject", "accept")
         await_findings(site, on(first, ", in the chain") | on(second, "probably in the chain"),
                        lambda: knock(site.client, addresses))
-        await_status(first, "exit=1", "The firewall drops the clients'", "ufw allow 80/tcp")
+        assert "ufw" not in await_status(first, "exit=1", "The firewall drops the clients'")
         await_check(first, addresses[1], "exit=1", "failed firewall", "inet wall input")
         site.unless_moved(keep_knocking)
 
@@ -271,6 +271,22 @@ def test_stays_behind_a_firewall_that_serves_some(site):
                      for family in FAMILIES]
         await_only(site, [*selective, *untracked, *datagrams, unused], site.nodes)
         site.unless_moved(scenario)
+
+
+@pytest.mark.parametrize("table, chain, command", [
+    ("filter", "ufw-user-input", "ufw allow 80/tcp"),
+    ("firewalld", "filter_IN_public", "firewall-cmd --permanent --add-port=80/tcp")])
+def test_the_remedy_has_the_command_of_the_hosts_firewall(site, table, chain, command):
+    with Services(site):
+        create(site, config={"traffic.ports": "80"})
+        site.node.run("nft", "-f", "-", stdin=f"""table ip {table} {{
+            chain {chain} {{ tcp dport 80 drop; }}
+            chain INPUT {{ type filter hook input priority 0; jump {chain}; }}
+        }}\n""")
+        try:
+            await_status(site.node, "The firewall drops the clients'", command)
+        finally:
+            site.node.run("nft", f"delete table ip {table}")
 
 
 def test_a_closed_port_for_monitoring_only_warns(site):

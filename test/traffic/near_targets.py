@@ -6,10 +6,10 @@ import types
 import pytest
 
 from conntrackd import start_conntrackd
-from fixture import CHECKED, FAMILIES, await_text, health, running_site
+from fixture import CHECKED, FAMILIES, await_text, backend, health, running_site
 from lab import Failure, wait_for
 from needs import require
-from peers import TCP, UDP, Connections, Server, await_outcomes, connect, exchange, outcome
+from peers import TCP, UDP, Connections, Server, ask, await_outcomes, connect, exchange, outcome
 
 STATEFUL = """table inet firewall {
     chain input { type filter hook input priority 0; meta l4proto tcp ct state invalid drop; }
@@ -95,6 +95,24 @@ def test_published_port_is_no_problem_while_another_port_keeps_it_offline(site):
             await_text("the status", lambda: n1.lbctl("status"), problem)
         await_outcomes(site.client, address, 80, {"b2"})
         wait_for("the problem to end", lambda: problem not in n1.lbctl("status"))
+
+
+def test_published_port_only_warns_while_the_second_try_avoids_it(site):
+    """As with the NodePorts of Kubernetes, whose check asks another port."""
+    n1, n2, _ = site.nodes
+    b1, b2, _ = site.backends
+    with published(n1, b1), published(n2, b2), Server(n1, 30081), Server(n2, 30081), \
+            only_on(site, n1):
+        address = site.free_address()
+        record = site.targets([backend(node, target_port="30080") for node in (n1, n2)])
+        site.write("POST", "networks/lan/load-balancers", {
+            "listen_address": address, "config": {**CHECKED, "healthcheck.port": "30081"},
+            "backends": record["backends"], "ports": record["ports"][:1]})
+        await_text("the status", lambda: n1.lbctl("status", "--check"),
+                   f"The backend {n1.ipv4} is a port", "Its clients get another backend",
+                   "let the health check use that very port")
+        assert {outcome(ask, site.client, address, 80) for _ in range(20)} == {"b2"}
+        assert "healthcheck=true" not in n1.lbctl("status", "--check")
 
 
 def test_unchecked_address_leaves_the_node_that_publishes_its_backend(site):

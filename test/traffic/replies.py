@@ -11,7 +11,7 @@ import time
 import pytest
 
 import direct_lab
-from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, running_site
+from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, dropping, running_site
 from lab import Failure, wait_for
 from passage import knock, repeating
 from peers import TCP, UDP, Server, ask, outcome, send_segment
@@ -211,3 +211,51 @@ def test_a_static_arp_entry_is_noticed_after_a_move(site):
         wait_for("the holder", lambda: all(site.holder(each) is first for each in pinned))
         wait_for("the tries of the standby", lambda: min(count_tries()) > 0, COMMAND_PAUSE_S)
         site.with_stalls(scenario)
+
+
+def test_a_filter_that_drops_only_routed_clients_is_named(site):
+    """The route to them moves to another interface, while clients on the link are served."""
+    def use(address):
+        knock(site.remote, address, port=PORT)
+        outcome(ask, site.client, address, PORT, timeout_s=0.5)
+
+    def scenario():
+        with repeating(lambda: use(unused)):
+            await_text("the warning", lambda: site.node.lbctl("status", "--check"),
+                       "Warning", "The strict rp_filter of eth0 drops the clients' packets")
+        with repeating(lambda: use(used)):
+            await_text("the error", lambda: "".join(re.findall(
+                "Error: .*", attempt_lbctl(site.node, "status").stdout)), "rp_filter of eth0")
+
+    unused, used = create_nat(site), create_nat(site)
+    serve(site.client, [unused])
+    serve(site.remote, [used])
+    for node in site.nodes:
+        node.sysctl("net.ipv4.conf.eth0.rp_filter", 1)
+        node.ip("link add other up type bridge", "address add 198.18.0.1/24 dev other",
+                f"route add {site.remote.ipv4} via 198.18.0.2")
+    try:
+        site.unless_moved(scenario)
+    finally:
+        for node in site.nodes:
+            node.sysctl("net.ipv4.conf.eth0.rp_filter", 0)
+            node.ip("link delete other")
+    await_errors(site.node, {})
+
+
+def test_working_backends_are_not_blamed_for_the_way_to_them(site):
+    """The switch drops frames from one listen address, and the nodes drop neighbour discovery."""
+    b1 = site.backends[0]
+    spoofed = create_nat(site, config=CHECKED | {"healthcheck.timeout": "1"})
+    create_nat(site, "ipv6", CHECKED | {"healthcheck.timeout": "1"})
+    serve(site.client, [spoofed])
+    with dropping(site, f"ip saddr {spoofed}"), filtering(
+            site.nodes, "input", "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } drop"):
+        for node in site.nodes:
+            node.ip(f"neighbour flush to {b1.ipv6} nud all")
+        status = await_text(
+            "the status", lambda: site.node.lbctl("status"), "has no usable backend",
+            'drops the neighbour discovery of IPv6 on eth0, in the chain "inet input_wall c"',
+            "A switch or hypervisor must let the holder send from that address")
+        assert "Repair the backends" not in status
+    await_errors(site.node, {})

@@ -12,6 +12,7 @@ import direct_lab
 from bgp_lab import ROUTES, await_status, read_status
 from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, backend
 from lab import running_lab, wait_for
+from passage import knock, repeating
 from peers import TCP, Server, ask, await_answer, await_outcomes, knocking, outcome
 from routing import PATIENT_BFD_MS, Bird, read_example
 
@@ -285,7 +286,7 @@ def test_addresses_are_offered_while_any_uplink_works(net):
 def test_loose_filter_of_an_unnumbered_uplink_fails_the_status(net):
     """The clients of the left uplink are served meanwhile."""
     left, right = net.uplinks
-    node, address = net.node, ADDRESSES["ipv4"]
+    node, address, forged = net.node, ADDRESSES["ipv4"], "198.18.7.7"
 
     def route_back(way):
         node.ip(f"route replace {right.client.ipv4} {way}")
@@ -302,12 +303,15 @@ def test_loose_filter_of_an_unnumbered_uplink_fails_the_status(net):
     await_served(left, right)
     with knocking(left.client, address), knocking(right.client, address):
         print("A source that belongs to another link may be forged.")
-        route_back("dev eth0")
-        await_text("the rules", lambda: node.run("nft", "list ruleset"),
-                   f'"{right.cable.device}" . {right.client.ipv4}')
-        node.run("nft", "--check", "-f", "-",
-                 stdin="flush ruleset\n" + node.run("nft", "list ruleset"))
-        assert_no_filter_is_named()
+        node.ip(f"route add {forged} dev eth0")
+        right.client.ip(f"address add {forged} dev lo")
+        right.bird.host.ip(f"route add {forged} via {right.client.ipv4}")
+        with repeating(lambda: knock(right.client, address, source=forged)):
+            await_text("the rules", lambda: node.run("nft", "list ruleset"),
+                       f'"{right.cable.device}" . {forged}')
+            node.run("nft", "--check", "-f", "-",
+                     stdin="flush ruleset\n" + node.run("nft", "list ruleset"))
+            assert_no_filter_is_named()
 
         print("The filter follows a rule for the backends' link, which has a way back.")
         node.ip(f"route add {right.client.ipv4} {through(right)} table 100",

@@ -357,6 +357,7 @@ static void examine(struct host_path *host_path, struct host_path_vip *entry)
         waits |= scene.is_port_unused; /* Another node may have served a client there. */
     } else {
         is_found = recall_loss(host_path, entry, &scene, now_us, &obstacle) ||
+                   obstacles_explain_offline(&scene, &obstacle) ||
                    (host_path->crowded_max == 0 &&
                     explain_losses(host_path, entry, &scene, now_us, &obstacle));
         if (!is_found || obstacle.finding.severity == FINDING_WARNING) {

@@ -3,6 +3,7 @@
 #include "traffic/net/diversion.h"
 
 #include <assert.h>
+#include <netinet/icmp6.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
@@ -186,20 +187,36 @@ static enum finding_code choose_firewall_code(const struct path *path,
     return CODE_FIREWALL_DROPS_FORWARDED;
 }
 
+/* Writes "" for rules that no known program manages. */
+static void name_command(const struct path *path, enum firewall_manager manager, char *out,
+                         size_t size)
+{
+    const char *protocol = path->way.protocol == IPPROTO_TCP ? "tcp" : "udp";
+
+    out[0] = '\0';
+    if (manager == MANAGER_UFW) {
+        snprintf(out, size, ", as by \"ufw allow %u/%s\"", path->way.listen_port, protocol);
+    } else if (manager == MANAGER_FIREWALLD) {
+        snprintf(out, size, ", as by \"firewall-cmd --permanent --add-port=%u/%s\" and a reload",
+                 path->way.listen_port, protocol);
+    }
+}
+
 static bool blame_firewall(const struct path *path, const struct firewall_verdict *verdict,
                            bool is_answer, struct obstacle *obstacle)
 {
     char port_index[PORT_INDEX_TEXT_SIZE];
+    char command[96];
     const struct finding_fields fields = {
         .packets = is_answer ? "answers of" : "clients' packets to",
         .backend = &path->way.target,
         .port = port_index,
         .certainty = verdict->effect == FIREWALL_BLOCKS ? "in" : "probably in",
         .chain = verdict->chain,
-        .port_number = path->way.listen_port,
-        .protocol = path->way.protocol == IPPROTO_TCP ? "tcp" : "udp",
+        .further_advice = command,
     };
 
+    name_command(path, verdict->manager, command, sizeof command);
     name_port_index(path, port_index);
     blame(obstacle, choose_firewall_code(path, verdict, is_answer), &fields);
     obstacle->is_firewall = true;
@@ -289,6 +306,52 @@ bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *lo
             has_open |= !is_blocked;
         }
         if (has_blocked && (has_open || losses == NULL || !losses[port_index].has_served)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* NULL: each port has a usable target, or no active one. */
+static const struct target *find_offline(const struct service *service)
+{
+    for (size_t i = 0; i < service->n_ports && service->n_checks > 0; i++) {
+        const struct service_port *port = &service->ports[i];
+        size_t n = service_port_count_usable(service, port) == 0 ? port->n_targets : 0;
+
+        for (size_t k = 0; k < n; k++) {
+            if (port->targets[k].state == TARGET_ACTIVE &&
+                service_target_is_offline(service, &port->targets[k])) {
+                return &port->targets[k];
+            }
+        }
+    }
+    return NULL;
+}
+
+bool obstacles_explain_offline(const struct obstacle_scene *scene, struct obstacle *ret_obstacle)
+{
+    static const uint8_t types[] = {ND_NEIGHBOR_ADVERT, ND_NEIGHBOR_SOLICIT};
+    const struct target *target =
+        scene->service->address.family == 6 && !firewall_is_empty(scene->firewall)
+            ? find_offline(scene->service)
+            : NULL;
+    const struct hop back =
+        target == NULL ? (struct hop){0} : route_lookup_find(scene->route_lookup, &target->address);
+
+    for (size_t i = 0; back.kind == HOP_INTERFACE && i < sizeof types; i++) {
+        const struct firewall_way way = {.family = 6,
+                                         .protocol = IPPROTO_ICMPV6,
+                                         .icmp_type = types[i],
+                                         .is_local = true,
+                                         .is_floating = true, /* No translation. */
+                                         .front = back.interface};
+        struct firewall_verdict verdict;
+
+        firewall_judge(scene->firewall, &way, false, &verdict);
+        if (verdict.effect == FIREWALL_BLOCKS) {
+            blame(ret_obstacle, CODE_FIREWALL_DROPS_NEIGHBOUR_DISCOVERY,
+                  FIELDS(.interface = back.interface.name, .chain = verdict.chain));
             return true;
         }
     }

@@ -38,6 +38,9 @@ bool obstacles_find_port_index(const struct service *service, uint8_t protocol, 
 bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *losses,
                        struct obstacle *ret_obstacle);
 
+/* Looks on this host for the reason why all targets of a port are offline. */
+bool obstacles_explain_offline(const struct obstacle_scene *scene, struct obstacle *ret_obstacle);
+
 /* Looks for the cause of the LOSS at PORT_INDEX. The loss must be certain. False: the loss may be
  * intended. */
 bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,

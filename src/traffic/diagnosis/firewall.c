@@ -128,6 +128,10 @@ static void put_headers(struct packet *packet, const struct firewall_way *way, b
     put(packet, locate_address(way->family, !is_answer), NULL, is_ipv4 ? 4 : 16);
     put_address(packet, locate_address(way->family, is_answer),
                 has_target ? &way->target : &way->listen);
+    if (way->protocol == IPPROTO_ICMPV6) {
+        put(packet, IMAGE_AT(transport), &way->icmp_type, 1);
+        return;
+    }
     put_port(packet, is_answer ? destination_port : source_port, CLIENT_PORT);
     put_port(packet, is_answer ? source_port : destination_port,
              has_target ? way->target_port : way->listen_port);
@@ -203,9 +207,11 @@ static void describe(struct walk *walk, const struct firewall_chain *chain, bool
 
     memset(packet, 0, sizeof(*packet));
     put_headers(packet, way, is_answer, is_translated && !is_restored);
+    /* The kernel doesn't track neighbour discovery. */
     if (!is_before(chain, FIREWALL_TRACKING_PRIORITY)) {
         put_flow(packet, way, is_answer, is_translated,
-                 way->is_floating && walk->firewall->has_untracking);
+                 way->protocol == IPPROTO_ICMPV6 ||
+                     (way->is_floating && walk->firewall->has_untracking));
     }
     if (!is_leaving && chain->hook != NF_INET_LOCAL_OUT) {
         put_interface(packet, true, in);
@@ -393,6 +399,28 @@ static void write_label(const struct firewall_chain *chain, char out[FIREWALL_LA
     }
 }
 
+/* With iptables, both programs use the common tables. Only their further chains tell them. */
+static enum firewall_manager find_manager(const struct firewall *firewall,
+                                          const struct firewall_chain *base)
+{
+    for (size_t i = 0; i < firewall_count(firewall, chains, firewall_chain); i++) {
+        const struct firewall_chain *chain = firewall_at(firewall, chains, firewall_chain, i);
+
+        if (chain->family != base->family || chain->is_legacy != base->is_legacy ||
+            strcmp(chain->table, base->table) != 0) {
+            continue;
+        }
+        if (strcmp(chain->table, "firewalld") == 0 || strcmp(chain->name, "INPUT_ZONES") == 0) {
+            return MANAGER_FIREWALLD;
+        }
+        if (strcmp(chain->name, "ufw-user-input") == 0 ||
+            strcmp(chain->name, "ufw6-user-input") == 0) {
+            return MANAGER_UFW;
+        }
+    }
+    return MANAGER_UNKNOWN;
+}
+
 static void judge_arrival(const struct firewall *firewall, const struct firewall_way *way,
                           bool is_answer, const struct hop_interface *in,
                           struct firewall_verdict *ret_verdict)
@@ -422,6 +450,7 @@ static void judge_arrival(const struct firewall *firewall, const struct firewall
             ret_verdict->is_before_translation =
                 is_before(chain, is_answer ? FIREWALL_TRACKING_PRIORITY : DESTINATION_PRIORITY);
             write_label(chain, ret_verdict->chain);
+            ret_verdict->manager = find_manager(firewall, chain);
         }
     }
 }

@@ -33,6 +33,7 @@ struct firewall_way {
     struct ip target;
     uint16_t listen_port; /* 0: any of several, as for TARGET_PORT. */
     uint16_t target_port;
+    uint8_t icmp_type;        /* For IPPROTO_ICMPV6, in place of the ports. */
     bool is_local;            /* The target is this host. */
     bool is_floating;         /* It is, too, and nothing is translated. */
     bool may_answer_at_front; /* A router may bring the answers to the clients' link. */
@@ -55,6 +56,9 @@ enum firewall_effect {
 
 #define FIREWALL_LABEL_SIZE 128
 
+/* The program that has made a chain, and whose commands change it. */
+enum firewall_manager { MANAGER_UNKNOWN, MANAGER_UFW, MANAGER_FIREWALLD };
+
 struct firewall_verdict {
     enum firewall_effect effect;
     bool is_selective; /* Some chain treats clients differently. */
@@ -62,6 +66,7 @@ struct firewall_verdict {
     /* Unless it passes: the base chain that has the effect, such as "ip filter FORWARD". */
     char chain[FIREWALL_LABEL_SIZE];
     bool is_before_translation;
+    enum firewall_manager manager;
 };
 
 /* Reads nftables, which includes iptables-nft, and iptables-legacy into the zeroed FIREWALL, which

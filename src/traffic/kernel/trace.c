@@ -175,6 +175,7 @@ static const char floating_chains[] =
     " update @trace_arrived_ip { ip daddr . meta l4proto . th dport } accept\n"
     "    ip6 version 6 fib saddr oif exists"
     " update @trace_arrived_ip6 { ip6 daddr . meta l4proto . th dport } accept\n"
+    "    ip version 4 update @trace_detours_ip { iifname . ip saddr }\n"
     "    ip version 4 fib saddr oif exists"
     " update @trace_arrived_ip { ip daddr . meta l4proto . th dport }"
     " update @trace_astray_ip { ip daddr . meta l4proto . th dport } accept\n"
