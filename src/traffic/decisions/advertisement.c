@@ -378,8 +378,9 @@ static enum aggregate_share judge_share(const struct vip *vip, const struct cata
 {
     enum offer_rank rank = vip->advertisement.rank;
 
+    /* Backends that fail only here do speak against this node. */
     if (vip->advertisement.is_withdrawn && !is_pending) {
-        return SHARE_WITHDRAWN;
+        return lacks_port(vip, record) ? SHARE_NONE : SHARE_WITHDRAWN;
     }
     if (rank == OFFER_NONE) {
         return is_pending ? SHARE_PENDING : SHARE_NONE;

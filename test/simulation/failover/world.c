@@ -97,8 +97,8 @@ static void choose_address(struct address *address, bool has_bgp)
         address->is_floating = random_percent(25);
     }
     address->is_checked = random_percent(50);
-    address->withdraws = address->network == NETWORK_BGP && address->is_checked &&
-                         random_percent(30) && !world.has_whole_routes;
+    address->withdraws =
+        address->network == NETWORK_BGP && address->is_checked && random_percent(30);
     address->ip = world_ip(address->network, family, HOST_LISTEN + address->index);
     ip_format(&address->ip, address->text);
 }
