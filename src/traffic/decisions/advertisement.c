@@ -17,7 +17,7 @@
 #define PATIENCE_MAX_MS 11000
 
 enum fitness {
-    FITNESS_DOWN, /* No backend passes its checks, although the store has some online. */
+    FITNESS_DOWN, /* No backend is reached, although the store has some online. */
     FITNESS_NONE,
     FITNESS_PARTIAL, /* Some ports work. */
     FITNESS_FULL,    /* As far as it is known, no node is better. */
@@ -128,6 +128,10 @@ static enum fitness judge(const struct vip *vip, const struct catalog_record *re
 {
     const struct vips *vips = vip->vips;
 
+    /* As a standby, a holder that no leader replaces would keep a share of the clients for good. */
+    if (vip->reach.is_cut_from_all && vips->advertisements.is_stale) {
+        return FITNESS_DOWN;
+    }
     if (is_unfit(&vip->findings) ||
         (is_unfit(&vips->findings.all) && !record->service->is_direct) || vip->reach.is_cut) {
         return FITNESS_NONE;

@@ -48,6 +48,7 @@ struct summary {
     /* The port has a usable target, and the standby probe reaches none. */
     struct port_state missed;
     size_t n_down_ports;
+    bool has_way;            /* To some target. */
     bool is_better;          /* The standby probe reaches a port that is down at the holder. */
     bool has_unpassed_port;  /* A checked port has no passing target. */
     bool has_unreached_port; /* The standby probe reaches no target of a checked port. */
@@ -129,6 +130,7 @@ static void add_port(struct summary *summary, const struct port_state *state, bo
         summary->without_way_back.n_usable > 0) {
         summary->without_way_back = *state;
     }
+    summary->has_way |= state->n_cut < state->n_active;
     summary->n_down_ports += is_down;
     summary->has_hope |= is_down && state->n_failing < state->n_active;
     summary->is_better |= is_down && state->n_stored_up == 0 && state->n_reached > 0;
@@ -393,6 +395,7 @@ void reach_update(struct reach *reach, const struct reach_facts *facts, struct f
     health_note_stored(facts->health, facts->record);
     update_standby_probe(reach, facts, is_outdated, &summary);
     reach->is_cut = summary.cut.n_active > 0;
+    reach->is_cut_from_all = reach->is_cut && !summary.has_way;
     reach->lacks_port = false;
     reach->reaches_all = reach->was_asked && !reach->is_cut && !summary.has_unreached_port;
     if (is_taken && summary.down.n_active > 0) {
@@ -418,6 +421,7 @@ void reach_stop(struct reach *reach)
     reach->unfit_us = 0;
     reach->is_waiting = false;
     reach->is_cut = false;
+    reach->is_cut_from_all = false;
     reach->lacks_port = false;
     reach->reaches_all = false;
     reach->was_asked = false;

@@ -18,8 +18,9 @@ struct reach {
         arp_backend; /* Set by the owner: a backend that takes the address on the link, or zero. */
 
     /* Read-only. */
-    bool is_waiting; /* Time alone will change the finding. */
-    bool is_cut;     /* The kernel has no working route to the backends of some port. */
+    bool is_waiting;      /* Time alone will change the finding. */
+    bool is_cut;          /* The kernel has no working route to the backends of some port. */
+    bool is_cut_from_all; /* The same for each target. */
     /* The node has the address, and reaches no backend of some port. Unlike the finding, this
      * doesn't wait for the store. */
     bool lacks_port;

@@ -537,15 +537,17 @@ static unsigned count_heard(const struct node *node, unsigned link)
 static const char *find_unchecked_refusal(const struct node *node, const struct address *address,
                                           const struct node *hop)
 {
+    if (wire_port(hop, address->link)->is_unplugged) {
+        return NULL;
+    }
     if (!is_confirmed(hop) && !world.has_whole_routes && watch_revision(hop) > 0 &&
         store_at(watch_revision(hop))->records[address->index].holder.member_id == hop->id &&
         exports_get_rank(hop, address) == OFFER_STANDBY) {
         return "refusal: no leader, and the holder of an address without checks stays a standby";
     }
     /* Only hellos tell, and those go to no backends on the usual uplink. */
-    if (!wire_port(hop, address->link)->is_unplugged &&
-        (address->link == 0 || !is_confirmed(node) ||
-         count_heard(node, address->link) <= count_heard(hop, address->link))) {
+    if (address->link == 0 || !is_confirmed(node) ||
+        count_heard(node, address->link) <= count_heard(hop, address->link)) {
         return "refusal: no checks, and nothing shows which link to the backends is dead";
     }
     return NULL;
