@@ -148,6 +148,20 @@ static bool is_fit(const struct assignment_member *member, const struct assignme
     return !member->lease->body.omits_unfit && !says_unfit(member->lease, subject);
 }
 
+/* True: no router learns of SUBJECT from HOLDER, which may be NULL. So the clients are at the standbys
+ * already, and a move can wait. */
+static bool is_unannounced(const struct assignment_member *holder,
+                           const struct assignment_subject *subject)
+{
+    bool is = holder != NULL && holder->lease != NULL && !holder->is_evacuated &&
+              !misreads(holder, subject);
+
+    for (size_t i = 0; is && i < subject->n_addresses; i++) {
+        is = lease_is_unannounced(holder->lease, &subject->addresses[i]);
+    }
+    return is;
+}
+
 bool assignment_has_fault(const struct assignment_member *member, const struct ip *address)
 {
     return member->standing == STANDING_SERVING && (!takes_address(member->lease, address, false) ||
@@ -306,6 +320,11 @@ struct assignment assignment_decide(struct assignment_member *members, size_t n_
     taker = taker != NULL ? taker : find_taker(members, n_members, subject);
     /* A member that hasn't seen the fault yet only seems to be fit. */
     if (is_unfit && !must_move && taker != NULL && taker->is_behind) {
+        return current;
+    }
+    /* The members report the loss of a shared uplink one by one, and its repair, too. */
+    if (taker != NULL && is_unannounced(holder, subject) &&
+        !(holder->is_steady && taker->is_steady)) {
         return current;
     }
     if (taker == NULL && (holder == NULL || holder->standing == STANDING_LEAVING)) {

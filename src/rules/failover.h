@@ -25,7 +25,7 @@
 #define LEASE_FRESH_MS FAILOVER_SILENT_MS
 
 #define LEASE_FAILING_MS 3000  /* For a holder that says on the link that its clients fail. */
-#define LEASE_STEADY_MS  10000 /* Until addresses return to a member that they prefer. */
+#define LEASE_STEADY_MS  10000 /* Until a move that no client waits for. */
 #define LEASE_EXPIRY_MS  15000 /* Without evidence from the link. */
 
 /* After this time the leader has the news of each member that it takes for serving. */

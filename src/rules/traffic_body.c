@@ -80,12 +80,20 @@ static int check_offers(struct lease *lease, struct arena *arena, struct error *
     return ERROR_NONE;
 }
 
-bool lease_is_unfit(const struct lease *lease, const struct ip *address)
+bool lease_is_unannounced(const struct lease *lease, const struct ip *address)
 {
     for (size_t i = 0; i < lease->n_unannounced; i++) {
         if (ip_subnet_contains(&lease->unannounced[i], address)) {
             return true;
         }
+    }
+    return false;
+}
+
+bool lease_is_unfit(const struct lease *lease, const struct ip *address)
+{
+    if (lease_is_unannounced(lease, address)) {
+        return true;
     }
     return lease->n_unfit > 0 &&
            (lease->unfit[0].family == 0 || bsearch(address, lease->unfit, lease->n_unfit,

@@ -55,6 +55,9 @@ MUST_CHECK int traffic_body_unstored(struct json_t *answer, struct arena *arena,
                                      struct unstored_health *ret_unstored, bool *ret_is_complete,
                                      struct error *error);
 
+/* True: LEASE says that no router learns of ADDRESS. */
+bool lease_is_unannounced(const struct lease *lease, const struct ip *address);
+
 /* True: LEASE has a finding of the severity unfit that concerns ADDRESS, or says that no router learns
  * of ADDRESS. */
 bool lease_is_unfit(const struct lease *lease, const struct ip *address);

@@ -365,7 +365,8 @@ static void write_next(struct assigner *a, uint64_t now_us)
     if (a->writes || !has_gathered) {
         return;
     }
-    a->must_sweep |= leases_judge_steady(&a->leases, now_us) && a->ties.has_prefer;
+    a->must_sweep |= leases_judge_steady(&a->leases, now_us) &&
+                     (a->ties.has_prefer || leases_have_unannounced(leases));
     if (!a->sweeps && (a->must_sweep || (is_warm && !queue_empty(&a->waiting)))) {
         begin_sweep(a, is_warm);
     }

@@ -159,8 +159,6 @@ bool leases_judge(struct leases *leases, uint64_t now_us)
         struct leases_entry *entry = &leases->entries[i];
         enum standing standing = assignment_judge(&table, &slots[i], now_us);
 
-        entry->unsteady_us = standing != STANDING_SERVING ? now_us : entry->unsteady_us;
-
         /* The others report only on holders. So the evidence ends with the last move, but only a
          * lease ends the loss. */
         if (standing == entry->standing ||
@@ -176,6 +174,7 @@ bool leases_judge(struct leases *leases, uint64_t now_us)
                       LOG_TEXT("reason", failure[0] != '\0' ? failure : "lbtrafficd is silent"));
         }
         entry->standing = standing;
+        entry->unsteady_us = now_us;
         has_changed |= standing != STANDING_KEEPING;
     }
     return has_changed;
@@ -187,13 +186,23 @@ bool leases_judge_steady(struct leases *leases, uint64_t now_us)
 
     for (size_t i = 0; i < leases->n_entries; i++) {
         struct leases_entry *entry = &leases->entries[i];
-        bool is_steady = entry->standing == STANDING_SERVING &&
-                         now_us >= entry->unsteady_us + LEASE_STEADY_MS * UINT64_C(1000);
+        bool is_steady =
+            entry->has_lease && now_us >= entry->unsteady_us + LEASE_STEADY_MS * UINT64_C(1000);
 
         has_news |= is_steady && !entry->is_steady;
         entry->is_steady = is_steady;
     }
     return has_news;
+}
+
+bool leases_have_unannounced(const struct leases *leases)
+{
+    for (size_t i = 0; i < leases->n_entries; i++) {
+        if (leases->entries[i].has_lease && leases->entries[i].lease.n_unannounced > 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool leases_are_complete(const struct leases *leases)
@@ -273,7 +282,10 @@ struct assignment_member *leases_copy(const struct leases *leases, struct arena 
         members[i].stand_in_id = find_stand_in(leases, entry->member_id);
         members[i].is_outdated = entry->has_lease && entry->lease.body.level < LEASE_LEVEL;
         members[i].is_too_old = entry->has_lease && entry->lease.body.level < LEASE_LEVEL_MIN;
-        if (entry->standing == STANDING_SERVING) {
+        /* A member without any working route is lost. */
+        if (entry->standing == STANDING_SERVING ||
+            (entry->standing == STANDING_LOST && entry->has_lease &&
+             entry->lease.n_unannounced > 0)) {
             members[i].lease = copy_lease(&entry->lease, arena);
             if (members[i].lease == NULL) {
                 return NULL;

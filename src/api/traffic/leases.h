@@ -13,7 +13,7 @@ struct leases_entry {
     uint64_t renewed_us;
     uint64_t starting_us;   /* See struct lease_slot. */
     enum standing standing; /* At the last leases_judge(). */
-    uint64_t unsteady_us;   /* When it last didn't serve, or changed what it can serve. */
+    uint64_t unsteady_us;   /* When its standing, or what it can serve, last changed. */
     bool is_steady;         /* At the last leases_judge_steady(). */
 };
 
@@ -53,6 +53,9 @@ bool leases_judge(struct leases *leases, uint64_t now_us);
 
 /* Updates IS_STEADY, after leases_judge(). True: a member has become steady. */
 bool leases_judge_steady(struct leases *leases, uint64_t now_us);
+
+/* True: some member says that no router learns of one of its routes. */
+bool leases_have_unannounced(const struct leases *leases);
 
 /* True: each member has sent a lease. */
 bool leases_are_complete(const struct leases *leases);

@@ -308,6 +308,9 @@ static void note(const struct fault *fault, int n_faults)
           : fault->link == 0 ? "; eth0"
                              : "; eth1");
     rules_note_change();
+    if (fault->is_harmless && fault->node == NULL) {
+        rules_note_shared_loss();
+    }
     if (fault->kind >= FRAMES_LOST && fault->kind <= FRAMES_REPEATED) {
         rules_note_bad_frames(fault->link);
     } else if (fault->kind >= SPLIT && fault->kind < FRAMES_LOST) {
@@ -328,7 +331,9 @@ static void begin(struct fault fault)
     bool is_first = fault.end_ms == NEVER && rules_are_calm();
 
     if (n_active < ACTIVE_MAX && find(fault.kind, fault.node, fault.link) == NULL) {
-        world_count(fault.is_harmless ? "harmless restarts and stalls" : kinds[fault.kind].name);
+        world_count(!fault.is_harmless   ? kinds[fault.kind].name
+                    : fault.node == NULL ? "harmless losses of a shared uplink"
+                                         : "harmless restarts and stalls");
         active[n_active++] = fault;
         note(&fault, 1);
         if (is_first &&
@@ -427,8 +432,10 @@ void faults_begin_harmless(void)
 
     if (world.n_uplinks > 0 && random_percent(25)) {
         fault.kind = ROUTING_KILLED;
+    } else if (world.n_uplinks == 1 && world.has_cluster_link && random_percent(50)) {
+        fault.kind = (enum kind)RANDOM_OF(SWITCH_OFF, ROUTER_WITHOUT_BGP);
     }
-    fault.node = choose_node();
+    fault.node = kinds[fault.kind].scope == OF_NODE ? choose_node() : NULL;
     fault.end_ms = world.now_ms + 1 +
                    random_below(fault.kind == STALL ? get_harmless_stall_ms() : RESTART_MS_MAX);
     if (rules_are_calm()) {

@@ -37,6 +37,7 @@
 static struct judge {
     uint64_t changed_ms;
     bool expects_quick_failover;
+    uint64_t shared_loss_until_ms;
     uint64_t bad_frames_ms[LINKS_MAX];
     int n_faults[NODES_MAX];
     uint64_t excused_until_ms[NODES_MAX];
@@ -106,7 +107,8 @@ static bool has_faulty_node(void)
 
 bool rules_are_calm(void)
 {
-    return world.now_ms >= judge.changed_ms + CALM_MS && !has_faulty_node();
+    return world.now_ms >= judge.changed_ms + CALM_MS &&
+           world.now_ms >= judge.shared_loss_until_ms && !has_faulty_node();
 }
 
 /* Returns a bit for each address that traffic.with connects to ADDRESS in STATE, and for itself. */
@@ -135,6 +137,16 @@ void rules_allow_moves(const struct address *address)
 {
     FOR_GROUP(i, store_head(), address) {
         judge.addresses[i->index].ordered_until_ms = world.now_ms + AFTER_ORDER_MS;
+    }
+}
+
+void rules_note_shared_loss(void)
+{
+    judge.shared_loss_until_ms = world.now_ms + AFTER_ORDER_MS;
+    FOR_ADDRESSES(address) {
+        if (address->network != NETWORK_BGP) {
+            rules_allow_moves(address);
+        }
     }
 }
 
@@ -707,6 +719,8 @@ static void check_kept(const struct address *address)
     } else if (holder != *keeper) {
         world_fail("needless move: the leader has taken %s from %s", address->text,
                    (*keeper)->name);
+    } else if (world.now_ms < judge.shared_loss_until_ms) {
+        return;
     } else if (!kernel_serves(holder, address)) {
         world_fail("needless move: %s has given up %s", holder->name, address->text);
     } else if (is_routed_away(holder, address)) {

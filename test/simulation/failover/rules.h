@@ -21,6 +21,9 @@ void rules_count_faults(const struct node *node, int n);
 /* An order may move ADDRESS, and those that are tied to it. */
 void rules_allow_moves(const struct address *address);
 
+/* All nodes lose their only uplink at once, or get it back. No address behind BGP may move for that. */
+void rules_note_shared_loss(void);
+
 /* True: no node has had a fault lately, and nothing has changed for some seconds. */
 bool rules_are_calm(void);
 

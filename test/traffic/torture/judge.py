@@ -241,15 +241,15 @@ class Judge:
                     f"{self.promised_until - start:.1f} s, and the margin is {self.margin_s} s",
                     stall)
 
-    def check_circle(self, path, address, since, max_returns):
+    def check_circle(self, path, address, since):
         """PATH has the holders of ADDRESS after SINCE. Returns whether it is a circle."""
-        if len(path) - len(set(path)) <= max_returns:
+        if len(path) - len(set(path)) <= 1:
             return False
         self.excuse(f"{address} moves in circles: {', '.join(path)}",
                     self.excuses.for_move(since, time.time(), address))
         return True
 
-    def await_agreement(self, promise_s, move_s, hold_s, max_returns):
+    def await_agreement(self, promise_s, move_s, hold_s):
         """Returns the seconds until the first of the rounds without a complaint that last HOLD_S.
 
         Raises Violation if those haven't begun in time, or if an address circles. If a stall
@@ -270,7 +270,7 @@ class Judge:
             complaints = self.look(began)
             for address, old, new in self.find_moves():
                 left[address].append(old)
-                if self.check_circle([*left[address], new], address, since[address], max_returns):
+                if self.check_circle([*left[address], new], address, since[address]):
                     del left[address]
                     since[address] = time.time() + RECORDED_S
             if complaints:

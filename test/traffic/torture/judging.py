@@ -116,16 +116,7 @@ def test_a_wrong_status(expected, last, stalls):
 def test_a_circle(expected, n_holders, stalls):
     judge = make_judge(stalls, {ADDRESS: 9})
     path = ["n1", "n2", "n1", "n2"][:n_holders]
-    assert find_outcome(judge, lambda: judge.check_circle(path, ADDRESS, 0, 1)) == expected
-
-
-@pytest.mark.parametrize("ports, expected", [
-    ([("n1", "left"), ("n2", "left"), ("r1", "left")], 2),
-    ([("n1", "left"), ("r1", "left")], 1),
-    ([("n1", "management"), ("n2", "management")], 1)])
-def test_only_the_repair_of_a_shared_uplink_allows_a_second_return(ports, expected):
-    layout = types.SimpleNamespace(nodes=("n1", "n2"), uplinks=(("r1", "left"),))
-    assert torture.find_max_returns(layout, {("port", *port) for port in ports}) == expected
+    assert find_outcome(judge, lambda: judge.check_circle(path, ADDRESS, 0)) == expected
 
 
 def test_a_stand_in_is_a_move(tmp_path):

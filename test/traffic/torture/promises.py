@@ -100,13 +100,3 @@ def find_promise(network, knowledge, before):
     if any(record.preferred for record in records):  # The return is a move, too.
         seconds = max(seconds, PREFERRED_S + MOVE_S)
     return seconds
-
-
-def find_max_returns(layout, repaired):
-    """Returns how often an address may come back to a node that it has left in this step.
-
-    After a short loss of an uplink that several nodes share, their sessions may still end and begin
-    again. That is a second fault of each of them, and the leader hears of them one by one.
-    """
-    links = [fact[2] for fact in repaired if fact[0] == "port" and fact[1] in layout.nodes]
-    return 1 + any(links.count(link) > 1 for _, link in layout.uplinks)

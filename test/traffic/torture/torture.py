@@ -22,7 +22,7 @@ from lab import Failure, running_lab  # noqa: E402
 from lasting import Lasting  # noqa: E402
 from layout import CHECKS, KINDS, SETUPS, SOURCES, UPLINKS, draw_layout  # noqa: E402
 from network import Network  # noqa: E402
-from promises import find_max_returns, find_promise  # noqa: E402
+from promises import find_promise  # noqa: E402
 from scenarios import note_passed, note_void, repeat_if_void  # noqa: E402
 from stalls import Stalls  # noqa: E402
 
@@ -144,11 +144,10 @@ class Trial:
 
     def settle(self, kind, hold_s):
         promise_s = find_promise(self.network, self.judge.knowledge, self.broken)
-        max_returns = find_max_returns(self.layout, self.broken - self.network.model.broken)
         self.broken = set(self.network.model.broken)
         self.network.missed_move &= self.broken
         move_s = find_promise(self.network, self.judge.knowledge, self.broken)
-        delay_s = self.judge.await_agreement(promise_s, move_s, hold_s, max_returns)
+        delay_s = self.judge.await_agreement(promise_s, move_s, hold_s)
         check = self.judge.check
         print(f"         agreed after {delay_s:.1f} s of {promise_s:.0f} s; status --check "
               f"{'has nobody to ask' if not check else 'fails' if check.returncode else 'passes'}",
