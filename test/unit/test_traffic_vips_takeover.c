@@ -343,8 +343,7 @@ static void test_a_stand_in_hands_over_only_its_whole_group(void **state)
     hear_of(VIP, 3, FRAME_HANDOVER, "");
     hear_of(GATEWAY, 3, FRAME_HANDOVER, "");
     hear_of(VIP, 3, FRAME_HANDOVER, NULL);
-    hear_of(GATEWAY, 3, FRAME_HANDOVER, NULL);
-    finish_commit(NULL, "at once stand in " VIP "\nat once stand in " GATEWAY " eth1\n");
+    finish_commit(NULL, "at once stand in " GATEWAY " eth1\nat once stand in " VIP "\n");
 }
 
 static void test_a_request_counts_only_for_its_sender(void **state)

@@ -307,7 +307,8 @@ static void judge_other(struct reach *reach, const struct reach_facts *facts,
 static void note_loss(struct reach *reach, const struct reach_facts *facts)
 {
     reach->unfit_us = 0;
-    reach->has_failed |= facts->handover == HANDOVER_REQUESTED && !reach->is_cut;
+    reach->has_failed |=
+        facts->handover == HANDOVER_REQUESTED && reach->lacks_port && !reach->is_cut;
     if (reach->has_failed && reach->n_losses++ > 0) {
         reach->barred_us =
             facts->now_us + (BARRED_US << 2 * MIN(reach->n_losses - 2, BARRED_STEPS_MAX));

@@ -33,11 +33,16 @@ void ties_gather(struct vips *vips, struct tie_facts (*describe)(const struct vi
             struct vip_tie *joined = find_root(&i->tie);
 
             joined->parent = root;
+            root->facts.is_tied = true;
             root->facts.is_refused |= joined->facts.is_refused;
             root->facts.is_unfit |= joined->facts.is_unfit;
             root->facts.is_taken |= joined->facts.is_taken;
             root->facts.pulls |= joined->facts.pulls;
             root->facts.would_stay |= joined->facts.would_stay;
+            root->facts.is_offered |= joined->facts.is_offered;
+            root->facts.fails |= joined->facts.fails;
+            root->facts.is_apart |= joined->facts.is_apart;
+            root->facts.has_lower |= joined->facts.has_lower;
         }
     }
 }

@@ -10,6 +10,7 @@ struct vips;
 
 /* What holds for some address of a group. */
 struct tie_facts {
+    bool is_tied;    /* Its record has the key. */
     bool is_refused; /* This node can't serve the address. */
     bool is_unfit;
     bool is_taken; /* This node stands in for the address, because its holder is silent. */
@@ -17,6 +18,10 @@ struct tie_facts {
     /* Another machine has the address, or is about to. The address would stay there if the rest of
      * its group were handed over to this node. */
     bool would_stay;
+    bool is_offered; /* A request for the address has just come, and its checks pass here. */
+    bool fails;      /* This node has the address, and its clients fail. */
+    bool is_apart;   /* Another stand-in has the address, and answers. */
+    bool has_lower;  /* IS_APART, and that stand-in has a lower member's id than this node. */
 };
 
 /* Embedded in struct vip, and zeroed at first. All members are private. */

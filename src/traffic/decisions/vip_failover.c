@@ -225,13 +225,37 @@ static bool passes(const struct vip *vip)
     return vip->floating != NULL ? floats_passes(vip) : vip->reach.reaches_all;
 }
 
+static bool fails(const struct vip *vip)
+{
+    if (vip->floating != NULL) {
+        return vip_is_wanted(vip) && floats_fails(vip) && vip->conflict_check.usage == USAGE_SERVED;
+    }
+    return vip_is_answered(vip) && vip->reach.lacks_port;
+}
+
+/* A pulled load balancer would be pulled again after its hand-over, unless the whole group leaves. */
+bool vip_failover_wants_successor(const struct vip *vip)
+{
+    return (fails(vip) && (vip->floating != NULL || !vip->failover.is_pulled)) ||
+           (vip->failover.leaves_with_group && vip_is_answered(vip) && !vip->is_assigned &&
+            vip->vips->n_tied > 0);
+}
+
+static bool is_asked_and_passes(const struct vip *vip)
+{
+    return vip->handover.state == HANDOVER_ASKED && passes(vip);
+}
+
 static struct tie_facts describe(const struct vip *vip)
 {
     const struct liveness_group *group = vip->monitored.group;
     struct tie_facts facts = {
+        .is_tied = vip->tie.with.family != 0,
         .is_refused = vip->refusal != NULL,
         .is_unfit = is_unfit(&vip->findings) || is_unfit(&vip->vips->findings.all),
         .is_taken = vip_stands_in(vip) && !vip->failover.is_pulled,
+        .is_offered = vip->failover.is_offered,
+        .fails = fails(vip),
     };
     struct silence silence;
 
@@ -244,7 +268,10 @@ static struct tie_facts describe(const struct vip *vip)
                       silence.daemon_ms >= FAILOVER_PULL_MS && !silence.line.is_isolated;
     } else if (vip->failover.successor != 0) {
         /* Nobody pulls from a stand-in, so the stand-in must hand each address over. */
-        facts.would_stay = vip->handover.state != HANDOVER_ASKED || !passes(vip);
+        facts.would_stay = !is_asked_and_passes(vip);
+        facts.is_apart =
+            get_silence(vip->vips, group, &silence) && silence.daemon_ms < FAILOVER_SILENT_MS;
+        facts.has_lower = facts.is_apart && vip->failover.successor < vip->vips->member_id;
     } else {
         facts.would_stay =
             get_silence(vip->vips, group, &silence) && silence.daemon_ms >= FALLING_SILENT_MS;
@@ -287,20 +314,28 @@ void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
     vips->failovers.has_offers |= s->is_offered;
 }
 
-/* A floating address has a refusal where its service fails. A load balancer has only findings. */
-static bool would_serve(struct vip *vip)
+/* All requested addresses of a group are taken at once, or the sender would keep the rest. */
+static bool takes_over(struct vip *vip)
 {
     struct tie_facts facts = vip->vips->n_tied > 0 ? ties_get(vip) : describe(vip);
 
-    return !facts.is_refused && (vip->floating != NULL || (!facts.is_unfit && !facts.would_stay));
+    if (!facts.is_offered || facts.is_refused || !is_asked_and_passes(vip)) {
+        return false;
+    }
+    /* A floating address has a refusal where its service fails, and pulls its group from a holder. */
+    return (vip->floating != NULL && vip->failover.successor == 0) ||
+           (!facts.is_unfit && !facts.would_stay);
 }
 
 /* If several nodes take the address, their contest leaves one of them. */
 static void grant(struct vip *vip)
 {
+    const char *reason = vip->floating != NULL ? "Its service fails the health check"
+                                               : "That node reaches no backend of a port";
+    bool is_group = vip->failover.successor != 0 && vip->vips->n_tied > 0 && ties_get(vip).is_tied;
+
     take_from(vip, vip->monitored.group->key.member_id,
-              vip->floating != NULL ? "Its service fails the health check"
-                                    : "That node reaches no backend of a port");
+              is_group ? "That stand-in gives up the group of tied addresses" : reason);
     vip->failover.is_urgent = true;
     vip->failover.is_handed_over = !vip->is_assigned;
     vip->conflict_check.usage = USAGE_SERVED;
@@ -320,21 +355,21 @@ void vip_failover_grant(struct vips *vips)
     for (const struct liveness_group *i = vips->liveness.groups; i != NULL; i = i->next) {
         for (struct queue *k = i->addresses.next; k != &i->addresses; k = k->next) {
             struct vip *vip = queue_object(k, struct vip, monitored.in_group);
-            bool is_offered = vip->failover.is_offered;
 
-            vip->failover.is_offered = false;
-            if (is_offered && !vip_is_wanted(vip) && would_serve(vip)) {
+            if (!vip_is_wanted(vip) && takes_over(vip)) {
                 grant(vip);
             }
+            vip->failover.is_offered = false;
         }
     }
 }
 
 void vip_failover_on_handover_taken(struct vip *vip, const struct frame *frame)
 {
-    yield(vip, frame,
-          vip->floating != NULL ? "The service of this node fails the health check"
-                                : "This node reaches no backend of a port");
+    const char *reason = vip->floating != NULL ? "The service of this node fails the health check"
+                                               : "This node reaches no backend of a port";
+
+    yield(vip, frame, fails(vip) ? reason : "This node gives up the group of tied addresses");
 }
 
 /* An evacuated node is the last resort. That node's own service may be stopped for the
@@ -376,6 +411,14 @@ static void consider(struct vips *vips, const struct liveness_group *group,
     }
 }
 
+/* Nobody pulls from a stand-in, so it must hand over all that it has of a group. Two takers may have
+ * split a group. It then goes to the lower member's id, unless that member couldn't serve all of it. */
+static bool gives_up_group(const struct vips *vips, struct tie_facts facts)
+{
+    return facts.fails || (facts.is_apart && (facts.has_lower || facts.is_refused ||
+                                              facts.is_unfit || !vips_is_willing(vips)));
+}
+
 /* The holder may still answer for a tied address on another link. If the holder has a leader, the
  * leader moves both addresses. */
 static void follow_ties(const struct liveness_group *group, const struct silence *silence)
@@ -387,7 +430,12 @@ static void follow_ties(const struct liveness_group *group, const struct silence
         struct vip *vip = queue_object(i, struct vip, monitored.in_group);
         struct vip_failover *s = &vip->failover;
         struct tie_facts facts = ties_get(vip);
+        bool leaves = vip_stands_in(vip) && gives_up_group(vip->vips, facts);
 
+        if (leaves != s->leaves_with_group) {
+            s->leaves_with_group = leaves;
+            vips_mark(vip);
+        }
         if (s->is_pulled && !facts.is_taken) {
             stop_standing_in(vip, "The address to which it is tied has left");
             vips_mark(vip);

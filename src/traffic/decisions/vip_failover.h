@@ -18,6 +18,7 @@ struct vip_failover {
     bool is_pulled;
 
     /* Private. */
+    bool leaves_with_group; /* This stand-in gives up the group of traffic.with. */
     bool is_offered;     /* Until vip_failover_grant(): a request has come, and the checks pass. */
     bool is_handed_over; /* So a holder that lives doesn't answer for the address. */
     bool has_spoken;     /* See liveness_set(). */
@@ -58,6 +59,9 @@ void vip_failover_watch(struct vip *vip, const struct catalog_record *record,
 /* For the link's callbacks with these names. The caller marks VIP if the second returns true. */
 void vip_failover_on_yielded(struct vip *vip, const struct frame *frame);
 bool vip_failover_on_usage(struct vip *vip, const struct frame *frame);
+
+/* True: another node should take VIP from this one, even without a leader. */
+bool vip_failover_wants_successor(const struct vip *vip);
 
 /* With FRAME, another daemon asks for a hand-over of the address of VIP. May mark VIP. */
 void vip_failover_on_handover(struct vip *vip, const struct frame *frame);

@@ -581,14 +581,10 @@ static void update_floating(struct vip *vip, struct facts *facts)
     }
 }
 
-/* A pulled load balancer would be pulled again after its hand-over. */
 static void update_handover(struct vip *vip, const struct facts *facts)
 {
-    bool fails = facts->is_floating
-                     ? floats_fails(vip) && vip->conflict_check.usage == USAGE_SERVED
-                     : vip_is_answered(vip) && vip->reach.lacks_port && !vip->failover.is_pulled;
     const struct interface *interface =
-        fails && facts->is_mine && facts->has_interface
+        vip_failover_wants_successor(vip) && facts->is_mine && facts->has_interface
             ? link_find_place(vip->vips->link, &vip->address, facts->route->parent)
             : NULL;
 

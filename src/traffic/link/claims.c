@@ -351,6 +351,12 @@ bool claims_contest(struct claims *claims, struct claim *claim, const struct fra
 {
     bool loses_tie;
 
+    /* The answer to a ping may be older than this node's announcement, to which its sender yields. A
+     * sender that keeps the address meets the announcement itself. */
+    if (frame->is_private && frame->is_unicast && frame->kind == FRAME_CLAIM &&
+        claim->is_stand_in && (claim->step == CLAIM_ANNOUNCE || claim->step == CLAIM_REPEAT_SOON)) {
+        return true;
+    }
     if (frame->is_private) {
         return compare_priorities(claims, claim, frame, contest, now_us);
     }

@@ -61,6 +61,7 @@ enum kind {
     ROUTER_WITHOUT_BGP,
     SWITCH_OFF,
     PORT_FILTERED,
+    STORES_KILLED,
     GATEWAY_IGNORES,
     DEFAULT_ROUTE_DELETED,
     N_KINDS,
@@ -117,6 +118,7 @@ static const struct {
     [ROUTER_WITHOUT_BGP] = {"fault: router ends all sessions", OF_LINK, BGP, 5, false},
     [SWITCH_OFF] = {"fault: no node has a carrier", OF_LINK, BGP, 5, false},
     [PORT_FILTERED] = {"fault: switches drop a listen port", OF_ALL, BGP, 8, false},
+    [STORES_KILLED] = {"fault: each lbstated killed", OF_ALL, ANY, 0, false},
     /* lbtrafficd moves no address for these, so they are off. */
     [GATEWAY_IGNORES] = {"fault: gateway ignores a node", OF_PORT, ANY, 0, false},
     [DEFAULT_ROUTE_DELETED] = {"fault: default route deleted", OF_NODE, ANY, 0, false},
@@ -186,9 +188,9 @@ static void apply_to_power(struct node *node)
 static void apply_to_lbstated(struct node *node)
 {
     struct member *member = &replicas.members[node->index];
+    bool is_killed = has(STORE_KILLED, node) || has(STORES_KILLED, NULL);
 
-    if (node->lbstated.runs &&
-        (has(STORE_KILLED, node) || has(STORE_EMPTIED, node) != member->is_emptied)) {
+    if (node->lbstated.runs && (is_killed || has(STORE_EMPTIED, node) != member->is_emptied)) {
         end_lbstated(node);
     }
     *member = (struct member){.is_emptied = has(STORE_EMPTIED, node),
@@ -197,7 +199,7 @@ static void apply_to_lbstated(struct node *node)
                               .cannot_be_called = has(STORE_CANNOT_BE_CALLED, node),
                               .loses_answers = has(STORE_LOSES_ANSWERS, node),
                               .is_slow = has(STORE_SLOW, node)};
-    if (node->has_power && !node->lbstated.runs && !has(STORE_KILLED, node)) {
+    if (node->has_power && !node->lbstated.runs && !is_killed) {
         lbstated_start(node);
     }
     node->lbstated.is_frozen = node->lbstated.runs && has(STORE_FROZEN, node);
@@ -298,8 +300,8 @@ static bool has_daemons_at_both_switches(unsigned link)
 static void note(const struct fault *fault, int n_faults)
 {
     bool has_link = (kinds[fault->kind].scope & OF_LINK) != 0;
-    bool allows_moves =
-        !fault->is_harmless && kinds[fault->kind].scope != OF_ALL && fault->kind != BOND_LINK_DOWN;
+    bool allows_moves = !fault->is_harmless && fault->kind != BOND_LINK_DOWN &&
+                        (kinds[fault->kind].scope != OF_ALL || fault->kind == STORES_KILLED);
 
     TRACE("== %s%s%s%s%s%s", n_faults > 0 ? "" : "end of ", fault->is_harmless ? "harmless " : "",
           kinds[fault->kind].name, fault->node == NULL ? "" : "; ",
@@ -367,6 +369,9 @@ static enum kind choose_kind(void)
 {
     unsigned n_kinds = N_KINDS;
 
+    if (world.has_one_group && random_percent(70)) {
+        return (enum kind)RANDOM_OF(POWER_OFF, BACKENDS_FILTERED, BACKENDS_FILTERED, SERVICE_FAILS);
+    }
     while (!is_possible((enum kind)(n_kinds - 1))) {
         n_kinds--;
     }
@@ -412,6 +417,11 @@ void faults_begin_one(void)
         fault.end_ms = world.now_ms + 1 + random_below(BURST_MS_MAX);
     }
     begin(fault);
+}
+
+void faults_kill_stores(void)
+{
+    begin((struct fault){.kind = STORES_KILLED, .end_ms = NEVER});
 }
 
 static unsigned get_harmless_stall_ms(void)

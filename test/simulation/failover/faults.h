@@ -9,6 +9,9 @@ void faults_reset(void);
 
 void faults_begin_one(void);
 
+/* Begins the fault that no lbstated runs. */
+void faults_kill_stores(void);
+
 /* False: there is no fault. */
 bool faults_end_one(void);
 

@@ -15,11 +15,11 @@ trace() {
 
 report=$("$simulate" --seeds 500) || fail "$report"
 echo "$report"
-[ "$(echo "$report" | grep -c ' fault: ')" = 38 ] || fail "not each fault has happened"
+[ "$(echo "$report" | grep -c ' fault: ')" = 39 ] || fail "not each fault has happened"
 [ "$(echo "$report" | grep -c ' order: ')" = 9 ] || fail "not each order was given"
 
 # These seeds have found faults, or need rules of the protocol, that the first ones don't.
-rare="8192 8308 16000 22950 35133 35777 51061 56329 68557 79611 19125 6904 703 1199"
+rare="8192 8308 16000 22950 35133 35777 51061 56329 68557 79611 19125 6904 703 1199 701"
 for seed in $rare; do
     report=$("$simulate" --seed "$seed") || fail "$report"
 done

@@ -152,6 +152,9 @@ static void run_seed(uint64_t seed)
         run_for(12000); /* Then the addresses must stay where they are. */
     }
     for (unsigned n = 1 + random_below(3); n > 0 && !world.has_failed; n--) {
+        if (world.has_one_group) {
+            faults_kill_stores();
+        }
         run_episode();
     }
     while (!world.has_failed && faults_end_one()) {

@@ -42,6 +42,10 @@ static void create(const struct address *address)
 
     choose_keys(address, &record);
     record.has_wrong_backend = !address->is_floating && random_percent(15);
+    if (world.has_one_group) {
+        record =
+            (struct record){.exists = true, .with = address->index > 0 ? world.addresses : NULL};
+    }
     write_record("order: create", address, record);
     rules_allow_moves(address);
 }

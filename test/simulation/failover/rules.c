@@ -408,6 +408,15 @@ static bool has_serving_member(const struct address *address)
     return has_any;
 }
 
+/* True: NODE, which may be NULL, is the holder by its own records, but not by KNOWN. */
+static bool has_missed_move(const struct node *node, const struct state *known,
+                            const struct address *address)
+{
+    return node != NULL && watch_revision(node) > 0 &&
+           known->records[address->index].holder.member_id != node->id &&
+           store_at(watch_revision(node))->records[address->index].holder.member_id == node->id;
+}
+
 /* The deliberate refusals of the protocol. Returns why NODE, which could serve ADDRESS, doesn't take it
  * from HOLDER. That is NULL if no node answers the router. NULL: nothing stands against it. */
 static const char *find_refusal(const struct node *node, const struct address *address,
@@ -449,9 +458,8 @@ static const char *find_refusal(const struct node *node, const struct address *a
         if (!can_serve(node, tied) || (tied != address && holder != NULL && has_dead_port(tied))) {
             return "refusal: the node can't serve a tied address";
         }
-        if (!is_confirmed(node) && holder != NULL && tied != address &&
-            known->records[tied->index].holder.member_id != holder->id && passes(holder, tied)) {
-            return "refusal: no leader, and the stand-in serves a tied address";
+        if (!is_confirmed(node) && tied != address && has_missed_move(holder, known, tied)) {
+            return "refusal: no leader, and a former holder has missed the move of a group";
         }
     }
     return NULL;
@@ -503,6 +511,38 @@ static void check_served(const struct address *address)
     }
     *served_ms = world.now_ms;
     count_refusal(address, refusal);
+}
+
+/* True: NODE is on the links of the group of ADDRESS, and the protocol lets it take all of that. */
+static bool may_take_group(const struct node *node, const struct address *address,
+                           const struct node *from)
+{
+    bool may = watch_revision(node) == store_head()->revision;
+
+    FOR_GROUP(tied, store_head(), address) {
+        may = may && tied->network != NETWORK_BGP && can_serve(node, tied) &&
+              find_refusal(node, tied, from) == NULL &&
+              wire_connects(wire_port(node, tied->link), wire_port(from, tied->link));
+    }
+    return may;
+}
+
+static void check_together(const struct address *address)
+{
+    const struct node *node = find_answerer(wire_router(address->link), address);
+
+    if (node == NULL || store_record(address)->with == NULL) {
+        return;
+    }
+    FOR_GROUP(tied, store_head(), address) {
+        const struct node *other = find_answerer(wire_router(tied->link), tied);
+
+        if (other != NULL && other != node && may_take_group(node, address, other) &&
+            may_take_group(other, address, node) && is_overdue(judge.changed_ms, SERVED_MS)) {
+            world_fail("split group: %s has %s, and %s has %s", node->name, address->text,
+                       other->name, tied->text);
+        }
+    }
 }
 
 /* -- Behind BGP ------------------------------------------------------------ */
@@ -779,6 +819,7 @@ bool rules_check(void)
         }
         if (address->network != NETWORK_BGP) {
             check_one_holder(address);
+            check_together(address);
             for (unsigned i = 0; i < wires[address->link].n_hosts; i++) {
                 check_known(address, i);
             }

@@ -84,7 +84,7 @@ static void choose_nodes(void)
     world.nodes[2].only_votes = world.n_nodes == 3 && random_percent(35);
 }
 
-static void choose_address(struct address *address, bool has_bgp)
+static void choose_address(struct address *address, bool has_bgp, unsigned floating_percent)
 {
     int family = random_percent(30) ? 6 : 4;
 
@@ -94,9 +94,9 @@ static void choose_address(struct address *address, bool has_bgp)
     if (has_bgp && (address->index == 0 || random_percent(60))) {
         address->network = NETWORK_BGP;
     } else {
-        address->is_floating = random_percent(25);
+        address->is_floating = random_percent(floating_percent);
     }
-    address->is_checked = random_percent(50);
+    address->is_checked = random_percent(world.has_one_group ? 80 : 50);
     address->withdraws =
         address->network == NETWORK_BGP && address->is_checked && random_percent(30);
     address->ip = world_ip(address->network, family, HOST_LISTEN + address->index);
@@ -117,6 +117,7 @@ static void choose_bgp(void)
 
 void world_reset(uint64_t seed)
 {
+    unsigned floating_percent = 25;
     unsigned variant;
 
     rng_init(&rng, seed, 0);
@@ -132,6 +133,16 @@ void world_reset(uint64_t seed)
     world.n_addresses = 1 + random_below(ADDRESSES_MAX);
     variant = random_below(100);
     world.has_bonds = variant < 10;
+    world.has_one_group = variant >= 20 && variant < 40 && world.n_nodes >= 3 &&
+                          !world.nodes[2].only_votes && world.n_addresses > 1;
+    if (world.has_one_group) {
+        TRACE("all addresses are tied");
+    }
+    /* Takers announce floating addresses at once, and each link may have another winner. */
+    if (world.has_one_group && variant >= 25 && variant < 30) {
+        world.n_links = 2;
+        floating_percent = 75;
+    }
     if (variant >= 45 && variant < 70) {
         choose_bgp();
     }
@@ -141,7 +152,7 @@ void world_reset(uint64_t seed)
           world.has_two_switches ? "with two switches each" : "with one switch each",
           world.has_cluster_link ? "a link of their own" : "eth0", world.failover_ms);
     for (struct address *i = world.addresses; i < world.addresses + world.n_addresses; i++) {
-        choose_address(i, world.n_uplinks > 0);
+        choose_address(i, world.n_uplinks > 0, floating_percent);
         TRACE("%s: %s on eth%u%s%s%s", i->text, i->is_floating ? "floating" : "load balancer",
               i->link, i->is_checked ? ", checked" : "",
               i->network == NETWORK_BGP ? ", behind BGP" : "", i->withdraws ? ", withdraws" : "");
