@@ -2,7 +2,10 @@
 #include "describe/describe.h"
 
 #include "base/xalloc.h"
+#include "rules/additions.h"
 #include "rules/keys.h"
+
+#include <string.h>
 
 static const char introduction[] =
     "# Config keys\n"
@@ -20,6 +23,9 @@ static const char introduction[] =
     "An unknown key is refused. Keys that begin with `user.` are for your own use, and take any "
     "value; a cluster group has no others. For `true` and `false`, lbstate also reads `yes` and "
     "`no`, `on` and `off`, and `1` and `0`.\n"
+    "\n"
+    "A key that is marked as *new*, or a new value, needs [the schema of this "
+    "release](releases.md#the-schema).\n"
     "\n"
     "`lbctl lb set --help` and the other `set` commands print their keys. The settings of the "
     "daemons themselves are in lbstated(8) and lbtrafficd(8).\n";
@@ -44,11 +50,21 @@ static void print_cell(FILE *out, struct buffer *text)
     buffer_reset(text);
 }
 
+static const char *mark_addition(const char *key)
+{
+    for (const struct addition *row = additions; row->name != NULL; row++) {
+        if (row->is_used == NULL && strcmp(row->name, key) == 0) {
+            return row->is_new_value == NULL ? " *(new)*" : " *(new values)*";
+        }
+    }
+    return "";
+}
+
 static void print_rule(FILE *out, const struct config_rule *rule)
 {
     struct buffer text = {0};
 
-    fprintf(out, "| `%s` |", rule->key);
+    fprintf(out, "| `%s`%s |", rule->key, mark_addition(rule->key));
     for (unsigned owner = 1; owner <= rule->owners; owner <<= 1) {
         if ((rule->owners & owner) != 0) {
             buffer_printf(&text, "%s%s", text.size > 0 ? ", " : "",

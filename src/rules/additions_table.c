@@ -3,8 +3,10 @@
 #include "rules/additions.h"
 
 #include "rules/client_ports.h"
+#include "rules/failover.h"
 
 const struct addition additions[] = {
     {.name = CLIENT_PORTS_KEY},
+    {.name = GATEWAY_FAILOVER_KEY, .off = "false"},
     {0},
 };

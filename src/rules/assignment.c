@@ -132,20 +132,30 @@ static bool can_serve(const struct assignment_member *member,
     return takes_subject(member, subject, false);
 }
 
-static bool says_unfit(const struct lease *lease, const struct assignment_subject *subject)
+static enum lease_fitness read_fitness(const struct lease *lease,
+                                       const struct assignment_subject *subject)
 {
-    for (size_t i = 0; i < subject->n_addresses; i++) {
-        if (lease_is_unfit(lease, &subject->addresses[i])) {
-            return true;
-        }
+    enum lease_fitness worst = LEASE_FIT;
+
+    for (size_t i = 0; worst != LEASE_UNFIT && i < subject->n_addresses; i++) {
+        enum lease_fitness fitness = lease_get_fitness(lease, &subject->addresses[i]);
+
+        worst = MIN(worst, fitness);
     }
-    return false;
+    return worst;
 }
 
-/* MEMBER can serve SUBJECT. True: it knows no reason why its clients would fail. */
+/* MEMBER can serve SUBJECT. Returns what can be expected of it as a taker. */
+static enum lease_fitness get_fitness(const struct assignment_member *member,
+                                      const struct assignment_subject *subject)
+{
+    return member->lease->body.omits_unfit ? LEASE_UNFIT : read_fitness(member->lease, subject);
+}
+
+/* The same. True: it knows no reason why its clients would fail. */
 static bool is_fit(const struct assignment_member *member, const struct assignment_subject *subject)
 {
-    return !member->lease->body.omits_unfit && !says_unfit(member->lease, subject);
+    return get_fitness(member, subject) == LEASE_FIT;
 }
 
 /* True: no router learns of SUBJECT from HOLDER, which may be NULL. So the clients are at the standbys
@@ -199,25 +209,26 @@ static struct assignment_member *find_preferred(struct assignment_member *member
     return NULL;
 }
 
-/* Prefers a member that is fit. NULL: no member can take SUBJECT. */
+/* Prefers the fittest member. NULL: no member can take SUBJECT. */
 static struct assignment_member *find_taker(struct assignment_member *members, size_t n_members,
                                             const struct assignment_subject *subject)
 {
     struct assignment_member *best = NULL;
-    bool best_is_fit = false;
+    enum lease_fitness best_fitness = LEASE_UNFIT;
 
     for (size_t i = 0; i < n_members; i++) {
         struct assignment_member *member = &members[i];
-        bool fits;
+        enum lease_fitness fitness;
 
-        if ((best_is_fit && member->n_held >= best->n_held) || member->is_evacuated ||
+        if ((best_fitness == LEASE_FIT && member->n_held >= best->n_held) || member->is_evacuated ||
             !can_serve(member, subject)) {
             continue;
         }
-        fits = is_fit(member, subject);
-        if (best == NULL || fits || (!best_is_fit && member->n_held < best->n_held)) {
+        fitness = get_fitness(member, subject);
+        if (best == NULL || fitness > best_fitness ||
+            (fitness == best_fitness && member->n_held < best->n_held)) {
             best = member;
-            best_is_fit = fits;
+            best_fitness = fitness;
         }
     }
     return best;
@@ -284,9 +295,9 @@ struct assignment assignment_decide(struct assignment_member *members, size_t n_
     struct assignment_member *holder = find_member(members, n_members, current.member_id);
     struct assignment_member *stand_in = find_stand_in(members, n_members, holder);
     struct assignment_member *taker;
-    bool is_unfit = false;
+    enum lease_fitness fitness = LEASE_FIT; /* Of the holder, as far as it counts. */
     bool must_move;
-    bool should_move = false; /* But only to a member that is fit. */
+    bool should_move = false; /* But only to a member that is fit, or fitter than the holder. */
 
     /* Clients go to the stand-in already, so any other taker would reset their connections again. One
      * that isn't ready has usually lost its watch with the leader. */
@@ -306,11 +317,12 @@ struct assignment assignment_decide(struct assignment_member *members, size_t n_
     }
     must_move = holder == NULL || current.is_stranded;
     if (!must_move) {
-        is_unfit = holder->standing == STANDING_SERVING && !holder->is_behind &&
-                   says_unfit(holder->lease, subject);
+        if (holder->standing == STANDING_SERVING && !holder->is_behind) {
+            fitness = read_fitness(holder->lease, subject);
+        }
         /* An evacuation doesn't take an address to a member where its clients would begin to fail. */
-        must_move = is_unfit && holder->is_evacuated;
-        should_move = is_unfit || holder->is_evacuated;
+        must_move = fitness != LEASE_FIT && holder->is_evacuated;
+        should_move = fitness != LEASE_FIT || holder->is_evacuated;
     }
     taker = find_preferred(members, n_members, subject, must_move || should_move ? NULL : holder);
     if (!must_move && !should_move && (taker == holder || (taker == NULL && !rebalances))) {
@@ -319,7 +331,7 @@ struct assignment assignment_decide(struct assignment_member *members, size_t n_
     should_move |= taker != NULL;
     taker = taker != NULL ? taker : find_taker(members, n_members, subject);
     /* A member that hasn't seen the fault yet only seems to be fit. */
-    if (is_unfit && !must_move && taker != NULL && taker->is_behind) {
+    if (fitness != LEASE_FIT && !must_move && taker != NULL && taker->is_behind) {
         return current;
     }
     /* The members report the loss of a shared uplink one by one, and its repair, too. */
@@ -331,12 +343,12 @@ struct assignment assignment_decide(struct assignment_member *members, size_t n_
         taker = find_last_resort(members, n_members, subject);
     }
     if (must_move && taker != NULL && stand_in != NULL && can_serve(stand_in, subject) &&
-        (is_fit(stand_in, subject) || !is_fit(taker, subject))) {
+        get_fitness(stand_in, subject) >= get_fitness(taker, subject)) {
         taker = stand_in;
     }
-    if (taker != NULL &&
-        (must_move || (is_fit(taker, subject) &&
-                       (should_move || taker->n_held + n_addresses < holder->n_held)))) {
+    if (taker != NULL && (must_move || get_fitness(taker, subject) > fitness ||
+                          (is_fit(taker, subject) &&
+                           (should_move || taker->n_held + n_addresses < holder->n_held)))) {
         taker->n_held += n_addresses;
         current = (struct assignment){.member_id = taker->id};
     } else if (holder != NULL && holder->standing == STANDING_LEAVING) {

@@ -15,6 +15,9 @@
 #define FAILOVER_MIN_MS 100
 #define FAILOVER_MAX_MS 10000
 
+/* The key of a network that lets an address leave a node for its default gateway. */
+#define GATEWAY_FAILOVER_KEY "traffic.gateway_failover"
+
 #define PINGS_INTERVAL_MS 100
 #define PINGS_QUICK_MS    (FAILOVER_MIN_MS / 4) /* Below the default of the key. */
 

@@ -44,6 +44,7 @@ const char *finding_topic_name(enum finding_topic topic)
 {
     static const char *const names[FINDING_ALL_TOPICS] = {
         [FINDING_LINK] = "link",
+        [FINDING_ROUTER] = "router",
         [FINDING_CONFLICT] = "conflict",
         [FINDING_PASSAGE] = "passage",
         [FINDING_REPLIES] = "replies",

@@ -12,6 +12,7 @@
 /* An address has at most one finding of each topic on a node. */
 enum finding_topic {
     FINDING_LINK,
+    FINDING_ROUTER,
     FINDING_CONFLICT,
     FINDING_PASSAGE,
     FINDING_REPLIES,
@@ -92,6 +93,7 @@ struct finding_type {
     TEXT(address)                                                                                  \
     IP(router)                                                                                     \
     IP(client)                                                                                     \
+    IP(gateway)                                                                                    \
     IP(backend)                                                                                    \
     TEXT(port) /* In words, as "TCP ports 80-81" or "the default target". */                       \
     TEXT(protocol)                                                                                 \

@@ -38,6 +38,25 @@ ROW(ADDRESS_CLAIMED, "address_claimed", FINDING_CONFLICT, SEVERITY_ERROR,
     "instead",
     "Take the address from that machine, or choose another listen address")
 
+/* -- The way to the clients ------------------------------------------------ */
+
+ROW(GATEWAY_SILENT, "gateway_silent", FINDING_ROUTER, SEVERITY_UNFIT, 0,
+    "reference/failover.md#the-default-gateway",
+    "The default gateway {gateway} doesn't answer on the interface {interface}, so the node can't "
+    "reach clients behind it",
+    "Check the router, the switch and the node's default route. If the link has no router, delete "
+    "that route")
+ROW(GATEWAY_ROUTE_MISSING, "gateway_route_missing", FINDING_ROUTER, SEVERITY_UNFIT, 0,
+    "reference/failover.md#the-default-gateway",
+    "The node has no default route for IPv{family}, while another member reaches its gateway on "
+    "the link of {interface}",
+    "Add the route. If the node needs none, set traffic.gateway_failover=false")
+ROW(HOST_GATEWAY_SILENT, "host_gateway_silent", FINDING_ROUTER, SEVERITY_WARNING, 0,
+    "reference/failover.md#the-default-gateway",
+    "The default gateway {gateway} doesn't answer on the interface {interface}",
+    "Check the router, the switch and the node's default route. If the link has no router, delete "
+    "that route")
+
 /* -- The way through the node ---------------------------------------------- */
 
 ROW(FIREWALL_DROPS_FORWARDED, "firewall_drops_forwarded", FINDING_PASSAGE, SEVERITY_UNFIT, 0,

@@ -29,6 +29,9 @@ const struct config_rule keys_of_networks[] = {
      .fallback = KEY_TEXT(FAILOVER_SILENT_MS),
      .meaning = "The milliseconds of silence after which another node takes over the VIPs of a "
                 "dead machine, also without quorum."},
+    {GATEWAY_FAILOVER_KEY, OF_SERVED, KEY_BOOL, .fallback = "true",
+     .meaning =
+         "Moves a VIP from a node that doesn't reach its default gateway to a node that does."},
     {SOURCE_KEY, OF_SERVED, .words = SOURCE_WORDS, .fallback = "listen",
      .meaning = "The source address that backends see (SNAT), for the load balancers and forwards "
                 "without this key."},

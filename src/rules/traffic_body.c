@@ -3,6 +3,7 @@
 #include "base/json_read.h"
 #include "entity/traffic.mapper.h"
 #include "entity/traffic_body.mapper.h"
+#include "rules/finding.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -32,9 +33,10 @@ static int compare_addresses(const void *a, const void *b)
 
 static int check_findings(struct lease *lease, struct arena *arena, struct error *error)
 {
-    lease->n_unfit = 0;
+    lease->n_unfit = lease->n_without_gateway = 0;
     lease->unfit = arena_calloc(arena, lease->body.n_findings + 1, sizeof *lease->unfit);
-    if (lease->unfit == NULL) {
+    lease->without_gateway = arena_calloc(arena, lease->body.n_findings + 1, sizeof(struct ip));
+    if (lease->unfit == NULL || lease->without_gateway == NULL) {
         return error_no_memory(error);
     }
     for (size_t i = 0; i < lease->body.n_findings; i++) {
@@ -44,11 +46,17 @@ static int check_findings(struct lease *lease, struct arena *arena, struct error
         if (finding->address[0] != '\0' && !ip_parse(finding->address, &address)) {
             return refuse("findings", i, "an IP address, or \"\" for all", error);
         }
-        if (finding->severity == FINDING_UNFIT) {
+        if (finding->severity != FINDING_UNFIT) {
+            continue;
+        }
+        if (strcmp(finding->topic, finding_topic_name(FINDING_ROUTER)) == 0) {
+            lease->without_gateway[lease->n_without_gateway++] = address;
+        } else {
             lease->unfit[lease->n_unfit++] = address;
         }
     }
     qsort(lease->unfit, lease->n_unfit, sizeof *lease->unfit, compare_addresses);
+    qsort(lease->without_gateway, lease->n_without_gateway, sizeof(struct ip), compare_addresses);
     return ERROR_NONE;
 }
 
@@ -90,14 +98,24 @@ bool lease_is_unannounced(const struct lease *lease, const struct ip *address)
     return false;
 }
 
+static bool is_listed(const struct ip *sorted, size_t n, const struct ip *address)
+{
+    return n > 0 && (sorted[0].family == 0 ||
+                     bsearch(address, sorted, n, sizeof *address, compare_addresses) != NULL);
+}
+
+enum lease_fitness lease_get_fitness(const struct lease *lease, const struct ip *address)
+{
+    if (lease_is_unannounced(lease, address) || is_listed(lease->unfit, lease->n_unfit, address)) {
+        return LEASE_UNFIT;
+    }
+    return is_listed(lease->without_gateway, lease->n_without_gateway, address) ? LEASE_FIT_ON_LINK
+                                                                                : LEASE_FIT;
+}
+
 bool lease_is_unfit(const struct lease *lease, const struct ip *address)
 {
-    if (lease_is_unannounced(lease, address)) {
-        return true;
-    }
-    return lease->n_unfit > 0 &&
-           (lease->unfit[0].family == 0 || bsearch(address, lease->unfit, lease->n_unfit,
-                                                   sizeof *address, compare_addresses) != NULL);
+    return lease_get_fitness(lease, address) != LEASE_FIT;
 }
 
 static int compare_links(const void *a, const void *b)

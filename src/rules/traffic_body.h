@@ -20,6 +20,9 @@ struct lease {
     /* The addresses of the findings that are unfit, sorted. The family 0 stands for all. */
     struct ip *unfit;
     size_t n_unfit;
+    /* The same for the topic `router`, whose findings aren't in UNFIT. Clients on the link are served. */
+    struct ip *without_gateway;
+    size_t n_without_gateway;
     struct ip_subnet *offer_routes; /* Those of BODY, parsed. */
     struct ip *offer_exceptions;    /* The same. */
     struct ip_subnet *unannounced;  /* The offer routes that have a fault. */
@@ -57,6 +60,15 @@ MUST_CHECK int traffic_body_unstored(struct json_t *answer, struct arena *arena,
 
 /* True: LEASE says that no router learns of ADDRESS. */
 bool lease_is_unannounced(const struct lease *lease, const struct ip *address);
+
+/* Which clients of an address a node would serve, by the findings of the severity unfit. */
+enum lease_fitness {
+    LEASE_UNFIT,       /* Also if no router learns of the address. */
+    LEASE_FIT_ON_LINK, /* Only those on its link, while another node reaches the gateway. */
+    LEASE_FIT,
+};
+
+enum lease_fitness lease_get_fitness(const struct lease *lease, const struct ip *address);
 
 /* True: LEASE has a finding of the severity unfit that concerns ADDRESS, or says that no router learns
  * of ADDRESS. */

@@ -81,7 +81,7 @@ BRIDGE = ROUTES | address_keys("10.20.{n}", "fd20:{n}") | keys(
 
 SOURCE = keys(("traffic.source", ("listen", "node", "client")))
 SERVED = SOURCE | keys(("traffic.failover_ms", ("100", "800")),
-                       ("traffic.withdraw traffic.self_test", BOOL),
+                       ("traffic.withdraw traffic.self_test traffic.gateway_failover", BOOL),
                        ("traffic.announce", ("arp", "arp", "bgp")))
 
 TARGETS = keys(("traffic.targets", ("0.0.0.0/0,::/0", "10.0.0.0/8, fd00::/8")))
@@ -193,7 +193,7 @@ RECORDS = {
 def check_completeness():
     """Fails if the product has a key that this file lacks, or the other way round."""
     declared = {(record, key) for key, records in
-                re.findall(r"^\| `(.+?)` \| (.+?) \|", REFERENCE.read_text(), re.MULTILINE)
+                re.findall(r"^\| `(.+?)`[^|]* \| (.+?) \|", REFERENCE.read_text(), re.MULTILINE)
                 for record in records.split(", ")}
     differing = declared ^ {(record, key) for record, names in RECORDS.items() for key in names}
     assert not differing, f"backup_keys.py and {REFERENCE.name} differ in {sorted(differing)}"

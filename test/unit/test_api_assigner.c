@@ -45,6 +45,7 @@ static void renew(int64_t member_id)
         .routes = routes,
         .refused = addresses,
         .unfit = addresses,
+        .without_gateway = addresses,
         .unannounced = routes};
     struct arena arena = {0};
 

@@ -373,6 +373,10 @@ static void an_unfit_holder_gives_way_only_to_a_fit_member(void **state)
         .body = {.n_routes = 1}, .routes = &all, .unfit = &refused, .n_unfit = 1};
     static const struct lease for_all = {
         .body = {.n_routes = 1}, .routes = &all, .unfit = &every, .n_unfit = 1};
+    static const struct lease on_link = {.body = {.n_routes = 1},
+                                         .routes = &all,
+                                         .without_gateway = &refused,
+                                         .n_without_gateway = 1};
     static const struct lease omits = {.body = {.n_routes = 1, .omits_unfit = true},
                                        .routes = &all};
     /* Member 1 holds the address, and member 2 holds the fewest. */
@@ -393,6 +397,11 @@ static void an_unfit_holder_gives_way_only_to_a_fit_member(void **state)
         {{&fit, &unfit, &fit}, STANDING_SERVING, false, 3, true},
         {{&fit, &unfit, &for_all}, STANDING_SERVING, false, 1, true},
         {{&unfit, &unfit, &unfit}, STANDING_SERVING, false, 2, true},
+        {{&on_link, &on_link, &fit}, STANDING_SERVING, false, 3, false},
+        {{&on_link, &on_link, &unfit}, STANDING_SERVING, true, 1, false},
+        {{&unfit, &unfit, &on_link}, STANDING_SERVING, false, 3, false},
+        {{&fit, &on_link, &on_link}, STANDING_SERVING, true, 1, false},
+        {{&fit, &unfit, &on_link}, STANDING_LOST, false, 3, false},
     };
 
     (void)state;
@@ -412,6 +421,28 @@ static void an_unfit_holder_gives_way_only_to_a_fit_member(void **state)
         if (decided.member_id != cases[i].expected || decided.is_stranded) {
             fail_msg("case %zu", i);
         }
+    }
+}
+
+static void an_unannounced_address_moves_only_between_steady_members(void **state)
+{
+    static const struct lease fit = {.body = {.n_routes = 1}, .routes = &all};
+    static const struct lease unannounced = {
+        .body = {.n_routes = 1}, .routes = &all, .unannounced = &all, .n_unannounced = 1};
+    const struct assignment_subject subject = {.addresses = &refused, .n_addresses = 1};
+
+    (void)state;
+    for (unsigned i = 0; i < 8; i++) {
+        struct assignment_member members[] = {
+            {.id = 1,
+             .standing = (i & 4) != 0 ? STANDING_LOST : STANDING_SERVING,
+             .lease = &unannounced,
+             .is_steady = (i & 1) != 0},
+            {.id = 2, .standing = STANDING_SERVING, .lease = &fit, .is_steady = (i & 2) != 0}};
+        struct assignment decided =
+            assignment_decide(members, 2, &subject, (struct assignment){.member_id = 1}, false);
+
+        assert_int_equal(decided.member_id, (i & 3) == 3 ? 2 : 1);
     }
 }
 
@@ -521,6 +552,7 @@ int main(void)
         cmocka_unit_test(only_necessary_moves_happen_once),
         cmocka_unit_test(a_removed_holder_stays_until_the_others_are_known),
         cmocka_unit_test(an_unfit_holder_gives_way_only_to_a_fit_member),
+        cmocka_unit_test(an_unannounced_address_moves_only_between_steady_members),
         cmocka_unit_test(an_outdated_member_holds_nothing_that_it_misreads),
         cmocka_unit_test(a_member_that_is_too_old_holds_nothing),
         cmocka_unit_test(a_lost_holder_is_followed_by_its_stand_in),

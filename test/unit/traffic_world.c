@@ -138,6 +138,12 @@ void host_path_follow(struct host_path *host_path, struct vip *vip, const char *
     (void)parent;
 }
 
+struct route_lookup *host_path_get_routes(const struct host_path *host_path)
+{
+    (void)host_path;
+    return NULL;
+}
+
 void host_path_forget(struct vip *vip)
 {
     (void)vip;
@@ -271,11 +277,12 @@ bool link_is_in_doubt(struct link *link, const struct ip *address)
     return world.is_in_doubt;
 }
 
-bool link_request_handover(struct link *link, const struct ip *address, int index)
+bool link_request_handover(struct link *link, const struct ip *address, int index,
+                           bool needs_gateway)
 {
     (void)link;
     (void)index;
-    return note("offer", address, NULL) == ERROR_NONE;
+    return note("offer", address, needs_gateway ? "for the gateway" : NULL) == ERROR_NONE;
 }
 
 int addresses_list(struct buffer *all, struct error *error)

@@ -38,6 +38,16 @@ bool segments_is_deaf(const struct segments *segments, int interface, const stru
     return world.is_deaf;
 }
 
+bool segments_reach_gateway(const struct segments *segments, int interface, int family,
+                            const struct speaker *own)
+{
+    (void)segments;
+    (void)interface;
+    (void)family;
+    (void)own;
+    return false;
+}
+
 struct link_survey segments_survey(const struct segments *segments, uint64_t history)
 {
     (void)segments;
@@ -176,6 +186,30 @@ const struct ip *uplinks_find_neighbour(const struct uplinks *uplinks,
 {
     (void)uplinks;
     return find_in(subnet, &world.bgp_neighbour);
+}
+
+const struct interface *interfaces_get(const struct interfaces *interfaces, int index)
+{
+    (void)interfaces;
+    (void)index;
+    return NULL;
+}
+
+const struct interface *interfaces_find(const struct interfaces *interfaces,
+                                        const struct ip_subnet *subnet, const char *parent)
+{
+    (void)interfaces;
+    (void)subnet;
+    (void)parent;
+    return NULL;
+}
+
+struct ip interfaces_find_own(const struct interfaces *interfaces,
+                              const struct interface *interface, const struct ip *near)
+{
+    (void)interfaces;
+    (void)interface;
+    return *near;
 }
 
 bool interfaces_share_address(const struct interfaces *interfaces, const struct ip *address)

@@ -67,6 +67,9 @@ static bool serve_the_same(const struct lease *a, const struct lease *b)
            a->n_unannounced == b->n_unannounced &&
            (a->n_unannounced == 0 || memcmp(a->unannounced, b->unannounced,
                                             a->n_unannounced * sizeof *a->unannounced) == 0) &&
+           a->n_without_gateway == b->n_without_gateway &&
+           (a->n_without_gateway == 0 || memcmp(a->without_gateway, b->without_gateway,
+                                                a->n_without_gateway * sizeof(struct ip)) == 0) &&
            memcmp(a->unfit, b->unfit, a->n_unfit * sizeof *a->unfit) == 0 &&
            memcmp(a->routes, b->routes, a->body.n_routes * sizeof *a->routes) == 0 &&
            memcmp(a->refused, b->refused, a->body.n_refused * sizeof *a->refused) == 0;
@@ -100,7 +103,9 @@ static bool has_unfit_member(const struct leases *leases)
     for (size_t i = 0; i < leases->n_entries; i++) {
         const struct leases_entry *entry = &leases->entries[i];
 
-        if (entry->has_lease && entry->lease.n_unfit + entry->lease.n_unannounced > 0) {
+        if (entry->has_lease &&
+            entry->lease.n_unfit + entry->lease.n_without_gateway + entry->lease.n_unannounced >
+                0) {
             return true;
         }
     }
@@ -237,11 +242,14 @@ static const struct lease *copy_lease(const struct lease *lease, struct arena *a
     copy->body.omits_unfit = lease->body.omits_unfit;
     copy->n_unfit = lease->n_unfit;
     copy->unfit = (void *)arena_memdup(arena, lease->unfit, lease->n_unfit * sizeof *lease->unfit);
+    copy->n_without_gateway = lease->n_without_gateway;
+    copy->without_gateway = (void *)arena_memdup(arena, lease->without_gateway,
+                                                 lease->n_without_gateway * sizeof(struct ip));
     copy->n_unannounced = lease->n_unannounced;
     copy->unannounced = (void *)arena_memdup(arena, lease->unannounced,
                                              lease->n_unannounced * sizeof *lease->unannounced);
     return copy->routes != NULL && copy->refused != NULL && copy->unfit != NULL &&
-                   copy->unannounced != NULL
+                   copy->without_gateway != NULL && copy->unannounced != NULL
                ? copy
                : NULL;
 }

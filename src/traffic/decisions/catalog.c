@@ -34,6 +34,7 @@ struct network {
     bool has_bounded_targets;
     uint64_t tenant; /* See headcount.h; 0: it is none. */
     bool lacks_self_test;
+    bool has_gateway_failover;
     struct buffer uplink; /* The key of its uplink, if it is a served OVN network; else empty. */
     struct buffer routes; /* Of struct route. */
     char parent[ROUTE_PARENT_SIZE];
@@ -319,6 +320,7 @@ static void read_network(struct network *network, const struct lbstate_network *
 
     network->type = record->type;
     network->lacks_self_test = config_is_false(get(record, SELF_TEST_KEY));
+    network->has_gateway_failover = !config_is_false(get(record, GATEWAY_FAILOVER_KEY));
     network->source = source_read(get(record, SOURCE_KEY), "").source;
     network->failover_ms = read_failover_ms(get(record, FAILOVER_KEY));
     network->is_whole = announce_is_whole(get(record, ANNOUNCE_KEY));
@@ -417,6 +419,7 @@ static void update_entries(struct catalog *catalog, struct network *network)
         struct entry *entry = queue_object(i, struct entry, in_network);
 
         entry->record.failover_ms = network->failover_ms;
+        entry->record.has_gateway_failover = network->has_gateway_failover;
         entry->record.is_bgp = network->is_bgp;
         entry->record.is_whole = network->is_whole;
         follow_network(catalog, entry);
@@ -507,6 +510,7 @@ static struct entry *add_entry(struct catalog *catalog, struct network *network,
     entry->record.project = network->key;
     entry->record.network = network->key + strlen(network->key) + 1;
     entry->record.failover_ms = network->failover_ms;
+    entry->record.has_gateway_failover = network->has_gateway_failover;
     entry->record.is_bgp = network->is_bgp;
     entry->record.is_whole = network->is_whole;
     entry->network = network;

@@ -52,6 +52,7 @@ struct catalog_record {
     bool is_whole;                /* The network has traffic.announce=bgp-routes. */
     bool is_bgp;                  /* The network has traffic.announce=bgp-routes or bgp. */
     bool withdraws;               /* A load balancer or its network has traffic.withdraw=true. */
+    bool has_gateway_failover;    /* By the key of its network. */
     uint16_t failover_ms;         /* Of its network. */
     struct stored_health *health; /* NULL: none is stored. */
     uint64_t n_reports;           /* Counts the changes of HEALTH. */

@@ -50,8 +50,9 @@ static void enter(struct vip *vip, enum handover_state state)
     }
 }
 
-void handover_want(struct vip *vip, int interface)
+void handover_want(struct vip *vip, int interface, bool needs_gateway)
 {
+    vip->handover.needs_gateway = needs_gateway;
     vip->handover.interface = interface;
     if (is_own(&vip->handover) != (interface != 0)) {
         enter(vip, interface != 0 ? HANDOVER_WANTED : HANDOVER_NONE);
@@ -89,7 +90,8 @@ static struct vip *find_due(const struct queue *queue, uint64_t now_us)
 
 static void request(struct vip *vip)
 {
-    bool is_sent = link_request_handover(vip->vips->link, &vip->address, vip->handover.interface);
+    bool is_sent = link_request_handover(vip->vips->link, &vip->address, vip->handover.interface,
+                                         vip->handover.needs_gateway);
 
     /* The other nodes probe now. They must not be the first to see a recovery. */
     if (is_sent && vip->handover.state == HANDOVER_WANTED && vip->health != NULL) {

@@ -6,6 +6,7 @@
 
 #include "base/queue.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct frame;
@@ -19,12 +20,20 @@ enum handover_state {
     HANDOVER_ASKED,     /* The node that has the address keeps sending requests. */
 };
 
+/* Which successor would help. The more urgent need is the higher one. */
+enum handover_need {
+    NEED_NONE,
+    NEED_GATEWAY, /* One that reaches its gateway. This node serves the clients on the link. */
+    NEED_ANY,
+};
+
 /* Embedded in struct vip, whose owner initializes LINK. */
 struct handover {
     enum handover_state state; /* Read-only. */
 
     /* Private. */
     int interface;
+    bool needs_gateway;
     uint64_t due_us; /* Of this node's next request, or of the end of HANDOVER_ASKED. */
     struct queue link;
 };
@@ -39,8 +48,8 @@ struct handovers {
 void handovers_init(struct handovers *handovers);
 
 /* To be called in each update of VIP. INTERFACE is the index of the interface on which the node's
- * clients fail. 0: they don't. */
-void handover_want(struct vip *vip, int interface);
+ * clients fail. 0: they don't. See struct frame for NEEDS_GATEWAY. */
+void handover_want(struct vip *vip, int interface, bool needs_gateway);
 
 /* The node that has the address of VIP has sent a request. Marks VIP. */
 void handover_note_request(struct vip *vip);

@@ -2,6 +2,8 @@
 
 #include "traffic/decisions/vips.h"
 
+#include <sys/param.h>
+
 void ties_set(struct vip *vip, const struct ip *with)
 {
     vip->vips->n_tied -= vip->tie.with.family != 0;
@@ -39,8 +41,10 @@ void ties_gather(struct vips *vips, struct tie_facts (*describe)(const struct vi
             root->facts.is_taken |= joined->facts.is_taken;
             root->facts.pulls |= joined->facts.pulls;
             root->facts.would_stay |= joined->facts.would_stay;
-            root->facts.is_offered |= joined->facts.is_offered;
+            root->facts.lacks_gateway |= joined->facts.lacks_gateway;
+            root->facts.offer = MAX(root->facts.offer, joined->facts.offer);
             root->facts.fails |= joined->facts.fails;
+            root->facts.loses_clients |= joined->facts.loses_clients;
             root->facts.is_apart |= joined->facts.is_apart;
             root->facts.has_lower |= joined->facts.has_lower;
         }

@@ -4,24 +4,27 @@
 #define LBSTATE_TRAFFIC_TIES_H
 
 #include "rules/ip.h"
+#include "traffic/decisions/handover.h"
 
 struct vip;
 struct vips;
 
 /* What holds for some address of a group. */
 struct tie_facts {
-    bool is_tied;    /* Its record has the key. */
-    bool is_refused; /* This node can't serve the address. */
-    bool is_unfit;
-    bool is_taken; /* This node stands in for the address, because its holder is silent. */
-    bool pulls;    /* IS_TAKEN, and the node is sure that its own link isn't the dead one. */
+    bool is_tied;       /* Its record has the key. */
+    bool is_refused;    /* This node can't serve the address. */
+    bool is_unfit;      /* For another reason than the next. */
+    bool lacks_gateway; /* See gateway_reach_is_worse(). */
+    bool is_taken;      /* This node stands in for the address, because its holder is silent. */
+    bool pulls;         /* IS_TAKEN, and the node is sure that its own link isn't the dead one. */
     /* Another machine has the address, or is about to. The address would stay there if the rest of
      * its group were handed over to this node. */
     bool would_stay;
-    bool is_offered; /* A request for the address has just come, and its checks pass here. */
-    bool fails;      /* This node has the address, and its clients fail. */
-    bool is_apart;   /* Another stand-in has the address, and answers. */
-    bool has_lower;  /* IS_APART, and that stand-in has a lower member's id than this node. */
+    enum handover_need offer; /* Of a request that has just come, if the checks pass here. */
+    bool fails;               /* This node has the address, and its clients fail. */
+    bool loses_clients;       /* This node has the address, and LACKS_GATEWAY. */
+    bool is_apart;            /* Another stand-in has the address, and answers. */
+    bool has_lower; /* IS_APART, and that stand-in has a lower member's id than this node. */
 };
 
 /* Embedded in struct vip, and zeroed at first. All members are private. */

@@ -127,7 +127,7 @@ void vip_failover_watch(struct vip *vip, const struct catalog_record *record,
     s->has_spoken = false;
     if (route == NULL || (vip->is_assigned ? vip->state != VIP_YIELDED
                                            : vip->state == VIP_IDLE || vips->member_id == 0)) {
-        s->is_offered = false;
+        s->offer = NEED_NONE;
         liveness_remove(&vips->liveness, &vip->monitored);
         return;
     }
@@ -206,7 +206,8 @@ bool vip_failover_on_usage(struct vip *vip, const struct frame *frame)
 static bool is_unfit(const struct address_findings *of)
 {
     for (size_t i = 0; i < FINDING_TOPICS; i++) {
-        if (of->topics[i] != NULL && of->topics[i]->severity == FINDING_UNFIT) {
+        if (i != FINDING_ROUTER && of->topics[i] != NULL &&
+            of->topics[i]->severity == FINDING_UNFIT) {
             return true;
         }
     }
@@ -234,11 +235,19 @@ static bool fails(const struct vip *vip)
 }
 
 /* A pulled load balancer would be pulled again after its hand-over, unless the whole group leaves. */
-bool vip_failover_wants_successor(const struct vip *vip)
+enum handover_need vip_failover_get_need(const struct vip *vip)
 {
-    return (fails(vip) && (vip->floating != NULL || !vip->failover.is_pulled)) ||
-           (vip->failover.leaves_with_group && vip_is_answered(vip) && !vip->is_assigned &&
-            vip->vips->n_tied > 0);
+    enum handover_need need = vip_is_answered(vip) && !vip->is_assigned && vip->vips->n_tied > 0
+                                  ? vip->failover.group_need
+                                  : NEED_NONE;
+
+    if (vip->failover.is_pulled && vip->floating == NULL) {
+        return need;
+    }
+    if (fails(vip)) {
+        return NEED_ANY;
+    }
+    return vip_is_answered(vip) && gateway_reach_is_worse(vip) ? MAX(need, NEED_GATEWAY) : need;
 }
 
 static bool is_asked_and_passes(const struct vip *vip)
@@ -254,8 +263,10 @@ static struct tie_facts describe(const struct vip *vip)
         .is_refused = vip->refusal != NULL,
         .is_unfit = is_unfit(&vip->findings) || is_unfit(&vip->vips->findings.all),
         .is_taken = vip_stands_in(vip) && !vip->failover.is_pulled,
-        .is_offered = vip->failover.is_offered,
+        .lacks_gateway = gateway_reach_is_worse(vip),
+        .offer = vip->failover.offer,
         .fails = fails(vip),
+        .loses_clients = vip_is_answered(vip) && gateway_reach_is_worse(vip),
     };
     struct silence silence;
 
@@ -310,32 +321,40 @@ void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
         return;
     }
     handover_note_request(vip);
-    s->is_offered = passes(vip);
-    vips->failovers.has_offers |= s->is_offered;
+    if (passes(vip)) {
+        s->offer = frame->needs_gateway ? NEED_GATEWAY : NEED_ANY;
+        vips->failovers.has_offers = true;
+    }
 }
 
 /* All requested addresses of a group are taken at once, or the sender would keep the rest. */
-static bool takes_over(struct vip *vip)
+static bool takes_over(const struct vip *vip, struct tie_facts facts)
 {
-    struct tie_facts facts = vip->vips->n_tied > 0 ? ties_get(vip) : describe(vip);
-
-    if (!facts.is_offered || facts.is_refused || !is_asked_and_passes(vip)) {
+    if (facts.offer == NEED_NONE || facts.is_refused || !is_asked_and_passes(vip) ||
+        (facts.offer == NEED_GATEWAY && facts.lacks_gateway)) {
         return false;
     }
-    /* A floating address has a refusal where its service fails, and pulls its group from a holder. */
-    return (vip->floating != NULL && vip->failover.successor == 0) ||
+    /* A floating address whose service fails goes to any that passes, and pulls its group from a holder. */
+    return (vip->floating != NULL && vip->failover.successor == 0 && facts.offer == NEED_ANY) ||
            (!facts.is_unfit && !facts.would_stay);
 }
 
-/* If several nodes take the address, their contest leaves one of them. */
-static void grant(struct vip *vip)
+static const char *explain_grant(const struct vip *vip, struct tie_facts facts)
 {
-    const char *reason = vip->floating != NULL ? "Its service fails the health check"
-                                               : "That node reaches no backend of a port";
-    bool is_group = vip->failover.successor != 0 && vip->vips->n_tied > 0 && ties_get(vip).is_tied;
+    if (facts.is_tied && vip->failover.successor != 0) {
+        return "That stand-in gives up the group of tied addresses";
+    }
+    if (facts.offer == NEED_GATEWAY) {
+        return "That node doesn't reach its gateway";
+    }
+    return vip->floating != NULL ? "Its service fails the health check"
+                                 : "That node reaches no backend of a port";
+}
 
-    take_from(vip, vip->monitored.group->key.member_id,
-              is_group ? "That stand-in gives up the group of tied addresses" : reason);
+/* If several nodes take the address, their contest leaves one of them. */
+static void grant(struct vip *vip, struct tie_facts facts)
+{
+    take_from(vip, vip->monitored.group->key.member_id, explain_grant(vip, facts));
     vip->failover.is_urgent = true;
     vip->failover.is_handed_over = !vip->is_assigned;
     vip->conflict_check.usage = USAGE_SERVED;
@@ -355,11 +374,12 @@ void vip_failover_grant(struct vips *vips)
     for (const struct liveness_group *i = vips->liveness.groups; i != NULL; i = i->next) {
         for (struct queue *k = i->addresses.next; k != &i->addresses; k = k->next) {
             struct vip *vip = queue_object(k, struct vip, monitored.in_group);
+            struct tie_facts facts = vips->n_tied > 0 ? ties_get(vip) : describe(vip);
 
-            if (!vip_is_wanted(vip) && takes_over(vip)) {
-                grant(vip);
+            if (!vip_is_wanted(vip) && takes_over(vip, facts)) {
+                grant(vip, facts);
             }
-            vip->failover.is_offered = false;
+            vip->failover.offer = NEED_NONE;
         }
     }
 }
@@ -369,7 +389,11 @@ void vip_failover_on_handover_taken(struct vip *vip, const struct frame *frame)
     const char *reason = vip->floating != NULL ? "The service of this node fails the health check"
                                                : "This node reaches no backend of a port";
 
-    yield(vip, frame, fails(vip) ? reason : "This node gives up the group of tied addresses");
+    if (!fails(vip)) {
+        reason = gateway_reach_is_worse(vip) ? "This node doesn't reach its gateway"
+                                             : "This node gives up the group of tied addresses";
+    }
+    yield(vip, frame, reason);
 }
 
 /* An evacuated node is the last resort. That node's own service may be stopped for the
@@ -401,8 +425,8 @@ static void consider(struct vips *vips, const struct liveness_group *group,
         } else if (may_take && (vip->is_assigned ? vip->refusal == NULL
                                                  : !facts.is_refused && may_stand_in(vip, line))) {
             const struct catalog_record *record = catalog_find(&vips->catalog, &vip->address, NULL);
-            enum takeover takeover =
-                vip_failover_judge(silence, record->failover_ms, facts.is_unfit);
+            enum takeover takeover = vip_failover_judge(silence, record->failover_ms,
+                                                        facts.is_unfit || facts.lacks_gateway);
 
             if (takeover != TAKEOVER_NONE) {
                 take(vip, silence, takeover);
@@ -413,10 +437,15 @@ static void consider(struct vips *vips, const struct liveness_group *group,
 
 /* Nobody pulls from a stand-in, so it must hand over all that it has of a group. Two takers may have
  * split a group. It then goes to the lower member's id, unless that member couldn't serve all of it. */
-static bool gives_up_group(const struct vips *vips, struct tie_facts facts)
+static enum handover_need find_group_need(const struct vips *vips, struct tie_facts facts)
 {
-    return facts.fails || (facts.is_apart && (facts.has_lower || facts.is_refused ||
-                                              facts.is_unfit || !vips_is_willing(vips)));
+    if (facts.fails ||
+        (facts.is_apart && (facts.is_refused || facts.is_unfit || !vips_is_willing(vips)))) {
+        return NEED_ANY;
+    }
+    return facts.loses_clients || facts.has_lower || (facts.is_apart && facts.lacks_gateway)
+               ? NEED_GATEWAY
+               : NEED_NONE;
 }
 
 /* The holder may still answer for a tied address on another link. If the holder has a leader, the
@@ -430,10 +459,11 @@ static void follow_ties(const struct liveness_group *group, const struct silence
         struct vip *vip = queue_object(i, struct vip, monitored.in_group);
         struct vip_failover *s = &vip->failover;
         struct tie_facts facts = ties_get(vip);
-        bool leaves = vip_stands_in(vip) && gives_up_group(vip->vips, facts);
+        enum handover_need need =
+            vip_stands_in(vip) ? find_group_need(vip->vips, facts) : NEED_NONE;
 
-        if (leaves != s->leaves_with_group) {
-            s->leaves_with_group = leaves;
+        if (need != s->group_need) {
+            s->group_need = need;
             vips_mark(vip);
         }
         if (s->is_pulled && !facts.is_taken) {
@@ -524,14 +554,15 @@ static bool has_unwilling_successor(const struct vip *vip)
            !silence.speaker.is_stopping;
 }
 
-/* True: the successor of VIP answers, and this node's own service or its way to the backends fails. */
+/* True: the successor of VIP answers, and this node's own service, its way to the backends or its
+ * gateway fails. */
 static bool is_better_off(const struct vip *vip)
 {
-    bool fails =
+    bool has_fault =
         vip->floating != NULL ? !floats_passes(vip) : vip->reach.is_cut || vip->reach.has_failed;
     struct silence silence;
 
-    return fails && vip->monitored.group != NULL &&
+    return (has_fault || gateway_reach_is_worse(vip)) && vip->monitored.group != NULL &&
            get_silence(vip->vips, vip->monitored.group, &silence) &&
            silence.daemon_ms < FAILOVER_SILENT_MS;
 }

@@ -5,6 +5,7 @@
 #define LBSTATE_TRAFFIC_VIP_FAILOVER_H
 
 #include "traffic/decisions/catalog.h"
+#include "traffic/decisions/handover.h"
 #include "traffic/link/link.h"
 
 struct vip;
@@ -18,8 +19,9 @@ struct vip_failover {
     bool is_pulled;
 
     /* Private. */
-    bool leaves_with_group; /* This stand-in gives up the group of traffic.with. */
-    bool is_offered;     /* Until vip_failover_grant(): a request has come, and the checks pass. */
+    enum handover_need group_need; /* For which this stand-in gives up the group of traffic.with. */
+    enum handover_need
+        offer;           /* Until vip_failover_grant(): a request has come, and the checks pass. */
     bool is_handed_over; /* So a holder that lives doesn't answer for the address. */
     bool has_spoken;     /* See liveness_set(). */
     uint64_t holder;
@@ -60,8 +62,8 @@ void vip_failover_watch(struct vip *vip, const struct catalog_record *record,
 void vip_failover_on_yielded(struct vip *vip, const struct frame *frame);
 bool vip_failover_on_usage(struct vip *vip, const struct frame *frame);
 
-/* True: another node should take VIP from this one, even without a leader. */
-bool vip_failover_wants_successor(const struct vip *vip);
+/* Returns which node should take VIP from this one, even without a leader. */
+enum handover_need vip_failover_get_need(const struct vip *vip);
 
 /* With FRAME, another daemon asks for a hand-over of the address of VIP. May mark VIP. */
 void vip_failover_on_handover(struct vip *vip, const struct frame *frame);

@@ -90,6 +90,7 @@ void vip_remove(struct vip *vip)
     queue_remove(&vip->in_lingering);
     handover_forget(vip);
     reach_stop(&vip->reach);
+    gateway_reach_forget(vip);
     liveness_remove(&vip->vips->liveness, &vip->monitored);
     host_path_forget(vip);
     second_try_forget(vip);
@@ -581,14 +582,19 @@ static void update_floating(struct vip *vip, struct facts *facts)
     }
 }
 
+/* The finding about the gateway is a reason for a hand-over. */
 static void update_handover(struct vip *vip, const struct facts *facts)
 {
     const struct interface *interface =
-        vip_failover_wants_successor(vip) && facts->is_mine && facts->has_interface
+        facts->is_valid && facts->has_interface && !facts->is_routed
             ? link_find_place(vip->vips->link, &vip->address, facts->route->parent)
             : NULL;
+    enum handover_need need;
 
-    handover_want(vip, interface == NULL ? 0 : interface->index);
+    gateway_reach_update(vip, facts->record, interface);
+    need = vip_failover_get_need(vip);
+    handover_want(vip, interface == NULL || need == NEED_NONE ? 0 : interface->index,
+                  need == NEED_GATEWAY);
 }
 
 static void update_awaited_flows(struct vip *vip, const struct facts *facts)

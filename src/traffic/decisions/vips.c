@@ -401,6 +401,11 @@ int vips_settle(struct vips *vips, struct error *error)
     if (vips->catalog.routes_changed && check_routes(vips, error) != ERROR_NONE) {
         return (int)error->code;
     }
+    if (vips->gateways.has_changed) {
+        vips->gateways.has_changed = false;
+        gateway_reach_check_host(vips);
+        mark_all(vips);
+    }
     update_marked(vips);
     if (advertisement_review(vips)) {
         mark_routed(vips);
@@ -500,6 +505,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
                                                   .on_diverted = on_diverted};
     const struct link_options link = {.loop = loop,
                                       .data = vips,
+                                      .gateways = &vips->gateways,
                                       .on_interfaces = on_interfaces,
                                       .on_yielded = on_yielded,
                                       .on_doubt = on_doubt,
@@ -513,6 +519,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
 
     /* The first commit removes what an earlier run has left, even if there are no records. */
     *vips = (struct vips){.catalog = {.data = vips, .on_changed = on_record_changed},
+                          .gateways = {.data = vips, .find_route = gateway_reach_find_route},
                           .advertisements.started_us = clock_monotonic_us(),
                           .loop = loop,
                           .needs_commit = true};
@@ -598,6 +605,7 @@ void vips_close(struct vips *vips)
     if (vips->link != NULL) {
         link_close(vips->link, on_closed, NULL);
     }
+    gateways_close(&vips->gateways);
     if (vips->forwarding != NULL) {
         forwarding_close(vips->forwarding, on_closed, NULL);
     }

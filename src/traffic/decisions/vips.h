@@ -13,6 +13,7 @@
 #include "traffic/decisions/conflict_check.h"
 #include "traffic/decisions/findings.h"
 #include "traffic/decisions/floats.h"
+#include "traffic/decisions/gateway_reach.h"
 #include "traffic/decisions/handover.h"
 #include "traffic/decisions/health.h"
 #include "traffic/decisions/host_path.h"
@@ -66,7 +67,8 @@ struct vip {
     struct liveness_address monitored;
     struct address_findings findings;
     struct reach reach;
-    int64_t probed_version; /* Of the record for which dsr_backends.h has had the link probed. */
+    struct gateway *gateway; /* Of its link. NULL: it is on no working link. */
+    int64_t probed_version;  /* Of the record for which dsr_backends.h has had the link probed. */
     struct host_path_vip *host_path; /* Owned by host_path.c. */
     struct suspicion *suspicions;    /* Owned by second_try.c. */
     uint64_t n_diverted;             /* Clients that have waited for a diverted target. */
@@ -92,6 +94,7 @@ struct vips {
     struct host_path *host_path;
     struct second_try *second_try;
     struct routes routes;
+    struct gateways gateways;
     struct bridges bridges; /* As the rules have them. */
     struct vip_states states;
     struct liveness liveness;

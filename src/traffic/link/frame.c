@@ -65,6 +65,9 @@ enum {
     FLAG_WILLING = 2,
     FLAG_STOPPING = 4,
     FLAG_CONFIRMED = 8,
+    FLAG_GATEWAY_IPV4 = 16, /* Release 0.4.0 ignores the flags from here on. */
+    FLAG_GATEWAY_IPV6 = 32,
+    FLAG_NEEDS_GATEWAY = 64,
 };
 
 #define ND_HOP_LIMIT    255 /* No router has forwarded the packet. */
@@ -293,7 +296,10 @@ static bool parse_private(const uint8_t *data, size_t size, struct frame *frame)
         .is_willing = (data[AT_PRIVATE_FLAGS] & FLAG_WILLING) != 0,
         .is_stopping = (data[AT_PRIVATE_FLAGS] & FLAG_STOPPING) != 0,
         .is_confirmed = (data[AT_PRIVATE_FLAGS] & FLAG_CONFIRMED) != 0,
+        .reaches_gateway = {(data[AT_PRIVATE_FLAGS] & FLAG_GATEWAY_IPV4) != 0,
+                            (data[AT_PRIVATE_FLAGS] & FLAG_GATEWAY_IPV6) != 0},
     };
+    frame->needs_gateway = (data[AT_PRIVATE_FLAGS] & FLAG_NEEDS_GATEWAY) != 0;
     frame->priority = (enum claim_priority)data[AT_PRIVATE_PRIORITY];
     frame->kind = (enum frame_kind)(kind - private_kinds);
     frame->address = get_ip(data + AT_PRIVATE_ADDRESS, data[AT_PRIVATE_FAMILY]);
@@ -463,7 +469,10 @@ static size_t write_private(const struct frame *frame, uint8_t *out)
     out[AT_PRIVATE_FLAGS] = (uint8_t)((speaker->is_failing ? FLAG_FAILING : 0) |
                                       (speaker->is_willing ? FLAG_WILLING : 0) |
                                       (speaker->is_stopping ? FLAG_STOPPING : 0) |
-                                      (speaker->is_confirmed ? FLAG_CONFIRMED : 0));
+                                      (speaker->is_confirmed ? FLAG_CONFIRMED : 0) |
+                                      (speaker->reaches_gateway[0] ? FLAG_GATEWAY_IPV4 : 0) |
+                                      (speaker->reaches_gateway[1] ? FLAG_GATEWAY_IPV6 : 0) |
+                                      (frame->needs_gateway ? FLAG_NEEDS_GATEWAY : 0));
     out[AT_PRIVATE_PRIORITY] = (uint8_t)frame->priority;
     put_64(out + AT_PRIVATE_MEMBER, speaker->member_id);
     put_64(out + AT_PRIVATE_REVISION, speaker->revision);

@@ -53,6 +53,8 @@ struct speaker {
     bool is_willing;         /* The sender would stand in for a holder. */
     bool is_stopping;        /* The sender expects to be back soon. */
     bool is_confirmed;       /* By the store. */
+    bool reaches_gateway
+        [2]; /* Its default gateway answers on the frame's link, for IPv4 and IPv6. */
 };
 
 struct frame {
@@ -68,7 +70,8 @@ struct frame {
     bool is_router;         /* A claim in IPv6 of a node that forwards. Only written. */
     struct speaker speaker; /* Only private. */
     enum claim_priority priority; /* Only in a private claim or challenge. */
-    uint8_t protocol; /* This and the next only in a complaint. 0: it concerns no port. */
+    bool needs_gateway; /* In a hand-over: only a successor that reaches its gateway would help. */
+    uint8_t protocol;   /* This and the next only in a complaint. 0: it concerns no port. */
     uint16_t port;
 };
 

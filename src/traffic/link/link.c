@@ -82,6 +82,10 @@ static bool send_frame(void *data, const struct interface *interface, const stru
     if (frame->is_private) {
         marked.speaker = link->speaker;
         marked.speaker.is_confirmed = link_is_confirmed(link);
+        for (int family = 4; family <= 6 && link->options.gateways != NULL; family += 2) {
+            marked.speaker.reaches_gateway[family == 6] =
+                gateways_answer(link->options.gateways, interface->index, family);
+        }
     }
     if (is_paced && frame->address.family == 4) {
         uint64_t now_us = clock_monotonic_us();
@@ -225,6 +229,9 @@ static void handle_frame(struct link *link, struct received_frame *received, uin
     }
     pings_hear(&link->pings, received, now_us);
     lookups_hear(&link->lookups, received);
+    if (link->options.gateways != NULL) {
+        gateways_hear(link->options.gateways, received);
+    }
     conflicts_hear(&link->conflicts, received, sender >= SENDER_DAEMON, now_us);
     if (sender >= SENDER_DAEMON) {
         note_usage(link, frame);
@@ -309,6 +316,16 @@ static void on_frames(uv_poll_t *poll, int status, int events)
     schedule_burst(link);
 }
 
+static void ask_gateways(struct link *link, bool has_heard_all)
+{
+    const struct gateways_turn turn = {link->interfaces, &link->segments, &link->speaker,
+                                       &link->holdings.outlet, has_heard_all};
+
+    if (link->options.gateways != NULL && gateways_turn(link->options.gateways, &turn)) {
+        holdings_refresh(&link->holdings);
+    }
+}
+
 /* The modules share the pace, so those that run first here send first. */
 static void on_tick(uv_timer_t *timer)
 {
@@ -340,6 +357,7 @@ static void on_tick(uv_timer_t *timer)
     if (ends_turn) {
         conflicts_turn(&link->conflicts, clock_monotonic_us());
         conflicts_watch_arp_backends(&link->conflicts, link->interfaces, clock_monotonic_us());
+        ask_gateways(link, has_heard_all[SOCKET_ARP] && has_heard_all[SOCKET_ND]);
     }
     if (segments_take_reunion(&link->segments) || have_faults_changed) {
         holdings_refresh(&link->holdings); /* A stand-in that isn't heard here may have given up. */
@@ -688,7 +706,8 @@ bool link_is_in_doubt(struct link *link, const struct ip *address)
     return holdings_is_in_doubt(&link->holdings, address);
 }
 
-bool link_request_handover(struct link *link, const struct ip *address, int index)
+bool link_request_handover(struct link *link, const struct ip *address, int index,
+                           bool needs_gateway)
 {
     const struct place place = {.address = *address,
                                 .interface = interfaces_get(link->interfaces, index)};
@@ -698,6 +717,7 @@ bool link_request_handover(struct link *link, const struct ip *address, int inde
         return false;
     }
     frame = place_make_private(&place, FRAME_HANDOVER);
+    frame.needs_gateway = needs_gateway;
     return send_frame(link, place.interface, &frame, false);
 }
 

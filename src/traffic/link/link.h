@@ -9,6 +9,7 @@
 #include "rules/ip.h"
 #include "traffic/link/arp_backends.h"
 #include "traffic/link/claims.h"
+#include "traffic/link/gateways.h"
 #include "traffic/link/lookups.h"
 #include "traffic/link/pings.h"
 #include "traffic/link/segments.h"
@@ -20,6 +21,9 @@ struct link;
 struct link_options {
     uv_loop_t *loop;
     void *data;
+
+    /* The link has them asked, until link_close(). Borrowed. NULL: no gateway is asked. */
+    struct gateways *gateways;
 
     /* An interface, its carrier, its addresses or its fault have changed: results of the checks below may
      * differ now. */
@@ -175,8 +179,10 @@ void link_release(struct link *link, const struct ip *address);
 bool link_is_in_doubt(struct link *link, const struct ip *address);
 
 /* Sends a FRAME_HANDOVER on the interface with INDEX. False: the frame wasn't sent. None is sent
- * while the store confirms this node, because the leader then moves ADDRESS. */
-bool link_request_handover(struct link *link, const struct ip *address, int index);
+ * while the store confirms this node, because the leader then moves ADDRESS. See struct frame for
+ * NEEDS_GATEWAY. */
+bool link_request_handover(struct link *link, const struct ip *address, int index,
+                           bool needs_gateway);
 
 /* Sends a FRAME_COMPLAINT on the interface with INDEX, if that exists. */
 void link_complain(struct link *link, const struct ip *address, int index, uint8_t protocol,
@@ -194,7 +200,7 @@ static inline bool link_is_confirmed(const struct link *link)
     return clock_monotonic_us() < link_get_confirmed_until_us(link);
 }
 
-/* Sets what private frames say of this node, except for IS_CONFIRMED. */
+/* Sets what private frames say of this node, except for IS_CONFIRMED and REACHES_GATEWAY. */
 void link_set_speaker(struct link *link, const struct speaker *speaker);
 
 /* Keeps asking for an address, to learn whether a member is alive. *PINGED is NULL at first; later

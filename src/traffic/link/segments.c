@@ -421,6 +421,22 @@ struct line segments_get_line(const struct segments *segments, int interface, ui
     return line;
 }
 
+bool segments_reach_gateway(const struct segments *segments, int interface, int family,
+                            const struct speaker *own)
+{
+    const struct segment *segment = find(segments, interface);
+
+    for (size_t i = 0; segment != NULL && needs_hellos(segment) && i < segment->n_daemons; i++) {
+        const struct speaker *other = &segment->daemons[i].speaker;
+
+        if (is_reached(&segment->daemons[i]) && other->history == own->history &&
+            other->is_willing && other->reaches_gateway[family == 6]) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct link_survey segments_survey(const struct segments *segments, uint64_t history)
 {
     struct link_survey survey = {0};

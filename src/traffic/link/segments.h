@@ -85,6 +85,11 @@ bool segments_is_deaf(const struct segments *segments, int interface, const stru
 struct line segments_get_line(const struct segments *segments, int interface, uint64_t holder_id,
                               const struct speaker *own);
 
+/* True: another willing daemon with the history of OWN answers on INTERFACE, and says that its default
+ * gateway of FAMILY answers there. */
+bool segments_reach_gateway(const struct segments *segments, int interface, int family,
+                            const struct speaker *own);
+
 /* What all links say together. */
 struct link_survey {
     uint64_t whole_revision; /* The highest of the daemons that answer, or 0. */

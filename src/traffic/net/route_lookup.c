@@ -211,9 +211,10 @@ static struct hop read_route(struct route_lookup *route_lookup, const struct nlm
     return hop;
 }
 
-/* Without an ENTRY the packet is this host's own, and SOURCE may be NULL. */
-static struct hop ask(struct route_lookup *route_lookup, const struct ip *address,
-                      const struct ip *source, uint32_t entry, uint32_t mark)
+/* Without an ENTRY the packet is this host's own, and SOURCE may be NULL. A WAY_OUT of 0 is any interface. */
+static struct hop ask_through(struct route_lookup *route_lookup, const struct ip *address,
+                              const struct ip *source, uint32_t entry, uint32_t way_out,
+                              uint32_t mark)
 {
     alignas(struct nlmsghdr) char buffer[BUFFER_SIZE];
     struct nlmsghdr *message = mnl_nlmsg_put_header(buffer);
@@ -229,6 +230,9 @@ static struct hop ask(struct route_lookup *route_lookup, const struct ip *addres
         route->rtm_src_len = route->rtm_dst_len;
         mnl_attr_put(message, RTA_SRC, route->rtm_src_len / 8U, source->bytes);
         mnl_attr_put_u32(message, RTA_IIF, entry);
+    }
+    if (way_out != 0) {
+        mnl_attr_put_u32(message, RTA_OIF, way_out);
     }
     if (mark != 0) {
         mnl_attr_put_u32(message, RTA_MARK, mark);
@@ -246,6 +250,12 @@ static struct hop ask(struct route_lookup *route_lookup, const struct ip *addres
                                         failure == EACCES || failure == EINVAL
                                     ? HOP_NONE
                                     : HOP_UNKNOWN};
+}
+
+static struct hop ask(struct route_lookup *route_lookup, const struct ip *address,
+                      const struct ip *source, uint32_t entry, uint32_t mark)
+{
+    return ask_through(route_lookup, address, source, entry, 0, mark);
 }
 
 struct hop route_lookup_find(struct route_lookup *route_lookup, const struct ip *address)
@@ -273,6 +283,24 @@ static const struct ip far[] = {{4, {240, 0, 0, 1}}, {6, {0x20, 0}}};
 struct hop route_lookup_find_default(struct route_lookup *route_lookup, int family)
 {
     return route_lookup_find(route_lookup, &far[family == 6]);
+}
+
+/* With a source, IPv6 takes the interface only for a wish. Without a route, IPv4 takes the address for a
+ * neighbour. */
+struct hop route_lookup_find_default_through(struct route_lookup *route_lookup, uint32_t index,
+                                             const struct ip *source)
+{
+    const struct ip *const sources[] = {source, NULL};
+
+    for (size_t i = 0; i < sizeof sources / sizeof sources[0]; i++) {
+        struct hop hop =
+            ask_through(route_lookup, &far[source->family == 6], sources[i], 0, index, 0);
+
+        if (hop.interface.index == index && hop.gateway.family != 0) {
+            return hop;
+        }
+    }
+    return (struct hop){.kind = HOP_NONE};
 }
 
 struct answer {

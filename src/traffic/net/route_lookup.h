@@ -68,6 +68,11 @@ struct hop route_lookup_find_forwarded(struct route_lookup *route_lookup, const 
 /* Finds the default route of FAMILY, which is 4 or 6. */
 struct hop route_lookup_find_default(struct route_lookup *route_lookup, int family);
 
+/* Finds a default route through the interface with INDEX, which a higher metric may hide, or a rule may
+ * choose by SOURCE, an address of that interface. HOP_NONE: there is none with a gateway. */
+struct hop route_lookup_find_default_through(struct route_lookup *route_lookup, uint32_t index,
+                                             const struct ip *source);
+
 /* True: the packets of SOURCE have a default route, which a rule may choose by that address, by the
  * interface that leads to it, or by a mark. With GUESSES_MARKS, any mark that a rule names is taken to
  * be theirs; otherwise they have none. False also if the kernel doesn't answer. */

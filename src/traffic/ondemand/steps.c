@@ -126,6 +126,7 @@ static void write_link(struct json_writer *w, const struct vip *vip, const struc
             lookup->own_mac);
     }
     say_topic(&step, vip, FINDING_LINK);
+    say_topic(&step, vip, FINDING_ROUTER);
     /* The step of the backends names an ARP backend. */
     if (!has_conflict && lookup->n_macs > 0 && vip->reach.arp_backend.family == 0) {
         format_macs(lookup, macs);

@@ -64,6 +64,7 @@ enum kind {
     STORES_KILLED,
     GATEWAY_IGNORES,
     DEFAULT_ROUTE_DELETED,
+    GATEWAY_SILENT,
     N_KINDS,
 };
 
@@ -71,7 +72,7 @@ enum kind {
 enum scope { OF_ALL, OF_NODE, OF_LINK, OF_PORT };
 
 /* What the set-up must have. */
-enum need { ANY, TWO_SWITCHES, BONDS, BGP };
+enum need { ANY, TWO_SWITCHES, BONDS, BGP, GATEWAYS };
 
 static const struct {
     const char *name;
@@ -119,9 +120,9 @@ static const struct {
     [SWITCH_OFF] = {"fault: no node has a carrier", OF_LINK, BGP, 5, false},
     [PORT_FILTERED] = {"fault: switches drop a listen port", OF_ALL, BGP, 8, false},
     [STORES_KILLED] = {"fault: each lbstated killed", OF_ALL, ANY, 0, false},
-    /* lbtrafficd moves no address for these, so they are off. */
-    [GATEWAY_IGNORES] = {"fault: gateway ignores a node", OF_PORT, ANY, 0, false},
-    [DEFAULT_ROUTE_DELETED] = {"fault: default route deleted", OF_NODE, ANY, 0, false},
+    [GATEWAY_IGNORES] = {"fault: gateway ignores a node", OF_PORT, GATEWAYS, 8, false},
+    [DEFAULT_ROUTE_DELETED] = {"fault: default route deleted", OF_NODE, GATEWAYS, 8, false},
+    [GATEWAY_SILENT] = {"fault: gateway ignores all nodes", OF_LINK, GATEWAYS, 8, false},
 };
 
 struct fault {
@@ -252,7 +253,8 @@ static void apply_to_link(unsigned link)
             kernel_set_carrier(node, link, port->is_unplugged);
         }
         kernel_set_bond_fault(node, link, find(BOND_LINK_DOWN, node, link) != NULL);
-        wire_router(link)->ignores[node->index] = find(GATEWAY_IGNORES, node, link) != NULL;
+        wire_router(link)->ignores[node->index] =
+            find(GATEWAY_IGNORES, node, link) || find(GATEWAY_SILENT, NULL, link);
         bgp.is_refused[link][node->index] =
             find(SESSION_REFUSED, node, link) || find(ROUTER_WITHOUT_BGP, NULL, link);
         port->drops_received = find(DEAD_PORT, node, link) || find(DEAF_PORT, node, link);
@@ -300,7 +302,8 @@ static bool has_daemons_at_both_switches(unsigned link)
 static void note(const struct fault *fault, int n_faults)
 {
     bool has_link = (kinds[fault->kind].scope & OF_LINK) != 0;
-    bool allows_moves = !fault->is_harmless && fault->kind != BOND_LINK_DOWN &&
+    bool is_of_gateway = kinds[fault->kind].need == GATEWAYS;
+    bool allows_moves = !is_of_gateway && !fault->is_harmless && fault->kind != BOND_LINK_DOWN &&
                         (kinds[fault->kind].scope != OF_ALL || fault->kind == STORES_KILLED);
 
     TRACE("== %s%s%s%s%s%s", n_faults > 0 ? "" : "end of ", fault->is_harmless ? "harmless " : "",
@@ -319,6 +322,8 @@ static void note(const struct fault *fault, int n_faults)
         noticed_ms[fault->link] = world.now_ms + NOTICE_MS;
     } else if (fault->kind == BRIDGES_DELETED && n_faults > 0) {
         exports_delete_bridges(fault->node);
+    } else if (is_of_gateway) {
+        rules_count_gateway_faults(n_faults);
     }
     FOR_NODES(node) {
         if (allows_moves && (fault->node == NULL || fault->node == node)) {
@@ -359,7 +364,8 @@ static bool is_possible(enum kind kind)
     const bool is_met[] = {[ANY] = true,
                            [TWO_SWITCHES] = world.has_two_switches,
                            [BONDS] = world.has_bonds,
-                           [BGP] = world.n_uplinks > 0};
+                           [BGP] = world.n_uplinks > 0,
+                           [GATEWAYS] = world.has_gateway_faults};
 
     return kinds[kind].weight > 0 && is_met[kinds[kind].need];
 }
@@ -369,6 +375,10 @@ static enum kind choose_kind(void)
 {
     unsigned n_kinds = N_KINDS;
 
+    if (world.has_gateway_faults && random_percent(40)) {
+        return (enum kind)RANDOM_OF(GATEWAY_IGNORES, GATEWAY_IGNORES, DEFAULT_ROUTE_DELETED,
+                                    GATEWAY_SILENT);
+    }
     if (world.has_one_group && random_percent(70)) {
         return (enum kind)RANDOM_OF(POWER_OFF, BACKENDS_FILTERED, BACKENDS_FILTERED, SERVICE_FAILS);
     }

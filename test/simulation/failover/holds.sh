@@ -15,7 +15,7 @@ trace() {
 
 report=$("$simulate" --seeds 500) || fail "$report"
 echo "$report"
-[ "$(echo "$report" | grep -c ' fault: ')" = 39 ] || fail "not each fault has happened"
+[ "$(echo "$report" | grep -c ' fault: ')" = 42 ] || fail "not each fault has happened"
 [ "$(echo "$report" | grep -c ' order: ')" = 9 ] || fail "not each order was given"
 
 # These seeds have found faults, or need rules of the protocol, that the first ones don't.

@@ -8,6 +8,7 @@
 #include "test/simulation/failover/leader.h"
 #include "test/simulation/failover/store.h"
 #include "test/simulation/failover/tries.h"
+#include "test/simulation/failover/wire.h"
 
 #include <string.h>
 
@@ -40,6 +41,18 @@ static bool has_lost_one_uplink(const struct node *node)
            bgp_was_listed(node, bgp_can_talk(node, 0) ? 1 : 0);
 }
 
+/* Another fault may end the node's link, or leave its addresses at a stand-in. */
+static bool hides_silent_gateway(const struct node *node)
+{
+    bool hides = false;
+
+    FOR_ADDRESSES(address) {
+        hides |= wire_router(address->link)->ignores[node->index] &&
+                 store_record(address)->exists && !has_finding(node, address->text, FINDING_ROUTER);
+    }
+    return hides && faults_count() == 1;
+}
+
 /* Returns what is wrong with the lease of NODE, or NULL. */
 static const char *judge_node(const struct node *node)
 {
@@ -48,6 +61,9 @@ static const char *judge_node(const struct node *node)
     }
     if (has_lost_one_uplink(node) && !has_finding(node, "", FINDING_OFFER)) {
         return "its lost uplink";
+    }
+    if (hides_silent_gateway(node)) {
+        return "its silent gateway";
     }
     return NULL;
 }
@@ -100,12 +116,18 @@ static bool check_missing(bool is_overdue)
 static bool check_false(bool is_overdue)
 {
     FOR_NODES(node) {
-        const char *subject =
-            has_finding(node, "", FINDING_LINK) || has_finding(node, "", FINDING_OFFER) ? "a link"
-                                                                                        : NULL;
+        const char *subject = has_finding(node, "", FINDING_LINK) ||
+                                      has_finding(node, "", FINDING_OFFER) ||
+                                      has_finding(node, "", FINDING_ROUTER)
+                                  ? "a link"
+                                  : NULL;
 
         FOR_ADDRESSES(address) {
-            subject = has_finding(node, address->text, FINDING_SELF_TEST) ? address->text : subject;
+            subject = (has_finding(node, address->text, FINDING_SELF_TEST) &&
+                       !store_record(address)->has_wrong_backend) ||
+                              has_finding(node, address->text, FINDING_ROUTER)
+                          ? address->text
+                          : subject;
         }
         if (subject != NULL && is_overdue) {
             world_fail("false finding: %s reports a fault of %s", node->name, subject);

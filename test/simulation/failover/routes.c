@@ -97,6 +97,16 @@ struct hop route_lookup_find_default(struct route_lookup *route_lookup, int fami
     return own()->lacks_default ? (struct hop){.kind = HOP_NONE} : hop;
 }
 
+struct hop route_lookup_find_default_through(struct route_lookup *route_lookup, uint32_t index,
+                                             const struct ip *source)
+{
+    unsigned link = wire_link((int)index);
+    struct hop hop = through(link, source->family);
+
+    hop.gateway = world_ip((enum network_id)link, source->family, HOST_ROUTER);
+    return link == 0 ? route_lookup_find_default(route_lookup, source->family) : hop;
+}
+
 struct hop route_lookup_find(struct route_lookup *route_lookup, const struct ip *address)
 {
     unsigned host = world_host_of(address);

@@ -34,6 +34,9 @@
 #define AFTER_ORDER_MS 12000
 #define CALM_MS        3000
 
+#define SHORT_SILENCE_MS 5000 /* Of a gateway. It moves nothing. */
+#define NOTICED_MS       6000 /* A node knows then that it has lost its gateway, and takes no address. */
+
 static struct judge {
     uint64_t changed_ms;
     bool expects_quick_failover;
@@ -41,7 +44,12 @@ static struct judge {
     uint64_t bad_frames_ms[LINKS_MAX];
     int n_faults[NODES_MAX];
     uint64_t excused_until_ms[NODES_MAX];
-    bool holds; /* No rule is broken in the current check. */
+    int n_gateway_faults;
+    uint64_t gateway_changed_ms;
+    uint64_t connected_ms[NODES_MAX]
+                         [LINKS_MAX]; /* When it last reached the clients behind the router. */
+    uint64_t lacked_ms[NODES_MAX][LINKS_MAX]; /* When it last hadn't for SHORT_SILENCE_MS. */
+    bool holds;                               /* No rule is broken in the current check. */
 
     struct {
         uint64_t single_ms;           /* When it last had no second holder, */
@@ -90,6 +98,12 @@ void rules_count_faults(const struct node *node, int n)
     judge.excused_until_ms[node->index] = world.now_ms + AFTER_FAULT_MS + extra_ms();
 }
 
+void rules_count_gateway_faults(int n)
+{
+    judge.n_gateway_faults += n;
+    judge.gateway_changed_ms = world.now_ms;
+}
+
 static bool is_faulty(const struct node *node)
 {
     return judge.n_faults[node->index] > 0 || world.now_ms < judge.excused_until_ms[node->index];
@@ -108,7 +122,8 @@ static bool has_faulty_node(void)
 bool rules_are_calm(void)
 {
     return world.now_ms >= judge.changed_ms + CALM_MS &&
-           world.now_ms >= judge.shared_loss_until_ms && !has_faulty_node();
+           world.now_ms >= judge.shared_loss_until_ms && !has_faulty_node() &&
+           judge.n_gateway_faults == 0 && world.now_ms >= judge.gateway_changed_ms + AFTER_FAULT_MS;
 }
 
 /* Returns a bit for each address that traffic.with connects to ADDRESS in STATE, and for itself. */
@@ -224,7 +239,7 @@ static bool misses_repair(const struct node *node, const struct address *address
                           unsigned host_index)
 {
     bool hears_one = watch_revision(node) > 0 && !lacks_known_neighbours(address) &&
-                     is_reached(node, &wires[address->link].hosts[0]);
+                     routes_connect_clients(node, address->link);
 
     FOR_NODES(other) {
         hears_one |= other != node && process_is_awake(&other->lbtrafficd) &&
@@ -439,6 +454,10 @@ static const char *find_refusal(const struct node *node, const struct address *a
     if (holder == NULL && is_confirmed(node) && lacks_known_neighbours(address) &&
         has_other_holder(node, address)) {
         return "refusal: the link is split, and no neighbour is known there";
+    }
+    if (holder != NULL && has_dead_port(address) && passes(holder, address) &&
+        !routes_connect_clients(holder, address->link)) {
+        return "refusal: the holder has lost its gateway, and a port is down at each node";
     }
     if (!is_confirmed(node)) {
         if (known->records[address->index].holder.member_id == 0) {
@@ -740,6 +759,46 @@ static bool is_apart(const struct address *address)
     return differs;
 }
 
+static void note_gateways(void)
+{
+    FOR_NODES(node) {
+        for (unsigned link = 0; link < world.n_links; link++) {
+            if (routes_connect_clients(node, link)) {
+                judge.connected_ms[node->index][link] = world.now_ms;
+            } else if (world.now_ms >= judge.connected_ms[node->index][link] + SHORT_SILENCE_MS) {
+                judge.lacked_ms[node->index][link] = world.now_ms;
+            }
+        }
+    }
+}
+
+/* True: KEEPER has lately lost a gateway of the group of ADDRESS, and TAKER, which may be NULL, hasn't. A
+ * node with another fault may not know that yet. */
+static bool is_better_off(const struct node *taker, const struct node *keeper,
+                          const struct address *address)
+{
+    bool is_better = false;
+
+    FOR_GROUP(tied, store_head(), address) {
+        is_better |= world.now_ms < judge.lacked_ms[keeper->index][tied->link] + AFTER_FAULT_MS &&
+                     (taker == NULL || is_faulty(taker) ||
+                      world.now_ms < judge.connected_ms[taker->index][tied->link] + NOTICED_MS);
+    }
+    return is_better;
+}
+
+/* Returns a node other than KEEPER that the store names for ADDRESS, or that answers for it; or NULL. */
+static const struct node *find_taker(const struct node *keeper, const struct address *address)
+{
+    FOR_NODES(node) {
+        if (node != keeper && (node->id == store_record(address)->holder.member_id ||
+                               lbtrafficd_answers_for(node, address))) {
+            return node;
+        }
+    }
+    return NULL;
+}
+
 static void check_kept(const struct address *address)
 {
     const struct node **keeper = &judge.addresses[address->index].keeper;
@@ -756,6 +815,11 @@ static void check_kept(const struct address *address)
                           !is_routed_away(holder, address);
 
         *keeper = is_settled ? holder : NULL;
+    } else if (world.has_gateway_faults &&
+               (holder != *keeper || !kernel_serves(holder, address) ||
+                !attracts(holder, address)) &&
+               is_better_off(find_taker(*keeper, address), *keeper, address)) {
+        *keeper = NULL;
     } else if (holder != *keeper) {
         world_fail("needless move: the leader has taken %s from %s", address->text,
                    (*keeper)->name);
@@ -771,7 +835,7 @@ static void check_kept(const struct address *address)
 
 static bool has_faults(void)
 {
-    bool has_any = false;
+    bool has_any = judge.n_gateway_faults > 0;
 
     FOR_NODES(node) {
         has_any |= judge.n_faults[node->index] > store_head()->is_evacuated[node->index];
@@ -809,6 +873,9 @@ static void check_recorded(const struct address *address)
 bool rules_check(void)
 {
     judge.holds = true;
+    if (world.has_gateway_faults) {
+        note_gateways();
+    }
     FOR_ADDRESSES(address) {
         if (address->network == NETWORK_BGP) {
             check_withdrawn(address);

@@ -135,6 +135,7 @@ void world_reset(uint64_t seed)
     world.has_bonds = variant < 10;
     world.has_one_group = variant >= 20 && variant < 40 && world.n_nodes >= 3 &&
                           !world.nodes[2].only_votes && world.n_addresses > 1;
+    world.has_gateway_faults = variant < 17 || (world.has_one_group && variant >= 30);
     if (world.has_one_group) {
         TRACE("all addresses are tied");
     }

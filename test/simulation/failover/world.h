@@ -66,6 +66,7 @@ struct world {
     unsigned hold_ms;   /* A silent session ends after this time, with or without BFD. */
     bool has_whole_routes; /* traffic.announce=bgp-routes. */
     bool has_one_group;    /* All addresses are tied, and the faults begin without a leader. */
+    bool has_gateway_faults;
     bool has_failed;
 
     /* Of all runs. */

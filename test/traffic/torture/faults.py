@@ -33,6 +33,8 @@ def fitting(names, layout):
     """Returns those of NAMES that can occur in LAYOUT."""
     unfit = {"address-in-use", "intruder"} if layout.is_bgp else {
         "dead-speaker", "speaker-restart", "dead-router", "route-filter"}
+    if layout.is_bgp or not layout.has_outside:
+        unfit.add("dead-gateway")
     if not layout.has_direct:
         unfit.add("bare-backend")
     return [name for name in names if name not in unfit]
@@ -103,6 +105,21 @@ def dead_router(network, rng):
     ports = [(name, label) for label, link in network.links.items()
              if link in network.hosts[name].interfaces]
     return lose_ports(network, name, ports, "cut_off")
+
+
+@kind
+def dead_gateway(network, rng):
+    """For one node, or for all. A backend of direct return on such a node would fail unnoticed."""
+    layout = network.layout
+    names = rng.choice(([pick_node(network, rng).name],) * 2 + (layout.nodes,))
+    if layout.has_direct and layout.backends.keys() & set(names):
+        return
+    yield Plan(f"of {', '.join(names)}", [("router", name) for name in names])
+    router = network.interface("router", "front").port
+    ports = [network.interface(name, "front").port for name in names]
+    pairs = ", ".join(f'"{port}" . "{router}", "{router}" . "{port}"' for port in ports)
+    with network.filtering_frames(f"router_{names[0]}", f"iifname . oifname {{ {pairs} }} drop"):
+        yield
 
 
 @kind

@@ -101,7 +101,8 @@ def judge_traffic(network, knowledge, attempts):
 def judge_status(knowledge, attempts, check, asked):
     """Returns the complaint by rule 1, or None. The node ASKED has run CHECK."""
     def is_missed(record):
-        return not knowledge.leaves_no_trace(record) or knowledge.has_self_test(record, asked)
+        return not knowledge.has_unknown_gateway() and (
+            not knowledge.leaves_no_trace(record) or knowledge.has_self_test(record, asked))
 
     def is_allowed(problem):
         return problem.startswith("Unknown") and knowledge.may_say_unknown(asked)

@@ -8,6 +8,7 @@ class Knowledge:
         self.loaded = {}  # The same for each process of lbtrafficd.
         self.assigned = set()  # The versions of records that have had an able holder.
         self.informed = set()  # The processes of lbtrafficd that have heard the clients' link.
+        self.heard_router = set()  # Those that have had answers from their default gateway.
         self.seen_open = set()  # Pairs of such a process and the number of a record.
 
     def end_step(self):
@@ -20,6 +21,8 @@ class Knowledge:
                     self.loaded[node.traffic.process] = self.stored[node.name]
                 if model.works("port", node.name, "front"):
                     self.informed.add(node.traffic.process)
+                    if model.works("router", node.name):
+                        self.heard_router.add(node.traffic.process)
                 self.seen_open |= {(node.traffic.process, record.number)
                                    for record in network.records.values()
                                    if model.works("silent", record.number, record.backends[0])}
@@ -84,6 +87,11 @@ class Knowledge:
         if holder not in present:  # Any other may stand in.
             holder = min(testers, default=None)
         return record.allows_self_test and any(map(is_heard, testers - {holder}))
+
+    def has_unknown_gateway(self):
+        """A gateway that has never answered may have no clients behind it."""
+        return any(not self.network.model.works("router", node.name) and
+                   node.traffic.process not in self.heard_router for node in self.network.lab.nodes)
 
     def leaves_no_trace(self, record):
         """Whether all that passes the nodes would also pass them in a working network."""

@@ -3,6 +3,7 @@
 What is broken is a set of facts:
 
     ("port", HOST, LINK)          no frame passes
+    ("router", NODE)              no frame passes between it and its default gateway
     ("lossy",)                    a port loses some frames
     ("lbstated", NODE)            the daemon doesn't run; also "lbtrafficd", and "speaker" for BGP
     ("forwarding", NODE)          it is off
@@ -76,7 +77,8 @@ class Model:
         link = self.layout.backends[backend]
         if link != "outside":
             return self.works("port", backend, link) and self.works("port", node, link)
-        return self.works("port", backend, link) and bool(self.find_ways_in(node))
+        return self.works("port", backend, link) and self.works("router", node) and bool(
+            self.find_ways_in(node))
 
     def passes(self, record, backend):
         return all(self.works(part, record.number, backend) for part in ("server", "silent"))
@@ -113,7 +115,8 @@ class Model:
                                                  for holder in self.layout.nodes):
             return False
         return (self.is_present(node) and
-                all(self.works(part, node) for part in ("forwarding", "firewall", "evacuated")) and
+                all(self.works(part, node)
+                    for part in ("forwarding", "firewall", "evacuated", "router")) and
                 self.works("owner", record.number) and not self.is_blocked(record) and
                 any(reached) and (record.is_checked or all(reached)))
 

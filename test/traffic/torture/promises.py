@@ -8,6 +8,7 @@ from routing import EXAMPLES, PATIENT_BFD_MS
 MOVE_S = 1
 DEAD_BACK_LINK_S = 3
 STOPPED_S = 5  # lbtrafficd is stopped, or has started without a majority.
+GATEWAY_S = 7
 PREFERRED_S = 10
 NO_STORE_S = 15
 REMINDER_S = 30  # For a neighbour that has missed a move.
@@ -60,7 +61,8 @@ def after_loss(layout, fact):
     return {"lbstated": NO_STORE_S + MOVE_S, "lbtrafficd": STOPPED_S + MOVE_S,
             "speaker": BFD_S + RESTART_S * layout.is_graceful,
             "firewall": NOTICE_S + MOVE_S, "forwarding": NOTICE_S + MOVE_S,
-            "closed": NOTICE_S + MOVE_S, "evacuated": MOVE_S}.get(part, CHANGE_S)
+            "closed": NOTICE_S + MOVE_S, "evacuated": MOVE_S,
+            "router": GATEWAY_S + MOVE_S}.get(part, CHANGE_S)
 
 
 def after_repair(layout, fact):

@@ -1,0 +1,238 @@
+#include "traffic/link/gateways.h"
+
+#include "base/xalloc.h"
+#include "rules/failover.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+/* In turns. The second is for all gateways together. They don't use the pace, so that they delay no
+ * failover. */
+#define REQUEST_GAP (1000 / PINGS_INTERVAL_MS)
+#define ARP_GAP     (500 / PINGS_INTERVAL_MS)
+
+/* A gateway may lose a request, or ignore each unicast one. */
+#define LOST_MAX 1
+
+_Static_assert(LOST_MAX + 2 < GATEWAY_MOVE_AFTER,
+               "After a router's death, no daemon says for long enough that it has answers");
+
+void gateways_close(struct gateways *gateways)
+{
+    while (gateways->all != NULL) {
+        struct gateway *gateway = gateways->all;
+
+        gateways->all = gateway->next;
+        free(gateway);
+    }
+}
+
+static struct gateway *find(const struct gateways *gateways, int index, int family)
+{
+    struct gateway *gateway = gateways->all;
+
+    while (gateway != NULL && (gateway->interface != index || gateway->family != family)) {
+        gateway = gateway->next;
+    }
+    return gateway;
+}
+
+static struct gateway *find_or_add(struct gateways *gateways, int index, int family)
+{
+    struct gateway *gateway = find(gateways, index, family);
+
+    if (gateway == NULL) {
+        gateway = xcalloc(1, sizeof *gateway);
+        gateway->interface = index;
+        gateway->family = family;
+        gateway->n_turns = REQUEST_GAP;
+        gateway->next = gateways->all;
+        gateways->all = gateway;
+    }
+    return gateway;
+}
+
+struct gateway *gateways_use(struct gateways *gateways, struct gateway *before, int index,
+                             int family)
+{
+    struct gateway *gateway;
+
+    if (before != NULL && before->interface == index) {
+        return before;
+    }
+    if (before != NULL && --before->n_users == 0) {
+        gateways->has_changed |= before->state != GATEWAY_WORKS;
+    }
+    gateway = index == 0 ? NULL : find_or_add(gateways, index, family);
+    if (gateway != NULL && gateway->n_users++ == 0) {
+        gateways->has_changed |= gateway->state != GATEWAY_WORKS;
+    }
+    return gateway;
+}
+
+bool gateways_answer(const struct gateways *gateways, int index, int family)
+{
+    const struct gateway *gateway = find(gateways, index, family);
+
+    return gateway != NULL && gateway->answers;
+}
+
+static void forget_requests(struct gateway *gateway)
+{
+    gateway->awaits_answer = gateway->answers = false;
+    gateway->n_missed = gateway->n_worse = 0;
+}
+
+/* An announcement doesn't show that the gateway hears this node. */
+void gateways_hear(struct gateways *gateways, const struct received_frame *received)
+{
+    const struct frame *frame = &received->frame;
+
+    if (frame->kind != FRAME_CLAIM || !frame->is_unicast || frame->is_private) {
+        return;
+    }
+    for (struct gateway *i = gateways->all; i != NULL; i = i->next) {
+        if (i->interface == received->interface && i->epoch != 0 &&
+            ip_compare(&i->address, &frame->address) == 0) {
+            gateways->has_return |= i->n_missed > LOST_MAX && i->n_users > 0;
+            forget_requests(i);
+            i->mac = frame->sender;
+            i->answers = i->has_answered = i->has_worked = true;
+        }
+    }
+}
+
+static void follow_default_routes(struct gateways *gateways)
+{
+    for (struct gateway *i = gateways->all; i != NULL; i = i->next) {
+        i->is_default = false;
+    }
+    for (int family = 4; family <= 6; family += 2) {
+        const struct default_route route = gateways->find_route(gateways->data, NULL, family);
+
+        if (route.gateway.family != 0) {
+            find_or_add(gateways, route.interface, family)->is_default = true;
+        }
+    }
+}
+
+/* The loss of a carrier has its own finding, and the silence before it says nothing of the time after. */
+static void follow_interface(struct gateway *gateway, const struct interface *interface)
+{
+    bool is_asked = (gateway->n_users > 0 || gateway->is_default) && interface != NULL &&
+                    interface->is_ethernet && interface->is_up && interface->has_carrier;
+    uint64_t epoch = is_asked ? interface->epoch : 0;
+
+    if (epoch != gateway->epoch) {
+        gateway->epoch = epoch;
+        forget_requests(gateway);
+    }
+}
+
+/* True: the result has changed. */
+static bool judge(struct gateway *gateway, const struct gateways_turn *turn)
+{
+    const struct gateway before = *gateway;
+    bool is_worse =
+        gateway->n_missed > 0 &&
+        segments_reach_gateway(turn->segments, gateway->interface, gateway->family, turn->own);
+
+    gateway->n_worse = is_worse ? gateway->n_worse : 0;
+    gateway->state = GATEWAY_WORKS;
+    gateway->peers = PEERS_NO_BETTER;
+    if (gateway->n_missed == GATEWAY_SILENT_AFTER) {
+        gateway->state = gateway->lacks_route ? GATEWAY_UNROUTED : GATEWAY_SILENT;
+        if (is_worse) {
+            gateway->peers =
+                gateway->n_worse == GATEWAY_MOVE_AFTER ? PEERS_BETTER_FOR_LONG : PEERS_BETTER;
+        }
+    }
+    return gateway->state != before.state || gateway->peers != before.peers;
+}
+
+/* Some routers ignore a request without an asker. The first lost request may have met a failover to
+ * a router with another MAC address, so the next ones go to all. False: nothing was sent. */
+static bool ask(const struct gateway *gateway, const struct interface *interface,
+                const struct gateways_turn *turn)
+{
+    const struct place place = {.address = gateway->address, .interface = interface};
+    struct frame frame = place_make_frame(&place, FRAME_REQUEST);
+
+    if (gateway->address.family == 4 && interface->ipv4.family != 0) {
+        frame.asker = interfaces_find_own(turn->interfaces, interface, &gateway->address);
+    }
+    frame.is_unicast = gateway->answers && gateway->n_missed == 0;
+    frame.receiver = gateway->mac;
+    return (gateway->address.family == 4 || interface->has_ipv6) &&
+           turn->outlet->send(turn->outlet->data, interface, &frame, false);
+}
+
+/* A missing route counts as an unanswered request, so that its replacement moves nothing. */
+static void begin_request(struct gateways *gateways, struct gateway *gateway,
+                          const struct gateways_turn *turn)
+{
+    const struct interface *interface = interfaces_get(turn->interfaces, gateway->interface);
+    const struct default_route route =
+        gateways->find_route(gateways->data, interface, gateway->family);
+
+    if (gateway->awaits_answer || gateway->lacks_route) {
+        gateway->n_missed = MIN(gateway->n_missed + 1, GATEWAY_SILENT_AFTER);
+        gateway->n_worse = MIN(gateway->n_worse + 1, GATEWAY_MOVE_AFTER);
+        gateway->answers &= gateway->n_missed <= LOST_MAX;
+    }
+    if (ip_compare(&route.gateway, &gateway->address) != 0) {
+        gateway->address = route.gateway;
+        gateway->has_answered = false;
+        gateways->has_changed |= gateway->state != GATEWAY_WORKS;
+        forget_requests(gateway);
+        gateway->state = GATEWAY_WORKS;
+        gateway->peers = PEERS_NO_BETTER;
+    }
+    gateway->n_turns = 0;
+    gateway->lacks_route = !route.exists;
+    gateway->awaits_answer = route.gateway.family != 0 && ask(gateway, interface, turn);
+    if (!gateway->awaits_answer && !gateway->lacks_route) {
+        forget_requests(gateway);
+    } else if (route.gateway.family == 4) {
+        gateways->arp_pause = ARP_GAP;
+    }
+}
+
+bool gateways_turn(struct gateways *gateways, const struct gateways_turn *turn)
+{
+    struct gateway *longest = NULL; /* Of IPv4, that has waited for its request. */
+    struct gateway **at = &gateways->all;
+    bool has_return = gateways->has_return;
+
+    gateways->has_return = false;
+    if (gateways->n_turns++ % REQUEST_GAP == 0) {
+        follow_default_routes(gateways);
+    }
+    gateways->arp_pause -= gateways->arp_pause > 0;
+    while (*at != NULL) {
+        struct gateway *gateway = *at;
+        const struct interface *interface = interfaces_get(turn->interfaces, gateway->interface);
+
+        follow_interface(gateway, interface);
+        gateway->awaits_answer &= turn->has_heard_all;
+        gateways->has_changed |= judge(gateway, turn);
+        if (interface == NULL && gateway->n_users == 0) {
+            *at = gateway->next;
+            free(gateway);
+            continue;
+        }
+        at = &gateway->next;
+        if (gateway->epoch == 0 || ++gateway->n_turns < REQUEST_GAP) {
+            continue;
+        }
+        if (gateway->family == 6) {
+            begin_request(gateways, gateway, turn);
+        } else if (longest == NULL || gateway->n_turns > longest->n_turns) {
+            longest = gateway;
+        }
+    }
+    if (longest != NULL && gateways->arp_pause == 0) {
+        begin_request(gateways, longest, turn);
+    }
+    return has_return;
+}

@@ -1,0 +1,157 @@
+"""A pair whose clients are behind the default gateway, and nodes that don't reach that router."""
+import contextlib
+import time
+
+import pytest
+
+from fixture import FAMILIES, await_text, dropping, running_site
+from holders import PAUSE_S, await_only, await_recorded, gather
+from lab import Failure, wait_for
+from peers import Server, await_answer
+
+SHORT_S = 3.5  # As long as a failover of VRRP with its defaults.
+NO_MOVE_S = 4  # From the error, which comes 2 s before a move would.
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(2))
+    outside = site.lab.add_link("outside")
+    site.router = site.lab.add_router("router", 1, site.front, outside)
+    site.remote = site.lab.add_host("remote", 102, outside)
+    site.remote.route(site.router.on(outside))
+    for node in site.nodes:
+        node.route(site.router.on(site.front))
+    site.add_network()
+    site.lab.await_serving()
+    return site
+
+
+def await_problems(node, *expected):
+    """EXPECTED are the severities and codes of all problems of the topic `router`."""
+    def attempt():
+        problems = node.request("GET", "/internal/traffic/status?consistency=local")["problems"]
+        if {(each["severity"], each["code"]) for each in problems
+                if each["topic"] == "router"} != set(expected):
+            raise Failure(str(problems))
+        return True
+    wait_for(f"the problems {expected} on {node}", attempt, PAUSE_S)
+
+
+def attempt_lbctl(node, *arguments):
+    return node.attempt(node.lab.build / "lbctl", "--socket", node.socket, *arguments)
+
+
+def serve_both_families(site):
+    return [site.serve(site.backends[:1], family) for family in FAMILIES]
+
+
+def await_remote(site, addresses):
+    for address in addresses:
+        await_answer(site.remote, address, 80)
+
+
+def cutting_off(site, *nodes):
+    """The switch passes nothing between the router and NODES."""
+    router = site.router.on(site.front).port
+    return dropping(site, *(f'iifname "{a}" oifname "{b}"' for node in nodes for a, b in (
+        (router, node.on(site.front).port), (node.on(site.front).port, router))))
+
+
+def test_addresses_go_to_the_node_that_reaches_the_gateway(site):
+    addresses = serve_both_families(site)
+    old, new = gather(site, addresses)
+
+    def stay_through_short_silences():
+        with cutting_off(site, old):
+            time.sleep(SHORT_S)
+        await_remote(site, addresses)
+        print("Another router takes over, with another MAC address.")
+        with cutting_off(site, *site.nodes):
+            site.router.ip("link set eth0 address 02:00:00:00:5e:01")
+            time.sleep(SHORT_S)
+        time.sleep(NO_MOVE_S)
+        await_problems(old)
+    site.unless_moved(stay_through_short_silences)
+
+    with cutting_off(site, old):
+        await_only(site, addresses, [new])
+        assert await_recorded(site, addresses) is new
+        for node in site.nodes:
+            node.ip("neighbour flush all")
+        await_remote(site, addresses)
+        await_problems(new, ("warning", "gateway_silent"))
+        wait_for("a check that passes", lambda: not attempt_lbctl(new, "status", "--check").returncode)
+    await_problems(new)
+
+
+def test_a_group_leaves_a_node_without_a_default_route_without_a_leader(site):
+    floating = site.free_address("ipv6")
+    with contextlib.ExitStack() as stack:
+        for node in site.nodes:
+            stack.enter_context(Server(node, 80))
+        site.write("POST", "networks/lan/addresses", {"listen_address": floating})
+        addresses = [floating, site.serve(site.backends[:1], config={"traffic.with": floating})]
+        await_remote(site, addresses)
+        old, new = gather(site, addresses[1:])
+        old.store.stop()
+        old.ip("route delete ::/0")
+        await_only(site, addresses[1:], [new])
+        await_remote(site, addresses)
+        assert floating in new.run("ip", "address") and floating not in old.run("ip", "address")
+        old.store.start()
+        assert await_recorded(site, addresses[1:]) is new
+        await_problems(new, ("warning", "gateway_route_missing"))
+        old.route(site.router.on(site.front))
+        await_problems(new)
+
+
+def test_nothing_moves_if_no_node_is_better_off_or_the_key_says_so(site):
+    addresses = serve_both_families(site)
+    holder, _ = gather(site, addresses)
+
+    def stay():
+        with cutting_off(site, *site.nodes):
+            await_problems(holder, ("error", "gateway_silent"))
+            assert attempt_lbctl(holder, "status", "--check").returncode != 0
+            check = attempt_lbctl(holder, "lb", "check", "lan", addresses[0])
+            assert check.returncode != 0 and "default gateway" in check.stdout, check
+            time.sleep(NO_MOVE_S)
+        await_problems(holder)
+        await_remote(site, addresses)
+    site.unless_moved(stay)
+
+    def stay_by_the_key():
+        with cutting_off(site, holder):
+            await_problems(holder, ("error", "gateway_silent"))
+            time.sleep(NO_MOVE_S)
+    holder.lbctl("network", "set", "lan", "traffic.gateway_failover=false")
+    site.unless_moved(stay_by_the_key)
+    holder.lbctl("network", "unset", "lan", "traffic.gateway_failover")
+    await_problems(holder)
+
+
+def test_a_gateway_that_has_never_answered_is_a_warning(site):
+    """A rule chooses it, and the table main has no default route."""
+    unused = site.front.ipv4[2]
+    site.serve(site.backends[:1])
+    for node in site.nodes:
+        node.traffic.stop()
+        node.ip("route delete default", "route delete ::/0", f"route add default via {unused} table 7",
+                f"rule add from {site.front.ipv4} to 240.0.0.0/4 lookup 7")
+        node.traffic.start()
+    await_problems(site.node, ("warning", "gateway_silent"))
+    await_text("the status", lambda: " ".join(site.node.lbctl("status", "--check").split()),
+               f"The default gateway {unused} doesn't answer")
+
+    print("A link without a gateway is no fault.")
+    for node in site.nodes:
+        node.ip("rule delete lookup 7")
+    await_problems(site.node)
+
+    print("No address has the family of this gateway.")
+    site.node.ip(f"route add ::/0 via {site.front.ipv6[2]}")
+    await_problems(site.node, ("warning", "host_gateway_silent"))
+    for node in site.nodes:
+        node.route(site.router.on(site.front))
+    await_problems(site.node)
