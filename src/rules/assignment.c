@@ -311,6 +311,12 @@ struct assignment assignment_decide(struct assignment_member *members, size_t n_
         find_taker(members, n_members, subject) == NULL) {
         return current;
     }
+    /* Without a leader, a stranded holder may have been serving for long. Its watch returns a moment
+     * after its leases. */
+    if (current.is_stranded && holder != NULL && holder->is_starting && !holder->is_evacuated &&
+        !misreads(holder, subject)) {
+        return current;
+    }
     /* Only a lease shows that a stranded holder is back. */
     if (holder == NULL || holder->standing != STANDING_KEEPING || misreads(holder, subject)) {
         current.is_stranded = holder == NULL || !can_serve(holder, subject);

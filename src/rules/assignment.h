@@ -39,6 +39,7 @@ struct assignment_member {
     bool is_outdated; /* Its last lease is below LEASE_LEVEL. */
     bool is_too_old;  /* It is below LEASE_LEVEL_MIN, too. Such a member holds nothing. */
     bool is_steady;   /* Its standing and what it can serve are LEASE_STEADY_MS old. */
+    bool is_starting; /* It keeps its addresses, and its last lease says that it will serve soon. */
     bool is_behind;   /* Its findings may be about older records than the other members'. */
     const struct lease *lease; /* Needed for STANDING_SERVING. Its texts aren't used. */
     int64_t n_held;

@@ -446,6 +446,21 @@ static void an_unannounced_address_moves_only_between_steady_members(void **stat
     }
 }
 
+static void a_stranded_address_waits_for_its_starting_holder(void **state)
+{
+    static const struct lease fit = {.body = {.n_routes = 1}, .routes = &all};
+    const struct assignment_subject subject = {.addresses = &refused, .n_addresses = 1};
+    const struct assignment stranded = {.member_id = 1, .is_stranded = true};
+    struct assignment_member members[] = {
+        {.id = 1, .standing = STANDING_KEEPING, .is_starting = true},
+        {.id = 2, .standing = STANDING_SERVING, .lease = &fit}};
+
+    (void)state;
+    assert_int_equal(assignment_decide(members, 2, &subject, stranded, false).member_id, 1);
+    members[0].is_starting = false;
+    assert_int_equal(assignment_decide(members, 2, &subject, stranded, false).member_id, 2);
+}
+
 static void an_outdated_member_holds_nothing_that_it_misreads(void **state)
 {
     static const struct {
@@ -553,6 +568,7 @@ int main(void)
         cmocka_unit_test(a_removed_holder_stays_until_the_others_are_known),
         cmocka_unit_test(an_unfit_holder_gives_way_only_to_a_fit_member),
         cmocka_unit_test(an_unannounced_address_moves_only_between_steady_members),
+        cmocka_unit_test(a_stranded_address_waits_for_its_starting_holder),
         cmocka_unit_test(an_outdated_member_holds_nothing_that_it_misreads),
         cmocka_unit_test(a_member_that_is_too_old_holds_nothing),
         cmocka_unit_test(a_lost_holder_is_followed_by_its_stand_in),

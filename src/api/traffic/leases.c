@@ -286,6 +286,8 @@ struct assignment_member *leases_copy(const struct leases *leases, struct arena 
         members[i].id = entry->member_id;
         members[i].standing = entry->standing;
         members[i].is_steady = entry->is_steady;
+        members[i].is_starting = entry->standing == STANDING_KEEPING && entry->has_lease &&
+                                 entry->lease.body.phase == LEASE_STARTING;
         members[i].is_behind = is_behind(leases, entry);
         members[i].stand_in_id = find_stand_in(leases, entry->member_id);
         members[i].is_outdated = entry->has_lease && entry->lease.body.level < LEASE_LEVEL;
