@@ -216,6 +216,20 @@ static void test_a_stale_holder_of_nat_gives_way_on_a_dead_link_to_backends(void
     expect_rank(OFFER_PREFERRED);
 }
 
+static void test_a_stale_holder_withdraws_without_a_carrier_to_any_backend(void **state)
+{
+    static const uint8_t no_carrier[] = {WAY_NO_CARRIER, WAY_USUAL};
+    const struct ip address = world_ip(VIP);
+
+    (void)state;
+    start_as(MINE);
+    world_set_ways(no_carrier, sizeof no_carrier);
+    vips_mark(vips_find(&vips, &address));
+    expect_rank(OFFER_STANDBY);
+    simulated_clock_skip_to(clock_monotonic_us() + 1010000000);
+    expect_rank(OFFER_NONE);
+}
+
 /* A copy without a leader may be as old as the rules. */
 static void test_a_node_without_records_gives_way_until_it_is_confirmed(void **state)
 {
@@ -388,6 +402,27 @@ static void test_the_network_has_the_default_of_withdrawal(void **state)
     expect_rank(OFFER_NONE);
     put_lb("'traffic.withdraw':'false'", "off", "off");
     expect_rank(OFFER_STANDBY);
+}
+
+static void test_backends_that_fail_only_here_speak_against_a_withdrawing_node(void **state)
+{
+    const struct ip address = world_ip(VIP);
+    const struct aggregate_member *member;
+
+    (void)state;
+    start_as(THEIRS);
+    network("lan", WHOLE_LAN);
+    put("load-balancer", "'config':{'healthcheck':'true'," WITHDRAWS "}," BACKENDS "," PORTS);
+    put("health", "'targets':[" ONLINE("10.0.0.1", "80") "]");
+    deliver(NULL);
+    finish_commit(NULL, NULL);
+    member = &vips_find(&vips, &address)->advertisement.in_aggregate;
+    world_probe("10.0.0.1", CHECK_OFFLINE, "Timed out");
+    expect(NULL);
+    assert_int_equal(member->share, SHARE_WITHDRAWN);
+    simulated_clock_skip_to(clock_monotonic_us() + 11000000);
+    expect(NULL);
+    assert_int_equal(member->share, SHARE_NONE);
 }
 
 static void test_a_route_is_withdrawn_with_its_last_address(void **state)
@@ -668,6 +703,8 @@ int main(void)
         TEST(test_a_node_without_its_lbstated_keeps_a_draining_route),
         TEST(test_a_restart_keeps_a_whole_route_during_a_drain),
         TEST(test_the_network_has_the_default_of_withdrawal),
+        TEST(test_backends_that_fail_only_here_speak_against_a_withdrawing_node),
+        TEST(test_a_stale_holder_withdraws_without_a_carrier_to_any_backend),
         TEST(test_a_route_is_withdrawn_with_its_last_address),
         TEST(test_a_node_gives_way_to_one_that_misses_fewer_backends),
         TEST(test_a_dead_backend_or_a_weak_node_changes_no_offer),
