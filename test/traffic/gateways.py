@@ -81,7 +81,8 @@ def test_addresses_go_to_the_node_that_reaches_the_gateway(site):
             node.ip("neighbour flush all")
         await_remote(site, addresses)
         await_problems(new, ("warning", "gateway_silent"))
-        wait_for("a check that passes", lambda: not attempt_lbctl(new, "status", "--check").returncode)
+        wait_for("a check that passes",
+                 lambda: not attempt_lbctl(new, "status", "--check").returncode)
     await_problems(new)
 
 
@@ -137,7 +138,8 @@ def test_a_gateway_that_has_never_answered_is_a_warning(site):
     site.serve(site.backends[:1])
     for node in site.nodes:
         node.traffic.stop()
-        node.ip("route delete default", "route delete ::/0", f"route add default via {unused} table 7",
+        node.ip("route delete default", "route delete ::/0",
+                f"route add default via {unused} table 7",
                 f"rule add from {site.front.ipv4} to 240.0.0.0/4 lookup 7")
         node.traffic.start()
     await_problems(site.node, ("warning", "gateway_silent"))
