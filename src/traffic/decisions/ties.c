@@ -46,6 +46,7 @@ void ties_gather(struct vips *vips, struct tie_facts (*describe)(const struct vi
             root->facts.fails |= joined->facts.fails;
             root->facts.loses_clients |= joined->facts.loses_clients;
             root->facts.is_apart |= joined->facts.is_apart;
+            root->facts.is_with_holder |= joined->facts.is_with_holder;
             root->facts.has_lower |= joined->facts.has_lower;
         }
     }

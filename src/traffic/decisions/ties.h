@@ -24,6 +24,7 @@ struct tie_facts {
     bool fails;               /* This node has the address, and its clients fail. */
     bool loses_clients;       /* This node has the address, and LACKS_GATEWAY. */
     bool is_apart;            /* Another stand-in has the address, and answers. */
+    bool is_with_holder;      /* The holder has the address, and answers. */
     bool has_lower; /* IS_APART, and that stand-in has a lower member's id than this node. */
 };
 

@@ -283,9 +283,9 @@ static struct tie_facts describe(const struct vip *vip)
         facts.is_apart =
             get_silence(vip->vips, group, &silence) && silence.daemon_ms < FAILOVER_SILENT_MS;
         facts.has_lower = facts.is_apart && vip->failover.successor < vip->vips->member_id;
-    } else {
-        facts.would_stay =
-            get_silence(vip->vips, group, &silence) && silence.daemon_ms >= FALLING_SILENT_MS;
+    } else if (get_silence(vip->vips, group, &silence)) {
+        facts.would_stay = silence.daemon_ms >= FALLING_SILENT_MS;
+        facts.is_with_holder = !facts.would_stay;
     }
     return facts;
 }
@@ -448,6 +448,16 @@ static enum handover_need find_group_need(const struct vips *vips, struct tie_fa
                : NEED_NONE;
 }
 
+/* True: the holder has won other addresses on the link of VIP back. So it isn't silent there, and this
+ * stand-in would never pull the rest of the group. */
+static bool misses_pull(const struct vip *vip, struct tie_facts facts,
+                        const struct silence *silence)
+{
+    return facts.is_with_holder && !facts.pulls && !vip->failover.is_handed_over &&
+           !vip->failover.is_pulled && silence->is_private &&
+           silence->daemon_ms < FALLING_SILENT_MS;
+}
+
 /* The holder may still answer for a tied address on another link. If the holder has a leader, the
  * leader moves both addresses. */
 static void follow_ties(const struct liveness_group *group, const struct silence *silence)
@@ -459,9 +469,12 @@ static void follow_ties(const struct liveness_group *group, const struct silence
         struct vip *vip = queue_object(i, struct vip, monitored.in_group);
         struct vip_failover *s = &vip->failover;
         struct tie_facts facts = ties_get(vip);
-        enum handover_need need =
-            vip_stands_in(vip) ? find_group_need(vip->vips, facts) : NEED_NONE;
+        enum handover_need need = NEED_NONE;
 
+        if (vip_stands_in(vip)) {
+            need = find_group_need(vip->vips, facts);
+            need = need == NEED_NONE && misses_pull(vip, facts, silence) ? NEED_GATEWAY : need;
+        }
         if (need != s->group_need) {
             s->group_need = need;
             vips_mark(vip);
