@@ -21,7 +21,7 @@ expect() {
     "$folder/simulate" --seed "$seed" >/dev/null || fail "seed $seed fails without the fault, too"
 }
 
-expect silent-restart "unknown holder" 885
-expect old-finding "needless move" 3287
-expect empty-server "not served" 6
-expect parting-offers "needless move" 455
+expect silent-restart "unknown holder" 1379
+expect old-finding "needless move" 606
+expect empty-server "not served" 75
+expect parting-offers "needless move" 817

@@ -17,13 +17,13 @@ report=$("$simulate" --seeds 500) || fail "$report"
 echo "$report"
 [ "$(echo "$report" | grep -c ' fault: ')" = 42 ] || fail "not each fault has happened"
 [ "$(echo "$report" | grep -c ' order: ')" = 9 ] || fail "not each order was given"
+echo "$report" | grep -q ' harmless losses of a shared uplink$' || fail "no shared uplink was lost"
 
 # These seeds have found faults, or need rules of the protocol, that the first ones don't.
-rare="8192 8308 16000 22950 35133 35777 51061 56329 68557 79611 19125 6904 703 1199 701"
+rare="6056 7706"
 for seed in $rare; do
     report=$("$simulate" --seed "$seed") || fail "$report"
 done
-"$simulate" --seed 703 | grep -q ' harmless losses of a shared uplink$' || fail "no shared uplink was lost"
 
 # A seed runs in a process of its own as it does after other seeds.
 together=$(trace 1 10 | cksum)
