@@ -114,6 +114,9 @@ def test_nothing_moves_if_no_node_is_better_off_or_the_key_says_so(site):
     def stay():
         with cutting_off(site, *site.nodes):
             await_problems(holder, ("error", "gateway_silent"))
+            await_text("the status",
+                       lambda: " ".join(attempt_lbctl(holder, "status").stdout.split()),
+                       f"gateway {site.router.ipv4} ", f"gateway {site.router.ipv6} ")
             assert attempt_lbctl(holder, "status", "--check").returncode != 0
             check = attempt_lbctl(holder, "lb", "check", "lan", addresses[0])
             assert check.returncode != 0 and "default gateway" in check.stdout, check
