@@ -94,6 +94,9 @@ static void test_a_holder_yields_only_to_a_daemon_that_hears_it(void **state)
     world.is_deaf = true;
     assert_int_equal(hear(FRAME_CLAIM), VIP_HOLDER);
     world.is_deaf = false;
+    world.is_unreached = true;
+    assert_int_equal(hear(FRAME_CLAIM), VIP_HOLDER);
+    world.is_unreached = false;
     assert_int_equal(hear(FRAME_CLAIM), VIP_YIELDED);
     after_ms(500, "");
 }

@@ -26,6 +26,7 @@ struct traffic_world {
     bool is_blocked;
     bool is_in_doubt;
     bool is_deaf;                   /* Each other daemon. */
+    bool is_unreached;              /* The same. */
     struct placed_address floating; /* The one that the kernel has. The interface 0: none. */
     unsigned lifetime_s;            /* Its last one. */
     unsigned vouch_s;               /* The same. */

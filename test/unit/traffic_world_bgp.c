@@ -30,6 +30,14 @@ void segments_add_address(struct segments *segments, const struct interface *int
     (void)interface;
 }
 
+bool segments_reach_daemon(const struct segments *segments, int interface, const struct mac *mac)
+{
+    (void)segments;
+    (void)interface;
+    (void)mac;
+    return !world.is_unreached;
+}
+
 bool segments_is_deaf(const struct segments *segments, int interface, const struct mac *mac)
 {
     (void)segments;

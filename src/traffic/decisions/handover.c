@@ -65,13 +65,16 @@ void handover_note_request(struct vip *vip)
     vips_mark(vip);
 }
 
-/* A daemon that hears nobody announces the address because it takes this node for dead. */
+/* A daemon that hears nobody, or has just been cut off, announces the address because it takes this
+ * node for dead. */
 bool handover_is_granted(const struct vip *vip, const struct frame *frame)
 {
+    const struct segments *segments = link_get_segments(vip->vips->link);
+    const int interface = vip->handover.interface;
+
     return vip->handover.state == HANDOVER_REQUESTED && frame->kind == FRAME_CLAIM &&
-           !frame->is_private &&
-           !segments_is_deaf(link_get_segments(vip->vips->link), vip->handover.interface,
-                             &frame->sender);
+           !frame->is_private && segments_reach_daemon(segments, interface, &frame->sender) &&
+           !segments_is_deaf(segments, interface, &frame->sender);
 }
 
 void handover_forget(struct vip *vip)

@@ -20,7 +20,7 @@ echo "$report"
 echo "$report" | grep -q ' harmless losses of a shared uplink$' || fail "no shared uplink was lost"
 
 # These seeds have found faults, or need rules of the protocol, that the first ones don't.
-rare="6056 7706"
+rare="6056 7706 11222"
 for seed in $rare; do
     report=$("$simulate" --seed "$seed") || fail "$report"
 done
