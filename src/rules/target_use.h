@@ -24,7 +24,7 @@ struct target_facts {
     /* With more checks than this, a holder stores only the offline targets. */
 #define HEALTH_STORED_CHECKS_MAX 1024
 
-enum check_status status;
+    enum check_status status;
     bool starts_offline;
     bool has_other_role; /* With CHECK_OFFLINE. */
 };
