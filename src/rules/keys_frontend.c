@@ -50,7 +50,8 @@ const struct config_rule keys_of_traffic[] = {
      .meaning = "Withdraws the VIP's BGP route while no port has a usable backend."},
     {SELF_TEST_KEY, OF_CHECKED, KEY_BOOL, .default_note = "that of the network",
      .meaning = "Lets another member connect to the VIP as a client, so that the status fails "
-                "when clients do."},
+                "when clients do. With false, the status also ignores clients that no longer get "
+                "replies."},
     {0},
 };
 

@@ -19,8 +19,9 @@
 #define PORTS_MAX        FINDINGS_SENT_MAX
 #define CLIENTS_PER_PORT 4 /* In one reading. */
 
-/* Replies to the link of the address may arrive while those through a router don't. */
-enum way_back { BACK_ON_LINK, BACK_ROUTED, N_WAYS_BACK };
+/* Replies to the link of the address may arrive while those through a router don't. So only a routed
+ * client speaks for BACK_ROUTED, and each served client for BACK_ANY. */
+enum way_back { BACK_ANY, BACK_ROUTED, N_WAYS_BACK };
 
 /* It has no padding. */
 struct port_key {
@@ -40,8 +41,9 @@ struct failing_port {
     struct hash_entry entry;
     struct queue link;
     struct port_key key;
-    int64_t version; /* Of the record. An edit may be the repair. */
-    unsigned n_clients;
+    int64_t version;                                /* Of the record. An edit may be the repair. */
+    struct open_attempt attempts[CLIENTS_PER_PORT]; /* The failed ones of this reading. */
+    unsigned n_attempts;
     struct failing_way ways[N_WAYS_BACK];
 };
 
@@ -60,14 +62,16 @@ static void end_port(struct reply_check *check, struct failing_port *port)
     free(port);
 }
 
-/* NULL: this node gets no clients of ADDRESS. */
+/* NULL: this node gets no clients of ADDRESS, or the operator has switched the judgement off. */
 static struct vip *find_vip(const struct reply_check *check, const struct ip *address,
                             const struct catalog_record **ret_record)
 {
     struct vip *vip = vips_find(check->vips, address);
 
     *ret_record = catalog_find(&check->vips->catalog, address, NULL);
-    return vip != NULL && *ret_record != NULL && vip_attracts(vip) ? vip : NULL;
+    return vip != NULL && *ret_record != NULL && (*ret_record)->has_self_test && vip_attracts(vip)
+               ? vip
+               : NULL;
 }
 
 /* -- Reading --------------------------------------------------------------- */
@@ -100,14 +104,13 @@ static struct hop find_route(const struct vip *vip, const struct ip *client)
     return route_lookup_find(host_path_get_routes(vip->vips->host_path), client);
 }
 
-static enum way_back find_way_back(const struct vip *vip, const struct ip *client)
+static bool is_on_link(const struct vip *vip, const struct ip *client)
 {
     const struct interface *front = host_path_get_front(vip);
     const struct hop hop = find_route(vip, client);
 
-    return front != NULL && hop.interface.index == (uint32_t)front->index && hop.gateway.family == 0
-               ? BACK_ON_LINK
-               : BACK_ROUTED;
+    return front != NULL && hop.interface.index == (uint32_t)front->index &&
+           hop.gateway.family == 0;
 }
 
 /* NULL: there is no room for a further port. */
@@ -133,23 +136,39 @@ static void take_attempt(void *data, const struct open_attempt *attempt)
     struct reply_check *check = data;
     const struct catalog_record *record;
     const struct vip *vip = find_vip(check, &attempt->address, &record);
-    uint64_t begun_us = check->now_us - attempt->age_ms * UINT64_C(1000);
     struct failing_port *port;
-    struct failing_way *way;
 
     if (attempt->age_ms < REPLY_LOSS_WAIT_MS || vip == NULL || !counts(vip, record, attempt)) {
         return;
     }
     port = get_port(check, attempt, record->version);
-    if (port == NULL || port->n_clients == CLIENTS_PER_PORT) {
-        return;
+    if (port != NULL && port->n_attempts < CLIENTS_PER_PORT) {
+        port->attempts[port->n_attempts++] = *attempt;
     }
-    port->n_clients++;
-    way = &port->ways[find_way_back(vip, &attempt->client)];
+}
+
+/* A failure counts as routed only if the client's success has. The route can't tell that: a second link, a
+ * tunnel or a firewall may keep the TTL. */
+static int assign_attempt(struct reply_check *check, const struct vip *vip,
+                          struct failing_port *port, const struct open_attempt *attempt,
+                          struct error *error)
+{
+    uint64_t begun_us = check->now_us - attempt->age_ms * UINT64_C(1000);
+    struct failing_way *way;
+    bool is_routed;
+    int rv = served_find_routed_client(check->socket, vip->is_direct, &attempt->address,
+                                       attempt->protocol, attempt->port, &attempt->client,
+                                       &is_routed, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    way = &port->ways[is_routed && !is_on_link(vip, &attempt->client) ? BACK_ROUTED : BACK_ANY];
     if (begun_us > way->failed_us) {
         way->failed_us = begun_us;
         way->example = way->loss.state == REPLIES_LOST ? way->example : *attempt;
     }
+    return ERROR_NONE;
 }
 
 /* -- Judging --------------------------------------------------------------- */
@@ -179,6 +198,9 @@ static int advance(struct reply_check *check, struct failing_port *port, struct 
     bool is_void = vip == NULL || record->version != port->version || is_explained(vip);
     int rv = ERROR_NONE;
 
+    for (unsigned i = 0; i < port->n_attempts && !is_void && rv == ERROR_NONE; i++) {
+        rv = assign_attempt(check, vip, port, &port->attempts[i], error);
+    }
     for (enum way_back back = 0; back < N_WAYS_BACK && rv == ERROR_NONE; back++) {
         struct failing_way *way = &port->ways[back];
         struct reply_sample sample = {.now_us = check->now_us, .failed_us = way->failed_us};
@@ -193,7 +215,7 @@ static int advance(struct reply_check *check, struct failing_port *port, struct 
         }
         way->failed_us = 0;
     }
-    port->n_clients = 0;
+    port->n_attempts = 0;
     return rv;
 }
 
@@ -302,7 +324,7 @@ static void on_timer(uv_timer_t *timer)
     }
     for (struct failing_port *port = next_port(check, NULL), *next; port != NULL; port = next) {
         next = next_port(check, port);
-        if (port->ways[BACK_ON_LINK].loss.state == REPLIES_ARRIVE &&
+        if (port->ways[BACK_ANY].loss.state == REPLIES_ARRIVE &&
             port->ways[BACK_ROUTED].loss.state == REPLIES_ARRIVE) {
             end_port(check, port);
         }

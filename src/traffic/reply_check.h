@@ -1,6 +1,6 @@
 /* reply_check.h - the findings of the topic `replies`: clients that a port has served before are no longer
- * served, and no other finding says why. Another node may be no better, so they move no address. All
- * functions run on the loop. */
+ * served, and no other finding says why. Another node may be no better, so they move no address.
+ * traffic.self_test=false switches them off. All functions run on the loop. */
 #ifndef LBSTATE_TRAFFIC_REPLY_CHECK_H
 #define LBSTATE_TRAFFIC_REPLY_CHECK_H
 

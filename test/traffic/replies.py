@@ -6,6 +6,8 @@ import contextlib
 import itertools
 import json
 import re
+import socket
+import struct
 import time
 
 import pytest
@@ -14,7 +16,7 @@ import direct_lab
 from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, dropping, running_site
 from lab import Failure, wait_for
 from passage import knock, repeating
-from peers import TCP, UDP, Server, ask, outcome, send_segment
+from peers import TCP, UDP, Server, ask, exchange, outcome, send_segment
 from stalls import Stopwatch
 
 PORT = direct_lab.PORT
@@ -28,7 +30,11 @@ def shared_site(keep):
     far = site.lab.add_link("far")
     site.router = site.lab.add_router("router", 254, site.front, far)
     site.remote = site.lab.add_host("remote", 200, far)
-    site.remote.route(site.router.on(far))
+    site.kept = [site.lab.add_host(f"kept{i}", 201 + i, far) for i in range(2)]
+    for host in (site.remote, *site.kept):
+        host.route(site.router.on(far))
+    for host in site.kept:  # As behind a firewall that keeps the TTL.
+        host.sysctl("net.ipv4.ip_default_ttl", 65)
     for host in (*site.nodes, *site.backends):
         host.route(site.router.on(site.front))
     site.add_network()
@@ -51,13 +57,37 @@ def word(address):
     return "ip6" if ":" in address else "ip"
 
 
+def await_reply(host, address, kind):
+    wait_for(f"an answer at {address}", lambda: outcome(
+        ask, host, address, PORT, kind, timeout_s=0.5) not in ("refused", "reset", "silent"))
+
+
 def serve(host, addresses, kind=TCP):
-    """HOST becomes a known client. The pause ends the proof that another client has left."""
-    for address in addresses:
-        for _ in range(2):
-            wait_for(f"an answer at {address}", lambda at=address: outcome(
-                ask, host, at, PORT, kind, timeout_s=0.5) not in ("refused", "reset", "silent"))
-            time.sleep(0.15)
+    """HOST becomes a known client. The pause ends the proof that another client has left.
+
+    UDP takes four answers, and the rules follow one flow a second.
+    """
+    for pause_s in (0.15, 0.15) if kind == TCP else (0, 1, 1, 0):
+        for address in addresses:
+            await_reply(host, address, kind)
+        time.sleep(pause_s)
+
+
+def check_as_haproxy(host, address):
+    """The request is in the third segment, and a reset follows the answer."""
+    with host.make_socket(address, TCP) as client:
+        client.settimeout(0.5)
+        client.setsockopt(socket.IPPROTO_TCP, socket.TCP_QUICKACK, 0)
+        client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        client.connect((address, PORT))
+        return exchange(client)
+
+
+def get_memory_s(node, address):
+    """Returns for how long NODE will still expect answers for the UDP client of ADDRESS."""
+    listing = json.loads(node.run("nft", "-j", "list set inet lbstate answered_4_ip"))
+    return next(each["elem"]["expires"] for each in listing["nftables"][1]["set"]["elem"]
+                if each["elem"]["val"]["concat"][0] == address)
 
 
 @contextlib.contextmanager
@@ -157,7 +187,9 @@ def test_ended_answers_fail_the_status_and_strangers_do_not(site):
                 await_errors(site.node, errors)
                 time.sleep(2)
                 await_errors(site.node, errors)
-        serve(client, [silent_udp], UDP)
+                # Unanswered flows renew nothing, so this error would end by itself.
+                assert get_memory_s(site.holder(silent_udp), silent_udp) < 300 - 8
+        await_reply(client, silent_udp, UDP)
         serve(client, [redirected, dropped])
         await_errors(site.node, {})
 
@@ -172,6 +204,52 @@ def test_ended_answers_fail_the_status_and_strangers_do_not(site):
         serve(client, [mute_udp, redirected, dropped, banned, unnamed, *scanned])
         site.node.lbctl("lb", "set", "lan", denied_udp, f"traffic.allow={scanner.ipv4}")
         site.node.lbctl("address", "set", "lan", unnamed, "traffic.ports=udp/53")
+        site.unless_moved(scenario)
+
+
+def test_unusual_clients_that_are_served_do_not_fail_the_status(site):
+    """The error of the address `lost` shows that the others have had the time for one."""
+    b1, client, (served, gone) = site.backends[0], site.client, site.kept
+    checks = []
+
+    def use():
+        for address in (lost, switched_off):
+            knock(gone, address, port=PORT)
+        for address in (once_udp, mixed_udp):
+            knock(client, address, UDP, port=PORT)
+        checks.extend(outcome(check_as_haproxy, client, address) for address in checked)
+        for address in shared:
+            outcome(ask, served, address, PORT, timeout_s=0.5)
+            knock(gone, address, port=PORT)
+
+    def scenario():
+        # Whether a kernel acknowledges the answer before the reset depends on its timing.
+        no_bare_ack = f"ip daddr {{ {', '.join(checked)} }} tcp flags == ack drop"
+        with filtering([b1], "input", "udp dport 9001 drop"), filtering(
+                [site.router], "forward", f"ip daddr {gone.ipv4} drop"), filtering(
+                [client], "output", no_bare_ack), repeating(use):
+            await_errors(site.node, {lost: UNFINISHED})
+            time.sleep(2)
+            await_errors(site.node, {lost: UNFINISHED})
+            site.node.lbctl("lb", "set", "lan", lost, "traffic.self_test=false")
+            await_errors(site.node, {})
+        assert set(checks) > {b1.name}
+
+    with Server(site.nodes[0], PORT), Server(site.nodes[1], PORT), Server(b1, 9001):
+        lost = create_nat(site)
+        switched_off = create_nat(site, config={"traffic.self_test": "false"})
+        once_udp, mixed_udp = (create_nat(site, target_port=9001) for _ in range(2))
+        checked, shared = ([create_nat(site), create_floating(site), direct_lab.create(site, [b1])]
+                           for _ in range(2))
+        await_reply(client, once_udp, UDP)
+        serve(client, [mixed_udp], UDP)
+        with filtering([b1], "input", "udp dport 9001 drop"):
+            time.sleep(1)
+            knock(client, mixed_udp, UDP, port=PORT)
+            serve(client, checked)
+            time.sleep(0.7)
+        await_reply(client, mixed_udp, UDP)
+        serve(gone, [*shared, switched_off, lost])
         site.unless_moved(scenario)
 
 

@@ -25,11 +25,20 @@ static_assert(REPLIES_MEMORY_MS == 3000, "ATTEMPT_SET has this number");
     "set " NAME "_$ { " CLIENT_TYPE " . inet_service; flags dynamic, timeout; timeout 3s;"         \
     " size 4096; }\n"
 
+#define TCP_CLIENT_SET(NAME)                                                                       \
+    "set " NAME "_$ { " CLIENT_TYPE "; flags dynamic, timeout; timeout 1h; gc-interval 1m;"        \
+    " size 65536; }\n"
+
+/* A deleted element takes room until the next collection. */
+#define UDP_CLIENT_SET(NAME)                                                                       \
+    "set " NAME "_$ { " CLIENT_TYPE "; flags dynamic, timeout; timeout 5m; gc-interval 5s;"        \
+    " size 16384; }\n"
+
 /* A statement that finds its set full ends the rule. So the size of the set `sampled_clients` limits the
  * followed connections to about a thousand a second. Its timeout lets a repeated SYN through. */
 static const char shared_rules[] =
-    "set known_clients_$ { " CLIENT_TYPE "; flags dynamic, timeout; timeout 1h; gc-interval 1m;"
-    " size 65536; }\n"
+    TCP_CLIENT_SET("known_clients")
+    TCP_CLIENT_SET("routed_clients")
     "set sampled_clients_$ { " CLIENT_TYPE "; flags dynamic, timeout; timeout 900ms; size 1024; }\n"
     ATTEMPT_SET("attempts")
     SERVED_SET("served_routed")
@@ -42,15 +51,66 @@ static const char shared_rules[] =
 
     "chain replies_completion {\n"
     "    update @known_clients_$ { " CLIENT " }\n"
+    "}\n"
+
+    "chain replies_routed {\n"
+    "    update @served_routed_$ { " PORT " } update @routed_clients_$ { " CLIENT " }\n"
+    "}\n"
+
+    "chain replies_unrouted {\n"
+    "    delete @routed_clients_$ { " CLIENT " }\n"
     "}\n";
 
-/* A packet with one of the usual first TTLs has passed no router. */
+/* A packet with one of the usual first TTLs has passed no router, or one that keeps the TTL. The set
+ * `routed_clients` has the clients whose success would show in `served_routed`. These rules end their chain. */
 static const char routed_rules[] =
     "chain replies_completion {\n"
-    "    ip ttl != { 64, 128, 255 }"
-    " update @served_routed_ip { ip daddr . meta l4proto . th dport }\n"
-    "    ip6 hoplimit != { 64, 128, 255 }"
-    " update @served_routed_ip6 { ip6 daddr . meta l4proto . th dport }\n"
+    "    ip ttl != { 64, 128, 255 } goto replies_routed\n"
+    "    ip6 hoplimit != { 64, 128, 255 } goto replies_routed\n"
+    "    goto replies_unrouted\n"
+    "}\n";
+
+/* `answered_N` has the clients of which N followed flows in a row were answered; any answer counts as the
+ * first. Only answers renew them. `awaited` has the clients whose last followed flow is unanswered, and
+ * `questions` has those flows. A client that is answered again after a gap must begin anew. */
+static const char udp_rules[] =
+    UDP_CLIENT_SET("answered_1")
+    UDP_CLIENT_SET("answered_2")
+    UDP_CLIENT_SET("answered_3")
+    UDP_CLIENT_SET("answered_4")
+    UDP_CLIENT_SET("awaited")
+    ATTEMPT_SET("questions")
+
+    "chain replies_udp_request {\n"
+    "    " CLIENT " @answered_1_$ " CLIENT " != @sampled_clients_$"
+    " add @sampled_clients_$ { " CLIENT " } goto replies_question\n"
+    "}\n"
+
+    "chain replies_question {\n"
+    "    " CLIENT " @awaited_$"
+    " delete @answered_2_$ { " CLIENT " } delete @answered_3_$ { " CLIENT " }\n"
+    "    update @awaited_$ { " CLIENT " } add @questions_$ { " FLOW " }"
+    " " CLIENT " @answered_4_$ add @attempts_$ { " FLOW " }\n"
+    "}\n"
+
+    "chain replies_datagram {\n"
+    "    update @served_routed_$ { " PORT_OF_REPLY " }\n"
+    "    update @answered_1_$ { " CLIENT_OF_REPLY " }\n"
+    "    " FLOW_OF_REPLY " @questions_$ goto replies_answer\n"
+    "}\n"
+
+    "chain replies_answer {\n"
+    "    delete @questions_$ { " FLOW_OF_REPLY " } delete @attempts_$ { " FLOW_OF_REPLY " }"
+    " delete @awaited_$ { " CLIENT_OF_REPLY " }\n"
+    "    " CLIENT_OF_REPLY " != @answered_3_$ delete @answered_4_$ { " CLIENT_OF_REPLY " }\n"
+    "    " CLIENT_OF_REPLY " @answered_3_$ update @answered_4_$ { " CLIENT_OF_REPLY " }\n"
+    "    " CLIENT_OF_REPLY " @answered_2_$ update @answered_3_$ { " CLIENT_OF_REPLY " }\n"
+    "    update @answered_2_$ { " CLIENT_OF_REPLY " }\n"
+    "}\n";
+
+static const char translated_first_rules[] =
+    "chain replies_request {\n"
+    "    meta l4proto udp goto replies_udp_request\n"
     "}\n";
 
 /* Only an element of served.c's set `greeted` lets the ACK be seen. Without room for one, as in a flood, the
@@ -62,12 +122,6 @@ static const char translated_rules[] =
     "    " FLOW_OF_REPLY " @attempts_$ delete @attempts_$ { " FLOW_OF_REPLY " }"
     " update @greeted_$ { $ saddr . th sport . $ daddr . th dport }"
     " add @replied_$ { " FLOW_OF_REPLY " }\n"
-    "}\n"
-
-    "chain replies_datagram {\n"
-    "    delete @attempts_$ { " FLOW_OF_REPLY " }\n"
-    "    update @known_clients_$ { " CLIENT_OF_REPLY " }\n"
-    "    update @served_routed_$ { " PORT_OF_REPLY " }\n"
     "}\n"
 
     "chain replies_completion {\n"
@@ -107,17 +161,19 @@ static void write_both_families(struct buffer *text, const char *rules)
 
 void replies_write_rules(struct buffer *text)
 {
+    buffer_append_string(text, translated_first_rules);
     write_both_families(text, shared_rules);
-    buffer_append_string(text, routed_rules);
     write_both_families(text, translated_rules);
+    write_both_families(text, udp_rules);
+    buffer_append_string(text, routed_rules);
 }
 
 void replies_write_direct_rules(struct buffer *text)
 {
     write_both_families(text, direct_first_rules);
     write_both_families(text, shared_rules);
-    buffer_append_string(text, routed_rules);
     write_both_families(text, direct_rules);
+    buffer_append_string(text, routed_rules);
 }
 
 struct reader {

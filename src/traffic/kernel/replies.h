@@ -1,9 +1,9 @@
 /* replies.h - the new connections of known clients that haven't been completed.
  *
- * A client is *known* at a port for an hour after it has finished a handshake there, or was sent an answer of
- * UDP. Each further attempt renews that. Scans and forged sources finish nothing, so the rules don't follow
- * them. Of a known client they follow about one connection a second. A new connection costs up to three lookups,
- * and a packet of an open one nothing. So a reading costs little while all is well. */
+ * A TCP client is *known* at a port for an hour after it has finished a handshake there. Each further attempt
+ * renews that. UDP needs no answer, so its client is known only after four answered flows in a row, and for five
+ * minutes after the last one. Scans and forged sources finish nothing, so the rules don't follow them. Of a
+ * known client they follow about one connection a second. So a reading costs little while all is well. */
 #ifndef LBSTATE_TRAFFIC_REPLIES_H
 #define LBSTATE_TRAFFIC_REPLIES_H
 
@@ -37,7 +37,7 @@ struct open_attempt {
  *     replies_request     takes the first packet of a client, before the filters and the translation
  *     replies_syn_ack     takes a SYN-ACK on its way from a listen address to a client
  *     replies_datagram    takes an answer of UDP on that way
- *     replies_completion  takes the ACK that ends a handshake, before its translation
+ *     replies_completion  takes the segment with ACK that ends a handshake, before its translation
  *     replies_reset       takes a reset in its place */
 void replies_write_rules(struct buffer *text);
 

@@ -62,15 +62,17 @@ void served_write_rules(struct buffer *text)
     buffer_append_string(text, last_rules);
 }
 
+/* CLIENT is NULL for a set of ports. */
 static int find_in(struct mnl_socket *socket, bool is_direct, const char *set,
-                   const struct ip *address, uint8_t protocol, uint16_t port, struct error *error)
+                   const struct ip *address, uint8_t protocol, uint16_t port,
+                   const struct ip *client, struct error *error)
 {
     alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
     struct nlmsghdr *request =
         nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETSETELEM,
                         is_direct ? NFPROTO_NETDEV : NFPROTO_INET, NLM_F_ACK);
     size_t size = address->family == 4 ? 4 : 16;
-    uint8_t key[16 + 8] = {0}; /* Each field is padded to four bytes. */
+    uint8_t key[16 + 8 + 16] = {0}; /* Each field is padded to four bytes. */
     struct nlattr *nests[3];
     char name[32];
 
@@ -79,12 +81,15 @@ static int find_in(struct mnl_socket *socket, bool is_direct, const char *set,
     key[size] = protocol;
     key[size + 4] = (uint8_t)(port >> 8);
     key[size + 5] = (uint8_t)port;
+    if (client != NULL) {
+        memcpy(key + size + 8, client->bytes, size);
+    }
     mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
     mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_SET, name);
     nests[0] = mnl_attr_nest_start(request, NFTA_SET_ELEM_LIST_ELEMENTS);
     nests[1] = mnl_attr_nest_start(request, NFTA_LIST_ELEM);
     nests[2] = mnl_attr_nest_start(request, NFTA_SET_ELEM_KEY);
-    mnl_attr_put(request, NFTA_DATA_VALUE, size + 8, key);
+    mnl_attr_put(request, NFTA_DATA_VALUE, size + 8 + (client != NULL ? size : 0), key);
     for (size_t i = 3; i-- > 0;) {
         mnl_attr_nest_end(request, nests[i]);
     }
@@ -144,14 +149,10 @@ int served_visit(struct mnl_socket *socket, int family, unsigned age_ms,
     return ERROR_NONE;
 }
 
-int served_find_way_back(struct mnl_socket *socket, bool is_direct, const struct ip *address,
-                         uint8_t protocol, uint16_t port, bool is_routed, bool *ret_is_served,
-                         struct error *error)
+/* RV is a result of find_in(). */
+static int take_presence(int rv, bool *ret_is_present, struct error *error)
 {
-    const char *set = is_routed || protocol == IPPROTO_UDP ? "served_routed" : "served";
-    int rv = find_in(socket, is_direct, set, address, protocol, port, error);
-
-    *ret_is_served = rv == ERROR_NONE;
+    *ret_is_present = rv == ERROR_NONE;
     if (rv == ERROR_NOT_FOUND) {
         error_clear(error);
         return ERROR_NONE;
@@ -159,16 +160,35 @@ int served_find_way_back(struct mnl_socket *socket, bool is_direct, const struct
     return rv;
 }
 
+int served_find_way_back(struct mnl_socket *socket, bool is_direct, const struct ip *address,
+                         uint8_t protocol, uint16_t port, bool is_routed, bool *ret_is_served,
+                         struct error *error)
+{
+    const char *set = is_routed || protocol == IPPROTO_UDP ? "served_routed" : "served";
+    int rv = find_in(socket, is_direct, set, address, protocol, port, NULL, error);
+
+    return take_presence(rv, ret_is_served, error);
+}
+
+int served_find_routed_client(struct mnl_socket *socket, bool is_direct, const struct ip *address,
+                              uint8_t protocol, uint16_t port, const struct ip *client,
+                              bool *ret_is_routed, struct error *error)
+{
+    int rv = find_in(socket, is_direct, "routed_clients", address, protocol, port, client, error);
+
+    return take_presence(rv, ret_is_routed, error);
+}
+
 int served_find(struct mnl_socket *socket, bool is_direct, const struct ip *address,
                 uint8_t protocol, uint16_t port, enum clients *ret_clients, struct error *error)
 {
-    int rv = is_direct ? find_in(socket, true, "failing", address, protocol, port, error)
+    int rv = is_direct ? find_in(socket, true, "failing", address, protocol, port, NULL, error)
                        : ERROR_NOT_FOUND;
 
     *ret_clients = CLIENTS_FAILING;
     if (rv == ERROR_NOT_FOUND) {
         *ret_clients = CLIENTS_SERVED;
-        rv = find_in(socket, is_direct, "served", address, protocol, port, error);
+        rv = find_in(socket, is_direct, "served", address, protocol, port, NULL, error);
     }
     if (rv != ERROR_NONE) {
         *ret_clients = CLIENTS_UNKNOWN;

@@ -21,7 +21,7 @@ struct mnl_socket;
  * which return:
  *
  *     served_answer   takes a SYN-ACK or a datagram on its way from a listen address to a client
- *     served_request  takes a client's TCP segment with only ACK, before its translation */
+ *     served_request  takes a client's TCP segment with ACK and without SYN, before its translation */
 void served_write_rules(struct buffer *text);
 
 /* What real clients have met at a port. */
@@ -42,6 +42,13 @@ MUST_CHECK int served_find(struct mnl_socket *socket, bool is_direct, const stru
 MUST_CHECK int served_find_way_back(struct mnl_socket *socket, bool is_direct,
                                     const struct ip *address, uint8_t protocol, uint16_t port,
                                     bool is_routed, bool *ret_is_served, struct error *error);
+
+/* Finds out whether the last handshake of CLIENT at that port has counted as routed, within an hour.
+ * Otherwise as served_find(). */
+MUST_CHECK int served_find_routed_client(struct mnl_socket *socket, bool is_direct,
+                                         const struct ip *address, uint8_t protocol, uint16_t port,
+                                         const struct ip *client, bool *ret_is_routed,
+                                         struct error *error);
 
 /* Calls VISIT for each port of FAMILY at which a client was served within AGE_MS, in both tables. This may
  * run on the loop, too, but takes longer with each such port. Errors of nfnetlink.h; a table may be missing. */

@@ -31,8 +31,9 @@ static const char *const stage_names[TRACE_STAGES] = {"arrived",  "astray",    "
     "    icmp type destination-unreachable icmp code != frag-needed goto " CHAIN "\n"              \
     "    icmpv6 type destination-unreachable goto " CHAIN "\n"
 
-/* A client that puts data into the last segment of its handshake acknowledges the answer. */
-#define IS_BARE_ACK "meta length <= 100 tcp flags & (fin | syn | rst | psh | ack) == ack"
+/* The last segment of a handshake may also have data, FIN or RST, and no bare ACK need follow. Tracking has
+ * assured the flow by then, so that segment can't be told from later ones. */
+#define IS_ACK "tcp flags & (syn | ack) == ack"
 
 /* The rules before tracking come first, so that they see what the table `raw` drops. UDP has no
  * first packet that could be told there. The others come last, or next to tracking.
@@ -48,7 +49,7 @@ static const char chains[] =
 
     "chain trace_tracked {\n"
     "    type filter hook prerouting priority -199; policy accept;\n"
-    "    " IS_BARE_ACK " ct direction original jump served_request\n"
+    "    " IS_ACK " ct direction original jump served_request\n"
     "    ct status assured accept\n"
     "    tcp flags & rst == rst jump replies_reset\n"
     "    th sport " TRY_PORTS_TEXT " jump trace_returned\n"
@@ -167,7 +168,7 @@ static const char floating_chains[] =
     "}\n"
 
     "chain trace_tracked {\n"
-    "    ct state invalid,untracked " IS_BARE_ACK " goto served_request\n"
+    "    ct state invalid,untracked " IS_ACK " goto served_request\n"
     "}\n"
 
     "chain trace_floating_arrival {\n"
