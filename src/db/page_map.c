@@ -2,6 +2,7 @@
  * that has changed in memory gives one page two uses or none, which is an error. */
 #include "db/page_map.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #define FILE_HEADER_SIZE 100
@@ -231,6 +232,7 @@ static int walk_tree(struct walk *walk, struct cursor start, bool is_schema, uns
     bool is_leaf;
     int rv = ERROR_NONE;
 
+    assert(start.page != NULL); /* Only a free page may be missing. */
     walk->map.entries[start.number].is_childless = true; /* Until follow() finds a child. */
     if (is_known_childless(walk, &start)) {
         return ERROR_NONE;

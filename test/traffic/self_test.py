@@ -139,7 +139,7 @@ def test_an_unknown_fault_fails_the_status_unless_clients_are_served(site):
                                "warning")
                 await_check(site.node, nat, 0,
                             r"warning +connection tcp/80.*\n +Next: Real clients are served")
-        # The holder sees the SYNs of this client, which it has never served, and that answers leave.
+        # The holder sees the SYNs of this client, which it never served, and that answers leave.
         with dropping(site, "tcp dport 61000-61063", *(
                 f"{to(own)} tcp flags == (syn | ack)" for own in (stranger.ipv4, stranger.ipv6))
                       ), clients(site, ports, host=stranger):

@@ -102,9 +102,14 @@ void handle_schema_get(struct api_call *call)
 
     if (query_check(call->http, "project", &error) != ERROR_NONE) {
         response_error(call, &error);
-    } else if (call->api->cluster == NULL) {
+        return;
+    }
+    if (call->api->cluster == NULL) {
         finish_get(call);
-    } else if ((task = api_alloc(call, sizeof *task)) != NULL) {
+        return;
+    }
+    task = api_alloc(call, sizeof *task);
+    if (task != NULL) {
         *task = (struct cluster_task){
             .data = call, .deadline_us = cluster_call_deadline_us(call), .done = on_polled};
         cluster_poll_versions(call->api->cluster, task);
