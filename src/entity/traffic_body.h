@@ -150,8 +150,11 @@ struct lease_body {
     size_t n_links;
     struct lease_finding *findings; //db: max=256
     size_t n_findings;
-    /* Findings of the severity unfit didn't fit into the lease. */
+    /* Findings of the severity unfit didn't fit into the lease. Those of the next member don't count. */
     bool omits_unfit;
+    /* The routes of the addresses whose unfit findings of the topic `router` didn't fit. */
+    const char **omitted_gateway_routes; //db: max=1024 omitempty=yes
+    size_t n_omitted_gateway_routes;
     /* Its own addresses with a finding above a warning that FINDINGS neither name nor count. */
     int64_t more_failing; //db: omitempty=yes range=0..1000000000
     /* How many of its addresses the node answers for, or has yielded to a machine that isn't in

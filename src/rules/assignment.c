@@ -149,7 +149,15 @@ static enum lease_fitness read_fitness(const struct lease *lease,
 static enum lease_fitness get_fitness(const struct assignment_member *member,
                                       const struct assignment_subject *subject)
 {
-    return member->lease->body.omits_unfit ? LEASE_UNFIT : read_fitness(member->lease, subject);
+    enum lease_fitness fitness =
+        member->lease->body.omits_unfit ? LEASE_UNFIT : read_fitness(member->lease, subject);
+
+    for (size_t i = 0; fitness == LEASE_FIT && i < subject->n_addresses; i++) {
+        if (lease_omits_gateway(member->lease, &subject->addresses[i])) {
+            fitness = LEASE_FIT_ON_LINK;
+        }
+    }
+    return fitness;
 }
 
 /* The same. True: it knows no reason why its clients would fail. */

@@ -72,6 +72,8 @@ bool previous_lease_convert(struct lease_body *body, struct arena *arena)
     }
     body->findings = findings;
     body->more_failing = 0;
+    body->omits_unfit |= body->n_omitted_gateway_routes > 0;
+    body->n_omitted_gateway_routes = 0;
     body->revision = 0;
     body->patience_ms = 0;
     return true;

@@ -36,8 +36,17 @@ static int check_findings(struct lease *lease, struct arena *arena, struct error
     lease->n_unfit = lease->n_without_gateway = 0;
     lease->unfit = arena_calloc(arena, lease->body.n_findings + 1, sizeof *lease->unfit);
     lease->without_gateway = arena_calloc(arena, lease->body.n_findings + 1, sizeof(struct ip));
-    if (lease->unfit == NULL || lease->without_gateway == NULL) {
+    lease->omitted_gateway_routes =
+        arena_calloc(arena, lease->body.n_omitted_gateway_routes + 1, sizeof(struct ip_subnet));
+    if (lease->unfit == NULL || lease->without_gateway == NULL ||
+        lease->omitted_gateway_routes == NULL) {
         return error_no_memory(error);
+    }
+    for (size_t i = 0; i < lease->body.n_omitted_gateway_routes; i++) {
+        if (!ip_subnet_parse(lease->body.omitted_gateway_routes[i],
+                             &lease->omitted_gateway_routes[i])) {
+            return refuse("omitted_gateway_routes", i, "a subnet", error);
+        }
     }
     for (size_t i = 0; i < lease->body.n_findings; i++) {
         const struct lease_finding *finding = &lease->body.findings[i];
@@ -88,14 +97,24 @@ static int check_offers(struct lease *lease, struct arena *arena, struct error *
     return ERROR_NONE;
 }
 
-bool lease_is_unannounced(const struct lease *lease, const struct ip *address)
+static bool is_covered(const struct ip_subnet *subnets, size_t n, const struct ip *address)
 {
-    for (size_t i = 0; i < lease->n_unannounced; i++) {
-        if (ip_subnet_contains(&lease->unannounced[i], address)) {
+    for (size_t i = 0; i < n; i++) {
+        if (ip_subnet_contains(&subnets[i], address)) {
             return true;
         }
     }
     return false;
+}
+
+bool lease_is_unannounced(const struct lease *lease, const struct ip *address)
+{
+    return is_covered(lease->unannounced, lease->n_unannounced, address);
+}
+
+bool lease_omits_gateway(const struct lease *lease, const struct ip *address)
+{
+    return is_covered(lease->omitted_gateway_routes, lease->body.n_omitted_gateway_routes, address);
 }
 
 static bool is_listed(const struct ip *sorted, size_t n, const struct ip *address)

@@ -23,9 +23,10 @@ struct lease {
     /* The same for the topic `router`, whose findings aren't in UNFIT. Clients on the link are served. */
     struct ip *without_gateway;
     size_t n_without_gateway;
-    struct ip_subnet *offer_routes; /* Those of BODY, parsed. */
-    struct ip *offer_exceptions;    /* The same. */
-    struct ip_subnet *unannounced;  /* The offer routes that have a fault. */
+    struct ip_subnet *omitted_gateway_routes; /* Those of BODY, parsed. */
+    struct ip_subnet *offer_routes;           /* Those of BODY, parsed. */
+    struct ip *offer_exceptions;              /* The same. */
+    struct ip_subnet *unannounced;            /* The offer routes that have a fault. */
     size_t n_unannounced;
 };
 
@@ -69,6 +70,9 @@ enum lease_fitness {
 };
 
 enum lease_fitness lease_get_fitness(const struct lease *lease, const struct ip *address);
+
+/* True: LEASE may have had no room to say that the node lacks the gateway of ADDRESS. */
+bool lease_omits_gateway(const struct lease *lease, const struct ip *address);
 
 /* True: LEASE has a finding of the severity unfit that concerns ADDRESS, or says that no router learns
  * of ADDRESS. */

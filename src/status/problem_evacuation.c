@@ -35,7 +35,7 @@ static const char *find_reason(const struct problem_search *search, const struct
     if (!has_route(node->member->lease, address)) {
         return "It has no working interface for the address";
     }
-    if (node->body->omits_unfit) {
+    if (node->body->omits_unfit || lease_omits_gateway(node->member->lease, address)) {
         return "It has more faults than fit into its report";
     }
     return node->body->level < search->facts->needed_level

@@ -176,6 +176,7 @@ static void start_notifier(struct run *run, const struct traffic_options *option
                                                             .limit_ms = NOTIFIER_LIMIT_MS,
                                                             .on_result = on_notify_result,
                                                             .data = &vips->findings});
+    vips->has_notify = options->notify != NULL;
     vips->states.on_has = on_has;
     vips->states.data = &run->notifier;
     for (struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = vips_next(vips, vip)) {

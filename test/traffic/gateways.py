@@ -7,10 +7,11 @@ import pytest
 from fixture import FAMILIES, await_text, dropping, running_site
 from holders import PAUSE_S, await_only, await_recorded, gather
 from lab import Failure, wait_for
-from peers import Server, await_answer
+from peers import Server, await_answer, knocking
 
 SHORT_S = 3.5  # As long as a failover of VRRP with its defaults.
 NO_MOVE_S = 4  # From the error, which comes 2 s before a move would.
+ANSWERED_S = 2  # A node has asked a new gateway by then.
 
 
 @pytest.fixture(scope="module")
@@ -132,6 +133,104 @@ def test_nothing_moves_if_no_node_is_better_off_or_the_key_says_so(site):
     holder.lbctl("network", "set", "lan", "traffic.gateway_failover=false")
     site.unless_moved(stay_by_the_key)
     holder.lbctl("network", "unset", "lan", "traffic.gateway_failover")
+    await_problems(holder)
+
+
+def ignoring_arp(site, node):
+    return dropping(site, f'iifname "{node.on(site.front).port}" arp operation request'
+                          f" arp daddr ip {site.router.ipv4}")
+
+
+def await_only_warning(site, holder, code):
+    """For longer than a move would take."""
+    def stay():
+        await_problems(holder, ("warning", code))
+        end = time.monotonic() + NO_MOVE_S
+        while time.monotonic() < end:
+            holder.lbctl("status", "--check")
+            time.sleep(PAUSE_S)
+    site.unless_moved(stay)
+
+
+def test_a_node_that_never_had_a_default_route_keeps_and_gets_addresses(site):
+    addresses = [site.serve(site.backends[:1])]
+    holder, other = gather(site, addresses)
+    holder.traffic.stop()
+    holder.ip("route delete default")
+    holder.traffic.start()
+    try:
+        await_only_warning(site, holder, "gateway_route_missing")
+        gather(site, addresses, other)
+        gather(site, addresses, holder)
+    finally:
+        holder.ip(f"route add default via {site.router.ipv4}")
+    await_problems(holder)
+
+
+def test_an_address_returns_to_a_node_whose_notify_program_has_removed_the_route(site):
+    """The test changes the routes, as a privileged service would at the program's request."""
+    add_route = f"route replace default via {site.router.ipv4}"
+    addresses = [site.serve(site.backends[:1])]
+    first, second = gather(site, addresses)
+
+    def restart(*options):
+        for node in site.nodes:
+            node.traffic.stop()
+            node.ip(add_route)
+            node.traffic.start(*options)
+            site.lab.await_serving()
+    restart("--notify=/bin/true")
+    try:
+        time.sleep(ANSWERED_S)
+        gather(site, addresses, second)
+        first.ip("route delete default")
+        await_problems(second, ("warning", "gateway_route_missing"))
+        assert [each["severity"] for member in second.request(
+            "GET", "/internal/traffic/status")["members"] for each in member["lease"]["findings"]
+                if each["topic"] == "router"] == ["warning"], "traffic.prefer would be ignored"
+        second.lbctl("cluster", "evacuate", second.name)
+        holder = site.holder(addresses[0])
+        first.ip(add_route)
+        second.lbctl("cluster", "restore", second.name)
+        assert holder is first
+        await_remote(site, addresses)
+        time.sleep(ANSWERED_S)
+        await_problems(first)
+
+        print("A holder that loses its route still gives way.")
+        first.ip("route delete default")
+        await_only(site, addresses, [second])
+    finally:
+        restart()
+    await_problems(first)
+
+
+def test_the_gateway_of_a_backup_route_is_a_warning(site):
+    addresses = [site.serve(site.backends[:1])]
+    holder, _ = gather(site, addresses)
+    holder.ip("link add primary type veth peer primary-peer", "link set primary-peer up",
+              "link set primary up", "route delete default", "route add default dev primary",
+              f"route add default via {site.router.ipv4} metric 200")
+    try:
+        with ignoring_arp(site, holder):
+            await_only_warning(site, holder, "gateway_silent")
+    finally:
+        holder.ip("link delete primary", "route delete default",
+                  f"route add default via {site.router.ipv4}")
+    await_problems(holder)
+
+
+def test_a_router_that_ignores_requests_while_it_brings_clients_is_a_warning(site):
+    """The second address has no clients of its own."""
+    addresses = [site.serve(site.backends[:1]) for _ in range(2)]
+    holder, _ = gather(site, addresses)
+    await_remote(site, addresses)
+    holder.ip(f"neighbour change {site.router.ipv4} dev eth0 nud permanent")
+    try:
+        with knocking(site.remote, addresses[0]), ignoring_arp(site, holder):
+            await_only_warning(site, holder, "gateway_silent")
+    finally:
+        holder.ip(f"neighbour delete {site.router.ipv4} dev eth0")
     await_problems(holder)
 
 

@@ -2,6 +2,7 @@
 #include "test/lib/cmocka_all.h"
 
 #include "base/log.h"
+#include "rules/assignment.h"
 #include "rules/traffic_body.h"
 #include "traffic/decisions/findings.h"
 
@@ -142,6 +143,54 @@ static void a_full_lease_counts_each_other_address_once(void **state)
     assert_int_equal(lease.body.more_failing, 0);
 }
 
+/* True: a member with LEASE gets ADDRESS from a holder with FITNESS. */
+static bool takes(struct lease lease, const struct ip *address, enum lease_fitness fitness)
+{
+    static struct ip_subnet routes[] = {{{4, {0}}, 0}, {{6, {0}}, 0}};
+    static struct ip every;
+    const struct lease of_holder = {.body.n_routes = 2,
+                                    .routes = routes,
+                                    .unfit = &every,
+                                    .n_unfit = fitness == LEASE_UNFIT,
+                                    .without_gateway = &every,
+                                    .n_without_gateway = 1};
+    struct assignment_member members[] = {
+        {.id = 1, .standing = STANDING_SERVING, .lease = &of_holder},
+        {.id = 2, .standing = STANDING_SERVING, .lease = &lease}};
+    const struct assignment_subject subject = {.addresses = address, .n_addresses = 1};
+
+    lease.routes = routes;
+    lease.body.n_routes = 2;
+    return assignment_decide(members, 2, &subject, (struct assignment){.member_id = 1}, false)
+               .member_id == 2;
+}
+
+static void a_lost_gateway_of_many_addresses_concerns_only_their_routes(void **state)
+{
+    const struct ip *omitted = &addresses[N_ADDRESSES - 2].address;
+    struct address_findings *blocked = &addresses[N_ADDRESSES - 1];
+    struct lease lease;
+
+    (void)state;
+    for (size_t i = 0; i < N_ADDRESSES; i++) {
+        addresses[i].route = (struct ip_subnet){{4, {10}}, 16};
+        findings_set(&findings, &addresses[i], CODE_GATEWAY_ROUTE_MISSING,
+                     FIELDS(.interface = "eth0", .family = 4));
+    }
+    findings_set(&findings, blocked, CODE_FORWARDING_OFF, FIELDS(.interface = "eth0"));
+    lease = send_lease();
+    assert_true(takes(lease, &(struct ip){6, {0x20, 1}}, LEASE_FIT_ON_LINK));
+    assert_true(takes(lease, &(struct ip){4, {10, 1, 0, 1}}, LEASE_FIT_ON_LINK));
+    assert_false(takes(lease, omitted, LEASE_FIT_ON_LINK));
+    assert_true(takes(lease, omitted, LEASE_UNFIT));
+    assert_false(takes(lease, &blocked->address, LEASE_UNFIT));
+    assert_int_equal(lease.body.n_omitted_gateway_routes, 1);
+
+    lease = send_in_form(LEASE_FORM_PREVIOUS);
+    assert_int_equal(lease.body.n_omitted_gateway_routes, 0);
+    assert_true(lease.body.omits_unfit);
+}
+
 static void warnings_displace_no_failed_self_test(void **state)
 {
     struct lease lease;
@@ -213,6 +262,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_full_lease_has_the_own_addresses, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_full_lease_counts_each_other_address_once, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(a_lost_gateway_of_many_addresses_concerns_only_their_routes,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(warnings_displace_no_failed_self_test, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_long_text_is_cut_between_characters, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_previous_form_has_no_code_and_no_new_topic, set_up,

@@ -14,6 +14,8 @@ static struct scene {
     bool ignores_unicast;
     bool is_flooded;
     bool has_better_node;
+    unsigned last_client_ms; /* 0: none has come. */
+    unsigned now_ms;
     unsigned n_requests;
     unsigned n_returns;
     struct frame request; /* The last one. The family 0: it has had its answer. */
@@ -61,7 +63,16 @@ static struct default_route find_route(void *data, const struct interface *inter
     (void)data;
     return scene.lacks_route || family != 4
                ? (struct default_route){0}
-               : (struct default_route){true, interface == NULL ? 1 : interface->index, router};
+               : (struct default_route){.exists = true,
+                                        .interface = interface == NULL ? 1 : interface->index,
+                                        .gateway = router};
+}
+
+static bool has_served(void *data, const struct gateway *asked, unsigned age_ms)
+{
+    (void)data;
+    (void)asked;
+    return scene.last_client_ms != 0 && scene.last_client_ms + age_ms >= scene.now_ms;
 }
 
 static bool send_request(void *data, const struct interface *interface, const struct frame *frame,
@@ -82,6 +93,7 @@ static void run_for_s(unsigned s)
     const struct mac mac = {{2, 0, 0, 0, 0, 1}};
 
     for (unsigned i = 0; i < 10 * s; i++) {
+        scene.now_ms += 100;
         scene.n_returns +=
             gateways_turn(&gateways, &(struct gateways_turn){.outlet = &outlet,
                                                              .has_heard_all = !scene.is_flooded});
@@ -106,7 +118,7 @@ static int set_up(void **state)
                                                  .ipv4 = {4, {192, 0, 2, 11}},
                                                  .epoch = 1};
     }
-    gateways = (struct gateways){.find_route = find_route};
+    gateways = (struct gateways){.find_route = find_route, .has_served = has_served};
     gateway = gateways_use(&gateways, NULL, 1, 4);
     run_for_s(1);
     assert_true(gateways_answer(&gateways, 1, 4));
@@ -156,6 +168,25 @@ static void only_requests_beside_a_better_node_count_for_a_move(void **state)
     scene.has_better_node = false;
     run_for_s(1);
     assert_int_equal(gateway->peers, PEERS_NO_BETTER);
+}
+
+static void only_a_client_after_a_lost_request_excuses_the_silence(void **state)
+{
+    (void)state;
+    scene.last_client_ms = scene.now_ms;
+    scene.ignores_all = true;
+    run_for_s(5);
+    assert_int_equal(gateway->state, GATEWAY_SILENT);
+    assert_false(gateway->has_clients);
+
+    scene.last_client_ms = scene.now_ms;
+    run_for_s(GATEWAY_CLIENT_COUNTS_FOR);
+    assert_int_equal(gateway->state, GATEWAY_SILENT);
+    assert_true(gateway->has_clients);
+    gateways.has_changed = false;
+    run_for_s(1);
+    assert_false(gateway->has_clients);
+    assert_true(gateways.has_changed);
 }
 
 static void a_missing_route_counts_like_silence(void **state)
@@ -213,6 +244,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_gateway_is_silent_after_four_requests),
         TEST(only_requests_beside_a_better_node_count_for_a_move),
+        TEST(only_a_client_after_a_lost_request_excuses_the_silence),
         TEST(a_missing_route_counts_like_silence),
         TEST(a_flood_is_no_silence),
         TEST(a_gateway_may_answer_only_broadcasts),

@@ -70,6 +70,10 @@ static bool serve_the_same(const struct lease *a, const struct lease *b)
            a->n_without_gateway == b->n_without_gateway &&
            (a->n_without_gateway == 0 || memcmp(a->without_gateway, b->without_gateway,
                                                 a->n_without_gateway * sizeof(struct ip)) == 0) &&
+           a->body.n_omitted_gateway_routes == b->body.n_omitted_gateway_routes &&
+           (a->body.n_omitted_gateway_routes == 0 ||
+            memcmp(a->omitted_gateway_routes, b->omitted_gateway_routes,
+                   a->body.n_omitted_gateway_routes * sizeof(struct ip_subnet)) == 0) &&
            memcmp(a->unfit, b->unfit, a->n_unfit * sizeof *a->unfit) == 0 &&
            memcmp(a->routes, b->routes, a->body.n_routes * sizeof *a->routes) == 0 &&
            memcmp(a->refused, b->refused, a->body.n_refused * sizeof *a->refused) == 0;
@@ -245,11 +249,16 @@ static const struct lease *copy_lease(const struct lease *lease, struct arena *a
     copy->n_without_gateway = lease->n_without_gateway;
     copy->without_gateway = (void *)arena_memdup(arena, lease->without_gateway,
                                                  lease->n_without_gateway * sizeof(struct ip));
+    copy->body.n_omitted_gateway_routes = lease->body.n_omitted_gateway_routes;
+    copy->omitted_gateway_routes =
+        (void *)arena_memdup(arena, lease->omitted_gateway_routes,
+                             lease->body.n_omitted_gateway_routes * sizeof(struct ip_subnet));
     copy->n_unannounced = lease->n_unannounced;
     copy->unannounced = (void *)arena_memdup(arena, lease->unannounced,
                                              lease->n_unannounced * sizeof *lease->unannounced);
     return copy->routes != NULL && copy->refused != NULL && copy->unfit != NULL &&
-                   copy->without_gateway != NULL && copy->unannounced != NULL
+                   copy->without_gateway != NULL && copy->omitted_gateway_routes != NULL &&
+                   copy->unannounced != NULL
                ? copy
                : NULL;
 }

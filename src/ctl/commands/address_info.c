@@ -84,7 +84,8 @@ static json_t *judge_member(const json_t *member, const char *address)
     if (member_flag(member, "evacuated")) {
         return new_report(member, "evacuated", "It takes no address until `lbctl cluster restore`");
     }
-    if (member_flag(lease, "omits_unfit")) {
+    if (member_flag(lease, "omits_unfit") ||
+        json_array_size(json_object_get(lease, "omitted_gateway_routes")) > 0) {
         return new_report(member, "unknown", "It has more faults than fit into its report");
     }
     return new_report(member, "ok", find_warning(lease, address));

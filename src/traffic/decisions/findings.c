@@ -14,10 +14,13 @@
 #define LOGGED_MAX    20
 #define LOG_PERIOD_US UINT64_C(10000000)
 
+#define WITHOUT_GATEWAY    FINDING_SEVERITIES /* The index of the last queue. */
+#define OMITTED_ROUTES_MAX 1024               /* As in struct lease_body. */
+
 void findings_init(struct findings *findings)
 {
     *findings = (struct findings){.all.is_assigned = true};
-    for (size_t i = 0; i < FINDING_SEVERITIES; i++) {
+    for (size_t i = 0; i <= WITHOUT_GATEWAY; i++) {
         queue_init(&findings->queues[false][i]);
         queue_init(&findings->queues[true][i]);
     }
@@ -76,6 +79,14 @@ static bool is_unfit(const struct finding *finding)
     return finding != NULL && finding->severity == FINDING_UNFIT;
 }
 
+static void enqueue(struct findings *findings, struct finding *finding)
+{
+    size_t index = is_unfit(finding) && topic_of(finding) == FINDING_ROUTER ? WITHOUT_GATEWAY
+                                                                            : finding->severity;
+
+    queue_push(&findings->queues[finding->owner->is_assigned][index], &finding->link);
+}
+
 static void note_change(struct findings *findings, struct address_findings *of,
                         const struct finding *before, const struct finding *after)
 {
@@ -106,7 +117,7 @@ void findings_put(struct findings *findings, struct address_findings *of,
     note_change(findings, of, of->topics[type->topic], finding);
     drop(findings, &of->topics[type->topic]);
     of->topics[type->topic] = finding;
-    queue_push(&findings->queues[of->is_assigned][text->severity], &finding->link);
+    enqueue(findings, finding);
     findings->has_news = true;
     log_finding(findings, finding, false);
 }
@@ -148,7 +159,7 @@ void findings_assign(struct findings *findings, struct address_findings *of, boo
 
         if (finding != NULL) {
             queue_remove(&finding->link);
-            queue_push(&findings->queues[is_assigned][finding->severity], &finding->link);
+            enqueue(findings, finding);
             findings->has_news = true;
             if (is_assigned) {
                 log_finding(findings, finding, false);
@@ -175,7 +186,8 @@ bool findings_fail_clients(const struct findings *findings)
             return true;
         }
     }
-    return !queue_empty(&findings->queues[true][FINDING_UNFIT]);
+    return !queue_empty(&findings->queues[true][FINDING_UNFIT]) ||
+           !queue_empty(&findings->queues[true][WITHOUT_GATEWAY]);
 }
 
 bool findings_leave_unserved(const struct findings *findings, enum finding_topic topic)
@@ -202,12 +214,21 @@ struct sent_finding {
     struct hash_entry by_cause;
 };
 
+struct omitted_route {
+    const struct ip_subnet *subnet;
+    struct hash_entry by_subnet;
+};
+
 struct selection {
+    enum lease_form form;
     uint64_t lease; /* Its number. */
     struct sent_finding sent[FINDINGS_SENT_MAX];
     size_t n_sent;
     bool omits_unfit;
     int64_t n_more_failing;
+    struct omitted_route routes[OMITTED_ROUTES_MAX];
+    size_t n_routes;
+    struct hash_table routes_by_subnet;
 };
 
 static void select_finding(struct selection *selection, const struct finding *finding)
@@ -251,10 +272,32 @@ static void count_rest(struct selection *selection, size_t first, const struct q
     hash_table_close(&causes);
 }
 
-static void select_queue(struct selection *selection, const struct findings *findings,
-                         bool is_assigned, enum finding_severity severity)
+/* Notes the routes of the findings from LINK to the end of QUEUE. One lost gateway concerns all addresses
+ * of its link and family, and no others. False: the lease can't say that. */
+static bool note_routes(struct selection *selection, const struct queue *queue,
+                        const struct queue *link)
 {
-    const struct queue *queue = &findings->queues[is_assigned][severity];
+    for (; link != queue; link = link->next) {
+        const struct ip_subnet *subnet = &queue_object(link, struct finding, link)->owner->route;
+        struct omitted_route *route;
+
+        if (hash_table_find(&selection->routes_by_subnet, subnet, sizeof *subnet) != NULL) {
+            continue;
+        }
+        if (selection->form != LEASE_FORM_CURRENT || selection->n_routes == OMITTED_ROUTES_MAX) {
+            return false;
+        }
+        route = &selection->routes[selection->n_routes++];
+        route->subnet = subnet;
+        hash_table_add(&selection->routes_by_subnet, &route->by_subnet, subnet, sizeof *subnet);
+    }
+    return true;
+}
+
+static void select_queue(struct selection *selection, const struct findings *findings,
+                         bool is_assigned, size_t index)
+{
+    const struct queue *queue = &findings->queues[is_assigned][index];
     const struct queue *link = queue->next;
     const size_t first = selection->n_sent;
 
@@ -268,8 +311,9 @@ static void select_queue(struct selection *selection, const struct findings *fin
     if (link == queue) {
         return;
     }
-    selection->omits_unfit |= severity == FINDING_UNFIT;
-    if (selection->n_sent > first || (is_assigned && severity != FINDING_WARNING)) {
+    selection->omits_unfit |= index == FINDING_UNFIT ||
+                              (index == WITHOUT_GATEWAY && !note_routes(selection, queue, link));
+    if (selection->n_sent > first || (is_assigned && index != FINDING_WARNING)) {
         count_rest(selection, first, queue, link);
     }
 }
@@ -300,9 +344,22 @@ static void write_finding(struct json_writer *w, const struct sent_finding *sent
     json_write_object_end(w);
 }
 
+static void write_routes(struct json_writer *w, const struct selection *selection)
+{
+    json_write_key(w, "omitted_gateway_routes");
+    json_write_array_begin(w);
+    for (size_t i = 0; i < selection->n_routes; i++) {
+        char text[IP_TEXT_SIZE];
+
+        ip_subnet_format(selection->routes[i].subnet, text);
+        json_write_string(w, text);
+    }
+    json_write_array_end(w);
+}
+
 void findings_write(struct findings *findings, enum lease_form form, struct json_writer *w)
 {
-    struct selection selection = {.lease = ++findings->n_leases};
+    struct selection selection = {.form = form, .lease = ++findings->n_leases};
 
     for (size_t i = 0; i < FINDING_TOPICS; i++) {
         if (findings->all.topics[i] != NULL) {
@@ -311,8 +368,10 @@ void findings_write(struct findings *findings, enum lease_form form, struct json
     }
     /* What moves an address or fails its clients comes first. */
     select_queue(&selection, findings, true, FINDING_UNFIT);
+    select_queue(&selection, findings, true, WITHOUT_GATEWAY);
     select_queue(&selection, findings, true, FINDING_UNSERVED);
     select_queue(&selection, findings, false, FINDING_UNFIT);
+    select_queue(&selection, findings, false, WITHOUT_GATEWAY);
     select_queue(&selection, findings, false, FINDING_UNSERVED);
     select_queue(&selection, findings, true, FINDING_WARNING);
     select_queue(&selection, findings, false, FINDING_WARNING);
@@ -324,6 +383,10 @@ void findings_write(struct findings *findings, enum lease_form form, struct json
     }
     json_write_array_end(w);
     json_write_bool_member(w, "omits_unfit", selection.omits_unfit);
+    if (selection.n_routes > 0) {
+        write_routes(w, &selection);
+    }
+    hash_table_close(&selection.routes_by_subnet);
     if (form == LEASE_FORM_CURRENT && selection.n_more_failing > 0) {
         json_write_integer_member(w, "more_failing", selection.n_more_failing);
     }

@@ -31,6 +31,7 @@ struct finding {
 /* Embedded in its owner, who zeroes it and sets ADDRESS. */
 struct address_findings {
     struct ip address;
+    struct ip_subnet route; /* Set by the owner before a finding of the topic `router`. */
     /* Set by the owner. Another machine serves the address, so no finding is sent. */
     bool is_yielded;
     bool stands_in;   /* Set by the owner. This node serves the address in place of its holder. */
@@ -49,7 +50,8 @@ struct findings {
     bool has_news; /* Until findings_write(). */
 
     /* Private. */
-    struct queue queues[2][FINDING_SEVERITIES]; /* By is_assigned and severity. */
+    /* By is_assigned and severity. The last has the unfit findings of the topic `router`. */
+    struct queue queues[2][FINDING_SEVERITIES + 1];
     uint64_t n_leases;
     uint64_t log_period_us;
     unsigned n_logged;
@@ -83,7 +85,7 @@ bool findings_fail_clients(const struct findings *findings);
  * that severity. */
 bool findings_leave_unserved(const struct findings *findings, enum finding_topic topic);
 
-/* Writes the members "findings", "omits_unfit" and "more_failing" of a lease. */
+/* Writes the members "findings", "omits_unfit", "omitted_gateway_routes" and "more_failing" of a lease. */
 void findings_write(struct findings *findings, enum lease_form form, struct json_writer *w);
 
 #endif

@@ -591,7 +591,7 @@ static void update_handover(struct vip *vip, const struct facts *facts)
             : NULL;
     enum handover_need need;
 
-    gateway_reach_update(vip, facts->record, interface);
+    gateway_reach_update(vip, facts->record, facts->route, interface);
     need = vip_failover_get_need(vip);
     handover_want(vip, interface == NULL || need == NEED_NONE ? 0 : interface->index,
                   need == NEED_GATEWAY);

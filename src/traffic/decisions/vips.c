@@ -519,7 +519,9 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
 
     /* The first commit removes what an earlier run has left, even if there are no records. */
     *vips = (struct vips){.catalog = {.data = vips, .on_changed = on_record_changed},
-                          .gateways = {.data = vips, .find_route = gateway_reach_find_route},
+                          .gateways = {.data = vips,
+                                       .find_route = gateway_reach_find_route,
+                                       .has_served = gateway_reach_has_served},
                           .advertisements.started_us = clock_monotonic_us(),
                           .loop = loop,
                           .needs_commit = true};
@@ -605,7 +607,7 @@ void vips_close(struct vips *vips)
     if (vips->link != NULL) {
         link_close(vips->link, on_closed, NULL);
     }
-    gateways_close(&vips->gateways);
+    gateway_reach_close(vips);
     if (vips->forwarding != NULL) {
         forwarding_close(vips->forwarding, on_closed, NULL);
     }

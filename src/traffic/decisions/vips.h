@@ -67,8 +67,9 @@ struct vip {
     struct liveness_address monitored;
     struct address_findings findings;
     struct reach reach;
-    struct gateway *gateway; /* Of its link. NULL: it is on no working link. */
-    int64_t probed_version;  /* Of the record for which dsr_backends.h has had the link probed. */
+    struct gateway *gateway;    /* Of its link. NULL: it is on no working link. */
+    bool was_wanted_with_route; /* While the node last had a default route. For gateway_reach.c. */
+    int64_t probed_version; /* Of the record for which dsr_backends.h has had the link probed. */
     struct host_path_vip *host_path; /* Owned by host_path.c. */
     struct suspicion *suspicions;    /* Owned by second_try.c. */
     uint64_t n_diverted;             /* Clients that have waited for a diverted target. */
@@ -115,6 +116,7 @@ struct vips {
 
     /* Set by the owner. */
     bool is_stopping; /* The daemon expects to be back soon. */
+    bool has_notify;  /* A program may change the host when an address comes or goes. */
 
     /* Read-only. */
     bool is_evacuated;
@@ -128,6 +130,9 @@ struct vips {
     /* For complaints.h. NULL: nobody listens. */
     void (*on_complaint)(void *data, struct vip *vip, const struct frame *frame);
     void *complaint_data;
+
+    /* For gateway_reach.h. NULL until a gateway misses requests. */
+    struct mnl_socket *clients_socket;
 
     /* For reports.h. */
     struct findings findings;

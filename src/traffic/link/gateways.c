@@ -80,7 +80,7 @@ bool gateways_answer(const struct gateways *gateways, int index, int family)
 static void forget_requests(struct gateway *gateway)
 {
     gateway->awaits_answer = gateway->answers = false;
-    gateway->n_missed = gateway->n_worse = 0;
+    gateway->n_missed = gateway->n_worse = gateway->n_excused = 0;
 }
 
 /* An announcement doesn't show that the gateway hears this node. */
@@ -140,6 +140,7 @@ static bool judge(struct gateway *gateway, const struct gateways_turn *turn)
     gateway->n_worse = is_worse ? gateway->n_worse : 0;
     gateway->state = GATEWAY_WORKS;
     gateway->peers = PEERS_NO_BETTER;
+    gateway->has_clients = gateway->n_missed == GATEWAY_SILENT_AFTER && gateway->n_excused > 0;
     if (gateway->n_missed == GATEWAY_SILENT_AFTER) {
         gateway->state = gateway->lacks_route ? GATEWAY_UNROUTED : GATEWAY_SILENT;
         if (is_worse) {
@@ -147,7 +148,8 @@ static bool judge(struct gateway *gateway, const struct gateways_turn *turn)
                 gateway->n_worse == GATEWAY_MOVE_AFTER ? PEERS_BETTER_FOR_LONG : PEERS_BETTER;
         }
     }
-    return gateway->state != before.state || gateway->peers != before.peers;
+    return gateway->state != before.state || gateway->peers != before.peers ||
+           gateway->has_clients != before.has_clients;
 }
 
 /* Some routers ignore a request without an asker. The first lost request may have met a failover to
@@ -167,6 +169,17 @@ static bool ask(const struct gateway *gateway, const struct interface *interface
            turn->outlet->send(turn->outlet->data, interface, &frame, false);
 }
 
+/* Some routers limit their answers. A client counts only if it came after a lost request, so the clients
+ * before a router's death delay no move. */
+static void look_for_clients(const struct gateways *gateways, struct gateway *gateway)
+{
+    gateway->n_excused -= gateway->n_excused > 0;
+    if (gateway->awaits_answer && gateway->n_missed > LOST_MAX && gateway->n_users > 0 &&
+        gateways->has_served(gateways->data, gateway, gateway->n_turns * PINGS_INTERVAL_MS)) {
+        gateway->n_excused = GATEWAY_CLIENT_COUNTS_FOR;
+    }
+}
+
 /* A missing route counts as an unanswered request, so that its replacement moves nothing. */
 static void begin_request(struct gateways *gateways, struct gateway *gateway,
                           const struct gateways_turn *turn)
@@ -179,6 +192,7 @@ static void begin_request(struct gateways *gateways, struct gateway *gateway,
         gateway->n_missed = MIN(gateway->n_missed + 1, GATEWAY_SILENT_AFTER);
         gateway->n_worse = MIN(gateway->n_worse + 1, GATEWAY_MOVE_AFTER);
         gateway->answers &= gateway->n_missed <= LOST_MAX;
+        look_for_clients(gateways, gateway);
     }
     if (ip_compare(&route.gateway, &gateway->address) != 0) {
         gateway->address = route.gateway;
@@ -188,6 +202,9 @@ static void begin_request(struct gateways *gateways, struct gateway *gateway,
         gateway->state = GATEWAY_WORKS;
         gateway->peers = PEERS_NO_BETTER;
     }
+    gateways->has_changed |=
+        gateway->is_backup != route.is_backup && gateway->state != GATEWAY_WORKS;
+    gateway->is_backup = route.is_backup;
     gateway->n_turns = 0;
     gateway->lacks_route = !route.exists;
     gateway->awaits_answer = route.gateway.family != 0 && ask(gateway, interface, turn);

@@ -13,6 +13,9 @@
 #define GATEWAY_SILENT_AFTER 4
 #define GATEWAY_MOVE_AFTER   6
 
+/* For so many requests, a client from behind a router shows that a silent gateway still forwards. */
+#define GATEWAY_CLIENT_COUNTS_FOR 10
+
 enum gateway_state {
     GATEWAY_WORKS, /* As far as it is known. Also if the link has no gateway. */
     GATEWAY_SILENT,
@@ -28,6 +31,7 @@ enum gateway_peers {
 
 struct default_route {
     bool exists;       /* Through any interface. */
+    bool is_backup;    /* The node prefers a route through another interface. */
     int interface;     /* Of GATEWAY. */
     struct ip gateway; /* The family 0: there is none to ask. For IPv4 it may be IPv6. */
 };
@@ -43,6 +47,8 @@ struct gateway {
     enum gateway_peers peers;
     bool has_worked;   /* Some gateway has answered here. */
     bool has_answered; /* ADDRESS has. */
+    bool is_backup;    /* See struct default_route. */
+    bool has_clients;  /* It doesn't answer, but clients from behind a router are served. */
     size_t n_users;
 
     /* Private. */
@@ -51,17 +57,20 @@ struct gateway {
     bool awaits_answer;
     bool answers; /* From MAC, and at most one request since has been lost. */
     struct mac mac;
-    uint64_t epoch;    /* Of the interface. 0: the gateway isn't asked. */
-    unsigned n_turns;  /* Since the last request. */
-    unsigned n_missed; /* Requests in a row. */
-    unsigned n_worse;  /* The last of those, during which another daemon had answers. */
+    uint64_t epoch;     /* Of the interface. 0: the gateway isn't asked. */
+    unsigned n_turns;   /* Since the last request. */
+    unsigned n_missed;  /* Requests in a row. */
+    unsigned n_worse;   /* The last of those, during which another daemon had answers. */
+    unsigned n_excused; /* The further requests for which HAS_CLIENTS holds. */
 };
 
-/* The owner zeroes it, and sets the first two members. */
+/* The owner zeroes it, and sets the first three members. */
 struct gateways {
     void *data;
     /* Returns the default route of FAMILY through INTERFACE, or for NULL that of the node's own packets. */
     struct default_route (*find_route)(void *data, const struct interface *interface, int family);
+    /* True: within AGE_MS, a client from behind a router was served at an address that uses GATEWAY. */
+    bool (*has_served)(void *data, const struct gateway *gateway, unsigned age_ms);
 
     struct gateway *all; /* Read-only. NULL: none. */
     bool has_changed;    /* A fault, or who uses its gateway. The owner resets it. */

@@ -285,6 +285,12 @@ struct hop route_lookup_find_default(struct route_lookup *route_lookup, int fami
     return route_lookup_find(route_lookup, &far[family == 6]);
 }
 
+struct hop route_lookup_find_default_from(struct route_lookup *route_lookup,
+                                          const struct ip *source)
+{
+    return ask(route_lookup, &far[source->family == 6], source, 0, 0);
+}
+
 /* With a source, IPv6 takes the interface only for a wish. Without a route, IPv4 takes the address for a
  * neighbour. */
 struct hop route_lookup_find_default_through(struct route_lookup *route_lookup, uint32_t index,

@@ -68,6 +68,10 @@ struct hop route_lookup_find_forwarded(struct route_lookup *route_lookup, const 
 /* Finds the default route of FAMILY, which is 4 or 6. */
 struct hop route_lookup_find_default(struct route_lookup *route_lookup, int family);
 
+/* The same for packets from SOURCE, an address of this host, by which a rule may choose. */
+struct hop route_lookup_find_default_from(struct route_lookup *route_lookup,
+                                          const struct ip *source);
+
 /* Finds a default route through the interface with INDEX, which a higher metric may hide, or a rule may
  * choose by SOURCE, an address of that interface. HOP_NONE: there is none with a gateway. */
 struct hop route_lookup_find_default_through(struct route_lookup *route_lookup, uint32_t index,

@@ -110,6 +110,15 @@ bool lbtrafficd_is_evacuated(const struct node *node)
     return node->lbtrafficd.runs && daemons[node->index].vips.is_evacuated;
 }
 
+bool lbtrafficd_never_had_gateway(const struct node *node, const struct address *address)
+{
+    const struct vip *vip =
+        node->lbtrafficd.runs ? vips_find(&daemons[node->index].vips, &address->ip) : NULL;
+
+    return vip != NULL && vip->gateway != NULL && vip->gateway->state == GATEWAY_UNROUTED &&
+           !vip->gateway->has_worked;
+}
+
 bool lbtrafficd_answers_for(const struct node *node, const struct address *address)
 {
     const struct vip *vip = process_is_awake(&node->lbtrafficd)

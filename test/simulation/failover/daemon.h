@@ -19,6 +19,9 @@ bool lbtrafficd_is_ending(const struct node *node);
 /* True: the last response to a lease has said so. */
 bool lbtrafficd_is_evacuated(const struct node *node);
 
+/* True: it has no default route for ADDRESS, and no gateway has answered it there since its start. */
+bool lbtrafficd_never_had_gateway(const struct node *node, const struct address *address);
+
 /* True: it is awake, and would answer a neighbour that asks for ADDRESS. */
 bool lbtrafficd_answers_for(const struct node *node, const struct address *address);
 

@@ -5,6 +5,7 @@
 #include "traffic/kernel/forwarding.h"
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/kernel/served.h"
+#include "traffic/kernel/sets.h"
 #include "traffic/link/multicast.h"
 #include "traffic/net/inventory.h"
 #include "traffic/net/lifelines.h"
@@ -61,4 +62,7 @@ int served_find(struct mnl_socket *socket, bool is_direct, const struct ip *addr
 int served_visit(struct mnl_socket *socket, int family, unsigned age_ms,
                  void (*visit)(void *data, const struct ip *address), void *data,
                  struct error *error) { return ERROR_NONE; }
+int sets_read_raw(struct mnl_socket *socket, bool is_direct, const char *name,
+                  void (*on_element)(void *data, const struct raw_element *element), void *data,
+                  struct error *error) { return ERROR_NONE; }
 // clang-format on

@@ -107,6 +107,20 @@ struct hop route_lookup_find_default_through(struct route_lookup *route_lookup, 
     return link == 0 ? route_lookup_find_default(route_lookup, source->family) : hop;
 }
 
+/* A rule chooses the router of each further link by the node's address there. */
+struct hop route_lookup_find_default_from(struct route_lookup *route_lookup,
+                                          const struct ip *source)
+{
+    for (unsigned link = 1; link < world.n_links; link++) {
+        const struct hop hop = through(link, source->family);
+
+        if (ip_compare(source, &hop.source) == 0) {
+            return route_lookup_find_default_through(route_lookup, hop.interface.index, source);
+        }
+    }
+    return route_lookup_find_default(route_lookup, source->family);
+}
+
 struct hop route_lookup_find(struct route_lookup *route_lookup, const struct ip *address)
 {
     unsigned host = world_host_of(address);

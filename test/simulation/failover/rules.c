@@ -455,6 +455,10 @@ static const char *find_refusal(const struct node *node, const struct address *a
         has_other_holder(node, address)) {
         return "refusal: the link is split, and no neighbour is known there";
     }
+    if (holder != NULL && passes(holder, address) &&
+        lbtrafficd_never_had_gateway(holder, address)) {
+        return "refusal: the holder has had no default route since its start";
+    }
     if (holder != NULL && has_dead_port(address) && passes(holder, address) &&
         !routes_connect_clients(holder, address->link)) {
         return "refusal: the holder has lost its gateway, and a port is down at each node";
@@ -773,16 +777,17 @@ static void note_gateways(void)
 }
 
 /* True: KEEPER has lately lost a gateway of the group of ADDRESS, and TAKER, which may be NULL, hasn't. A
- * node with another fault may not know that yet. */
+ * node with another fault may not know that yet, and one that has never had a gateway counts as fit. */
 static bool is_better_off(const struct node *taker, const struct node *keeper,
                           const struct address *address)
 {
     bool is_better = false;
 
     FOR_GROUP(tied, store_head(), address) {
-        is_better |= world.now_ms < judge.lacked_ms[keeper->index][tied->link] + AFTER_FAULT_MS &&
-                     (taker == NULL || is_faulty(taker) ||
-                      world.now_ms < judge.connected_ms[taker->index][tied->link] + NOTICED_MS);
+        is_better |=
+            world.now_ms < judge.lacked_ms[keeper->index][tied->link] + AFTER_FAULT_MS &&
+            (taker == NULL || is_faulty(taker) || lbtrafficd_never_had_gateway(taker, tied) ||
+             world.now_ms < judge.connected_ms[taker->index][tied->link] + NOTICED_MS);
     }
     return is_better;
 }
