@@ -233,6 +233,7 @@ static int walk_tree(struct walk *walk, struct cursor start, bool is_schema, uns
     int rv = ERROR_NONE;
 
     assert(start.page != NULL); /* Only a free page may be missing. */
+
     walk->map.entries[start.number].is_childless = true; /* Until follow() finds a child. */
     if (is_known_childless(walk, &start)) {
         return ERROR_NONE;

@@ -49,9 +49,8 @@ const struct config_rule keys_of_traffic[] = {
     {WITHDRAW_KEY, OF_LOAD_BALANCER, KEY_BOOL, .default_note = "that of the network",
      .meaning = "Withdraws the VIP's BGP route while no port has a usable backend."},
     {SELF_TEST_KEY, OF_CHECKED, KEY_BOOL, .default_note = "that of the network",
-     .meaning = "Lets another member connect to the VIP as a client, so that the status fails "
-                "when clients do. With false, the status also ignores clients that no longer get "
-                "replies."},
+     .meaning = "Lets another member connect to the VIP as a client, and its holder notice lost "
+                "replies, so that the status fails when clients do."},
     {0},
 };
 

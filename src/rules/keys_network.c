@@ -39,8 +39,8 @@ const struct config_rule keys_of_networks[] = {
      .meaning = "Withdraws the BGP route of a VIP without a usable backend, for the load balancers "
                 "without this key."},
     {SELF_TEST_KEY, OF_SERVED, KEY_BOOL, .fallback = "true",
-     .meaning = "Lets another member connect to each VIP as a client, for the records without this "
-                "key. With false, the status also ignores clients that no longer get replies."},
+     .meaning = "Lets another member connect to each VIP as a client, and its holder notice lost "
+                "replies, for the records without this key."},
     {TENANT_TARGETS_KEY, OF_SERVED, KEY_TARGETS,
      .default_note = "any for an administrator, and none for a tenant",
      .meaning = "The subnets that backends and the targets of forwards may be in."},

@@ -4,6 +4,7 @@
 #include "traffic/link/frame_socket.h"
 #include "traffic/net/route_lookup.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -75,14 +76,20 @@ unsigned route_lookup_refresh(struct route_lookup *route_lookup)
     return has_changed ? ROUTE_LOOKUP_CHANGED | ROUTE_LOOKUP_CHANGED_IPV4 : 0;
 }
 
+static enum network_id network_of(unsigned link)
+{
+    assert(link < LINKS_MAX);
+    return link == 0 ? NETWORK_FRONT : NETWORK_SIDE;
+}
+
 /* Linux keeps the routes of an interface without a carrier. */
 static struct hop through(unsigned link, int family)
 {
-    struct hop hop = {
-        .kind = HOP_INTERFACE,
-        .interface = {(uint32_t)wire_interface(link), "eth0"},
-        .has_carrier = !wire_port(running->node, link)->is_unplugged,
-        .source = world_ip((enum network_id)link, family, HOST_NODE + running->node->index)};
+    struct hop hop = {.kind = HOP_INTERFACE,
+                      .interface = {(uint32_t)wire_interface(link), "eth0"},
+                      .has_carrier = !wire_port(running->node, link)->is_unplugged,
+                      .source =
+                          world_ip(network_of(link), family, HOST_NODE + running->node->index)};
 
     hop.interface.name[3] = (char)('0' + link);
     return hop;
@@ -103,7 +110,7 @@ struct hop route_lookup_find_default_through(struct route_lookup *route_lookup, 
     unsigned link = wire_link((int)index);
     struct hop hop = through(link, source->family);
 
-    hop.gateway = world_ip((enum network_id)link, source->family, HOST_ROUTER);
+    hop.gateway = world_ip(network_of(link), source->family, HOST_ROUTER);
     return link == 0 ? route_lookup_find_default(route_lookup, source->family) : hop;
 }
 
@@ -126,7 +133,7 @@ struct hop route_lookup_find(struct route_lookup *route_lookup, const struct ip 
     unsigned host = world_host_of(address);
 
     for (unsigned link = 0; link < world.n_links; link++) {
-        const struct ip on_link = world_ip((enum network_id)link, address->family, host);
+        const struct ip on_link = world_ip(network_of(link), address->family, host);
 
         if (ip_compare(address, &on_link) == 0) {
             return host == HOST_NODE + running->node->index ? (struct hop){.kind = HOP_LOCAL}
