@@ -216,6 +216,7 @@ def test_leaves_a_firewall(site):
         addresses = create_pair(site)
         first = await_served(site, addresses, site.nodes)
         second = other(site, first)
+        keep_knocking()  # The nodes learn from samples that clients use the checked port.
         load_firewall(first)
         await_findings(site, on(first, 'TCP port 80, in the chain "inet wall input"'))
         await_served(site, addresses, [second])
