@@ -5,7 +5,7 @@
 #include "records/dependent_list.h"
 #include "records/floating_targets.h"
 #include "records/lookup.h"
-#include "records/source_addresses.h"
+#include "records/source_pool_table.h"
 #include "rules/config_key.h"
 #include "rules/external_subnet.h"
 #include "rules/mode.h"
@@ -281,7 +281,7 @@ static int check_source_addresses(struct store_tx *tx, const struct network *net
                                   struct dependent_list *obstacles, struct error *error)
 {
     struct source_address_list all = {0};
-    int rv = source_addresses_of_network(tx, network->id, &all, error);
+    int rv = source_pool_table_of_network(tx, network->id, &all, error);
 
     for (size_t i = 0; rv == ERROR_NONE && i < all.n_objects; i++) {
         const struct ip_subnet host = external_subnet_of_host(&all.objects[i].ip);

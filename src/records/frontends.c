@@ -4,7 +4,7 @@
 #include "records/floating_targets.h"
 #include "records/frontend_address.h"
 #include "records/frontend_record.h"
-#include "records/frontend_sources.h"
+#include "records/source_pool_reservation.h"
 #include "records/kind.h"
 #include "records/owners.h"
 #include "records/traffic_records.h"
@@ -326,7 +326,7 @@ static int create(struct store_frontend_request *r, struct store_tx *tx,
     if (rv != ERROR_NONE) {
         return store_blame(rv, "listen_address", error);
     }
-    rv = frontend_sources_check(NULL, &record.frontend, network, projects, error);
+    rv = source_pool_reservation_check(NULL, &record.frontend, network, projects, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
@@ -340,7 +340,7 @@ static int create(struct store_frontend_request *r, struct store_tx *tx,
         rv = store_blame(frontend_address_hold(tx, &address, id, error), "listen_address", error);
     }
     if (rv == ERROR_NONE) {
-        rv = frontend_sources_hold(tx, NULL, &record.frontend, network, id, error);
+        rv = source_pool_reservation_hold(tx, NULL, &record.frontend, network, id, error);
     }
     return rv != ERROR_NONE ? rv : store_frontend_log(tx, network, NULL, &record, error);
 }
@@ -417,7 +417,8 @@ static int update(const struct store_frontend_request *r, struct store_tx *tx,
                                    network, error);
     }
     if (rv == ERROR_NONE) {
-        rv = frontend_sources_check(&current->frontend, &record.frontend, network, projects, error);
+        rv = source_pool_reservation_check(&current->frontend, &record.frontend, network, projects,
+                                           error);
     }
     if (rv != ERROR_NONE) {
         return rv;
@@ -435,8 +436,8 @@ static int update(const struct store_frontend_request *r, struct store_tx *tx,
     target_cache_add(r->targets, r->kind, &record.frontend);
     rv = frontend_record_update(tx, &record, error);
     if (rv == ERROR_NONE) {
-        rv = frontend_sources_hold(tx, &current->frontend, &record.frontend, network,
-                                   record.frontend.id, error);
+        rv = source_pool_reservation_hold(tx, &current->frontend, &record.frontend, network,
+                                          record.frontend.id, error);
     }
     if (rv == ERROR_NONE) {
         rv = owner_get(tx, r->kind, record.frontend.id, tx->arena, frontend_record_owner(&record),

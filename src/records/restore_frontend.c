@@ -3,7 +3,7 @@
 #include "records/floating_targets.h"
 #include "records/frontend_address.h"
 #include "records/frontend_record.h"
-#include "records/frontend_sources.h"
+#include "records/source_pool_reservation.h"
 #include "records/frontends.h"
 #include "records/owners.h"
 #include "records/served.h"
@@ -72,8 +72,8 @@ static int warn(const struct restore *restore, struct warnings *warnings, struct
     if (warnings_tolerate(warnings, rv, error) != ERROR_NONE) {
         return rv;
     }
-    rv = frontend_sources_check(NULL, &restore->record.frontend, &restore->network,
-                                &restore->projects, error);
+    rv = source_pool_reservation_check(NULL, &restore->record.frontend, &restore->network,
+                                       &restore->projects, error);
     if (warnings_tolerate(warnings, rv, error) != ERROR_NONE) {
         return rv;
     }
@@ -99,7 +99,8 @@ static int create(struct restore *restore, struct error *error)
     if (rv != ERROR_NONE) {
         return store_blame(rv, "listen_address", error);
     }
-    return frontend_sources_hold(tx, NULL, &restore->record.frontend, &restore->network, id, error);
+    return source_pool_reservation_hold(tx, NULL, &restore->record.frontend, &restore->network, id,
+                                        error);
 }
 
 static int replace(struct restore *restore, const struct frontend_record *current,
@@ -109,8 +110,8 @@ static int replace(struct restore *restore, const struct frontend_record *curren
     int rv = frontend_record_update(restore->tx, record, error);
 
     if (rv == ERROR_NONE) {
-        rv = frontend_sources_hold(restore->tx, &current->frontend, &record->frontend,
-                                   &restore->network, record->frontend.id, error);
+        rv = source_pool_reservation_hold(restore->tx, &current->frontend, &record->frontend,
+                                          &restore->network, record->frontend.id, error);
     }
     if (rv != ERROR_NONE) {
         return rv;

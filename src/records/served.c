@@ -1,7 +1,7 @@
 #include "records/served.h"
 
 #include "records/frontend_record.h"
-#include "records/source_addresses.h"
+#include "records/source_pool_table.h"
 #include "records/users.h"
 #include "rules/ip.h"
 #include "rules/network.h"
@@ -93,7 +93,7 @@ static int check_source_pools(struct store_tx *tx, const char *address, struct e
 {
     struct source_address_list found = {0};
     struct text_quoted quoted;
-    int rv = source_addresses_find(tx, address, &found, error);
+    int rv = source_pool_table_find(tx, address, &found, error);
 
     if (rv != ERROR_NONE || found.n_objects == 0) {
         return rv;
@@ -163,7 +163,7 @@ int served_list_addresses(struct store_tx *tx, struct buffer *ips, struct error 
     struct source_address_list sources = {0};
     struct db_rows rows = {.n_rows = 0};
     struct arena arena = {0};
-    int rv = source_addresses_of_all(tx, &sources, error);
+    int rv = source_pool_table_of_all(tx, &sources, error);
 
     for (size_t i = 0; i < sources.n_objects; i++) {
         buffer_append(ips, &sources.objects[i].ip, sizeof(struct ip));

@@ -6,7 +6,7 @@
 #include "entity/traffic.h"
 #include "records/traffic_members.h"
 #include "rules/traffic_body.h"
-#include "rules/held_address.h"
+#include "rules/address_holders.h"
 
 struct network;
 

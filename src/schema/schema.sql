@@ -382,7 +382,7 @@ WHEN NEW.key = 'traffic.serve' BEGIN
 END;
 
 -- Finds the load balancer that has an address in its traffic.source_pool
--- (src/records/source_addresses.h).
+-- (src/records/source_pool_table.h).
 CREATE TABLE networks_source_addresses (
     address TEXT PRIMARY KEY NOT NULL,
     network_load_balancer_id INTEGER NOT NULL,

@@ -1,7 +1,7 @@
 -- The version tells that all members know what src/rules/additions_table.c lists.
 
 -- Finds the load balancer that has an address in its traffic.source_pool
--- (src/records/source_addresses.h).
+-- (src/records/source_pool_table.h).
 CREATE TABLE networks_source_addresses (
     address TEXT PRIMARY KEY NOT NULL,
     network_load_balancer_id INTEGER NOT NULL,

@@ -8,7 +8,7 @@
 #include "rules/target_eligibility.h"
 #include "rules/ties.h"
 #include "rules/traffic_body.h"
-#include "rules/held_address.h"
+#include "rules/address_holders.h"
 #include "tunnel/directory.h"
 
 /* An lbtrafficd without a lease for this long is silent. One that finds no leader sends a lease

@@ -237,7 +237,7 @@ const struct traffic_holding *search_find_named(const struct problem_search *sea
 {
     char address[IP_TEXT_SIZE];
 
-    return respell_address(text, address) ? held_addresses_find(&search->facts->named, address)
+    return respell_address(text, address) ? traffic_holdings_find(&search->facts->named, address)
                                           : NULL;
 }
 

@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/xalloc.h"
-#include "traffic/backend_replies.h"
+#include "traffic/backend_reply_check.h"
 #include "traffic/decisions/obstacles.h"
 #include "traffic/diagnosis/reply_loss.h"
 #include "traffic/kernel/nfnetlink.h"
@@ -167,7 +167,7 @@ static void take_attempt(void *data, const struct open_attempt *attempt)
     struct failing_port *port;
 
     if (attempt->protocol == IPPROTO_TCP) {
-        backend_replies_take(check->backends, attempt, check->now_us);
+        backend_reply_check_take(check->backends, attempt, check->now_us);
     }
     if (attempt->age_ms < REPLY_LOSS_WAIT_MS || vip == NULL || !counts(vip, record, attempt)) {
         return;
@@ -183,7 +183,7 @@ static void take_question(void *data, const struct open_attempt *attempt)
 {
     struct reply_check *check = data;
 
-    backend_replies_take(check->backends, attempt, check->now_us);
+    backend_reply_check_take(check->backends, attempt, check->now_us);
 }
 
 static int read_groups(struct reply_check *check, const struct vip *vip, struct failing_port *port,
@@ -392,7 +392,7 @@ static void publish(struct reply_check *check, const struct failing_port *first)
             }
         }
     }
-    if (worst != REPLY_CLIENTS_FAIL && backend_replies_have_finding(vip)) {
+    if (worst != REPLY_CLIENTS_FAIL && backend_reply_check_has_finding(vip)) {
         return;
     }
     if (example != NULL) {
@@ -420,7 +420,7 @@ static int read_and_judge(struct reply_check *check, struct error *error)
     rv = rv != ERROR_NONE ? rv : replies_read(check->socket, take_attempt, check, error);
     rv = rv != ERROR_NONE ? rv : replies_read_questions(check->socket, take_question, check, error);
     if (rv == ERROR_NONE) {
-        rv = backend_replies_judge(check->backends, check->socket, check->now_us, error);
+        rv = backend_reply_check_judge(check->backends, check->socket, check->now_us, error);
     }
     for (struct failing_port *port = next_port(check, NULL); port != NULL && rv == ERROR_NONE;
          port = next_port(check, port)) {
@@ -438,7 +438,7 @@ static void on_timer(uv_timer_t *timer)
     struct reply_check *check = timer->data;
     struct error error = ERROR_INIT;
     bool has_failed = (vips_attract(check->vips) || !queue_empty(&check->ports) ||
-                       !backend_replies_are_idle(check->backends)) &&
+                       !backend_reply_check_is_idle(check->backends)) &&
                       read_and_judge(check, &error) != ERROR_NONE;
 
     if (has_failed && !check->has_failed) {
@@ -463,7 +463,7 @@ static void on_timer(uv_timer_t *timer)
 
 void reply_check_start(struct reply_check *check, uv_loop_t *loop, struct vips *vips)
 {
-    *check = (struct reply_check){.vips = vips, .backends = backend_replies_new(vips)};
+    *check = (struct reply_check){.vips = vips, .backends = backend_reply_check_new(vips)};
     queue_init(&check->ports);
     uv_timer_init(loop, &check->timer);
     check->timer.data = check;
@@ -480,7 +480,7 @@ void reply_check_stop(struct reply_check *check)
         end_port(check, port);
     }
     hash_table_close(&check->table);
-    backend_replies_free(check->backends);
+    backend_reply_check_free(check->backends);
     check->vips = NULL;
     uv_close((uv_handle_t *)&check->timer, NULL);
     nfnetlink_close(check->socket);

@@ -15,7 +15,7 @@ struct reply_check {
     uint64_t now_us;         /* Of the reading. */
     struct hash_table table; /* The ports with failed attempts, */
     struct queue ports;      /* and the same in the order of their first one. */
-    struct backend_replies *backends;
+    struct backend_reply_check *backends;
 };
 
 /* Reads the kernel's open attempts once a second while the node gets clients. VIPS is borrowed. */

@@ -5,7 +5,7 @@
 #include "api/response.h"
 #include "api/url.h"
 #include "records/allocations.h"
-#include "records/source_addresses.h"
+#include "records/source_pool_table.h"
 #include "rules/config_key.h"
 #include "rules/ip.h"
 
@@ -87,7 +87,7 @@ static int write_sources(struct json_writer *w, struct buffer *url, struct store
 {
     struct source_address_list all = {0};
     int rv = network->type == NETWORK_LAN
-                 ? source_addresses_of_network(tx, network->id, &all, error)
+                 ? source_pool_table_of_network(tx, network->id, &all, error)
                  : ERROR_NONE;
 
     for (size_t i = 0; i < all.n_objects; i++) {

@@ -1,8 +1,8 @@
-#include "records/frontend_sources.h"
+#include "records/source_pool_reservation.h"
 
 #include "records/frontend_address.h"
 #include "records/served.h"
-#include "records/source_addresses.h"
+#include "records/source_pool_table.h"
 #include "rules/source_pool.h"
 
 #include <string.h>
@@ -23,9 +23,10 @@ static int blame_key(int rv, struct error *error)
     return error_in_field(error, "config." SOURCE_POOL_KEY);
 }
 
-int frontend_sources_check(const struct network_frontend *current,
-                           const struct network_frontend *record, const struct network *network,
-                           const struct store_projects *projects, struct error *error)
+int source_pool_reservation_check(const struct network_frontend *current,
+                                  const struct network_frontend *record,
+                                  const struct network *network,
+                                  const struct store_projects *projects, struct error *error)
 {
     struct source_pool pool = {.n = 0};
     int rv;
@@ -41,9 +42,9 @@ int frontend_sources_check(const struct network_frontend *current,
     return blame_key(rv, error);
 }
 
-int frontend_sources_hold(struct store_tx *tx, const struct network_frontend *current,
-                          const struct network_frontend *record, const struct network *network,
-                          int64_t id, struct error *error)
+int source_pool_reservation_hold(struct store_tx *tx, const struct network_frontend *current,
+                                 const struct network_frontend *record,
+                                 const struct network *network, int64_t id, struct error *error)
 {
     struct source_pool pool = {.n = 0};
     int rv;
@@ -55,13 +56,13 @@ int frontend_sources_hold(struct store_tx *tx, const struct network_frontend *cu
     if (rv == ERROR_NONE && pool.n > 0 && network->type != NETWORK_LAN) {
         rv = error_set(error, ERROR_INVALID, "It needs a network of the type lan");
     }
-    rv = rv != ERROR_NONE ? rv : source_addresses_clear(tx, id, error);
+    rv = rv != ERROR_NONE ? rv : source_pool_table_clear(tx, id, error);
     for (size_t i = 0; rv == ERROR_NONE && i < pool.n; i++) {
         char address[IP_TEXT_SIZE];
 
         ip_format(&pool.addresses[i], address);
         rv = served_check_address(tx, address, error);
-        rv = rv != ERROR_NONE ? rv : source_addresses_add(tx, id, address, error);
+        rv = rv != ERROR_NONE ? rv : source_pool_table_add(tx, id, address, error);
     }
     return blame_key(rv, error);
 }

@@ -1,4 +1,4 @@
-#include "rules/held_address.h"
+#include "rules/address_holders.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -9,8 +9,8 @@ static int compare_to_holding(const void *address, const void *holding)
     return strcmp(address, ((const struct traffic_holding *)holding)->place.address);
 }
 
-const struct traffic_holding *held_addresses_find(const struct traffic_holdings *holdings,
-                                                  const char *address)
+const struct traffic_holding *traffic_holdings_find(const struct traffic_holdings *holdings,
+                                                    const char *address)
 {
     return holdings->n == 0 ? NULL
                             : bsearch(address, holdings->all, holdings->n, sizeof *holdings->all,

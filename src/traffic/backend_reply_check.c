@@ -1,4 +1,4 @@
-#include "traffic/backend_replies.h"
+#include "traffic/backend_reply_check.h"
 
 #include "base/xalloc.h"
 #include "traffic/decisions/obstacles.h"
@@ -35,32 +35,32 @@ struct port {
     struct failing_backend ways[LOSSES_PER_PORT];
 };
 
-struct backend_replies {
+struct backend_reply_check {
     struct vips *vips;
     uint64_t read_us; /* The time of the last reading. */
     struct port *ports[PORTS_MAX];
     unsigned n_ports;
 };
 
-struct backend_replies *backend_replies_new(struct vips *vips)
+struct backend_reply_check *backend_reply_check_new(struct vips *vips)
 {
-    struct backend_replies *replies = xcalloc(1, sizeof *replies);
+    struct backend_reply_check *check = xcalloc(1, sizeof *check);
 
-    replies->vips = vips;
-    return replies;
+    check->vips = vips;
+    return check;
 }
 
-void backend_replies_free(struct backend_replies *replies)
+void backend_reply_check_free(struct backend_reply_check *check)
 {
-    for (unsigned i = 0; i < replies->n_ports; i++) {
-        free(replies->ports[i]);
+    for (unsigned i = 0; i < check->n_ports; i++) {
+        free(check->ports[i]);
     }
-    free(replies);
+    free(check);
 }
 
-bool backend_replies_are_idle(const struct backend_replies *replies)
+bool backend_reply_check_is_idle(const struct backend_reply_check *check)
 {
-    return replies->n_ports == 0;
+    return check->n_ports == 0;
 }
 
 /* A port of a record that is judged now. */
@@ -122,30 +122,30 @@ static bool is_trusted(const struct judged_port *judged, const struct ip *backen
 /* -- Reading --------------------------------------------------------------- */
 
 /* NULL: there is no room for a further port. */
-static struct port *get_port(struct backend_replies *replies, const struct port_backend *key,
+static struct port *get_port(struct backend_reply_check *check, const struct port_backend *key,
                              const struct judged_port *judged)
 {
     struct port *port;
 
-    for (unsigned i = 0; i < replies->n_ports; i++) {
-        port = replies->ports[i];
+    for (unsigned i = 0; i < check->n_ports; i++) {
+        port = check->ports[i];
         if (port->key.port == key->port && port->key.protocol == key->protocol &&
             ip_compare(&port->key.address, &key->address) == 0) {
             return port;
         }
     }
-    if (replies->n_ports == PORTS_MAX) {
+    if (check->n_ports == PORTS_MAX) {
         return NULL;
     }
-    port = replies->ports[replies->n_ports++] = xcalloc(1, sizeof *port);
+    port = check->ports[check->n_ports++] = xcalloc(1, sizeof *port);
     port->key = *key;
     port->key.is_direct = judged->service->is_direct;
     port->version = judged->vip->health->version;
     return port;
 }
 
-void backend_replies_take(struct backend_replies *replies, const struct open_attempt *attempt,
-                          uint64_t now_us)
+void backend_reply_check_take(struct backend_reply_check *check, const struct open_attempt *attempt,
+                              uint64_t now_us)
 {
     const struct port_backend key = {
         .address = attempt->address, .protocol = attempt->protocol, .port = attempt->port};
@@ -154,11 +154,11 @@ void backend_replies_take(struct backend_replies *replies, const struct open_att
 
     /* Only the first reading after an attempt's failure takes it. */
     if (attempt->age_ms < REPLY_LOSS_WAIT_MS ||
-        attempt->age_ms - REPLY_LOSS_WAIT_MS >= (now_us - replies->read_us) / 1000 ||
-        !find_judged(replies->vips, &key, &judged)) {
+        attempt->age_ms - REPLY_LOSS_WAIT_MS >= (now_us - check->read_us) / 1000 ||
+        !find_judged(check->vips, &key, &judged)) {
         return;
     }
-    port = get_port(replies, &key, &judged);
+    port = get_port(check, &key, &judged);
     if (port != NULL && port->n_attempts < ATTEMPTS_PER_PORT) {
         port->attempts[port->n_attempts++] = *attempt;
     }
@@ -289,11 +289,11 @@ static int advance_way(struct mnl_socket *socket, struct port *port, struct fail
     return rv;
 }
 
-static int advance(const struct backend_replies *replies, struct mnl_socket *socket,
+static int advance(const struct backend_reply_check *check, struct mnl_socket *socket,
                    struct port *port, uint64_t now_us, struct error *error)
 {
     struct judged_port judged;
-    const bool is_void = !find_judged(replies->vips, &port->key, &judged) ||
+    const bool is_void = !find_judged(check->vips, &port->key, &judged) ||
                          judged.vip->health->version != port->version;
     int rv = ERROR_NONE;
 
@@ -330,7 +330,7 @@ static bool is_needed(const struct port *port)
 
 /* -- Findings -------------------------------------------------------------- */
 
-bool backend_replies_have_finding(const struct vip *vip)
+bool backend_reply_check_has_finding(const struct vip *vip)
 {
     const struct finding *finding = vip->findings.topics[FINDING_REPLIES];
 
@@ -365,17 +365,17 @@ static void report(struct vip *vip, const struct port *port, const struct failin
 }
 
 /* An address has one finding, which names its first port with a loss. */
-static void publish(const struct backend_replies *replies, const struct ip *address)
+static void publish(const struct backend_reply_check *check, const struct ip *address)
 {
-    struct vip *vip = vips_find(replies->vips, address);
+    struct vip *vip = vips_find(check->vips, address);
     const struct finding *finding = vip == NULL ? NULL : vip->findings.topics[FINDING_REPLIES];
 
     if (vip == NULL || (finding != NULL && finding->severity != FINDING_WARNING &&
-                        !backend_replies_have_finding(vip))) {
+                        !backend_reply_check_has_finding(vip))) {
         return;
     }
-    for (unsigned i = 0; i < replies->n_ports; i++) {
-        const struct port *port = replies->ports[i];
+    for (unsigned i = 0; i < check->n_ports; i++) {
+        const struct port *port = check->ports[i];
         const struct failing_backend *way =
             ip_compare(&port->key.address, address) == 0 ? find_lost(port) : NULL;
 
@@ -384,32 +384,32 @@ static void publish(const struct backend_replies *replies, const struct ip *addr
             return;
         }
     }
-    if (backend_replies_have_finding(vip)) {
-        findings_clear(&replies->vips->findings, &vip->findings, FINDING_REPLIES);
+    if (backend_reply_check_has_finding(vip)) {
+        findings_clear(&check->vips->findings, &vip->findings, FINDING_REPLIES);
     }
 }
 
-int backend_replies_judge(struct backend_replies *replies, struct mnl_socket *socket,
-                          uint64_t now_us, struct error *error)
+int backend_reply_check_judge(struct backend_reply_check *check, struct mnl_socket *socket,
+                              uint64_t now_us, struct error *error)
 {
     unsigned n_kept = 0;
     int rv = ERROR_NONE;
 
-    replies->read_us = now_us;
-    for (unsigned i = 0; i < replies->n_ports; i++) {
-        rv = rv != ERROR_NONE ? rv : advance(replies, socket, replies->ports[i], now_us, error);
-        replies->ports[i]->n_attempts = 0;
+    check->read_us = now_us;
+    for (unsigned i = 0; i < check->n_ports; i++) {
+        rv = rv != ERROR_NONE ? rv : advance(check, socket, check->ports[i], now_us, error);
+        check->ports[i]->n_attempts = 0;
     }
-    for (unsigned i = 0; i < replies->n_ports; i++) {
-        publish(replies, &replies->ports[i]->key.address);
+    for (unsigned i = 0; i < check->n_ports; i++) {
+        publish(check, &check->ports[i]->key.address);
     }
-    for (unsigned i = 0; i < replies->n_ports; i++) {
-        if (is_needed(replies->ports[i])) {
-            replies->ports[n_kept++] = replies->ports[i];
+    for (unsigned i = 0; i < check->n_ports; i++) {
+        if (is_needed(check->ports[i])) {
+            check->ports[n_kept++] = check->ports[i];
         } else {
-            free(replies->ports[i]);
+            free(check->ports[i]);
         }
     }
-    replies->n_ports = n_kept;
+    check->n_ports = n_kept;
     return rv;
 }

@@ -1,7 +1,7 @@
-/* held_address.h - listen addresses with their holders, as the store reads them for the status. Pure
+/* address_holders.h - listen addresses with their holders, as the store reads them for the status. Pure
  * functions. */
-#ifndef LBSTATE_RULES_HELD_ADDRESS_H
-#define LBSTATE_RULES_HELD_ADDRESS_H
+#ifndef LBSTATE_RULES_ADDRESS_HOLDERS_H
+#define LBSTATE_RULES_ADDRESS_HOLDERS_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -54,8 +54,8 @@ struct routed_addresses {
 };
 
 /* NULL: HOLDINGS lacks the canonical ADDRESS. */
-const struct traffic_holding *held_addresses_find(const struct traffic_holdings *holdings,
-                                                  const char *address);
+const struct traffic_holding *traffic_holdings_find(const struct traffic_holdings *holdings,
+                                                    const char *address);
 
 /* NULL: ROUTED lacks the canonical ADDRESS. */
 const struct routed_address *traffic_routed_find(const struct routed_addresses *routed,

@@ -1,4 +1,4 @@
-#include "records/source_addresses.h"
+#include "records/source_pool_table.h"
 
 #include "rules/source_pool.h"
 #include "store/schema.h"
@@ -98,37 +98,37 @@ static int query(struct store_tx *tx, const struct db_stmt *stmt, const struct d
     return rv;
 }
 
-int source_addresses_find(struct store_tx *tx, const char *address,
-                          struct source_address_list *ret_list, struct error *error)
+int source_pool_table_find(struct store_tx *tx, const char *address,
+                           struct source_address_list *ret_list, struct error *error)
 {
     const struct db_value param = db_text(address);
 
     return query(tx, &select_one, &param, ret_list, error);
 }
 
-int source_addresses_of_network(struct store_tx *tx, int64_t network_id,
-                                struct source_address_list *ret_list, struct error *error)
+int source_pool_table_of_network(struct store_tx *tx, int64_t network_id,
+                                 struct source_address_list *ret_list, struct error *error)
 {
     const struct db_value param = db_integer(network_id);
 
     return query(tx, &select_of_network, &param, ret_list, error);
 }
 
-int source_addresses_of_all(struct store_tx *tx, struct source_address_list *ret_list,
-                            struct error *error)
+int source_pool_table_of_all(struct store_tx *tx, struct source_address_list *ret_list,
+                             struct error *error)
 {
     return query(tx, &select_all, NULL, ret_list, error);
 }
 
 /* Without the table, the write is undone, and runs again after the schema's update. */
-int source_addresses_clear(struct store_tx *tx, int64_t id, struct error *error)
+int source_pool_table_clear(struct store_tx *tx, int64_t id, struct error *error)
 {
     const struct db_value param = db_integer(id);
 
     return has_table(tx) ? db_exec(tx->db, &delete_of_record, &param, NULL, error) : ERROR_NONE;
 }
 
-int source_addresses_add(struct store_tx *tx, int64_t id, const char *address, struct error *error)
+int source_pool_table_add(struct store_tx *tx, int64_t id, const char *address, struct error *error)
 {
     const struct db_value params[] = {db_text(address), db_integer(id)};
 
