@@ -1,10 +1,10 @@
-"""Long loads with many clients and default kernels: the parts sustained and sustained-large."""
+"""Long loads with many clients and default kernels: the parts whose names begin with sustained."""
 import dataclasses
 import functools
 import math
 import os
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable
 from typing import NamedTuple
 
 from open_loop import HAPROXY, OURS, Clients, Load, Outcome, hold, table_size, window_of
@@ -74,9 +74,7 @@ ROWS = {
                   f"none fails, with {FLOWS_GOAL:,} flows",
                   lambda outcome: none_fails(outcome) and outcome.flows_before >= FLOWS_GOAL),
 }
-HIGHEST = "highest"
 HIGHEST_LOAD = Load(FIRST_RATE, backends=3, pool=16)  # Source ports for 25,000 a second.
-LOADS = [*ROWS, HIGHEST]
 
 
 class Trial(NamedTuple):
@@ -169,55 +167,52 @@ def judge(row: Row, outcome: Outcome, seconds: int) -> str:
     return "yes" if row.is_reached(outcome) else "no"
 
 
-def measure_rows(holders: dict[str, Holder], rows: list[Row], seconds: int) -> str:
+def hold_and_tell(directory: str, build: str, side: str, load: Load, seconds: int) -> Outcome:
+    outcome = hold(directory, build, side, load, seconds)
+    print(f"{NAMES[side]}, {load.rate:,} /s for {seconds} s: {outcome.window.failed:,} failed "
+          f"and {outcome.window.waited:,} waited, of the last {outcome.window.begun:,}",
+          file=sys.stderr)
+    return outcome
+
+
+def introduce(seconds: int) -> str:
+    return (f"Each load lasts {seconds} s, of which the last {window_of(seconds)} s are reported. "
+            f"`nf_conntrack_max` is {table_size():,}"
+            f"{', which is above the default' if table_size() > DEFAULT_TABLE else ''}.")
+
+
+def measure_rows(directory: str, build: str, sides: Iterable[str], seconds: int,
+                 names: Iterable[str]) -> str:
+    """Holds the loads of ROWS with these NAMES. Returns Markdown."""
     table, events = [["load", "", *HEADINGS, "goal", "reached"]], ""
-    for row in rows:
-        for side, holder in holders.items():
+    for row in (ROWS[name] for name in names):
+        for side in sides:
             if side == HAPROXY and row.load.is_dns:  # It doesn't balance UDP.
                 continue
-            outcome = holder(row.load, seconds)
+            outcome = hold_and_tell(directory, build, side, row.load, seconds)
             verdict = [row.goal, judge(row, outcome, seconds)] if side == OURS else ["", ""]
             table.append([row.text, NAMES[side], *describe(outcome), *verdict])
             events += list_events(f"{row.text}, {NAMES[side]}", row.load, outcome)
-    return f"## Fixed rates\n\n{markdown(table)}\n{events}"
+    return f"{introduce(seconds)}\n\n{markdown(table)}\n{events}".rstrip() + "\n"
 
 
-def measure_highest(holders: dict[str, Holder], first_rate: int, seconds: int) -> str:
+def measure_highest(directory: str, build: str, sides: Iterable[str], seconds: int,
+                    first_rate: int) -> str:
+    """Returns Markdown."""
     summary = [["", "highest rate", "lowest that didn't hold", "its limit"]]
     table, events = [["trial", *HEADINGS, "held"]], ""
-    for side, holder in holders.items():
-        trials = search(holder, first_rate, seconds)
+    for side in sides:
+        trials = search(functools.partial(hold_and_tell, directory, build, side), first_rate, seconds)
         summary.append(summarize(side, trials, seconds, table_size()))
         for trial in trials:
             what = f"{NAMES[side]}, {trial.rate:,} /s for {trial.seconds} s"
             table.append([what, *describe(trial.outcome), "yes" if trial.holds() else "no"])
             events += list_events(what, HIGHEST_LOAD, trial.outcome)
-    return ("## The highest rate at which at most 0.1 % wait 0.9 s or fail\n\n"
-            f"{markdown(summary)}\n{markdown(table)}\n{events}")
+    return (f"{introduce(seconds)} A rate holds if at most 0.1 % wait 0.9 s or fail.\n\n"
+            f"{markdown(summary)}\n{markdown(table)}\n{events}").rstrip() + "\n"
 
 
 def check_large_table() -> None:
     if table_size() < LARGE_TABLE:
         raise BenchError("the part sustained-large needs a setting of the whole machine: sysctl "
                          f"net.netfilter.nf_conntrack_max={LARGE_TABLE} (now {table_size()})")
-
-
-def measure(directory: str, build: str, loads: Sequence[str], sides: Sequence[str], seconds: int,
-            first_rate: int) -> str:
-    """Returns Markdown."""
-    def hold_and_tell(side: str, load: Load, length: int) -> Outcome:
-        outcome = hold(directory, build, side, load, length)
-        print(f"{NAMES[side]}, {load.rate:,} /s for {length} s: {outcome.window.failed:,} failed "
-              f"and {outcome.window.waited:,} waited, of the last {outcome.window.begun:,}",
-              file=sys.stderr)
-        return outcome
-
-    holders: dict[str, Holder] = {side: functools.partial(hold_and_tell, side) for side in sides}
-    sections = [f"Each load lasts {seconds} s, of which the last {window_of(seconds)} s are "
-                f"reported. `nf_conntrack_max` is {table_size():,}"
-                f"{', which is above the default' if table_size() > DEFAULT_TABLE else ''}."]
-    if rows := [row for name, row in ROWS.items() if name in loads]:
-        sections.append(measure_rows(holders, rows, seconds))
-    if HIGHEST in loads:
-        sections.append(measure_highest(holders, first_rate, seconds))
-    return "\n\n".join(map(str.rstrip, sections)) + "\n"
