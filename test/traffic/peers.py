@@ -6,6 +6,7 @@ After the line "PAD N", that answer begins with N spaces.
 import collections
 import contextlib
 import ipaddress
+import re
 import socket
 import struct
 import threading
@@ -170,6 +171,18 @@ def ask(host, address, port, kind=TCP, **options):
     """Returns the answer on a new connection."""
     with connect(host, address, port, kind, **options) as client:
         return exchange(client)
+
+
+def read_udp_halves(node, host, address, n_flows):
+    """Opens flows to port 80 in turn. Tells of each whether NODE has given it a port of the upper half."""
+    with contextlib.ExitStack() as stack:
+        clients = [stack.enter_context(connect(host, address, 80, UDP)) for _ in range(n_flows)]
+        for client in clients:
+            exchange(client)
+        ports = dict(re.findall(r" sport=(\d+) dport=80 .* dport=(\d+)",
+                                node.run("conntrack", "-L", "-p", "udp", "-d", address,
+                                         "-f", "ipv6" if ":" in address else "ipv4")))
+        return [int(ports[str(client.getsockname()[1])]) >= 33280 for client in clients]
 
 
 def outcome(function, *arguments, **options):

@@ -10,7 +10,8 @@ from bgp_lab import RoutedSite, read_status
 from conntrackd import start_conntrackd
 from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, ROUTES, Site, await_text, backend
 from lab import Failure, running_lab, wait_for
-from peers import ATTEMPT_S, TCP, UDP, Connections, Server, ask, exchange, outcome, read_answer
+from peers import (ATTEMPT_S, TCP, UDP, Connections, Server, ask, exchange, outcome, read_answer,
+                   read_udp_halves)
 from routing import Bird
 
 KEY = "traffic.source_pool"
@@ -121,6 +122,8 @@ def test_connections_and_datagrams_get_all_addresses(site, family):
     assert outcome(ask, site.client, pool[0], 80) == "refused"
 
     holder = site.holder(address)
+    assert read_udp_halves(holder, site.client, address, 20) in ([False, True] * 10,
+                                                                 [True, False] * 10)
     saved = holder.run("nft", "list", "table", "inet", "lbstate")
     site.client.run("nft", "--check", "-f", "-", stdin=saved)
 

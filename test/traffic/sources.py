@@ -9,7 +9,7 @@ from fixture import FAMILIES, await_text, running_site, set_multipath_as_package
 from lab import LIMIT_S, wait_for
 from needs import is_root, require_bridge_netfilter
 from peers import (TCP, UDP, Connections, Server, ask, await_flow, await_outcomes, connect,
-                   exchange, outcome)
+                   exchange, outcome, read_udp_halves)
 
 NODE = {"traffic.source": "node"}
 FAR_CLIENTS = {"ipv4": "198.18.0.0/16", "ipv6": "2001:db8:ffff::/64"}
@@ -180,6 +180,14 @@ def test_no_client_inherits_the_udp_port_of_another(site):
                 ports.add(sink.recvfrom(10)[1][1])
             site.node.run("conntrack", "-D", "-p", "udp", "-d", address)
     assert len(ports) >= 3, ports  # Chance may repeat one.
+
+
+@pytest.mark.parametrize("family, config", [("ipv4", {}), ("ipv6", NODE)])
+def test_udp_flows_that_follow_each_other_cannot_choose_the_same_port(site, family, config):
+    """Otherwise two processors now and then do, and the kernel drops one of the datagrams."""
+    address = site.serve([site.near], family, config=config)
+    assert read_udp_halves(site.node, site.client, address, 20) in ([False, True] * 10,
+                                                                    [True, False] * 10)
 
 
 def test_table_of_a_dead_daemon_lets_its_backend_answer(site):

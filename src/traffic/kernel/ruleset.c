@@ -8,6 +8,7 @@
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/kernel/reconnects.h"
 #include "traffic/kernel/replies.h"
+#include "traffic/kernel/port_ranges.h"
 #include "traffic/kernel/rule_text.h"
 #include "traffic/kernel/served.h"
 #include "traffic/kernel/sets.h"
@@ -44,10 +45,7 @@
  * that nft 1.1 has made. If the last command lists a set, it reads only that set and its table. */
 #define READ_ONLY_OWN(FAMILY) "list set " FAMILY " " RULESET_TABLE " " RULESET_ALIVE_SET "\n"
 
-/* Without a range, the kernel replaces a port below 512 only by another such port. */
-#define HIGH_PORTS ": 1024-65535"
-
-#define TO_LENT "snat ip6 to ct original ip6 daddr map @lent_sources_ip6 "
+#define TO_LENT "snat ip6 to ct original ip6 daddr map @lent_sources_ip6"
 
 #define SEND_BUFFER_SIZE (1 << 20)
 
@@ -113,15 +111,17 @@ static const char family_chains[] =
      * A UDP client never keeps its port. After a move, a client with the same port would otherwise
      * get what the backend still sends to the earlier one. */
     "chain from_listen_$ {\n"
-    "    meta l4proto udp snat $ to ct original $ daddr " HIGH_PORTS " fully-random\n"
-    "    tcp sport < 512 snat $ to ct original $ daddr " HIGH_PORTS "\n"
+    "    " UDP_LOWER_TURN " snat $ to ct original $ daddr" UDP_LOWER_PORTS "\n"
+    "    meta l4proto udp snat $ to ct original $ daddr" UDP_UPPER_PORTS "\n"
+    "    tcp sport < 512 snat $ to ct original $ daddr" TCP_PORTS "\n"
     "    snat $ to ct original $ daddr\n"
     "}\n"
 
     /* A backend on this node sees the address at which it is reached. */
     "chain from_target_$ {\n"
-    "    meta l4proto udp snat $ to $ daddr " HIGH_PORTS " fully-random\n"
-    "    meta l4proto tcp snat $ to $ daddr " HIGH_PORTS "\n"
+    "    " UDP_LOWER_TURN " snat $ to $ daddr" UDP_LOWER_PORTS "\n"
+    "    meta l4proto udp snat $ to $ daddr" UDP_UPPER_PORTS "\n"
+    "    meta l4proto tcp snat $ to $ daddr" TCP_PORTS "\n"
     "    snat $ to $ daddr\n"
     "}\n"
 
@@ -279,8 +279,9 @@ static const char shared_chains[] =
     "}\n"
 
     "chain from_lent {\n"
-    "    meta l4proto udp " TO_LENT HIGH_PORTS " fully-random\n"
-    "    meta l4proto tcp " TO_LENT HIGH_PORTS "\n"
+    "    " UDP_LOWER_TURN " " TO_LENT UDP_LOWER_PORTS "\n"
+    "    meta l4proto udp " TO_LENT UDP_UPPER_PORTS "\n"
+    "    meta l4proto tcp " TO_LENT TCP_PORTS "\n"
     "    " TO_LENT "\n"
     "}\n"
 
@@ -291,8 +292,9 @@ static const char shared_chains[] =
     "    jump source\n"
     "    oiftype loopback goto from_target\n"
     "    rt ip6 nexthop fe80::/10 jump from_lent\n"
-    "    meta l4proto udp masquerade to " HIGH_PORTS " fully-random\n"
-    "    meta l4proto tcp masquerade to " HIGH_PORTS "\n"
+    "    " UDP_LOWER_TURN " masquerade to" UDP_LOWER_PORTS "\n"
+    "    meta l4proto udp masquerade to" UDP_UPPER_PORTS "\n"
+    "    meta l4proto tcp masquerade to" TCP_PORTS "\n"
     "    masquerade\n"
     "}\n"
 

@@ -1,5 +1,6 @@
 #include "traffic/kernel/source_slots.h"
 
+#include "traffic/kernel/port_ranges.h"
 #include "traffic/kernel/rule_text.h"
 
 #include <assert.h>
@@ -9,18 +10,27 @@ static_assert(SOURCE_SLOTS == 240, "the rules have that number");
 /* The ports are those of the chain from_listen. Each packet meets one rule, and so draws once. A slot
  * without an element leaves the connection to the rules for the source node. */
 #define TO_SLOT(SLOT) " snat $ to ct original $ daddr . " SLOT " map @source_slots_$"
-#define RULES(SLOT)                                                                                \
-    "    meta l4proto udp" TO_SLOT(SLOT) " : 1024-65535 fully-random\n"                            \
-                                         "    tcp sport < 512" TO_SLOT(                            \
-                                             SLOT) " : 1024-65535\n"                               \
-                                                   "    tcp sport >= 512" TO_SLOT(SLOT) "\n"
+#define RANDOM_SLOT   TO_SLOT("numgen random mod 240")
+
+/* The seed differs from that of the pickers, so that each backend sees all addresses. */
+#define CLIENT_SLOT TO_SLOT("jhash $ saddr mod 240 seed 2 offset 240")
 
 // clang-format off
+#define RULES(TO)                                    \
+    "    meta l4proto udp" TO UDP_UPPER_PORTS "\n"   \
+    "    tcp sport < 512" TO TCP_PORTS "\n"          \
+    "    tcp sport >= 512" TO "\n"
+
 static const char family_rules[] =
-    /* The seed differs from that of the pickers, so that each backend sees all addresses. */
+    "chain from_pool_lower_$ {\n"
+    "    meta l4proto udp" RANDOM_SLOT UDP_LOWER_PORTS "\n"
+    "    meta l4proto udp" CLIENT_SLOT UDP_LOWER_PORTS "\n"
+    "}\n"
+
     "chain from_pool_$ {\n"
-    RULES("numgen random mod 240")
-    RULES("jhash $ saddr mod 240 seed 2 offset 240")
+    "    " UDP_LOWER_TURN " goto from_pool_lower_$\n"
+    RULES(RANDOM_SLOT)
+    RULES(CLIENT_SLOT)
     "}\n"
 
     "chain source_$ {\n"
