@@ -37,6 +37,7 @@ struct answer_cache;
 struct answer_item;
 struct assigner;
 struct https;
+struct offline_cache;
 struct rpcs;
 struct text_cache;
 struct trust;
@@ -58,13 +59,14 @@ struct api {
     struct store *store;
     struct leadership *leadership; /* This and PEERS are NULL if there is no cluster. */
     struct peers *peers;
-    struct peers *remote_peers;   /* Relays the requests of remote clients. */
-    struct node *node;            /* May be NULL. */
-    struct observer *observer;    /* Metrics of SQL statements. */
-    struct observer *requests;    /* Metrics of requests to the store, by name. */
-    struct answer_cache *answers; /* NULL: responses aren't cached. */
-    struct text_cache *texts;     /* NULL: the texts of records aren't kept. */
-    struct http_server *http;     /* The server of this API; set while it runs. */
+    struct peers *remote_peers;    /* Relays the requests of remote clients. */
+    struct node *node;             /* May be NULL. */
+    struct observer *observer;     /* Metrics of SQL statements. */
+    struct observer *requests;     /* Metrics of requests to the store, by name. */
+    struct answer_cache *answers;  /* NULL: responses aren't cached. */
+    struct text_cache *texts;      /* NULL: the texts of records aren't kept. */
+    struct offline_cache *offline; /* NULL: each status counts the offline targets. */
+    struct http_server *http;      /* The server of this API; set while it runs. */
     uv_loop_t *loop;
     const char *engine;    /* For example "cowsql 1.15.8". */
     const char *state_dir; /* To measure its size. */

@@ -5,6 +5,7 @@
 #include "cluster/copies.h"
 #include "daemon/daemon_internal.h"
 #include "daemon/own_files.h"
+#include "records/traffic_offline_cache.h"
 #include "store/store.h"
 
 #define DOUBT_US (5 * UINT64_C(1000000)) /* Beyond the next tick, also if that is late. */
@@ -23,6 +24,7 @@ static void drop_caches(void *data)
     store_drop_results(d->store);
     answer_cache_clear(d->answers);
     text_cache_clear(d->texts);
+    offline_cache_clear(d->offline);
 }
 
 static void on_damaged(void *data, enum cluster_remedy remedy)

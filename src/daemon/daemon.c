@@ -19,6 +19,7 @@
 #include "cluster/moves.h"
 #include "daemon/daemon_internal.h"
 #include "node/state_stamp.h"
+#include "records/traffic_offline_cache.h"
 #include "store/store.h"
 
 #include <assert.h>
@@ -475,6 +476,7 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
         .requests = d->requests,
         .answers = d->answers,
         .texts = d->texts,
+        .offline = d->offline,
         .loop = &d->loop,
         .state_dir = settings->state_dir,
         .started_us = d->started_us,
@@ -557,7 +559,9 @@ static int run(const struct daemon_settings *settings, bool *ret_again, struct e
     d.requests = observer_new();
     d.answers = answer_cache_new();
     d.texts = text_cache_new();
-    if (d.observer == NULL || d.requests == NULL || d.answers == NULL || d.texts == NULL) {
+    d.offline = offline_cache_new();
+    if (d.observer == NULL || d.requests == NULL || d.answers == NULL || d.texts == NULL ||
+        d.offline == NULL) {
         rv = error_no_memory(error);
         goto err_after_observer_new;
     }
@@ -595,6 +599,7 @@ static int run(const struct daemon_settings *settings, bool *ret_again, struct e
     *ret_again = d.restarting && !d.restart_canceled;
 
 err_after_observer_new:
+    offline_cache_free(d.offline);
     text_cache_free(d.texts);
     answer_cache_free(d.answers);
     observer_free(d.requests);

@@ -21,6 +21,7 @@ struct daemon {
     struct observer *requests;
     struct answer_cache *answers;
     struct text_cache *texts;
+    struct offline_cache *offline;
     struct store *store;
     struct cluster *cluster;
     struct cluster_task transfer;     /* Moves leadership before this node stops. */

@@ -3,24 +3,22 @@
 #include "base/hash_table.h"
 #include "base/json_read.h"
 #include "base/json_writer.h"
+#include "db/copy.h"
 #include "entity/network.h"
 #include "entity/traffic.mapper.h"
 #include "records/traffic_health.h"
+#include "records/traffic_offline_cache.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* Rows of one query. A row may have 1,024 targets. */
-#define PAGE_ROWS 64
-
 enum { COLUMN_ADDRESS, COLUMN_TARGETS, N_COLUMNS };
 
-static const struct db_stmt list_page = {
-    "traffic_offline.page",
-    "SELECT listen_address, CAST(targets AS TEXT) FROM traffic_health"
-    " WHERE network_id = ? AND listen_address > ? AND n_offline > 0"
-    " AND typeof(listen_address) = 'text' ORDER BY listen_address LIMIT ?",
-    3, N_COLUMNS};
+static const struct db_stmt list_rows = {
+    "traffic_offline.rows",
+    "SELECT listen_address, CAST(targets AS TEXT) FROM traffic_health WHERE network_id = ?"
+    " AND n_offline > 0 AND typeof(listen_address) = 'text' ORDER BY listen_address",
+    1, N_COLUMNS};
 
 /* A part of a text. */
 struct span {
@@ -44,7 +42,8 @@ struct host {
     struct traffic_offline_host counts; /* Of FIRST, it has only the place. */
     struct span first;                  /* That target in JSON. */
     int64_t since;
-    size_t last_record; /* The last one that counts for it. */
+    size_t last_record;                /* The last one that counts for it. */
+    const struct host_port *last_port; /* Of its last target. */
 };
 
 /* A protocol and a port of a host. */
@@ -59,6 +58,8 @@ struct host_port {
 
 struct offline_search {
     struct store_tx *tx;
+    const struct unstored_health *unstored;
+    const struct network *network; /* Whose rows are being read. */
     struct traffic_offline *offline;
     struct arena arena; /* For the entries of the two tables. */
     struct hash_table hosts;
@@ -205,7 +206,12 @@ static bool count_port(struct offline_search *search, struct host *host,
     const struct host_port_key key = {host, target->port, target->is_udp};
     struct host_port *port;
 
-    if (hash_table_find(&search->ports, &key, sizeof key) != NULL) {
+    /* Most hosts have one port, which then needs no look-up. */
+    if (host->last_port == NULL || memcmp(&host->last_port->key, &key, sizeof key) != 0) {
+        host->last_port = hash_table_object(hash_table_find(&search->ports, &key, sizeof key),
+                                            struct host_port, entry);
+    }
+    if (host->last_port != NULL) {
         return true;
     }
     port = arena_alloc(&search->arena, sizeof *port);
@@ -214,6 +220,7 @@ static bool count_port(struct offline_search *search, struct host *host,
     }
     port->key = key;
     hash_table_add(&search->ports, &port->entry, &port->key, sizeof key);
+    host->last_port = port;
     host->counts.n_ports++;
     return true;
 }
@@ -332,41 +339,26 @@ static bool is_of_network(const struct health_report *report, const struct netwo
            strcmp(report->project, network->project_name) == 0;
 }
 
-static int add_stored(struct offline_search *search, const struct network *network,
-                      const struct unstored_health *unstored, struct error *error)
+static int add_row(void *data, const struct db_value *row, size_t n_columns, struct error *error)
 {
-    struct db_value params[] = {db_integer(network->id), db_text(""), db_integer(PAGE_ROWS)};
-    struct db_rows rows = {.n_rows = PAGE_ROWS};
-    struct arena last_page = {0};
-    int rv = ERROR_NONE;
+    struct offline_search *search = data;
+    const struct network *network = search->network;
+    const struct held_address place = {network->project_name, network->name,
+                                       row[COLUMN_ADDRESS].bytes.data};
+    const struct health_report *report = unstored_health_find(search->unstored, place.address);
 
-    while (rv == ERROR_NONE && rows.n_rows == PAGE_ROWS) {
-        struct arena page = {0};
-
-        rv = db_query(search->tx->db, &list_page, params, &page, &rows, error);
-        for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
-            const struct db_value *row = &rows.values[i * N_COLUMNS];
-            const struct held_address place = {network->project_name, network->name,
-                                               row[COLUMN_ADDRESS].bytes.data};
-            const struct health_report *report = unstored_health_find(unstored, place.address);
-
-            if (report == NULL || !is_of_network(report, network)) {
-                rv = add_record(search, &place, row[COLUMN_TARGETS].bytes.data, error);
-            }
-            params[1] = row[COLUMN_ADDRESS];
-        }
-        arena_close(&last_page);
-        last_page = page;
-    }
-    arena_close(&last_page);
-    return rv;
+    (void)n_columns;
+    return report != NULL && is_of_network(report, network)
+               ? ERROR_NONE
+               : add_record(search, &place, row[COLUMN_TARGETS].bytes.data, error);
 }
 
-int traffic_offline_read(struct store_tx *tx, const struct network *networks, size_t n_networks,
-                         const struct unstored_health *unstored, struct traffic_offline *offline,
-                         struct error *error)
+static int count(struct store_tx *tx, const struct network *networks, size_t n_networks,
+                 const struct unstored_health *unstored, struct traffic_offline *offline,
+                 struct error *error)
 {
-    struct offline_search search = {.tx = tx, .offline = offline};
+    struct offline_search search = {.tx = tx, .unstored = unstored, .offline = offline};
+    const struct db_copy_reader reader = {.data = &search, .row = add_row};
     int rv = ERROR_NONE;
 
     for (size_t i = 0; i < n_networks; i++) {
@@ -377,11 +369,33 @@ int traffic_offline_read(struct store_tx *tx, const struct network *networks, si
         }
     }
     for (size_t i = 0; rv == ERROR_NONE && i < n_networks; i++) {
-        rv = add_stored(&search, &networks[i], unstored, error);
+        const struct db_value id = db_integer(networks[i].id);
+
+        search.network = &networks[i];
+        rv = db_copy_query_each(tx->db, &list_rows, &id, &reader, error);
     }
     rv = rv != ERROR_NONE ? rv : list_hosts(&search, error);
     hash_table_close(&search.hosts);
     hash_table_close(&search.ports);
     arena_close(&search.arena);
+    return rv;
+}
+
+int traffic_offline_read(struct store_tx *tx, const struct network *networks, size_t n_networks,
+                         const struct unstored_health *unstored, struct offline_cache *cache,
+                         struct traffic_offline *offline, struct error *error)
+{
+    const uint64_t image = db_image_number(db_copy_image(tx->db->conn));
+    /* Unstored health changes without a new image. */
+    const bool uses_cache = cache != NULL && unstored->n_reports == 0;
+    int rv;
+
+    if (uses_cache && offline_cache_find(cache, image, tx->arena, offline)) {
+        return ERROR_NONE;
+    }
+    rv = count(tx, networks, n_networks, unstored, offline, error);
+    if (rv == ERROR_NONE && uses_cache) {
+        offline_cache_set(cache, image, offline);
+    }
     return rv;
 }

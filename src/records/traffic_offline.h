@@ -4,11 +4,13 @@
 
 #include "records/traffic_summary.h"
 
-/* Fills OFFLINE, which is zeroed, for the N_NETWORKS of NETWORKS. A report of UNSTORED counts in place
- * of the stored health of its address. Texts are in tx->arena, or those of NETWORKS. It needs
- * SCHEMA_WITH_TRAFFIC. Errors are those of the store. */
+/* Fills OFFLINE, which is zeroed, for the N_NETWORKS of NETWORKS, which are all served ones. A report of
+ * UNSTORED counts in place of the stored health of its address. CACHE may be NULL. Texts are in
+ * tx->arena, or those of NETWORKS. TX is a read, and has SCHEMA_WITH_TRAFFIC. Errors are those of the
+ * store. */
 MUST_CHECK int traffic_offline_read(struct store_tx *tx, const struct network *networks,
                                     size_t n_networks, const struct unstored_health *unstored,
-                                    struct traffic_offline *offline, struct error *error);
+                                    struct offline_cache *cache, struct traffic_offline *offline,
+                                    struct error *error);
 
 #endif

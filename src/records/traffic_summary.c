@@ -78,9 +78,9 @@ static int add_network(struct store_tx *tx, const struct network *network,
     return rv;
 }
 
-static int add_networks(struct store_tx *tx, const struct unstored_health *unstored,
-                        struct traffic_summary *summary, struct error *error)
+static int add_networks(struct store_tx *tx, struct store_summary_request *r, struct error *error)
 {
+    struct traffic_summary *summary = &r->summary;
     const struct db_value type = db_integer(NETWORK_LAN);
     struct network *served;
     size_t n_served = 0;
@@ -109,7 +109,8 @@ static int add_networks(struct store_tx *tx, const struct unstored_health *unsto
         rv = add_addresses(tx, &served[i], false, summary, error);
     }
     if (rv == ERROR_NONE && summary->n_addresses > 0) {
-        rv = traffic_offline_read(tx, served, n_served, unstored, &summary->offline, error);
+        rv = traffic_offline_read(tx, served, n_served, &r->unstored, r->offline_cache,
+                                  &summary->offline, error);
     }
     return rv;
 }
@@ -125,5 +126,5 @@ int store_traffic_summarize(struct store_request *request, struct store_tx *tx, 
         return rv;
     }
     rv = traffic_members_count(tx, false, &r->summary.members, error);
-    return rv != ERROR_NONE ? rv : add_networks(tx, &r->unstored, &r->summary, error);
+    return rv != ERROR_NONE ? rv : add_networks(tx, r, error);
 }

@@ -9,6 +9,7 @@
 #include "rules/address_holders.h"
 
 struct network;
+struct offline_cache;
 
 struct traffic_listed_target {
     struct held_address place;
@@ -52,7 +53,8 @@ struct store_summary_request {
     struct store_request base;
     int64_t own_id;                  /* Input. */
     struct unstored_health unstored; /* Input. It replaces the stored health of its addresses. */
-    struct traffic_summary summary;  /* Output; its texts are in base.arena. */
+    struct offline_cache *offline_cache; /* Input; may be NULL. */
+    struct traffic_summary summary;      /* Output; its texts are in base.arena. */
 };
 
 /* For store_request.run of a read. Before SCHEMA_WITH_TRAFFIC there are only members. Errors are those

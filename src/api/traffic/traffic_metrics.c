@@ -12,6 +12,7 @@ void traffic_metrics_prepare(struct problems_request *found, struct api_call *ca
                              void (*done)(struct api_call *call))
 {
     found->summary.own_id = (int64_t)cluster_own_id(call->api->cluster);
+    found->summary.offline_cache = call->api->offline;
     found->omits_cluster = true;
     if (assigner_leases(call->api) != NULL) {
         roster_take_own(&found->roster, call);
