@@ -8,6 +8,7 @@
 #include "base/xalloc.h"
 #include "traffic/kernel/address_state.h"
 #include "traffic/kernel/barriers.h"
+#include "traffic/kernel/foreign_changes.h"
 #include "traffic/kernel/loader.h"
 #include "traffic/kernel/mute.h"
 #include "traffic/kernel/ruleset.h"
@@ -27,12 +28,6 @@
  * next one. */
 #define SPARE_REBUILDS 3
 
-/* The node keeps losing its rules once other programs have changed them in LOSING_BEGINS of the last
- * LOSING_TICKS. An operator's reloads are fewer. */
-#define LOSING_TICKS  15
-#define LOSING_BEGINS 6
-#define LOSING_ENDS   2
-
 struct frontend {
     struct hash_entry entry;
     struct ip address;
@@ -51,7 +46,6 @@ struct job {
     uv_work_t work;
     uint64_t number;
     bool rebuilds;
-    bool follows_counted_change;
     bool keeps_alive;
     bool sets_clamp;
     bool clamps;
@@ -98,10 +92,7 @@ struct forwarding {
     bool may_rebuild; /* Once a tick, so that two programs can't fight at full speed. */
     unsigned n_spare_rebuilds;
     unsigned n_failed_rebuilds; /* In a row. */
-    uint32_t
-        changed_ticks; /* A bit for each tick with another program's change. The lowest is the present one. */
-    bool has_counted_change; /* Since the last rebuild began. */
-    bool keeps_losing_rules;
+    struct foreign_changes foreign_changes;
     bool needs_keep_alive;
     bool trusts_adopted;
     bool has_failed;
@@ -211,21 +202,12 @@ static void on_handle_closed(uv_handle_t *handle)
     release(handle->data);
 }
 
-static void count_foreign_changes(struct forwarding *forwarding)
-{
-    int n = __builtin_popcount(forwarding->changed_ticks & ((1U << LOSING_TICKS) - 1));
-
-    forwarding->keeps_losing_rules =
-        forwarding->keeps_losing_rules ? n > LOSING_ENDS : n >= LOSING_BEGINS;
-    forwarding->changed_ticks <<= 1;
-}
-
 static void on_tick(uv_timer_t *timer)
 {
     struct forwarding *forwarding = timer->data;
     struct frontend *frontend = NULL;
 
-    count_foreign_changes(forwarding);
+    foreign_changes_tick(&forwarding->foreign_changes);
     forwarding->n_spare_rebuilds = SPARE_REBUILDS;
     forwarding->may_rebuild = true;
     forwarding->needs_rebuild |= timeouts_read_host(&forwarding->timeouts);
@@ -266,8 +248,9 @@ static void on_events(uv_poll_t *handle, int status, int events)
     enum foreign_change change = loader_read_events(forwarding->loader);
 
     (void)events;
-    forwarding->changed_ticks |= change == FOREIGN_CHANGE_SEEN;
-    forwarding->has_counted_change |= change == FOREIGN_CHANGE_SEEN;
+    if (change == FOREIGN_CHANGE_SEEN) {
+        foreign_changes_note_event(&forwarding->foreign_changes);
+    }
     if (change != FOREIGN_CHANGE_NONE && !forwarding->needs_rebuild) {
         log_event(LOG_LEVEL_WARNING, "forwarding",
                   "Another program has changed the nftables table; rebuilding it",
@@ -530,7 +513,7 @@ bool forwarding_take_flush(struct forwarding *forwarding)
 
 bool forwarding_keeps_losing_rules(const struct forwarding *forwarding)
 {
-    return forwarding->keeps_losing_rules;
+    return forwarding->foreign_changes.are_frequent;
 }
 
 enum barriers_gap forwarding_get_barriers_gap(const struct forwarding *forwarding)
@@ -694,9 +677,9 @@ static void finish_job(uv_work_t *work, int status)
         forwarding->lacks_bridges = loader_get_bridges_failure(forwarding->loader) != NULL;
         forwarding->was_flushed |= was_flushed;
         /* The loader may have missed that event. After a failure, the table may never have existed. */
-        forwarding->changed_ticks |= was_flushed && forwarding->n_failed_rebuilds == 0 &&
-                                     !job->follows_counted_change &&
-                                     !forwarding->has_counted_change;
+        if (was_flushed && forwarding->n_failed_rebuilds == 0) {
+            foreign_changes_note_missing_table(&forwarding->foreign_changes);
+        }
         forwarding->n_failed_rebuilds = has_failed ? forwarding->n_failed_rebuilds + 1 : 0;
         note_mute(forwarding, has_failed);
     }
@@ -795,7 +778,6 @@ static void start_job(struct forwarding *forwarding)
         .work.data = forwarding,
         .number = forwarding->last_number,
         .rebuilds = rebuilds,
-        .follows_counted_change = forwarding->has_counted_change,
         .bridges = forwarding->bridges,
         .entrances = forwarding->entrances,
         .timeouts = forwarding->timeouts,
@@ -821,7 +803,9 @@ static void start_job(struct forwarding *forwarding)
         add_change(forwarding,
                    queue_object(forwarding->committed.next, struct frontend, committed_link));
     }
-    forwarding->has_counted_change &= !rebuilds;
+    if (rebuilds) {
+        foreign_changes_note_rebuild(&forwarding->foreign_changes);
+    }
     forwarding->may_rebuild &= !rebuilds;
     forwarding->needs_rebuild &= !rebuilds;
     forwarding->needs_keep_alive = false;
