@@ -2,7 +2,9 @@
 
 #include "base/clock.h"
 #include "base/xalloc.h"
+#include "traffic/decisions/host_path_vip.h"
 #include "traffic/decisions/obstacles.h"
+#include "traffic/decisions/port_learning.h"
 #include "traffic/decisions/symptoms.h"
 #include "traffic/decisions/vips.h"
 #include "traffic/diagnosis/host_readings.h"
@@ -21,43 +23,6 @@
 
 /* A firewall that is being loaded may block for a moment. */
 #define SETTLING_US 1500000
-
-/* Only few VIPs have a range, a default target or a guessed port, so these have an allocation of their own. */
-struct wide_ports {
-    struct address_ports ports;
-    struct host_path_vip *entry;
-};
-
-struct host_path_vip {
-    struct vip *vip;
-    char parent[ROUTE_PARENT_SIZE];
-    int64_t version; /* Of the service. With another version the diagnosis begins anew. */
-    struct queue in_all;
-    struct queue in_stale;
-    struct queue in_waiting; /* Time may change the VIP's finding. */
-
-    uint64_t blocked_since_us; /* By a foreseen obstacle. 0: the VIP isn't blocked. */
-    bool was_held;
-    bool was_examined;
-    bool
-        has_dropped_clients; /* Since the last edit. It outlasts a move, which would else repeat. */
-    bool blames_backends;    /* The VIP's finding blames the backends, */
-    bool blames_firewall;    /* or the firewall. */
-
-    struct loss *losses; /* One for each port index. NULL: no client has come. */
-    uint64_t losses_epoch;
-    struct stranded stranded;
-    struct wide_ports *wide;  /* NULL: no port is known or shared. */
-    struct suspect *suspects; /* SUSPECTS_MAX of them. NULL: no target has failed a client. */
-
-    /* The loss for which this node is unfit. It is kept after the node has lost the address, when
-     * no sample can end the loss. */
-    bool is_unfit;
-    size_t unfit_port_index;
-    struct loss unfit_loss;
-    uint64_t unfit_epoch; /* The epoch of the firewall, or else of the routes. */
-    struct backoff backoff;
-};
 
 struct host_path {
     struct vips *vips;
@@ -99,37 +64,26 @@ static void mark(struct host_path *host_path, struct host_path_vip *entry)
     }
 }
 
-static const struct service *get_service(const struct host_path_vip *entry)
-{
-    const struct vip *vip = entry->vip;
-
-    return vip->traced != NULL ? vip->traced : vip->health->service;
-}
-
 static void forget_suspects(struct host_path_vip *entry)
 {
     free(entry->suspects);
     entry->suspects = NULL;
 }
 
+static void on_guess_change(struct host_path_vip *entry)
+{
+    mark(entry->vip->vips->host_path, entry);
+}
+
 /* The ports that have failed so far may just be closed. */
 static void on_first_port(struct address_ports *ports)
 {
-    struct host_path_vip *entry = queue_object(ports, struct wide_ports, ports)->entry;
+    struct host_path_vip *entry = port_learning_get_entry(ports);
 
     forget_suspects(entry);
     if (get_service(entry)->is_guessed) {
-        mark(entry->vip->vips->host_path, entry);
+        on_guess_change(entry);
     }
-}
-
-static struct address_ports *get_ports(struct host_path_vip *entry)
-{
-    if (entry->wide == NULL) {
-        entry->wide = xcalloc(1, sizeof(*entry->wide));
-        entry->wide->entry = entry;
-    }
-    return &entry->wide->ports;
 }
 
 static void forget_losses(struct host_path_vip *entry)
@@ -315,13 +269,6 @@ static bool foresee(struct host_path_vip *entry, const struct obstacle_scene *sc
     return entry->losses == NULL || obstacles_foresee(scene, entry->losses, ret_obstacle);
 }
 
-static bool is_port_unused(const struct host_path_vip *entry)
-{
-    return entry->wide != NULL &&
-           shared_ports_is_guess_unused(&entry->wide->ports, get_service(entry),
-                                        entry->has_dropped_clients);
-}
-
 static struct obstacle_scene get_scene(const struct host_path *host_path,
                                        const struct host_path_vip *entry)
 {
@@ -333,7 +280,7 @@ static struct obstacle_scene get_scene(const struct host_path *host_path,
                                    get_service(entry),
                                    front == NULL ? "" : front->name,
                                    floating != NULL && own_service_is_failing(&floating->service),
-                                   is_port_unused(entry)};
+                                   port_learning_is_guess_unused(entry)};
 }
 
 static void examine(struct host_path *host_path, struct host_path_vip *entry)
@@ -484,8 +431,9 @@ static void add_target_samples(struct host_path *host_path, struct host_path_vip
             tell_of_refusal(host_path, service, port_index, key);
         }
         if (key->target.family == 0 ||
-            (!is_single && !shared_ports_add_sample(&host_path->ports, get_ports(entry), key,
-                                                    stages, host_path->readings->started_us))) {
+            (!is_single &&
+             !shared_ports_add_sample(&host_path->ports, port_learning_get_ports(entry), key,
+                                      stages, host_path->readings->started_us))) {
             continue;
         }
         if (entry->suspects == NULL && (stages & 1U << TRACE_DELIVERED) == 0) {
@@ -545,26 +493,6 @@ static void add_samples(struct host_path *host_path, const struct trace *traces,
     if (default_stages != 0) {
         add_sample(host_path, entry, get_service(entry)->n_ports, IPPROTO_UDP,
                    default_stages & ~(1U << TRACE_REFUSED));
-    }
-}
-
-/* Finds the ports of floating addresses that have served a client, under whatever firewall. */
-static void learn_ports(struct host_path *host_path, const struct buffer *buffer)
-{
-    const struct trace *traces = (const void *)buffer->data;
-
-    for (size_t i = 0; i < buffer->size / sizeof(*traces); i++) {
-        const struct vip *vip = traces[i].stage == TRACE_DELIVERED
-                                    ? vips_find(host_path->vips, &traces[i].address)
-                                    : NULL;
-        struct host_path_vip *entry = vip == NULL ? NULL : vip->host_path;
-
-        if (entry != NULL && get_service(entry)->is_guessed &&
-            shared_ports_learn(&host_path->ports, get_ports(entry), get_service(entry),
-                               entry->has_dropped_clients, &traces[i],
-                               host_path->readings->started_us)) {
-            mark(host_path, entry);
-        }
     }
 }
 
@@ -636,7 +564,8 @@ static void take_reading(void *data, const struct host_reading *reading)
     host_path->routes_epoch += (route_changes & ROUTE_LOOKUP_CHANGED_IPV4) != 0;
     host_path->n_at_once = 0;
     take_tracking(host_path, &reading->tracking);
-    learn_ports(host_path, &reading->traces);
+    port_learning_take_traces(&host_path->ports, host_path->vips, &reading->traces,
+                              host_path->readings->started_us, on_guess_change);
     /* After a change of the firewall, some traces are from before the change. */
     if (!has_changed) {
         take_traces(host_path, &reading->traces);
@@ -724,15 +653,10 @@ void host_path_follow(struct host_path *host_path, struct vip *vip, const char *
         entry->is_unfit = false;
         entry->backoff = (struct backoff){0};
     }
-    if (entry->version != version && entry->wide != NULL) {
-        shared_ports_note_edit(&entry->wide->ports);
-    }
     if (entry->version != version || entry->was_held != is_held) {
         forget_losses(entry);
     }
-    if (entry->wide != NULL || shared_ports_concern(get_service(entry))) {
-        shared_ports_follow(&host_path->ports, get_ports(entry), get_service(entry));
-    }
+    port_learning_follow(&host_path->ports, entry, entry->version != version);
     entry->version = version;
     entry->was_held = is_held;
     memcpy(entry->parent, parent, sizeof(entry->parent));
@@ -754,10 +678,7 @@ void host_path_forget(struct vip *vip)
         queue_remove(&entry->in_all);
         queue_remove(&entry->in_stale);
         queue_remove(&entry->in_waiting);
-        if (entry->wide != NULL) {
-            shared_ports_forget(&vip->vips->host_path->ports, &entry->wide->ports);
-            free(entry->wide);
-        }
+        port_learning_forget(&vip->vips->host_path->ports, entry);
         forget_losses(entry);
         free(entry);
         vip->host_path = NULL;
@@ -834,7 +755,7 @@ const struct interface *host_path_get_front(const struct vip *vip)
 
 bool host_path_is_port_unused(const struct vip *vip)
 {
-    return vip->host_path != NULL && is_port_unused(vip->host_path);
+    return vip->host_path != NULL && port_learning_is_guess_unused(vip->host_path);
 }
 
 bool host_path_catch_up(const struct vip *vip, uint64_t since_us)
