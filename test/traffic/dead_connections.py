@@ -2,13 +2,15 @@
 import contextlib
 import socket
 import struct
+import time
 
 import pytest
 
 from fixture import CHECKED, backend, health, running_site
-from lab import LIMIT_S, wait_for
-from peers import (TCP_REPAIR, Server, await_answer, await_outcomes, connect, connect_from_port,
-                   exchange, forget, outcome)
+from lab import LIMIT_S, Failure, wait_for
+from peers import (TCP_REPAIR, Connections, Server, await_answer, await_outcomes, connect,
+                   connect_from_port, exchange, forget, outcome)
+from second_try import ruled
 
 SAME_PORT = 871
 
@@ -41,6 +43,14 @@ def serve_listener(site, host, family="ipv4", listen_port="80", config=None):
     wait_for("the address", lambda: address in site.node.run(
         "nft", "list", "set", "inet", "lbstate", "held_ip" if family == "ipv4" else "held_ip6"))
     return address
+
+
+def is_from_same_port(accepted):
+    """The server's thread may just have closed an earlier connection."""
+    try:
+        return accepted.getpeername()[1] == SAME_PORT
+    except OSError:
+        return False
 
 
 def reset(connection):
@@ -106,7 +116,7 @@ def test_same_port_keeps_its_flow_to_a_usable_backend(site, kind):
         with connect_from_same_port(site.client, address, 8080) as client:
             assert exchange(client).backend == "b1"
             for accepted in list(site.servers[0].connections):
-                if accepted.getpeername()[1] == SAME_PORT:
+                if is_from_same_port(accepted):
                     accepted.setsockopt(socket.IPPROTO_TCP, TCP_REPAIR, 1)
                     accepted.shutdown(socket.SHUT_RD)  # Its thread closes it.
                     wait_for("its end", lambda: accepted.fileno() < 0)
@@ -146,3 +156,29 @@ def test_drain_waits_only_for_connections_that_both_ends_have(site, family, sour
         clients[2].close()
         accepted[2].close()
         site.node.lbctl("host", "wait", getattr(b1, family), "--timeout", str(LIMIT_S))
+
+
+def test_drain_stops_waiting_for_a_vanished_client_and_ends_no_connection(site):
+    """With a probe each second, a client has vanished after 10 s."""
+    b1 = site.backends[0]
+    vanished, edited, idle = site.serve([b1], "ipv6"), site.serve([b1]), site.serve([b1])
+
+    def wait(address, timeout_s):
+        site.node.lbctl("lb", "backend", "wait", "lan", address, "b1", "--timeout", str(timeout_s))
+
+    site.node.sysctl("net.ipv4.tcp_keepalive_intvl", 1)
+    with Connections(site.client, [vanished, edited, idle], 80, 3) as kept:
+        ports = [client.getsockname()[1] for client in kept.clients]
+        with ruled(site.client, f"tcp dport {{ {ports[0]}, {ports[1]} }} drop"):
+            start = time.monotonic()
+            site.node.lbctl("host", "drain", b1.ipv4)
+            site.node.lbctl("host", "drain", b1.ipv6)
+            site.node.lbctl("lb", "set", "lan", edited, "traffic.idle_timeout=60")
+            wait(vanished, LIMIT_S)
+            assert time.monotonic() - start >= 10
+            wait(edited, LIMIT_S)
+            with pytest.raises(Failure, match="still"):
+                wait(idle, 3)
+        kept.check()
+    wait(idle, LIMIT_S)
+    site.node.sysctl("net.ipv4.tcp_keepalive_intvl", 75)

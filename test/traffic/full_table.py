@@ -1,5 +1,6 @@
 """One node whose table of flows is three quarters full: what must be quick stays quick."""
 import concurrent.futures
+import contextlib
 import pathlib
 import select
 import socket
@@ -7,6 +8,7 @@ import time
 
 import pytest
 
+import direct_lab
 from fixture import CHECKED, TOP, await_text, backend, running_site
 from lab import LIMIT_S
 from peers import Connections, connect, exchange, fill_table_of_flows, outcome
@@ -16,6 +18,7 @@ from stalls import Stopwatch
 N_CLIENTS = 100
 CLIENT_LIMIT_S = 5  # A client's SYNs come after 0, 1 and 3 s.
 DROP = "tcp dport 8080 drop"
+N_DRAINED = 5  # For fewer addresses, the kernel filters the flows.
 
 
 @pytest.fixture(scope="module")
@@ -30,18 +33,33 @@ def shared_site(keep):
 
 
 def test_no_job_waits_for_a_thread(site):
-    """Each user of libuv's pool has one job at a time. The sweeper and the counters have two."""
-    n_users = 2 + sum(path.read_text().count("uv_queue_work(")
+    """Each user of libuv's pool has one job at a time. The sweeper has 3, and the counters 2."""
+    n_users = 3 + sum(path.read_text().count("uv_queue_work(")
                       for path in (TOP / "src/traffic").rglob("*.c"))
     threads = pathlib.Path(f"/proc/{site.node.traffic.process.pid}/task").glob("*/comm")
     names = [path.read_text().strip() for path in threads]
     assert sum(name in ("lbtrafficd", "libuv-worker") for name in names) - 1 >= n_users, names
 
 
+@contextlib.contextmanager
+def long_drains(site):
+    """Their sweeps read all flows meanwhile."""
+    b3 = site.backends[2]
+    addresses = [serve(site, [b3]) for _ in range(N_DRAINED)]
+    for address in addresses:
+        site.await_backends(address, b3)
+    with Connections(site.client, addresses, 80, N_DRAINED) as kept:
+        for address in addresses:
+            site.node.lbctl("lb", "backend", "drain", "lan", address, "b3")
+        yield
+        kept.check()
+    for address in addresses:
+        site.node.lbctl("lb", "backend", "wait", "lan", address, "b3")
+
+
 def test_two_silent_backends_fail_no_client(site):
-    """The sweeps of a drain read all flows meanwhile."""
-    b1, b2, b3 = site.backends
-    address, drained = serve(site, site.backends), serve(site, [b3])
+    b1, b2, _ = site.backends
+    address = serve(site, site.backends)
 
     def client(number):
         time.sleep(number / 20)
@@ -61,12 +79,8 @@ def test_two_silent_backends_fail_no_client(site):
         if set(seen) != {"b3"}:
             stalls.fail(f"b3 has served {seen.count('b3')} of {N_CLIENTS}", start, SYN_PAUSE_S)
 
-    site.await_backends(drained, b3)
-    with Connections(site.client, [drained], 80, 1) as kept:
-        site.node.lbctl("lb", "backend", "drain", "lan", drained, "b3")
+    with long_drains(site):
         site.with_stalls(scenario)
-        kept.check()
-    site.node.lbctl("lb", "backend", "wait", "lan", drained, "b3")
 
 
 def test_the_client_of_a_removed_target_gets_another(site):
@@ -93,6 +107,32 @@ def test_close_offline_resets_the_connections(site):
     with Connections(site.client, [address], 80, 1) as kept, stopped(site, b1):
         with pytest.raises(ConnectionResetError):
             kept.clients[0].recv(1)
+
+
+@pytest.mark.parametrize("family, cause", [("ipv4", "disabled"), ("ipv6", "backup in reserve")])
+def test_the_resets_of_several_targets_wait_for_no_other_sweep(site, family, cause):
+    """A backup server loses its connections as an offline target does, but needs no checks."""
+    b1, b2, _ = site.backends
+    after = ([backend(b1, family, state="off")] if cause == "disabled" else
+             [backend(b1, family, backup=True), backend(b2, family)])
+
+    def scenario(stalls):
+        config = {"traffic.close_offline": str(cause != "disabled").lower()}
+        addresses = [serve(site, [b1], family, config) for _ in range(3)]
+        for address in addresses:
+            site.await_backends(address, b1)
+        with Connections(site.client, addresses, 80, len(addresses)) as kept:
+            with Stopwatch(stalls, usual_s=1, limit_s=1.5) as watch:
+                for address, client in zip(addresses, kept.clients):
+                    site.write("PATCH", f"networks/lan/load-balancers/{address}",
+                               direct_lab.targets(after, "80"))
+                    with pytest.raises(ConnectionResetError):
+                        client.recv(1)
+        print(f"three resets took {watch.seconds:.2f} s")
+        watch.check("the third reset")
+
+    with long_drains(site):
+        site.with_stalls(scenario)
 
 
 def test_a_flood_of_syns_leaves_ports_for_clients(site):

@@ -370,53 +370,113 @@ static void flows_go_on_or_end(void **state)
     assert_false(keeps(IPPROTO_UDP, 0, 80, busy));
 }
 
-/* Returns how many ends of FLOW get a probe. */
-static unsigned count_probed_ends(enum drain_probes probes, const struct flow *flow)
-{
-    struct buffer probed = {0};
-    unsigned n;
-
-    drain_probes_add(probes, &service, flow, &probed);
-    n = probed.size == 0 ? 0 : 1U + ((const struct flow *)(void *)probed.data)->is_translated;
-    buffer_close(&probed);
-    return n;
-}
-
-static void repeated_probes_of_a_drain_let_flows_expire(void **state)
-{
-    struct drain_probe_timer timer = {0};
+/* One connection of a drain, which is swept once a second. */
+static struct {
+    struct drain_probes probes;
     struct flow flow;
+    uint32_t timeout_s;
+    uint64_t now_ms;
+    unsigned n_client_probes;
+    unsigned n_backend_probes;
+} drain;
 
-    (void)state;
-    assert_int_equal(drain_probes_due(&timer, 5), DRAIN_PROBES_ALL);
-    drain_probes_note(&timer, DRAIN_PROBES_ALL, 5);
-    assert_int_equal(drain_probes_due(&timer, 60004), DRAIN_PROBES_NONE);
-    drain_probes_note(&timer, DRAIN_PROBES_NONE, 60004);
-    for (uint64_t minute = 1; minute < 100; minute++) {
-        enum drain_probes probes = drain_probes_due(&timer, 5 + minute * 60000);
-
-        assert_int_equal(probes, minute <= 15 ? DRAIN_PROBES_LASTING : DRAIN_PROBES_CLIENTS);
-        drain_probes_note(&timer, probes, 5 + minute * 60000);
-    }
-
+static void begin_drain(uint32_t timeout_s, uint32_t idle_s)
+{
     make_service(2);
     targets[1].state = TARGET_DRAIN;
-    for (size_t i = 0; i < 2; i++) {
-        flow = make_flow(IPPROTO_TCP, i, 8080);
-        flow.is_assured = true;
-        flow.left_s = 86400;
-        assert_int_equal(count_probed_ends(DRAIN_PROBES_ALL, &flow), 2 * i);
+    service.idle_timeout_s = idle_s;
+    drain_probes_close(&drain.probes);
+    memset(&drain, 0, sizeof drain);
+    drain.flow = make_flow(IPPROTO_TCP, 1, 8080);
+    drain.flow.is_assured = true;
+    drain.flow.left_s = drain.timeout_s = timeout_s;
+}
+
+/* Returns the seconds until the client has vanished, the flow has expired, or LIMIT_S have passed. The
+ * backend always answers. */
+static unsigned run_drain(unsigned limit_s, bool client_answers)
+{
+    unsigned seconds = 0;
+
+    for (; seconds < limit_s && drain.flow.left_s > 0; seconds++) {
+        struct buffer out = {0};
+        /* The kernel's rounding varies. */
+        const bool has_vanished = drain_probes_visit(&drain.probes, &service, &drain.flow,
+                                                     drain.now_ms + (seconds % 4 == 1 ? 999 : 0),
+                                                     DRAIN_PROBES_PERIOD_S, &out);
+        const bool asks_client = out.size > 0;
+        const bool asks_backend = asks_client && ((struct flow *)(void *)out.data)->is_translated;
+
+        buffer_close(&out);
+        drain_probes_finish(&drain.probes, true);
+        drain.n_client_probes += asks_client;
+        drain.n_backend_probes += asks_backend;
+        if (asks_backend || (asks_client && client_answers)) {
+            drain.flow.left_s = drain.timeout_s;
+        }
+        drain.now_ms += 1000;
+        drain.flow.left_s--;
+        if (has_vanished) {
+            break;
+        }
     }
-    assert_int_equal(count_probed_ends(DRAIN_PROBES_LASTING, &flow), 0);
-    assert_int_equal(count_probed_ends(DRAIN_PROBES_CLIENTS, &flow), 0);
-    flow.left_s++;
-    assert_int_equal(count_probed_ends(DRAIN_PROBES_LASTING, &flow), 2);
-    assert_int_equal(count_probed_ends(DRAIN_PROBES_CLIENTS, &flow), 1);
-    assert_int_equal(count_probed_ends(DRAIN_PROBES_NONE, &flow), 0);
-    service.idle_timeout_s = 200000;
-    assert_int_equal(count_probed_ends(DRAIN_PROBES_LASTING, &flow), 0);
-    flow.is_open = false;
-    assert_int_equal(count_probed_ends(DRAIN_PROBES_ALL, &flow), 0);
+    return seconds;
+}
+
+static void a_drain_stops_waiting_for_a_silent_client(void **state)
+{
+    static const uint32_t times_s[][2] = {{432000, 0}, {432000, 60}, {600, 0}, {600, 600}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof times_s / sizeof *times_s; i++) {
+        begin_drain(times_s[i][0], times_s[i][1]);
+        assert_int_equal(run_drain(1000, false), 200);
+        assert_int_equal(drain.n_client_probes, 11);
+        assert_int_equal(drain.n_backend_probes, 1);
+    }
+
+    /* An interrupted sweep forgets no connection, but a complete one does. */
+    drain_probes_finish(&drain.probes, false);
+    assert_int_equal(run_drain(1000, false), 0);
+    drain_probes_finish(&drain.probes, true);
+    assert_int_equal(run_drain(1000, false), 200);
+
+    /* Any packet counts, also one that shortens the timeout. */
+    drain.flow.left_s = 300;
+    assert_in_range(run_drain(1000, false), 290, 300);
+
+    begin_drain(432000, 0);
+    drain.flow.is_offloaded = true;
+    assert_int_equal(run_drain(1000, false), 1000);
+
+    begin_drain(432000, 0);
+    targets[1].state = TARGET_ACTIVE;
+    assert_int_equal(run_drain(1000, false), 1000);
+    assert_int_equal(drain.n_client_probes, 0);
+    drain_probes_close(&drain.probes);
+}
+
+static void a_drain_waits_for_a_client_that_is_idle_or_briefly_away(void **state)
+{
+    (void)state;
+    begin_drain(432000, 60); /* The connection is older than the key. */
+    for (size_t i = 0; i < 3; i++) {
+        assert_int_equal(run_drain(1000, true), 1000);
+        assert_int_equal(run_drain(160, false), 160);
+    }
+    assert_int_equal(run_drain(1000, true), 1000);
+    assert_int_equal(run_drain(1000, false), 180);
+    drain_probes_close(&drain.probes);
+}
+
+static void the_probes_of_a_drain_let_idle_flows_expire(void **state)
+{
+    (void)state;
+    begin_drain(7200, 7000);
+    assert_int_equal(run_drain(20000, true), 7220);
+    begin_drain(3600, 0);
+    assert_int_equal(run_drain(20000, true), 3620);
+    drain_probes_close(&drain.probes);
 }
 
 static void idle_timeouts_are_rounded_up_to_few_values(void **state)
@@ -783,7 +843,9 @@ int main(void)
         cmocka_unit_test(allowed_subnets_become_elements),
         cmocka_unit_test(nested_subnets_count_once),
         cmocka_unit_test(an_unanswered_flow_ends_with_its_source),
-        cmocka_unit_test(repeated_probes_of_a_drain_let_flows_expire),
+        cmocka_unit_test(a_drain_stops_waiting_for_a_silent_client),
+        cmocka_unit_test(a_drain_waits_for_a_client_that_is_idle_or_briefly_away),
+        cmocka_unit_test(the_probes_of_a_drain_let_idle_flows_expire),
         cmocka_unit_test(idle_timeouts_are_rounded_up_to_few_values),
         cmocka_unit_test(each_timeout_object_is_declared_once),
         cmocka_unit_test(only_a_lost_target_needs_a_sweep),

@@ -1,40 +1,40 @@
-/* drain_probes.h - when the ends of a draining backend's connections are asked whether they still have them.
+/* drain_probes.h - asks the ends of a draining backend's connections whether they still have them, and finds
+ * the clients that have vanished.
  *
  * A probe is that of resets.h, for a flow that stays. An end that has the connection acknowledges, and
  * that passes the flow. An end that has lost the connection answers this with a reset, which ends the flow.
- * Nothing is learned about an end that is silent: a firewall that checks sequence numbers drops the probes
- * of a live connection. Pure functions. */
+ *
+ * The kernel doesn't tell who has sent a packet. But each packet restarts the flow's timeout. So only the
+ * first probe also goes to the backend, and a flow whose expiry then stays the same has a silent client.
+ * That flow isn't deleted: a firewall that checks sequence numbers drops the probes of a live connection.
+ *
+ * Pure functions. */
 #ifndef LBSTATE_TRAFFIC_DRAIN_PROBES_H
 #define LBSTATE_TRAFFIC_DRAIN_PROBES_H
 
 #include "traffic/kernel/nat.h"
 
-/* The flows that a sweep probes. An acknowledgement restarts a flow's timeout, so repeated probes would
- * keep a flow from expiring. They leave out those that expire within a day, or have an idle timeout. */
-enum drain_probes {
-    DRAIN_PROBES_NONE,
-    /* Only the clients of the lasting flows. The backend's acknowledgement would keep the flow of a
-     * vanished client for good. But only that acknowledgement finds a client that has rebooted. */
-    DRAIN_PROBES_CLIENTS,
-    DRAIN_PROBES_LASTING,
-    DRAIN_PROBES_ALL,
+#define DRAIN_PROBES_PERIOD_S 20
+
+/* A client has vanished after so many unanswered probes in a row. It is the default of TCP keepalive. */
+#define DRAIN_PROBES_UNANSWERED 9
+
+/* The probed connections of one listen address. Zero it. */
+struct drain_probes {
+    struct buffer known; /* What the last complete sweep has seen, sorted. */
+    struct buffer seen;  /* By the running sweep. */
 };
 
-/* For one listen address. Zero it when a drain may have begun. */
-struct drain_probe_timer {
-    uint64_t due_ms;
-    unsigned n_rounds;
-};
+void drain_probes_close(struct drain_probes *probes);
 
-/* Returns what a sweep probes that begins at NOW_MS: all flows at first, and then the lasting ones once a
- * minute. After a quarter of an hour, only their clients are probed. */
-enum drain_probes drain_probes_due(const struct drain_probe_timer *timer, uint64_t now_ms);
+/* A sweep calls this for each flow of the address, which it has read at NOW_MS. If a probe is due, this
+ * appends a struct flow for resets_provoke() to OUT. True: the client has vanished. SERVICE may be NULL. */
+bool drain_probes_visit(struct drain_probes *probes, const struct service *service,
+                        const struct flow *flow, uint64_t now_ms, uint32_t period_s,
+                        struct buffer *out);
 
-/* A sweep has sent PROBES. */
-void drain_probes_note(struct drain_probe_timer *timer, enum drain_probes probes, uint64_t now_ms);
-
-/* If PROBES include FLOW, this appends a struct flow for resets_provoke() to OUT. SERVICE may be NULL. */
-void drain_probes_add(enum drain_probes probes, const struct service *service,
-                      const struct flow *flow, struct buffer *out);
+/* Ends a sweep. One that IS_COMPLETE has visited all flows, so the others are forgotten. Any other sweep is
+ * itself forgotten, and so is one that lacked memory. */
+void drain_probes_finish(struct drain_probes *probes, bool is_complete);
 
 #endif

@@ -9,9 +9,16 @@
 #include <stdalign.h>
 #include <string.h>
 
+/* A bit of CTA_FILTER_ORIG_FLAGS. The kernel's headers don't export it. */
+#define FILTER_BY_DESTINATION (1U << 1)
+
+enum change { CHANGE_DELETE, CHANGE_LOOSEN, CHANGE_NOTHING };
+
+/* Each function may be NULL. */
 struct filter {
     bool (*keeps)(void *data, const struct flow *flow);
     bool (*loosens)(void *data, const struct flow *flow);
+    bool (*reports)(void *data, const struct flow *flow);
     void *data;
     struct mnl_socket *deleter; /* The other socket is busy with the reading. */
     struct error *error;        /* The first one. */
@@ -52,6 +59,7 @@ static struct flow get_flow(const struct nf_conntrack *entry)
         .is_unanswered = (nfct_get_attr_u32(entry, ATTR_STATUS) & IPS_SEEN_REPLY) == 0,
         .is_assured = (nfct_get_attr_u32(entry, ATTR_STATUS) & IPS_ASSURED) != 0,
         .is_try = is_try,
+        .is_offloaded = (nfct_get_attr_u32(entry, ATTR_STATUS) & IPS_OFFLOAD) != 0,
         .left_s = nfct_get_attr_u32(entry, ATTR_TIMEOUT),
     };
 }
@@ -69,9 +77,11 @@ static void put_liberal_flags(struct nlmsghdr *request)
     mnl_attr_nest_end(request, info);
 }
 
-/* Deletes or loosens the flow. The id saves a new flow that has the same tuple from deletion. */
-static void change_flow(struct filter *filter, const struct nlmsghdr *message, bool deletes)
+/* The id saves a new flow that has the same tuple from deletion. The kernel reports even a change of
+ * nothing. */
+static void change_flow(struct filter *filter, const struct nlmsghdr *message, enum change change)
 {
+    const bool deletes = change == CHANGE_DELETE;
     static const uint16_t copied[] = {CTA_TUPLE_ORIG, CTA_ZONE, CTA_ID};
     alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
     struct nlmsghdr *request = nfnetlink_begin(buffer, NFNL_SUBSYS_CTNETLINK,
@@ -91,7 +101,7 @@ static void change_flow(struct filter *filter, const struct nlmsghdr *message, b
             return;
         }
     }
-    if (!deletes) {
+    if (change == CHANGE_LOOSEN) {
         put_liberal_flags(request);
     }
     if (nfnetlink_request(filter->deleter, request, NULL, NULL, filter->error) == ERROR_NOT_FOUND) {
@@ -117,13 +127,15 @@ static void filter_message(void *data, const struct nlmsghdr *message)
     } else {
         struct flow flow = get_flow(entry);
 
-        if (!filter->keeps(filter->data, &flow)) {
-            change_flow(filter, message, true);
+        if (filter->keeps != NULL && !filter->keeps(filter->data, &flow)) {
+            change_flow(filter, message, CHANGE_DELETE);
         } else if (flow.protocol == IPPROTO_TCP && filter->loosens != NULL &&
                    (nfct_get_attr_u8(entry, ATTR_TCP_FLAGS_ORIG) & IP_CT_TCP_FLAG_BE_LIBERAL) ==
                        0 &&
                    filter->loosens(filter->data, &flow)) {
-            change_flow(filter, message, false);
+            change_flow(filter, message, CHANGE_LOOSEN);
+        } else if (filter->reports != NULL && filter->reports(filter->data, &flow)) {
+            change_flow(filter, message, CHANGE_NOTHING);
         }
     }
     nfct_destroy(entry);
@@ -145,29 +157,88 @@ static int dump(unsigned type, void (*on_message)(void *data, const struct nlmsg
     return code;
 }
 
-int flows_filter(bool (*keeps)(void *data, const struct flow *flow), void *data,
-                 struct error *error)
+/* Linux 6.1 inverts the comparison of IPv6 addresses in a filter, so only their family is selected. */
+void flows_scope_add(struct flows_scope *scope, const struct ip *address)
 {
-    return flows_sweep(keeps, NULL, data, error);
+    if (address->family == 6) {
+        scope->has_ipv6 = true;
+    } else if (scope->n_ipv4 < FLOWS_SCOPE_IPV4_MAX) {
+        scope->ipv4[scope->n_ipv4++] = *address;
+    } else {
+        scope->has_all = true;
+    }
 }
 
-int flows_sweep(bool (*keeps)(void *data, const struct flow *flow),
-                bool (*loosens)(void *data, const struct flow *flow), void *data,
-                struct error *error)
+static void put_destination_filter(struct nlmsghdr *request, const struct ip *ipv4)
+{
+    struct nlattr *tuple = mnl_attr_nest_start(request, CTA_TUPLE_ORIG);
+    struct nlattr *part = mnl_attr_nest_start(request, CTA_TUPLE_IP);
+
+    mnl_attr_put(request, CTA_IP_V4_DST, 4, ipv4->bytes);
+    mnl_attr_nest_end(request, part);
+    mnl_attr_nest_end(request, tuple);
+    part = mnl_attr_nest_start(request, CTA_FILTER);
+    mnl_attr_put_u32(request, CTA_FILTER_ORIG_FLAGS, FILTER_BY_DESTINATION);
+    mnl_attr_put_u32(request, CTA_FILTER_REPLY_FLAGS, 0);
+    mnl_attr_nest_end(request, part);
+}
+
+/* IPV4 is the flows' destination, or NULL. */
+static int read_flows(struct mnl_socket *socket, uint8_t family, const struct ip *ipv4,
+                      struct filter *filter, struct error *error)
+{
+    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE] = {0};
+    struct nlmsghdr *request =
+        nfnetlink_begin(buffer, NFNL_SUBSYS_CTNETLINK, IPCTNL_MSG_CT_GET, family, NLM_F_DUMP);
+
+    if (ipv4 != NULL) {
+        put_destination_filter(request, ipv4);
+    }
+    return nfnetlink_request(socket, request, filter_message, filter, error);
+}
+
+static int read_scope(const struct flows_scope *scope, struct filter filter, struct error *error)
 {
     struct error first = ERROR_INIT;
-    struct filter filter = {.keeps = keeps, .loosens = loosens, .data = data, .error = &first};
+    struct mnl_socket *socket = NULL;
     int code = nfnetlink_open(&filter.deleter, error);
 
-    if (code == ERROR_NONE) {
-        code = dump(IPCTNL_MSG_CT_GET, filter_message, &filter, error);
+    filter.error = &first;
+    code = code != ERROR_NONE ? code : nfnetlink_open(&socket, error);
+    for (size_t i = 0; code == ERROR_NONE && !scope->has_all && i < scope->n_ipv4; i++) {
+        code = read_flows(socket, AF_INET, &scope->ipv4[i], &filter, error);
+    }
+    if (code == ERROR_NONE && (scope->has_all || scope->has_ipv6)) {
+        code = read_flows(socket, scope->has_all ? AF_UNSPEC : AF_INET6, NULL, &filter, error);
     }
     if (code == ERROR_NONE && first.code != ERROR_NONE) {
         *error = first;
         code = (int)first.code;
     }
+    nfnetlink_close(socket);
     nfnetlink_close(filter.deleter);
     return code;
+}
+
+int flows_filter(bool (*keeps)(void *data, const struct flow *flow), void *data,
+                 struct error *error)
+{
+    return flows_sweep(&(struct flows_scope){.has_all = true}, keeps, NULL, data, error);
+}
+
+int flows_sweep(const struct flows_scope *scope, bool (*keeps)(void *data, const struct flow *flow),
+                bool (*loosens)(void *data, const struct flow *flow), void *data,
+                struct error *error)
+{
+    return read_scope(scope, (struct filter){.keeps = keeps, .loosens = loosens, .data = data},
+                      error);
+}
+
+int flows_report(const struct flows_scope *scope,
+                 bool (*reports)(void *data, const struct flow *flow), void *data,
+                 struct error *error)
+{
+    return read_scope(scope, (struct filter){.reports = reports, .data = data}, error);
 }
 
 static void put_tuple(struct nlmsghdr *request, const struct flow *key)

@@ -62,8 +62,7 @@ struct forwarding {
     struct forwarding_options options;
     struct forwarding_observer observer; /* Zeroed: there is none. */
     struct loader *loader;
-    struct sweeper *sweeper;
-    struct sweeper *unanswered_sweeper;
+    struct sweeper *sweepers[N_SWEEPER_JOBS];
     uv_timer_t timer;
     uv_poll_t events;
     unsigned n_ticks;
@@ -313,11 +312,18 @@ static void report_adopted(const struct forwarding_options *options, const struc
     }
 }
 
+static void close_sweepers(struct forwarding *forwarding)
+{
+    for (size_t i = 0; i < N_SWEEPER_JOBS && forwarding->sweepers[i] != NULL; i++) {
+        sweeper_close(forwarding->sweepers[i], release, forwarding);
+    }
+}
+
 static int open_handles(struct forwarding *forwarding, struct error *error)
 {
     const struct forwarding_options *options = &forwarding->options;
     struct sweeper_options sweeper = {options->loop, options->data, options->on_drained,
-                                      options->on_diverted, false};
+                                      options->on_diverted, SWEEPER_GENERAL};
     int result =
         uv_poll_init(options->loop, &forwarding->events, loader_get_event_fd(forwarding->loader));
 
@@ -326,18 +332,16 @@ static int open_handles(struct forwarding *forwarding, struct error *error)
     }
     forwarding->events.data = forwarding;
     forwarding->n_open = 1;
-    if (sweeper_open(&sweeper, &forwarding->sweeper, error) != ERROR_NONE) {
-        return (int)error->code;
-    }
-    forwarding->n_open = 2;
-    sweeper.is_for_unanswered = true;
-    if (sweeper_open(&sweeper, &forwarding->unanswered_sweeper, error) != ERROR_NONE) {
-        sweeper_close(forwarding->sweeper, release, forwarding);
-        return (int)error->code;
+    for (; sweeper.job < N_SWEEPER_JOBS; sweeper.job++) {
+        if (sweeper_open(&sweeper, &forwarding->sweepers[sweeper.job], error) != ERROR_NONE) {
+            close_sweepers(forwarding);
+            return (int)error->code;
+        }
+        forwarding->n_open++;
     }
     uv_timer_init(options->loop, &forwarding->timer);
     forwarding->timer.data = forwarding;
-    forwarding->n_open = 4;
+    forwarding->n_open++;
     uv_poll_start(&forwarding->events, UV_READABLE, on_events);
     uv_timer_start(&forwarding->timer, on_tick, TICK_MS, TICK_MS);
     return ERROR_NONE;
@@ -384,8 +388,7 @@ void forwarding_close(struct forwarding *forwarding, void (*closed)(void *data),
     forwarding->closed_data = data;
     uv_close((uv_handle_t *)&forwarding->timer, on_handle_closed);
     uv_close((uv_handle_t *)&forwarding->events, on_handle_closed);
-    sweeper_close(forwarding->sweeper, release, forwarding);
-    sweeper_close(forwarding->unanswered_sweeper, release, forwarding);
+    close_sweepers(forwarding);
 }
 
 struct loader *forwarding_observe(struct forwarding *forwarding,
@@ -584,32 +587,30 @@ static int finish_change(struct forwarding *forwarding, const struct load_change
 {
     struct frontend *frontend = find_frontend(forwarding, &change->address);
     bool was_refused = frontend->is_refused;
-    int code;
+    int code = ERROR_NONE;
 
     frontend->is_refused = change->refusal != NULL;
     if (frontend->is_refused) {
         /* Its flows are left alone, because another node may take them over. */
         frontend->loading.is_held = false;
     }
-    code =
-        sweeper_resume(forwarding->sweeper, &frontend->address,
-                       address_state_get_translated(&frontend->loading), frontend->loading.is_held,
-                       frontend->has_loss ? SWEEP_URGENT
-                                          : sweep_need_get(&frontend->loaded, &frontend->loading,
-                                                           forwarding->job.rebuilds),
-                       error);
-    if (code == ERROR_NONE) {
-        code = sweeper_resume(
-            forwarding->unanswered_sweeper, &frontend->address,
-            address_state_get_translated(&frontend->loading), frontend->loading.is_held,
-            sweep_need_get_unanswered(&frontend->loaded, &frontend->loading), error);
+    for (enum sweeper_job job = 0; job < N_SWEEPER_JOBS && code == ERROR_NONE; job++) {
+        const enum sweep_need need =
+            job == SWEEPER_GENERAL && frontend->has_loss
+                ? SWEEP_URGENT
+                : sweep_need_get(job, &frontend->loaded, &frontend->loading,
+                                 forwarding->job.rebuilds);
+
+        code = sweeper_resume(forwarding->sweepers[job], &frontend->address,
+                              address_state_get_translated(&frontend->loading),
+                              frontend->loading.is_held, need, error);
     }
     if (code == ERROR_NONE && frontend->has_loss) {
         frontend->has_loss = false;
-        sweeper_note_loss(forwarding->sweeper, &frontend->address);
+        sweeper_note_loss(forwarding->sweepers[SWEEPER_GENERAL], &frontend->address);
     }
     if (code == ERROR_NONE && frontend->loading.is_held && !frontend->loaded.is_held) {
-        sweeper_note_takeover(forwarding->sweeper, &frontend->address);
+        sweeper_note_takeover(forwarding->sweepers[SWEEPER_GENERAL], &frontend->address);
     }
     if (code == ERROR_NONE && forwarding->observer.on_loaded != NULL) {
         code = forwarding->observer.on_loaded(forwarding->observer.data, &frontend->address,
@@ -724,8 +725,9 @@ static void add_change(struct forwarding *forwarding, struct frontend *frontend)
 
     queue_remove(&frontend->committed_link);
     assign(&frontend->loading, frontend->committed);
-    sweeper_pause(forwarding->sweeper, &frontend->address);
-    sweeper_pause(forwarding->unanswered_sweeper, &frontend->address);
+    for (size_t i = 0; i < N_SWEEPER_JOBS; i++) {
+        sweeper_pause(forwarding->sweepers[i], &frontend->address);
+    }
     if (forwarding->observer.on_loading != NULL) {
         forwarding->observer.on_loading(forwarding->observer.data, &frontend->address);
     }

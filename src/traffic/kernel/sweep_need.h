@@ -5,12 +5,8 @@
 #include "traffic/kernel/address_state.h"
 #include "traffic/kernel/sweeper.h"
 
-/* For the sweeper of all flows. LOADING replaces LOADED. IS_REBUILT: a rebuild of the table does that. */
-enum sweep_need sweep_need_get(const struct address_state *loaded,
+/* For the sweeper that has JOB. LOADING replaces LOADED. IS_REBUILT: a rebuild of the table does that. */
+enum sweep_need sweep_need_get(enum sweeper_job job, const struct address_state *loaded,
                                const struct address_state *loading, bool is_rebuilt);
-
-/* For the sweeper of unanswered flows. */
-enum sweep_need sweep_need_get_unanswered(const struct address_state *loaded,
-                                          const struct address_state *loading);
 
 #endif

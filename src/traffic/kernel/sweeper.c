@@ -1,5 +1,6 @@
 #include "traffic/kernel/sweeper.h"
 
+#include "base/clock.h"
 #include "base/hash_table.h"
 #include "base/log.h"
 #include "traffic/kernel/drain_probes.h"
@@ -8,6 +9,7 @@
 #include "traffic/kernel/waiting_targets.h"
 #include "traffic/net/diversion.h"
 #include "traffic/net/export_routes.h"
+#include "traffic/net/sysctl.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -23,6 +25,10 @@
 
 /* A sweep of the unanswered flows must fall between two SYNs of a client. */
 #define UNANSWERED_PAUSE_MAX_MS 500
+
+/* Targets often fail one after the other. So the sweeps that close their connections may follow each
+ * other for this long without a rest. */
+#define CLOSING_BURST_MS 3000
 
 /* A sweep takes milliseconds of CPU time. The announcement of a new address and its first
  * connections come first. */
@@ -47,7 +53,7 @@ struct task {
     bool is_taken_over;
     bool is_lost;
     bool is_paused;
-    struct drain_probe_timer probe_timer;
+    struct drain_probes probes; /* While the task is in a sweep, the thread owns them. */
     size_t n_backends;
     bool *is_awaited;  /* For each backend: it isn't active, and hasn't been reported. */
     struct item *item; /* In the running sweep. NULL: none, or it is outdated. */
@@ -60,9 +66,9 @@ struct item {
     bool is_held;
     bool is_taken_over;
     bool is_lost;
-    enum drain_probes probes;
-    bool *is_busy;     /* For each backend. */
-    size_t n_diverted; /* Flows that were deleted for nat_diverts_flow(). */
+    struct drain_probes *probes; /* The task's. NULL: this sweeper leaves the drains alone. */
+    bool *is_busy;               /* For each backend. */
+    size_t n_diverted;           /* Flows that were deleted for nat_diverts_flow(). */
     atomic_bool is_outdated;
 };
 
@@ -82,6 +88,8 @@ struct sweeper {
     struct item *items; /* Ordered by address. */
     size_t n_items;
     struct ifaddrs *own_addresses;
+    uint32_t probe_period_s;
+    uint64_t cost_ms;    /* Its CPU time. */
     struct buffer ended; /* Of struct flow: connections that were deleted, or are probed. */
     struct error error;
 
@@ -133,6 +141,7 @@ static void remove_task(struct sweeper *sweeper, struct task *task)
     outdate(task);
     hash_table_remove(&sweeper->tasks, &task->entry);
     shared_service_unref(task->shared);
+    drain_probes_close(&task->probes);
     free(task->is_awaited);
     free(task);
 }
@@ -234,8 +243,8 @@ int sweeper_resume(struct sweeper *sweeper, const struct ip *address, struct sha
                    bool is_held, enum sweep_need need, struct error *error)
 {
     struct task *task = find_task(sweeper, address);
-    const bool is_for_unanswered = sweeper->options.is_for_unanswered;
-    size_t n_backends = is_held && !is_for_unanswered ? nat_count_backends(shared->service) : 0;
+    const enum sweeper_job job = sweeper->options.job;
+    size_t n_backends = is_held && job == SWEEPER_GENERAL ? nat_count_backends(shared->service) : 0;
     bool *is_awaited;
 
     if (task == NULL && need == SWEEP_NONE && n_backends == 0) {
@@ -255,15 +264,12 @@ int sweeper_resume(struct sweeper *sweeper, const struct ip *address, struct sha
     }
     outdate(task);
     free(task->is_awaited);
-    if (task->n_backends == 0 || n_backends == 0 || task->shared->tag != shared->tag) {
-        task->probe_timer = (struct drain_probe_timer){0};
-    }
     shared_service_ref(shared);
     shared_service_unref(task->shared);
     task->shared = shared;
     task->is_held = is_held;
     task->is_due = true;
-    task->repeats = is_held && is_for_unanswered && diversion_leaves_any(shared->service);
+    task->repeats = is_held && job == SWEEPER_UNANSWERED && diversion_leaves_any(shared->service);
     task->is_urgent |= need == SWEEP_URGENT || n_backends > 0;
     task->is_paused = false;
     task->n_backends = n_backends;
@@ -310,11 +316,15 @@ static bool is_own_address(const struct sweeper *sweeper, const struct ip *ip)
     return ip_compare(ip, &export_routes_source) == 0; /* With whole routes no interface has it. */
 }
 
-static bool service_keeps_flow(const struct sweeper *sweeper, const struct item *item,
-                               struct flow flow)
+static bool service_keeps_flow(struct sweeper *sweeper, const struct item *item, struct flow flow)
 {
     const struct service *service = shared_service_get(item->shared);
 
+    if (item->probes != NULL &&
+        drain_probes_visit(item->probes, service, &flow, clock_monotonic_us() / 1000,
+                           sweeper->probe_period_s, &sweeper->ended)) {
+        flow.is_open = false; /* The flow stays, but its backend doesn't wait for it. */
+    }
     flow.is_admitted =
         service != NULL && nat_admits_own_clients(service) && is_own_address(sweeper, &flow.client);
     return nat_keeps_flow(service, &flow, item->is_busy);
@@ -367,6 +377,11 @@ static bool keeps_flow(void *data, const struct flow *flow)
     if (item == NULL || atomic_load(&item->is_outdated)) {
         return true;
     }
+    if (sweeper->options.job == SWEEPER_CLOSING && flow->protocol == IPPROTO_TCP &&
+        !flow->is_open) {
+        /* Most flows of a busy node are such ones. The general sweeper deletes them. */
+        return true;
+    }
     if (item->shared != NULL && !item->is_held) {
         return !flow->is_translated || !is_own_address(sweeper, &flow->client);
     }
@@ -376,7 +391,6 @@ static bool keeps_flow(void *data, const struct flow *flow)
     }
     if (!(item->is_lost && !is_own_address(sweeper, &flow->client)) &&
         !is_from_other_node(sweeper, item, flow) && service_keeps_flow(sweeper, item, *flow)) {
-        drain_probes_add(item->probes, shared_service_get(item->shared), flow, &sweeper->ended);
         return true;
     }
     if (flow->protocol == IPPROTO_TCP && flow->is_translated && flow->is_open &&
@@ -422,23 +436,55 @@ static int sweep_unanswered(struct sweeper *sweeper)
     return code;
 }
 
+/* A shorter time that the operator has set for TCP keepalive counts. */
+static uint32_t read_probe_period(void)
+{
+    const long period_s = sysctl_read("ipv4/tcp_keepalive_intvl");
+
+    return period_s > 0 ? (uint32_t)MIN(period_s, DRAIN_PROBES_PERIOD_S) : DRAIN_PROBES_PERIOD_S;
+}
+
+/* Runs in the thread. After a takeover, flows from the address are judged, too. */
+static int sweep_addresses(struct sweeper *sweeper)
+{
+    struct flows_scope scope = {0};
+    int code;
+
+    for (size_t i = 0; i < sweeper->n_items; i++) {
+        flows_scope_add(&scope, &sweeper->items[i].address);
+        scope.has_all |= sweeper->items[i].is_taken_over;
+    }
+    sweeper->probe_period_s = read_probe_period();
+    code = flows_sweep(&scope, keeps_flow, loosens_flow, sweeper, &sweeper->error);
+    for (size_t i = 0; i < sweeper->n_items; i++) {
+        struct item *item = &sweeper->items[i];
+
+        if (item->probes != NULL) {
+            drain_probes_finish(item->probes,
+                                code == ERROR_NONE && !atomic_load(&item->is_outdated));
+        }
+    }
+    return code;
+}
+
 static void run_sweep(uv_work_t *work)
 {
     struct sweeper *sweeper = work->data;
+    const uint64_t start_us = clock_thread_cpu_us();
     int code;
 
     if (getifaddrs(&sweeper->own_addresses) != 0) {
         error_errno(&sweeper->error, ERROR_IO, errno, "Can't list the addresses of this machine");
         return;
     }
-    code = sweeper->options.is_for_unanswered
-               ? sweep_unanswered(sweeper)
-               : flows_sweep(keeps_flow, loosens_flow, sweeper, &sweeper->error);
+    code = sweeper->options.job == SWEEPER_UNANSWERED ? sweep_unanswered(sweeper)
+                                                      : sweep_addresses(sweeper);
     if (code != ERROR_NONE) {
         error_prefix(&sweeper->error, "Connection tracking: ");
     }
     freeifaddrs(sweeper->own_addresses);
     reset_ended(&sweeper->ended);
+    sweeper->cost_ms = (clock_thread_cpu_us() - start_us) / 1000;
 }
 
 static void finish_task(struct sweeper *sweeper, struct task *task, const struct item *item)
@@ -447,7 +493,6 @@ static void finish_task(struct sweeper *sweeper, struct task *task, const struct
     task->is_urgent = false;
     task->is_taken_over = false;
     task->is_lost = false;
-    drain_probes_note(&task->probe_timer, item->probes, uv_now(sweeper->options.loop));
     for (size_t i = 0; i < task->n_backends && sweeper->closed == NULL; i++) {
         if (task->is_awaited[i] && item->is_busy[i]) {
             task->is_due = true;
@@ -462,11 +507,20 @@ static void finish_task(struct sweeper *sweeper, struct task *task, const struct
     }
 }
 
+/* Even a stream of changes leaves half of the time free. */
+static void plan_rest(struct sweeper *sweeper, uint64_t duration_ms)
+{
+    const uint64_t burst_ms = sweeper->options.job == SWEEPER_CLOSING ? CLOSING_BURST_MS : 0;
+    const uint64_t earliest_ms = sweeper->start_ms - MIN(burst_ms, sweeper->start_ms);
+
+    sweeper->rested_ms = MAX(sweeper->rested_ms, earliest_ms) + 2 * duration_ms;
+}
+
 static void finish_sweep(uv_work_t *work, int status)
 {
     struct sweeper *sweeper = work->data;
     uint64_t duration_ms = uv_now(sweeper->options.loop) - sweeper->start_ms;
-    uint64_t pause_ms = REPEAT_MS + REPEAT_PAUSE_FACTOR * duration_ms;
+    uint64_t pause_ms = REPEAT_MS + REPEAT_PAUSE_FACTOR * sweeper->cost_ms;
     bool has_failed = sweeper->error.code != ERROR_NONE;
 
     assert(status == 0);
@@ -499,10 +553,10 @@ static void finish_sweep(uv_work_t *work, int status)
         uv_close((uv_handle_t *)&sweeper->timer, on_timer_closed);
         return;
     }
-    /* Even a stream of changes leaves half of the time free. */
-    sweeper->rested_ms = uv_now(sweeper->options.loop) + duration_ms;
-    schedule(sweeper, sweeper->options.is_for_unanswered ? MIN(pause_ms, UNANSWERED_PAUSE_MAX_MS)
-                                                         : pause_ms);
+    plan_rest(sweeper, duration_ms);
+    schedule(sweeper, sweeper->options.job == SWEEPER_UNANSWERED
+                          ? MIN(pause_ms, UNANSWERED_PAUSE_MAX_MS)
+                          : pause_ms);
 }
 
 /* False: memory was short, and some due tasks have no item. */
@@ -527,9 +581,7 @@ static bool make_items(struct sweeper *sweeper)
         item->shared = shared_service_ref(task->shared);
         item->is_held = task->is_held;
         item->is_lost = task->is_lost;
-        item->probes = sweeper->options.is_for_unanswered
-                           ? DRAIN_PROBES_NONE
-                           : drain_probes_due(&task->probe_timer, uv_now(sweeper->options.loop));
+        item->probes = sweeper->options.job == SWEEPER_GENERAL ? &task->probes : NULL;
         item->is_taken_over = task->is_taken_over && task->is_held;
         sweeper->n_items++;
     }

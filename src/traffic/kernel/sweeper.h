@@ -2,9 +2,8 @@
  * drained. It reads the flows of the node in libuv's thread pool, so no change waits for it. All
  * functions and callbacks run on the loop.
  *
- * A client repeats its SYN after a second, and reading all flows of a busy node takes longer. So a
- * second sweeper only looks up the flows of the unanswered SYNs that the rules have noted
- * (waiting_targets.h). It leaves the drains to the first.
+ * A sweep of a busy node can take a second, and a pause follows it. So the two jobs that can't wait for
+ * that have sweepers of their own. They leave the drains to the first.
  *
  * nat_keeps_flow() decides for held and removed services. Of a released one, only the flows of the
  * node's own clients are deleted, whose answers go to another node now. The others may be
@@ -24,12 +23,22 @@ enum sweep_need {
     SWEEP_URGENT,
 };
 
+enum sweeper_job {
+    SWEEPER_GENERAL,
+    /* Only looks up the flows of the unanswered SYNs that the rules have noted (waiting_targets.h). A
+     * client repeats its SYN after a second. */
+    SWEEPER_UNANSWERED,
+    /* Sweeps an address once, when the open connections or the datagrams' flows of a target must end. */
+    SWEEPER_CLOSING,
+    N_SWEEPER_JOBS,
+};
+
 struct sweeper_options {
     uv_loop_t *loop;
     void *data;
     void (*on_drained)(void *data, const struct ip *address, int64_t tag, size_t backend);
     void (*on_diverted)(void *data, const struct ip *address, size_t n_flows);
-    bool is_for_unanswered;
+    enum sweeper_job job;
 };
 
 /* ERROR_NO_MEMORY. */
