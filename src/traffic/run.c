@@ -7,6 +7,7 @@
 #include "traffic/boot_check.h"
 #include "traffic/capacity_watch.h"
 #include "traffic/filter_check.h"
+#include "traffic/flow_copies.h"
 #include "traffic/gateway_check.h"
 #include "traffic/kernel/floods.h"
 #include "traffic/kernel/reconnect_watch.h"
@@ -54,6 +55,7 @@ struct run {
     struct transfer_check transfer_check;
     struct boot_check boot_check;
     struct tenant_watch tenant_watch;
+    struct flow_copies flow_copies;
     struct capacity_watch capacity_watch;
     struct notifier notifier;
     void (*give_up)(const struct error *error);
@@ -208,6 +210,7 @@ static void serve(struct run *run)
     transfer_check_start(&run->transfer_check, &run->loop, &run->vips);
     boot_check_start(&run->boot_check, &run->loop, &run->vips.findings);
     tenant_watch_start(&run->tenant_watch, &run->loop, &run->vips);
+    flow_copies_start(&run->flow_copies, &run->loop, &run->vips);
     capacity_watch_start(&run->capacity_watch, &run->loop, &run->vips, &run->counters);
     run->self_test = self_test_open(&run->loop, &run->vips, run->tries, &run->client_evidence);
     router_test_start(&run->router_test, &run->loop, &run->vips, run->tries);
@@ -231,6 +234,7 @@ static void finish(struct run *run)
     transfer_check_stop(&run->transfer_check);
     boot_check_stop(&run->boot_check);
     tenant_watch_stop(&run->tenant_watch);
+    flow_copies_stop(&run->flow_copies);
     capacity_watch_stop(&run->capacity_watch);
     metrics_stop(&run->metrics);
     rpcs_close(&run->rpcs);

@@ -1,7 +1,9 @@
 """What README.md and the guides about traffic tell operators, word for word."""
 import concurrent.futures
+import contextlib
 import re
 import signal
+import threading
 
 import pytest
 
@@ -9,7 +11,7 @@ from conntrackd import start_conntrackd
 from fixture import COMMAND_PAUSE_S, FAMILIES, await_text, blocks, running_site
 from lab import wait_for
 from needs import require
-from peers import Connections, Server, ask, await_answer, await_outcomes
+from peers import UDP, Connections, Server, ask, await_answer, await_outcomes, connect, exchange
 
 ADDRESS = "192.0.2.80"
 BACKENDS = "how-to/backends"
@@ -167,6 +169,62 @@ def test_incus_manages_the_records(site):
         site.incus(site.node, "network", *command.split())
     site.await_backends(balancer, b1)
     site.await_backends(forward, b2)
+
+
+def test_conntrackd_keeps_the_copies_of_old_busy_flows(site):
+    """Each flow has a timeout of 5 s, from the key or from the host."""
+    sysctls = {"tcp_timeout_established": 432000, "udp_timeout_stream": 120}
+    keyed = [site.serve(site.backends, family, config={"traffic.idle_timeout": "5"})
+             for family in FAMILIES]
+    plain = site.serve(site.backends)
+
+    def list_flows(node, client):
+        address, port = client.getpeername()[0], client.getsockname()[1]
+        return node.run("conntrack", "-L", "-f", "ipv6" if ":" in address else "ipv4",
+                        "-p", "udp" if client.type == UDP else "tcp",
+                        "-d", address, "--sport", str(port))
+
+    def has_short_timeout():
+        with connect(site.client, plain, 80) as client:
+            exchange(client)
+            return int(list_flows(site.holder(plain), client).split()[2]) <= 5
+
+    def stay_busy(connections, session, is_over):
+        while not is_over.wait(0.2):
+            connections.check()
+            exchange(session)
+        connections.check()
+
+    def await_timeout():
+        """The idle timeout still ends silent connections, and their copies."""
+        with Connections(site.client, keyed, 80, 2) as silent:
+            wait_for("the end of the silent flows", lambda: not any(
+                list_flows(node, client) for client in silent.clients for node in site.nodes), 0.5)
+
+    with contextlib.ExitStack() as stack:
+        for node in site.nodes:
+            stack.callback(start_conntrackd(node).stop)
+            for name, usual_s in sysctls.items():
+                node.sysctl(f"net.netfilter.nf_conntrack_{name}", 5)
+                stack.callback(node.sysctl, f"net.netfilter.nf_conntrack_{name}", usual_s)
+        wait_for("the new timeout", has_short_timeout, COMMAND_PAUSE_S)
+        busy = stack.enter_context(Connections(site.client, [*keyed, plain], 80, 12))
+        session = stack.enter_context(connect(site.client, plain, 80, UDP))
+        pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor())
+        is_over = threading.Event()
+        stack.callback(is_over.set)
+        traffic = pool.submit(stay_busy, busy, session, is_over)
+        await_timeout()
+        await_timeout()  # The first copy of a UDP session lasts 2 s longer.
+        copies = [list_flows(node, session) for node in site.nodes]
+        for address in *keyed, plain:
+            holder = site.holder(address)
+            holder.lbctl("cluster", "evacuate", holder.name)
+            assert site.holder(address) is not holder
+            holder.lbctl("cluster", "restore", holder.name)
+        is_over.set()
+        traffic.result()
+        assert all(copies)
 
 
 def test_connections_survive_with_conntrackd(site):

@@ -75,6 +75,7 @@ struct vip {
     struct host_path_vip *host_path;            /* Owned by host_path.c. */
     struct suspected_target *suspected_targets; /* Owned by second_try.c. */
     struct vip_source_pool *source_pool;        /* Owned by source_pools.c. */
+    uint32_t shortest_idle_s;                   /* Owned by flow_copies.c. 0: it has had none. */
     uint64_t n_diverted; /* Clients that have waited for a diverted target. */
 
     struct queue in_marked;
