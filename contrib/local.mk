@@ -25,6 +25,7 @@ EXTRA_DIST += \
 	contrib/cluster-common.sh \
 	contrib/conntrackd.conf \
 	contrib/debian \
+	contrib/debian-guest.sh \
 	contrib/debian-root.sh \
 	contrib/demo \
 	contrib/dqlite \
