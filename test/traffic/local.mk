@@ -18,6 +18,11 @@ traffic-patroni: lbstated$(EXEEXT) lbtrafficd$(EXEEXT) lbctl$(EXEEXT)
 
 # make traffic-kernels CODENAMES=bookworm CASES=vlan
 EXTRA_DIST += test/traffic/kernels/run
-traffic-kernels: lbstated$(EXEEXT) lbtrafficd$(EXEEXT) lbctl$(EXEEXT)
+check_LTLIBRARIES += test/traffic/kernels/few_ports.la
+test_traffic_kernels_few_ports_la_SOURCES = test/traffic/kernels/few_ports.c
+test_traffic_kernels_few_ports_la_CFLAGS = $(test_lib_kill_at_la_CFLAGS)
+test_traffic_kernels_few_ports_la_LDFLAGS = $(test_lib_kill_at_la_LDFLAGS)
+traffic-kernels: lbstated$(EXEEXT) lbtrafficd$(EXEEXT) lbctl$(EXEEXT) bench/arrivals$(EXEEXT) \
+	bench/backend$(EXEEXT) bench/echo$(EXEEXT) test/traffic/kernels/few_ports.la
 	CASES='$(CASES)' $(top_srcdir)/test/traffic/kernels/run $(CODENAMES)
 .PHONY: traffic-kernels

@@ -95,6 +95,10 @@ timeouts)
     # shellcheck source=test/traffic/kernels/timeouts.sh
     . /timeouts.sh
     ;;
+connections | dns)
+    # shellcheck source=test/traffic/kernels/loads.sh
+    . /loads.sh
+    ;;
 *)
     # shellcheck source=test/traffic/kernels/links.sh
     . /links.sh

@@ -13,8 +13,9 @@ END
 }
 
 start_traffic() {
-    nsenter -n/run/netns/node lbtrafficd --socket "$LBSTATE_SOCKET" 2>>/tmp/lbtrafficd.log \
-        3>&- 4<&- &
+    # shellcheck disable=SC2086 # A case may set it to several assignments.
+    nsenter -n/run/netns/node env ${traffic_environment-} lbtrafficd --socket "$LBSTATE_SOCKET" \
+        2>>/tmp/lbtrafficd.log 3>&- 4<&- &
     # shellcheck disable=SC2034 # The cases read it.
     traffic=$!
 }
