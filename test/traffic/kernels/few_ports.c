@@ -1,27 +1,36 @@
-/* Loaded into lbtrafficd by LD_PRELOAD: its rules give out only the source ports in $FEW_PORTS, such
- * as 49408-65535. That concerns flows of IPv4 from a listen address. The rules' flags stay, so the
- * kernel searches as it does among all ports. lbtrafficd would undo an edit of the loaded rules. */
+/* Loaded into lbtrafficd by LD_PRELOAD: the ranges of source ports in its rules shrink towards 65535, by
+ * the factor $PORTS_DIVISOR. That concerns flows of IPv4 from a listen address. The rules' flags stay, so
+ * the kernel searches as it does among all ports. lbtrafficd would undo an edit of the loaded rules. */
 #include <dlfcn.h>
 #include <nftables/libnftables.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define SNAT       "snat ip to ct original ip daddr"
-#define HIGH_PORTS " : 1024-65535"
+#define SNAT "snat ip to ct original ip daddr"
 
-static void write_narrowed(FILE *out, const char *text, const char *ports)
+static void write_range(FILE *out, long first, long last, long divisor)
+{
+    fprintf(out, SNAT " : %ld-%ld", 65536 - (65536 - first) / divisor,
+            65535 - (65535 - last) / divisor);
+}
+
+static void write_narrowed(FILE *out, const char *text, long divisor)
 {
     const char *snat;
 
     while ((snat = strstr(text, SNAT)) != NULL) {
         fwrite(text, 1, (size_t)(snat - text), out);
         text = snat + strlen(SNAT);
-        if (strncmp(text, HIGH_PORTS, strlen(HIGH_PORTS)) == 0) {
-            fprintf(out, SNAT " : %s", ports);
-            text += strlen(HIGH_PORTS);
+        if (strncmp(text, " : ", 3) == 0) {
+            char *end;
+            const long first = strtol(text + 3, &end, 10);
+
+            write_range(out, first, strtol(end + 1, &end, 10), divisor);
+            text = end;
         } else if (*text == '\n') {
-            fprintf(out, "meta l4proto tcp " SNAT " : %s", ports); /* A range needs a protocol. */
+            fputs("meta l4proto tcp ", out); /* A range needs a protocol. */
+            write_range(out, 1024, 65535, divisor);
         } else {
             fputs(SNAT, out);
         }
@@ -32,17 +41,17 @@ static void write_narrowed(FILE *out, const char *text, const char *ports)
 int nft_run_cmd_from_buffer(struct nft_ctx *nft, const char *buf)
 {
     int (*run)(struct nft_ctx *, const char *);
-    const char *ports = getenv("FEW_PORTS");
+    const char *divisor = getenv("PORTS_DIVISOR");
     char *narrowed = NULL;
     size_t size;
     FILE *out = open_memstream(&narrowed, &size);
     int status;
 
     *(void **)&run = dlsym(RTLD_NEXT, "nft_run_cmd_from_buffer");
-    if (run == NULL || ports == NULL || out == NULL) {
+    if (run == NULL || divisor == NULL || out == NULL) {
         abort();
     }
-    write_narrowed(out, buf, ports);
+    write_narrowed(out, buf, strtol(divisor, NULL, 10));
     if (fclose(out) != 0) {
         abort();
     }

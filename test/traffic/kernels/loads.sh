@@ -77,7 +77,7 @@ judge() {
     fi
 }
 
-[ "$divisor" -eq 1 ] || traffic_environment="LD_PRELOAD=/lib/few_ports.so FEW_PORTS=$first_port-65535"
+[ "$divisor" -eq 1 ] || traffic_environment="LD_PRELOAD=/lib/few_ports.so PORTS_DIVISOR=$divisor"
 set_up
 enlarge_tables
 add_clients
