@@ -31,6 +31,20 @@ bool problem_self_tests_fail(const struct problem_search *search, const char *ad
     return has_finding(search, address, false) && !is_excused_elsewhere(search, address);
 }
 
+/* Returns the node that has the address of FINDING on its link. Without a leader the store goes on naming a
+ * HOLDER that has lost it. */
+static const struct search_node *find_active(const struct search_node *tester,
+                                             const struct lease_finding *finding,
+                                             const struct search_node *holder)
+{
+    if (finding->stands_in) {
+        return tester;
+    }
+    return holder != NULL && node_is_idle(holder) && holder->n_at_stand_in >= holder->n_covered
+               ? holder->stand_in
+               : holder;
+}
+
 static void add_finding(struct problem_search *search, const struct search_node *tester,
                         const struct lease_finding *finding)
 {
@@ -55,10 +69,11 @@ static void add_finding(struct problem_search *search, const struct search_node 
     if (!is_failure_report) {
         text.cause = search_say(search, "The self-test fails on %s. %s", tester->name, text.cause);
     }
-    search_add_finding_places(search,
-                              search_add_text(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING,
-                                              routed == NULL ? holder : NULL, text),
-                              tester, finding, holding);
+    search_add_finding_places(
+        search,
+        search_add_text(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING,
+                        routed == NULL ? find_active(tester, finding, holder) : NULL, text),
+        tester, finding, holding);
 }
 
 void problem_self_tests_check(struct problem_search *search)

@@ -215,6 +215,19 @@ static void one_cause_is_named_once(void **state)
     assert_string_equal(result.problems.lists[PROBLEM_ERROR].listed[1]->places[0].address, B);
 }
 
+static void a_failed_self_test_names_the_stand_in(void **state)
+{
+    (void)state;
+    lose(N1);
+    lose_leader();
+    set_lease(N2, STAND_IN(1, 2, 2, false) FINDINGS(FINDING(A, "router_misses_address", "self_test",
+                                                            "unserved", ",'stands_in':true")));
+    assert_non_null(strstr(judge(), "error router_misses_address n2 1;"));
+    set_lease(N2, STAND_IN(1, 2, 2, false));
+    set_lease(N3, FINDINGS(SELF_TEST(A)));
+    assert_non_null(strstr(judge(), "error self_test_fails n2 1;"));
+}
+
 static void a_holder_must_answer_for_all_its_addresses(void **state)
 {
     (void)state;
@@ -528,6 +541,7 @@ int main(void)
         TEST(the_word_on_the_link_replaces_an_old_lease),
         TEST(a_finding_is_an_error_where_clients_go),
         TEST(one_cause_is_named_once),
+        TEST(a_failed_self_test_names_the_stand_in),
         TEST(a_holder_must_answer_for_all_its_addresses),
         TEST(stand_ins_must_have_all_addresses),
         TEST(a_silent_member_may_stand_in),
