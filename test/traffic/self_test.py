@@ -22,6 +22,7 @@ HOURLY = {"healthcheck": "true", "healthcheck.interval": "3600"}
 EXPECTING = CHECKED | {"healthcheck.send": r"?\n", "healthcheck.expect": "b1"}
 OF_TRIES = "th sport 61000-61063"
 SYN = "tcp flags == syn"
+LAST_ANSWER_S = 30  # For so long the last answer of the holder counts.
 
 
 @pytest.fixture(scope="module")
@@ -302,6 +303,25 @@ def test_a_stopped_lbstated_turns_no_warning_into_an_error(site, whose):
             site.lab.await_serving()
             await_problems(site.node, {address: "Real clients were served"}, "warning")
             assert '"unserved"' not in tester.traffic.log.read_text()[logged:]
+    site.unless_moved(scenario)
+
+
+def test_an_old_answer_of_the_holder_excuses_no_outage(site):
+    address = create(site, site.backends[:1])
+
+    def scenario():
+        holder = site.holder(address)
+        tester, = set(site.nodes) - {holder}
+        with dropping(site, f"{to(address)} {OF_TRIES}"), clients(site, {address: 80}):
+            await_problems(site.node, {address: "Real clients were served"}, "warning")
+            holder.store.stop()
+        try:
+            with dropping(site, to(address)):
+                time.sleep(LAST_ANSWER_S)
+                await_problems(tester, {address: "no answer comes"})
+        finally:
+            holder.store.start()
+        site.lab.await_serving()
     site.unless_moved(scenario)
 
 

@@ -41,6 +41,9 @@
  * excuse outlasts those clients. */
 #define LASTING_EXCUSES 16
 
+/* A member's last answer outlasts a restart of a daemon, but doesn't excuse a later outage. */
+#define LAST_ANSWER_US (30 * 1000 * 1000)
+
 /* The holder counts as silent after so long. The status then has another problem for it. */
 #define HEARD_MS 1000
 
@@ -50,6 +53,7 @@ struct answer {
     enum clients clients;
     bool is_guarded;
     bool is_unused;
+    uint64_t time_us;
 };
 
 /* The fault of a port, or of the answers on the link. */
@@ -279,7 +283,7 @@ static void take_testimony(struct self_test *test, struct fault *fault, enum cli
     const struct ip *address = &question->address;
     const struct vip *vip = vips_find(test->vips, address);
     const struct answer answer = {question->member_id, clients, question->is_guarded,
-                                  question->is_unused};
+                                  question->is_unused, clock_monotonic_us()};
     bool lacks_answer;
 
     fault->is_asking = false;
@@ -289,7 +293,8 @@ static void take_testimony(struct self_test *test, struct fault *fault, enum cli
     lacks_answer = !is_excused(fault) && !question->is_answered;
     if (question->is_answered) {
         fault->last_answer = answer;
-    } else if (lacks_answer && fault->last_answer.member_id == question->member_id) {
+    } else if (lacks_answer && fault->last_answer.member_id == question->member_id &&
+               answer.time_us - fault->last_answer.time_us < LAST_ANSWER_US) {
         fault->excuse = find_excuse(fault, vip, &fault->last_answer);
     }
     publish(test, address);
