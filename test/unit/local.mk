@@ -308,6 +308,10 @@ test_unit_test_traffic_failure_reports_SOURCES = test/unit/test_traffic_failure_
 	$(vips_fixture_sources)
 test_unit_test_traffic_failure_reports_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_failure_reports_OBJECTS): $(client_header)
+test_unit_test_traffic_router_reports_SOURCES = test/unit/test_traffic_router_reports.c \
+	$(vips_fixture_sources)
+test_unit_test_traffic_router_reports_LDADD = $(traffic_test_libraries)
+$(test_unit_test_traffic_router_reports_OBJECTS): $(client_header)
 test_unit_test_traffic_handover_SOURCES = test/unit/test_traffic_handover.c $(vips_fixture_sources)
 test_unit_test_traffic_handover_LDADD = $(traffic_test_libraries)
 test_unit_test_traffic_handover_LINK = $(LINK) -Wl,--wrap=clock_monotonic_us

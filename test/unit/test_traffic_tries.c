@@ -250,13 +250,13 @@ static void only_the_fate_of_real_clients_excuses_failed_tries(void **state)
 /* EVENTS has a letter for each enum router_event, and STATES one for each result. */
 static struct router_way assert_router_states(const char *events, const char *states)
 {
-    static const char letters[] = "pfcv";
+    static const char letters[] = "pfcvr";
     struct router_way way = {0};
     char seen[32] = "";
 
     for (size_t i = 0; events[i] != '\0'; i++) {
         way = router_way_advance(way, (enum router_event)(strchr(letters, events[i]) - letters));
-        seen[i] = "UPSF"[way.state];
+        seen[i] = "UEPSF"[way.state];
     }
     assert_string_equal(seen, states);
     return way;
@@ -270,7 +270,9 @@ static void only_a_way_through_the_router_that_has_worked_can_fail(void **state)
     assert_false(router_way_is_due(way, true, 128));
     assert_true(router_way_is_due(way, false, 256));
     assert_router_states("pfpfffp", "PSPSFFP");
-    assert_router_states("pffcff", "PSFUUU");
+    assert_router_states("pffcffp", "PSFEEEP");
+    assert_router_states("ffrfrfr", "UUPSSFF");
+    assert_router_states("rfcrff", "PSEEEE");
     way = assert_router_states("pffv", "PSFP");
     assert_true(router_way_is_due(way, true, 1));
     assert_false(router_way_is_due(way, false, 0));

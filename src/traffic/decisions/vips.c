@@ -277,6 +277,12 @@ static void on_usage(void *data, const struct frame *frame)
     if (vip->advertisement.is_routed) {
         return;
     }
+    if (frame->kind == FRAME_ROUTER_REPORT) {
+        if (vip->vips->on_router_report != NULL) {
+            vip->vips->on_router_report(vip, frame, clock_monotonic_us());
+        }
+        return;
+    }
     if (frame->kind == FRAME_HANDOVER) {
         vip_failover_on_handover(vip, frame);
         return;

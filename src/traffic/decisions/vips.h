@@ -28,6 +28,13 @@
 #include "traffic/decisions/vip_failover.h"
 #include "traffic/kernel/forwarding.h"
 
+/* See selftest/router_reports.h. */
+struct router_report {
+    uint32_t until_s; /* Monotonic. 0: there is none. */
+    uint16_t port;
+    uint8_t protocol;
+};
+
 /* A node may have 10,000 VIPs, so the order of the fields leaves few gaps. */
 struct vip {
     struct hash_entry entry;
@@ -40,9 +47,10 @@ struct vip {
     bool is_assigned;  /* To this node, by the store. */
     bool was_cut_off;  /* The VIP is direct, and had no interface at the last update. */
     bool awaits_flows; /* See vips_resync_flows(). */
-    bool had_source_pool;  /* With some version of its record. */
-    bool was_reached;      /* By a try of this node's self-test. */
-    bool was_heard;        /* Such a try has got any answer, maybe from another address. */
+    bool had_source_pool; /* With some version of its record. */
+    bool was_reached;     /* By a try of this node's self-test. */
+    bool was_heard;       /* Such a try has got any answer, maybe from another address. */
+    struct router_report router_report;
     struct health *health; /* NULL: the kernel has no rules for the address. */
     struct vip_failover failover;
     struct handover handover;
@@ -135,6 +143,9 @@ struct vips {
     /* For failure_reports.h. NULL: nobody listens. */
     void (*on_failure_report)(void *data, struct vip *vip, const struct frame *frame);
     void *failure_report_data;
+
+    /* For router_reports.h. NULL: nobody listens. */
+    void (*on_router_report)(struct vip *vip, const struct frame *frame, uint64_t now_us);
 
     /* For gateway_reach.h. NULL until a gateway misses requests. */
     struct mnl_socket *clients_socket;

@@ -55,9 +55,11 @@ enum {
     AT_PRIVATE_WHOLE_REVISION = 68, /* The frames of release 0.3.0 end before it. */
     AT_PRIVATE_END = 76,
 
-    AT_FAILURE_REPORT_PORT = 76,
-    AT_FAILURE_REPORT_PROTOCOL = 78,
+    AT_REPORT_PORT = 76,
+    AT_REPORT_PROTOCOL = 78,
     AT_FAILURE_REPORT_END = 79,
+    AT_ROUTER_REPORT_MINUTES = 79,
+    AT_ROUTER_REPORT_END = 81,
 };
 
 enum {
@@ -90,8 +92,9 @@ static const uint8_t private_header[] = {'l', 'b', 's', 't'};
 
 /* The numbers of the kinds in private frames. 0: the kind is never private. */
 static const uint8_t private_kinds[] = {
-    [FRAME_PING] = 1,  [FRAME_CHALLENGE] = 2,   [FRAME_CLAIM] = 3,    [FRAME_BLOCKED] = 4,
-    [FRAME_HELLO] = 5, [FRAME_HELLO_REPLY] = 6, [FRAME_HANDOVER] = 7, [FRAME_FAILURE_REPORT] = 8,
+    [FRAME_PING] = 1,     [FRAME_CHALLENGE] = 2,      [FRAME_CLAIM] = 3,
+    [FRAME_BLOCKED] = 4,  [FRAME_HELLO] = 5,          [FRAME_HELLO_REPLY] = 6,
+    [FRAME_HANDOVER] = 7, [FRAME_FAILURE_REPORT] = 8, [FRAME_ROUTER_REPORT] = 9,
 };
 
 /* The identifier, the sequence number and the data. They never change, so that all echoes of a node
@@ -307,9 +310,13 @@ static bool parse_private(const uint8_t *data, size_t size, struct frame *frame)
     frame->address = get_ip(data + AT_PRIVATE_ADDRESS, data[AT_PRIVATE_FAMILY]);
     frame->asker.family = frame->address.family;
     memcpy(&frame->sender, data + AT_PRIVATE_SENDER, MAC_SIZE);
-    if (frame->kind == FRAME_FAILURE_REPORT && size >= AT_FAILURE_REPORT_END) {
-        frame->port = (uint16_t)get_16(data + AT_FAILURE_REPORT_PORT);
-        frame->protocol = data[AT_FAILURE_REPORT_PROTOCOL];
+    if ((frame->kind == FRAME_FAILURE_REPORT || frame->kind == FRAME_ROUTER_REPORT) &&
+        size >= AT_FAILURE_REPORT_END) {
+        frame->port = (uint16_t)get_16(data + AT_REPORT_PORT);
+        frame->protocol = data[AT_REPORT_PROTOCOL];
+    }
+    if (frame->kind == FRAME_ROUTER_REPORT && size >= AT_ROUTER_REPORT_END) {
+        frame->minutes = (uint16_t)get_16(data + AT_ROUTER_REPORT_MINUTES);
     }
     return true;
 }
@@ -481,9 +488,12 @@ static size_t write_private(const struct frame *frame, uint8_t *out)
     put_64(out + AT_PRIVATE_REVISION, speaker->revision);
     put_64(out + AT_PRIVATE_HISTORY, speaker->history);
     put_64(out + AT_PRIVATE_WHOLE_REVISION, speaker->whole_revision);
-    put_16(out + AT_FAILURE_REPORT_PORT, frame->port);
-    out[AT_FAILURE_REPORT_PROTOCOL] = frame->protocol;
-    return frame->kind == FRAME_FAILURE_REPORT ? AT_FAILURE_REPORT_END : AT_PRIVATE_END;
+    put_16(out + AT_REPORT_PORT, frame->port);
+    out[AT_REPORT_PROTOCOL] = frame->protocol;
+    put_16(out + AT_ROUTER_REPORT_MINUTES, frame->minutes);
+    return frame->kind == FRAME_ROUTER_REPORT    ? AT_ROUTER_REPORT_END
+           : frame->kind == FRAME_FAILURE_REPORT ? AT_FAILURE_REPORT_END
+                                                 : AT_PRIVATE_END;
 }
 
 size_t frame_write(const struct frame *frame, uint8_t out[FRAME_SIZE_MAX])

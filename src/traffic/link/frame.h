@@ -21,6 +21,7 @@ enum frame_kind {
     FRAME_BLOCKED,        /* The address is assigned to the sender, which may not use it. */
     FRAME_HANDOVER,       /* The sender's clients fail, and it asks for a successor. */
     FRAME_FAILURE_REPORT, /* The sender's self-test of the address fails, and no RPC tells that. */
+    FRAME_ROUTER_REPORT,  /* The router has brought routed clients of the address to a holder. */
     FRAME_HELLO,          /* Asks daemons whether they hear the sender. Has no address. */
     FRAME_HELLO_REPLY,    /* The answer to a hello. Has no address. */
 
@@ -72,8 +73,9 @@ struct frame {
     struct speaker speaker; /* Only private. */
     enum claim_priority priority; /* Only in a private claim or challenge. */
     bool needs_gateway; /* In a hand-over: only a successor that reaches its gateway would help. */
-    uint8_t protocol;   /* This and the next only in a failure report. 0: it concerns no port. */
+    uint8_t protocol;   /* This and the next only in the two reports. 0: it concerns no port. */
     uint16_t port;
+    uint16_t minutes; /* For so long a router report counts. */
 };
 
 /* Parses an Ethernet frame without a VLAN tag. False: the frame is of another kind, or invalid. */

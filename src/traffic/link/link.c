@@ -189,7 +189,7 @@ static enum sender identify(const struct link *link, struct received_frame *rece
 static void note_usage(struct link *link, const struct frame *frame)
 {
     if (frame->kind == FRAME_BLOCKED || frame->kind == FRAME_HANDOVER ||
-        frame->kind == FRAME_FAILURE_REPORT ||
+        frame->kind == FRAME_FAILURE_REPORT || frame->kind == FRAME_ROUTER_REPORT ||
         (frame->kind == FRAME_CLAIM && (frame->is_private || !frame->is_unicast))) {
         link->options.on_usage(link->options.data, frame);
     }
@@ -740,6 +740,18 @@ void link_send_failure_report(struct link *link, const struct ip *address, int i
         frame.port = port;
         send_frame(link, place.interface, &frame, false);
     }
+}
+
+void link_send_router_report(struct link *link, const struct interface *interface,
+                             const struct frame *report)
+{
+    const struct place place = {.address = report->address, .interface = interface};
+    struct frame frame = place_make_private(&place, FRAME_ROUTER_REPORT);
+
+    frame.protocol = report->protocol;
+    frame.port = report->port;
+    frame.minutes = report->minutes;
+    send_frame(link, interface, &frame, false);
 }
 
 void link_confirm(struct link *link, uint64_t until_us)

@@ -40,7 +40,7 @@ struct link_options {
 
     /* Another lbtrafficd serves the address of FRAME, which may be any address. With FRAME_BLOCKED
      * that daemon says that it may not serve the address. With FRAME_HANDOVER it says that its
-     * clients fail. A FRAME_FAILURE_REPORT comes here, too. The callback may call link_release(). */
+     * clients fail. The two reports come here, too. The callback may call link_release(). */
     void (*on_usage)(void *data, const struct frame *frame);
 
     /* Pings were sent, so silences may have grown. */
@@ -190,6 +190,10 @@ bool link_request_handover(struct link *link, const struct ip *address, int inde
 /* Sends a FRAME_FAILURE_REPORT on the interface with INDEX, if that exists and is Ethernet. */
 void link_send_failure_report(struct link *link, const struct ip *address, int index,
                               uint8_t protocol, uint16_t port);
+
+/* Sends a FRAME_ROUTER_REPORT with the address, port and minutes of REPORT. INTERFACE must be Ethernet. */
+void link_send_router_report(struct link *link, const struct interface *interface,
+                             const struct frame *report);
 
 /* The store confirms this node's addresses until UNTIL_US (monotonic). If they weren't confirmed
  * just before, they are announced again, because a neighbour may remember another holder. */

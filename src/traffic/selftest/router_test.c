@@ -1,26 +1,35 @@
 #include "traffic/selftest/router_test.h"
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/xalloc.h"
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/kernel/served.h"
 #include "traffic/net/route_lookup.h"
+#include "traffic/selftest/router_reports.h"
 #include "traffic/selftest/router_way.h"
 #include "traffic/selftest/try_plan.h"
 #include "traffic/selftest/try_ways.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 /* One try follows the other after this pause. Each makes the router and a backend ask by ARP. */
 #define PAUSE_MS 1000
+
+#define REPORT_MS 1000 /* For one address after the other. */
 
 #define ADDRESSES_PER_TICK 256 /* That are looked at for one which is due. */
 
 struct tried_address {
     struct hash_entry entry;
     struct ip address;
+    uint8_t protocol; /* The rest is about this port. */
+    uint16_t port;
     struct router_way way;
+    bool has_passed;           /* For this node. */
     bool has_passed_as_holder; /* Since this node last got the address. */
+    uint64_t suspected_ms;     /* When the way last became ROUTER_SUSPECT. */
 };
 
 /* An address that this node can try through its gateway. */
@@ -28,6 +37,9 @@ struct subject {
     struct vip *vip;
     struct try_port port;
     struct try_way way;
+    uint16_t
+        tcp_ports[TRY_PLAN_PORTS_MAX]; /* The first ones, at which routed clients are looked for. */
+    size_t n_tcp_ports;
 };
 
 static void on_tick(uv_timer_t *timer);
@@ -65,8 +77,30 @@ static bool find_unchecked_port(const struct vip *vip, const struct catalog_reco
     return false;
 }
 
-static bool find_subject(const struct router_test *test, const struct ip *address,
-                         struct subject *ret_subject)
+static void add_tcp_port(struct subject *subject, uint8_t protocol, uint16_t port)
+{
+    if (protocol == IPPROTO_TCP && subject->n_tcp_ports < TRY_PLAN_PORTS_MAX) {
+        subject->tcp_ports[subject->n_tcp_ports++] = port;
+    }
+}
+
+static void list_tcp_ports(struct subject *subject, const struct catalog_record *record,
+                           const struct try_plan *plan)
+{
+    const struct service *service = record->service;
+
+    subject->n_tcp_ports = 0;
+    for (size_t i = 0; record->is_floating && i < plan->n_ports; i++) {
+        add_tcp_port(subject, plan->ports[i].protocol, plan->ports[i].number);
+    }
+    for (size_t i = 0; !record->is_floating && service != NULL && i < service->n_ports; i++) {
+        add_tcp_port(subject, service->ports[i].protocol, service->ports[i].first);
+    }
+}
+
+/* Sets all of the subject but its way, which needs the kernel. */
+static bool find_ports(const struct router_test *test, const struct ip *address,
+                       struct subject *ret_subject)
 {
     const struct catalog_record *record = catalog_find(&test->vips->catalog, address, NULL);
     struct vip *vip = vips_find(test->vips, address);
@@ -82,43 +116,84 @@ static bool find_subject(const struct router_test *test, const struct ip *addres
         return false;
     }
     ret_subject->vip = vip;
-    return find_way(vip, &ret_subject->way);
+    list_tcp_ports(ret_subject, record, &plan);
+    return true;
 }
 
-static bool is_served(struct router_test *test, const struct subject *subject, bool is_routed)
+static bool find_subject(const struct router_test *test, const struct ip *address,
+                         struct subject *ret_subject)
 {
-    const struct vip *vip = subject->vip;
+    return find_ports(test, address, ret_subject) && find_way(ret_subject->vip, &ret_subject->way);
+}
+
+static bool is_about(const struct tried_address *tried, const struct subject *subject)
+{
+    return tried->protocol == subject->port.protocol && tried->port == subject->port.number;
+}
+
+/* -- Real clients ---------------------------------------------------------- */
+
+static int open_socket(struct router_test *test, struct error *error)
+{
+    return test->socket != NULL ? ERROR_NONE : nfnetlink_open(&test->socket, error);
+}
+
+static bool is_served(struct router_test *test, const struct vip *vip, uint8_t protocol,
+                      uint16_t port, bool is_routed)
+{
     struct error error;
     bool is_found = false;
 
-    if ((test->socket == NULL && nfnetlink_open(&test->socket, &error) != ERROR_NONE) ||
-        served_find_way_back(test->socket, vip->is_direct, &vip->address, subject->port.protocol,
-                             subject->port.number, is_routed, &is_found, &error) != ERROR_NONE) {
+    if (open_socket(test, &error) != ERROR_NONE ||
+        served_find_way_back(test->socket, vip->is_direct, &vip->address, protocol, port, is_routed,
+                             &is_found, &error) != ERROR_NONE) {
         log_event(LOG_LEVEL_DEBUG, "traffic", "Can't find out whether clients are served",
                   LOG_TEXT("error", error.message));
     }
     return is_found;
 }
 
-/* The rules can't tell where a client of UDP is. */
-static bool has_routed_client(struct router_test *test, const struct subject *subject)
+/* Those of the last hour. */
+static struct served_groups count_clients(struct router_test *test, const struct vip *vip,
+                                          uint8_t protocol, uint16_t port)
 {
-    return subject->port.protocol == IPPROTO_TCP && is_served(test, subject, true);
-}
-
-static bool had_routed_clients(struct router_test *test, const struct subject *subject)
-{
-    const struct vip *vip = subject->vip;
     struct served_groups groups = {0};
     struct error error;
 
-    if (test->socket != NULL &&
-        served_count_groups(test->socket, vip->is_direct, &vip->address, subject->port.protocol,
-                            subject->port.number, &groups, &error) != ERROR_NONE) {
+    if (open_socket(test, &error) != ERROR_NONE ||
+        served_count_groups(test->socket, vip->is_direct, &vip->address, protocol, port, &groups,
+                            &error) != ERROR_NONE) {
         log_event(LOG_LEVEL_DEBUG, "traffic", "Can't find out whether clients were served",
                   LOG_TEXT("error", error.message));
     }
-    return groups.n_routed > 0;
+    return groups;
+}
+
+/* The rules can't tell where a client of UDP is. */
+static bool has_routed_client(struct router_test *test, const struct subject *subject)
+{
+    return subject->port.protocol == IPPROTO_TCP &&
+           is_served(test, subject->vip, IPPROTO_TCP, subject->port.number, true);
+}
+
+static bool has_routed_client_at_any_port(struct router_test *test, const struct subject *subject)
+{
+    for (size_t i = 0; i < subject->n_tcp_ports; i++) {
+        if (is_served(test, subject->vip, IPPROTO_TCP, subject->tcp_ports[i], true)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool had_routed_clients_at_any_port(struct router_test *test, const struct subject *subject)
+{
+    for (size_t i = 0; i < subject->n_tcp_ports; i++) {
+        if (count_clients(test, subject->vip, IPPROTO_TCP, subject->tcp_ports[i]).n_routed > 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* -- The finding ----------------------------------------------------------- */
@@ -127,11 +202,17 @@ static bool had_routed_clients(struct router_test *test, const struct subject *s
  * doesn't know whom the former one has served. */
 static bool has_only_link_clients(struct router_test *test, const struct subject *subject)
 {
-    return test->current->has_passed_as_holder && subject->port.protocol == IPPROTO_TCP &&
-           is_served(test, subject, false) && !had_routed_clients(test, subject);
+    const struct try_port *port = &subject->port;
+
+    return test->current->has_passed_as_holder && port->protocol == IPPROTO_TCP &&
+           is_served(test, subject->vip, IPPROTO_TCP, port->number, false) &&
+           count_clients(test, subject->vip, IPPROTO_TCP, port->number).n_routed == 0 &&
+           (has_routed_client_at_any_port(test, subject) ||
+            !had_routed_clients_at_any_port(test, subject));
 }
 
-static void report(struct router_test *test, const struct subject *subject)
+/* True: the address has an error of this topic. */
+static bool report(struct router_test *test, const struct subject *subject)
 {
     struct vip *vip = subject->vip;
     const struct finding *other = vip->findings.topics[FINDING_SELF_TEST];
@@ -139,7 +220,7 @@ static void report(struct router_test *test, const struct subject *subject)
     struct finding_text text;
 
     if (other != NULL && other->code != CODE_ROUTER_MISSES_ADDRESS) {
-        return;
+        return true;
     }
     finding_describe(CODE_ROUTER_MISSES_ADDRESS,
                      FIELDS(.router = &subject->way.router,
@@ -149,6 +230,7 @@ static void report(struct router_test *test, const struct subject *subject)
         text.severity = FINDING_WARNING;
     }
     findings_put(&vip->vips->findings, &vip->findings, &text);
+    return !is_harmless;
 }
 
 /* An address stays the current one while its way is in doubt. */
@@ -158,7 +240,11 @@ static void note(struct router_test *test, enum router_event event)
     struct vip *vip = vips_find(test->vips, &tried->address);
     const struct finding *finding = vip == NULL ? NULL : vip->findings.topics[FINDING_SELF_TEST];
 
+    if (tried->way.state < ROUTER_SUSPECT) {
+        tried->suspected_ms = uv_now(test->timer.loop);
+    }
     tried->way = router_way_advance(tried->way, event);
+    tried->has_passed |= event == ROUTER_TRY_PASSED;
     tried->has_passed_as_holder = vip != NULL && vip_is_answered(vip) &&
                                   (tried->has_passed_as_holder || event == ROUTER_TRY_PASSED);
     if (tried->way.state != ROUTER_FAILS && finding != NULL &&
@@ -179,7 +265,7 @@ static enum router_event judge_failure(const struct router_test *test,
     struct route_lookup *routes = host_path_get_routes(test->vips->host_path);
     enum router_state state = test->current->way.state;
 
-    if (state == ROUTER_UNPROVEN) {
+    if (state < ROUTER_PASSES) {
         return ROUTER_TRY_FAILED;
     }
     if (!vip_is_answered(subject->vip) ||
@@ -192,23 +278,49 @@ static enum router_event judge_failure(const struct router_test *test,
     return ROUTER_TRY_FAILED;
 }
 
+/* A filter may stop one port. But tries that have never passed may mean nothing, so less contradicts those. */
+static bool contradicts_tries(struct router_test *test, const struct subject *subject)
+{
+    if (test->current->has_passed) {
+        return has_routed_client(test, subject);
+    }
+    return has_routed_client_at_any_port(test, subject) ||
+           (subject->port.protocol == IPPROTO_UDP &&
+            is_served(test, subject->vip, IPPROTO_UDP, subject->port.number, false));
+}
+
+static void take_failure(struct router_test *test, const struct subject *subject)
+{
+    const struct tried_address *tried = test->current;
+
+    if (tried->way.state >= ROUTER_SUSPECT && contradicts_tries(test, subject)) {
+        /* Until then the client may have come before the fault. */
+        if (tried->way.state == ROUTER_FAILS ||
+            uv_now(test->timer.loop) - tried->suspected_ms >= SERVED_MEMORY_MS) {
+            note(test, ROUTER_CLIENT_SERVED);
+        }
+        return;
+    }
+    note(test, judge_failure(test, subject));
+    /* A warning must not hide the error of another address. */
+    if (tried->way.state == ROUTER_FAILS && !report(test, subject)) {
+        test->current = NULL;
+    }
+}
+
 static void on_result(void *data, const struct try_result *result)
 {
     struct router_test *test = data;
     struct subject subject;
 
     test->trial = NULL;
-    if (!find_subject(test, &test->current->address, &subject)) {
+    if (!find_subject(test, &test->current->address, &subject) ||
+        !is_about(test->current, &subject)) {
         note(test, ROUTER_TRIES_VOID);
     } else if (result->outcome == TRY_ANSWERED || result->outcome == TRY_RETURNED) {
         note(test, ROUTER_TRY_PASSED);
-    } else if (test->current->way.state >= ROUTER_SUSPECT && has_routed_client(test, &subject)) {
-        note(test, ROUTER_CLIENT_SERVED);
     } else {
-        note(test, judge_failure(test, &subject));
-        if (test->current != NULL && test->current->way.state == ROUTER_FAILS) {
-            report(test, &subject);
-        }
+        take_failure(test, &subject);
     }
     uv_timer_start(&test->timer, on_tick, PAUSE_MS, 0);
 }
@@ -242,6 +354,24 @@ static struct tried_address *find_tried(const struct router_test *test, const st
                              struct tried_address, entry);
 }
 
+static bool has_self_test(const struct vip *vip)
+{
+    const struct catalog_record *record = catalog_find(&vip->vips->catalog, &vip->address, NULL);
+
+    return record != NULL && record->has_self_test;
+}
+
+static size_t count_addresses(const struct router_test *test)
+{
+    return test->addresses.size / sizeof(struct ip);
+}
+
+static const struct ip *get_address(const struct router_test *test, size_t i)
+{
+    return (const struct ip *)(const void *)test->addresses.data + i;
+}
+
+/* An address with a finding stays until note() has cleared that. */
 static void forget_addresses(struct router_test *test, bool forgets_all)
 {
     for (struct hash_entry *i = hash_table_next(&test->ways, NULL), *next; i != NULL; i = next) {
@@ -249,7 +379,7 @@ static void forget_addresses(struct router_test *test, bool forgets_all)
         const struct vip *vip = forgets_all ? NULL : vips_find(test->vips, &tried->address);
 
         next = hash_table_next(&test->ways, i);
-        if (vip == NULL) {
+        if (vip == NULL || (tried->way.state != ROUTER_FAILS && !has_self_test(vip))) {
             hash_table_remove(&test->ways, i);
             free(tried);
         } else if (!vip_is_answered(vip)) {
@@ -271,58 +401,138 @@ static void begin_round(struct router_test *test)
     test->round++;
 }
 
-/* Routed clients prove more than a try. Without tries, their packets needn't pass the socket for those. */
-static bool is_due(struct router_test *test, const struct ip *address, struct subject *ret_subject)
+/* Returns what is known of the way to SUBJECT. What has worked for another port says nothing. */
+static struct tried_address *get_tried(struct router_test *test, const struct subject *subject)
 {
-    const struct tried_address *tried = find_tried(test, address);
-    const struct router_way way = tried == NULL ? (struct router_way){0} : tried->way;
-    const struct vip *vip = vips_find(test->vips, address);
+    struct tried_address *tried = find_tried(test, &subject->vip->address);
 
-    return vip != NULL && router_way_is_due(way, vip_is_answered(vip), test->round) &&
-           find_subject(test, address, ret_subject) &&
-           (way.state == ROUTER_UNPROVEN || !has_routed_client(test, ret_subject));
+    if (tried == NULL) {
+        tried = xcalloc(1, sizeof *tried);
+        tried->address = subject->vip->address;
+        hash_table_add(&test->ways, &tried->entry, &tried->address, sizeof tried->address);
+    }
+    if (!is_about(tried, subject)) {
+        tried->protocol = subject->port.protocol;
+        tried->port = subject->port.number;
+        tried->way = (struct router_way){0};
+        tried->has_passed = false;
+        tried->has_passed_as_holder = false;
+    }
+    if (vip_is_answered(subject->vip) &&
+        router_reports_cover(subject->vip, tried->protocol, tried->port, clock_monotonic_us())) {
+        tried->way = router_way_advance(tried->way, ROUTER_REPORTED);
+    }
+    return tried;
 }
 
-/* Sets the current address. False: none is due now. */
-static bool choose(struct router_test *test, struct subject *ret_subject)
+/* NULL: ADDRESS isn't due. Routed clients prove more than a try. Without tries, their packets needn't pass the
+ * socket for those. But only a holder whose try has passed can report the way. */
+static struct tried_address *find_due(struct router_test *test, const struct ip *address)
 {
-    if (test->next == test->addresses.size / sizeof(struct ip)) {
+    struct tried_address *tried = find_tried(test, address);
+    struct subject subject;
+
+    if (tried != NULL && tried->way.state == ROUTER_FAILS) {
+        return tried;
+    }
+    if (!find_ports(test, address, &subject) ||
+        (tried == NULL && !find_way(subject.vip, &subject.way))) {
+        return NULL;
+    }
+    tried = get_tried(test, &subject);
+    if (!router_way_is_due(tried->way, vip_is_answered(subject.vip), test->round) ||
+        (tried->way.state == ROUTER_PASSES && tried->has_passed_as_holder &&
+         has_routed_client(test, &subject))) {
+        return NULL;
+    }
+    return find_way(subject.vip, &subject.way) ? tried : NULL;
+}
+
+/* Sets the current address, if one is due now. */
+static void choose(struct router_test *test)
+{
+    if (test->next == count_addresses(test)) {
         begin_round(test);
     }
     for (size_t n = 0;
-         n < ADDRESSES_PER_TICK && test->next < test->addresses.size / sizeof(struct ip); n++) {
-        const struct ip *address = (const struct ip *)(void *)test->addresses.data + test->next++;
-
-        if (!is_due(test, address, ret_subject)) {
-            continue;
-        }
-        test->current = find_tried(test, address);
-        if (test->current == NULL) {
-            test->current = xcalloc(1, sizeof *test->current);
-            test->current->address = *address;
-            hash_table_add(&test->ways, &test->current->entry, &test->current->address,
-                           sizeof *address);
-        }
-        return true;
+         test->current == NULL && n < ADDRESSES_PER_TICK && test->next < count_addresses(test);
+         n++) {
+        test->current = find_due(test, get_address(test, test->next++));
     }
-    return false;
 }
 
 static void on_tick(uv_timer_t *timer)
 {
     struct router_test *test = timer->data;
     struct subject subject;
-    bool has_subject = test->current != NULL ? find_subject(test, &test->current->address, &subject)
-                                             : choose(test, &subject);
 
-    if (has_subject && start_try(test, &subject)) {
-        return;
+    if (test->current == NULL) {
+        choose(test);
     }
     if (test->current != NULL) {
+        if (find_subject(test, &test->current->address, &subject) &&
+            is_about(test->current, &subject) && start_try(test, &subject)) {
+            return;
+        }
         note(test, ROUTER_TRIES_VOID);
     }
     uv_timer_start(timer, on_tick, PAUSE_MS, 0);
 }
+
+/* -- Reports --------------------------------------------------------------- */
+
+/* Any client of UDP may be routed. False: this node can't judge the address, so the kernel wasn't asked. */
+static bool renew_report(struct router_test *test, struct vip *vip)
+{
+    const struct tried_address *tried = find_tried(test, &vip->address);
+    struct subject subject;
+
+    if (tried == NULL || tried->way.state != ROUTER_PASSES || !tried->has_passed_as_holder ||
+        !vip_is_answered(vip) || !find_ports(test, &vip->address, &subject)) {
+        return false;
+    }
+    if (has_routed_client_at_any_port(test, &subject) ||
+        had_routed_clients_at_any_port(test, &subject) ||
+        (tried->protocol == IPPROTO_UDP &&
+         count_clients(test, vip, IPPROTO_UDP, tried->port).n_all > 0)) {
+        router_reports_renew(vip, tried->protocol, tried->port, clock_monotonic_us());
+    }
+    return true;
+}
+
+/* False: there is nothing to send. */
+static bool send_report(const struct vip *vip)
+{
+    const struct frame frame = router_reports_make(vip, clock_monotonic_us());
+    const struct interface *front = frame.minutes == 0 ? NULL : host_path_get_front(vip);
+
+    if (front == NULL || !front->is_ethernet || vip->advertisement.is_routed) {
+        return false;
+    }
+    link_send_router_report(vip->vips->link, front, &frame);
+    return true;
+}
+
+/* Reports have a timer of their own, because the tries stay with an address that fails. */
+static void on_report_tick(uv_timer_t *timer)
+{
+    struct router_test *test = timer->data;
+    bool has_worked = false;
+
+    for (size_t n = 0; !has_worked && n < MIN(count_addresses(test), ADDRESSES_PER_TICK); n++) {
+        struct vip *vip =
+            vips_find(test->vips, get_address(test, test->next_report++ % count_addresses(test)));
+
+        if (vip != NULL && !has_self_test(vip)) {
+            router_reports_forget(vip);
+        } else if (vip != NULL) {
+            has_worked = renew_report(test, vip);
+            has_worked |= send_report(vip);
+        }
+    }
+}
+
+/* -- Interface ------------------------------------------------------------- */
 
 void router_test_start(struct router_test *test, uv_loop_t *loop, struct vips *vips,
                        struct tries *tries)
@@ -331,6 +541,10 @@ void router_test_start(struct router_test *test, uv_loop_t *loop, struct vips *v
     uv_timer_init(loop, &test->timer);
     test->timer.data = test;
     uv_timer_start(&test->timer, on_tick, PAUSE_MS, 0);
+    uv_timer_init(loop, &test->report_timer);
+    test->report_timer.data = test;
+    uv_timer_start(&test->report_timer, on_report_tick, REPORT_MS, REPORT_MS);
+    vips->on_router_report = router_reports_hear;
 }
 
 void router_test_stop(struct router_test *test)
@@ -342,6 +556,8 @@ void router_test_stop(struct router_test *test)
         buffer_close(&test->addresses);
         nfnetlink_close(test->socket);
         uv_close((uv_handle_t *)&test->timer, NULL);
+        uv_close((uv_handle_t *)&test->report_timer, NULL);
+        test->vips->on_router_report = NULL;
         test->vips = NULL;
     }
 }

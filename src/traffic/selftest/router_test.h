@@ -1,6 +1,7 @@
 /* router_test.h - tries the addresses through the default gateway, if that is on their link. The
  * holder's try comes back to it, unless the router has a wrong ARP entry or a filter. Any other node tries only
  * until it has passed once, so that it knows the way when it takes over. That needs a health check.
+ * A new holder also expects the way if it has a report of it (router_reports.h).
  *
  * The holder's finding has the topic `self_test`, and moves no address. On the loop. */
 #ifndef LBSTATE_TRAFFIC_ROUTER_TEST_H
@@ -15,11 +16,13 @@ struct router_test {
     struct tries *tries;
     struct mnl_socket *socket; /* NULL: it isn't open. */
     uv_timer_t timer;
+    uv_timer_t report_timer;
     unsigned round;
     struct hash_table ways;  /* What is known of each address that has had a try. */
     struct buffer addresses; /* Of the round. */
     size_t next;
-    struct tried_address *current; /* NULL: none has a try or a fault. */
+    size_t next_report;
+    struct tried_address *current; /* NULL: none has a try or an error. */
     struct trial *trial;
 };
 

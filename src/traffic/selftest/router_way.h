@@ -8,9 +8,10 @@
 
 enum router_state {
     ROUTER_UNPROVEN, /* No try has passed. */
-    ROUTER_PASSES,
-    ROUTER_SUSPECT, /* One try of the holder has failed since, */
-    ROUTER_FAILS,   /* or several in a row. That is a fault. */
+    ROUTER_EXCUSED,  /* Routed clients have come while tries failed, and none has passed since. */
+    ROUTER_PASSES,   /* For this node, or by a report for an earlier holder. */
+    ROUTER_SUSPECT,  /* One try of the holder has failed since, */
+    ROUTER_FAILS,    /* or several in a row. That is a fault. */
 };
 
 enum router_event {
@@ -18,12 +19,13 @@ enum router_event {
     ROUTER_TRY_FAILED,
     ROUTER_CLIENT_SERVED, /* A routed one, while tries fail. So the router singles this node out. */
     ROUTER_TRIES_VOID,    /* This node has lost the address, or the router itself is silent. */
+    ROUTER_REPORTED,      /* This node holds the address, and a report counts (router_reports.h). */
 };
 
 /* A zeroed one has had no try. */
 struct router_way {
     uint8_t state;     /* An enum router_state. */
-    uint8_t n_refuted; /* The failed tries while ROUTER_UNPROVEN, up to a limit. */
+    uint8_t n_refuted; /* The failed tries before ROUTER_PASSES, up to a limit. */
 };
 
 struct router_way router_way_advance(struct router_way way, enum router_event event);
