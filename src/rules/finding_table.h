@@ -209,7 +209,7 @@ ROW(BACKEND_SLOW, "backend_slow", FINDING_PASSAGE, SEVERITY_WARNING, 0,
 ROW(BACKEND_SILENT, "backend_silent", FINDING_PASSAGE, SEVERITY_ERROR, 0,
     "reference/health-checks.md#the-second-try",
     "The backend {backend} port {port_number} doesn't answer, and {effect}",
-    "Check that it is up, and listens on that port")
+    "The cause may be on the way. Check the switch and the firewalls, and that the backend is up")
 ROW(BACKEND_REFUSING, "backend_refusing", FINDING_PASSAGE, SEVERITY_ERROR, 0,
     "reference/health-checks.md#the-second-try",
     "The backend {backend} port {port_number} doesn't accept connections, and {effect}",

@@ -315,7 +315,7 @@ def test_silence_diverts_at_most_half_and_fails_nobody(site, family, allowed):
         await_problem(site, "warning",
                       f"The backend {getattr(b2, family)} port 8080 doesn't answer, and delays")
         wait_for("clients that have met b2, and then b3", is_served_by_the_second_syn)
-        site.node.lbctl("status", "--check")
+        assert "The cause may be on the way" in site.node.lbctl("status", "--check")
     wait_for("the end of the problem", lambda: not get_problems(site))
 
 
