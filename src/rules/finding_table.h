@@ -261,7 +261,7 @@ ROW(TCP_ANSWERS_ENDED, "tcp_answers_ended", FINDING_REPLIES, SEVERITY_ERROR, 0,
     "traffic.source=client, also check the backends' firewalls and routes")
 ROW(FEW_CLIENTS_FAIL, "few_clients_fail", FINDING_REPLIES, SEVERITY_WARNING, 0,
     "reference/real-clients.md#replies",
-    "A few clients, such as {client}, keep failing at {port}, while its other clients are idle",
+    "A few clients, such as {client}, keep failing at {port}, while the others are idle or served",
     "Unless they are scanners or banned on purpose, check the routes and firewalls on the way to "
     "them")
 ROW(UDP_ANSWERS_ENDED, "udp_answers_ended", FINDING_REPLIES, SEVERITY_ERROR, 0,

@@ -12,6 +12,7 @@
 #include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 /* These limit the requests to the kernel in a large outage. */
 #define PORTS_MAX         64
@@ -37,16 +38,19 @@ struct port {
 
 struct backend_reply_check {
     struct vips *vips;
+    const struct answered_ports *answered_ports;
     uint64_t read_us; /* The time of the last reading. */
     struct port *ports[PORTS_MAX];
     unsigned n_ports;
 };
 
-struct backend_reply_check *backend_reply_check_new(struct vips *vips)
+struct backend_reply_check *backend_reply_check_new(struct vips *vips,
+                                                    const struct answered_ports *answered_ports)
 {
     struct backend_reply_check *check = xcalloc(1, sizeof *check);
 
     check->vips = vips;
+    check->answered_ports = answered_ports;
     return check;
 }
 
@@ -121,6 +125,36 @@ static bool is_trusted(const struct judged_port *judged, const struct ip *backen
 
 /* -- Reading --------------------------------------------------------------- */
 
+static bool has_loss(const struct port *port)
+{
+    for (const struct failing_backend *way = port->ways; way < port->ways + LOSSES_PER_PORT;
+         way++) {
+        if (way->loss.first_us != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Ports that only remember their usual failures mustn't keep a failing one out. The one with the fewest goes.
+ * False: all have failures now. */
+static bool make_room(struct backend_reply_check *check)
+{
+    struct port **least = NULL;
+
+    for (struct port **i = check->ports; i < check->ports + check->n_ports; i++) {
+        if ((*i)->n_attempts == 0 && !has_loss(*i) &&
+            (least == NULL || (*i)->usual.n < (*least)->usual.n)) {
+            least = i;
+        }
+    }
+    if (least != NULL) {
+        free(*least);
+        *least = check->ports[--check->n_ports];
+    }
+    return least != NULL;
+}
+
 /* NULL: there is no room for a further port. */
 static struct port *get_port(struct backend_reply_check *check, const struct port_backend *key,
                              const struct judged_port *judged)
@@ -134,7 +168,7 @@ static struct port *get_port(struct backend_reply_check *check, const struct por
             return port;
         }
     }
-    if (check->n_ports == PORTS_MAX) {
+    if (check->n_ports == PORTS_MAX && !make_room(check)) {
         return NULL;
     }
     port = check->ports[check->n_ports++] = xcalloc(1, sizeof *port);
@@ -262,8 +296,21 @@ static int assign_attempt(struct mnl_socket *socket, const struct judged_port *j
 
 /* -- Judging --------------------------------------------------------------- */
 
-static int advance_way(struct mnl_socket *socket, struct port *port, struct failing_backend *way,
-                       uint64_t now_us, struct error *error)
+/* The kernel's groups count two clients as one if their hashes agree. */
+static unsigned count_answered(const struct backend_reply_check *check, const struct port *port,
+                               bool only_routed, uint64_t now_us)
+{
+    const struct answered_port *answered =
+        answered_ports_find(check->answered_ports, &port->key.address, port->key.port);
+
+    return answered == NULL || port->key.protocol != IPPROTO_TCP
+               ? 0
+               : transfer_history_count_clients(&answered->history, only_routed, now_us);
+}
+
+static int advance_way(const struct backend_reply_check *check, struct mnl_socket *socket,
+                       struct port *port, struct failing_backend *way, uint64_t now_us,
+                       struct error *error)
 {
     struct backend_sample sample = {.now_us = now_us};
     struct served_groups groups = {0};
@@ -283,7 +330,8 @@ static int advance_way(struct mnl_socket *socket, struct port *port, struct fail
     }
     if (rv == ERROR_NONE) {
         sample.served_us = age_ms < now_us / 1000 ? now_us - age_ms * 1000 : 0;
-        sample.n_served = way->is_routed ? groups.n_routed : groups.n_all;
+        sample.n_served = count_answered(check, port, way->is_routed, now_us);
+        sample.n_served = MAX(sample.n_served, way->is_routed ? groups.n_routed : groups.n_all);
         backend_loss_advance(&way->loss, &port->usual, &sample);
     }
     return rv;
@@ -308,24 +356,13 @@ static int advance(const struct backend_reply_check *check, struct mnl_socket *s
         if (is_void || !is_trusted(&judged, &way->backend)) {
             way->loss = (struct backend_loss){0};
         } else if (rv == ERROR_NONE) {
-            rv = advance_way(socket, port, way, now_us, error);
+            rv = advance_way(check, socket, port, way, now_us, error);
         }
     }
     if (is_void) {
         port->usual = (struct usual_failures){0};
     }
     return rv;
-}
-
-static bool is_needed(const struct port *port)
-{
-    for (const struct failing_backend *way = port->ways; way < port->ways + LOSSES_PER_PORT;
-         way++) {
-        if (way->loss.first_us != 0) {
-            return true;
-        }
-    }
-    return port->usual.n > 0;
 }
 
 /* -- Findings -------------------------------------------------------------- */
@@ -404,7 +441,7 @@ int backend_reply_check_judge(struct backend_reply_check *check, struct mnl_sock
         publish(check, &check->ports[i]->key.address);
     }
     for (unsigned i = 0; i < check->n_ports; i++) {
-        if (is_needed(check->ports[i])) {
+        if (has_loss(check->ports[i]) || check->ports[i]->usual.n > 0) {
             check->ports[n_kept++] = check->ports[i];
         } else {
             free(check->ports[i]);

@@ -3,13 +3,15 @@
 #ifndef LBSTATE_TRAFFIC_BACKEND_REPLY_CHECK_H
 #define LBSTATE_TRAFFIC_BACKEND_REPLY_CHECK_H
 
+#include "traffic/decisions/answered_ports.h"
 #include "traffic/decisions/vips.h"
 #include "traffic/kernel/replies.h"
 
 struct backend_reply_check;
 
-/* VIPS is borrowed. */
-struct backend_reply_check *backend_reply_check_new(struct vips *vips);
+/* VIPS and ANSWERED_PORTS are borrowed. */
+struct backend_reply_check *backend_reply_check_new(struct vips *vips,
+                                                    const struct answered_ports *answered_ports);
 void backend_reply_check_free(struct backend_reply_check *check);
 
 /* Takes an open attempt of the reading at NOW_US. It makes no request, so a dump may call it. */

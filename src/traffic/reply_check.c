@@ -166,7 +166,8 @@ static void take_attempt(void *data, const struct open_attempt *attempt)
     const struct vip *vip = find_vip(check, &attempt->address, &record);
     struct failing_port *port;
 
-    if (attempt->protocol == IPPROTO_TCP) {
+    /* A backend whose SYN-ACK has left this node has done its part. */
+    if (attempt->protocol == IPPROTO_TCP && attempt->stage != ATTEMPT_REPLIED) {
         backend_reply_check_take(check->backends, attempt, check->now_us);
     }
     if (attempt->age_ms < REPLY_LOSS_WAIT_MS || vip == NULL || !counts(vip, record, attempt)) {
@@ -186,6 +187,16 @@ static void take_question(void *data, const struct open_attempt *attempt)
     backend_reply_check_take(check->backends, attempt, check->now_us);
 }
 
+/* NULL: no node has seen PORT answer. The kernel knows more clients, but only those of this node. */
+static const struct transfer_history *find_history(const struct reply_check *check,
+                                                   const struct failing_port *port)
+{
+    const struct answered_port *answered =
+        answered_ports_find(check->answered_ports, &port->key.address, port->key.number);
+
+    return answered != NULL && port->key.protocol == IPPROTO_TCP ? &answered->history : NULL;
+}
+
 static int read_groups(struct reply_check *check, const struct vip *vip, struct failing_port *port,
                        struct error *error)
 {
@@ -200,9 +211,17 @@ static int read_groups(struct reply_check *check, const struct vip *vip, struct 
     return rv;
 }
 
-static unsigned count_served(const struct failing_port *port, enum way_back back)
+static unsigned count_served(const struct reply_check *check, const struct failing_port *port,
+                             enum way_back back)
 {
-    return back == BACK_ROUTED ? port->groups.n_routed : port->groups.n_all;
+    const struct transfer_history *history = find_history(check, port);
+    const unsigned n_answered =
+        history == NULL
+            ? 0
+            : transfer_history_count_clients(history, back == BACK_ROUTED, check->now_us);
+    const unsigned n_groups = back == BACK_ROUTED ? port->groups.n_routed : port->groups.n_all;
+
+    return MAX(n_answered, n_groups);
 }
 
 static void add_failure(struct failing_way *way, const struct open_attempt *attempt, bool is_known,
@@ -238,6 +257,7 @@ static int assign_attempt(struct reply_check *check, const struct vip *vip,
                           struct failing_port *port, const struct open_attempt *attempt,
                           struct error *error)
 {
+    const struct transfer_history *history = find_history(check, port);
     struct served_client client = {.is_known = true};
     bool is_counted = true;
     enum way_back back;
@@ -249,6 +269,8 @@ static int assign_attempt(struct reply_check *check, const struct vip *vip,
     if (rv != ERROR_NONE) {
         return rv;
     }
+    client.is_known |=
+        history != NULL && transfer_history_knows_client(history, &attempt->client, check->now_us);
     back = client.is_routed && !is_on_link(vip, &attempt->client) ? BACK_ROUTED : BACK_ANY;
     if (is_unanswered_syn(vip, attempt) && !port->node_may_ban) {
         /* The traces know more about it, unless a served client or a list of bans hides it from them. */
@@ -257,7 +279,8 @@ static int assign_attempt(struct reply_check *check, const struct vip *vip,
     } else if (attempt->stage == ATTEMPT_PASSED_ON && !client.is_known) {
         /* No SYN-ACK shows that the backends admit it. */
         rv = read_groups(check, vip, port, error);
-        is_counted = count_served(port, back) >= PUBLIC_GROUPS;
+        is_counted =
+            (back == BACK_ROUTED ? port->groups.n_routed : port->groups.n_all) >= PUBLIC_GROUPS;
     }
     if (rv == ERROR_NONE && is_counted) {
         add_failure(&port->ways[BACK_ANY], attempt, client.is_known, check->now_us);
@@ -337,7 +360,8 @@ static enum reply_verdict judge(const struct reply_check *check, const struct vi
     }
     return reply_loss_judge(
         &(struct reply_extent){.failing = failing_clients_count(&way->clients, check->now_us),
-                               .n_served = count_served(port, back),
+                               .n_served = count_served(check, port, back),
+                               .n_served_any = count_served(check, port, BACK_ANY),
                                .node_may_ban = port->node_may_ban,
                                .is_direct = vip->is_direct});
 }
@@ -461,9 +485,12 @@ static void on_timer(uv_timer_t *timer)
     }
 }
 
-void reply_check_start(struct reply_check *check, uv_loop_t *loop, struct vips *vips)
+void reply_check_start(struct reply_check *check, uv_loop_t *loop, struct vips *vips,
+                       const struct answered_ports *answered_ports)
 {
-    *check = (struct reply_check){.vips = vips, .backends = backend_reply_check_new(vips)};
+    *check = (struct reply_check){.vips = vips,
+                                  .answered_ports = answered_ports,
+                                  .backends = backend_reply_check_new(vips, answered_ports)};
     queue_init(&check->ports);
     uv_timer_init(loop, &check->timer);
     check->timer.data = check;

@@ -4,11 +4,13 @@
 #ifndef LBSTATE_TRAFFIC_REPLY_CHECK_H
 #define LBSTATE_TRAFFIC_REPLY_CHECK_H
 
+#include "traffic/decisions/answered_ports.h"
 #include "traffic/decisions/vips.h"
 
 /* Private. */
 struct reply_check {
     struct vips *vips; /* NULL: it doesn't run. */
+    const struct answered_ports *answered_ports;
     uv_timer_t timer;
     struct mnl_socket *socket;
     bool has_failed;
@@ -18,8 +20,10 @@ struct reply_check {
     struct backend_reply_check *backends;
 };
 
-/* Reads the kernel's open attempts once a second while the node gets clients. VIPS is borrowed. */
-void reply_check_start(struct reply_check *check, uv_loop_t *loop, struct vips *vips);
+/* Reads the kernel's open attempts once a second while the node gets clients. VIPS and ANSWERED_PORTS are
+ * borrowed. */
+void reply_check_start(struct reply_check *check, uv_loop_t *loop, struct vips *vips,
+                       const struct answered_ports *answered_ports);
 
 /* CHECK may be zeroed. It must live until the loop has ended. */
 void reply_check_stop(struct reply_check *check);

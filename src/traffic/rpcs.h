@@ -10,12 +10,13 @@
  *                  BGP there are also "offer", "offer_reason" and the record's "revision".
  *     check, visit ondemand/ondemand_check.h
  *     connections  host_counts.h
- *     flows        doc/development/direct-return.md
+ *     flows        doc/development/direct-return.md; "answered" is of answered_ports_write()
  *     health       reports_write_unstored()
  *     served       client_evidence_write() */
 #ifndef LBSTATE_TRAFFIC_RPCS_H
 #define LBSTATE_TRAFFIC_RPCS_H
 
+#include "traffic/decisions/answered_ports.h"
 #include "traffic/decisions/vips.h"
 #include "traffic/kernel/counters.h"
 #include "traffic/net/caller.h"
@@ -30,6 +31,7 @@ struct rpc_sources {
     struct conn_sync *conn_sync;
     struct tries *tries;
     struct client_evidence *client_evidence;
+    struct answered_ports *answered_ports;
 };
 
 /* Private. */

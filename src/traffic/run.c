@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/stop_limit.h"
 #include "base/xalloc.h"
+#include "traffic/answered_file.h"
 #include "traffic/boot_check.h"
 #include "traffic/capacity_watch.h"
 #include "traffic/filter_check.h"
@@ -40,6 +41,8 @@ struct run {
     struct counters counters;
     struct conn_sync *conn_sync;
     struct sync_peers peers;
+    struct answered_ports answered_ports;
+    struct answered_file answered_file;
     struct tries *tries;
     struct client_evidence client_evidence;
     struct self_test *self_test;
@@ -129,13 +132,14 @@ static int share_flows(struct run *run, const char *socket, struct error *error)
     }
     run->counters.add_open = add_open;
     run->counters.data = run->conn_sync;
-    return sync_peers_open(&run->peers, &run->loop, socket, &run->vips, run->conn_sync, error);
+    return sync_peers_open(&run->peers, &run->loop, socket, &run->vips, run->conn_sync,
+                           &run->answered_ports, error);
 }
 
 static int answer_questions(struct run *run, const char *socket, struct error *error)
 {
-    const struct rpc_sources sources = {&run->vips, &run->counters, run->conn_sync, run->tries,
-                                        &run->client_evidence};
+    const struct rpc_sources sources = {&run->vips, &run->counters,        run->conn_sync,
+                                        run->tries, &run->client_evidence, &run->answered_ports};
 
     return rpcs_open(&run->rpcs, &run->loop, socket, &sources, error);
 }
@@ -206,8 +210,9 @@ static void serve(struct run *run)
     near_targets_start(&run->near_targets, &run->loop, &run->vips);
     gateway_check_start(&run->gateway_check, &run->loop, &run->vips);
     filter_check_start(&run->filter_check, &run->loop, &run->vips);
-    reply_check_start(&run->reply_check, &run->loop, &run->vips);
-    transfer_check_start(&run->transfer_check, &run->loop, &run->vips);
+    reply_check_start(&run->reply_check, &run->loop, &run->vips, &run->answered_ports);
+    transfer_check_start(&run->transfer_check, &run->loop, &run->vips, &run->answered_ports);
+    answered_file_start(&run->answered_file, &run->loop, &run->answered_ports, &run->vips.catalog);
     boot_check_start(&run->boot_check, &run->loop, &run->vips.findings);
     tenant_watch_start(&run->tenant_watch, &run->loop, &run->vips);
     flow_copies_start(&run->flow_copies, &run->loop, &run->vips);
@@ -232,6 +237,7 @@ static void finish(struct run *run)
     filter_check_stop(&run->filter_check);
     reply_check_stop(&run->reply_check);
     transfer_check_stop(&run->transfer_check);
+    answered_file_stop(&run->answered_file);
     boot_check_stop(&run->boot_check);
     tenant_watch_stop(&run->tenant_watch);
     flow_copies_stop(&run->flow_copies);
@@ -254,6 +260,7 @@ static void finish(struct run *run)
     uv_close((uv_handle_t *)&run->prepare, NULL);
     uv_run(&run->loop, UV_RUN_DEFAULT);
     sync_peers_free(&run->peers);
+    answered_ports_close(&run->answered_ports);
     capacity_watch_free(&run->capacity_watch);
     counters_close(&run->counters);
     uv_loop_close(&run->loop);
@@ -286,6 +293,7 @@ int traffic_run(const struct traffic_options *options, int metrics_fd,
         }
         return error_errno(error, ERROR_IO, -rv, "Failed making the loop");
     }
+    answered_ports_init(&run.answered_ports, &run.vips.catalog);
     counters_init(&run.counters, &run.loop);
     run.tries = tries_open(&run.loop);
     uv_prepare_init(&run.loop, &run.prepare);

@@ -16,7 +16,6 @@
 #define PAUSE_MS 500
 
 #define CONNECTIONS_MAX (TRANSFERS_RATE * TRANSFERS_FOLLOW_MS / 1000)
-#define PORTS_MAX       1024
 
 /* While there is no room, a port is forgotten after so long without a served connection. */
 #define CROWDED_HISTORY_US UINT64_C(300000000)
@@ -29,22 +28,10 @@ struct connection {
     struct transfer_key key;
     struct transfer_progress transfer;
     struct ip backend;
+    uint32_t target; /* Of answered_target_find(). */
+    int64_t version; /* Of the record, at its beginning. */
     bool is_routed;
     bool is_late; /* As in struct transfer_result. */
-};
-
-/* It has no padding. */
-struct port_key {
-    struct ip address;
-    uint32_t number;
-};
-
-struct port {
-    struct hash_entry entry;
-    struct port_key key;
-    int64_t version;  /* Of the record. An edit may be the repair. */
-    bool has_finding; /* That of its address is about this port. */
-    struct transfer_history history;
 };
 
 static struct connection *next_connection(const struct transfer_check *check,
@@ -53,12 +40,6 @@ static struct connection *next_connection(const struct transfer_check *check,
     return hash_table_object(
         hash_table_next(&check->connections, connection == NULL ? NULL : &connection->entry),
         struct connection, entry);
-}
-
-static struct port *next_port(const struct transfer_check *check, const struct port *port)
-{
-    return hash_table_object(hash_table_next(&check->ports, port == NULL ? NULL : &port->entry),
-                             struct port, entry);
 }
 
 static void end_connection(struct transfer_check *check, struct connection *connection)
@@ -73,13 +54,6 @@ static void end_connections(struct transfer_check *check)
         next = next_connection(check, each);
         end_connection(check, each);
     }
-}
-
-static void end_port(struct transfer_check *check, struct port *port)
-{
-    hash_table_remove(&check->ports, &port->entry);
-    transfer_history_close(&port->history);
-    free(port);
 }
 
 /* Connections that have failed for a known cause must not be reported after its repair. */
@@ -150,16 +124,18 @@ static struct ip find_backend(struct transfer_check *check, const struct followe
 
 static void begin_connection(struct transfer_check *check, const struct followed_segment *first)
 {
+    const struct catalog_record *record = find_record(check, &first->key.address, first->key.port);
     struct connection *connection;
 
     if (check->connections.n_entries >= CONNECTIONS_MAX ||
-        check->now_us - check->lost_us < LOSS_PAUSE_US ||
-        find_record(check, &first->key.address, first->key.port) == NULL) {
+        check->now_us - check->lost_us < LOSS_PAUSE_US || record == NULL) {
         return;
     }
     connection = xcalloc(1, sizeof *connection);
     connection->key = first->key;
     connection->backend = find_backend(check, first);
+    connection->target = answered_target_find(record, first->key.port, &connection->backend);
+    connection->version = record->version;
     connection->is_routed = first->is_routed;
     transfer_progress_begin(&connection->transfer, &first->segment, !first->is_direct,
                             check->now_us);
@@ -193,16 +169,14 @@ static void receive(struct transfer_check *check)
 static void add_result(struct transfer_check *check, const struct connection *connection,
                        enum transfer_outcome outcome, int64_t version)
 {
-    const struct port_key key = {connection->key.address, connection->key.port};
-    struct port *port =
-        hash_table_object(hash_table_find(&check->ports, &key, sizeof key), struct port, entry);
+    const struct transfer_key *key = &connection->key;
+    struct answered_port *port = answered_ports_find(check->ports, &key->address, key->port);
 
-    if (port == NULL && (outcome == TRANSFER_SERVED || outcome == TRANSFER_LARGE_REPLY_LOST) &&
-        check->ports.n_entries < PORTS_MAX) {
-        port = xcalloc(1, sizeof *port);
-        port->key = key;
-        port->version = version;
-        hash_table_add(&check->ports, &port->entry, &port->key, sizeof port->key);
+    if (port == NULL && (outcome == TRANSFER_SERVED || outcome == TRANSFER_LARGE_REPLY_LOST)) {
+        port = answered_ports_add(check->ports, &key->address, key->port, version);
+    }
+    if (port != NULL && outcome == TRANSFER_SERVED) {
+        answered_port_note_target(port, connection->target);
     }
     if (port != NULL) {
         const struct transfer_result result = {
@@ -221,7 +195,7 @@ static void add_result(struct transfer_check *check, const struct connection *co
 }
 
 /* A connection that waits stays, because its end shows whether the wait was a fault. The rules' end
- * must not look like a loss. */
+ * must not look like a loss. The answer of a former target says nothing about the present ones. */
 static void judge_connection(struct transfer_check *check, struct connection *connection)
 {
     const struct catalog_record *record =
@@ -230,6 +204,8 @@ static void judge_connection(struct transfer_check *check, struct connection *co
     bool waits = outcome == TRANSFER_WAITING || outcome == TRANSFER_SILENT;
 
     if (record == NULL ||
+        (record->version != connection->version &&
+         !answered_target_is_active(record, connection->key.port, connection->target)) ||
         check->now_us - connection->transfer.begun_us >= TRANSFERS_FOLLOW_MS * UINT64_C(1000)) {
         end_connection(check, connection);
         return;
@@ -267,7 +243,8 @@ static enum finding_code choose_code(const struct transfer_fault *fault)
     }
 }
 
-static void report(struct vip *vip, const struct port *port, const struct transfer_fault *fault)
+static void report(struct vip *vip, const struct answered_port *port,
+                   const struct transfer_fault *fault)
 {
     char words[sizeof "TCP port 65535 at the backend " + IP_TEXT_SIZE];
     char backend[IP_TEXT_SIZE] = "";
@@ -282,42 +259,55 @@ static void report(struct vip *vip, const struct port *port, const struct transf
                         .details = fault->is_routed ? ". That concerns routed clients" : ""));
 }
 
-/* Also ends the port's finding, and the port itself. */
-static void age_port(struct transfer_check *check, struct port *port)
+/* RECORD may be NULL. */
+static bool is_obsolete(const struct transfer_check *check, const struct answered_port *port,
+                        const struct catalog_record *record)
 {
-    const struct catalog_record *record =
-        find_record(check, &port->key.address, (uint16_t)port->key.number);
-    struct vip *vip = vips_find(check->vips, &port->key.address);
-    bool is_over = vip == NULL || transfer_history_get_age_us(&port->history, check->now_us) >=
-                                      (check->ports.n_entries < PORTS_MAX || port->has_finding
-                                           ? TRANSFER_HISTORY_US
-                                           : CROWDED_HISTORY_US);
+    const bool is_crowded = answered_ports_are_full(check->ports) && !port->has_finding;
+
+    return record == NULL ||
+           (record->version != port->version && !answered_port_fits(port, record)) ||
+           transfer_history_get_age_us(&port->history, check->now_us) >=
+               (is_crowded ? CROWDED_HISTORY_US : TRANSFER_HISTORY_US);
+}
+
+/* Also ends the port's finding, and the port itself. */
+static void age_port(struct transfer_check *check, struct answered_port *port)
+{
+    const struct ip *address = &port->key.address;
+    const struct catalog_record *record = catalog_find(&check->vips->catalog, address, NULL);
+    struct vip *vip = vips_find(check->vips, address);
+    const bool is_over = is_obsolete(check, port, record);
     struct transfer_fault fault;
 
-    if (record == NULL || record->version != port->version) {
+    if (!is_over && (record->version != port->version ||
+                     find_record(check, address, (uint16_t)port->key.number) == NULL)) {
         transfer_history_forgive(&port->history, check->now_us);
-        port->version = record == NULL ? port->version : record->version;
+        port->version = record->version;
     }
-    if (port->has_finding && vip != NULL &&
+    if (port->has_finding &&
         (is_over || !transfer_history_find_fault(&port->history, check->now_us, &fault))) {
-        findings_clear(&check->vips->findings, &vip->findings, FINDING_TRANSFERS);
+        if (vip != NULL) {
+            findings_clear(&check->vips->findings, &vip->findings, FINDING_TRANSFERS);
+        }
         port->has_finding = false;
     }
     if (is_over) {
-        end_port(check, port);
+        answered_ports_remove(check->ports, port);
     }
 }
 
-static void take_finding(struct transfer_check *check, struct port *port)
+static void take_finding(struct transfer_check *check, struct answered_port *port)
 {
-    for (struct port *each = next_port(check, NULL); each != NULL; each = next_port(check, each)) {
+    for (struct answered_port *each = answered_ports_next(check->ports, NULL); each != NULL;
+         each = answered_ports_next(check->ports, each)) {
         each->has_finding &= ip_compare(&each->key.address, &port->key.address) != 0;
     }
     port->has_finding = true;
 }
 
 /* An address has one finding. It stays with the port that has failed first, but a warning hides no error. */
-static void publish(struct transfer_check *check, struct port *port)
+static void publish(struct transfer_check *check, struct answered_port *port)
 {
     struct transfer_fault fault;
 
@@ -345,15 +335,14 @@ static void on_timer(uv_timer_t *timer)
         next = next_connection(check, each);
         judge_connection(check, each);
     }
-    for (struct port *port = next_port(check, NULL), *next; port != NULL; port = next) {
-        next = next_port(check, port);
+    for (struct answered_port *port = answered_ports_next(check->ports, NULL), *next; port != NULL;
+         port = next) {
+        next = answered_ports_next(check->ports, port);
         age_port(check, port);
     }
-    for (struct port *port = next_port(check, NULL); port != NULL; port = next_port(check, port)) {
+    for (struct answered_port *port = answered_ports_next(check->ports, NULL); port != NULL;
+         port = answered_ports_next(check->ports, port)) {
         publish(check, port);
-    }
-    if (check->connections.n_entries == 0 && check->ports.n_entries == 0) {
-        uv_timer_stop(timer);
     }
 }
 
@@ -366,12 +355,10 @@ static void on_readable(uv_poll_t *poll, int status, int events)
     if (status < 0) { /* libuv has stopped the handle for the overflow that receive() has taken. */
         uv_poll_start(poll, UV_READABLE, on_readable);
     }
-    if (!uv_is_active((uv_handle_t *)&check->timer)) {
-        uv_timer_start(&check->timer, on_timer, PAUSE_MS, PAUSE_MS);
-    }
 }
 
-void transfer_check_start(struct transfer_check *check, uv_loop_t *loop, struct vips *vips)
+void transfer_check_start(struct transfer_check *check, uv_loop_t *loop, struct vips *vips,
+                          struct answered_ports *ports)
 {
     struct error error = ERROR_INIT;
     int rv;
@@ -393,8 +380,10 @@ void transfer_check_start(struct transfer_check *check, uv_loop_t *loop, struct 
         return;
     }
     check->vips = vips;
+    check->ports = ports;
     uv_timer_init(loop, &check->timer);
     check->timer.data = check;
+    uv_timer_start(&check->timer, on_timer, PAUSE_MS, PAUSE_MS);
     check->poll.data = check;
     uv_poll_start(&check->poll, UV_READABLE, on_readable);
 }
@@ -405,12 +394,7 @@ void transfer_check_stop(struct transfer_check *check)
         return;
     }
     end_connections(check);
-    for (struct port *port = next_port(check, NULL), *next; port != NULL; port = next) {
-        next = next_port(check, port);
-        end_port(check, port);
-    }
     hash_table_close(&check->connections);
-    hash_table_close(&check->ports);
     check->vips = NULL;
     uv_close((uv_handle_t *)&check->timer, NULL);
     uv_close((uv_handle_t *)&check->poll, NULL);

@@ -4,12 +4,13 @@
 #ifndef LBSTATE_TRAFFIC_TRANSFER_CHECK_H
 #define LBSTATE_TRAFFIC_TRANSFER_CHECK_H
 
+#include "traffic/decisions/answered_ports.h"
 #include "traffic/decisions/vips.h"
 
 /* Private. */
 struct transfer_check {
     struct vips *vips; /* NULL: it doesn't run. */
-    uv_timer_t timer;  /* It runs while there are connections or ports. */
+    uv_timer_t timer;
     uv_poll_t poll;
     struct mnl_socket *listener;
     struct mnl_socket *socket; /* For requests. */
@@ -17,11 +18,12 @@ struct transfer_check {
     uint64_t now_us;           /* Of the present callback. */
     uint64_t lost_us;          /* When segments were last lost. */
     struct hash_table connections;
-    struct hash_table ports; /* Those that have served a connection. */
+    struct answered_ports *ports;
 };
 
-/* VIPS is borrowed. If the kernel can't pass on segments, this logs a warning and checks nothing. */
-void transfer_check_start(struct transfer_check *check, uv_loop_t *loop, struct vips *vips);
+/* VIPS and PORTS are borrowed. If the kernel can't pass on segments, this logs a warning and checks nothing. */
+void transfer_check_start(struct transfer_check *check, uv_loop_t *loop, struct vips *vips,
+                          struct answered_ports *ports);
 
 /* CHECK may be zeroed. It must live until the loop has ended. */
 void transfer_check_stop(struct transfer_check *check);

@@ -131,6 +131,21 @@ def attempt_lbctl(node, *arguments):
     return node.attempt(node.lab.build / "lbctl", "--socket", node.socket, *arguments)
 
 
+def await_told(site, node, addresses, n_clients, n_served=0):
+    """Waits until NODE would tell the other one that so many clients were answered at ADDRESSES."""
+    other = next(each for each in site.nodes if each is not node)
+    partner, = other.request("GET", "/internal/traffic/partners")
+    missing = set(addresses)
+
+    def has_told_all():
+        answer = other.request("GET", f"/internal/traffic/partners/{partner}/flows/0")
+        missing.difference_update(
+            each["address"] for each in answer.get("answered", [])
+            if len(each["clients"]) >= n_clients and each["served"] >= n_served)
+        return not missing
+    wait_for(f"the answered ports on {node.name}", has_told_all, COMMAND_PAUSE_S)
+
+
 def await_errors(node, expected):
     """EXPECTED maps each address with an error to words of it. Any other error fails at once."""
     def attempt():
@@ -150,11 +165,13 @@ def test_lost_replies_fail_the_status(site):
     """The router drops the replies of some addresses, while clients on the link are served."""
     def use():
         for address in (*lost, *working):
-            knock(site.remote, address, port=PORT)
+            for host in routed:
+                knock(host, address, port=PORT)
             outcome(ask, site.client, address, PORT, timeout_s=0.5)
 
     def scenario(stalls):
-        serve(site.remote, (*lost, *working))
+        for host in routed:
+            serve(host, (*lost, *working))
         with repeating(use):
             with filtering([site.router], "forward", *(
                     f"{word(each)} saddr {each} drop" for each in lost)):
@@ -163,10 +180,11 @@ def test_lost_replies_fail_the_status(site):
                 nat = next(iter(lost))
                 result = attempt_lbctl(site.node, "lb", "check", "lan", nat)
                 assert result.returncode == 1 and UNFINISHED in result.stdout, result
-                assert f"such as {site.remote.ipv4}," in result.stdout
+                assert any(f"such as {host.ipv4}," in result.stdout for host in routed)
             await_errors(site.node, {})
         watch.check("the errors")
 
+    routed = site.remote, site.many
     with Server(site.nodes[0], PORT), Server(site.nodes[1], PORT):
         lost, working = {}, []
         for family in FAMILIES:
@@ -190,7 +208,7 @@ def test_new_clients_show_lost_replies_after_the_first_move(site):
                     ask, site.client, address, PORT, timeout_s=0.5)))
             stack.enter_context(repeating(scan))
             stack.enter_context(repeating(lambda: [
-                keep_connecting(sockets, site.remote, address) for address in lost]))
+                keep_connecting(sockets, host, address) for address in lost for host in routed]))
             await_errors(site.node, lost)
             time.sleep(2)
             await_errors(site.node, lost)
@@ -205,7 +223,8 @@ def test_new_clients_show_lost_replies_after_the_first_move(site):
 
     ports = itertools.cycle(range(2000, 2004))
     first, second = site.nodes
-    routes = [f"{each} dev eth0" for each in (site.remote.ipv4, site.remote.ipv6)]
+    routed = site.remote, site.many
+    routes = [f"{each} dev eth0" for host in routed for each in (host.ipv4, host.ipv6)]
     with Server(first, PORT), Server(second, PORT), contextlib.ExitStack() as sockets:
         scanned, idle = create_nat(site), create_nat(site)
         lost = {create(site, family): UNFINISHED
@@ -214,6 +233,8 @@ def test_new_clients_show_lost_replies_after_the_first_move(site):
         second.ip(*(f"route add {each}" for each in routes))
         sockets.callback(second.ip, *(f"route delete {each}" for each in routes))
         serve(site.remote, [*lost, scanned, idle])
+        serve(site.many, lost)
+        await_told(site, second, lost, len(routed))
         gather(site, moved, second)
         site.unless_moved(scenario)
 
@@ -227,7 +248,8 @@ def test_the_verdict_depends_on_how_many_clients_fail(site):
         source = next(new)
         for address in (public, private):
             keep_connecting(sockets, site.many, address, source)
-        for address in (banned, single, banned_here, alone_banned_here):
+        keep_connecting(sockets, site.many, unused, known[0])
+        for address in (banned, single, alone, banned_here, alone_banned_here):
             knock(site.many, address, source=known[0], port=PORT)
         knock(site.many, banned, source=known[1], port=PORT)
         for source in known[:8]:
@@ -249,25 +271,27 @@ def test_the_verdict_depends_on_how_many_clients_fail(site):
                 f"ip daddr {{ {blocked}, {all_blocked} }} ip saddr {subnet} drop",
                 f"ip daddr {{ {banned_here}, {alone_banned_here} }} ip saddr {known[0]} drop",
                 priority=-150), \
-                filtering([site.router], "forward", f"ip saddr {scanned} drop"), \
+                filtering([site.router], "forward", f"ip saddr {{ {scanned}, {unused} }} drop"), \
                 contextlib.ExitStack() as sockets, repeating(lambda: use(sockets)):
-            for source in site.sources[-2:]:  # Two scanners offer an MSS, and repeat their SYNs.
+            for source in site.sources[-3:]:  # Three scanners offer an MSS, and repeat their SYNs.
                 keep_connecting(sockets, site.many, scanned, source)
                 time.sleep(2)
             await_errors(site.node, errors)
-            wait_for("the warnings", lambda: list_warned() == {banned, scanned}, COMMAND_PAUSE_S)
+            wait_for("the warnings", lambda: list_warned() == {banned, single, scanned, unused},
+                     COMMAND_PAUSE_S)
             time.sleep(2)
             await_errors(site.node, errors)
 
-    public, private, banned, single = (direct_lab.create(site, [b1]) for _ in range(4))
-    blocked, all_blocked, banned_here, alone_banned_here, scanned = (
-        create_nat(site) for _ in range(5))
-    errors = {public: UNFINISHED, single: UNFINISHED, blocked: "aren't accepted",
+    public, private, banned, single, alone = (direct_lab.create(site, [b1]) for _ in range(5))
+    blocked, all_blocked, banned_here, alone_banned_here, scanned, unused = (
+        create_nat(site) for _ in range(6))
+    errors = {public: UNFINISHED, alone: UNFINISHED, blocked: "aren't accepted",
               all_blocked: "aren't accepted"}
-    for address in (*errors, private, banned, banned_here, alone_banned_here, scanned):
+    for address in (public, private, banned, single, blocked, all_blocked, banned_here,
+                    alone_banned_here, scanned, unused):
         await_reply(site.client, address, TCP)
     time.sleep(0.15)
-    serve_each(site, known[:1], [single, alone_banned_here])
+    serve_each(site, known[:1], [single, alone, alone_banned_here])
     serve_each(site, known[:3], [private, all_blocked])
     serve_each(site, known, [public, banned, blocked, banned_here])
     site.unless_moved(scenario)
@@ -362,6 +386,67 @@ def test_one_backend_that_fails_its_clients_is_named(site):
         hung = site.create(hosts, "ipv4", str(PORT), "9001")
         errors = {direct: f"backend {b1.ipv4}, while other backends serve. That concerns routed",
                   hung: f"no more answers from the backend {b1.ipv4},"}
+        site.unless_moved(scenario)
+
+
+def test_a_backend_is_blamed_only_on_evidence_and_beside_many_noisy_ports(site):
+    """The router drops the replies to all clients that affinity gives to one backend.
+
+    The error of the address `hung` shows that the other one has had the time for one.
+    """
+    b1, b2 = hosts = site.backends[:2]
+    known, noisy_ports = site.sources[:4], range(1000, 1064)
+
+    def ask_from(source):
+        return outcome(ask, site.many, sticky, PORT, source=source, timeout_s=0.5)
+
+    def use(served, knocked=()):
+        for source in known:
+            knock(site.many, hung, UDP, source, PORT)
+        for source in served:
+            ask_from(source)
+        for source in knocked:
+            knock(site.many, sticky, source=source, port=PORT)
+
+    def hear_both_at_noisy_ports():
+        for port in noisy_ports:
+            missing = {b1.name, b2.name}
+            wait_for("both backends", lambda port=port, missing=missing: missing.discard(
+                outcome(ask, site.client, noisy, port, UDP, timeout_s=0.5)) or not missing, 0)
+
+    def is_known_at_both():
+        listing = site.holder(hung).run("nft", "list set inet lbstate backends_clients_ip")
+        return all(len(re.findall(rf"{hung} \. \w+ \. {PORT} \. \S+ \. {each} ", listing)) == 2
+                   for each in known)
+
+    def scenario():
+        at_b1 = [each for each in site.sources if ask_from(each) == b1.name][:4]
+        at_b2 = [each for each in site.sources if ask_from(each) == b2.name][:1]
+        assert len(at_b1) == 4 and at_b2
+        with repeating(lambda: use(at_b2)):
+            hear_both_at_noisy_ports()
+            with filtering(hosts, "input", "udp length 9 drop"):
+                time.sleep(1)  # The rules follow one flow a second.
+                for port in noisy_ports:
+                    with site.client.make_socket(noisy, UDP) as client:
+                        client.sendto(bytes(1), (noisy, port))
+                time.sleep(2.5)
+            hear_both_at_noisy_ports()
+            wait_for("the known clients", is_known_at_both, COMMAND_PAUSE_S)
+        with repeating(lambda: use(at_b2, at_b1)), filtering(
+                [site.router], "forward",
+                f"ip saddr {sticky} ip daddr {{ {', '.join(at_b1)} }} drop"), filtering(
+                [b1], "input", "udp dport 9001 drop"):
+            errors = {hung: f"no more answers from the backend {b1.ipv4},"}
+            await_errors(site.node, errors)
+            time.sleep(2)
+            await_errors(site.node, errors)
+
+    with Server(b1, 9001), Server(b2, 9001):
+        hung = site.create(hosts, "ipv4", str(PORT), "9001")
+        noisy = site.create(hosts, "ipv4", f"{noisy_ports[0]}-{noisy_ports[-1]}", "9001")
+        sticky = site.create(hosts, "ipv4", str(PORT), str(PORT), {"traffic.affinity": "true"})
+        gather(site, [site.serve([b1])])
         site.unless_moved(scenario)
 
 

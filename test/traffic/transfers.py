@@ -15,8 +15,9 @@ import pytest
 
 import direct_lab
 from fixture import backend, running_site
+from holders import gather
 from peers import Server, connect, start_thread
-from replies import attempt_lbctl, await_errors, create_floating, filtering, word
+from replies import attempt_lbctl, await_errors, await_told, create_floating, filtering, word
 from stalls import Stopwatch
 
 PORT = 9000
@@ -175,7 +176,7 @@ def make_cases(site):
     return [
         *(Case(each, at_b2(each), close, only_at=b2) for each in with_one_backend),
         Case(nat(), UNANSWERED, hang),
-        Case(nat(), UNANSWERED, hang, client=ask_patiently),
+        Case(nat(), UNANSWERED, hang, client=lambda each: ask(each, 13)),
         Case(direct(), UNANSWERED, hang),
         Case(create_floating(site), UNANSWERED, hang),
         Case(nat(), CLOSED, reset),
@@ -251,3 +252,43 @@ def test_a_drain_a_restart_and_a_move_are_no_fault(site):
         has_changed.set()
         await_errors(site.node, {address: CLOSED})
         assert count_findings() > n_before
+
+
+def test_a_hang_is_noticed_after_a_move_and_after_restarts(site, tmp_path):
+    """The last address is changed to another backend, which never answers. That is no fault."""
+    def await_judged():
+        await_errors(site.node, errors)
+        await_rounds(5)
+        await_errors(site.node, errors)
+
+    def restart(*nodes):
+        for node in nodes:
+            node.traffic.stop()
+        for node in nodes:
+            node.traffic.start()
+        site.lab.await_serving()
+
+    (b1, b2), (first, second) = site.backends[:2], site.nodes
+    cases, has_changed, command = [], threading.Event(), second.traffic.command
+    with traffic(site, cases, has_changed) as await_rounds, contextlib.ExitStack() as stack:
+        hung, edited = (site.create([b1], "ipv4", str(PORT), str(PORT)) for _ in range(2))
+        errors = dict.fromkeys([hung, create_floating(site)], UNANSWERED)
+        gather(site, [site.serve([b1])], first)
+        cases += [Case(each, server=hang) for each in (*errors, edited)]
+        await_told(site, second, [*errors, edited], len(site.remotes), n_served=8)
+        has_changed.set()
+        site.write("PATCH", f"networks/lan/load-balancers/{edited}",
+                   site.targets([backend(b2, "ipv4", str(PORT))], str(PORT)))
+        first.lbctl("cluster", "evacuate", first.name)
+        stack.callback(first.lbctl, "cluster", "restore", first.name)
+        await_judged()
+
+        print("The other node tells the holder again.")
+        stack.callback(setattr, second.traffic, "command", command)
+        second.traffic.command = ("env", f"RUNTIME_DIRECTORY={tmp_path}", *command)
+        restart(second)
+        await_judged()
+
+        print("Only the holder's file remembers.")
+        restart(first, second)
+        await_judged()

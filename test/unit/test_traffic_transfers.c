@@ -302,7 +302,7 @@ static void a_change_is_a_fault_until_a_client_is_served(void **state)
 
     /* Neither the first fault nor its late results hide the next one. */
     add(TRANSFER_WAITING, 1, 1, 12000);
-    run(TRANSFER_WAITING, 1, 3, 5);
+    run(TRANSFER_WAITING, 1, 3, 36);
     assert_string_equal(describe(), "port");
 }
 
@@ -469,12 +469,87 @@ static void waits_are_a_fault_once_clients_give_up_or_many_wait(void **state)
 
     begin(state);
     begin_slow_requests(TRANSFER_MANY_CLIENTS - 1);
+    now_us += 20 * SECOND_US;
+    run(TRANSFER_WAITING, 1, 1, 3);
     assert_string_equal(describe(), "warning");
-    run(TRANSFER_WAITING, 1, 1, 4);
+    run(TRANSFER_WAITING, 1, 1, 1);
     assert_string_equal(describe(), "port");
 
     begin(state);
     begin_slow_requests(TRANSFER_MANY_CLIENTS);
+    now_us += 20 * SECOND_US;
+    add(TRANSFER_WAITING, 1, 1, 12000);
+    assert_string_equal(describe(), "port");
+}
+
+static void all_clients_may_begin_to_poll_for_half_a_minute(void **state)
+{
+    struct transfer_result late;
+
+    (void)state;
+    run(TRANSFER_SERVED, 1, TRANSFER_MANY_CLIENTS, 10);
+    now_us += SECOND_US / 4;
+    late = make_result(TRANSFER_SERVED, 1, 1);
+    late.is_late = true;
+    now_us += 12 * SECOND_US;
+    for (unsigned i = 0; i < 4 * 19; i++, now_us += SECOND_US / 4) {
+        add(TRANSFER_WAITING, 1 + i % TRANSFER_MANY_CLIENTS, 1, 12000);
+    }
+    assert_string_equal(describe(), "warning");
+    transfer_history_add(&history, &late, now_us);
+    assert_string_equal(describe(), "clean");
+}
+
+/* Only the summary remains of the history. */
+static void move(void)
+{
+    const struct transfer_summary summary = transfer_history_summarize(&history);
+
+    transfer_history_close(&history);
+    history = (struct transfer_history){0};
+    assert_true(transfer_history_adopt(&history, &summary));
+    assert_false(transfer_history_adopt(&history, &summary));
+}
+
+static void a_summary_lets_another_node_judge_the_port(void **state)
+{
+    run(TRANSFER_SERVED, 1, 3, 10);
+    move();
+    move();
+    run(TRANSFER_ABANDONED, 50, 3, 10);
+    assert_string_equal(describe(), "clean");
+    run(TRANSFER_ABANDONED, 1, 3, 5);
+    assert_string_equal(describe(), "port");
+    assert_int_equal(transfer_history_count_clients(&history, false, now_us), 3);
+    run(TRANSFER_ABANDONED, 1, 3, 3600);
+    assert_string_equal(describe(), "clean");
+    assert_int_equal(transfer_history_count_clients(&history, false, now_us), 0);
+
+    begin(state); /* What was usual stays so. */
+    for (unsigned i = 0; i < 20; i++) {
+        run(TRANSFER_SERVED, 1, 2, 1);
+        run(TRANSFER_ABANDONED, 1, 2, 1);
+    }
+    add(TRANSFER_WAITING, 1, 1, 12000);
+    move();
+    run(TRANSFER_WAITING, 1, 2, 60);
+    run(TRANSFER_ABANDONED, 1, 2, 6);
+    assert_string_equal(describe(), "clean");
+}
+
+static void a_node_that_serves_too_keeps_its_clients_and_faults(void **state)
+{
+    struct transfer_summary other;
+
+    (void)state;
+    run(TRANSFER_SERVED, 1, 3, 10);
+    other = transfer_history_summarize(&history);
+    other.n_clients = 0;
+    other.expected_until_us += 30 * SECOND_US;
+    assert_false(transfer_history_adopt(&history, &other));
+    run(TRANSFER_ABANDONED, 1, 3, 100);
+    other.expected_until_us = now_us + TRANSFER_HISTORY_US;
+    assert_false(transfer_history_adopt(&history, &other));
     assert_string_equal(describe(), "port");
 }
 
@@ -606,6 +681,9 @@ int main(void)
         PORT_TEST(one_client_counts_only_if_it_is_the_only_one),
         PORT_TEST(a_proxy_may_have_users_that_are_rejected),
         PORT_TEST(waits_are_a_fault_once_clients_give_up_or_many_wait),
+        PORT_TEST(all_clients_may_begin_to_poll_for_half_a_minute),
+        PORT_TEST(a_summary_lets_another_node_judge_the_port),
+        PORT_TEST(a_node_that_serves_too_keeps_its_clients_and_faults),
         PORT_TEST(strangers_count_only_at_a_public_port),
         PORT_TEST(usual_failures_and_short_outages_are_no_fault),
         PORT_TEST(waits_that_were_seen_beside_answers_are_usual),

@@ -5,8 +5,9 @@
 /* Two readings of one attempt differ a little in its time. Attempts at once count as one, too. */
 #define SAME_ATTEMPT_US UINT64_C(500000)
 
-/* So many banned clients or scanners may come at once to a port with few clients. */
-#define USUAL_FAILING_MAX 2U
+/* So many banned clients, or scanners, may come at once to a port with few clients. */
+#define USUAL_BANNED_MAX   2U
+#define USUAL_SCANNERS_MAX 3U
 
 struct reply_loss reply_loss_advance(struct reply_loss loss, const struct reply_sample *sample)
 {
@@ -101,16 +102,23 @@ enum reply_verdict reply_loss_judge(const struct reply_extent *extent)
     unsigned n_known = failing->n_known + failing->n_ignored - n_banned;
     unsigned n_all = n_known + n_banned + failing->n_persistent + failing->n_strangers;
 
-    /* Some clients scan, or are banned as by fail2ban, but hardly as many as the port has served. */
-    if (n_all >= MAX(extent->n_served, USUAL_FAILING_MAX + 1)) {
+    /* Some clients are banned as by fail2ban, but hardly as many as the port has served. */
+    if (n_all >= REPLY_LOSS_CLIENTS ||
+        n_known + n_banned >= MAX(extent->n_served, USUAL_BANNED_MAX + 1)) {
         return REPLY_CLIENTS_FAIL;
     }
     if (n_all == n_banned) {
         return REPLY_NO_FAULT;
     }
-    if ((n_known > 0 && n_known >= extent->n_served) || (n_known > 1 && !extent->is_direct)) {
+    /* One client may have a fault of its own. Any other that was served speaks for that. */
+    if (n_known == 1 && extent->n_served_any <= 1) {
         return REPLY_CLIENTS_FAIL;
     }
-    /* After the first move to this node, each client is a stranger. */
-    return failing->n_persistent > extent->n_served ? REPLY_CLIENTS_FAIL : REPLY_FEW_CLIENTS_FAIL;
+    if (n_known > 1 && (n_known >= extent->n_served || !extent->is_direct)) {
+        return REPLY_CLIENTS_FAIL;
+    }
+    /* A port may have had its fault from the start, and then each client is a stranger. */
+    return n_known + failing->n_persistent > MAX(extent->n_served, USUAL_SCANNERS_MAX)
+               ? REPLY_CLIENTS_FAIL
+               : REPLY_FEW_CLIENTS_FAIL;
 }

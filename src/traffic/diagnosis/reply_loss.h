@@ -87,13 +87,14 @@ struct failing_counts failing_clients_count(const struct failing_clients *client
 struct reply_extent {
     struct failing_counts failing;
     unsigned n_served; /* At least so many clients with that way back were served within an hour. */
-    bool node_may_ban; /* Its firewall treats the port's clients differently. */
-    bool is_direct;    /* A ban on the backends looks like a lost reply. */
+    unsigned n_served_any; /* The same with any way back. */
+    bool node_may_ban;     /* Its firewall treats the port's clients differently. */
+    bool is_direct;        /* A ban on the backends looks like a lost reply. */
 };
 
 enum reply_verdict {
     REPLY_NO_FAULT,
-    REPLY_FEW_CLIENTS_FAIL, /* They may be banned or scanners, and the others may only be idle. */
+    REPLY_FEW_CLIENTS_FAIL, /* They may be banned or scanners, and the others are idle or served. */
     REPLY_CLIENTS_FAIL,
 };
 

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* The failing clients of a fault weigh so much together. One client may be rejected on purpose. */
 #define WEIGHT_NEEDED   4
@@ -23,6 +24,13 @@
 /* A pool of idle connections looks like clients whose requests vanish, so that takes more of them. */
 #define SILENT_FAILURES_MIN 12
 
+/* A summary seems newer by its time on the way, so one that comes back mustn't count as news. */
+#define TRANSIT_US UINT64_C(1000000)
+
+/* Behind BGP several nodes serve a port at once. Each keeps its own clients, unless it has served nobody for
+ * so long. */
+#define IDLE_US UINT64_C(60000000)
+
 static_assert(TRANSFER_MANY_CLIENTS * WEIGHT_STRANGER >= WEIGHT_NEEDED, "Strangers can be enough");
 
 static bool is_wait(enum transfer_outcome outcome)
@@ -32,26 +40,31 @@ static bool is_wait(enum transfer_outcome outcome)
 
 /* -- Clients --------------------------------------------------------------- */
 
-static bool has_served(const struct transfer_history *history, const struct ip *client)
+/* Returns N_CLIENTS if CLIENT isn't there. */
+static unsigned find_client(const struct transfer_history *history, const struct ip *client)
 {
-    for (unsigned i = 0; i < history->n_clients; i++) {
-        if (ip_compare(&history->clients[i].address, client) == 0) {
-            return true;
-        }
+    unsigned i = 0;
+
+    while (i < history->n_clients && ip_compare(&history->clients[i].address, client) != 0) {
+        i++;
     }
-    return false;
+    return i;
 }
 
 static void add_client(struct transfer_history *history, const struct transfer_result *result)
 {
-    if (has_served(history, &result->client)) {
-        return;
+    unsigned place = find_client(history, &result->client);
+
+    if (place == history->n_clients) {
+        place = 0;
+        history->n_clients += history->n_clients < TRANSFER_CLIENTS_MAX;
+        memmove(history->clients + 1, history->clients,
+                (history->n_clients - 1) * sizeof history->clients[0]);
+        history->clients[0] = (struct served_address){.address = result->client,
+                                                      .is_routed = result->is_routed,
+                                                      .new_until_us = result->begun_us + PUBLIC_US};
     }
-    history->n_clients += history->n_clients < TRANSFER_CLIENTS_MAX;
-    memmove(history->clients + 1, history->clients,
-            (history->n_clients - 1) * sizeof history->clients[0]);
-    history->clients[0] =
-        (struct served_address){result->client, result->is_routed, result->begun_us};
+    history->clients[place].recent_until_us = result->begun_us + TRANSFER_HISTORY_US;
 }
 
 /* Nobody loses large replies on purpose, so clients on the link don't excuse that. */
@@ -75,7 +88,7 @@ static unsigned weigh(const struct transfer_history *history, const struct trans
     uint64_t since_us =
         failures->state >= TRANSFERS_SUSPECT ? failures->first_us : result->begun_us;
 
-    if (has_served(history, &result->client)) {
+    if (find_client(history, &result->client) < history->n_clients) {
         return is_only_client(history, result) ? WEIGHT_NEEDED : WEIGHT_SERVED;
     }
     if (result->outcome == TRANSFER_LARGE_REPLY_LOST && group->n_served < TRANSFER_SERVED_MIN) {
@@ -87,7 +100,7 @@ static unsigned weigh(const struct transfer_history *history, const struct trans
         }
     }
     return history->n_clients == TRANSFER_CLIENTS_MAX &&
-                   since_us < history->clients[TRANSFER_CLIENTS_MAX - 1].since_us + PUBLIC_US
+                   since_us < history->clients[TRANSFER_CLIENTS_MAX - 1].new_until_us
                ? WEIGHT_STRANGER
                : 0;
 }
@@ -148,6 +161,8 @@ static void add_success(struct transfer_group *group, const struct transfer_resu
     if (result->begun_us > group->served_us) {
         group->served_us = result->begun_us;
     }
+    group->expected_until_us =
+        MAX(group->expected_until_us, result->begun_us + TRANSFER_HISTORY_US);
     add_counts(group, 1, 0);
 }
 
@@ -168,7 +183,7 @@ static unsigned count_needed(const struct transfer_group *group)
 static bool should_serve(const struct transfer_history *history, const struct transfer_group *group,
                          uint64_t now_us)
 {
-    if (group->n_served >= TRANSFER_SERVED_MIN && now_us - group->served_us < TRANSFER_HISTORY_US) {
+    if (group->n_served >= TRANSFER_SERVED_MIN && now_us < group->expected_until_us) {
         return true;
     }
     if (group->n_served < TRANSFER_SERVED_MIN &&
@@ -210,7 +225,7 @@ static void note_failure(struct transfer_failures *failures, const struct transf
 }
 
 /* Silent connections never suffice, because an idle pool has any number of them. */
-static bool are_certain(const struct transfer_failures *failures)
+static bool are_certain(const struct transfer_failures *failures, uint64_t now_us)
 {
     unsigned n_waiting = failures->counts[TRANSFER_WAITING];
     unsigned n_ended = failures->counts[TRANSFER_CLOSED] + failures->counts[TRANSFER_RESET];
@@ -223,8 +238,9 @@ static bool are_certain(const struct transfer_failures *failures)
         n_failed -= n_ended;
     }
     return n_failed >= TRANSFER_FAILURES_MIN ||
-           n_waiting >= (failures->n_clients == TRANSFER_MANY_CLIENTS ? TRANSFER_FAILURES_MIN
-                                                                      : TRANSFER_MANY_FAILURES);
+           (now_us - failures->first_us >= TRANSFER_LONG_WAIT_US &&
+            n_waiting >= (failures->n_clients == TRANSFER_MANY_CLIENTS ? TRANSFER_FAILURES_MIN
+                                                                       : TRANSFER_MANY_FAILURES));
 }
 
 static void judge_failures(const struct transfer_history *history, struct transfer_group *group,
@@ -235,7 +251,7 @@ static void judge_failures(const struct transfer_history *history, struct transf
     if (failures->n >= count_needed(group) && failures->weight >= WEIGHT_NEEDED &&
         failures->last_us - failures->first_us >= TRANSFER_SPAN_US &&
         should_serve(history, group, now_us)) {
-        failures->state = are_certain(failures) ? TRANSFERS_FAULTY : TRANSFERS_SUSPECT;
+        failures->state = are_certain(failures, now_us) ? TRANSFERS_FAULTY : TRANSFERS_SUSPECT;
     }
 }
 
@@ -433,5 +449,72 @@ uint64_t transfer_history_get_age_us(const struct transfer_history *history, uin
 {
     const struct transfer_group *all = &history->groups[GROUP_ALL];
 
-    return now_us - (all->served_us != 0 ? all->served_us : all->failures.noted_us);
+    return all->expected_until_us != 0 ? now_us + TRANSFER_HISTORY_US - all->expected_until_us
+                                       : now_us - all->failures.noted_us;
+}
+
+bool transfer_history_knows_client(const struct transfer_history *history, const struct ip *client,
+                                   uint64_t now_us)
+{
+    unsigned place = find_client(history, client);
+
+    return place < history->n_clients && now_us < history->clients[place].recent_until_us;
+}
+
+unsigned transfer_history_count_clients(const struct transfer_history *history, bool only_routed,
+                                        uint64_t now_us)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < history->n_clients; i++) {
+        n += now_us < history->clients[i].recent_until_us &&
+             (history->clients[i].is_routed || !only_routed);
+    }
+    return n;
+}
+
+/* -- Other nodes ----------------------------------------------------------- */
+
+struct transfer_summary transfer_history_summarize(const struct transfer_history *history)
+{
+    const struct transfer_group *all = &history->groups[GROUP_ALL];
+    struct transfer_summary summary = {.expected_until_us = all->expected_until_us,
+                                       .waits_until_us = all->waits_until_us,
+                                       .n_served = all->n_served,
+                                       .n_failed = all->n_failed,
+                                       .is_server_first = history->is_server_first,
+                                       .n_clients = history->n_clients};
+
+    memcpy(summary.clients, history->clients, sizeof summary.clients);
+    return summary;
+}
+
+static bool is_news(const struct transfer_group *all, const struct transfer_summary *summary)
+{
+    if (all->n_served < TRANSFER_SERVED_MIN && summary->n_served > all->n_served) {
+        return true;
+    }
+    return all->failures.state < TRANSFERS_SUSPECT &&
+           summary->expected_until_us > all->expected_until_us + TRANSIT_US &&
+           (all->served_us == 0 ||
+            summary->expected_until_us > all->served_us + IDLE_US + TRANSFER_HISTORY_US);
+}
+
+bool transfer_history_adopt(struct transfer_history *history,
+                            const struct transfer_summary *summary)
+{
+    struct transfer_group *all = &history->groups[GROUP_ALL];
+
+    assert(summary->n_clients <= TRANSFER_CLIENTS_MAX);
+    all->waits_until_us = MAX(all->waits_until_us, summary->waits_until_us);
+    if (!is_news(all, summary)) {
+        return false;
+    }
+    all->expected_until_us = MAX(all->expected_until_us, summary->expected_until_us);
+    all->n_served = summary->n_served;
+    all->n_failed = summary->n_failed;
+    history->is_server_first = summary->is_server_first;
+    history->n_clients = summary->n_clients;
+    memcpy(history->clients, summary->clients, sizeof history->clients);
+    return true;
 }

@@ -22,9 +22,11 @@
 #define TRANSFER_FAILURES_MIN 5
 #define TRANSFER_SPAN_US      UINT64_C(4000000)
 
-/* Requests may be slow. Waits that no client gives up are a fault only with so many clients or connections. */
+/* Requests may be slow. Waits that no client gives up are a fault only with so many clients or connections,
+ * and once the first has lasted longer than a usual long poll. */
 #define TRANSFER_MANY_CLIENTS  4
 #define TRANSFER_MANY_FAILURES 20
+#define TRANSFER_LONG_WAIT_US  UINT64_C(35000000)
 
 /* A port's only client may be a proxy, and the service may reject one of its users. Connections that end at
  * once are then a fault only if there are TRANSFER_MANY_FAILURES over so much time. */
@@ -84,19 +86,23 @@ struct transfer_group {
     struct ip backend;
     unsigned n_served; /* These two are of the recent times without a fault. */
     unsigned n_failed;
-    uint64_t served_us;      /* When the newest served connection began. */
-    uint64_t repaired_us;    /* Connections that began earlier say nothing about the present. */
-    uint64_t waits_until_us; /* Until then it is usual that connections wait or are silent. */
+    uint64_t served_us;         /* When the newest served connection began. */
+    uint64_t expected_until_us; /* An hour after that, through any node. */
+    uint64_t repaired_us;       /* Connections that began earlier say nothing about the present. */
+    uint64_t waits_until_us;    /* Until then it is usual that connections wait or are silent. */
     struct transfer_failures failures;
+};
+
+struct served_address {
+    struct ip address;
+    bool is_routed;
+    uint64_t new_until_us;    /* A minute after its first served connection. */
+    uint64_t recent_until_us; /* An hour after its last one. */
 };
 
 /* A zeroed one has seen nothing. Private. */
 struct transfer_history {
-    struct served_address {
-        struct ip address;
-        bool is_routed;
-        uint64_t since_us;
-    } clients[TRANSFER_CLIENTS_MAX]; /* The newest comes first. */
+    struct served_address clients[TRANSFER_CLIENTS_MAX]; /* The newest comes first. */
     unsigned n_clients;
     bool is_server_first;
     struct transfer_group groups[TRANSFER_GROUPS];
@@ -110,6 +116,17 @@ struct transfer_fault {
     struct ip backend; /* Family 0: the fault isn't that of one backend. */
     bool is_routed;    /* Only routed clients fail. */
     bool is_certain;   /* False: the service may be healthy. */
+};
+
+/* What another node needs to judge a port whose connections all fail there. */
+struct transfer_summary {
+    uint64_t expected_until_us; /* These four are of GROUP_ALL. */
+    uint64_t waits_until_us;
+    unsigned n_served;
+    unsigned n_failed;
+    bool is_server_first;
+    struct served_address clients[TRANSFER_CLIENTS_MAX];
+    unsigned n_clients;
 };
 
 void transfer_history_close(struct transfer_history *history);
@@ -127,5 +144,17 @@ bool transfer_history_find_fault(const struct transfer_history *history, uint64_
 
 /* Returns the time since the newest served connection began. Without one, since the last failure. */
 uint64_t transfer_history_get_age_us(const struct transfer_history *history, uint64_t now_us);
+
+/* These two concern the last TRANSFER_CLIENTS_MAX clients, if they were served within an hour. */
+bool transfer_history_knows_client(const struct transfer_history *history, const struct ip *client,
+                                   uint64_t now_us);
+unsigned transfer_history_count_clients(const struct transfer_history *history, bool only_routed,
+                                        uint64_t now_us);
+
+struct transfer_summary transfer_history_summarize(const struct transfer_history *history);
+
+/* Takes the SUMMARY of another node or process. It ends no failure. False: HISTORY knows better. */
+bool transfer_history_adopt(struct transfer_history *history,
+                            const struct transfer_summary *summary);
 
 #endif

@@ -12,7 +12,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define TICK_MS 100
+#define TICK_MS      100
+#define SLOW_TICK_MS 1000
 
 #define ASK_US  (400 * 1000)
 #define LIST_US (5 * 1000 * 1000)
@@ -22,6 +23,9 @@
 
 /* For a node that needs only the open ports. */
 #define ASK_PORTS_US (2000 * 1000)
+
+/* For one that needs only the answered ports. */
+#define ASK_ANSWERED_US (4000 * 1000)
 
 /* Then a drain no longer waits for its connections. */
 #define SILENT_US (5 * 1000 * 1000)
@@ -140,13 +144,16 @@ static void on_page(void *data, const json_t *metadata)
     peers->n_asked--;
     shared_ports_read(host_path_get_ports(peers->vips->host_path),
                       json_object_get(metadata, "ports"));
+    answered_ports_read(peers->answered_ports, json_object_get(metadata, "answered"),
+                        clock_monotonic_us());
     take_too_big(peer, metadata);
     missing_backends_compare(peers->vips, json_object_get(metadata, "shortfalls"),
                              clock_monotonic_us());
     aggregates_hear(&peers->vips->advertisements.aggregates, metadata, clock_monotonic_us());
     if (!conn_sync_is_active(peers->conn_sync)) {
-        peer->due_us =
-            clock_monotonic_us() + (mtu_relay_is_needed(peers->vips) ? ASK_US : ASK_PORTS_US);
+        peer->due_us = clock_monotonic_us() + (mtu_relay_is_needed(peers->vips) ? ASK_US
+                                               : peers->asks_often              ? ASK_PORTS_US
+                                                                                : ASK_ANSWERED_US);
         return;
     }
     if (!take_page(peer, metadata)) {
@@ -331,6 +338,25 @@ static void on_tick(uv_timer_t *timer)
     (void)timer;
 }
 
+/* A new need doesn't wait for the end of a long pause. */
+static void set_pace(struct sync_peers *peers, bool asks_often)
+{
+    const uint64_t tick_ms = asks_often ? TICK_MS : SLOW_TICK_MS;
+
+    if (asks_often && !peers->asks_often) {
+        peers->list_due_us = 0;
+        peers->has_list = false;
+        for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
+             peer = next_peer(peers, peer)) {
+            peer->due_us = 0;
+        }
+    }
+    if (asks_often != peers->asks_often || !uv_is_active((uv_handle_t *)&peers->timer)) {
+        uv_timer_start(&peers->timer, on_tick, tick_ms, tick_ms);
+    }
+    peers->asks_often = asks_often;
+}
+
 void sync_peers_advance(struct sync_peers *peers)
 {
     struct vips *vips = peers->vips;
@@ -344,15 +370,10 @@ void sync_peers_advance(struct sync_peers *peers)
             vips_note_flows(vips);
         }
     }
-    if (!has_direct && !mtu_relay_is_needed(vips) &&
-        !shared_ports_are_needed(host_path_get_ports(vips->host_path))) {
-        uv_timer_stop(&peers->timer);
-        peers->list_due_us = 0;
-        peers->has_list = false;
+    set_pace(peers, has_direct || mtu_relay_is_needed(vips) ||
+                        shared_ports_are_needed(host_path_get_ports(vips->host_path)));
+    if (!peers->asks_often && vips->table.n_entries == 0) {
         return;
-    }
-    if (!uv_is_active((uv_handle_t *)&peers->timer)) {
-        uv_timer_start(&peers->timer, on_tick, TICK_MS, TICK_MS);
     }
     if (!has_direct) {
         ask_due(peers, now_us);
@@ -375,7 +396,8 @@ void sync_peers_advance(struct sync_peers *peers)
 }
 
 int sync_peers_open(struct sync_peers *peers, uv_loop_t *loop, const char *socket,
-                    struct vips *vips, struct conn_sync *conn_sync, struct error *error)
+                    struct vips *vips, struct conn_sync *conn_sync,
+                    struct answered_ports *answered_ports, struct error *error)
 {
     /* The lease already logs that lbstated is away. */
     const struct caller_options lister = {.loop = loop,
@@ -387,7 +409,8 @@ int sync_peers_open(struct sync_peers *peers, uv_loop_t *loop, const char *socke
                                           .data = peers,
                                           .done = on_list};
 
-    *peers = (struct sync_peers){.vips = vips, .conn_sync = conn_sync, .socket = socket};
+    *peers = (struct sync_peers){
+        .vips = vips, .conn_sync = conn_sync, .answered_ports = answered_ports, .socket = socket};
     queue_init(&peers->all);
     uv_timer_init(loop, &peers->timer);
     vips->shares_flows = true;

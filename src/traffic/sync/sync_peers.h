@@ -2,11 +2,12 @@
  * connections, and gives them to the connection sync. The questions are RPCs, so they pass the
  * members' TLS and need no leader. The answers also have the open ports of
  * decisions/shared_ports.h, the counts of decisions/missing_backends.h, the routes of decisions/aggregates.h,
- * and the errors of mtu_relay.h. This module asks only while one of these is needed. All functions run
- * on the loop. */
+ * and the errors of mtu_relay.h. While none of these is needed, this module asks seldom, for the ports of
+ * decisions/answered_ports.h. A node without addresses doesn't ask. All functions run on the loop. */
 #ifndef LBSTATE_TRAFFIC_SYNC_PEERS_H
 #define LBSTATE_TRAFFIC_SYNC_PEERS_H
 
+#include "traffic/decisions/answered_ports.h"
 #include "traffic/net/caller.h"
 #include "traffic/sync/conn_sync.h"
 
@@ -14,10 +15,13 @@
 struct sync_peers {
     struct vips *vips; /* NULL: it is closed. */
     struct conn_sync *conn_sync;
+    struct answered_ports *answered_ports;
     const char *socket;
     uv_timer_t timer;
     struct caller lister; /* Asks for the members. */
     uint64_t list_due_us;
+    bool
+        asks_often; /* It has needed more than the answered ports at the last sync_peers_advance(). */
     bool asks_flows;    /* The connection sync was active at the last sync_peers_advance(). */
     bool has_list;      /* The last such question was answered. */
     bool has_lost_list; /* It has failed, and the resync waits no longer for it. */
@@ -30,7 +34,8 @@ struct sync_peers {
 /* All arguments are borrowed. VIPS lacks flows from now on, until sync_peers_advance() ends that.
  * PEERS must be closed after an error, too. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int sync_peers_open(struct sync_peers *peers, uv_loop_t *loop, const char *socket,
-                               struct vips *vips, struct conn_sync *conn_sync, struct error *error);
+                               struct vips *vips, struct conn_sync *conn_sync,
+                               struct answered_ports *answered_ports, struct error *error);
 
 /* To be called before the VIPs are settled; cheap. */
 void sync_peers_advance(struct sync_peers *peers);
