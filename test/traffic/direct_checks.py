@@ -141,3 +141,28 @@ def test_another_port_may_be_at_either_address(site):
     with listening(b1, address, 82), listening(b2, b2.ipv4, 82), listening(b3, b3.ipv4, 82):
         create(site, site.backends, address, port="82", **HASTY)
         await_reasons(site, address, "online", "online", LACKS_ADDRESS)
+
+
+def test_the_socket_of_the_probes_makes_the_kernel_copy_nothing(site):
+    """Newer kernels serve a socket for IPv4 or IPv6 after IP itself."""
+    b1 = site.backends[0]
+    for family in FAMILIES:
+        prepare(b1, address := site.free_address(family))
+        await_reasons(site, create(site, [b1], address), "online")
+    protocols = {line.split()[3] for line in site.node.run("cat", "/proc/net/packet").splitlines()}
+    assert "0806" in protocols and not protocols & {"0800", "86dd"}
+
+
+def test_a_probe_hears_each_segment_once_on_a_bridge(site):
+    """The backend refuses as a node of release 0.3.0 does. A second reset would end the probe.
+
+    This comes last, because the bridge stays.
+    """
+    b1 = site.backends[0]
+    site.node.on(site.front).put_on_bridge()
+    prepare(b1, address := site.free_address())
+    b1.run("nft", "-f", "-", stdin=f"""table ip old {{ chain input {{
+        type filter hook input priority 0;
+        ip daddr {address} tcp flags syn ip ttl != 2 reject with tcp reset
+    }}; }}""")
+    await_reasons(site, create(site, [b1], address), "online")

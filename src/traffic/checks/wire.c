@@ -9,7 +9,18 @@
 #define PACKET_SIZE_MAX (TCP_SEGMENT_WINDOW + 120) /* A network card joins segments. */
 #define READS_MAX       256                        /* At a time. */
 
+#define N_RECENT 64
+
 #define DROP BPF_STMT(BPF_RET | BPF_K, 0)
+
+/* A segment that was received, and where. */
+struct arrival {
+    uint32_t sequence;
+    uint32_t acknowledged;
+    uint8_t flags;
+    size_t size;
+    int interface; /* 0: the entry is free. */
+};
 
 struct wire {
     uv_poll_t poll;
@@ -18,6 +29,7 @@ struct wire {
     int sinks[WIRE_PORTS];
     uint16_t ports[WIRE_PORTS];
     unsigned n_sinks;
+    struct arrival recent[N_RECENT]; /* By a hash of the numbers. */
     wire_receiver *receive;
     void *data;
 };
@@ -53,8 +65,11 @@ static bool add_sink(struct wire *wire, int family)
 /* Passes only TCP for this host and the wire's ports. False: see errno. */
 static bool attach_ports(const struct wire *wire, bool is_ipv4)
 {
-    enum { N_FIRST = 8 };
+    enum { N_FIRST = 11 };
     struct sock_filter code[N_FIRST + WIRE_PORTS + 2] = {
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (uint32_t)(SKF_AD_OFF + SKF_AD_PROTOCOL)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ntohs(wire->protocol), 1, 0),
+        DROP,
         BPF_STMT(BPF_LD | BPF_B | BPF_ABS, (uint32_t)(SKF_AD_OFF + SKF_AD_PKTTYPE)),
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, PACKET_HOST, 1, 0),
         DROP,
@@ -75,10 +90,12 @@ static bool attach_ports(const struct wire *wire, bool is_ipv4)
     return attach(wire->fd, code, sizeof code / sizeof *code);
 }
 
-/* False: see errno. */
+/* Newer kernels serve a socket for IP after IP itself, and must then copy each packet that they forward. A
+ * socket for all protocols gets a packet before. False: see errno. */
 static bool open_sockets(struct wire *wire, int family)
 {
-    const struct sockaddr_ll address = {.sll_family = AF_PACKET, .sll_protocol = wire->protocol};
+    const struct sockaddr_ll address = {.sll_family = AF_PACKET, .sll_protocol = htons(ETH_P_ALL)};
+    const int on = 1;
 
     while (wire->n_sinks < WIRE_PORTS) {
         if (!add_sink(wire, family)) {
@@ -88,6 +105,7 @@ static bool open_sockets(struct wire *wire, int family)
     /* Without a protocol it receives nothing, until it has its filter and is bound. */
     wire->fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     return wire->fd >= 0 && attach_ports(wire, family == 4) && probe_socket_enlarge(wire->fd) &&
+           setsockopt(wire->fd, SOL_PACKET, PACKET_IGNORE_OUTGOING, &on, sizeof on) == 0 &&
            bind(wire->fd, (const struct sockaddr *)&address, sizeof address) == 0;
 }
 
@@ -101,9 +119,25 @@ static void close_sockets(const struct wire *wire)
     }
 }
 
+/* The socket gets a frame on a port, and again on its bond, bridge or VLAN interface. A segment that the
+ * backend repeats arrives on the same interface, and isn't taken for such a duplicate. */
+static bool is_duplicate(struct wire *wire, const struct tcp_segment *segment, int interface)
+{
+    struct arrival *last = &wire->recent[(segment->sequence ^ segment->acknowledged) % N_RECENT];
+
+    if (last->interface != 0 && last->interface != interface &&
+        last->sequence == segment->sequence && last->acknowledged == segment->acknowledged &&
+        last->flags == segment->flags && last->size == segment->size) {
+        return true;
+    }
+    *last = (struct arrival){segment->sequence, segment->acknowledged, segment->flags,
+                             segment->size, interface};
+    return false;
+}
+
 static void on_readable(uv_poll_t *poll, int status, int events)
 {
-    const struct wire *wire = poll->data;
+    struct wire *wire = poll->data;
     uint8_t packet[PACKET_SIZE_MAX];
 
     (void)events;
@@ -111,13 +145,17 @@ static void on_readable(uv_poll_t *poll, int status, int events)
         uv_poll_start(poll, UV_READABLE, on_readable); /* libuv stops after an error. */
     }
     for (unsigned i = 0; i < READS_MAX; i++) {
-        ssize_t size = recv(wire->fd, packet, sizeof packet, 0);
+        struct sockaddr_ll from = {0};
+        socklen_t from_size = sizeof from;
+        ssize_t size =
+            recvfrom(wire->fd, packet, sizeof packet, 0, (struct sockaddr *)&from, &from_size);
         struct tcp_segment segment;
 
         if (size < 0) {
             return;
         }
-        if (tcp_segment_parse(packet, (size_t)size, &segment)) {
+        if (tcp_segment_parse(packet, (size_t)size, &segment) &&
+            !is_duplicate(wire, &segment, from.sll_ifindex)) {
             wire->receive(wire->data, &segment);
         }
     }
