@@ -64,7 +64,8 @@ def test_same_port_leaves_an_offline_backend(site):
     with Server(b2, 9001):
         address = site.serve([b1], target_port="9001", config=CHECKED)
         with connect_from_same_port(site.client, address) as old:
-            assert exchange(old).backend == "b1"
+            for _ in range(50):  # Then the rules no longer follow it, and skip its segments.
+                assert exchange(old).backend == "b1"
             site.set_backends(address, *(backend(host, target_port="9001") for host in (b1, b2)))
             first.close()
             site.await_health(site.node, address, health(online=[b2], offline=[b1]))

@@ -43,6 +43,31 @@ def test_no_packet_socket_makes_the_kernel_copy_what_it_forwards(site):
     assert "0806" in protocols and not protocols & {"0800", "86dd"}
 
 
+@pytest.mark.parametrize("family", FAMILIES)
+def test_only_balanced_connections_get_the_label_that_skips_the_traces(site, family):
+    node = site.node
+    address = site.serve(site.backends, family)
+
+    def count_after_exchanges(connection):
+        for _ in range(50):
+            exchange(connection)
+        return re.findall(r"packets (\d+)", node.run("nft", "list", "table", "inet", "probe"))
+
+    with connect(site.client, address, 80) as balanced, Server(node, 8080), \
+            connect(site.client, getattr(node, family), 8080) as other:
+        node.run("nft", "-f", "-", stdin=f"""table inet probe {{ chain probe {{
+            type filter hook prerouting priority 0;
+            tcp sport {balanced.getsockname()[1]} ct label 126 counter
+            tcp sport {other.getsockname()[1]} ct label 126 counter
+        }}; }}""")
+        try:
+            labelled, _ = count_after_exchanges(balanced)
+            assert int(labelled) >= 25  # The first 50 segments of both sides may be followed.
+            assert count_after_exchanges(other)[1] == "0"
+        finally:
+            node.run("nft", "delete table inet probe")
+
+
 def test_a_solicitation_with_a_tag_is_left_to_its_vlan(site):
     """The tag of the VLAN 0 only gives a priority."""
     address = socket.inet_pton(socket.AF_INET6, site.serve(site.backends, "ipv6"))

@@ -252,6 +252,27 @@ def test_firewall_is_blamed_only_for_its_faults(site):
     node.run("nft", "delete table inet wall")
 
 
+def test_a_loss_is_found_at_a_proven_udp_target(site):
+    node, b1 = site.node, site.backends[0]
+    addresses = [site.serve([b1], family, config=NODE_SOURCE) for family in ("ipv4", "ipv6")]
+
+    def knock_all():
+        for address in addresses:
+            knock(site.client, address, UDP)
+
+    with repeating(knock_all):
+        for address in 20 * addresses:  # Most of these skip the traces.
+            assert ask(site.client, address, 80, UDP).backend == "b1"
+        load(node, forward=[
+            f"{flows_of(addresses[0])} meta l4proto udp {UNCLEAR} drop",
+            f"{flows_of(addresses[1])} meta l4proto udp ct direction reply {UNCLEAR} drop"])
+        await_findings(node, {
+            addresses[0]: ["error: The firewall drops the clients'", "UDP port 80"],
+            addresses[1]: [f"error: The firewall drops the answers of {b1.ipv6} for UDP port 80"]})
+        node.run("nft", "delete table inet wall")
+        await_findings(node, {})
+
+
 def test_other_losses_have_their_own_causes(site):
     node, client = site.node, site.client
     b1, b2, b3 = site.backends

@@ -276,7 +276,7 @@ static const char arrival_chains[] =
     "    <ttl> 192-208 tcp window 8191 goto probe_$\n"
     "    meta priority != none jump special_$\n"
     "    <ttl> lt 3 drop\n"
-    TRANSFERS_FROM_CLIENT("", "$")
+    "    " TRANSFERS_FROM_CLIENT("$") " jump transfers_request\n"
     "    tcp flags & (fin | syn | rst) == 0 goto middle_$\n"
     "    tcp flags & (fin | syn | rst | ack) == syn goto first_$\n"
     "    tcp flags & syn == 0 goto last_$\n"

@@ -134,6 +134,10 @@ static const char udp_rules[] =
 
     "chain replies_datagram {\n"
     "    update @served_routed_$ { " PORT_OF_REPLY " }\n"
+    "    goto replies_client_datagram\n"
+    "}\n"
+
+    "chain replies_client_datagram {\n"
     "    update @answered_1_$ { " CLIENT_OF_REPLY " }\n"
     "    " FLOW_OF_REPLY " @questions_$ goto replies_answer\n"
     "}\n"

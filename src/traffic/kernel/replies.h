@@ -40,7 +40,7 @@ struct open_attempt {
  *
  *     replies_request     takes the first packet of a client, before the filters and the translation
  *     replies_syn_ack     takes a SYN-ACK on its way from a listen address to a client
- *     replies_datagram    takes an answer of UDP on that way
+ *     replies_datagram    takes an answer of UDP on that way; replies_client_datagram notes only its client
  *     replies_completion  takes the segment with ACK that ends a handshake, before its translation
  *     replies_reset       takes a reset in its place */
 void replies_write_rules(struct buffer *text);

@@ -53,7 +53,8 @@
 
 struct ruleset {
     struct nft_ctx *context;
-    bool has_log; /* See transfers_write_rules(). */
+    bool has_log;    /* See transfers_write_rules(). */
+    bool has_labels; /* See trace_write_rules(). */
 };
 
 /* The packet's priority carries the pool from one lookup to the next. Marks aren't used, because
@@ -418,8 +419,8 @@ static void write_family(struct buffer *text, const struct rule_family *family)
     rule_text_expand(text, family, apart_chains);
 }
 
-static void write_table(struct buffer *text, const struct bridges *bridges,
-                        struct ruleset_extras extras, bool has_log)
+static void write_table(struct buffer *text, const struct ruleset *ruleset,
+                        const struct bridges *bridges, struct ruleset_extras extras)
 {
     buffer_append_string(text, "table inet " RULESET_TABLE " {\n");
     buffer_printf(text, "set %s { type nf_proto; flags timeout; timeout %ds; }\n",
@@ -444,8 +445,8 @@ static void write_table(struct buffer *text, const struct bridges *bridges,
     reconnects_write_rules(text);
     served_write_rules(text);
     replies_write_rules(text);
-    transfers_write_rules(text, has_log);
-    trace_write_rules(text, extras.has_floating);
+    transfers_write_rules(text, ruleset->has_log);
+    trace_write_rules(text, extras.has_floating, ruleset->has_labels);
     if (extras.has_bgp) {
         buffer_append_string(text, shield_hook);
         buffer_append_string(text, neighbour_hook);
@@ -496,16 +497,16 @@ static struct nft_ctx *new_context(void)
     return context;
 }
 
-/* A kernel without these statements must still serve. The test has its own context, because a dry run
+/* The last command is as READ_ONLY_OWN. */
+#define TEST_OF(RULE)                                                                              \
+    "table inet " RULESET_TABLE "_test {\nset test { type nf_proto; }\nchain test { " RULE         \
+    "; }\n}\n"                                                                                     \
+    "list set inet " RULESET_TABLE "_test test\n"
+
+/* For the statements without which a kernel must still serve. The test has its own context, because a dry run
  * leaves its objects in the cache. */
-static bool can_log(void)
+static bool kernel_accepts(const char *commands)
 {
-    static const char commands[] =
-        "table inet " RULESET_TABLE "_test {\n"
-        "set test { type nf_proto; }\n"
-        "chain test { " TRANSFERS_TEST_RULE "; }\n"
-        "}\n"
-        "list set inet " RULESET_TABLE "_test test\n"; /* As READ_ONLY_OWN. */
     struct nft_ctx *context = nft_ctx_new(NFT_CTX_DEFAULT);
     bool is_accepted = false;
 
@@ -525,7 +526,8 @@ int ruleset_open(struct ruleset **ret_ruleset, struct error *error)
     if (ruleset == NULL) {
         return error_no_memory(error);
     }
-    ruleset->has_log = can_log();
+    ruleset->has_log = kernel_accepts(TEST_OF(TRANSFERS_TEST_RULE));
+    ruleset->has_labels = kernel_accepts(TEST_OF(TRACE_TEST_RULE));
     ruleset->context = new_context();
     if (ruleset->context == NULL || nft_ctx_buffer_output(ruleset->context) != 0 ||
         nft_ctx_buffer_error(ruleset->context) != 0) {
@@ -565,7 +567,7 @@ static int run_with_table(struct ruleset *ruleset, const char *before,
     int code;
 
     buffer_append_string(&text, before);
-    write_table(&text, bridges, extras, ruleset->has_log);
+    write_table(&text, ruleset, bridges, extras);
     buffer_append_string(&text, READ_ONLY_OWN("inet"));
     code = run(ruleset, buffer_string(&text), error);
     buffer_close(&text);

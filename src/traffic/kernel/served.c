@@ -53,7 +53,8 @@ static const char last_rules[] =
     "chain served_completion {\n"
     "    jump transfers_begin\n"
     "    jump backends_completion\n"
-    "    goto replies_completion\n"
+    "    jump replies_completion\n"
+    "    accept\n"
     "}\n";
 
 // clang-format on

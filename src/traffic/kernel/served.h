@@ -17,11 +17,11 @@ struct mnl_socket;
     "set " NAME "_$ { type ~ . inet_proto . inet_service; flags dynamic, timeout; timeout 8s;"     \
     " gc-interval 8s; size 65536; }\n"
 
-/* Appends the sets and chains, for the body of the table inet. trace.c leads packets to these chains,
- * which return:
+/* Appends the sets and chains, for the body of the table inet. trace.c leads packets to these chains:
  *
  *     served_answer   takes a SYN-ACK or a datagram on its way from a listen address to a client
- *     served_request  takes a client's TCP segment with ACK and without SYN, before its translation */
+ *     served_request  takes a client's TCP segment with ACK and without SYN, before its translation. It
+ *                     ends the hook if it has waited for that segment, and else returns */
 void served_write_rules(struct buffer *text);
 
 /* What real clients have met at a port. */

@@ -2,9 +2,11 @@
 
 #include "base/clock.h"
 #include "traffic/kernel/nfnetlink.h"
+#include "traffic/kernel/rule_text.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/sets.h"
 #include "traffic/kernel/transfers.h"
+#include "traffic/kernel/waiting_targets.h"
 #include "traffic/net/try_mark.h"
 
 #include <endian.h>
@@ -36,6 +38,38 @@ static const char *const stage_names[TRACE_STAGES] = {"arrived",  "astray",    "
  * assured the flow by then, so that segment can't be told from later ones. */
 #define IS_ACK "tcp flags & (syn | ack) == ack"
 
+/* The conntrack label of a load balancer's TCP connection whose client has ended the handshake, and which
+ * transfers.h doesn't follow, or no longer. Its segments skip the lookups of served.h and transfers.h. Both
+ * would fail: only the SYN-ACK of a flow that isn't assured fills the first set, and only a hit there fills the
+ * second. A client's SYN skips nothing, because of reconnects.h.
+ *
+ * These rules begin their chains. Other flows get no label, since the rules for floating addresses also note
+ * the SYN-ACKs of assured flows. */
+#define UNTRACED "126"
+#define IS_OPEN  "ct status & (assured | dnat) == assured | dnat"
+
+static const char label_rules[] =
+    "chain trace_tracked {\n"
+    "    ct label " UNTRACED " tcp flags & syn == 0 accept\n"
+    "}\n"
+
+    "chain trace_exit {\n"
+    "    ct label " UNTRACED " accept\n"
+    "}\n"
+
+    "chain trace_end {\n"
+    "    " IS_OPEN " ip daddr @held_ip ct label set " UNTRACED " accept\n"
+    "    " IS_OPEN " ip6 daddr @held_ip6 ct label set " UNTRACED " accept\n"
+    "}\n";
+
+/* nft wants a chain's hook where it first names the chain. */
+static const char hooks[] =
+    "chain trace_entry { type filter hook prerouting priority -390; policy accept; }\n"
+    "chain trace_tracked { type filter hook prerouting priority -199; policy accept; }\n"
+    "chain trace_exit { type filter hook postrouting priority 1000; policy accept; }\n"
+    "chain trace_input { type filter hook input priority 1000; policy accept; }\n"
+    "chain trace_end {\n}\n";
+
 /* The rules before tracking come first, so that they see what the table `raw` drops. UDP has no
  * first packet that could be told there. The others come last, or next to tracking.
  *
@@ -44,12 +78,10 @@ static const char *const stage_names[TRACE_STAGES] = {"arrived",  "astray",    "
  * So do the tries of other members, which must move no address. */
 static const char chains[] =
     "chain trace_entry {\n"
-    "    type filter hook prerouting priority -390; policy accept;\n"
     "    tcp flags & (fin | syn | rst | ack) == syn goto trace_arrival\n"
     "}\n"
 
     "chain trace_tracked {\n"
-    "    type filter hook prerouting priority -199; policy accept;\n"
     "    meta l4proto tcp ct direction original jump trace_segment\n"
     "    ct status assured accept\n"
     "    tcp flags & rst == rst jump replies_reset\n"
@@ -59,8 +91,15 @@ static const char chains[] =
     "}\n"
 
     "chain trace_segment {\n"
-    TRANSFERS_FROM_CLIENT("", "ip")
-    TRANSFERS_FROM_CLIENT("", "ip6")
+    "    " TRANSFERS_FROM_CLIENT("ip") " goto trace_followed\n"
+    "    " TRANSFERS_FROM_CLIENT("ip6") " goto trace_followed\n"
+    "    tcp flags & (syn | ack) != ack goto reconnects_request\n"
+    "    jump served_request\n"
+    "    goto trace_end\n"
+    "}\n"
+
+    "chain trace_followed {\n"
+    "    jump transfers_request\n"
     "    " IS_ACK " goto served_request\n"
     "    goto reconnects_request\n"
     "}\n"
@@ -104,15 +143,13 @@ static const char chains[] =
     "}\n"
 
     "chain trace_exit {\n"
-    "    type filter hook postrouting priority 1000; policy accept;\n"
-    TRANSFERS_TO_CLIENT("ct direction reply ", "ip")
-    TRANSFERS_TO_CLIENT("ct direction reply ", "ip6")
+    "    ct direction reply " TRANSFERS_TO_CLIENT("ip") " jump transfers_reply\n"
+    "    ct direction reply " TRANSFERS_TO_CLIENT("ip6") " jump transfers_reply\n"
     "    ct status & (assured | dnat) == dnat goto trace_leaving\n"
     "    ct state invalid,untracked jump transit_exit\n"
     "}\n"
 
     "chain trace_input {\n"
-    "    type filter hook input priority 1000; policy accept;\n"
     "    ct status & (assured | dnat) == dnat goto trace_entering\n"
     "}\n"
 
@@ -165,6 +202,30 @@ static const char chains[] =
     "    tcp flags & (syn | ack) == syn | ack jump doubts_skip_own\n"
     "    tcp flags & (syn | ack) == syn | ack goto doubts_answer_own\n"
     GOTO_FOR_REFUSAL("doubts_refusal")
+    "}\n";
+
+/* A UDP target whose answer has just left for a client is proven, as one of TCP is (waiting_targets.h). Its
+ * flows skip the stages from TRACE_PASSED to TRACE_DELIVERED, and what served.h notes of its port. That answer
+ * has noted all of it, and the first one after a tenth of a second does so again. Arrivals, refusals, the
+ * answers to tries, and what replies.h notes of each client are never skipped. */
+#define OF_UDP "    $ version # ct protocol udp "
+#define WAY    "ct original $ daddr . ct original proto-dst . ct reply $ saddr . ct reply proto-src"
+
+static const char proven_udp_rules[] =
+    PROVEN_TARGETS_SET("proven_udp", "~ . inet_service")
+
+    "chain trace_passed {\n"
+    OF_UDP WAY " @proven_udp_$ return\n"
+    "}\n"
+
+    "chain trace_answered {\n"
+    OF_UDP WAY " @proven_udp_$ return\n"
+    "}\n"
+
+    "chain trace_delivered {\n"
+    OF_UDP "udp dport != " TRY_PORTS_TEXT " " WAY " @proven_udp_$ goto replies_client_datagram\n"
+    OF_UDP "udp dport != " TRY_PORTS_TEXT " ct original $ daddr @held_$"
+    " add @proven_udp_$ { " WAY " }\n"
     "}\n";
 
 // clang-format on
@@ -340,8 +401,14 @@ static bool has_set(enum trace_stage stage, const struct family *family)
     return stage != TRACE_ASTRAY || family->number == 4;
 }
 
-void trace_write_rules(struct buffer *text, bool has_floating)
+void trace_write_rules(struct buffer *text, bool has_floating, bool has_labels)
 {
+    buffer_append_string(text, hooks);
+    if (has_labels) {
+        buffer_append_string(text, label_rules);
+    }
+    rule_text_expand(text, &rule_families[0], proven_udp_rules);
+    rule_text_expand(text, &rule_families[1], proven_udp_rules);
     for (enum trace_stage stage = 0; stage < TRACE_STAGES; stage++) {
         for (size_t i = 0; i < N_FAMILIES && has_set(stage, &families[i]); i++) {
             buffer_printf(text, "set trace_%s_%s { type %s_addr . inet_proto . inet_service",

@@ -1,9 +1,9 @@
 /* trace.h - how far the new connections of held and floating addresses get in this host.
  *
  * Rules of the nftables table note each stage in a set whose elements expire. So only ports with
- * recent clients cost anything to read. A packet of an established flow leaves each of the chains at
- * its first rule, after one lookup for served.h if it is a client's TCP segment. A TCP connection to a
- * proven target (waiting_targets.h) is traced only at its arrival. */
+ * recent clients cost anything to read. A segment of a load balancer's open connection leaves each
+ * of the chains at its first rule, unless transfers.h follows it. A flow to a proven target
+ * (waiting_targets.h) is traced only at its arrival. */
 #ifndef LBSTATE_TRAFFIC_TRACE_H
 #define LBSTATE_TRAFFIC_TRACE_H
 
@@ -13,6 +13,9 @@
 
 /* For so long a stage is remembered. */
 #define TRACE_MEMORY_MS 8000
+
+/* A rule that a kernel refuses if it lacks what HAS_LABELS needs. */
+#define TRACE_TEST_RULE "ct label set 126"
 
 enum trace_stage {
     TRACE_ARRIVED,   /* A first packet, from another host to which this one has a route. */
@@ -38,8 +41,8 @@ struct trace {
 
 /* Appends the sets and chains, for the body of the table. The rules that look at a client jump to the
  * chains trace_admitted_ip and trace_denied_ip, or those for ip6. Without HAS_FLOATING they trace
- * no address of SET_FLOATING. */
-void trace_write_rules(struct buffer *text, bool has_floating);
+ * no address of SET_FLOATING. Without HAS_LABELS each TCP segment costs one or two lookups. */
+void trace_write_rules(struct buffer *text, bool has_floating, bool has_labels);
 
 /* Appends a struct trace to TRACES for each stage that was reached since SINCE_US. It appends none
  * if a set is so full that stages may be missing, as during a scan of all ports. Blocks, and has the

@@ -3,7 +3,7 @@
  *
  * Connection tracking can't replace that: it doesn't tell whether a side has sent data, and direct return
  * has none. The rules choose a connection when its handshake ends. Any other connection costs one lookup
- * for each packet. The functions don't block, and have the errors of nfnetlink.h. */
+ * for each packet, unless trace.h skips it. The functions don't block, and have the errors of nfnetlink.h. */
 #ifndef LBSTATE_TRAFFIC_TRANSFERS_H
 #define LBSTATE_TRAFFIC_TRANSFERS_H
 
@@ -18,14 +18,11 @@ struct mnl_socket;
 #define TRANSFERS_RATE      200
 #define TRANSFERS_FOLLOW_MS 40000
 
-/* The rules that pass on the segments of followed connections. They come before the rule that leads to
- * transfers_begin. CONDITION is for both families. */
-#define TRANSFERS_FROM_CLIENT(CONDITION, IP)                                                       \
-    "    " CONDITION IP " daddr . tcp dport . " IP " saddr . tcp sport @transfers_" IP             \
-    " jump transfers_request\n"
-#define TRANSFERS_TO_CLIENT(CONDITION, IP)                                                         \
-    "    " CONDITION IP " saddr . tcp sport . " IP " daddr . tcp dport @transfers_" IP             \
-    " jump transfers_reply\n"
+/* These match the segments of followed connections, which are for the chains transfers_request and
+ * transfers_reply. They come before the rule that leads to transfers_begin. Each match counts against the
+ * connection's limit, and none follows once that is used up. */
+#define TRANSFERS_FROM_CLIENT(IP) IP " daddr . tcp dport . " IP " saddr . tcp sport @transfers_" IP
+#define TRANSFERS_TO_CLIENT(IP)   IP " saddr . tcp sport . " IP " daddr . tcp dport @transfers_" IP
 
 /* A rule that a kernel refuses if it lacks what HAS_LOG needs. */
 #define TRANSFERS_TEST_RULE "limit rate 1/second log group 27746"
