@@ -10,6 +10,7 @@
 
 #include <assert.h>
 #include <netinet/in.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -38,6 +39,7 @@ struct due {
     bool has_udp;
     bool has_tcp;
     bool has_lasting_tcp; /* Only the flows that have over half of the host's timeout left. */
+    atomic_bool is_cancelled;
 };
 
 static int compare(const void *a, const void *b)
@@ -54,21 +56,23 @@ static bool includes(const struct flow_copies *copies, const struct due *due,
                      const struct flow *flow)
 {
     if (flow->protocol != IPPROTO_TCP) {
+        /* IS_OPEN would leave out the sessions of clients that have a port of try_mark.h. */
         return due->has_udp && flow->protocol == IPPROTO_UDP;
     }
-    return due->has_tcp || (due->has_lasting_tcp && flow->left_s > copies->established_s / 2);
+    return flow->is_open &&
+           (due->has_tcp || (due->has_lasting_tcp && flow->left_s > copies->established_s / 2));
 }
 
 /* Runs in the thread. */
 static bool reports_flow(void *data, const struct flow *flow)
 {
     struct flow_copies *copies = data;
-    const struct due *due = flow->is_translated && flow->is_assured && flow->is_open
+    const struct due *due = flow->is_translated && flow->is_assured
                                 ? bsearch(&flow->address, copies->addresses.data,
                                           count_addresses(copies), sizeof *due, compare)
                                 : NULL;
 
-    if (due == NULL || !includes(copies, due, flow) || atomic_load(&copies->is_cancelled)) {
+    if (due == NULL || !includes(copies, due, flow) || atomic_load(&due->is_cancelled)) {
         return false;
     }
     if (++copies->n_reported % BURST_REPORTS == 0) {
@@ -110,9 +114,6 @@ static void finish_pass(uv_work_t *work, int status)
     note_result(copies, &copies->error);
     copies->is_running = false;
     copies->rested_ms = uv_now(work->loop) + REST_FACTOR * copies->cost_ms;
-    if (atomic_load(&copies->is_cancelled)) {
-        copies->listed_ms = 0; /* The other addresses stay due. */
-    }
     buffer_close(&copies->addresses);
 }
 
@@ -179,14 +180,15 @@ static void list_addresses(struct flow_copies *copies)
     copies->listed_ms = uv_now(copies->timer.loop);
 }
 
-/* After a move, this node's flows are outdated, and must not replace those of the new holder. */
-static void cancel_after_move(struct flow_copies *copies)
+/* After a move, this node's flows are outdated, and must not replace those of the new holder. The pass goes
+ * on for the other addresses. */
+static void cancel_lost_addresses(struct flow_copies *copies)
 {
-    const struct due *all = (const void *)copies->addresses.data;
+    struct due *all = (void *)copies->addresses.data;
 
     for (size_t i = 0; i < count_addresses(copies); i++) {
-        if (get_service(vips_find(copies->vips, &all[i].address)) == NULL) {
-            atomic_store(&copies->is_cancelled, true);
+        if (copies->vips == NULL || get_service(vips_find(copies->vips, &all[i].address)) == NULL) {
+            atomic_store(&all[i].is_cancelled, true);
         }
     }
 }
@@ -198,7 +200,7 @@ static void on_tick(uv_timer_t *timer)
     bool has_follower = false;
 
     if (copies->is_running) {
-        cancel_after_move(copies);
+        cancel_lost_addresses(copies);
         return;
     }
     if (uv_now(timer->loop) < copies->rested_ms) {
@@ -213,7 +215,6 @@ static void on_tick(uv_timer_t *timer)
     }
     if (count_addresses(copies) > 0) {
         qsort(copies->addresses.data, count_addresses(copies), sizeof(struct due), compare);
-        atomic_store(&copies->is_cancelled, false);
         error_clear(&copies->error);
         copies->is_running = true;
         uv_queue_work(timer->loop, &copies->work, run_pass, finish_pass);
@@ -232,7 +233,7 @@ void flow_copies_stop(struct flow_copies *copies)
 {
     if (copies->vips != NULL) {
         copies->vips = NULL;
-        atomic_store(&copies->is_cancelled, true);
+        cancel_lost_addresses(copies);
         uv_close((uv_handle_t *)&copies->timer, NULL);
     }
 }

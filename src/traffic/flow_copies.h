@@ -14,8 +14,6 @@
 
 #include "traffic/decisions/vips.h"
 
-#include <stdatomic.h>
-
 /* Private. */
 struct flow_copies {
     struct vips *vips; /* NULL: it doesn't run. */
@@ -24,9 +22,8 @@ struct flow_copies {
     uint64_t rested_ms;
     bool has_failed;
     bool is_running;
-    atomic_bool is_cancelled;
 
-    /* While a pass runs, both threads only read these. */
+    /* While a pass runs, both threads only read these, except for an atomic flag of each address. */
     struct buffer addresses; /* The due ones, sorted. */
     uint32_t established_s;  /* The host's timeout of an open TCP connection. */
 
