@@ -275,6 +275,7 @@ static void on_no_memory(void *data)
 
     stop_limit_begin();
     vips_part(&run->vips);
+    flow_copies_stop(&run->flow_copies); /* Its pass could outlast the limit. */
     uv_library_shutdown(); /* Waits for the pool's threads, so that a load of rules is completed. */
     notifier_close(&run->notifier);
     error_no_memory(run->error);
