@@ -2,6 +2,7 @@
 #include "traffic/decisions/answered_ports.h"
 
 #include <netinet/in.h>
+#include <sys/param.h>
 
 #define SECOND_US UINT64_C(1000000)
 #define START_US  (7200 * SECOND_US)
@@ -11,7 +12,7 @@ static const struct ip client = {4, {10, 1, 0, 1}};
 
 static struct target targets[ANSWERED_TARGETS_MAX + 1];
 static struct service_port entry = {
-    .protocol = IPPROTO_TCP, .first = 1, .last = 2000, .targets = targets};
+    .protocol = IPPROTO_TCP, .first = 1, .last = 5000, .targets = targets};
 static struct service service = {.ports = &entry, .n_ports = 1};
 static const struct catalog_record record = {.service = &service};
 
@@ -95,16 +96,21 @@ static void a_port_is_told_with_the_rest_of_its_hour(void **state)
     assert_false(transfer_history_knows_client(history, &client, 3001 * SECOND_US));
 }
 
-static void a_full_table_is_told_in_turns(void **state)
+static void a_full_table_is_told_in_turns_and_leaves_room(void **state)
 {
     (void)state;
     for (uint16_t i = 1; i <= ANSWERED_PORTS_MAX; i++) {
         add_answered(i);
     }
-    assert_null(answered_ports_add(&here, &vip, 2000, 0));
-    for (unsigned i = 0; i < ANSWERED_PORTS_MAX / ANSWERED_PORTS_TOLD_MAX; i++) {
-        assert_false(answered_ports_are_full(&there));
+    assert_null(answered_ports_add(&here, &vip, 3000, 0));
+    for (uint16_t n = 0; n < ANSWERED_PORTS_MAX; n += ANSWERED_PORTS_TOLD_MAX) {
+        assert_int_equal(there.table.n_entries, MIN(n, ANSWERED_PORTS_HEARD_MAX));
         tell(START_US);
+    }
+
+    /* What other nodes serve leaves room for a node's own ports. */
+    for (uint16_t i = 1; i <= 1024; i++) {
+        assert_non_null(answered_ports_add(&there, &vip, 3000 + i, 0));
     }
     assert_true(answered_ports_are_full(&there));
 }
@@ -160,7 +166,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_port_is_told_with_the_rest_of_its_hour),
-        TEST(a_full_table_is_told_in_turns),
+        TEST(a_full_table_is_told_in_turns_and_leaves_room),
         TEST(a_port_counts_while_a_target_that_has_answered_is_active),
         TEST(what_is_malformed_is_left_out),
     };

@@ -286,7 +286,9 @@ static void read_port(struct answered_ports *ports, const json_t *item, uint64_t
         return;
     }
     port = answered_ports_find(ports, &address, number);
-    port = port != NULL ? port : answered_ports_add(ports, &address, number, record->version);
+    if (port == NULL && ports->table.n_entries < ANSWERED_PORTS_HEARD_MAX) {
+        port = answered_ports_add(ports, &address, number, record->version);
+    }
     if (port != NULL && transfer_history_adopt(&port->history, &summary)) {
         memcpy(port->targets, targets, sizeof targets);
     }

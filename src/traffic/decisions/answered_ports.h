@@ -15,7 +15,10 @@
 
 #include <jansson.h>
 
-#define ANSWERED_PORTS_MAX 1024
+#define ANSWERED_PORTS_MAX 2048
+
+/* A node with so many takes no further ones from others, so the rest is left for the ports that it serves. */
+#define ANSWERED_PORTS_HEARD_MAX 1024
 
 /* Another node is told so many at a time. */
 #define ANSWERED_PORTS_TOLD_MAX 32
