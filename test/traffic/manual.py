@@ -171,6 +171,34 @@ def test_incus_manages_the_records(site):
     site.await_backends(forward, b2)
 
 
+def test_conntrackds_copy_of_a_used_connection_lasts_for_days(site):
+    """An event during an exchange would leave the copy the 300 s of unacknowledged data.
+
+    This comes before the test that shortens the host's timeouts, which lbtrafficd follows late.
+    """
+    address = site.serve(site.backends)
+
+    def await_copy(node, client):
+        return wait_for("the copy", lambda: node.run(
+            "conntrack", "-L", "-p", "tcp", "--state", "ESTABLISHED", "-d", address,
+            "--sport", str(client.getsockname()[1])), COMMAND_PAUSE_S)
+
+    def scenario():
+        other = next(node for node in site.nodes if node is not site.holder(address))
+        with connect(site.client, address, 80) as used:
+            await_copy(other, used)
+            for _ in range(50):  # Then the rules no longer follow it, and give it their label.
+                exchange(used)
+            with connect(site.client, address, 80) as later:
+                await_copy(other, later)  # The events come in order.
+            assert int(await_copy(other, used).split()[2]) > 86400
+
+    with contextlib.ExitStack() as stack:
+        for node in site.nodes:
+            stack.callback(start_conntrackd(node).stop)
+        site.unless_moved(scenario)
+
+
 def test_conntrackd_keeps_the_copies_of_old_busy_flows(site):
     """Each flow has a timeout of 5 s, from the key or from the host."""
     sysctls = {"tcp_timeout_established": 432000, "udp_timeout_stream": 120}

@@ -527,7 +527,7 @@ int ruleset_open(struct ruleset **ret_ruleset, struct error *error)
         return error_no_memory(error);
     }
     ruleset->has_log = kernel_accepts(TEST_OF(TRANSFERS_TEST_RULE));
-    ruleset->has_labels = kernel_accepts(TEST_OF(TRACE_TEST_RULE));
+    ruleset->has_labels = kernel_accepts(TEST_OF(TRACE_SET_LABEL));
     ruleset->context = new_context();
     if (ruleset->context == NULL || nft_ctx_buffer_output(ruleset->context) != 0 ||
         nft_ctx_buffer_error(ruleset->context) != 0) {

@@ -45,21 +45,20 @@ static const char *const stage_names[TRACE_STAGES] = {"arrived",  "astray",    "
  *
  * These rules begin their chains. Other flows get no label, since the rules for floating addresses also note
  * the SYN-ACKs of assured flows. */
-#define UNTRACED "126"
-#define IS_OPEN  "ct status & (assured | dnat) == assured | dnat"
+#define IS_OPEN "ct status & (assured | dnat) == assured | dnat"
 
 static const char label_rules[] =
     "chain trace_tracked {\n"
-    "    ct label " UNTRACED " tcp flags & syn == 0 accept\n"
+    "    ct label " TRACE_LABEL " tcp flags & syn == 0 accept\n"
     "}\n"
 
     "chain trace_exit {\n"
-    "    ct label " UNTRACED " accept\n"
+    "    ct label " TRACE_LABEL " accept\n"
     "}\n"
 
     "chain trace_end {\n"
-    "    " IS_OPEN " ip daddr @held_ip ct label set " UNTRACED " accept\n"
-    "    " IS_OPEN " ip6 daddr @held_ip6 ct label set " UNTRACED " accept\n"
+    "    " IS_OPEN " ip daddr @held_ip " TRACE_SET_LABEL " accept\n"
+    "    " IS_OPEN " ip6 daddr @held_ip6 " TRACE_SET_LABEL " accept\n"
     "}\n";
 
 /* nft wants a chain's hook where it first names the chain. */

@@ -14,8 +14,14 @@
 /* For so long a stage is remembered. */
 #define TRACE_MEMORY_MS 8000
 
-/* A rule that a kernel refuses if it lacks what HAS_LABELS needs. */
-#define TRACE_TEST_RULE "ct label set 126"
+#define TRACE_LABEL "126"
+
+/* A kernel refuses these statements if it lacks what HAS_LABELS needs. The mask stops the label's event. That
+ * would come while data is unacknowledged, so conntrackd's copy of the flow would last only 300 s. The mask also
+ * lacks helper, mark and secmark, because nft 1.0.6 couldn't load its own listing of those. */
+#define TRACE_SET_LABEL                                                                            \
+    "ct event set new,related,destroy,reply,assured,protoinfo,seqadj"                              \
+    " ct label set " TRACE_LABEL
 
 enum trace_stage {
     TRACE_ARRIVED,   /* A first packet, from another host to which this one has a route. */
