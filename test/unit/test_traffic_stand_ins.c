@@ -164,6 +164,59 @@ static void the_highest_priority_is_left_after_a_partition(void **state)
     }
 }
 
+static bool send_anything(void *data, struct claim *claim, enum frame_kind kind, bool is_private)
+{
+    (void)data;
+    (void)claim;
+    (void)kind;
+    (void)is_private;
+    return true;
+}
+
+static const struct mac predecessor = {{2, 0, 0, 0, 0, 1}};
+
+/* Lets the only node take an address over, and run for MS. */
+static void succeed(unsigned ms)
+{
+    const struct claim_terms terms = {
+        .is_stand_in = true, .is_urgent = true, .predecessor = predecessor};
+
+    nodes[0] =
+        (struct node){.claims = {.send = send_anything}, .contest = {.tells_priority = true}};
+    n_nodes = 1;
+    n_flights = 0;
+    claims_init(&nodes[0].claims);
+    claims_add(&nodes[0].claims, &nodes[0].claim, terms, now_us);
+    run_for(ms);
+}
+
+static bool keeps_address(struct frame frame)
+{
+    return claims_contest(&nodes[0].claims, &nodes[0].claim, &frame, &nodes[0].contest, now_us);
+}
+
+static struct frame challenge_of(struct mac sender, enum claim_priority priority)
+{
+    return (struct frame){
+        .kind = FRAME_CHALLENGE, .sender = sender, .is_private = true, .priority = priority};
+}
+
+/* The predecessor yields when it reads the announcement. If both yielded, nobody would serve. */
+static void a_successor_ignores_what_its_predecessor_has_sent_meanwhile(void **state)
+{
+    (void)state;
+    succeed(20);
+    assert_true(keeps_address(challenge_of(predecessor, PRIORITY_HOLDER)));
+    assert_false(keeps_address(challenge_of(predecessor, PRIORITY_CONFIRMED)));
+    succeed(20);
+    assert_false(keeps_address(challenge_of((struct mac){{2, 0, 0, 0, 0, 3}}, PRIORITY_HOLDER)));
+
+    /* A predecessor that goes on announcing the address wins. */
+    succeed(300);
+    assert_true(keeps_address((struct frame){.kind = FRAME_CLAIM, .sender = predecessor}));
+    assert_false(keeps_address(challenge_of(predecessor, PRIORITY_HOLDER)));
+}
+
 static bool send_nothing(void *data, const struct interface *interface, const struct frame *frame,
                          bool is_paced)
 {
@@ -315,6 +368,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_highest_priority_is_left_after_a_partition),
+        cmocka_unit_test(a_successor_ignores_what_its_predecessor_has_sent_meanwhile),
         cmocka_unit_test(each_willing_daemon_has_its_own_place_in_line),
         cmocka_unit_test(a_daemon_is_deaf_while_it_speaks_and_ignores_hellos),
         cmocka_unit_test(a_daemon_is_not_deaf_when_the_link_begins_to_drop_private_frames),

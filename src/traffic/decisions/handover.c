@@ -59,8 +59,9 @@ void handover_want(struct vip *vip, int interface, bool needs_gateway)
     }
 }
 
-void handover_note_request(struct vip *vip)
+void handover_note_request(struct vip *vip, const struct frame *request)
 {
+    vip->handover.requester = request->sender;
     enter(vip, HANDOVER_ASKED);
     vips_mark(vip);
 }

@@ -5,6 +5,7 @@
 #define LBSTATE_TRAFFIC_HANDOVER_H
 
 #include "base/queue.h"
+#include "traffic/net/mac.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -30,6 +31,7 @@ enum handover_need {
 /* Embedded in struct vip, whose owner initializes LINK. */
 struct handover {
     enum handover_state state; /* Read-only. */
+    struct mac requester;      /* Read-only. The sender of the last request that has come. */
 
     /* Private. */
     int interface;
@@ -52,8 +54,8 @@ void handovers_init(struct handovers *handovers);
  * clients fail. 0: they don't. See struct frame for NEEDS_GATEWAY. */
 void handover_want(struct vip *vip, int interface, bool needs_gateway);
 
-/* The node that has the address of VIP has sent a request. Marks VIP. */
-void handover_note_request(struct vip *vip);
+/* The node that has the address of VIP has sent REQUEST. Marks VIP. */
+void handover_note_request(struct vip *vip, const struct frame *request);
 
 /* True: FRAME announces the address of VIP, as this node has requested. */
 bool handover_is_granted(const struct vip *vip, const struct frame *frame);

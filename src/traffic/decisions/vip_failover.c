@@ -322,7 +322,7 @@ void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
     if (liveness_id_of(frame) != vip->monitored.group->key.member_id) {
         return;
     }
-    handover_note_request(vip);
+    handover_note_request(vip, frame);
     if (passes(vip)) {
         s->offer = frame->needs_gateway ? NEED_GATEWAY : NEED_ANY;
         vips->failovers.has_offers = true;

@@ -478,11 +478,14 @@ static void update_traced(struct vip *vip, const struct facts *facts)
 static void answer(struct vip *vip, const struct route *route)
 {
     struct vips *vips = vip->vips;
-    const struct claim_terms terms = {.is_stand_in = !vip->is_assigned,
-                                      .is_announced = !vips->catalog.is_loaded,
-                                      .is_urgent = vip->failover.is_urgent,
-                                      .is_pulled = vip->failover.is_pulled};
+    struct claim_terms terms = {.is_stand_in = !vip->is_assigned,
+                                .is_announced = !vips->catalog.is_loaded,
+                                .is_urgent = vip->failover.is_urgent,
+                                .is_pulled = vip->failover.is_pulled};
 
+    if (vip->failover.is_handed_over) {
+        terms.predecessor = vip->handover.requester;
+    }
     link_hold(vips->link, &vip->address, route_parent(route), terms);
     enter_answering(vip, link_is_unverified(vips->link, &vip->address));
 }

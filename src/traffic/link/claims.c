@@ -113,6 +113,7 @@ void claims_add(struct claims *claims, struct claim *claim, struct claim_terms t
 {
     *claim = (struct claim){.is_stand_in = terms.is_stand_in,
                             .is_pulled = terms.is_pulled,
+                            .predecessor = terms.predecessor,
                             .is_announced = terms.is_announced};
     queue_init(&claim->link);
     queue_init(&claim->in_round);
@@ -355,19 +356,26 @@ static bool ask_for_priority(struct claims *claims, struct claim *claim,
     return true;
 }
 
+/* True: the private FRAME may be older than this stand-in's announcement, to which its sender yields. That
+ * goes for the answer to a ping, and for any frame of the predecessor. A sender that keeps the address meets
+ * the announcement's repetition. */
+static bool may_be_outdated(const struct claim *claim, const struct frame *frame)
+{
+    return claim->is_stand_in &&
+           (claim->step == CLAIM_ANNOUNCE || claim->step == CLAIM_REPEAT_SOON) &&
+           ((frame->is_unicast && frame->kind == FRAME_CLAIM) ||
+            (mac_equal(&frame->sender, &claim->predecessor) &&
+             frame->priority != PRIORITY_CONFIRMED));
+}
+
 bool claims_contest(struct claims *claims, struct claim *claim, const struct frame *frame,
                     const struct contest *contest, uint64_t now_us)
 {
     bool loses_tie;
 
-    /* The answer to a ping may be older than this node's announcement, to which its sender yields. A
-     * sender that keeps the address meets the announcement itself. */
-    if (frame->is_private && frame->is_unicast && frame->kind == FRAME_CLAIM &&
-        claim->is_stand_in && (claim->step == CLAIM_ANNOUNCE || claim->step == CLAIM_REPEAT_SOON)) {
-        return true;
-    }
     if (frame->is_private) {
-        return compare_priorities(claims, claim, frame, contest, now_us);
+        return may_be_outdated(claim, frame) ||
+               compare_priorities(claims, claim, frame, contest, now_us);
     }
     /* The sender takes this node for dead, and may hear no client either. If instead this node's
      * frames get lost, its announcements do no harm. */
@@ -434,6 +442,9 @@ static bool take_step(struct claims *claims, struct claim *claim, uint64_t now_u
     } else {
         is_done = send_public(claims, claim, FRAME_CLAIM, now_us);
         claim->is_announced |= is_done;
+        if (claim->step == CLAIM_REPEAT_SOON) {
+            claim->predecessor = (struct mac){0};
+        }
         if (claim->step == CLAIM_DEFEND) {
             claim->next_foreign_defence_us = now_us + FOREIGN_DEFENCE_GAP_US;
         } else if (is_done && claim->step == CLAIM_ANNOUNCE) {

@@ -33,6 +33,8 @@ struct claim_terms {
     bool is_announced; /* An earlier run has announced the address, so usually no client waits. */
     bool is_urgent;    /* The holder has just fallen silent, so nobody is challenged. */
     bool is_pulled;    /* For a stand-in: see PRIORITY_PULLED. */
+    /* For a stand-in: the daemon that has requested a successor. Zeroed: none. */
+    struct mac predecessor;
 };
 
 /* A held address that has a working interface. Embedded in its owner. All members are private. */
@@ -42,6 +44,7 @@ struct claim {
     enum claim_step step;
     bool is_stand_in;
     bool is_pulled;
+    struct mac predecessor; /* Until the announcement is repeated. */
     bool is_announced;
     uint64_t due_us;
     uint64_t next_defence_us; /* Each of these three is an earliest time. */
