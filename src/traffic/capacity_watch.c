@@ -265,6 +265,7 @@ static void on_sampled(void *data, const struct counts *counts, const char *fail
     const uint64_t now_ms = get_now_ms();
 
     watch->reads_totals = false;
+    watch->has_rate |= failure != NULL;
     if (watch->vips == NULL || failure != NULL || counts->read_ms == watch->sampled_ms) {
         return;
     }
@@ -279,6 +280,7 @@ static void on_sampled(void *data, const struct counts *counts, const char *fail
         i->sampled_total = i->total;
         watch->rate += i->rate;
     }
+    watch->has_rate |= watch->sampled_ms != 0;
     watch->sampled_ms = counts->read_ms;
     watch->next_sample_ms =
         counts->read_ms + MAX(SAMPLE_PAUSE_MS, SAMPLE_PAUSE_FACTOR * counts->cost_ms);
@@ -293,6 +295,7 @@ static void forget_counts(struct capacity_watch *watch, uint64_t now_ms)
     take_totals(watch, &(struct counts){0});
     take_ports(watch, &(struct counts){0}, now_ms);
     watch->sampled_ms = watch->counted_ms = watch->rate = 0;
+    watch->has_rate = false;
 }
 
 static void judge_table(struct capacity_watch *watch, long size, long n_flows, uint64_t now_ms)
@@ -306,7 +309,10 @@ static void judge_table(struct capacity_watch *watch, long size, long n_flows, u
         watch->table_size = size;
         watch->table = (struct capacity){0};
     }
-    capacity_add_sample(&watch->table, &sample, now_ms);
+    /* A new warning waits for the rate that it names. */
+    if (watch->has_rate || watch->table.warns) {
+        capacity_add_sample(&watch->table, &sample, now_ms);
+    }
     if (!watch->table.warns) {
         findings_clear(findings, &findings->all, FINDING_CAPACITY);
     } else {

@@ -33,6 +33,7 @@ struct capacity_watch {
     struct hash_table targets;
     struct hash_table ports;
     uint64_t rate; /* Of all targets. */
+    bool has_rate; /* Two readings have given it, or a reading has failed. */
     long table_size;
     struct capacity table;
     struct buffer warned; /* Of struct ip: the listen addresses that have a finding. */

@@ -122,6 +122,7 @@ def test_vips_share_the_ports_of_the_node_and_clients_need_none(site):
 def test_a_table_that_fills_up_warns_until_it_is_enlarged(site):
     address = serve(site, "listen")
     ports = itertools.count(2000)
+    open_flows(site, address, itertools.islice(ports, 1500))  # The rate isn't known yet.
     site.size.write_text("2000")
 
     def fill():
