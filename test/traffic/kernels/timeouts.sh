@@ -38,9 +38,26 @@ serves_from() {
     reaches b1 && has_flow "dst=$address .* dst=$1 " 0 63
 }
 
+has_no_flow() {
+    ! has_flow "$1" 0 432000 >/dev/null
+}
+
+# disable ADDRESS BACKEND PATTERN: PATTERN fits the open flows of ADDRESS.
+disable() {
+    address=$1
+    say "a disabled backend of $address loses its open flow"
+    open_connection
+    check_connection b1
+    has_flow "$3" 0 432000 || fail "the connection has no flow"
+    lbctl -q lb backend disable lan "$address" "$2"
+    await has_no_flow "$3"
+}
+
 set_up
 try 2001:db8::101 2001:db8::31 ipv6
 try 192.0.2.129 192.0.2.31 ipv4
+disable 2001:db8::101 2001:db8::31 "^ipv6 .* ESTABLISHED .* dport=80 "
+disable 192.0.2.129 192.0.2.31 "ESTABLISHED .* dst=192.0.2.129 "
 
 say "an idle timeout"
 address=192.0.2.130
@@ -58,6 +75,7 @@ check_connection b1
 has_flow "ESTABLISHED .* dst=$address " 170 180 || fail "the connection lacks its idle timeout"
 on node nft list ruleset >/tmp/saved.nft
 on node nft --check -f /tmp/saved.nft
+grep -q 'ct label set' /tmp/saved.nft || fail "open connections don't skip the traces"
 if grep 'timeouts of flows' /tmp/lbtrafficd.log; then
     fail "the kernel refuses the timeouts"
 fi
