@@ -22,9 +22,9 @@ static char answer[DOWNLOAD_SIZE];
 
 static int open_client(int type, uint32_t number)
 {
-    const struct sockaddr_in source = {
-        .sin_family = AF_INET,
-        .sin_addr.s_addr = htonl(ntohl(first_source.s_addr) + number % N_SOURCES)};
+    const struct sockaddr_in source = {.sin_family = AF_INET,
+                                       .sin_addr.s_addr =
+                                           htonl(ntohl(first_source.s_addr) + number % N_SOURCES)};
     const struct timeval timeout = {.tv_sec = TIMEOUT_S};
     const int on = 1;
     int fd = socket(AF_INET, type | SOCK_CLOEXEC, 0);
