@@ -1,5 +1,6 @@
 """One node with a front and a back link: the sources that backends see, ports, and bridges."""
 import contextlib
+import re
 import select
 import socket
 
@@ -183,11 +184,24 @@ def test_no_client_inherits_the_udp_port_of_another(site):
 
 
 @pytest.mark.parametrize("family, config", [("ipv4", {}), ("ipv6", NODE)])
-def test_udp_flows_that_follow_each_other_cannot_choose_the_same_port(site, family, config):
+def test_successive_udp_flows_get_different_halves_of_the_ports(site, family, config):
     """Otherwise two processors now and then do, and the kernel drops one of the datagrams."""
     address = site.serve([site.near], family, config=config)
     assert read_udp_halves(site.node, site.client, address, 20) in ([False, True] * 10,
                                                                     [True, False] * 10)
+
+
+def test_a_client_that_alternates_between_two_addresses_gets_all_ports_at_each(site):
+    addresses = [site.serve([site.near]) for _ in range(2)]
+    for port in range(10000, 14200):
+        with site.client.make_socket(addresses[0], UDP) as client:
+            client.bind(("", port))
+            for address in addresses:
+                client.sendto(b"?", (address, 80))
+    for address in addresses:
+        ports = re.findall(r" dport=80 .* dport=(\d+)",
+                           site.node.run("conntrack", "-L", "-p", "udp", "-d", address))
+        assert 0.4 < sum(int(port) >= 33280 for port in ports) / len(ports) < 0.6
 
 
 def test_table_of_a_dead_daemon_lets_its_backend_answer(site):
