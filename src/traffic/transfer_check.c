@@ -18,7 +18,7 @@
 #define CONNECTIONS_MAX (TRANSFERS_RATE * TRANSFERS_FOLLOW_MS / 1000)
 
 /* While there is no room, a port is forgotten after so long without a served connection. */
-#define CROWDED_HISTORY_US UINT64_C(300000000)
+#define SHORT_HISTORY_US UINT64_C(300000000)
 
 /* After a loss, the socket still has older segments of connections that now have gaps. */
 #define LOSS_PAUSE_US UINT64_C(1000000)
@@ -263,12 +263,12 @@ static void report(struct vip *vip, const struct answered_port *port,
 static bool is_obsolete(const struct transfer_check *check, const struct answered_port *port,
                         const struct catalog_record *record)
 {
-    const bool is_crowded = answered_ports_are_full(check->ports) && !port->has_finding;
+    const bool lacks_room = answered_ports_are_full(check->ports) && !port->has_finding;
 
     return record == NULL ||
            (record->version != port->version && !answered_port_fits(port, record)) ||
            transfer_history_get_age_us(&port->history, check->now_us) >=
-               (is_crowded ? CROWDED_HISTORY_US : TRANSFER_HISTORY_US);
+               (lacks_room ? SHORT_HISTORY_US : TRANSFER_HISTORY_US);
 }
 
 /* Also ends the port's finding, and the port itself. */

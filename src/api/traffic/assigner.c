@@ -27,7 +27,7 @@
 #define WARM_UP_US UINT64_C(1000000)
 
 /* A task waits this long for members with late leases to take the addresses of an evacuated one. */
-#define PATIENCE_US UINT64_C(5000000)
+#define LEASE_WAIT_US UINT64_C(5000000)
 
 /* After a pause of this process, the age of a lease says nothing about its sender. */
 #define PAUSE_US UINT64_C(2000000)
@@ -62,8 +62,8 @@ struct assigner {
     bool rebalances;
     struct traffic_cursor cursor;
     struct moves moves;
-    struct queue tasks; /* After the sweep: those that wait until PATIENT_UNTIL_US. */
-    uint64_t patient_until_us;
+    struct queue tasks; /* After the sweep: those that wait until WAITS_UNTIL_US. */
+    uint64_t waits_until_us;
 
     bool writes; /* REQUEST belongs to the store. */
     struct store_assign_request request;
@@ -223,7 +223,7 @@ static void end_swept_tasks(struct assigner *a)
 
     for (size_t i = 0; i < a->members.n; i++) {
         must_wait |= a->members.all[i].is_evacuated && a->members.all[i].n_held > 0 &&
-                     clock_monotonic_us() < a->patient_until_us;
+                     clock_monotonic_us() < a->waits_until_us;
     }
     if (!must_wait) {
         end_tasks(&a->tasks, CLOCK_NEVER_US, ERROR_NONE, NULL);
@@ -566,7 +566,7 @@ void assigner_settle(struct api *api, struct cluster_task *task, bool rebalances
         task->done(task);
     } else {
         a->must_rebalance |= rebalances;
-        a->patient_until_us = clock_monotonic_us() + PATIENCE_US;
+        a->waits_until_us = clock_monotonic_us() + LEASE_WAIT_US;
         queue_push(&a->waiting, &task->queue);
         advance(a);
     }
