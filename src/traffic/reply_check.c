@@ -358,12 +358,13 @@ static enum reply_verdict judge(const struct reply_check *check, const struct vi
     if (way->loss.state != REPLIES_LOST) {
         return REPLY_NO_FAULT;
     }
-    return reply_loss_judge(
-        &(struct reply_extent){.failing = failing_clients_count(&way->clients, check->now_us),
-                               .n_served = count_served(check, port, back),
-                               .n_served_any = count_served(check, port, BACK_ANY),
-                               .node_may_ban = port->node_may_ban,
-                               .is_direct = vip->is_direct});
+    return reply_loss_judge(&(struct reply_extent){
+        .failing = failing_clients_count(&way->clients, check->now_us),
+        .n_served = count_served(check, port, back),
+        .n_served_any = count_served(check, port, BACK_ANY),
+        .n_known_any = failing_clients_count(&port->ways[BACK_ANY].clients, check->now_us).n_known,
+        .node_may_ban = port->node_may_ban,
+        .is_direct = vip->is_direct});
 }
 
 static enum finding_code choose_code(const struct vip *vip, const struct open_attempt *attempt,

@@ -110,8 +110,9 @@ enum reply_verdict reply_loss_judge(const struct reply_extent *extent)
     if (n_all == n_banned) {
         return REPLY_NO_FAULT;
     }
-    /* One client may have a fault of its own. Any other that was served speaks for that. */
-    if (n_known == 1 && extent->n_served_any <= 1) {
+    /* One client may have a fault of its own. Any other that was served speaks for that, unless it fails, too. */
+    if (n_known == 1 &&
+        (extent->n_served_any <= 1 || (extent->n_served <= 1 && extent->n_known_any > 1))) {
         return REPLY_CLIENTS_FAIL;
     }
     if (n_known > 1 && (n_known >= extent->n_served || !extent->is_direct)) {

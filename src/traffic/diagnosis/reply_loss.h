@@ -88,6 +88,7 @@ struct reply_extent {
     struct failing_counts failing;
     unsigned n_served; /* At least so many clients with that way back were served within an hour. */
     unsigned n_served_any; /* The same with any way back. */
+    unsigned n_known_any;  /* Known clients with any way back that fail, while none is served. */
     bool node_may_ban;     /* Its firewall treats the port's clients differently. */
     bool is_direct;        /* A ban on the backends looks like a lost reply. */
 };
