@@ -12,12 +12,12 @@ from report import markdown
 from systems import BenchError
 
 SECONDS = 300
-TRIAL_S = 90  # Of the search. Its window begins after the first flows have expired.
+TRIAL_S = 80  # Of the search. Its window begins after the first flows have expired.
 FIRST_RATE = 4000
 RATE_MIN = 100
 RATE_MAX = 100000
 WIDE_STEP = 1.25
-NARROW_STEP = 1.06
+NARROW_STEP = 1.12
 WAITING_MAX = 0.001
 LATE_MAX = 0.01
 FLOWS_GOAL = 200000
