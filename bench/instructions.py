@@ -38,7 +38,8 @@ def measure(build: str, programs: str) -> str:
               for side, name in sides.items()),
             ["plain routing itself, with the client and the backend",
              *(f"{path['routing', load]:.1f}" for load in LOADS)]]
-    daemon = [["", "millions"], ["a second without traffic", str(round(int(idle[1]) / 1e6))], *daemon]
+    daemon = [["", "millions"], ["a second without traffic", str(round(int(idle[1]) / 1e6))],
+              *daemon]
     return (f"## Thousands of instructions added to plain routing, on Linux {kernel[1]}\n\n"
             f"{markdown(rows)}\n## Instructions of lbtrafficd\n\n{markdown(daemon)}\n"
             "The work without traffic is subtracted. It varies by about two millions.\n")

@@ -202,7 +202,8 @@ def measure_highest(directory: str, build: str, sides: Iterable[str], seconds: i
     summary = [["", "highest rate", "lowest that didn't hold", "its limit"]]
     table, events = [["trial", *HEADINGS, "held"]], ""
     for side in sides:
-        trials = search(functools.partial(hold_and_tell, directory, build, side), first_rate, seconds)
+        holder = functools.partial(hold_and_tell, directory, build, side)
+        trials = search(holder, first_rate, seconds)
         summary.append(summarize(side, trials, seconds, table_size()))
         for trial in trials:
             what = f"{NAMES[side]}, {trial.rate:,} /s for {trial.seconds} s"

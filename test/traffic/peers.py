@@ -174,7 +174,7 @@ def ask(host, address, port, kind=TCP, **options):
 
 
 def read_udp_halves(node, host, address, n_flows):
-    """Opens flows to port 80 in turn. Tells of each whether NODE has given it a port of the upper half."""
+    """Opens flows to port 80 in turn. Tells whether each has got a port of NODE's upper half."""
     with contextlib.ExitStack() as stack:
         clients = [stack.enter_context(connect(host, address, 80, UDP)) for _ in range(n_flows)]
         for client in clients:

@@ -200,11 +200,12 @@ static bool had_routed_clients_at_any_port(struct router_test *test, const struc
 
 /* Only a node to which the router has brought the address knows whether routed clients come. A new holder
  * doesn't know whom the former one has served. */
-static bool has_only_link_clients(struct router_test *test, const struct subject *subject)
+static bool has_only_link_clients(struct router_test *test, const struct tried_address *tried,
+                                  const struct subject *subject)
 {
     const struct try_port *port = &subject->port;
 
-    return test->current->has_passed_as_holder && port->protocol == IPPROTO_TCP &&
+    return tried->has_passed_as_holder && port->protocol == IPPROTO_TCP &&
            is_served(test, subject->vip, IPPROTO_TCP, port->number, false) &&
            count_clients(test, subject->vip, IPPROTO_TCP, port->number).n_routed == 0 &&
            (has_routed_client_at_any_port(test, subject) ||
@@ -212,11 +213,12 @@ static bool has_only_link_clients(struct router_test *test, const struct subject
 }
 
 /* True: the address has an error of this topic. */
-static bool report(struct router_test *test, const struct subject *subject)
+static bool report(struct router_test *test, const struct tried_address *tried,
+                   const struct subject *subject)
 {
     struct vip *vip = subject->vip;
     const struct finding *other = vip->findings.topics[FINDING_SELF_TEST];
-    bool is_harmless = has_only_link_clients(test, subject);
+    bool is_harmless = has_only_link_clients(test, tried, subject);
     struct finding_text text;
 
     if (other != NULL && other->code != CODE_ROUTER_MISSES_ADDRESS) {
@@ -303,7 +305,7 @@ static void take_failure(struct router_test *test, const struct subject *subject
     }
     note(test, judge_failure(test, subject));
     /* A warning must not hide the error of another address. */
-    if (tried->way.state == ROUTER_FAILS && !report(test, subject)) {
+    if (tried->way.state == ROUTER_FAILS && !report(test, tried, subject)) {
         test->current = NULL;
     }
 }

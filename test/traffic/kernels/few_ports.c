@@ -41,17 +41,18 @@ static void write_narrowed(FILE *out, const char *text, long divisor)
 int nft_run_cmd_from_buffer(struct nft_ctx *nft, const char *buf)
 {
     int (*run)(struct nft_ctx *, const char *);
-    const char *divisor = getenv("PORTS_DIVISOR");
+    const char *setting = getenv("PORTS_DIVISOR");
+    const long divisor = setting == NULL ? 0 : strtol(setting, NULL, 10);
     char *narrowed = NULL;
     size_t size;
     FILE *out = open_memstream(&narrowed, &size);
     int status;
 
     *(void **)&run = dlsym(RTLD_NEXT, "nft_run_cmd_from_buffer");
-    if (run == NULL || divisor == NULL || out == NULL) {
+    if (run == NULL || divisor <= 0 || out == NULL) {
         abort();
     }
-    write_narrowed(out, buf, strtol(divisor, NULL, 10));
+    write_narrowed(out, buf, divisor);
     if (fclose(out) != 0) {
         abort();
     }
