@@ -28,6 +28,8 @@ EXPIRY_S = 8
 # doc/reference/firewalls.md
 NOTICE_S = 9
 REPLIES_S = 15
+# doc/how-to/troubleshooting.md
+CONFLICT_AFTER_MOVE_S = 4
 # doc/reference/status.md
 GIVEN_UP_S = 4
 SELF_TEST_S = 15
@@ -104,5 +106,6 @@ def find_promise(network, knowledge, before):
             record.is_floating for record in records):
         seconds = max(seconds, EXPIRY_S)
     if any(record.preferred for record in records):  # The return is a move, too.
-        seconds = max(seconds, PREFERRED_S + MOVE_S)
+        seconds = max(seconds,
+                      PREFERRED_S + MOVE_S + CONFLICT_AFTER_MOVE_S * (("stranger",) in now))
     return seconds
