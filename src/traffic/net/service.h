@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "lbstate/records.h"
 #include "rules/allow.h"
+#include "rules/balance.h"
 #include "rules/check.h"
 #include "rules/client_ports.h"
 #include "rules/ip.h"
@@ -38,6 +39,9 @@ struct target {
     uint32_t check;   /* For service_check_of(). */
     bool is_backup;
     bool is_diverted; /* The owner of the service sets it (diversion.h). */
+    /* 1 to 1000: replaces WEIGHT for least connections and during a slow start; 0: WEIGHT applies.
+     * The owner of the service sets it for all targets of a port, or for none. */
+    uint16_t adapted_weight;
 
     /* Only under direct return. The owner of the service sets them (target_places.h). */
     bool is_own;
@@ -49,8 +53,9 @@ struct service_port {
     uint8_t protocol; /* IPPROTO_TCP or IPPROTO_UDP. */
     uint16_t first;
     uint16_t last;
-    bool continues; /* The range of the one before, which leads to other target ports. */
-    bool is_first;  /* FIRST is the first port that its port entry names. */
+    bool continues;  /* The range of the one before, which leads to other target ports. */
+    bool is_first;   /* FIRST is the first port that its port entry names. */
+    uint8_t balance; /* An enum balance. */
     /* Backups come last. Each part is ordered by address and port, so that the record's order is
      * irrelevant. */
     struct target *targets;
@@ -118,8 +123,10 @@ struct service {
         balances_after_move; /* This node has just given the address up; see vips_balance_after_move(). */
     bool has_default;        /* A forward sends all other packets to DEFAULT_TARGET. */
     struct ip default_target;
-    uint32_t idle_timeout_s; /* 0: the record has none. */
-    bool has_long_dns;       /* See IDLE_TIMEOUT_OFF. */
+    uint32_t slow_start_s;       /* 0: the record has none. */
+    uint32_t affinity_timeout_s; /* The same. With one, HAS_AFFINITY is set, too. */
+    uint32_t idle_timeout_s;     /* 0: the record has none. */
+    bool has_long_dns;           /* See IDLE_TIMEOUT_OFF. */
     bool is_over_flow_limit; /* As its tenant is (tenants.h). The owner of the service sets it. */
     uint64_t tenant;         /* See usage_counts.h; 0: it has none. The catalog sets it. */
     struct allow_list allowed;
@@ -176,6 +183,11 @@ const char *service_state_name(enum target_state state);
 
 /* Returns the value of KEY in a record's config; "" if it isn't there. */
 const char *service_config_get(const struct lbstate_pair *config, size_t n_config, const char *key);
+
+static inline uint16_t service_target_weight(const struct target *target)
+{
+    return target->adapted_weight != 0 ? target->adapted_weight : target->weight;
+}
 
 /* NULL: TARGET isn't checked. The targets of one port all are, or none is. */
 static inline const struct service_check *service_check_of(const struct service *service,
