@@ -168,7 +168,9 @@ static void print_keys(FILE *out, unsigned owners)
     }
     fputs("\nKeys that begin with \"user.\" are for your own use.\n", out);
     if ((owners & OF_LOAD_BALANCER) != 0) {
-        fputs("A key such as tcp.443.healthcheck.type concerns only that listen port.\n", out);
+        fputs("A key such as tcp.443.healthcheck.type or tcp.443.traffic.balance concerns only\n"
+              "that listen port.\n",
+              out);
     }
     if ((owners & (OF_NETWORKS | OF_PROJECT | OF_SERVER)) != 0) {
         fputs("doc/reference/keys.md also has the keys that are only stored for Incus.\n", out);

@@ -6,6 +6,7 @@
 #include "records/floating_targets.h"
 #include "records/lookup.h"
 #include "records/source_pool_table.h"
+#include "rules/balance_rules.h"
 #include "rules/config_key.h"
 #include "rules/external_subnet.h"
 #include "rules/mode.h"
@@ -460,15 +461,37 @@ static int check_uplink(struct store_tx *tx, const struct network *current,
     return rv != ERROR_NONE ? rv : dependent_list_refuse(&obstacles, "Used by ", error);
 }
 
+static int check_balance(struct store_tx *tx, int64_t network_id, const struct network *changed,
+                         struct error *error)
+{
+    struct network_load_balancer_selector selector =
+        network_load_balancer_by_network_id(network_id);
+    struct network_load_balancer_list lbs;
+    int rv = network_load_balancer_get_many(tx->db, &selector, 1, tx->arena, &lbs, error);
+
+    for (size_t i = 0; rv == ERROR_NONE && i < lbs.n_objects; i++) {
+        struct error refusal = ERROR_INIT;
+
+        if (balance_check_network(&lbs.objects[i], changed, &refusal) != ERROR_NONE) {
+            error_set(error, ERROR_INVALID, "Change the load balancer %s first. %s",
+                      lbs.objects[i].frontend.listen_address, refusal.message);
+            rv = error_in_field(error, "config." ANNOUNCE_KEY);
+        }
+    }
+    return rv;
+}
+
 static int check_announce_key(struct store_tx *tx, const struct network *current,
                               const struct network *changed, struct error *error)
 {
     struct store_user *users = NULL;
     size_t n_users = 0;
-    int rv = network_has_bgp(changed) && !network_has_bgp(current)
-                 ? store_find_network_users(tx, current, &users, &n_users, error)
-                 : ERROR_NONE;
+    int rv;
 
+    if (!network_has_bgp(changed) || network_has_bgp(current)) {
+        return ERROR_NONE;
+    }
+    rv = store_find_network_users(tx, current, &users, &n_users, error);
     for (size_t i = 0; rv == ERROR_NONE && i < n_users; i++) {
         if (users[i].listen_address != NULL && users[i].kind == RECORD_ADDRESS) {
             error_set(error, ERROR_INVALID, ANNOUNCE_NO_FLOATING ". Delete %s first",
@@ -476,7 +499,7 @@ static int check_announce_key(struct store_tx *tx, const struct network *current
             rv = error_in_field(error, "config." ANNOUNCE_KEY);
         }
     }
-    return rv;
+    return rv != ERROR_NONE ? rv : check_balance(tx, current->id, changed, error);
 }
 
 int store_dependents_check_network(struct store_tx *tx, const struct network *current,

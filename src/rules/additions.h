@@ -21,8 +21,7 @@ struct addition_setting {
 };
 
 struct addition {
-    const char
-        *name; /* A general key of checks also stands for its port forms. NULL ends the table. */
+    const char *name; /* A general key also stands for its port forms. NULL ends the table. */
     /* For a key of which the previous release knows some values. NULL: the whole key is new. */
     bool (*is_new_value)(const char *value);
     /* For a key. True: an older lbtrafficd would serve the record wrongly. NULL: it never would. */

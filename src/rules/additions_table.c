@@ -1,5 +1,6 @@
 /* What release 0.4.0 doesn't know. test/upgrade/next_additions.c has a row of each sort, and takes the
  * place of this file in tests. */
+#include "rules/balance.h"
 #include "rules/additions.h"
 
 #include "rules/client_ports.h"
@@ -7,10 +8,17 @@
 #include "rules/idle_timeout.h"
 #include "rules/source_pool.h"
 
-/* An old lbtrafficd would use too few source ports, or end UDP flows whose pauses the record allows. */
+#include <string.h>
+
+/* An old lbtrafficd would ignore the key. */
 static bool has_value(const struct addition_setting *setting)
 {
     return setting->value[0] != '\0';
+}
+
+static bool is_not_random(const struct addition_setting *setting)
+{
+    return has_value(setting) && strcmp(setting->value, "random") != 0;
 }
 
 const struct addition additions[] = {
@@ -18,5 +26,8 @@ const struct addition additions[] = {
     {.name = SOURCE_POOL_KEY, .misleads = has_value},
     {.name = GATEWAY_FAILOVER_KEY, .off = "false"},
     {.name = IDLE_TIMEOUT_KEY, .misleads = has_value, .off = IDLE_TIMEOUT_OFF},
+    {.name = BALANCE_KEY, .misleads = is_not_random},
+    {.name = SLOW_START_KEY, .misleads = has_value},
+    {.name = AFFINITY_TIMEOUT_KEY, .misleads = has_value},
     {0},
 };

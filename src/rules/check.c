@@ -1,5 +1,6 @@
 #include "rules/check.h"
 
+#include "rules/port_key.h"
 #include "rules/mode.h"
 #include "rules/port.h"
 #include "rules/text.h"
@@ -7,7 +8,6 @@
 #include <assert.h>
 #include <netinet/in.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -68,19 +68,6 @@ static const struct {
     [SECOND_TRY] = {".second_try", 0},
 };
 
-/* A port has one spelling, so that no two keys mean the same. */
-const char *check_key_general(const char *key)
-{
-    char *end;
-
-    if ((strncmp(key, "tcp.", 4) != 0 && strncmp(key, "udp.", 4) != 0) || key[4] < '1' ||
-        key[4] > '9' || strtoul(key + 4, &end, 10) > UINT16_MAX ||
-        strncmp(end, "." STEM, STEM_SIZE + 1) != 0) {
-        return key;
-    }
-    return end + 1;
-}
-
 /* N_KEYS: GENERAL is no key of checks. */
 static size_t find_key(const char *general)
 {
@@ -104,7 +91,7 @@ void check_config_init(struct check_config *config)
 static struct check_keys *get_port(struct check_config *config, const char *key)
 {
     const struct check_keys port = {.protocol = key[0] == 't' ? IPPROTO_TCP : IPPROTO_UDP,
-                                    .listen_port = (uint16_t)strtoul(key + 4, NULL, 10),
+                                    .listen_port = port_key_listen_port(key),
                                     .first_key = key};
 
     for (struct check_keys *at = config->ports; at < config->ports + config->n_ports; at++) {
@@ -121,7 +108,7 @@ static struct check_keys *get_port(struct check_config *config, const char *key)
 
 void check_config_add(struct check_config *config, const char *key, const char *value)
 {
-    const char *general = check_key_general(key);
+    const char *general = port_key_general(key);
     size_t i = find_key(general);
     struct check_keys *keys;
 
@@ -269,6 +256,15 @@ int check_key_blame(const char *key, struct error *error)
 {
     error_prefix(error, "Option %s: ", TEXT_QUOTED(key));
     return error_in_field(error, "config.%s", key);
+}
+
+int check_key_refuse_port(const char *key, struct error *error)
+{
+    error_set(error, ERROR_INVALID,
+              "The load balancer has no listen port %.3s/%u. Add a port before its keys, and "
+              "unset them before you remove it",
+              key, port_key_listen_port(key));
+    return check_key_blame(key, error);
 }
 
 static size_t ca_size(const struct check_keys *keys)

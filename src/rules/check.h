@@ -1,7 +1,6 @@
 /* check.h - a health check, and the config keys that describe it.
  *
- * The *general* keys, such as healthcheck.type, concern all ports. Each has a *port form*, such as
- * tcp.443.healthcheck.type, which replaces it for the port entry with that listen port.
+ * Each key has a general form and a port form (port_key.h).
  *
  *     struct check_config config;
  *     check_config_init(&config);
@@ -84,9 +83,6 @@ struct check_config {
 /* Returns the word of healthcheck.type for a TYPE other than CHECK_DEFAULT. */
 const char *check_type_name(uint8_t type);
 
-/* Returns the general key of a port form, and any other KEY as it is. */
-const char *check_key_general(const char *key);
-
 void check_config_init(struct check_config *config);
 
 /* Ignores other keys than those of checks and traffic.mode, and empty values. */
@@ -114,6 +110,9 @@ MUST_CHECK int check_config_check_limits(const struct check_config *config, stru
 
 /* Puts `Option "KEY": ` before the message of an ERROR_INVALID, and sets its field. */
 int check_key_blame(const char *key, struct error *error);
+
+/* Returns ERROR_INVALID for KEY, a port form whose port the load balancer lacks. */
+int check_key_refuse_port(const char *key, struct error *error);
 
 /* For a target with PROTOCOL, replaces CHECK_DEFAULT and removes the texts that the type doesn't
  * use. Returns the protocol of the probes. */

@@ -18,6 +18,18 @@
 
 static const config_check checks[N_KEY_TYPES] = {KEY_TYPES(CHECK_ROW, CHECK_ROW)};
 
+static int refuse_word(const struct config_rule *rule, const char *value, struct error *error)
+{
+    for (const struct key_hint *hint = rule->hints; hint != NULL && hint->words != NULL; hint++) {
+        if (text_in_words(value, hint->words)) {
+            return error_set(error, ERROR_INVALID, "Invalid value %s. %s", TEXT_QUOTED(value),
+                             hint->advice);
+        }
+    }
+    return error_set(error, ERROR_INVALID, "Invalid value %s (not one of [%s])", TEXT_QUOTED(value),
+                     rule->words);
+}
+
 static int check_one(const struct config_rule *rule, const char *value, struct error *error)
 {
     if (rule->words != NULL && text_in_words(value, rule->words)) {
@@ -26,11 +38,7 @@ static int check_one(const struct config_rule *rule, const char *value, struct e
     if (checks[rule->type] != NULL) {
         return checks[rule->type](rule, value, error);
     }
-    if (rule->words != NULL) {
-        return error_set(error, ERROR_INVALID, "Invalid value %s (not one of [%s])",
-                         TEXT_QUOTED(value), rule->words);
-    }
-    return ERROR_NONE;
+    return rule->words != NULL ? refuse_word(rule, value, error) : ERROR_NONE;
 }
 
 int config_rule_check(const struct config_rule *rule, const char *value, struct error *error)

@@ -1,5 +1,6 @@
 #include "rules/keys.h"
 
+#include "rules/port_key.h"
 #include "rules/check.h"
 #include "rules/client_ports.h"
 #include "rules/tenant.h"
@@ -11,7 +12,9 @@
 /* The keys of frontends come first, because most lookups are for them. */
 const struct key_group key_groups[] = {
     {"Load balancers, forwards and floating addresses", .rules = keys_of_traffic,
-     .notes = "The VIP of a record is its listen address. The holder of a VIP is its active node."},
+     .notes = "The VIP of a record is its listen address. The holder of a VIP is its active node. "
+              "To set traffic.balance for one port, put the protocol and the listen port before "
+              "it, as in tcp.3306.traffic.balance."},
     {"Health checks", .rules = keys_of_checks,
      .notes = "The keys healthcheck.* need the checks to be on. For the times and counts, 0 means "
               "the default. To set a key for one port of a load balancer, put the protocol and "
@@ -95,8 +98,7 @@ bool key_has_name_part(const struct config_rule *rule)
 
 bool key_has_port_form(const struct config_rule *rule)
 {
-    return (rule->owners & OF_LOAD_BALANCER) != 0 &&
-           strncmp(rule->key, "healthcheck", strlen("healthcheck")) == 0;
+    return (rule->owners & OF_LOAD_BALANCER) != 0 && port_key_is_allowed(rule->key);
 }
 
 const char *key_owner_name(enum key_owner owner)

@@ -39,6 +39,12 @@ enum key_owner {
 #define KEY_TEXT(MACRO)     KEY_LITERAL(MACRO)
 #define KEY_LITERAL(TOKENS) #TOKENS
 
+/* What the message about an invalid value adds if that value is a word of another program. */
+struct key_hint {
+    const char *words; /* With blanks between them. NULL ends a table. */
+    const char *advice;
+};
+
 /* No two rows have the same key and a common owner. Texts are plain, without Markdown. */
 struct config_rule {
     const char *key; /* NULL ends a table. */
@@ -62,6 +68,8 @@ struct config_rule {
     const char *fallback;     /* The value that an unset key stands for; NULL: none does. */
     const char *default_note; /* What else an unset key means. */
     const char *meaning;      /* One sentence. */
+
+    const struct key_hint *hints; /* For a KEY_ANY with WORDS; may be NULL. */
 };
 
 /* A table of the reference page. */
@@ -97,7 +105,7 @@ const struct config_rule *keys_find_named(enum key_owner owner, const char *key)
 
 bool key_has_name_part(const struct config_rule *rule);
 
-/* True: a load balancer also has the key after a protocol and a port (check.h). */
+/* True: a load balancer also has the key after a protocol and a port (port_key.h). */
 bool key_has_port_form(const struct config_rule *rule);
 
 /* Returns the words for one OWNER, such as "lan network". */

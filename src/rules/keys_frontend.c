@@ -1,4 +1,5 @@
 /* The keys of load balancers, forwards and floating addresses. */
+#include "rules/balance.h"
 #include "rules/allow.h"
 #include "rules/check_value.h"
 #include "rules/client_ports.h"
@@ -12,6 +13,17 @@
 
 #define OF_TRANSLATED (OF_LOAD_BALANCER | OF_FORWARD)
 #define OF_CHECKED    (OF_LOAD_BALANCER | OF_FLOATING)
+
+/* The methods of HAProxy, keepalived and nginx. */
+static const struct key_hint balance_hints[] = {
+    {"leastconn least_conn lc wlc sed nq", "Use \"least-connections\""},
+    {"roundrobin round-robin static-rr rr wrr",
+     "Use \"random\", which also spreads the connections by the backends' weights"},
+    {"first fo", "Use \"single\" to send all clients to one backend"},
+    {"source ip_hash sh mh",
+     "Set " AFFINITY_KEY "=true instead, so that the client's address chooses the backend"},
+    {0},
+};
 
 /* The keys with .values are checked with their whole record, which has its own messages. */
 const struct config_rule keys_of_traffic[] = {
@@ -32,9 +44,22 @@ const struct config_rule keys_of_traffic[] = {
                                                   "with commas",
      .meaning = "Further source addresses for SNAT (a SNAT pool), each with source ports of its "
                 "own."},
-    {"traffic.affinity", OF_LOAD_BALANCER, KEY_BOOL, .has_bare_message = true, .fallback = "false",
+    {BALANCE_KEY, OF_LOAD_BALANCER, .words = "random single least-connections",
+     .hints = balance_hints, .fallback = "random",
+     .meaning = "Which backend gets a new connection: any by its weight (random), the same for all "
+                "clients until it fails or is drained (single), or more often one with few open "
+                "connections."},
+    {SLOW_START_KEY, OF_LOAD_BALANCER, KEY_RANGE, .low = 1, .high = SLOW_START_MAX_S,
+     .unit = "seconds", .default_note = "the whole share at once",
+     .meaning = "The seconds over which the share of a backend rises when it has come back."},
+    {AFFINITY_KEY, OF_LOAD_BALANCER, KEY_BOOL, .has_bare_message = true, .fallback = "false",
+     .default_note = "true with " AFFINITY_TIMEOUT_KEY,
      .meaning = "Sends all connections from one client address to the same backend (source "
                 "persistence), while the backends stay the same."},
+    {AFFINITY_TIMEOUT_KEY, OF_LOAD_BALANCER, KEY_RANGE, .low = 1, .high = AFFINITY_TIMEOUT_MAX_S,
+     .unit = "seconds", .default_note = "no client is remembered",
+     .meaning = "The seconds for which a client's backend is remembered (a persistence timeout), "
+                "so that the client stays there when other backends come or go."},
     {"traffic.close_offline", OF_LOAD_BALANCER, KEY_BOOL, .fallback = "false",
      .meaning = "Resets the connections of a backend that goes offline, and those of a backup "
                 "server when another backend is usable again."},

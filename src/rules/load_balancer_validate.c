@@ -1,6 +1,8 @@
 #include "rules/load_balancer.h"
 
 #include "entity/network_frontend.mapper.h"
+#include "rules/port_key.h"
+#include "rules/balance_rules.h"
 #include "rules/cause.h"
 #include "rules/check.h"
 #include "rules/frontend.h"
@@ -34,7 +36,7 @@ struct known_backends {
 
 const struct config_rule *load_balancer_rule(const char *key)
 {
-    return keys_find(OF_LOAD_BALANCER, check_key_general(key));
+    return keys_find(OF_LOAD_BALANCER, port_key_general(key));
 }
 
 bool load_balancer_may_unset(const char *key)
@@ -42,7 +44,7 @@ bool load_balancer_may_unset(const char *key)
     const struct config_rule *rule = load_balancer_rule(key);
 
     return config_is_user_key(key) ||
-           (rule != NULL && (!rule->required || check_key_general(key) != key));
+           (rule != NULL && (!rule->required || port_key_general(key) != key));
 }
 
 /* Returns the index of NAME, or the index to insert it at. */
@@ -254,15 +256,8 @@ static int check_port_keys(const struct network_load_balancer *lb,
         }
     }
     for (size_t i = 0; i < checks->n_ports; i++) {
-        const struct check_keys *keys = &checks->ports[i];
-
         if (!has_entry[i]) {
-            error_set(
-                error, ERROR_INVALID,
-                "The load balancer has no listen port %.3s/%u. Add a port before its keys, and "
-                "unset them before you remove it",
-                keys->first_key, keys->listen_port);
-            return check_key_blame(keys->first_key, error);
+            return check_key_refuse_port(checks->ports[i].first_key, error);
         }
     }
     return ERROR_NONE;
@@ -304,6 +299,9 @@ int load_balancer_validate(const struct network_load_balancer *current,
     }
     if (rv == ERROR_NONE) {
         rv = mode_check(lb, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = balance_check(lb, &checks, network, error);
     }
     return rv != ERROR_NONE ? rv
                             : record_check_size(&network_load_balancer_json, current, lb, error);

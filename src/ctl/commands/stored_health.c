@@ -47,6 +47,7 @@ static long find_keyed_port(const struct lbstate_load_balancer *lb,
         const char *key = lb->config[i].key;
 
         if (strncmp(key, port->protocol, size) == 0 && key[size] == '.' &&
+            strstr(key, "." CHECK_KEY) != NULL &&
             has_port(port->listen_port, strtol(key + size + 1, NULL, 10))) {
             return strtol(key + size + 1, NULL, 10);
         }

@@ -35,6 +35,7 @@ struct builder {
     struct service service;
     /* What the checks of the port entry that is added have in common. NULL: it has none. */
     const struct service_check *check;
+    enum balance balance; /* Of that port entry. */
     struct arena arena;
     struct buffer ports;   /* Of struct service_port. */
     struct buffer targets; /* Of struct target, port by port. */
@@ -378,7 +379,7 @@ static void add_target(struct builder *b, struct destination *d, const struct se
 static int add_ports(struct builder *b, const char *protocol, const char *listen_port,
                      struct destination *destinations, size_t n_destinations, struct error *error)
 {
-    struct service_port run = {.n_targets = n_destinations};
+    struct service_port run = {.balance = (uint8_t)b->balance, .n_targets = n_destinations};
     struct port_list listen = {0};
     int rv;
 
@@ -524,13 +525,11 @@ static int finish(struct builder *b, struct service **ret_service, struct error 
 }
 
 /* Only SQL can store an invalid value. Such a value counts as unset. */
-static uint32_t read_idle_timeout(const char *text)
+static uint32_t read_seconds(const char *text, uint32_t max_s)
 {
     int64_t time_s;
 
-    return config_parse_int(text, &time_s) && time_s > 0 && time_s <= IDLE_TIMEOUT_MAX_S
-               ? (uint32_t)time_s
-               : 0;
+    return config_parse_int(text, &time_s) && time_s > 0 && time_s <= max_s ? (uint32_t)time_s : 0;
 }
 
 static int builder_init(struct builder *b, const char *address, const struct lbstate_pair *config,
@@ -542,7 +541,7 @@ static int builder_init(struct builder *b, const char *address, const struct lbs
     b->service.source_keys = source_read(service_config_get(config, n_config, SOURCE_KEY),
                                          service_config_get(config, n_config, SOURCE_PRESERVE_KEY));
     b->service.source = source_resolve(b->service.source_keys, SOURCE_LISTEN);
-    b->service.idle_timeout_s = read_idle_timeout(idle_timeout);
+    b->service.idle_timeout_s = read_seconds(idle_timeout, IDLE_TIMEOUT_MAX_S);
     b->service.has_long_dns = strcmp(idle_timeout, IDLE_TIMEOUT_OFF) == 0;
     if (!ip_parse(address, &b->service.address)) {
         return error_set(error, ERROR_INVALID, "Invalid listen address %s", TEXT_QUOTED(address));
@@ -569,8 +568,14 @@ static void builder_close(struct builder *b)
 
 static void read_config(struct builder *b, const struct lbstate_load_balancer *record)
 {
+    b->service.slow_start_s = read_seconds(
+        service_config_get(record->config, record->n_config, SLOW_START_KEY), SLOW_START_MAX_S);
+    b->service.affinity_timeout_s =
+        read_seconds(service_config_get(record->config, record->n_config, AFFINITY_TIMEOUT_KEY),
+                     AFFINITY_TIMEOUT_MAX_S);
     b->service.has_affinity =
-        config_is_true(service_config_get(record->config, record->n_config, "traffic.affinity"));
+        b->service.affinity_timeout_s > 0 ||
+        config_is_true(service_config_get(record->config, record->n_config, AFFINITY_KEY));
     b->service.closes_offline = config_is_true(
         service_config_get(record->config, record->n_config, "traffic.close_offline"));
     if (mode_is_direct(service_config_get(record->config, record->n_config, MODE_KEY))) {
@@ -692,12 +697,15 @@ static int add_load_balancer(struct builder *b, const struct lbstate_load_balanc
 {
     struct destination *backends = arena_calloc(&b->arena, record->n_backends, sizeof *backends);
     struct destination *chosen = arena_calloc(&b->arena, record->n_backends, sizeof *chosen);
+    struct balance_config balance;
     struct check_config checks;
     struct service_check check;
     int rv;
 
+    balance_config_init(&balance);
     check_config_init(&checks);
     for (size_t i = 0; i < record->n_config; i++) {
+        balance_config_add(&balance, record->config[i].key, record->config[i].value);
         check_config_add(&checks, record->config[i].key, record->config[i].value);
     }
     b->service.settings = arena_calloc(&b->arena, checks.n_ports + 1, sizeof *b->service.settings);
@@ -713,6 +721,7 @@ static int add_load_balancer(struct builder *b, const struct lbstate_load_balanc
 
         rv = choose_backends(record, port, backends, chosen, &n_chosen, error);
         if (rv == ERROR_NONE) {
+            b->balance = balance_config_find(&balance, port->protocol, port->listen_port)->method;
             b->check = read_check(&b->service, &checks, port, &check);
             rv = add_ports(b, port->protocol, port->listen_port, chosen, n_chosen, error);
         }
