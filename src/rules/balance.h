@@ -11,6 +11,9 @@
 #define BALANCE_KEY       "traffic.balance"
 #define BALANCE_PORTS_MAX 64 /* Port forms in one record. */
 
+/* Listen ports with BALANCE_SINGLE in one record. A range counts once. */
+#define BALANCE_SINGLE_PORTS_MAX 64
+
 #define SLOW_START_KEY   "traffic.slow_start"
 #define SLOW_START_MAX_S 3600
 

@@ -1,5 +1,6 @@
 #include "rules/balance_rules.h"
 
+#include "rules/port.h"
 #include "rules/balance.h"
 #include "rules/mode.h"
 #include "rules/text.h"
@@ -59,23 +60,45 @@ static int check_port_form(const struct network_load_balancer *lb,
     return check_key_refuse_port(own->key, error);
 }
 
-static int check_single(const struct network_load_balancer_port *port,
-                        const struct balance_config *config, const struct check_config *checks,
-                        struct error *error)
+static size_t count_ranges(const char *list)
 {
-    const struct balance_setting *setting =
-        balance_config_find(config, port->protocol, port->listen_port);
+    size_t n = 0;
 
-    if (setting->method != BALANCE_SINGLE ||
-        check_config_is_on(checks,
-                           check_config_find(checks, port->protocol, port->listen_port, NULL))) {
-        return ERROR_NONE;
+    for (struct port_range range; port_list_next(&list, &range);) {
+        n++;
     }
-    error_set(error, ERROR_INVALID,
-              "Without a health check, \"single\" would never leave a dead backend. Set "
-              "healthcheck=true for the %s port %s",
-              port->protocol, TEXT_QUOTED(port->listen_port));
-    return check_key_blame(setting->key, error);
+    return n;
+}
+
+static int check_single_ports(const struct network_load_balancer *lb,
+                              const struct balance_config *config,
+                              const struct check_config *checks, struct error *error)
+{
+    size_t n_ranges = 0;
+
+    for (size_t i = 0; i < lb->n_ports; i++) {
+        const char *protocol = lb->ports[i].protocol;
+        const char *list = lb->ports[i].listen_port;
+        const struct balance_setting *setting = balance_config_find(config, protocol, list);
+
+        if (setting->method != BALANCE_SINGLE) {
+            continue;
+        }
+        if (!check_config_is_on(checks, check_config_find(checks, protocol, list, NULL))) {
+            error_set(error, ERROR_INVALID,
+                      "Without a health check, \"single\" would never leave a dead backend. Set "
+                      "healthcheck=true for the %s port %s",
+                      protocol, TEXT_QUOTED(list));
+            return check_key_blame(setting->key, error);
+        }
+        n_ranges += count_ranges(list);
+        if (n_ranges > BALANCE_SINGLE_PORTS_MAX) {
+            error_set(error, ERROR_INVALID, "At most %d listen ports or ranges can have \"single\"",
+                      BALANCE_SINGLE_PORTS_MAX);
+            return check_key_blame(setting->key, error);
+        }
+    }
+    return ERROR_NONE;
 }
 
 static int check_affinity(const struct network_load_balancer *lb,
@@ -104,7 +127,21 @@ static int check_direct(const struct network_load_balancer *lb, const struct bal
                         struct error *error)
 {
     const char *adapting = find_adapting_key(lb, config);
+    const char *single = find_key(config, BALANCE_SINGLE);
 
+    if (single != NULL) {
+        return refuse(single,
+                      "\"single\" needs " MODE_KEY
+                      "=nat. With direct return, several nodes can pass connections, so none could "
+                      "end all those of the former backend",
+                      error);
+    }
+    if (is_set(lb, AFFINITY_TIMEOUT_KEY)) {
+        return refuse(AFFINITY_TIMEOUT_KEY,
+                      "It needs " MODE_KEY "=nat. With direct return, all nodes must choose the "
+                                           "same backend for a client. Use " AFFINITY_KEY "=true",
+                      error);
+    }
     if (adapting != NULL) {
         return refuse(adapting,
                       "It needs " MODE_KEY
@@ -149,9 +186,7 @@ int balance_check(const struct network_load_balancer *lb, const struct check_con
     for (size_t i = 0; rv == ERROR_NONE && i < config.n_ports; i++) {
         rv = check_port_form(lb, &config, &config.ports[i], error);
     }
-    for (size_t i = 0; rv == ERROR_NONE && i < lb->n_ports; i++) {
-        rv = check_single(&lb->ports[i], &config, checks, error);
-    }
+    rv = rv != ERROR_NONE ? rv : check_single_ports(lb, &config, checks, error);
     return rv != ERROR_NONE ? rv : check_affinity(lb, &config, error);
 }
 

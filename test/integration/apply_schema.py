@@ -102,6 +102,7 @@ def test_other_spellings(validator, document):
     ([LAN, LB | {"backends": [{"name": "a", "target_adress": "192.0.2.4"}]}], "target_adress"),
     (LB | {"ports": [{"listen_ports": 80}]}, "listen_ports"),
     (LB | {"config": {"healthcheck.intervall": 1}}, "healthcheck.intervall"),
+    (LB | {"config": {"tcp.80.traffic.slow_start": 5}}, "tcp.80.traffic.slow_start"),
     (LB | {"config": {"tcp.80.healthcheck.tipe": "tcp"}}, "tcp.80.healthcheck.tipe"),
     (LB | {"config": {"tcp.80.traffic.mode": "nat"}}, "tcp.80.traffic.mode"),
     (LB | {"config": {"traffic.mode": "dsr"}}, "dsr"),
@@ -135,7 +136,7 @@ def test_an_export(validator, member, tmp_path):
                  "network create inner --type ovn",
                  "network create dmz --type lan ipv4.routes=198.51.100.0/24",
                  "lb create dmz 198.51.100.1 --port tcp:80 --backend 192.0.2.4:8080 "
-                 "healthcheck=true tcp.80.healthcheck.interval=1",
+                 "healthcheck=true tcp.80.healthcheck.interval=1 tcp.80.traffic.balance=single",
                  "lb backend add dmz 198.51.100.1 192.0.2.5:8080 --backup --weight 2",
                  "lb backend disable dmz 198.51.100.1 192.0.2.5",
                  "forward create dmz 198.51.100.2 target_address=192.0.2.4",

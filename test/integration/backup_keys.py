@@ -136,6 +136,8 @@ CHECK = keys(
 LOAD_BALANCER = FRONTEND | CHECK | keys(
     ("traffic.affinity traffic.close_offline traffic.preserve_source traffic.withdraw", BOOL),
     ("traffic.self_test", BOOL), ("traffic.mode", ("nat", "nat", "direct")),
+    ("traffic.balance", ("random", "single", "least-connections")),
+    ("traffic.slow_start traffic.affinity_timeout", ("1", "300")),
     ("traffic.source_pool", ("198.18.{n}.41, 198.18.{n}.40", "198.18.{n}.42", "2001:DB8:5{n}::f")))
 
 FLOATING = CHECK | TIES | keys(("traffic.self_test", BOOL), ("healthcheck.initial", ("offline",)),

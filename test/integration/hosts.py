@@ -431,7 +431,8 @@ def test_health_is_listed(server, keep_for_test):
     transact(server, [
         *(balancer(f"203.0.113.{i}", *pair, config=checked) for i in (1, 2, 3)),
         balancer("203.0.113.4", pair[0], {**pair[1], "state": "off"}, config=checked),
-        balancer("203.0.113.5", *lists, listen_port="80,443", config=checked),
+        balancer("203.0.113.5", *lists, listen_port="80,443",
+                 config=checked | {"tcp.80.traffic.balance": "random"}),
         balancer("203.0.113.6", *pair, config={"tcp.80.healthcheck": "true"}),
         balancer("203.0.113.7", *pair)])
     equal(listed("lb list lan --problems -c h"), ["none"] * 7)

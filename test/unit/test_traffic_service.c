@@ -213,6 +213,42 @@ static void test_ports_have_their_own_checks(void **state)
     free(service);
 }
 
+static void test_ports_have_their_own_methods(void **state)
+{
+    struct service *service =
+        make(LB(CONFIG({"healthcheck", "true"}, {"traffic.balance", "least-connections"},
+                       {"tcp.4.traffic.balance", "single"}, {"tcp.6.traffic.balance", "random"},
+                       {"traffic.slow_start", "3600"}, {"traffic.affinity_timeout", "7"}),
+                BACKENDS(BACKEND("a", "10.0.0.1", "80", .weight = 1)),
+                PORTS(PORT("tcp", "1,3-5", "a"), PORT("tcp", "6", "a"), PORT("udp", "4", "a"))));
+
+    (void)state;
+    assert_int_equal(service->ports[0].balance, BALANCE_SINGLE);
+    assert_int_equal(service->ports[1].balance, BALANCE_SINGLE);
+    assert_int_equal(service->ports[2].balance, BALANCE_RANDOM);
+    assert_int_equal(service->ports[3].balance, BALANCE_LEAST_CONNECTIONS);
+    assert_int_equal(service->n_checks, 2); /* The TCP ports still share theirs. */
+    assert_int_equal(service->slow_start_s, 3600);
+    assert_int_equal(service->affinity_timeout_s, 7);
+    assert_true(service->has_affinity);
+    free(service);
+}
+
+static void test_invalid_balancing_keys_count_as_unset(void **state)
+{
+    struct service *service =
+        make(LB(CONFIG({"traffic.balance", "first"}, {"traffic.slow_start", "3601"},
+                       {"traffic.affinity_timeout", "-1"}),
+                PORTS({.protocol = "tcp", .listen_port = "80"})));
+
+    (void)state;
+    assert_int_equal(service->ports[0].balance, BALANCE_RANDOM);
+    assert_int_equal(service->slow_start_s, 0);
+    assert_int_equal(service->affinity_timeout_s, 0);
+    assert_false(service->has_affinity);
+    free(service);
+}
+
 static void test_size_limit(void **state)
 {
     struct service *service =
@@ -313,6 +349,8 @@ int main(void)
         cmocka_unit_test(test_targets_share_checks),
         cmocka_unit_test(test_settings),
         cmocka_unit_test(test_ports_have_their_own_checks),
+        cmocka_unit_test(test_ports_have_their_own_methods),
+        cmocka_unit_test(test_invalid_balancing_keys_count_as_unset),
         cmocka_unit_test(test_size_limit),
         cmocka_unit_test(test_damaged_records_are_refused),
         cmocka_unit_test(test_forward),
