@@ -59,6 +59,7 @@ const struct config_rule keys_of_traffic[] = {
     {AFFINITY_TIMEOUT_KEY, OF_LOAD_BALANCER, KEY_RANGE, .low = 1, .high = AFFINITY_TIMEOUT_MAX_S,
      .unit = "seconds", .default_note = "no client is remembered",
      .meaning = "The seconds for which a client's backend is remembered (a persistence timeout), "
+                "rounded up, "
                 "so that the client stays there when other backends come or go."},
     {"traffic.close_offline", OF_LOAD_BALANCER, KEY_BOOL, .fallback = "false",
      .meaning = "Resets the connections of a backend that goes offline, and those of a backup "
