@@ -24,6 +24,9 @@
 //generate-database:mapper json -e traffic_holder versions=2.0 *
 //generate-database:mapper client -e traffic_holder holder kind=5 in=network calls=no
 //
+//generate-database:mapper json -e traffic_choice versions=2.0 *
+//generate-database:mapper client -e traffic_choice health_choice
+//
 //generate-database:mapper json -e traffic_target versions=2.0 *
 //generate-database:mapper client -e traffic_target health_target
 //
@@ -63,6 +66,13 @@ enum health_status {
     HEALTH_OFFLINE,
 };
 
+/* A port with traffic.balance=single that has chosen a target. */
+struct traffic_choice {
+    int64_t listen_port; //db: range=0..65535
+    /* It rises with each choice for that port. */
+    int64_t generation; //db: range=0..4294967295
+};
+
 struct traffic_target {
     const char *address;  //db: max=64
     const char *protocol; //db: max=3
@@ -76,7 +86,9 @@ struct traffic_target {
     /* It is offline only because it hasn't the role that its check asks for. That is no fault. */
     bool other_role; //db: omitempty=yes
     /* The code of REASON, such as "refused". "": it is online, or its holder is of release 0.3.0. */
-    const char *cause; //db: omitempty=yes max=32
+    const char *cause;              //db: omitempty=yes max=32
+    struct traffic_choice *choices; //db: omitempty=yes
+    size_t n_choices;
 };
 
 struct traffic_health {

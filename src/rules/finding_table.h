@@ -430,6 +430,11 @@ ROW(PORT_ON_BACKUPS, "port_on_backups", FINDING_PORT, SEVERITY_WARNING, 0,
     "reference/load-balancers.md#backup-servers",
     "Port {protocol}/{port_number} is served by its backups, because no other backend is usable",
     "Repair or enable the others; `lbctl lb info` shows their state and health")
+ROW(PORT_HAS_SEVERAL_PRIMARIES, "port_has_several_primaries", FINDING_PORT, SEVERITY_WARNING, 0,
+    "reference/single-target.md#a-second-primary",
+    "Port {protocol}/{port_number} has a second primary: {backend} passes the check of the role, "
+    "but all clients stay with {address}",
+    "Demote or disable the server that shouldn't be the primary")
 
 /* -- Translation, and odd records ------------------------------------------ */
 

@@ -161,7 +161,7 @@ static void visit_vip(struct round *round, struct vip *vip)
             /* A check of that very port takes the target out. */
             if (worst.is_avoided && result != NULL && (check == NULL || check->is_elsewhere) &&
                 !service_target_has_failed(service, &port->targets[j]) &&
-                port->targets[j].is_backup == service_port_has_backups(&in_use)) {
+                service_port_has_target(&in_use, &port->targets[j])) {
                 worst = describe(vip, port, &port->targets[j]);
             }
         }

@@ -480,6 +480,15 @@ void link_repeat(struct link *link, const struct ip *address)
     note("repeat", address, NULL);
 }
 
+void link_send_choice(struct link *link, const struct ip *address, int index,
+                      const struct choice *choice)
+{
+    (void)link;
+    (void)address;
+    (void)index;
+    (void)choice;
+}
+
 void link_confirm(struct link *link, uint64_t until_us)
 {
     (void)link;
@@ -593,6 +602,11 @@ uint32_t prober_get_connect_ms(const struct probe_subscriber *subscriber)
 }
 
 void prober_repeat(struct probe_subscriber *subscriber)
+{
+    (void)subscriber;
+}
+
+void prober_renew(struct probe_subscriber *subscriber)
 {
     (void)subscriber;
 }

@@ -58,6 +58,7 @@ struct probe {
     enum probe_cause cause : 8; /* Of REASON. */
     bool has_new_reason : 1;    /* The subscribers don't know it yet. */
     bool is_repeated : 1;       /* Its last result blamed the source, and wasn't counted. */
+    bool is_awaited : 1;        /* See prober_renew(). */
     uint8_t queue;              /* An enum queue_kind. */
     uint32_t serial;
     struct queue queue_link; /* While it waits for its queue. */
@@ -174,6 +175,8 @@ static void tell_subscribers(struct probe *probe)
         subscriber->outcome = probe->outcome;
         has_new_outcome |= subscriber->is_slow != is_slow(probe);
         subscriber->is_slow = is_slow(probe);
+        has_new_outcome |= subscriber->awaits_result && !probe->is_awaited;
+        subscriber->awaits_result &= probe->is_awaited;
         if (subscriber->known != status && probe->outcome != PROBE_UNKNOWN) {
             subscriber->known = status;
             subscriber->on_status(subscriber, status, reason);
@@ -318,7 +321,8 @@ static void count_result(struct probe *probe, const struct probe_result *result)
                   probe_timing_was_late(&probe->timing, settings)
                       ? uv_now(probe->prober->loop) + gap_ms
                       : probe_next_ms(probe->serial, gap_ms, probe->started_ms, &probe->count));
-    if (has_changed || outcome != probe->outcome || probe->has_new_reason) {
+    if (has_changed || outcome != probe->outcome || probe->has_new_reason || probe->is_awaited) {
+        probe->is_awaited = false;
         probe->outcome = outcome;
         tell_subscribers(probe);
     }
@@ -629,6 +633,7 @@ static void introduce(struct probe_subscriber *subscriber, enum check_status kno
 
     subscriber->outcome = PROBE_UNKNOWN;
     subscriber->is_slow = false;
+    subscriber->awaits_result = probe->is_awaited;
     subscriber->known = known;
     if (probe->outcome != PROBE_UNKNOWN || is_slow(probe)) {
         queue_remove(&probe->news_link);
@@ -652,6 +657,15 @@ void prober_repeat(struct probe_subscriber *subscriber)
     }
     if (is_idle(probe)) {
         wake_after(probe, 0, on_turn);
+    }
+}
+
+void prober_renew(struct probe_subscriber *subscriber)
+{
+    subscriber->awaits_result = true;
+    if (!subscriber->probe->is_awaited) {
+        subscriber->probe->is_awaited = true;
+        prober_repeat(subscriber);
     }
 }
 

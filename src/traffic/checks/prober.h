@@ -41,6 +41,7 @@ struct probe_subscriber {
     /* Read-only: the target misses the default timeout, but isn't offline (probe_timing.h). Its status may
      * still be unknown. ON_OUTCOME follows each change. */
     bool is_slow;
+    bool awaits_result;     /* Read-only: OUTCOME is older than the last prober_renew(). */
     enum probe_cause cause; /* Read-only: that of the callbacks' REASON. */
 
     /* Private. */
@@ -96,6 +97,9 @@ uint32_t prober_get_connect_ms(const struct probe_subscriber *subscriber);
 
 /* Probes the subscriber's target now, in place of an attempt that is under way. */
 void prober_repeat(struct probe_subscriber *subscriber);
+
+/* As prober_repeat(). ON_OUTCOME follows its result, even if that changes nothing. */
+void prober_renew(struct probe_subscriber *subscriber);
 
 void prober_remove(struct prober *prober, struct probe_subscriber *subscriber);
 

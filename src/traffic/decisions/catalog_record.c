@@ -3,6 +3,7 @@
 #include "base/xalloc.h"
 #include "traffic/checks/probe_rules.h"
 
+#include <assert.h>
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
@@ -125,32 +126,58 @@ static struct service_check read_check(const struct lbstate_health_target *targe
     return check;
 }
 
+/* Appends the choices of TARGET to those of HEALTH, and notes them in STORED. */
+static void read_choices(struct stored_health *health, struct stored_target *stored,
+                         const struct lbstate_health_target *target)
+{
+    static_assert(BALANCE_SINGLE_PORTS_MAX <= UINT8_MAX, "a stored target counts them in a byte");
+    stored->first_choice = (uint8_t)health->n_choices;
+    for (size_t i = 0; i < target->n_choices && health->n_choices < BALANCE_SINGLE_PORTS_MAX &&
+                       stored->check.address.family != 0;
+         i++) {
+        health->choices[health->n_choices++] =
+            (struct choice){.target = stored->check.address,
+                            .target_port = stored->check.first,
+                            .listen_port = (uint16_t)target->choices[i].listen_port,
+                            .protocol = stored->check.protocol,
+                            .generation = (uint32_t)target->choices[i].generation};
+        stored->n_choices++;
+    }
+}
+
 void catalog_record_read_health(struct catalog_record *record, const struct lbstate_health *health)
 {
     struct stored_health *stored;
     size_t size = sizeof *stored;
+    size_t n_choices = 0;
     char *next;
 
     for (size_t i = 0; i < health->n_targets; i++) {
         size += sizeof *stored->targets + strlen(health->targets[i].reason) + 1;
+        n_choices += health->targets[i].n_choices;
     }
     for (size_t i = 0; i < health->n_drained; i++) {
         size += sizeof *stored->drained + strlen(health->drained[i]) + 1;
     }
-    stored = xmalloc(size);
+    stored = xmalloc(size + n_choices * sizeof *stored->choices);
     stored->record_revision = health->record_revision;
     stored->targets = (void *)(stored + 1);
     stored->n_targets = health->n_targets;
     stored->drained = (void *)(stored->targets + health->n_targets);
     stored->n_drained = health->n_drained;
-    next = (char *)(stored->drained + health->n_drained);
+    stored->choices = (void *)(stored->drained + health->n_drained);
+    stored->n_choices = 0;
+    next = (char *)(stored->choices + n_choices);
     for (size_t i = 0; i < health->n_targets; i++) {
         const struct lbstate_health_target *target = &health->targets[i];
         enum probe_cause cause = probe_cause_parse(target->cause);
 
         cause = cause != CAUSE_NONE ? cause : probe_cause_of_old_reason(target->reason);
-        stored->targets[i] = (struct stored_target){
-            read_check(target), (uint8_t)cause, target->since, append_text(&next, target->reason)};
+        stored->targets[i] = (struct stored_target){.check = read_check(target),
+                                                    .cause = (uint8_t)cause,
+                                                    .since = target->since,
+                                                    .reason = append_text(&next, target->reason)};
+        read_choices(stored, &stored->targets[i], target);
     }
     for (size_t i = 0; i < health->n_drained; i++) {
         stored->drained[i] = append_text(&next, health->drained[i]);

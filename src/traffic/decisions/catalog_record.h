@@ -3,6 +3,7 @@
 #ifndef LBSTATE_TRAFFIC_CATALOG_RECORD_H
 #define LBSTATE_TRAFFIC_CATALOG_RECORD_H
 
+#include "traffic/net/choice.h"
 #include "traffic/net/service.h"
 
 struct catalog_backend {
@@ -15,6 +16,8 @@ struct catalog_backend {
 struct stored_target {
     struct service_check check; /* With the status. An invalid address has the family 0. */
     uint8_t cause;              /* An enum probe_cause. */
+    uint8_t first_choice;       /* These two name its part of the choices of its health. */
+    uint8_t n_choices;
     int64_t since;
     const char *reason;
 };
@@ -26,6 +29,8 @@ struct stored_health {
     size_t n_targets;
     const char **drained; /* Names of backends. */
     size_t n_drained;
+    struct choice *choices;
+    size_t n_choices;
 };
 
 /* A load balancer, forward or floating address. */

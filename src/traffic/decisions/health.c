@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/xalloc.h"
+#include "traffic/decisions/choice_reports.h"
 #include "traffic/net/diversion.h"
 
 #include <assert.h>
@@ -316,6 +317,12 @@ enum probe_outcome health_get_outcome(const struct health *health, size_t check)
     return health->prober == NULL ? PROBE_UNKNOWN : health->targets[check].subscriber.outcome;
 }
 
+struct probe_subscriber *health_get_subscriber(const struct health *health, size_t check)
+{
+    assert(health->prober != NULL);
+    return &health->targets[check].subscriber;
+}
+
 bool health_awaits_probes(const struct health *health)
 {
     for (size_t i = 0; i < health->service->n_checks && health->prober != NULL; i++) {
@@ -531,7 +538,8 @@ static bool drained_differs(const struct health *health, const struct catalog_re
 static bool is_reported(const struct service *service, const struct service_check *check)
 {
     return check->status == CHECK_OFFLINE || check->is_too_slow ||
-           (check->status == CHECK_ONLINE && service->n_checks <= HEALTH_REPORTED_MAX);
+           (check->status == CHECK_ONLINE &&
+            (service->n_checks <= HEALTH_REPORTED_MAX || check->is_chosen));
 }
 
 static bool target_differs(const struct service_check *check, const struct health_target *target,
@@ -565,7 +573,7 @@ bool health_differs(const struct health *health, const struct catalog_record *re
         const struct stored_target *stored = &record->health->targets[i];
         const struct service_check *check = service_find_check(service, &stored->check);
 
-        if (check == NULL ||
+        if (check == NULL || choice_reports_differ(service, check, record->health, stored) ||
             target_differs(check, &health->targets[check - service->checks], stored)) {
             return true;
         }
@@ -573,8 +581,8 @@ bool health_differs(const struct health *health, const struct catalog_record *re
     return drained_differs(health, record);
 }
 
-static void write_target(const struct service_check *check, const struct health_target *target,
-                         struct json_writer *w)
+static void write_target(const struct service *service, const struct service_check *check,
+                         const struct health_target *target, struct json_writer *w)
 {
     bool is_slow = check->is_too_slow;
     enum probe_cause cause = is_slow ? CAUSE_SLOW : target->cause;
@@ -599,6 +607,7 @@ static void write_target(const struct service_check *check, const struct health_
     if (cause != CAUSE_NONE) {
         json_write_member(w, "cause", probe_cause_name(cause));
     }
+    choice_reports_write(service, check, w);
     json_write_object_end(w);
 }
 
@@ -614,7 +623,7 @@ void health_write(const struct health *health, const struct catalog_record *reco
     json_write_array_begin(w);
     for (size_t i = 0; i < service->n_checks && n < HEALTH_REPORTED_MAX; i++) {
         if (is_reported(service, &service->checks[i])) {
-            write_target(&service->checks[i], &health->targets[i], w);
+            write_target(service, &service->checks[i], &health->targets[i], w);
             n++;
         }
     }

@@ -72,6 +72,9 @@ void health_stop_probes(struct health *health);
 /* CHECK is an index of the service's checks. The outcome is unknown unless HEALTH probes. */
 enum probe_outcome health_get_outcome(const struct health *health, size_t check);
 
+/* HEALTH must probe, and owns the result. */
+struct probe_subscriber *health_get_subscriber(const struct health *health, size_t check);
+
 /* True: HEALTH probes, and a target has no result yet. */
 bool health_awaits_probes(const struct health *health);
 

@@ -25,10 +25,54 @@ static bool is_closed(const struct service *service, const struct service_port *
  * that isn't merely in another role. */
 static bool has_fallen_back(const struct service *service, const struct service_port *port)
 {
-    const struct target *in_use = service_port_in_use(service, port).targets;
+    bool has_fault = false;
 
-    for (const struct target *target = port->targets; target < in_use; target++) {
-        if (!service_target_has_other_role(service, target)) {
+    for (const struct target *target = port->targets; !target->is_backup; target++) {
+        if (service_target_is_usable(service, target)) {
+            return false;
+        }
+        has_fault |= !service_target_has_other_role(service, target);
+    }
+    return has_fault;
+}
+
+/* Returns a target that has the role of PORT beside the chosen one, or NULL. */
+static const struct target *find_second_primary(const struct service *service,
+                                                const struct service_port *port)
+{
+    const struct target *chosen = service_port_find_chosen(port);
+    const struct service_check *check = chosen == NULL ? NULL : service_check_of(service, chosen);
+
+    if (check == NULL || check->status != CHECK_ONLINE ||
+        !service->settings[check->settings].asks_role) {
+        return NULL;
+    }
+    for (size_t i = 0; i < port->n_targets; i++) {
+        const struct target *target = &port->targets[i];
+
+        if (target->check != chosen->check && target->state == TARGET_ACTIVE &&
+            service->checks[target->check].status == CHECK_ONLINE) {
+            return target;
+        }
+    }
+    return NULL;
+}
+
+/* False: no port of SERVICE has a second primary. */
+static bool warn_of_primaries(struct findings *findings, struct address_findings *of,
+                              const struct service *service)
+{
+    for (size_t i = 0; i < service->n_ports; i++) {
+        const struct service_port *port = &service->ports[i];
+        const struct target *second = find_second_primary(service, port);
+        char chosen[IP_TEXT_SIZE];
+
+        if (second != NULL) {
+            ip_format(&service_port_find_chosen(port)->address, chosen);
+            findings_set(findings, of, CODE_PORT_HAS_SEVERAL_PRIMARIES,
+                         FIELDS(.protocol = port->protocol == IPPROTO_UDP ? "udp" : "tcp",
+                                .port_number = port->first, .backend = &second->address,
+                                .address = chosen));
             return true;
         }
     }
@@ -68,6 +112,9 @@ void open_ports_check(struct findings *findings, struct address_findings *of,
         if (on_backups == NULL && has_fallen_back(service, &service->ports[i])) {
             on_backups = &service->ports[i];
         }
+    }
+    if (service != NULL && warn_of_primaries(findings, of, service)) {
+        return;
     }
     if (on_backups == NULL) {
         findings_clear(findings, of, FINDING_PORT);

@@ -159,8 +159,7 @@ static struct summary summarize(const struct reach *reach, const struct health *
             }
             if (target->state == TARGET_ACTIVE && is_checked) {
                 add_checked(&state, reach, health, target, way);
-            } else if (target->state == TARGET_ACTIVE &&
-                       target->is_backup == service_port_has_backups(&in_use)) {
+            } else if (target->state == TARGET_ACTIVE && service_port_has_target(&in_use, target)) {
                 add_way(&state, &target->address, way, false);
             }
         }

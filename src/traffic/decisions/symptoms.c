@@ -63,6 +63,8 @@ static void blame_symptom(const struct service *service, const struct service_po
     const struct service_check *check = service_check_of(service, target);
     const char *effect =
         target->is_diverted ? "gets no new clients"
+        : target->is_chosen
+            ? "keeps all clients until it is offline, because traffic.balance is single"
         : do_all_fail(service, port)
             ? "still gets clients, because all other backends of the port fail, too"
         : weight == WEIGHT_DELAYING

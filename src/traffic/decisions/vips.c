@@ -200,6 +200,15 @@ static void on_diverted(void *data, const struct ip *address, size_t n_flows)
     }
 }
 
+static void on_switched(void *data, const struct ip *address, uint32_t number)
+{
+    struct vip *vip = vips_find(data, address);
+
+    if (vip != NULL) {
+        choices_note_switched(vip, number);
+    }
+}
+
 static void on_interfaces(void *data)
 {
     struct vips *vips = data;
@@ -281,6 +290,10 @@ static void on_usage(void *data, const struct frame *frame)
         if (vip->vips->on_router_report != NULL) {
             vip->vips->on_router_report(vip, frame, clock_monotonic_us());
         }
+        return;
+    }
+    if (frame->kind == FRAME_CHOICE) {
+        choices_hear(vip, frame);
         return;
     }
     if (frame->kind == FRAME_HANDOVER) {
@@ -487,6 +500,7 @@ int vips_settle(struct vips *vips, struct error *error)
         vips->n_logged = vips_count_answered(vips);
     }
     update_speaker(vips);
+    choices_settle(vips);
     liveness_settle(&vips->liveness, vips->link);
     return ERROR_NONE;
 }
@@ -553,6 +567,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
                                                   .on_refused = on_refused,
                                                   .on_drained = on_drained,
                                                   .on_diverted = on_diverted,
+                                                  .on_switched = on_switched,
                                                   .on_adopted_source = on_adopted_source};
     const struct link_options link = {.loop = loop,
                                       .data = vips,
@@ -585,6 +600,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
     queue_init(&vips->advertisements.outages);
     handovers_init(&vips->handovers);
     floats_init(&vips->floats);
+    choices_init(&vips->choices);
     queue_init(&vips->refused);
     queue_init(&vips->reports);
     queue_init(&vips->marked);
@@ -650,6 +666,7 @@ void vips_close(struct vips *vips)
     liveness_close(&vips->liveness);
     routes_close(&vips->routes);
     tenants_close(&vips->tenants);
+    choices_close(&vips->choices);
     catalog_close(&vips->catalog);
     target_routes_close(vips->target_routes);
     second_try_close(vips->second_try);

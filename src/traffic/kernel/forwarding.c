@@ -322,8 +322,9 @@ static void close_sweepers(struct forwarding *forwarding)
 static int open_handles(struct forwarding *forwarding, struct error *error)
 {
     const struct forwarding_options *options = &forwarding->options;
-    struct sweeper_options sweeper = {options->loop, options->data, options->on_drained,
-                                      options->on_diverted, SWEEPER_GENERAL};
+    struct sweeper_options sweeper = {options->loop,        options->data,
+                                      options->on_drained,  options->on_diverted,
+                                      options->on_switched, SWEEPER_GENERAL};
     int result =
         uv_poll_init(options->loop, &forwarding->events, loader_get_event_fd(forwarding->loader));
 

@@ -46,6 +46,9 @@ struct forwarding_options {
      * another one. */
     void (*on_diverted)(void *data, const struct ip *address, size_t n_flows);
 
+    /* The kernel has the service with this switch_number, and no open flow of nat_supersedes_flow(). */
+    void (*on_switched)(void *data, const struct ip *address, uint32_t number);
+
     /* Follows all calls of ON_ADOPTED, once or more for each SOURCE of a pool that the earlier run gave
      * the connections of ADDRESS. May be NULL. */
     void (*on_adopted_source)(void *data, const struct ip *address, const struct ip *source);

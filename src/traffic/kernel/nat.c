@@ -403,11 +403,25 @@ static bool is_waiting(const struct service *service, const struct service_port 
 {
     struct service_port in_use;
 
-    if (!target->is_backup) {
+    if (!target->is_backup || target->is_chosen) {
         return false;
     }
     in_use = service_port_in_use(service, port);
     return !service_port_has_backups(&in_use);
+}
+
+static bool is_superseded(const struct service_port *port, const struct flow *flow)
+{
+    const struct target *chosen = service_port_find_chosen(port);
+
+    return chosen != NULL ? !goes_to(flow, chosen) : port->is_switching;
+}
+
+bool nat_supersedes_flow(const struct service *service, const struct flow *flow)
+{
+    const struct service_port *port = find_port(service, flow);
+
+    return port != NULL && is_superseded(port, flow);
 }
 
 /* Several backends may have the same target. The one that allows most decides. */
@@ -506,7 +520,7 @@ bool nat_keeps_flow(const struct service *service, const struct flow *flow, bool
     }
     port = service == NULL ? NULL : find_port(service, flow);
     if (port != NULL) {
-        return port_keeps_flow(service, port, flow, busy_backends);
+        return !is_superseded(port, flow) && port_keeps_flow(service, port, flow, busy_backends);
     }
     return is_established(flow) ||
            (service != NULL && service->has_default && flow->target_port == flow->port &&

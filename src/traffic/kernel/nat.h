@@ -89,4 +89,7 @@ bool nat_loses_target(const struct service *before, const struct service *after)
 /* True: SERVICE translates other protocols than TCP. */
 bool nat_has_datagrams(const struct service *service);
 
+/* FLOW is translated. True: its port has BALANCE_SINGLE, and has chosen another target. */
+bool nat_supersedes_flow(const struct service *service, const struct flow *flow);
+
 #endif

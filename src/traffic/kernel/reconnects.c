@@ -81,7 +81,7 @@ void reconnects_add_elements(const struct service *service, struct elements *out
         for (size_t j = 0; j < port->n_targets; j++) {
             const struct target *target = &port->targets[j];
 
-            if (target->is_backup != service_port_has_backups(&in_use) ||
+            if (!service_port_has_target(&in_use, target) ||
                 !service_target_gets_clients(service, target)) {
                 add_host(service, &target->address, &unusable);
             } else if (port->first == port->last) {

@@ -74,6 +74,9 @@ static enum sweep_need get_closing(const struct address_state *loaded,
     const struct service *old = shared_service_get(address_state_get_translated(loaded));
     const struct service *new = shared_service_get(address_state_get_translated(loading));
 
+    if (new != NULL &&new->switch_number != 0) {
+        return SWEEP_URGENT;
+    }
     if (!loaded->is_held || !loading->is_held || old == NULL || new == NULL) {
         return SWEEP_NONE;
     }

@@ -383,7 +383,8 @@ static bool keeps_flow(void *data, const struct flow *flow)
         return true;
     }
     if (item->shared != NULL && !item->is_held) {
-        return !flow->is_translated || !is_own_address(sweeper, &flow->client);
+        return !flow->is_translated || (!is_own_address(sweeper, &flow->client) &&
+                                        !nat_supersedes_flow(item->shared->service, flow));
     }
     if (nat_diverts_flow(shared_service_get(item->shared), flow)) {
         item->n_diverted += !flow->is_try;
@@ -493,6 +494,11 @@ static void finish_task(struct sweeper *sweeper, struct task *task, const struct
     task->is_urgent = false;
     task->is_taken_over = false;
     task->is_lost = false;
+    if (sweeper->options.job == SWEEPER_CLOSING && sweeper->closed == NULL &&
+        task->shared != NULL && task->shared->service->switch_number != 0) {
+        sweeper->options.on_switched(sweeper->options.data, &task->address,
+                                     task->shared->service->switch_number);
+    }
     for (size_t i = 0; i < task->n_backends && sweeper->closed == NULL; i++) {
         if (task->is_awaited[i] && item->is_busy[i]) {
             task->is_due = true;

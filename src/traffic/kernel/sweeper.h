@@ -6,8 +6,9 @@
  * that have sweepers of their own. They leave the drains to the first.
  *
  * nat_keeps_flow() decides for held and removed services. Of a released one, only the flows of the
- * node's own clients are deleted, whose answers go to another node now. The others may be
- * conntrackd's copies. Both ends of a connection that the holder deletes are reset. */
+ * node's own clients are deleted, whose answers go to another node now, and those of
+ * nat_supersedes_flow(). The others may be conntrackd's copies. Both ends of a connection that the
+ * holder deletes are reset. */
 #ifndef LBSTATE_TRAFFIC_SWEEPER_H
 #define LBSTATE_TRAFFIC_SWEEPER_H
 
@@ -38,6 +39,7 @@ struct sweeper_options {
     void *data;
     void (*on_drained)(void *data, const struct ip *address, int64_t tag, size_t backend);
     void (*on_diverted)(void *data, const struct ip *address, size_t n_flows);
+    void (*on_switched)(void *data, const struct ip *address, uint32_t number);
     enum sweeper_job job;
 };
 

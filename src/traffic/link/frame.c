@@ -60,6 +60,11 @@ enum {
     AT_FAILURE_REPORT_END = 79,
     AT_ROUTER_REPORT_MINUTES = 79,
     AT_ROUTER_REPORT_END = 81,
+
+    AT_CHOICE_TARGET_PORT = 79, /* The listen port and the protocol are those of a report. */
+    AT_CHOICE_TARGET = 81,
+    AT_CHOICE_GENERATION = 97,
+    AT_CHOICE_END = 101,
 };
 
 enum {
@@ -95,6 +100,7 @@ static const uint8_t private_kinds[] = {
     [FRAME_PING] = 1,     [FRAME_CHALLENGE] = 2,      [FRAME_CLAIM] = 3,
     [FRAME_BLOCKED] = 4,  [FRAME_HELLO] = 5,          [FRAME_HELLO_REPLY] = 6,
     [FRAME_HANDOVER] = 7, [FRAME_FAILURE_REPORT] = 8, [FRAME_ROUTER_REPORT] = 9,
+    [FRAME_CHOICE] = 10,
 };
 
 /* The identifier, the sequence number and the data. They never change, so that all echoes of a node
@@ -276,6 +282,22 @@ static bool parse_nd(const uint8_t *data, size_t size, struct frame *frame)
     return parse_nd_options(data, end, frame);
 }
 
+static bool parse_choice(const uint8_t *data, size_t size, struct frame *frame)
+{
+    if (size < AT_CHOICE_END) {
+        return false;
+    }
+    frame->choice = (struct choice){
+        .target = get_ip(data + AT_CHOICE_TARGET, frame->address.family),
+        .target_port = (uint16_t)get_16(data + AT_CHOICE_TARGET_PORT),
+        .listen_port = (uint16_t)get_16(data + AT_REPORT_PORT),
+        .protocol = data[AT_REPORT_PROTOCOL],
+        .generation =
+            get_16(data + AT_CHOICE_GENERATION) << 16 | get_16(data + AT_CHOICE_GENERATION + 2),
+    };
+    return true;
+}
+
 static bool parse_private(const uint8_t *data, size_t size, struct frame *frame)
 {
     const uint8_t *kind;
@@ -318,7 +340,7 @@ static bool parse_private(const uint8_t *data, size_t size, struct frame *frame)
     if (frame->kind == FRAME_ROUTER_REPORT && size >= AT_ROUTER_REPORT_END) {
         frame->minutes = (uint16_t)get_16(data + AT_ROUTER_REPORT_MINUTES);
     }
-    return true;
+    return frame->kind != FRAME_CHOICE || parse_choice(data, size, frame);
 }
 
 bool frame_parse(const uint8_t *data, size_t size, struct frame *ret_frame)
@@ -463,6 +485,18 @@ static size_t write_echo(const struct frame *frame, uint8_t *out)
     return ETH_ZLEN;
 }
 
+static size_t write_choice(const struct choice *choice, uint8_t *out)
+{
+    static_assert(AT_CHOICE_END <= FRAME_SIZE_MAX, "it is the longest frame");
+    put_16(out + AT_REPORT_PORT, choice->listen_port);
+    out[AT_REPORT_PROTOCOL] = choice->protocol;
+    put_16(out + AT_CHOICE_TARGET_PORT, choice->target_port);
+    memcpy(out + AT_CHOICE_TARGET, choice->target.bytes, 16);
+    put_16(out + AT_CHOICE_GENERATION, choice->generation >> 16);
+    put_16(out + AT_CHOICE_GENERATION + 2, choice->generation);
+    return AT_CHOICE_END;
+}
+
 static size_t write_private(const struct frame *frame, uint8_t *out)
 {
     const struct speaker *speaker = &frame->speaker;
@@ -488,6 +522,9 @@ static size_t write_private(const struct frame *frame, uint8_t *out)
     put_64(out + AT_PRIVATE_REVISION, speaker->revision);
     put_64(out + AT_PRIVATE_HISTORY, speaker->history);
     put_64(out + AT_PRIVATE_WHOLE_REVISION, speaker->whole_revision);
+    if (frame->kind == FRAME_CHOICE) {
+        return write_choice(&frame->choice, out);
+    }
     put_16(out + AT_REPORT_PORT, frame->port);
     out[AT_REPORT_PROTOCOL] = frame->protocol;
     put_16(out + AT_ROUTER_REPORT_MINUTES, frame->minutes);

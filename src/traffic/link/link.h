@@ -40,7 +40,7 @@ struct link_options {
 
     /* Another lbtrafficd serves the address of FRAME, which may be any address. With FRAME_BLOCKED
      * that daemon says that it may not serve the address. With FRAME_HANDOVER it says that its
-     * clients fail. The two reports come here, too. The callback may call link_release(). */
+     * clients fail. Reports and choices come here, too. The callback may call link_release(). */
     void (*on_usage)(void *data, const struct frame *frame);
 
     /* Pings were sent, so silences may have grown. */
@@ -194,6 +194,10 @@ void link_send_failure_report(struct link *link, const struct ip *address, int i
 /* Sends a FRAME_ROUTER_REPORT with the address, port and minutes of REPORT. INTERFACE must be Ethernet. */
 void link_send_router_report(struct link *link, const struct interface *interface,
                              const struct frame *report);
+
+/* Sends a FRAME_CHOICE on the interface with INDEX, if that exists and is Ethernet. */
+void link_send_choice(struct link *link, const struct ip *address, int index,
+                      const struct choice *choice);
 
 /* The store confirms this node's addresses until UNTIL_US (monotonic). If they weren't confirmed
  * just before, they are announced again, because a neighbour may remember another holder. */

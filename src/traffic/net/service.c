@@ -125,6 +125,13 @@ struct service_port service_port_in_use(const struct service *service,
     bool has_usable = false;
     size_t n = 0;
 
+    if (port->balance == BALANCE_SINGLE) {
+        struct target *chosen = port->is_switching ? NULL : service_port_find_chosen(port);
+
+        in_use.targets = chosen != NULL ? chosen : port->targets;
+        in_use.n_targets = chosen != NULL;
+        return in_use;
+    }
     if (port->n_targets == 0 || !port->targets[port->n_targets - 1].is_backup) {
         return in_use;
     }

@@ -39,6 +39,7 @@ struct target {
     uint32_t check;   /* For service_check_of(). */
     bool is_backup;
     bool is_diverted; /* The owner of the service sets it (diversion.h). */
+    bool is_chosen;   /* The one target of a port with BALANCE_SINGLE. The same (choices.h). */
     /* 1 to 1000: replaces WEIGHT for least connections and during a slow start; 0: WEIGHT applies.
      * The owner of the service sets it for all targets of a port, or for none. */
     uint16_t adapted_weight;
@@ -56,6 +57,9 @@ struct service_port {
     bool continues;  /* The range of the one before, which leads to other target ports. */
     bool is_first;   /* FIRST is the first port that its port entry names. */
     uint8_t balance; /* An enum balance. */
+    /* With BALANCE_SINGLE, the owner of the service sets these two (choices.h). */
+    bool is_switching;   /* No target is in use, until only the chosen one has flows. */
+    uint32_t generation; /* Of its struct choice. */
     /* Backups come last. Each part is ordered by address and port, so that the record's order is
      * irrelevant. */
     struct target *targets;
@@ -89,6 +93,7 @@ struct service_check {
     bool has_other_role; /* With CHECK_OFFLINE: that is no fault. The owner sets it, too. */
     bool is_too_slow;    /* It is slow and diverted, so operators see it as offline. The same. */
     bool blames_listen;  /* It has its symptom only with the listen address. The same. */
+    bool is_chosen;      /* As a target with this check is. The same. */
 };
 
 /* The addresses of traffic.source_pool. The owner of the service sets the members after N. */
@@ -123,6 +128,7 @@ struct service {
         balances_after_move; /* This node has just given the address up; see vips_balance_after_move(). */
     bool has_default;        /* A forward sends all other packets to DEFAULT_TARGET. */
     struct ip default_target;
+    uint32_t switch_number;      /* Differs for each switch of its ports. 0: none is switching. */
     uint32_t slow_start_s;       /* 0: the record has none. */
     uint32_t affinity_timeout_s; /* The same. With one, HAS_AFFINITY is set, too. */
     uint32_t idle_timeout_s;     /* 0: the record has none. */
@@ -281,9 +287,27 @@ static inline enum target_symptom service_target_symptom(const struct service *s
 }
 
 /* Returns PORT with only the targets that are in use: its backups if it has some and no other target
- * is usable, and else the others. */
+ * is usable, and else the others. With BALANCE_SINGLE that is the chosen target, or none. */
 struct service_port service_port_in_use(const struct service *service,
                                         const struct service_port *port);
+
+/* IN_USE is a result of service_port_in_use() for the port of TARGET. */
+static inline bool service_port_has_target(const struct service_port *in_use,
+                                           const struct target *target)
+{
+    return target >= in_use->targets && target < in_use->targets + in_use->n_targets;
+}
+
+/* NULL: PORT hasn't BALANCE_SINGLE, or no target is chosen. */
+static inline struct target *service_port_find_chosen(const struct service_port *port)
+{
+    for (size_t i = 0; port->balance == BALANCE_SINGLE && i < port->n_targets; i++) {
+        if (port->targets[i].is_chosen) {
+            return &port->targets[i];
+        }
+    }
+    return NULL;
+}
 
 /* Returns how many targets of PORT are in use and usable. */
 size_t service_port_count_usable(const struct service *service, const struct service_port *port);

@@ -64,7 +64,9 @@ static void add_target(struct ondemand_probes *probes, const struct service *ser
                                    .state = target->state,
                                    .is_backup = target->is_backup,
                                    .is_waiting =
-                                       target->is_backup && !service_port_has_backups(port),
+                                       (target->is_backup || port->balance == BALANCE_SINGLE) &&
+                                       !service_port_has_target(port, target),
+                                   .is_single = port->balance == BALANCE_SINGLE,
                                    .is_offline = service_target_has_failed(service, target),
                                    .is_checked = check != NULL};
 

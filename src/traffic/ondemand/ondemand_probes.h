@@ -20,7 +20,8 @@ struct ondemand_probe {
     enum target_state state;
     bool is_offline;
     bool is_backup;
-    bool is_waiting; /* It is a backup, and each of its ports has another usable target. */
+    bool is_waiting; /* Each of its ports uses other targets, because it is a backup, */
+    bool is_single;  /* or because the port has chosen one. */
     bool is_checked;
     bool is_default; /* It gets all ports, so PORT is only an example. */
     /* NULL: the port alone is probed. It is the service's, so it is valid only at the start. */

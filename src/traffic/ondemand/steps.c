@@ -319,7 +319,9 @@ static void write_target(const struct step *step, const struct ondemand_probes *
             probes->is_direct                 ? "at the listen address"
             : probes->source == SOURCE_LISTEN ? "the listen address"
                                               : "the holder's own address",
-            probe->is_waiting ? ", and gets connections when no other backend is usable" : "");
+            !probe->is_waiting ? ""
+            : probe->is_single ? ", and gets no connections while another backend is chosen"
+                               : ", and gets connections when no other backend is usable");
     }
 }
 

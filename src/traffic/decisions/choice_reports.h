@@ -1,0 +1,16 @@
+/* choice_reports.h - the choices of a service in its report of health. Pure functions. */
+#ifndef LBSTATE_TRAFFIC_CHOICE_REPORTS_H
+#define LBSTATE_TRAFFIC_CHOICE_REPORTS_H
+
+#include "base/json_writer.h"
+#include "traffic/decisions/catalog_record.h"
+
+/* Writes the member "choices" of the target of CHECK, if a port has chosen it. */
+void choice_reports_write(const struct service *service, const struct service_check *check,
+                          struct json_writer *w);
+
+/* True: that member differs from that of STORED, which is a target of HEALTH. */
+bool choice_reports_differ(const struct service *service, const struct service_check *check,
+                           const struct stored_health *health, const struct stored_target *stored);
+
+#endif
