@@ -283,8 +283,11 @@ static void on_drained(void *data, const struct ip *address, int64_t tag, size_t
 
 static void open_module(void)
 {
-    struct forwarding_options options = {&fixture.loop, NULL,       on_adopted, on_committed,
-                                         on_refused,    on_drained, NULL,       NULL};
+    struct forwarding_options options = {.loop = &fixture.loop,
+                                         .on_adopted = on_adopted,
+                                         .on_committed = on_committed,
+                                         .on_refused = on_refused,
+                                         .on_drained = on_drained};
     struct error error = ERROR_INIT;
 
     fixture.committed = 0;
@@ -377,7 +380,8 @@ void fixture_serve(const struct service *service)
 void fixture_await_sweep(void)
 {
     struct target target = {.address = lan_address(SERVER_A), .weight = 1, .state = TARGET_DRAIN};
-    struct service_port port = {IPPROTO_TCP, 1, 1, false, false, &target, 1};
+    struct service_port port = {
+        .protocol = IPPROTO_TCP, .first = 1, .last = 1, .targets = &target, .n_targets = 1};
     struct service service = {.address = lan_address(250), .ports = &port, .n_ports = 1};
 
     is_swept = false;

@@ -30,7 +30,11 @@ static int make_service(void **state)
         targets[i] = (struct target){
             .address = {4, {10, 0, 0, i}}, .weight = 1, .backend = i, .interface = 2};
     }
-    port = (struct service_port){IPPROTO_TCP, 80, 80, false, false, targets, N_TARGETS};
+    port = (struct service_port){.protocol = IPPROTO_TCP,
+                                 .first = 80,
+                                 .last = 80,
+                                 .targets = targets,
+                                 .n_targets = N_TARGETS};
     service = (struct service){
         .address = parse("192.0.2.80"), .is_direct = true, .ports = &port, .n_ports = 1};
     return 0;

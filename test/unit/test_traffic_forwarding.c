@@ -25,8 +25,16 @@ static void web_init(struct web *web)
     *web = (struct web){
         .service = {lan_address(LISTEN_ADDRESS), .ports = web->ports, .n_ports = 2,
                     .checks = web->checks, .n_checks = 3},
-        .ports = {{IPPROTO_TCP, 80, 80, false, false, web->targets, 3},
-                  {IPPROTO_UDP, 80, 80, false, false, web->targets, 3}},
+        .ports = {{.protocol = IPPROTO_TCP,
+                   .first = 80,
+                   .last = 80,
+                   .targets = web->targets,
+                   .n_targets = 3},
+                  {.protocol = IPPROTO_UDP,
+                   .first = 80,
+                   .last = 80,
+                   .targets = web->targets,
+                   .n_targets = 3}},
     };
     for (uint32_t i = 0; i < 3; i++) {
         web->targets[i] = (struct target){lan_address(SERVER_A + (int)i),
@@ -171,10 +179,16 @@ static void ranges_and_the_default_target_keep_the_port(void **state)
     web.service.has_default = true;
     web.service.default_target = lan_address(SERVER_C);
     web.targets[0].port = 0;
-    web.ports[0] =
-        (struct service_port){IPPROTO_TCP, 7, SERVER_PORT, false, false, &web.targets[0], 1};
-    web.ports[1] =
-        (struct service_port){IPPROTO_UDP, 10000, 65535, false, false, &web.targets[1], 1};
+    web.ports[0] = (struct service_port){.protocol = IPPROTO_TCP,
+                                         .first = 7,
+                                         .last = SERVER_PORT,
+                                         .targets = &web.targets[0],
+                                         .n_targets = 1};
+    web.ports[1] = (struct service_port){.protocol = IPPROTO_UDP,
+                                         .first = 10000,
+                                         .last = 65535,
+                                         .targets = &web.targets[1],
+                                         .n_targets = 1};
     fixture_serve(&web.service);
     assert_int_equal(try(CLIENTS, 0, SERVER_PORT).target, SERVER_A);
     assert_int_equal(try(CLIENTS, 0, SERVER_PORT + 1).target, SERVER_C);

@@ -31,7 +31,11 @@ static void make_service(size_t n_targets)
         targets[i] = (struct target){address(i), 8080, 1, TARGET_ACTIVE, i, i, .is_backup = false};
         checks[i].status = CHECK_UNKNOWN;
     }
-    ports[0] = (struct service_port){IPPROTO_TCP, 80, 80, false, false, targets, n_targets};
+    ports[0] = (struct service_port){.protocol = IPPROTO_TCP,
+                                     .first = 80,
+                                     .last = 80,
+                                     .targets = targets,
+                                     .n_targets = n_targets};
     service = (struct service){address(5000), .ports = ports, .n_ports = 1, .checks = checks,
                                .n_checks = n_targets};
 }
@@ -184,8 +188,11 @@ static void the_slots_of_a_service_are_limited(void **state)
     make_service(2);
     targets[1].weight = 1000;
     for (size_t i = 0; i < SERVICE_TARGETS_MAX / 2; i++) {
-        many[i] = (struct service_port){
-            IPPROTO_TCP, (uint16_t)(i + 1), (uint16_t)(i + 1), false, false, targets, 2};
+        many[i] = (struct service_port){.protocol = IPPROTO_TCP,
+                                        .first = (uint16_t)(i + 1),
+                                        .last = (uint16_t)(i + 1),
+                                        .targets = targets,
+                                        .n_targets = 2};
     }
     service.ports = many;
     service.n_ports = SERVICE_TARGETS_MAX / 2;
@@ -331,7 +338,8 @@ static void flows_go_on_or_end(void **state)
 
     (void)state;
     make_service(4);
-    ports[1] = (struct service_port){IPPROTO_UDP, 70, 90, false, false, targets, 4};
+    ports[1] = (struct service_port){
+        .protocol = IPPROTO_UDP, .first = 70, .last = 90, .targets = targets, .n_targets = 4};
     service.n_ports = 2;
     targets[1].state = TARGET_DRAIN;
     targets[2].state = TARGET_OFF;
@@ -567,7 +575,8 @@ static void a_host_is_usable_only_with_all_its_ports(void **state)
     assert_int_equal(count(SET_USABLE_HOSTS), 2);
     drained = targets[0];
     drained.state = TARGET_DRAIN;
-    ports[1] = (struct service_port){IPPROTO_TCP, 443, 443, false, false, &drained, 1};
+    ports[1] = (struct service_port){
+        .protocol = IPPROTO_TCP, .first = 443, .last = 443, .targets = &drained, .n_targets = 1};
     service.n_ports = 2;
     assert_int_equal(count(SET_USABLE_HOSTS), 1);
     service.n_ports = 1;
@@ -783,7 +792,8 @@ static void differences_lead_to_the_wanted_state(void **state)
 
     (void)state;
     make_service(6);
-    ports[1] = (struct service_port){IPPROTO_UDP, 53, 53, false, false, targets, 6};
+    ports[1] = (struct service_port){
+        .protocol = IPPROTO_UDP, .first = 53, .last = 53, .targets = targets, .n_targets = 6};
     service.n_ports = 2;
     for (int round = 0; round < 300; round++) {
         struct elements swapped = old;

@@ -127,7 +127,8 @@ static void repeat(struct target_routes *target_routes, uv_loop_t *loop, enum ho
 static void a_service_follows_the_routes(void **state)
 {
     struct target target = {.port = 80, .weight = 1};
-    struct service_port port = {IPPROTO_TCP, 80, 80, false, false, &target, 1};
+    struct service_port port = {
+        .protocol = IPPROTO_TCP, .first = 80, .last = 80, .targets = &target, .n_targets = 1};
     const struct service service = {.ports = &port, .n_ports = 1};
     struct service_routes service_routes = {.on_changed = on_changed};
     struct target_routes *target_routes;
