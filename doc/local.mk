@@ -46,6 +46,7 @@ nobase_dist_doc_DATA = \
 	doc/how-to/troubleshooting.md \
 	doc/how-to/upgrade.md \
 	doc/how-to/web-page.md \
+	doc/reference/affinity.md \
 	doc/reference/api-2.md \
 	doc/reference/api.md \
 	doc/reference/bgp.md \

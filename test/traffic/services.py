@@ -235,13 +235,32 @@ def test_passive_ftp(site):
             f"{recipe('Passive FTP', 1)}")
         return running(host, "vsftpd", 21, "vsftpd", folder / "conf")
 
-    def download(source):
+    def log_in(source, timeout_s=LIMIT_S):
+        with site.client.entered():
+            return ftplib.FTP(address, "anonymous", timeout=timeout_s, source_address=(source, 0))
+
+    def transfer(ftp):
         lines = []
-        with site.client.entered(), ftplib.FTP(address, "anonymous", timeout=ATTEMPT_S,
-                                               source_address=(source, 0)) as ftp:
-            ftp.trust_server_pasv_ipv4_address = True
+        ftp.trust_server_pasv_ipv4_address = True
+        with site.client.entered():
             ftp.retrlines("RETR name", lines.append)
         return "".join(lines)
+
+    def download(source, timeout_s=ATTEMPT_S):
+        with log_in(source, timeout_s) as ftp:
+            return transfer(ftp)
+
+    def check_drain():
+        """One session outlasts the drain of its server, and one the return of that server."""
+        first, *others = [source for source in sources if download(source, LIMIT_S) == "b1"]
+        with log_in(first) as ftp:
+            site.node.lbctl("host", "drain", site.backends[0].ipv4)
+            await_answers(lambda: frozenset(map(download, others)), frozenset({"b2"}), n=1)
+            assert transfer(ftp) == "b1"
+        site.node.lbctl("lb", "backend", "wait", "lan", address, "ftp1")
+        with log_in(first) as ftp:
+            site.node.lbctl("host", "enable", "--wait", site.backends[0].ipv4)
+            assert [transfer(ftp) for _ in range(5)] == ["b2"] * 5
 
     sources = [f"192.0.2.{number}" for number in range(101, 121)]
     site.client.ip(*(f"address add {source}/24 dev eth0" for source in sources))
@@ -249,6 +268,7 @@ def test_passive_ftp(site):
         with start(site.backends[1]) as second:
             address = apply(site, recipe("Passive FTP"))
             await_answers(lambda: frozenset(map(download, sources)), frozenset({"b1", "b2"}), n=1)
+            check_drain()
             with frozen(second.pid):
                 await_answers(lambda: frozenset(map(download, sources)), frozenset({"b1"}), n=1)
         await_answers(lambda: frozenset(map(download, sources)), frozenset({"b1"}), n=1)

@@ -1,6 +1,6 @@
 /* element.h - the sets and maps of the nftables tables, and their elements as values.
  *
- * Each set exists once for each family. The key of every element begins with a listen address, or with
+ * Each set exists once for each family. The key of every element has a listen address, or
  * one of its source pool. So the elements of a service don't depend on other services. */
 #ifndef LBSTATE_TRAFFIC_ELEMENT_H
 #define LBSTATE_TRAFFIC_ELEMENT_H
@@ -45,6 +45,14 @@ enum set_id {
     SET_LONG_DNS,       /* The addresses whose UDP on port 53 keeps the host's timeouts. */
     SET_USABLE_PORTS, /* For reconnects.h: the targets of single TCP ports, with the listen port in SLOT, */
     SET_USABLE_HOSTS, /* and the hosts of ranges and default targets. */
+
+    /* For affinity_rules.h. */
+    SET_AFFINITY_POOLS, /* A pool without its highest byte, to its affinity pool. */
+    SET_AFFINITY_SLOTS, /* A slot of that, to the id of a target. */
+    SET_AFFINITY_TCP,   /* A listen port in SLOT and an id in POOL, to an address and a port. */
+    SET_AFFINITY_UDP,
+    SET_AFFINITY_INTERVALS, /* The same as SET_INTERVALS and an id, to an address. */
+    SET_AFFINITY_TIMEOUTS,  /* The rounded seconds, in SLOT. */
 
     /* The table for direct return has the others. Those that have a namesake above are like it. A
      * target is named by its id, in POOL. */

@@ -83,6 +83,7 @@ struct forwarding {
     bool has_bgp;          /* The same. */
     bool has_barriers;     /* A service has needed one. */
     bool has_source_pools; /* A service has had one. */
+    bool has_affinity;     /* A service has had an affinity timeout. */
     size_t n_floating;     /* Of the noted services. */
     struct mute mute;
     bool needs_mute;
@@ -322,9 +323,9 @@ static void close_sweepers(struct forwarding *forwarding)
 static int open_handles(struct forwarding *forwarding, struct error *error)
 {
     const struct forwarding_options *options = &forwarding->options;
-    struct sweeper_options sweeper = {options->loop,        options->data,
-                                      options->on_drained,  options->on_diverted,
-                                      options->on_switched, SWEEPER_GENERAL};
+    struct sweeper_options sweeper = {
+        options->loop,        options->data,   options->on_drained, options->on_diverted,
+        options->on_switched, SWEEPER_GENERAL, forwarding->loader};
     int result =
         uv_poll_init(options->loop, &forwarding->events, loader_get_event_fd(forwarding->loader));
 
@@ -431,9 +432,11 @@ void forwarding_set(struct forwarding *forwarding, const struct service *service
     if ((service->has_own_target && !forwarding->has_own_targets) ||
         (service->is_bgp && !forwarding->has_bgp) ||
         (service->source_pool.n > 0 && !forwarding->has_source_pools) ||
+        (service->affinity_timeout_s != 0 && !forwarding->has_affinity) ||
         (barriers_are_needed(service) && !forwarding->has_barriers)) {
         forwarding->has_barriers |= barriers_are_needed(service);
         forwarding->has_own_targets |= service->has_own_target;
+        forwarding->has_affinity |= service->affinity_timeout_s != 0;
         forwarding->has_bgp |= service->is_bgp;
         forwarding->has_source_pools |= service->source_pool.n > 0;
         forwarding->needs_rebuild = true;
@@ -790,6 +793,7 @@ static void start_job(struct forwarding *forwarding)
                    .has_mute = forwarding->needs_mute,
                    .has_barriers = forwarding->has_barriers && !forwarding->needs_plain_marks,
                    .has_source_pools = forwarding->has_source_pools,
+                   .has_affinity = forwarding->has_affinity,
                    .timeouts = &job->timeouts},
         .keeps_alive = forwarding->needs_keep_alive && !rebuilds,
         .sets_clamp = forwarding->has_bgp && forwarding->last_number != 0 &&

@@ -1,5 +1,6 @@
 #include "traffic/kernel/nat.h"
 
+#include "traffic/kernel/affinity_groups.h"
 #include "traffic/kernel/slots.h"
 #include "traffic/kernel/source_slots.h"
 #include "traffic/net/diversion.h"
@@ -12,8 +13,6 @@
 #include <sys/param.h>
 
 #define INTERVAL_SIZE 256
-
-#define SPARE_PROTOCOL 0xff /* In a pool. No port has it. */
 
 void nat_add_range(const struct service *service, const struct service_port *port, uint32_t pool,
                    bool is_direct, struct elements *out)
@@ -39,7 +38,7 @@ void nat_add_range(const struct service *service, const struct service_port *por
 static uint32_t make_pool(const struct service *service, unsigned picker, uint8_t protocol,
                           uint16_t port)
 {
-    static_assert(PICKER_LAST < NAT_GUARDED, "a pool has both in one byte");
+    static_assert(PICKER_LAST < NAT_REMEMBERS, "a pool has the picker and the flags in one byte");
     picker += service->allowed.n_subnets > 0 ? NAT_GUARDED : 0;
     return picker << NAT_PICKER_SHIFT | (uint32_t)protocol << 16 | port;
 }
@@ -49,7 +48,8 @@ static uint32_t add_pool(const struct service *service, const struct service_por
                          uint8_t protocol, size_t max_slots, struct elements *out)
 {
     unsigned number = slots_choose_picker(service, port, max_slots);
-    uint32_t pool = make_pool(service, number, protocol, port->first);
+    unsigned flag = affinity_is_remembered(service, port) ? NAT_REMEMBERS : 0;
+    uint32_t pool = make_pool(service, number + flag, protocol, port->first);
     uint8_t set = port->protocol == IPPROTO_TCP ? SET_TCP_TARGETS : SET_UDP_TARGETS;
     uint32_t targets[SLOTS_MAX];
     struct picker picker;
@@ -104,7 +104,7 @@ static void add_spare(const struct service *service, const struct service_port *
         spare.targets[i].is_diverted |=
             service_target_symptom(service, &port->targets[i]) == SYMPTOM_SILENT;
     }
-    spare_pool = add_pool(service, &spare, SPARE_PROTOCOL, max_slots, out);
+    spare_pool = add_pool(service, &spare, NAT_SPARE_PROTOCOL, max_slots, out);
     free(spare.targets);
     memcpy(element.target.bytes, &spare_pool, sizeof spare_pool);
     elements_add(out, &element);
@@ -318,9 +318,19 @@ static void add_floating(const struct service *service, struct elements *out)
     }
 }
 
-void nat_add_elements(const struct service *service, bool is_held, struct elements *out)
+size_t nat_slots_per_target(const struct service *service)
 {
     size_t n_targets = 0;
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        n_targets += service->ports[i].n_targets;
+    }
+    assert(n_targets <= SERVICE_TARGETS_MAX);
+    return (size_t)NAT_SLOTS_MAX / (n_targets == 0 ? 1 : n_targets);
+}
+
+void nat_add_elements(const struct service *service, bool is_held, struct elements *out)
+{
     size_t slots_per_target;
 
     if (service->is_floating) {
@@ -346,11 +356,7 @@ void nat_add_elements(const struct service *service, bool is_held, struct elemen
     if (service->lent_source.family != 0) {
         add_address(service, SET_LENT_SOURCES, &service->lent_source, out);
     }
-    for (size_t i = 0; i < service->n_ports; i++) {
-        n_targets += service->ports[i].n_targets;
-    }
-    assert(n_targets <= SERVICE_TARGETS_MAX);
-    slots_per_target = (size_t)NAT_SLOTS_MAX / (n_targets == 0 ? 1 : n_targets);
+    slots_per_target = nat_slots_per_target(service);
     for (size_t i = 0; i < service->n_ports; i++) {
         const struct service_port in_use = service_port_in_use(service, &service->ports[i]);
 
@@ -363,7 +369,7 @@ void nat_add_elements(const struct service *service, bool is_held, struct elemen
     }
 }
 
-static const struct service_port *find_port(const struct service *service, const struct flow *flow)
+const struct service_port *nat_find_port(const struct service *service, const struct flow *flow)
 {
     size_t low = 0;
     size_t high = service->n_ports;
@@ -384,7 +390,7 @@ static const struct service_port *find_port(const struct service *service, const
     return NULL;
 }
 
-static bool goes_to(const struct flow *flow, const struct target *target)
+bool nat_flow_goes_to(const struct flow *flow, const struct target *target)
 {
     return flow->target_port == (target->port == 0 ? flow->port : target->port) &&
            ip_compare(&flow->target, &target->address) == 0;
@@ -414,12 +420,12 @@ static bool is_superseded(const struct service_port *port, const struct flow *fl
 {
     const struct target *chosen = service_port_find_chosen(port);
 
-    return chosen != NULL ? !goes_to(flow, chosen) : port->is_switching;
+    return chosen != NULL ? !nat_flow_goes_to(flow, chosen) : port->is_switching;
 }
 
 bool nat_supersedes_flow(const struct service *service, const struct flow *flow)
 {
-    const struct service_port *port = find_port(service, flow);
+    const struct service_port *port = nat_find_port(service, flow);
 
     return port != NULL && is_superseded(port, flow);
 }
@@ -435,7 +441,7 @@ static bool port_keeps_flow(const struct service *service, const struct service_
     for (size_t i = 0; i < port->n_targets; i++) {
         const struct target *target = &port->targets[i];
 
-        if (!goes_to(flow, target)) {
+        if (!nat_flow_goes_to(flow, target)) {
             continue;
         }
         if ((!is_connection || service->closes_offline || service->closes_missed) &&
@@ -452,7 +458,7 @@ static bool port_keeps_flow(const struct service *service, const struct service_
         is_draining |= target->state == TARGET_DRAIN;
     }
     for (size_t i = 0; is_draining && flow->is_open && i < port->n_targets; i++) {
-        if (port->targets[i].state == TARGET_DRAIN && goes_to(flow, &port->targets[i])) {
+        if (port->targets[i].state == TARGET_DRAIN && nat_flow_goes_to(flow, &port->targets[i])) {
             busy_backends[port->targets[i].backend] = true;
         }
     }
@@ -485,13 +491,13 @@ static bool has_former_source(const struct service *service, const struct flow *
 bool nat_diverts_flow(const struct service *service, const struct flow *flow)
 {
     const struct service_port *port = service != NULL && flow->is_translated && flow->is_opening
-                                          ? find_port(service, flow)
+                                          ? nat_find_port(service, flow)
                                           : NULL;
 
     for (size_t i = 0; port != NULL && i < port->n_targets; i++) {
         const struct target *target = &port->targets[i];
 
-        if (goes_to(flow, target) &&
+        if (nat_flow_goes_to(flow, target) &&
             (target->is_diverted || diversion_leaves(service, port, target))) {
             return true;
         }
@@ -518,7 +524,7 @@ bool nat_keeps_flow(const struct service *service, const struct flow *flow, bool
         /* The source may be why it has no answer, and a client that goes on sending would keep it. */
         return false;
     }
-    port = service == NULL ? NULL : find_port(service, flow);
+    port = service == NULL ? NULL : nat_find_port(service, flow);
     if (port != NULL) {
         return !is_superseded(port, flow) && port_keeps_flow(service, port, flow, busy_backends);
     }
@@ -531,11 +537,11 @@ bool nat_drains_flow(const struct service *service, const struct flow *flow)
 {
     const struct service_port *port = service != NULL && flow->is_translated && flow->is_open &&
                                               flow->is_assured && flow->protocol == IPPROTO_TCP
-                                          ? find_port(service, flow)
+                                          ? nat_find_port(service, flow)
                                           : NULL;
 
     for (size_t i = 0; port != NULL && i < port->n_targets; i++) {
-        if (port->targets[i].state == TARGET_DRAIN && goes_to(flow, &port->targets[i])) {
+        if (port->targets[i].state == TARGET_DRAIN && nat_flow_goes_to(flow, &port->targets[i])) {
             return true;
         }
     }
@@ -588,7 +594,7 @@ bool nat_loses_target(const struct service *before, const struct service *after)
     for (size_t i = 0; i < before->n_ports && before->ports[i].protocol == IPPROTO_TCP; i++) {
         const struct service_port old_port = service_port_in_use(before, &before->ports[i]);
         const struct flow first = {.protocol = IPPROTO_TCP, .port = old_port.first};
-        const struct service_port *found = find_port(after, &first);
+        const struct service_port *found = nat_find_port(after, &first);
         struct service_port new_port;
 
         if (found == NULL || found->last < old_port.last) {

@@ -20,9 +20,18 @@
  * at the client, so the connections of other services cost nothing more. */
 #define NAT_GUARDED 0x80U
 
+/* The same for a port with an affinity timeout, and the rules of affinity_rules.h. */
+#define NAT_REMEMBERS 0x40U
+
+/* The other bytes of a pool are the protocol and the first listen port. One for repeated SYNs has this. */
+#define NAT_SPARE_PROTOCOL 0xff
+
 /* An allowed subnet is split into those whose prefix length is a multiple of this: at most 16 elements.
  * A client is looked up once for each such length. */
 #define NAT_PREFIX_STEP 4U
+
+/* Returns how many slots a port of SERVICE may have for each target. */
+size_t nat_slots_per_target(const struct service *service);
 
 /* Appends the elements to OUT, unsorted. Check elements_failed(). */
 void nat_add_elements(const struct service *service, bool is_held, struct elements *out);
@@ -66,6 +75,11 @@ struct flow {
     bool is_offloaded; /* To a flowtable, so its packets don't change LEFT_S. */
     bool is_admitted;  /* By nat_admits_own_clients(). Only the sweeper knows that. */
 };
+
+/* Returns the port that has the client's destination, or NULL. */
+const struct service_port *nat_find_port(const struct service *service, const struct flow *flow);
+
+bool nat_flow_goes_to(const struct flow *flow, const struct target *target);
 
 /* True: the client of FLOW waits for a diverted target, or for one that diversion_leaves(). Without the
  * flow, its next SYN draws anew. SERVICE may be NULL. */

@@ -55,6 +55,19 @@ void rule_text_picker(struct buffer *text, const struct rule_family *family, uns
                   family->protocol);
 }
 
+void rule_text_slot(struct buffer *text, const struct rule_family *family, unsigned number)
+{
+    struct picker picker = picker_get(number);
+
+    rule_text_expand(text, family, "$ daddr . meta priority . ");
+    if (picker.is_by_client) {
+        /* Without a seed, each kernel would choose its own. */
+        buffer_printf(text, "jhash %s saddr mod %u seed 1", family->protocol, picker.n_slots);
+    } else {
+        buffer_printf(text, "numgen random mod %u", picker.n_slots);
+    }
+}
+
 void rule_text_dispatch(struct buffer *text, const struct rule_family *family, unsigned flag)
 {
     buffer_append_string(text, "    meta priority & ff00:0 vmap {");

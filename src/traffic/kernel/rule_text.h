@@ -26,7 +26,10 @@ void rule_text_sets(struct buffer *text, const struct rule_family *family, bool 
 /* Names the chain of the picker with NUMBER. */
 void rule_text_picker(struct buffer *text, const struct rule_family *family, unsigned number);
 
-/* Writes the rule that goes to the picker of a pool. FLAG is 0 or NAT_GUARDED. */
+/* Writes the key of the slot that this picker chooses. The priority has the pool. */
+void rule_text_slot(struct buffer *text, const struct rule_family *family, unsigned number);
+
+/* Writes the rule that goes to the picker of a pool. FLAG has those of nat.h. */
 void rule_text_dispatch(struct buffer *text, const struct rule_family *family, unsigned flag);
 
 /* Writes the rules that return from a chain for a client in the set "allowed". */

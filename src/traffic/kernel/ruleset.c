@@ -1,5 +1,6 @@
 #include "traffic/kernel/ruleset.h"
 
+#include "traffic/kernel/affinity_rules.h"
 #include "traffic/kernel/barriers.h"
 #include "traffic/kernel/direct_rules.h"
 #include "traffic/kernel/waiting_targets.h"
@@ -336,8 +337,7 @@ static const char shared_chains[] =
     "    meta nfproto @" RULESET_ALIVE_SET " goto screen\n"
     "}\n";
 
-static void write_lookups(struct buffer *text, const struct rule_family *family,
-                          struct picker picker)
+static void write_lookups(struct buffer *text, const struct rule_family *family, unsigned number)
 {
     /* nft 1.0.6 can't load a map to `th dport` twice, so each protocol has its own. */
     static const char *const lookups[][2] = {
@@ -345,13 +345,8 @@ static void write_lookups(struct buffer *text, const struct rule_family *family,
     const char *ip = family->protocol;
 
     for (size_t i = 0; i < sizeof(lookups) / sizeof(lookups[0]); i++) {
-        buffer_printf(text, "    %sdnat %s to %s daddr . meta priority . ", lookups[i][0], ip, ip);
-        if (picker.is_by_client) {
-            /* Without a seed, each kernel would choose its own. */
-            buffer_printf(text, "jhash %s saddr mod %u seed 1", ip, picker.n_slots);
-        } else {
-            buffer_printf(text, "numgen random mod %u", picker.n_slots);
-        }
+        buffer_printf(text, "    %sdnat %s to ", lookups[i][0], ip);
+        rule_text_slot(text, family, number);
         buffer_printf(text, " map @%s_%s\n", lookups[i][1], ip);
     }
 }
@@ -369,7 +364,7 @@ static void write_picker(struct buffer *text, const struct rule_family *family, 
         rule_text_picker(text, family, picker_find_random(picker.n_slots));
         buffer_append_char(text, '\n');
     }
-    write_lookups(text, family, picker);
+    write_lookups(text, family, number);
     buffer_append_string(text, "}\n");
 }
 
@@ -385,7 +380,18 @@ static void write_admission(struct buffer *text, const struct rule_family *famil
                      "    jump trace_denied_$\n    $ daddr @denied_$\n    accept\n}\n");
 }
 
-static void write_family(struct buffer *text, const struct rule_family *family)
+/* Ends a chain that has found no picker for a pool. */
+static void write_other_pools(struct buffer *text, const struct rule_family *family,
+                              bool has_affinity)
+{
+    if (has_affinity) {
+        buffer_printf(text, "    meta priority & %x:0 != 0:0 goto affinity_%s\n",
+                      NAT_REMEMBERS << (NAT_PICKER_SHIFT - 16), family->protocol);
+    }
+    rule_text_expand(text, family, "    goto count_refused_$\n}\n");
+}
+
+static void write_family(struct buffer *text, const struct rule_family *family, bool has_affinity)
 {
     rule_text_sets(text, family, false);
     for (unsigned number = 1; number <= PICKER_LAST; number++) {
@@ -395,13 +401,14 @@ static void write_family(struct buffer *text, const struct rule_family *family)
     rule_text_expand(text, family, "chain pick_$ {\n    $ daddr @spared_$ jump doubts_repeat_$\n");
     rule_text_dispatch(text, family, 0);
     buffer_printf(text, "    meta priority & %x:0 != 0:0", NAT_GUARDED << (NAT_PICKER_SHIFT - 16));
-    rule_text_expand(text, family, " goto guard_$\n    goto count_refused_$\n}\n");
+    rule_text_expand(text, family, " goto guard_$\n");
+    write_other_pools(text, family, has_affinity);
 
     write_admission(text, family);
     rule_text_expand(text, family,
                      "chain guard_$ {\n    jump admit_$\n    jump trace_admitted_$\n");
     rule_text_dispatch(text, family, NAT_GUARDED);
-    rule_text_expand(text, family, "    goto count_refused_$\n}\n");
+    write_other_pools(text, family, has_affinity);
 
     rule_text_expand(text, family, "chain translate_$ {\n");
     buffer_printf(text, "    %s type echo-request redirect\n", family->icmp);
@@ -431,14 +438,17 @@ static void write_table(struct buffer *text, const struct ruleset *ruleset,
     if (extras.timeouts != NULL) {
         timeouts_write_rules(extras.timeouts, extras.timeout_objects, text);
     }
-    write_family(text, &rule_families[0]);
-    write_family(text, &rule_families[1]);
+    write_family(text, &rule_families[0], extras.has_affinity);
+    write_family(text, &rule_families[1], extras.has_affinity);
     if (extras.has_bgp) {
         too_big_write_rules(text);
     }
     buffer_append_string(text, shared_chains);
     if (extras.has_source_pools) {
         source_slots_write_rules(text);
+    }
+    if (extras.has_affinity) {
+        affinity_rules_write(text);
     }
     transit_write_rules(text);
     waiting_targets_write_rules(text);
@@ -624,6 +634,7 @@ static int check(bool is_direct, const struct timeouts *timeouts, struct error *
                                           .has_mute = true,
                                           .has_barriers = true,
                                           .has_source_pools = true,
+                                          .has_affinity = true,
                                           .timeouts = timeouts};
     struct ruleset *ruleset = NULL;
     int code = ruleset_open(&ruleset, error);

@@ -37,6 +37,7 @@ struct ruleset_extras {
     bool has_mute;         /* Those of mute.h. */
     bool has_barriers;     /* Those of barriers.h. */
     bool has_source_pools; /* Those of source_slots.h. */
+    bool has_affinity;     /* Those of affinity_rules.h. */
 
     const struct timeouts *timeouts; /* Borrowed for a load. NULL: flows get those of the host. */
     const char *timeout_objects;     /* The same. The existing ones, for timeouts_write_rules(). */

@@ -1,6 +1,7 @@
 #include "traffic/kernel/service_elements.h"
 
 #include "rules/idle_timeout.h"
+#include "traffic/kernel/affinity_rules.h"
 #include "traffic/kernel/direct.h"
 #include "traffic/kernel/nat.h"
 #include "traffic/kernel/reconnects.h"
@@ -13,6 +14,7 @@ void service_elements(const struct service *service, bool is_held, struct elemen
         return;
     }
     nat_add_elements(service, is_held, out);
+    affinity_rules_add_elements(service, out);
     if (service->idle_timeout_s != 0) {
         elements_add(out, &(struct element){.address = service->address,
                                             .set = SET_IDLE_TIMEOUTS,

@@ -36,9 +36,9 @@ struct reader {
     void *data;
 };
 
-static void format_name(enum set_id set, int family, char out[SET_NAME_SIZE])
+static void format_name(const char *set, int family, char out[SET_NAME_SIZE])
 {
-    snprintf(out, SET_NAME_SIZE, "%s_%s", set_layouts[set].name, family == 4 ? "ip" : "ip6");
+    snprintf(out, SET_NAME_SIZE, "%s_%s", set, family == 4 ? "ip" : "ip6");
 }
 
 static uint8_t get_table_family(enum set_id set)
@@ -156,12 +156,12 @@ static void batch_begin_message(struct batch *batch, unsigned type, uint8_t fami
     batch->list = mnl_attr_nest_start(batch->message, NFTA_SET_ELEM_LIST_ELEMENTS);
 }
 
-static void put_packed(struct nlmsghdr *message, uint16_t type, const struct packed *packed)
+static void put_data(struct nlmsghdr *message, uint16_t type, const uint8_t *bytes, size_t size)
 {
-    if (packed->size > 0) {
+    if (size > 0) {
         struct nlattr *nest = mnl_attr_nest_start(message, type);
 
-        mnl_attr_put(message, NFTA_DATA_VALUE, packed->size, packed->bytes);
+        mnl_attr_put(message, NFTA_DATA_VALUE, size, bytes);
         mnl_attr_nest_end(message, nest);
     }
 }
@@ -171,8 +171,8 @@ static void batch_put_element(struct batch *batch, struct packed key, struct pac
     if (batch->message != NULL) {
         struct nlattr *nest = mnl_attr_nest_start(batch->message, NFTA_LIST_ELEM);
 
-        put_packed(batch->message, NFTA_SET_ELEM_KEY, &key);
-        put_packed(batch->message, NFTA_SET_ELEM_DATA, &value);
+        put_data(batch->message, NFTA_SET_ELEM_KEY, key.bytes, key.size);
+        put_data(batch->message, NFTA_SET_ELEM_DATA, value.bytes, value.size);
         mnl_attr_nest_end(batch->message, nest);
     }
 }
@@ -192,7 +192,7 @@ static void batch_put_set(struct batch *batch, unsigned type, enum set_id set, i
         }
         if (batch->message == NULL ||
             batch->message->nlmsg_len > MESSAGE_SIZE_MAX - ELEMENT_SIZE_MAX) {
-            format_name(set, family, name);
+            format_name(layout->name, family, name);
             batch_begin_message(batch, type, get_table_family(set), name);
         }
         batch_put_element(batch, pack(*element, layout->key),
@@ -440,7 +440,7 @@ int sets_read(struct mnl_socket *socket, enum set_id set,
         struct reader reader = {set, family, on_element, data};
         char name[SET_NAME_SIZE];
 
-        format_name(set, family, name);
+        format_name(set_layouts[set].name, family, name);
         code = dump(socket, get_table_family(set), name, read_message, &reader, error);
     }
     return code;
@@ -490,11 +490,67 @@ int sets_read_raw(struct mnl_socket *socket, bool is_direct, const char *name,
         struct raw_reader reader = {family, on_element, data};
         char full_name[SET_NAME_SIZE];
 
-        snprintf(full_name, sizeof full_name, "%s_%s", name, family == 4 ? "ip" : "ip6");
+        format_name(name, family, full_name);
         code = dump(socket, is_direct ? NFPROTO_NETDEV : NFPROTO_INET, full_name, read_raw_message,
                     &reader, error);
     }
     return code;
+}
+
+static void put_raw_element(struct nlmsghdr *message, const struct raw_element *element,
+                            bool is_added)
+{
+    struct nlattr *nest = mnl_attr_nest_start(message, NFTA_LIST_ELEM);
+
+    put_data(message, NFTA_SET_ELEM_KEY, element->key, element->key_size);
+    if (is_added) {
+        put_data(message, NFTA_SET_ELEM_DATA, element->value, element->value_size);
+    }
+    if (is_added && element->left_ms != 0) {
+        mnl_attr_put_u64(message, NFTA_SET_ELEM_EXPIRATION, htobe64(element->left_ms));
+    }
+    mnl_attr_nest_end(message, nest);
+}
+
+static void batch_put_raw(struct batch *batch, unsigned type, const char *name,
+                          const struct raw_element *elements, size_t n)
+{
+    char full_name[SET_NAME_SIZE];
+
+    for (size_t i = 0; i < n; i++) {
+        if (i == 0 || elements[i].family != elements[i - 1].family ||
+            batch->message->nlmsg_len > MESSAGE_SIZE_MAX - ELEMENT_SIZE_MAX) {
+            format_name(name, elements[i].family, full_name);
+            batch_begin_message(batch, type, NFPROTO_INET, full_name);
+        }
+        if (batch->message == NULL) {
+            return;
+        }
+        put_raw_element(batch->message, &elements[i], type == NFT_MSG_NEWSETELEM);
+    }
+}
+
+/* The steps are those of sets_renew(). */
+struct buffer sets_make_raw_batch(const char *name, enum raw_change change,
+                                  const struct raw_element *elements, size_t n)
+{
+    struct batch batch = {0};
+    char full_name[SET_NAME_SIZE];
+
+    batch_put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
+    for (int family = 4; family <= 6 && change == RAW_REFILL; family += 2) {
+        format_name(name, family, full_name);
+        batch_refill(&batch, NFPROTO_INET, full_name, NULL, 0);
+    }
+    batch_put_raw(&batch, NFT_MSG_NEWSETELEM, name, elements, n);
+    if (change == RAW_DELETE || change == RAW_RENEW) {
+        batch_put_raw(&batch, NFT_MSG_DELSETELEM, name, elements, n);
+    }
+    if (change == RAW_RENEW) {
+        batch_put_raw(&batch, NFT_MSG_NEWSETELEM, name, elements, n);
+    }
+    batch_put_mark(&batch, NFNL_MSG_BATCH_END);
+    return batch.buffer;
 }
 
 static void collect(void *data, const struct element *element, uint64_t n_packets)

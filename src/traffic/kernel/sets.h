@@ -54,6 +54,18 @@ MUST_CHECK int sets_read_raw(struct mnl_socket *socket, bool is_direct, const ch
                              void (*on_element)(void *data, const struct raw_element *element),
                              void *data, struct error *error);
 
+enum raw_change {
+    RAW_ADD,
+    RAW_DELETE, /* These two also work for an element that has just expired. */
+    RAW_RENEW,
+    RAW_REFILL, /* Deletes all other elements, in both families. */
+};
+
+/* Returns a transaction for loader_send() that changes such a set of the table inet; the caller closes it. It
+ * fails if an element has another value. A LEFT_MS of 0 stands for the set's timeout. Pure. */
+struct buffer sets_make_raw_batch(const char *name, enum raw_change change,
+                                  const struct raw_element *elements, size_t n);
+
 /* Adds the elements of SET to OUT, unsorted. */
 MUST_CHECK int sets_collect(struct mnl_socket *socket, enum set_id set, struct elements *out,
                             struct error *error);

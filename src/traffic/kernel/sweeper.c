@@ -3,6 +3,8 @@
 #include "base/clock.h"
 #include "base/hash_table.h"
 #include "base/log.h"
+#include "traffic/kernel/affinity_rules.h"
+#include "traffic/kernel/affinity_table.h"
 #include "traffic/kernel/drain_probes.h"
 #include "traffic/kernel/flows.h"
 #include "traffic/kernel/resets.h"
@@ -41,7 +43,7 @@
 #define NEVER_MS UINT64_MAX
 
 /* What is to be done for an address. It stays while its service has backends that aren't active, to
- * remember which of them were reported. */
+ * remember which of them were reported, and while the address has affinity entries. */
 struct task {
     struct hash_entry entry;
     struct ip address;
@@ -53,6 +55,7 @@ struct task {
     bool is_taken_over;
     bool is_lost;
     bool is_paused;
+    bool has_entries;           /* In the affinity table, maybe. */
     struct drain_probes probes; /* While the task is in a sweep, the thread owns them. */
     size_t n_backends;
     bool *is_awaited;  /* For each backend: it isn't active, and hasn't been reported. */
@@ -79,6 +82,7 @@ struct sweeper {
     uint64_t rested_ms; /* The loop's time before which no sweep starts. */
     uint64_t news_ms;  /* The latest start for the tasks that have become due since the last one. */
     uint64_t later_ms; /* The time of the next sweep for SWEEP_LATER, or of the last one. */
+    uint64_t affinity_ms; /* The time of the next sweep of the affinity table. */
     bool has_failed;
 
     /* The running sweep. The thread owns these, except for the flags in the items. */
@@ -88,6 +92,8 @@ struct sweeper {
     struct item *items; /* Ordered by address. */
     size_t n_items;
     struct ifaddrs *own_addresses;
+    bool has_affinity; /* The items include all addresses with entries. */
+    struct affinity_sweep affinity;
     uint32_t probe_period_s;
     uint64_t cost_ms;    /* Its CPU time. */
     struct buffer ended; /* Of struct flow: connections that were deleted, or are probed. */
@@ -109,6 +115,7 @@ int sweeper_open(const struct sweeper_options *options, struct sweeper **ret_swe
     }
     sweeper->options = *options;
     sweeper->news_ms = NEVER_MS;
+    sweeper->affinity_ms = NEVER_MS;
     uv_timer_init(options->loop, &sweeper->timer);
     sweeper->timer.data = sweeper;
     sweeper->work.data = sweeper;
@@ -239,15 +246,21 @@ static bool *new_awaited(const struct task *task, const struct shared_service *s
     return is_awaited;
 }
 
+static bool makes_entries(const struct shared_service *shared, bool is_held)
+{
+    return is_held && shared->service->affinity_timeout_s != 0;
+}
+
 int sweeper_resume(struct sweeper *sweeper, const struct ip *address, struct shared_service *shared,
                    bool is_held, enum sweep_need need, struct error *error)
 {
     struct task *task = find_task(sweeper, address);
     const enum sweeper_job job = sweeper->options.job;
     size_t n_backends = is_held && job == SWEEPER_GENERAL ? nat_count_backends(shared->service) : 0;
+    const bool has_entries = job == SWEEPER_GENERAL && makes_entries(shared, is_held);
     bool *is_awaited;
 
-    if (task == NULL && need == SWEEP_NONE && n_backends == 0) {
+    if (task == NULL && need == SWEEP_NONE && n_backends == 0 && !has_entries) {
         return ERROR_NONE;
     }
     is_awaited = new_awaited(task, shared, n_backends);
@@ -272,6 +285,7 @@ int sweeper_resume(struct sweeper *sweeper, const struct ip *address, struct sha
     task->repeats = is_held && job == SWEEPER_UNANSWERED && diversion_leaves_any(shared->service);
     task->is_urgent |= need == SWEEP_URGENT || n_backends > 0;
     task->is_paused = false;
+    task->has_entries |= has_entries;
     task->n_backends = n_backends;
     task->is_awaited = is_awaited;
     /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the table has the task. */
@@ -327,7 +341,13 @@ static bool service_keeps_flow(struct sweeper *sweeper, const struct item *item,
     }
     flow.is_admitted =
         service != NULL && nat_admits_own_clients(service) && is_own_address(sweeper, &flow.client);
-    return nat_keeps_flow(service, &flow, item->is_busy);
+    if (!nat_keeps_flow(service, &flow, item->is_busy)) {
+        return false;
+    }
+    if (sweeper->has_affinity) {
+        affinity_sweep_add_flow(&sweeper->affinity, (size_t)(item - sweeper->items), &flow);
+    }
+    return true;
 }
 
 /* True: the answers to the source of FLOW don't come here, so the client would hang. That address has
@@ -468,6 +488,33 @@ static int sweep_addresses(struct sweeper *sweeper)
     return code;
 }
 
+/* Runs in the thread. The entries are read first, so that the flow which has made one is seen, too. */
+static int sweep_with_affinity(struct sweeper *sweeper)
+{
+    struct affinity_sweep *sweep = &sweeper->affinity;
+    struct error *error = &sweeper->error;
+    int code;
+
+    *sweep = (struct affinity_sweep){.table_size = AFFINITY_TABLE_SIZE};
+    for (size_t i = 0; i < sweeper->n_items; i++) {
+        const struct item *item = &sweeper->items[i];
+
+        affinity_sweep_add_address(sweep, &item->address,
+                                   item->is_held ? item->shared->service : NULL, item->is_busy);
+    }
+    code = affinity_table_read(sweep, error);
+    code = code != ERROR_NONE ? code : sweep_addresses(sweeper);
+    for (size_t i = 0; i < sweeper->n_items; i++) {
+        if (atomic_load(&sweeper->items[i].is_outdated)) {
+            affinity_sweep_skip(sweep, i);
+        }
+    }
+    code = code != ERROR_NONE ? code : affinity_sweep_decide(sweep, error);
+    code = code != ERROR_NONE ? code : affinity_table_write(sweep, sweeper->options.loader, error);
+    affinity_sweep_close(sweep);
+    return code;
+}
+
 static void run_sweep(uv_work_t *work)
 {
     struct sweeper *sweeper = work->data;
@@ -478,8 +525,11 @@ static void run_sweep(uv_work_t *work)
         error_errno(&sweeper->error, ERROR_IO, errno, "Can't list the addresses of this machine");
         return;
     }
-    code = sweeper->options.job == SWEEPER_UNANSWERED ? sweep_unanswered(sweeper)
-                                                      : sweep_addresses(sweeper);
+    if (sweeper->options.job == SWEEPER_UNANSWERED) {
+        code = sweep_unanswered(sweeper);
+    } else {
+        code = sweeper->has_affinity ? sweep_with_affinity(sweeper) : sweep_addresses(sweeper);
+    }
     if (code != ERROR_NONE) {
         error_prefix(&sweeper->error, "Connection tracking: ");
     }
@@ -508,7 +558,12 @@ static void finish_task(struct sweeper *sweeper, struct task *task, const struct
                                         i);
         }
     }
-    if (task->n_backends == 0 && !task->repeats) {
+    task->has_entries = task->has_entries && makes_entries(task->shared, task->is_held);
+    if (task->has_entries) {
+        sweeper->affinity_ms =
+            MIN(sweeper->affinity_ms,
+                sweeper->start_ms + affinity_sweep_period_ms(task->shared->service));
+    } else if (task->n_backends == 0 && !task->repeats) {
         remove_task(sweeper, task);
     }
 }
@@ -594,17 +649,38 @@ static bool make_items(struct sweeper *sweeper)
     return sweeper->items != NULL;
 }
 
+/* The addresses share the affinity table, so all are due if one is. */
+static void plan_affinity(struct sweeper *sweeper)
+{
+    struct task *task = NULL;
+
+    sweeper->has_affinity = uv_now(sweeper->options.loop) >= sweeper->affinity_ms;
+    while ((task = next_task(sweeper, task)) != NULL) {
+        sweeper->has_affinity |= task->has_entries && task->is_due && !task->is_paused;
+    }
+    if (sweeper->has_affinity) {
+        sweeper->affinity_ms = NEVER_MS;
+        while ((task = next_task(sweeper, task)) != NULL) {
+            task->is_due |= task->has_entries;
+        }
+    }
+}
+
 static void start_sweep(uv_timer_t *timer)
 {
     struct sweeper *sweeper = timer->data;
-    bool is_complete = make_items(sweeper);
+    bool is_complete;
 
+    plan_affinity(sweeper);
+    is_complete = make_items(sweeper);
     sweeper->news_ms = NEVER_MS;
     if (sweeper->n_items == 0) {
         free(sweeper->items);
         sweeper->items = NULL;
         if (!is_complete) {
             schedule(sweeper, REPEAT_MS);
+        } else if (sweeper->affinity_ms != NEVER_MS) {
+            schedule(sweeper, sweeper->affinity_ms - uv_now(sweeper->options.loop));
         }
         return;
     }

@@ -8,7 +8,9 @@
  * nat_keeps_flow() decides for held and removed services. Of a released one, only the flows of the
  * node's own clients are deleted, whose answers go to another node now, and those of
  * nat_supersedes_flow(). The others may be conntrackd's copies. Both ends of a connection that the
- * holder deletes are reset. */
+ * holder deletes are reset.
+ *
+ * The general sweeper also maintains the affinity table (affinity_sweep.h), regularly. */
 #ifndef LBSTATE_TRAFFIC_SWEEPER_H
 #define LBSTATE_TRAFFIC_SWEEPER_H
 
@@ -16,6 +18,7 @@
 
 #include <uv.h>
 
+struct loader;
 struct sweeper;
 
 enum sweep_need {
@@ -41,6 +44,7 @@ struct sweeper_options {
     void (*on_diverted)(void *data, const struct ip *address, size_t n_flows);
     void (*on_switched)(void *data, const struct ip *address, uint32_t number);
     enum sweeper_job job;
+    struct loader *loader; /* Borrowed until the sweeper has closed. */
 };
 
 /* ERROR_NO_MEMORY. */

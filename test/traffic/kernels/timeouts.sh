@@ -53,11 +53,35 @@ disable() {
     await has_no_flow "$3"
 }
 
+# remember ADDRESS B1 B2: the client stays with each backend in turn, whichever the hash prefers.
+remember() {
+    address=$1
+    say "an affinity timeout at $address"
+    lbctl -q lb create lan "$address" --port tcp:80 --backend "$2" traffic.affinity_timeout=5
+    await reaches b1
+    open_connection
+    check_connection b1
+    lbctl -q lb backend add lan "$address" b2 "$3" --port tcp:80
+    lbctl -q lb backend drain lan "$address" "$2"
+    sleep 7
+    reaches b1 || fail "the open connection hasn't kept the client"
+    lbctl -q lb set lan "$address" traffic.affinity_timeout=600
+    lbctl -q lb backend disable lan "$address" "$2"
+    await reaches b2
+    lbctl -q lb backend enable lan "$address" "$2"
+    reaches b2 || fail "the client has returned"
+    lbctl -q lb backend drain lan "$address" b2
+    lbctl lb backend wait lan "$address" b2 --timeout 30
+    reaches b1 || fail "the drained backend has kept the client"
+}
+
 set_up
 try 2001:db8::101 2001:db8::31 ipv6
 try 192.0.2.129 192.0.2.31 ipv4
 disable 2001:db8::101 2001:db8::31 "^ipv6 .* ESTABLISHED .* dport=80 "
 disable 192.0.2.129 192.0.2.31 "ESTABLISHED .* dst=192.0.2.129 "
+remember 2001:db8::102 2001:db8::31 2001:db8::32
+remember 192.0.2.132 192.0.2.31 192.0.2.32
 
 say "an idle timeout"
 address=192.0.2.130
