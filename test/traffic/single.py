@@ -9,7 +9,8 @@ import pytest
 from fixture import CHECKED, FAMILIES, await_text, backend, dropping, running_site
 from holders import await_cluster, await_only, await_recorded, events, gather, translates
 from lab import wait_for
-from peers import TCP, UDP, Server, ask, connect, exchange, outcome, start_thread
+from peers import (TCP, UDP, Connections, Server, ask, await_outcomes, connect, exchange, outcome,
+                   start_thread)
 
 CHECK_PORT = 9200
 SINGLE = {**CHECKED, "traffic.balance": "single", "healthcheck.type": "tcp",
@@ -165,6 +166,39 @@ def test_connections_end_before_the_next_target_gets_any(site, checks):
             edit.join()
 
 
+def test_key_is_set_and_unset_with_default_checks(site):
+    def scenario():
+        site.node.lbctl("lb", "set", "lan", address, "traffic.balance=random")
+        site.await_backends(address, *site.backends)
+        with Connections(site.client, [address], 80, 30) as connections:
+            site.node.lbctl("lb", "set", "lan", address, "traffic.balance=single")
+            site.await_backends(address, site.backends[0])
+            assert [outcome(exchange, client) for client in connections.clients] == [
+                "b1" if answer.backend == "b1" else "reset" for answer in connections.answers]
+
+    address = site.create(site.backends,
+                          config={"healthcheck": "true", "traffic.balance": "single"})
+    await_target(site.client, address, site.backends[0])
+    site.unless_moved(scenario)
+
+
+def test_connections_stay_without_a_successor(site, checks):
+    def scenario():
+        await_target(site.client, address, b1)
+        with connect(site.client, address, 80) as client:
+            checks.fail(b1)
+            await_outcomes(site.client, address, 80, {"refused"})
+            checks.repair(b1)
+            await_target(site.client, address, b1)
+            assert exchange(client).backend == "b1"
+
+    b1, b2, _ = site.backends
+    checks.fail(b2)
+    address = site.create([b1, b2], config=SINGLE)
+    await_target(site.client, address, b1)
+    site.unless_moved(scenario)
+
+
 def test_former_holder_ends_its_flows(site, checks):
     def has_flow():
         return f"sport={client.getsockname()[1]} dport=80 " in old.run(
@@ -283,7 +317,8 @@ def test_holder_without_backends_chooses_no_other_target(site, checks):
 
 def test_split_link_ends_with_the_target_of_the_winner(site, checks):
     b1, b2, _ = site.backends
-    address = site.create([b1, b2], config={**SINGLE, "healthcheck.timeout": "2"})
+    address = site.create([b1, b2], config={
+        **SINGLE, "healthcheck.timeout": "2", "traffic.source": "node"})
     await_target(site.client, address, b1)
     holder, other = gather(site, [address])
     side = f"{{ {other.port}, {b2.port} }}"
