@@ -73,7 +73,8 @@ nobase_dist_doc_DATA = \
 	doc/reference/real-clients.md \
 	doc/reference/releases.md \
 	doc/reference/rights.md \
-	doc/reference/self-test.md doc/reference/single-target.md \
+	doc/reference/self-test.md \
+	doc/reference/single-target.md \
 	doc/reference/status.md \
 	doc/reference/timeouts.md \
 	doc/reference/watch.md \

@@ -199,6 +199,20 @@ def test_connections_stay_without_a_successor(site, checks):
     site.unless_moved(scenario)
 
 
+def test_successor_must_pass_a_new_probe(site, checks):
+    b1, b2, b3 = site.backends
+    address = site.create(site.backends, config={**SINGLE, "healthcheck.interval": "600"})
+    await_stored(site, address, b1)
+    checks.fail(b2)
+    site.set_backends(address, backend(b1, state="drain"), backend(b2), backend(b3))
+    await_target(site.client, address, b3, former=b1)
+
+
+def test_affinity_keeps_no_client_with_the_former_target(site, checks):
+    address = serve_second(site, checks, **{"traffic.affinity_timeout": "600"})
+    await_target(site.client, address, site.backends[1])
+
+
 def test_former_holder_ends_its_flows(site, checks):
     def has_flow():
         return f"sport={client.getsockname()[1]} dport=80 " in old.run(
