@@ -1,5 +1,6 @@
 /* The requests of health checks, and the decisions on responses. */
 #include "test/lib/cmocka_all.h"
+#include "traffic/checks/error_reply.h"
 #include "traffic/checks/exchange.h"
 
 #define BYTES(TEXT) TEXT, sizeof(TEXT) - 1
@@ -204,6 +205,13 @@ static void only_an_answer_can_tell_a_role(void **state)
     } cases[] = {
         {CHECK_TCP, CAUSE_ANSWER, "role:slave"},
         {CHECK_TCP, CAUSE_CLOSED, ""},
+        {CHECK_TCP, CAUSE_ERROR, "-ERR max number of clients reached\r\n"},
+        {CHECK_TCP, CAUSE_ERROR, "+OK\r\n-NOPERM no INFO\r\n+OK\r\n"},
+        {CHECK_TCP, CAUSE_ERROR, "421 Too many users\r\n"},
+        {CHECK_TCP, CAUSE_ANSWER, "-ERR no password is set\r\n$10\r\nrole:slave\r\n"},
+        {CHECK_TCP, CAUSE_ANSWER, "-READONLY replica\r\n+OK\r\n"},
+        {CHECK_TCP, CAUSE_ANSWER, "+OK\r\n"},
+        {CHECK_TCP, CAUSE_ANSWER, "-1"},
         {CHECK_HTTP, CAUSE_ANSWER, "HTTP/1.1 503 No\r\n"},
         {CHECK_HTTP, CAUSE_ANSWER, "HTTP/1.1 200 OK\r\n\r\nslave"},
         {CHECK_HTTP, CAUSE_ANSWER, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"},
@@ -224,6 +232,19 @@ static void only_an_answer_can_tell_a_role(void **state)
     }
 }
 
+static void knows_full_databases(void **state)
+{
+    static const char mysql[] = "\x17\0\0\0\xff\x10\x04Too many connections";
+    static const char blocked[] = "\x12\0\0\0\xff\x69\x04Host is blocked";
+    static const char postgresql[] = "E\0\0\0\x13SFATAL\0C53300\0";
+
+    (void)state;
+    assert_true(error_reply_is_known(mysql, sizeof mysql - 1));
+    assert_false(error_reply_is_known(mysql, 6));
+    assert_false(error_reply_is_known(blocked, sizeof blocked - 1));
+    assert_true(error_reply_is_known(postgresql, sizeof postgresql));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -237,6 +258,7 @@ int main(void)
         cmocka_unit_test(only_an_unfinished_page_gets_more_time),
         cmocka_unit_test(dns_responses),
         cmocka_unit_test(only_an_answer_can_tell_a_role),
+        cmocka_unit_test(knows_full_databases),
     };
 
     return cmocka_run_group_tests_name("traffic exchange", tests, NULL, NULL);

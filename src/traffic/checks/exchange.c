@@ -1,5 +1,7 @@
 #include "traffic/checks/exchange.h"
 
+#include "traffic/checks/error_reply.h"
+
 #include <llhttp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -180,6 +182,20 @@ static struct probe_result search(const struct exchange *exchange, const char *d
     }
     return miss(size > 0 ? CAUSE_ANSWER : CAUSE_CLOSED, quote(bytes, n, expected, sizeof expected),
                 data, size, end);
+}
+
+static struct probe_result judge_bytes(const struct exchange *exchange, const char *data,
+                                       size_t size, const char *end)
+{
+    struct probe_result result = search(exchange, data, size, end);
+
+    if (result.decision == PROBE_FAILED && !exchange->is_datagram &&
+        error_reply_is_known(data, size)) {
+        /* END differs between probes, and each new reason is a write to the store. */
+        result = exchange_refuse("Error reply", data, size);
+        result.cause = CAUSE_ERROR;
+    }
+    return result;
 }
 
 static int on_body(llhttp_t *parser, const char *data, size_t size)
@@ -375,6 +391,6 @@ struct probe_result exchange_judge(const struct exchange *exchange, const char *
     case CHECK_DNS:
         return judge_dns(exchange, data, size, end);
     default:
-        return search(exchange, data, size, end);
+        return judge_bytes(exchange, data, size, end);
     }
 }

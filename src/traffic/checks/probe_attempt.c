@@ -123,12 +123,13 @@ static enum probe_cause explain(const struct probe_attempt *attempt)
     return attempt->explains && has_detour(attempt->subject) ? CAUSE_DETOUR : CAUSE_NONE;
 }
 
-/* An answer that tells another role is no fault. */
+/* An answer that tells another role is no fault. A full server may admit the control by chance. */
 static bool lacks_explanation(const struct probe_attempt *attempt)
 {
     const struct probe_result *result = &attempt->result;
 
     return result->decision == PROBE_FAILED && !probe_cause_has_advice(result->cause) &&
+           result->cause != CAUSE_ERROR &&
            !probe_cause_is_role(result->cause, attempt->subject->key.settings);
 }
 

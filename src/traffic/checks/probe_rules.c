@@ -31,6 +31,7 @@ static const struct {
     [CAUSE_TLS] = {"tls", ""},
     [CAUSE_PROTOCOL] = {"protocol", ""},
     [CAUSE_ANSWER] = {"answer", ""},
+    [CAUSE_ERROR] = {"error", ""},
     [CAUSE_SLOW] = {"slow", ""},
     [CAUSE_DETOUR] = {"detour", DETOUR_ADVICE},
     [CAUSE_LINK] = {"no_link", "; direct return passes no router: move the backend, or set "

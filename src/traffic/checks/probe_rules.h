@@ -39,6 +39,7 @@ enum probe_cause {
     CAUSE_TLS,
     CAUSE_PROTOCOL, /* What it sends isn't of the check's type. */
     CAUSE_ANSWER,   /* It answers, but not as expected. */
+    CAUSE_ERROR,    /* It answers with an error (error_reply.h). */
     CAUSE_SLOW,     /* It is taken out for missing the default timeout. */
 
     /* From here on, each ends the reason with advice. */

@@ -43,6 +43,7 @@ static void set_reason(struct health *health, size_t index, struct probe_reason 
     struct health_target *target = &health->targets[index];
 
     target->cause = (uint8_t)reason.cause;
+    check->has_error = check->status == CHECK_OFFLINE && reason.cause == CAUSE_ERROR;
     check->has_other_role =
         check->status == CHECK_OFFLINE &&
         probe_cause_is_role(reason.cause, &health->service->settings[check->settings]);
@@ -152,6 +153,7 @@ void health_free(struct health *health)
             free(health->targets[i].reason);
             health->service->checks[i].status = CHECK_UNKNOWN;
             health->service->checks[i].has_other_role = false;
+            health->service->checks[i].has_error = false;
             health->service->checks[i].is_too_slow = false;
         }
         service_release(health->service);
@@ -192,6 +194,7 @@ bool health_follow_store(struct health *health, const struct catalog_record *rec
         has_changed |= service->checks[i].status != health->targets[i].stored;
         service->checks[i].status = health->targets[i].stored;
         service->checks[i].has_other_role = false;
+        service->checks[i].has_error = false;
         health->targets[i].is_slow = false;
     }
     for (size_t i = 0; record->health != NULL && i < record->health->n_targets; i++) {
@@ -297,12 +300,16 @@ static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
     struct health *health = subscriber->data;
     struct health_target *target = (struct health_target *)subscriber;
     const struct service_check *check = &health->service->checks[target - health->targets];
+    const bool had_error = check->has_error;
 
     if (check->status == CHECK_OFFLINE && target->bar == CAUSE_NONE &&
         (subscriber->outcome == PROBE_DOWN || subscriber->outcome == PROBE_NO_WAY_BACK) &&
         subscriber->cause != CAUSE_NONE &&
         (subscriber->cause != target->cause || strcmp(reason, get_reason(target)) != 0)) {
         set_status(health, target, CHECK_OFFLINE, (struct probe_reason){subscriber->cause, reason});
+    }
+    if (check->has_error != had_error) {
+        health->on_changed(health->data);
     }
     if (target->is_slow != subscriber->is_slow &&
         (subscriber->is_slow || subscriber->outcome != PROBE_UNKNOWN)) {

@@ -28,7 +28,7 @@ struct port_state {
     size_t n_stored_down; /* Offline in the store, and not online here. */
     size_t n_stored_up;   /* Not offline in the store. */
     size_t n_failing;     /* Cut, or down with a last probe of this holder that has failed. */
-    size_t n_other_role;  /* These count as down and failing, too. */
+    size_t n_answering;   /* With another role or an error. These count as down and failing, too. */
     size_t n_usable;      /* Not offline. */
     size_t n_passing;     /* Usable, with a last probe of this holder that has passed. */
     size_t n_reached;     /* By the standby probe. */
@@ -88,7 +88,8 @@ static void add_checked(struct port_state *state, const struct reach *reach,
     is_cut = state->n_cut > n_cut;
     state->n_usable += !is_offline;
     state->n_passing += !is_offline && (outcome == PROBE_ANSWERED || outcome == PROBE_SILENT);
-    state->n_other_role += !is_cut && service_target_has_other_role(health->service, target);
+    state->n_answering += !is_cut && (service_target_has_other_role(health->service, target) ||
+                                      service_target_has_error(health->service, target));
     state->n_down += fails_here && !lacks_way_back;
     state->n_holder_down += fails_holder && !lacks_way_back;
     state->n_stored_down += health_is_stored_offline(health, target->check) && !lacks_way_back &&
@@ -112,8 +113,8 @@ static void note(struct port_state *first, const struct port_state *state, bool 
 
 static void add_port(struct summary *summary, const struct port_state *state, bool is_checked)
 {
-    /* If all targets answer with another role, no node could reach a better one. */
-    bool has_fault = state->n_other_role < state->n_active;
+    /* If all targets answer with another role or an error, no node could reach a better one. */
+    bool has_fault = state->n_answering < state->n_active;
     bool is_down = has_fault && MAX(state->n_down, state->n_holder_down) == state->n_active;
 
     if (state->n_active == 0) {

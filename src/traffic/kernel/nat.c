@@ -444,8 +444,9 @@ static bool port_keeps_flow(const struct service *service, const struct service_
         if (!nat_flow_goes_to(flow, target)) {
             continue;
         }
-        if ((!is_connection || service->closes_offline || service->closes_missed) &&
-            service_target_is_offline(service, target)) {
+        if (service_target_is_offline(service, target) &&
+            (!is_connection || ((service->closes_offline || service->closes_missed) &&
+                                !service_target_has_error(service, target)))) {
             return false;
         }
         is_known = true;
@@ -589,8 +590,25 @@ static bool port_loses_target(const struct service *before, const struct service
     return false;
 }
 
+/* True: a target has kept its connections while it answered with an error, and now fails otherwise. */
+static bool fails_after_error(const struct service *before, const struct service *after)
+{
+    for (size_t i = 0; i < before->n_checks; i++) {
+        const struct service_check *check =
+            before->checks[i].has_error ? service_find_check(after, &before->checks[i]) : NULL;
+
+        if (check != NULL && check->status == CHECK_OFFLINE && !check->has_error) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool nat_loses_target(const struct service *before, const struct service *after)
 {
+    if (fails_after_error(before, after)) {
+        return true;
+    }
     for (size_t i = 0; i < before->n_ports && before->ports[i].protocol == IPPROTO_TCP; i++) {
         const struct service_port old_port = service_port_in_use(before, &before->ports[i]);
         const struct flow first = {.protocol = IPPROTO_TCP, .port = old_port.first};

@@ -91,6 +91,7 @@ struct service_check {
     bool has_second_try;
     bool is_elsewhere;   /* Its probes have another port or protocol. */
     bool has_other_role; /* With CHECK_OFFLINE: that is no fault. The owner sets it, too. */
+    bool has_error;      /* With CHECK_OFFLINE: it answers with an error. The same. */
     bool is_too_slow;    /* It is slow and diverted, so operators see it as offline. The same. */
     bool blames_listen;  /* It has its symptom only with the listen address. The same. */
     bool is_chosen;      /* As a target with this check is. The same. */
@@ -216,6 +217,15 @@ static inline bool service_target_is_offline(const struct service *service,
     const struct service_check *check = service_check_of(service, target);
 
     return check != NULL && check->status == CHECK_OFFLINE;
+}
+
+/* True: TARGET is offline, but may still serve its open connections, as a full server does. */
+static inline bool service_target_has_error(const struct service *service,
+                                            const struct target *target)
+{
+    const struct service_check *check = service_check_of(service, target);
+
+    return check != NULL && check->has_error;
 }
 
 static inline bool service_target_has_other_role(const struct service *service,
