@@ -69,6 +69,31 @@ def test_published_port_is_offline_on_its_holder(site):
                 await_outcomes(site.client, address, 80, {"b2"}, kind)
 
 
+def test_published_port_with_a_proxy_follows_its_container(site):
+    """Like Docker's proxy, the node's sockets take connections and datagrams in any case."""
+    def await_all(*hosts):
+        return [target for family, address in addresses.items() for target in
+                site.await_health(n1, address, health(*hosts, family)).values()]
+
+    n1, b1 = site.node, site.backends[0]
+    with published(n1, b1), only_on(site, n1), n1.make_socket("::", TCP) as tcp_proxy, \
+            n1.make_socket("::", UDP) as udp_proxy:
+        tcp_proxy.bind(("::", 30080))
+        tcp_proxy.listen()
+        udp_proxy.bind(("::", 30080))
+        addresses = {family: site.create([n1], family, target_port="30080",
+                                         config={**CHECKED, "healthcheck.timeout": "2",
+                                                 "traffic.source": source})
+                     for family, source in (("ipv4", "listen"), ("ipv6", "node"))}
+        await_all([n1], [])
+        site.servers[0].close()
+        try:
+            assert {target["reason"] for target in await_all([], [n1])} == {"Connection refused"}
+        finally:
+            site.servers[0] = Server(b1, 8080)
+        await_all([n1], [])
+
+
 def test_udp_probe_forgets_that_it_was_translated(site):
     """The early table translates probes, as the runtime's does before lbtrafficd has its rules."""
     n1, b1 = site.node, site.backends[0]

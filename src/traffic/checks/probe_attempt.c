@@ -20,6 +20,8 @@
 #define NEIGHBOUR_LOOK_MS 400
 #define NEIGHBOUR_WAIT_MS 1200 /* The kernel has repeated its request by then. */
 
+#define PROBES_PER_LOOKUP 16 /* A target seldom becomes an address of this node. */
+
 _Static_assert(sizeof(struct probe_key) == sizeof(struct probe_target) + sizeof(struct ip) +
                                                sizeof(uint32_t) + sizeof(void *),
                "A key has no padding");
@@ -53,6 +55,7 @@ struct probe_attempt {
     bool has_control;       /* It was started. */
     bool was_established;   /* The probe's connection. */
     bool takes_own_address; /* A probe of direct return has turned to that of the target. */
+    bool takes_detour;      /* The probe has passed at the proxy of a published port. */
     bool has_pinged;
 
     struct probe_connection *connection; /* The probe, and then the control. */
@@ -89,7 +92,7 @@ void probe_attempt_stop(struct probe_subject *subject)
     subject->attempt = NULL;
 }
 
-/* The answer only adds to the reason, so without it the probe's own reason stands. */
+/* If the kernel can't be asked, the probe's own result stands. */
 static bool has_detour(const struct probe_subject *subject)
 {
     struct error error = ERROR_INIT;
@@ -98,6 +101,36 @@ static bool has_detour(const struct probe_subject *subject)
     return detours_find(&subject->tools->detours, (uint8_t)subject->key.protocol,
                         &subject->key.target, &is_found, &error) == ERROR_NONE &&
            is_found;
+}
+
+/* False: the kernel can't be asked now. The next call tries again. */
+static bool open_route_lookup(struct probe_tools *tools)
+{
+    struct error error;
+
+    return tools->route_lookup != NULL ||
+           route_lookup_open(&tools->route_lookup, &error) == ERROR_NONE;
+}
+
+static bool is_published(struct probe_subject *subject)
+{
+    struct probe_tools *tools = subject->tools;
+
+    if (subject->n_skipped_lookups == 0 && open_route_lookup(tools) &&
+        route_lookup_find(tools->route_lookup, &subject->key.target.address).kind == HOP_LOCAL) {
+        return has_detour(subject);
+    }
+    subject->n_skipped_lookups = (uint8_t)((subject->n_skipped_lookups + 1) % PROBES_PER_LOOKUP);
+    return false;
+}
+
+static bool needs_detour(const struct probe_attempt *attempt)
+{
+    struct probe_subject *subject = attempt->subject;
+
+    return attempt->result.decision == PROBE_PASSED && !attempt->takes_detour &&
+           !subject->key.is_direct && !exchange_needs_response(subject->key.settings) &&
+           is_published(subject);
 }
 
 /* A refusal shows that a host has the address. */
@@ -120,7 +153,9 @@ static enum probe_cause explain(const struct probe_attempt *attempt)
     if (attempt->control.decision == PROBE_PASSED) {
         return CAUSE_SOURCE;
     }
-    return attempt->explains && has_detour(attempt->subject) ? CAUSE_DETOUR : CAUSE_NONE;
+    return attempt->explains && !attempt->was_established && has_detour(attempt->subject)
+               ? CAUSE_DETOUR
+               : CAUSE_NONE;
 }
 
 /* An answer that tells another role is no fault. A full server may admit the control by chance. */
@@ -128,8 +163,8 @@ static bool lacks_explanation(const struct probe_attempt *attempt)
 {
     const struct probe_result *result = &attempt->result;
 
-    return result->decision == PROBE_FAILED && !probe_cause_has_advice(result->cause) &&
-           result->cause != CAUSE_ERROR &&
+    return result->decision == PROBE_FAILED && !attempt->takes_detour &&
+           !probe_cause_has_advice(result->cause) && result->cause != CAUSE_ERROR &&
            !probe_cause_is_role(result->cause, attempt->subject->key.settings);
 }
 
@@ -193,6 +228,22 @@ static void start_probe(struct probe_attempt *attempt)
                      subject->key.settings, probe_connect_ms(subject->key.settings));
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): a probe takes the detour only once. */
+static void start_detour(struct probe_attempt *attempt)
+{
+    static const struct check_settings awaits_error = {.type = CHECK_UDP,
+                                                       .texts[CHECK_EXPECT] = ""};
+    const struct probe_key *key = &attempt->subject->key;
+
+    attempt->takes_detour = true;
+    attempt->has_control = false;
+    if (key->protocol == IPPROTO_TCP) {
+        start_connection(attempt, NULL, key->settings, probe_connect_ms(key->settings));
+    } else {
+        start_connection(attempt, NULL, &awaits_error, CONTROL_MS);
+    }
+}
+
 static void end_connection(struct probe_attempt *attempt, struct probe_result result)
 {
     static const struct check_settings only_connects = {.type = CHECK_TCP};
@@ -223,6 +274,8 @@ static void end_connection(struct probe_attempt *attempt, struct probe_result re
     if (needs_own_address(attempt)) {
         attempt->takes_own_address = true;
         start_probe(attempt);
+    } else if (needs_detour(attempt)) {
+        start_detour(attempt);
     } else if (needs_control(attempt)) {
         /* It goes as far as the probe came, so a slow page doesn't hide a missing way back. */
         attempt->has_control = true;
@@ -315,7 +368,9 @@ static void on_connection_timeout(uv_timer_t *timer)
         return;
     }
     end_ms = connection_end_ms(attempt);
-    if (now_ms < end_ms) {
+    if (attempt->subject->datagrams != NULL) { /* The container is silent, too, which passes. */
+        end_soon(attempt);
+    } else if (now_ms < end_ms) {
         set_timer(attempt, on_connection_timeout, end_ms - now_ms);
     } else if (now_ms > attempt->due_ms + LATENESS_MAX_MS) {
         end_connection(attempt, (struct probe_result){.decision = PROBE_VOID,
@@ -337,7 +392,6 @@ static void on_neighbour_look(uv_timer_t *timer)
     const struct ip *address = &attempt->subject->key.target.address;
     uint64_t now_ms = uv_now(timer->loop);
     uint64_t waited_ms = now_ms - attempt->connection_started_ms;
-    struct error error;
     uint64_t end_ms;
 
     if (advance_connection(attempt)) {
@@ -346,17 +400,16 @@ static void on_neighbour_look(uv_timer_t *timer)
     end_ms = connection_end_ms(attempt);
     if (probe_connection_is_established(attempt->connection) ||
         now_ms + NEIGHBOUR_LOOK_MS >= end_ms || now_ms > attempt->due_ms + LATENESS_MAX_MS ||
-        (tools->neighbours == NULL &&
-         route_lookup_open(&tools->neighbours, &error) != ERROR_NONE)) {
+        !open_route_lookup(tools)) {
         set_timer(attempt, on_connection_timeout, end_ms > now_ms ? end_ms - now_ms : 0);
         return;
     }
-    route_lookup_refresh(tools->neighbours);
+    route_lookup_refresh(tools->route_lookup);
     if (waited_ms >= NEIGHBOUR_WAIT_MS &&
-        route_lookup_lacks_neighbour(tools->neighbours, address)) {
+        route_lookup_lacks_neighbour(tools->route_lookup, address)) {
         end_connection(attempt, probe_result_of_errno(EHOSTUNREACH));
     } else if (waited_ms >= NEIGHBOUR_WAIT_MS ||
-               route_lookup_recheck_neighbour(tools->neighbours, address)) {
+               route_lookup_recheck_neighbour(tools->route_lookup, address)) {
         set_timer(attempt, on_neighbour_look, NEIGHBOUR_LOOK_MS);
     } else {
         set_timer(attempt, on_connection_timeout, end_ms - now_ms);
@@ -393,6 +446,7 @@ static void start_connection(struct probe_attempt *attempt, const struct probe_s
         .listen = subject->key.listen,
         .settings = settings,
         .ticket = resumes ? &subject->ticket : NULL,
+        .takes_detour = attempt->takes_detour,
         .on_ready = on_connection_ready,
         .data = attempt,
     };
@@ -459,7 +513,11 @@ static void on_silence(uv_timer_t *timer)
         attempt->result = (struct probe_result){
             .decision = PROBE_FAILED, .cause = CAUSE_DEAD_HOST, .text = "The host doesn't answer"};
     }
-    on_end(timer);
+    if (needs_detour(attempt)) {
+        start_detour(attempt);
+    } else {
+        on_end(timer);
+    }
 }
 
 static void on_unanswered(uv_timer_t *timer)
@@ -678,7 +736,7 @@ void probe_tools_close(struct probe_tools *tools)
     probe_settings_close(&tools->settings);
     udp_prober_free(tools->udp);
     probe_hosts_free(tools->hosts);
-    route_lookup_close(tools->neighbours);
+    route_lookup_close(tools->route_lookup);
     probe_translator_close(&tools->translator);
     detours_close(&tools->detours);
 }

@@ -5,7 +5,11 @@
  * silence, as does a ping of the host.
  *
  * With direct return the listen address is the probe's destination instead (streams.h), and the control
- * goes to the target's own address. */
+ * goes to the target's own address.
+ *
+ * At a container's published port on this node, clients reach a proxy such as Docker's, and through it
+ * the container. A probe that needs no response shows only the proxy. So a second one follows it, which
+ * takes the detour (detours.h) to the container. */
 #ifndef LBSTATE_TRAFFIC_PROBE_ATTEMPT_H
 #define LBSTATE_TRAFFIC_PROBE_ATTEMPT_H
 
@@ -29,8 +33,8 @@ struct probe_tools {
     struct probe_queues queues; /* The owner initialises and closes them. */
 
     /* Private. */
-    struct tls_thread *tls_thread;   /* NULL until it is needed. */
-    struct route_lookup *neighbours; /* The same. */
+    struct tls_thread *tls_thread;     /* NULL until it is needed. */
+    struct route_lookup *route_lookup; /* The same. */
     struct probe_translator translator;
     struct detours detours;
     struct probe_hosts *hosts;
@@ -62,6 +66,7 @@ struct probe_subject {
 
     /* Read-only. */
     struct connect_time connect_time;
+    uint8_t n_skipped_lookups; /* Private, and here for a smaller struct: see is_published(). */
     struct probe_tools *tools;
     struct probe_attempt *attempt; /* NULL: none runs. */
 

@@ -28,6 +28,7 @@ struct probe_connection {
     struct exchange exchange;
     bool was_writable; /* Without an error. */
     bool is_established;
+    bool takes_detour;
     bool has_sent;
     bool has_ended; /* The server has closed or reset it. */
     size_t received_size;
@@ -116,7 +117,8 @@ static struct probe_result open_socket(struct probe_connection *c, uv_loop_t *lo
     int status;
 
     c->fd = socket(address.any.sa_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (c->fd < 0 || (type == SOCK_STREAM && !set_tcp_options(c)) || !probe_socket_mark(c->fd)) {
+    if (c->fd < 0 || (type == SOCK_STREAM && !set_tcp_options(c)) ||
+        (!c->takes_detour && !probe_socket_mark(c->fd))) {
         return probe_result_of_errno(errno);
     }
     if (is_local && setsockopt(c->fd, SOL_SOCKET, SO_PRIORITY, &local, sizeof local) != 0) {
@@ -203,6 +205,7 @@ struct probe_result probe_connection_start(const struct probe_connection_options
     }
     *c = (struct probe_connection){
         .fd = -1,
+        .takes_detour = options->takes_detour,
         .on_ready = options->on_ready,
         .data = options->data,
         .flow = {.protocol = options->protocol, .target = options->target},

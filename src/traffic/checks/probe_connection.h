@@ -26,6 +26,7 @@ struct probe_connection_options {
     struct tls_thread *tls_thread;         /* Only for CHECK_HTTPS, */
     struct tls_trust *trust;               /* which takes any certificate if this is NULL. */
     struct tls_ticket *ticket;             /* NULL: the handshake is a full one. */
+    bool takes_detour; /* Other tables may translate it (detours.h). It has no SOURCE then. */
 
     void (*on_ready)(void *data); /* probe_connection_advance() has work. */
     void *data;
