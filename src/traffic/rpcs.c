@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/traffic_rpc.h"
 #include "base/xalloc.h"
+#include "traffic/checks/probe_timing.h"
 #include "traffic/host_counts.h"
 #include "traffic/kernel/tally.h"
 #include "traffic/ondemand/ondemand_check.h"
@@ -123,16 +124,18 @@ static void write_totals(struct json_writer *w, const struct vip *vip, const str
 static void write_check(struct json_writer *w, const struct prober *prober,
                         const struct service_port *port, struct check_settings settings)
 {
+    const uint8_t protocol = check_settings_resolve(&settings, port->protocol);
+    const uint32_t interval_ms = prober_get_interval_ms(prober, &settings);
+    const struct probe_limits limits = probe_timing_limits(&settings, protocol, interval_ms);
     char listen_port[sizeof "65535"];
 
-    check_settings_resolve(&settings, port->protocol);
     snprintf(listen_port, sizeof listen_port, "%u", port->first);
     json_write_object_begin(w);
     json_write_member(w, "protocol", port->protocol == IPPROTO_TCP ? "tcp" : "udp");
     json_write_member(w, "listen_port", listen_port);
     json_write_member(w, "type", check_type_name(settings.type));
     json_write_integer_member(w, "port", settings.port);
-    json_write_integer_member(w, "interval_ms", prober_get_interval_ms(prober, &settings));
+    json_write_integer_member(w, "interval_ms", interval_ms);
     json_write_integer_member(w, "timeout_ms",
                               settings.prompt_ms > 0 ? settings.prompt_ms : settings.timeout_ms);
     json_write_integer_member(w, "failure_count", settings.n_failures);
@@ -141,6 +144,9 @@ static void write_check(struct json_writer *w, const struct prober *prober,
     json_write_bool(w, settings.asks_role);
     json_write_key(w, "second_try");
     json_write_bool(w, settings.has_second_try);
+    json_write_integer_member(w, "probe_timeout_ms", limits.timeout_ms);
+    json_write_integer_member(w, "offline_within_ms", (int64_t)limits.offline_ms);
+    json_write_integer_member(w, "replaced_within_ms", (int64_t)limits.give_up_ms);
     json_write_object_end(w);
 }
 

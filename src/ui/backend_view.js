@@ -59,6 +59,11 @@ function toneOf(entry, {ports: [port], rows}, connections) {
 
 const seconds = ms => `${number(ms / 1000)}\u00a0s`;
 
+// A holder of release 0.4.0 tells neither time.
+const silenceText = ({offline_within_ms: offline, replaced_within_ms: replaced}) => offline > 0 &&
+    `if silent, out within ${seconds(offline)}` +
+    (replaced > 0 ? ` (${seconds(replaced)} if another answers)` : "");
+
 // CHECKS are the holder's, with the values in effect.
 function checkText(port, checks, isOwnView) {
     const check = checks.find(each => each.protocol === port.protocol &&
@@ -70,8 +75,9 @@ function checkText(port, checks, isOwnView) {
         `${check.type.toUpperCase()} ${check.role ? "role check" : "check"}` +
             (check.type.startsWith("http") ? ` of ${port.path || "/"}` : "") +
             (check.port ? ` on port ${check.port}` : "") + ` every ${seconds(check.interval_ms)}`,
-        `timeout ${seconds(check.timeout_ms)}`,
+        `timeout ${seconds(check.probe_timeout_ms || check.timeout_ms)}`,
         `out after ${check.failure_count}, back after ${check.success_count}`,
+        silenceText(check),
         port.protocol === "tcp" && `second try ${check.second_try ? "on" : "off"}`,
         check.role && isOwnView && "the roles may have changed",
     ].filter(Boolean).join(" · ");

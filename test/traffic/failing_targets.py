@@ -10,8 +10,8 @@ from lab import LIMIT_S, wait_for
 from needs import require
 from peers import Server, ask, connect
 from recipe_files import await_roles
-from scenarios import Stopwatch
 from servers import frozen, running
+from stalls import Stopwatch
 
 
 @pytest.fixture(scope="module")
@@ -51,3 +51,51 @@ def test_a_full_redis_keeps_its_connections_until_it_hangs(site):
             assert command(b"PING") == b"+PONG\r\n"
             with frozen(redis.pid), pytest.raises(ConnectionResetError):
                 client.recv(1)
+
+
+class LateServer(Server):
+    delay_s = 0
+
+    def answer(self, peer):
+        time.sleep(self.delay_s)
+        return super().answer(peer)
+
+
+def test_silent_targets_are_offline_soon_if_another_one_answers(site):
+    """b1 and b2 drop the packets for port 8080. At port 8008 b1 hangs, and b2 is always late."""
+    b1, b2, b3 = site.backends
+    http = {"healthcheck.type": "http", "healthcheck.port": "8008"}
+
+    def scenario(stalls):
+        for address, states in expected.items():
+            await_roles(site, address, *["online"] * len(states))
+        with contextlib.ExitStack() as faults:
+            for host in b1, b2:
+                host.run("nft", "table inet wall { chain in { type filter hook input priority 0;"
+                         " tcp dport 8080 drop; }; }")
+                faults.callback(host.run, "nft", "delete table inet wall")
+            servers[0].delay_s = LIMIT_S
+            with Stopwatch(stalls, usual_s=10, limit_s=15) as watch:
+                for address, states in expected.items():
+                    await_roles(site, address, *states)
+            site.node.lbctl("lb", "set", "lan", with_backup, "user.note=edited")
+            site.await_backends(with_backup, b3)
+            site.await_backends(with_late, b2, b3)
+            servers[0].delay_s = 0
+        site.await_backends(with_backup, b1)
+        watch.check("the silent targets to go offline")
+
+    with contextlib.ExitStack() as stack:
+        servers = [stack.enter_context(LateServer(host, 8008)) for host in site.backends]
+        servers[1].delay_s = 3.2
+        stack.enter_context(Server(b2, 8081))
+        with_backup = create(site, backend(b1), backend(b3, backup=True))
+        with_late = create(site, backend(b2, target_port="8081"), backend(b3), config=http)
+        expected = {
+            with_backup: ("timeout", "online"),
+            create(site, backend(b1), backend(b3, backup=True), config=http): ("timeout", "online"),
+            create(site, *map(backend, site.backends)): ("timeout", "timeout", "online"),
+            create(site, backend(b1), backend(b2, backup=True)): ("online", "online"),
+            create(site, backend(b1), backend(b3, state="drain")): ("online", "online"),
+            with_late: ("online", "online")}
+        site.with_stalls(scenario)

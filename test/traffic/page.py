@@ -318,7 +318,7 @@ def test_shows_roles_checks_and_rates(site, page):
                        "in no port,b3,unchecked"])
     page.await_text(".verdict.ok", "All addresses are served")
     page.await_text(".port", "tcp/5001 HTTP role check of /replica every 1 s · timeout 30 s · "
-                    "out after 1, back after 2 · second try on")
+                    "out after 1, back after 2 · if silent, out within 31 s · second try on")
 
     def has_rates():
         with contextlib.suppress(OSError), connect(site.client, address, 5000, timeout_s=1):

@@ -2,6 +2,8 @@
 #include "test/lib/cmocka_all.h"
 #include "traffic/checks/probe_timing.h"
 
+#include <netinet/in.h>
+
 #define KEYS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 static struct check_settings on_lan(const char *const *keys)
@@ -183,6 +185,69 @@ static void only_the_defaults_hasten_a_return(void **state)
     assert_int_equal(timing.state, PROBE_TIMING_PROMPT);
 }
 
+static void hang(void)
+{
+    probe_timing_count_side(&timing, 5000, &lan);
+    probe_timing_count_side(&timing, 8000, &lan);
+}
+
+static void a_quick_target_is_unresponsive_until_it_passes(void **state)
+{
+    (void)state;
+    answer(PROBE_PASSED, 1);
+    assert_false(probe_timing_is_overdue(&timing, 2999, &lan));
+    assert_true(probe_timing_is_overdue(&timing, 3000, &lan));
+    hang();
+    answer(PROBE_FAILED, 9000);
+    for (int i = 0; i < 3; i++) {
+        assert_int_equal(timing.state, PROBE_TIMING_UNRESPONSIVE);
+        answer(PROBE_PASSED, 1);
+    }
+    assert_int_equal(timing.state, PROBE_TIMING_PROMPT);
+    hang();
+    answer(PROBE_PASSED, 9000);
+    assert_int_equal(timing.state, PROBE_TIMING_SLOW);
+    assert_true(probe_timing_is_slow(&timing, &lan));
+}
+
+static void a_target_that_was_never_quick_stays(void **state)
+{
+    (void)state;
+    hang();
+    assert_int_equal(timing.state, PROBE_TIMING_SLOW);
+    answer(PROBE_PASSED, 9000);
+    assert_false(probe_timing_is_slow(&timing, &lan));
+    assert_false(probe_timing_is_overdue(&timing, 9000, &lan));
+}
+
+static void tells_the_times_of_a_silence(void **state)
+{
+    const struct {
+        const char *const *keys;
+        struct probe_limits limits;
+    } cases[] = {
+        {KEYS("healthcheck", "true"), {10000, 32000, 10000}},
+        {KEYS("healthcheck.type", "http"), {30000, 32000, 10000}},
+        {KEYS("healthcheck.type", "http", "healthcheck.interval", "3"), {30000, 33000, 12000}},
+        {KEYS("healthcheck.type", "http", "healthcheck.interval", "10"), {30000, 100000, 0}},
+        {KEYS("healthcheck.interval", "1"), {900, 3900, 0}},
+        {KEYS("healthcheck.timeout", "3"), {3000, 11000, 0}},
+        {KEYS("healthcheck.type", "udp"), {1250, 0, 0}},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct check_settings settings = on_lan(cases[i].keys);
+        const uint8_t protocol = check_settings_resolve(&settings, IPPROTO_TCP);
+        const struct probe_limits limits =
+            probe_timing_limits(&settings, protocol, settings.interval_ms);
+
+        assert_int_equal(limits.timeout_ms, cases[i].limits.timeout_ms);
+        assert_int_equal(limits.offline_ms, cases[i].limits.offline_ms);
+        assert_int_equal(limits.give_up_ms, cases[i].limits.give_up_ms);
+    }
+}
+
 #define TEST(NAME) cmocka_unit_test_setup(NAME, set_up)
 
 int main(void)
@@ -195,6 +260,9 @@ int main(void)
         TEST(late_answers_keep_a_target_slow_and_alone),
         TEST(passes_in_time_end_slowness_at_half_the_interval),
         TEST(only_the_defaults_hasten_a_return),
+        TEST(a_quick_target_is_unresponsive_until_it_passes),
+        TEST(a_target_that_was_never_quick_stays),
+        TEST(tells_the_times_of_a_silence),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -107,7 +107,7 @@ static void a_late_answer_passes(void **state)
     first = accept4(mute_fds[0], NULL, NULL, SOCK_CLOEXEC);
     assert_int_equal(send(first, "HTTP/1.0 200 ", 13, MSG_NOSIGNAL), 13);
     expect(check, "");
-    assert_true(check->subscriber.is_slow);
+    assert_false(check->subscriber.is_slow); /* It has never been quicker. */
     close(first);
 }
 

@@ -601,6 +601,21 @@ uint32_t prober_get_connect_ms(const struct probe_subscriber *subscriber)
     return 0;
 }
 
+struct probe_history prober_get_history(const struct probe_subscriber *subscriber)
+{
+    return (struct probe_history){.cause = subscriber->cause};
+}
+
+bool prober_is_answering(const struct probe_subscriber *subscriber)
+{
+    return subscriber->outcome == PROBE_ANSWERED;
+}
+
+void prober_give_up(struct probe_subscriber *subscriber)
+{
+    (void)subscriber;
+}
+
 void prober_repeat(struct probe_subscriber *subscriber)
 {
     (void)subscriber;

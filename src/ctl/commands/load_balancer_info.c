@@ -84,8 +84,31 @@ static void append_backend(struct buffer *out, const char *name, const json_t *b
     buffer_append_char(out, '\n');
 }
 
+static double get_seconds(const json_t *check, const char *key)
+{
+    return (double)member_integer(check, key) / 1000;
+}
+
+static void append_silence(struct buffer *out, const json_t *check)
+{
+    const double offline_s = get_seconds(check, "offline_within_ms");
+    const double replaced_s = get_seconds(check, "replaced_within_ms");
+
+    if (offline_s > 0) {
+        buffer_printf(out, "  A target that falls silent is offline within %.0f s", offline_s);
+        if (replaced_s > 0) {
+            buffer_printf(out, ", or within %.0f s if another one answers", replaced_s);
+        }
+        buffer_append_char(out, '\n');
+    }
+}
+
 static void append_check(struct buffer *out, const json_t *check)
 {
+    /* A holder of release 0.4.0 tells only the provisional timeout. */
+    const char *timeout =
+        json_object_get(check, "probe_timeout_ms") != NULL ? "probe_timeout_ms" : "timeout_ms";
+
     buffer_append_string(out, "Check of ");
     traffic_text_member(out, check, "protocol");
     buffer_append_string(out, "/");
@@ -95,14 +118,15 @@ static void append_check(struct buffer *out, const json_t *check)
     if (member_integer(check, "port") != 0) {
         buffer_printf(out, " on port %" JSON_INTEGER_FORMAT, member_integer(check, "port"));
     }
-    buffer_printf(
-        out,
-        " every %" JSON_INTEGER_FORMAT " s, timeout %" JSON_INTEGER_FORMAT
-        " s, failure count %" JSON_INTEGER_FORMAT ", success count %" JSON_INTEGER_FORMAT "%s%s\n",
-        member_integer(check, "interval_ms") / 1000, member_integer(check, "timeout_ms") / 1000,
-        member_integer(check, "failure_count"), member_integer(check, "success_count"),
-        member_flag(check, "role") ? ", asks for a role" : "",
-        member_flag(check, "second_try") ? "" : ", no second try");
+    buffer_printf(out,
+                  " every %" JSON_INTEGER_FORMAT
+                  " s, timeout %.10g s, failure count %" JSON_INTEGER_FORMAT
+                  ", success count %" JSON_INTEGER_FORMAT "%s%s\n",
+                  member_integer(check, "interval_ms") / 1000, get_seconds(check, timeout),
+                  member_integer(check, "failure_count"), member_integer(check, "success_count"),
+                  member_flag(check, "role") ? ", asks for a role" : "",
+                  member_flag(check, "second_try") ? "" : ", no second try");
+    append_silence(out, check);
 }
 
 static void append_idle_timeout(struct buffer *out, const json_t *config)

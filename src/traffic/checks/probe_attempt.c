@@ -3,6 +3,7 @@
 #include "traffic/checks/exchange.h"
 #include "traffic/checks/probe_connection.h"
 #include "traffic/checks/probe_hosts.h"
+#include "traffic/checks/probe_timing.h"
 #include "traffic/checks/probe_udp.h"
 
 #include <assert.h>
@@ -11,11 +12,7 @@
 #include <sys/param.h>
 
 #define CONTROL_MS      500
-#define SILENCE_MAX_MS  5000 /* The latest error is that of a failed ARP request, after 3 s. */
-#define LATENESS_MAX_MS 250  /* A timer that is later shows that this process didn't run. */
-
-/* With the defaults of a lan network. Three silences in a row must bring a target back within 6 s. */
-#define SHORT_SILENCE_MS 1250
+#define LATENESS_MAX_MS 250 /* A timer that is later shows that this process didn't run. */
 
 #define NEIGHBOUR_LOOK_MS 400
 #define NEIGHBOUR_WAIT_MS 1200 /* The kernel has repeated its request by then. */
@@ -213,11 +210,6 @@ static bool needs_own_address(const struct probe_attempt *attempt)
 
 static void start_connection(struct probe_attempt *attempt, const struct probe_source *source,
                              const struct check_settings *settings, uint32_t limit_ms);
-
-static bool has_short_defaults(const struct check_settings *settings)
-{
-    return settings->prompt_ms > 0 && settings->has_default_interval;
-}
 
 /* NOLINTNEXTLINE(misc-no-recursion): a probe turns to another address only once. */
 static void start_probe(struct probe_attempt *attempt)
@@ -462,23 +454,17 @@ static void start_connection(struct probe_attempt *attempt, const struct probe_s
     }
     if (result.decision != PROBE_PENDING) {
         end_connection(attempt, result);
-    } else if (has_short_defaults(settings) && !attempt->has_control) {
+    } else if (probe_timing_has_short_defaults(settings) && !attempt->has_control) {
         set_timer(attempt, on_neighbour_look, NEIGHBOUR_LOOK_MS);
     } else {
         set_timer(attempt, on_connection_timeout, limit_ms);
     }
 }
 
-static uint32_t silence_ms(const struct probe_key *key)
-{
-    return MIN(probe_connect_ms(key->settings),
-               has_short_defaults(key->settings) ? SHORT_SILENCE_MS : SILENCE_MAX_MS);
-}
-
 /* The time that a datagram has for itself, and the least that a ping and a control have. */
 static uint32_t head_start_ms(const struct probe_key *key)
 {
-    return MIN(silence_ms(key) / 2, CONTROL_MS);
+    return MIN(probe_timing_silence_ms(key->settings) / 2, CONTROL_MS);
 }
 
 static void start_udp_control(struct probe_attempt *attempt)
@@ -644,10 +630,10 @@ static bool add_datagrams(struct probe_subject *subject)
     datagrams->host = probe_hosts_take(tools->hosts, &target->address);
     datagrams->probe =
         udp_probe_new(subject->sender == NULL ? tools->udp : subject->sender->udp, target, payload,
-                      silence_ms(&subject->key), on_udp_result, subject);
+                      probe_timing_silence_ms(subject->key.settings), on_udp_result, subject);
     if (subject->sender != NULL) {
-        datagrams->control =
-            udp_probe_new(tools->udp, target, payload, 2 * SILENCE_MAX_MS, on_udp_control, subject);
+        datagrams->control = udp_probe_new(tools->udp, target, payload, 2 * PROBE_SILENCE_MAX_MS,
+                                           on_udp_control, subject);
     }
     return datagrams->host != NULL && datagrams->probe != NULL &&
            (subject->sender == NULL || datagrams->control != NULL);

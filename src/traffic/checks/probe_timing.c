@@ -1,17 +1,26 @@
 #include "traffic/checks/probe_timing.h"
 
+#include "traffic/checks/exchange.h"
+
 #include <assert.h>
 #include <sys/param.h>
 
 #define LOAD_PER_S 1000
 #define HTTPS_LOAD 5
 
+/* With the defaults of a lan network. Three silences in a row must bring a target back within 6 s. */
+#define SHORT_SILENCE_MS 1250
+
+#define SHOWN_MAX_MS (UINT64_C(1) << 53) /* Readers of JSON keep such a number exactly. */
+
 static void count_miss(struct probe_timing *timing, const struct check_settings *settings)
 {
-    if (timing->state == PROBE_TIMING_SLOW) {
+    if (timing->state != PROBE_TIMING_PROMPT) {
         timing->n_against = 0;
     } else if (++timing->n_against >= settings->n_failures) {
-        timing->state = PROBE_TIMING_SLOW;
+        timing->state = timing->was_quick && !probe_timing_was_late(timing, settings)
+                            ? PROBE_TIMING_UNRESPONSIVE
+                            : PROBE_TIMING_SLOW;
         timing->n_against = 0;
     }
 }
@@ -19,6 +28,7 @@ static void count_miss(struct probe_timing *timing, const struct check_settings 
 static void count_in_time(struct probe_timing *timing, bool has_passed,
                           const struct check_settings *settings)
 {
+    timing->was_quick |= has_passed;
     if (timing->state == PROBE_TIMING_PROMPT || !has_passed) {
         timing->n_against = 0;
     } else if (++timing->n_against >= settings->n_successes) {
@@ -32,7 +42,7 @@ bool probe_timing_has_sides(const struct probe_timing *timing,
                             const struct check_settings *settings)
 {
     return settings->prompt_ms > 0 &&
-           !(timing->state == PROBE_TIMING_SLOW && probe_timing_was_late(timing, settings));
+           !(timing->state != PROBE_TIMING_PROMPT && probe_timing_was_late(timing, settings));
 }
 
 uint32_t probe_timing_alone_ms(const struct probe_timing *timing, uint32_t interval_ms)
@@ -76,12 +86,30 @@ bool probe_timing_count(struct probe_timing *timing, const struct probe_result *
         return false; /* It may still be working off the side probes that found it slow. */
     }
     timing->answer_ms = is_answer ? (uint16_t)MIN(result->waited_ms, UINT16_MAX) : 0;
-    return timing->state == PROBE_TIMING_SLOW && has_hung;
+    if (timing->state == PROBE_TIMING_UNRESPONSIVE && result->decision == PROBE_PASSED &&
+        probe_timing_was_late(timing, settings)) {
+        timing->state = PROBE_TIMING_SLOW;
+    }
+    return timing->state != PROBE_TIMING_PROMPT && has_hung;
 }
 
 bool probe_timing_was_late(const struct probe_timing *timing, const struct check_settings *settings)
 {
     return settings->prompt_ms > 0 && timing->answer_ms >= settings->prompt_ms;
+}
+
+bool probe_timing_is_slow(const struct probe_timing *timing, const struct check_settings *settings)
+{
+    return timing->state != PROBE_TIMING_PROMPT &&
+           (timing->was_quick || !probe_timing_was_late(timing, settings));
+}
+
+bool probe_timing_is_overdue(const struct probe_timing *timing, uint64_t waited_ms,
+                             const struct check_settings *settings)
+{
+    return timing->state == PROBE_TIMING_UNRESPONSIVE ||
+           (settings->prompt_ms > 0 &&
+            waited_ms >= probe_timing_alone_ms(timing, settings->prompt_ms));
 }
 
 /* A target may return just after a side probe has begun. Whole intervals after that one would keep its
@@ -90,11 +118,10 @@ uint32_t probe_timing_gap_ms(const struct probe_timing *timing, const struct pro
                              uint32_t interval_ms, const struct check_settings *settings)
 {
     bool is_recovering = (count->status == CHECK_OFFLINE && count->n_against > 0) ||
-                         (timing->state == PROBE_TIMING_SLOW && timing->n_against > 0);
+                         (timing->state != PROBE_TIMING_PROMPT && timing->n_against > 0);
 
-    return is_recovering && settings->prompt_ms > 0 && settings->has_default_interval
-               ? (interval_ms + 1) / 2
-               : interval_ms;
+    return is_recovering && probe_timing_has_short_defaults(settings) ? (interval_ms + 1) / 2
+                                                                      : interval_ms;
 }
 
 static bool stretches(const struct check_settings *settings)
@@ -117,4 +144,46 @@ uint32_t probe_timing_interval_ms(const struct check_settings *settings, size_t 
 
     return stretches(settings) ? MAX(settings->interval_ms, (uint32_t)stretched_ms)
                                : settings->interval_ms;
+}
+
+bool probe_timing_has_short_defaults(const struct check_settings *settings)
+{
+    return settings->prompt_ms > 0 && settings->has_default_interval;
+}
+
+uint32_t probe_timing_silence_ms(const struct check_settings *settings)
+{
+    return MIN(probe_connect_ms(settings),
+               probe_timing_has_short_defaults(settings) ? SHORT_SILENCE_MS : PROBE_SILENCE_MAX_MS);
+}
+
+/* Returns the time for N probes in a row to time out, if the first begins after INTERVAL_MS. */
+static uint64_t series_ms(uint32_t n, uint64_t interval_ms, uint64_t timeout_ms)
+{
+    return MIN(interval_ms + (n - 1) * MAX(interval_ms, timeout_ms) + timeout_ms, SHOWN_MAX_MS);
+}
+
+struct probe_limits probe_timing_limits(const struct check_settings *settings, uint8_t protocol,
+                                        uint32_t interval_ms)
+{
+    const bool needs_response = exchange_needs_response(settings);
+    struct probe_limits limits = {.timeout_ms = probe_connect_ms(settings)};
+    uint64_t missed_ms;
+
+    if (protocol != IPPROTO_TCP && !needs_response) {
+        return (struct probe_limits){.timeout_ms = probe_timing_silence_ms(settings)};
+    }
+    if (protocol == IPPROTO_TCP && needs_response) {
+        limits.timeout_ms = settings->timeout_ms;
+    }
+    limits.offline_ms = series_ms(settings->n_failures, interval_ms, limits.timeout_ms);
+    if (settings->prompt_ms == 0 || limits.timeout_ms <= settings->prompt_ms) {
+        return limits;
+    }
+    /* The waiting probe is one miss, and its side probes are the others. */
+    missed_ms = series_ms(MAX(settings->n_failures, 2) - 1, interval_ms, settings->prompt_ms);
+    limits.offline_ms =
+        MIN(limits.offline_ms, interval_ms + roundup(missed_ms, (uint64_t)settings->timeout_ms));
+    limits.give_up_ms = interval_ms + missed_ms < limits.offline_ms ? interval_ms + missed_ms : 0;
+    return limits;
 }

@@ -32,6 +32,8 @@
 #define VOID_RETRY_MS   1000
 #define WARNING_GAP_MS  60000
 
+#define UNRESPONSIVE_REASON "Timed out: it has stopped answering"
+
 /* It runs beside an attempt that waits, and counts in the slow queue; see probe_timing.h. */
 struct side_probe {
     struct probe_subject subject; /* First, for on_side_done(). */
@@ -51,6 +53,7 @@ struct probe {
     struct side_probe *side; /* NULL: none runs. */
     char *reason;            /* Why it fails; see probe_reason_yields(). NULL: it never has. */
     struct probe_streak streak;
+    struct probe_history history;
 
     /* A node may have 30,000 probes, so these share a word. While OUTCOME is unknown, the status is
      * what the first subscriber knew. */
@@ -151,41 +154,77 @@ static uint32_t interval_in_probe_group_ms(const struct probe *probe)
                : own_interval_ms(probe);
 }
 
+/* Returns the state for the subscribers. That of an offline target doesn't concern them. */
+static enum probe_timing_state get_lateness(const struct probe *probe)
+{
+    return probe->count.status != CHECK_OFFLINE &&
+                   probe_timing_is_slow(&probe->timing, probe->subject.key.settings)
+               ? (enum probe_timing_state)probe->timing.state
+               : PROBE_TIMING_PROMPT;
+}
+
 static bool is_slow(const struct probe *probe)
 {
-    return probe->timing.state == PROBE_TIMING_SLOW && probe->count.status != CHECK_OFFLINE;
+    return get_lateness(probe) != PROBE_TIMING_PROMPT;
+}
+
+static void tell_subscriber(const struct probe *probe, struct probe_subscriber *subscriber)
+{
+    const struct probe_subscriber before = *subscriber;
+    enum check_status status = probe->count.status;
+    struct probe_reason reason = {CAUSE_NONE, ""};
+
+    subscriber->is_slow = is_slow(probe);
+    subscriber->is_unresponsive = get_lateness(probe) == PROBE_TIMING_UNRESPONSIVE;
+    subscriber->has_given_up &= subscriber->is_unresponsive;
+    subscriber->outcome = subscriber->has_given_up ? PROBE_DOWN : probe->outcome;
+    if (subscriber->has_given_up) {
+        status = CHECK_OFFLINE;
+        reason = (struct probe_reason){CAUSE_TIMEOUT, UNRESPONSIVE_REASON};
+    } else if (status == CHECK_OFFLINE) {
+        reason = probe->reason != NULL
+                     ? (struct probe_reason){probe->cause, probe->reason}
+                     : (struct probe_reason){CAUSE_OTHER, "Has not passed enough probes yet"};
+    }
+    subscriber->cause = reason.cause;
+    subscriber->awaits_result &= probe->is_awaited;
+    if (subscriber->known != status && probe->outcome != PROBE_UNKNOWN) {
+        subscriber->known = status;
+        subscriber->on_status(subscriber, status, reason.text);
+    }
+    if (subscriber->on_outcome != NULL &&
+        (probe->has_new_reason || subscriber->outcome != before.outcome ||
+         subscriber->is_slow != before.is_slow ||
+         subscriber->awaits_result != before.awaits_result)) {
+        subscriber->on_outcome(subscriber, reason.text);
+    }
 }
 
 static void tell_subscribers(struct probe *probe)
 {
-    enum check_status status = probe->count.status;
-    enum probe_cause cause = CAUSE_NONE;
-    const char *reason = "";
-
     queue_remove(&probe->news_link);
-    if (status == CHECK_OFFLINE) {
-        reason = probe->reason != NULL ? probe->reason : "Has not passed enough probes yet";
-        cause = probe->reason != NULL ? probe->cause : CAUSE_OTHER;
-    }
     for (struct queue *at = probe->subscribers.next; at != &probe->subscribers; at = at->next) {
-        struct probe_subscriber *subscriber = queue_object(at, struct probe_subscriber, link);
-        bool has_new_outcome = subscriber->outcome != probe->outcome || probe->has_new_reason;
-
-        subscriber->cause = cause;
-        subscriber->outcome = probe->outcome;
-        has_new_outcome |= subscriber->is_slow != is_slow(probe);
-        subscriber->is_slow = is_slow(probe);
-        has_new_outcome |= subscriber->awaits_result && !probe->is_awaited;
-        subscriber->awaits_result &= probe->is_awaited;
-        if (subscriber->known != status && probe->outcome != PROBE_UNKNOWN) {
-            subscriber->known = status;
-            subscriber->on_status(subscriber, status, reason);
-        }
-        if (has_new_outcome && subscriber->on_outcome != NULL) {
-            subscriber->on_outcome(subscriber, reason);
-        }
+        tell_subscriber(probe, queue_object(at, struct probe_subscriber, link));
     }
     probe->has_new_reason = false;
+}
+
+static void tell_subscribers_soon(struct probe *probe)
+{
+    queue_remove(&probe->news_link);
+    queue_push(&probe->prober->news, &probe->news_link);
+    want_work(probe->prober);
+}
+
+static void add_to_history(struct probe *probe, const struct probe_result *result,
+                           uint64_t started_ms)
+{
+    struct probe_history *history = &probe->history;
+
+    history->started_ms = started_ms;
+    history->cause = probe_result_cause(result);
+    history->n_failures += result->decision == PROBE_FAILED &&
+                           !probe_cause_is_role(history->cause, probe->subject.key.settings);
 }
 
 /* False: out of memory. */
@@ -281,7 +320,7 @@ static void count_result(struct probe *probe, const struct probe_result *result)
     enum probe_outcome outcome = probe_result_outcome(result);
     bool has_passed = result->decision == PROBE_PASSED;
     enum check_status before = probe->count.status;
-    bool was_slow = is_slow(probe);
+    const enum probe_timing_state lateness = get_lateness(probe);
     uint32_t gap_ms;
     enum probe_group_effect effect = PROBE_GROUP_NONE;
     bool has_changed;
@@ -301,13 +340,15 @@ static void count_result(struct probe *probe, const struct probe_result *result)
         count_void(probe, &(struct probe_result){.decision = PROBE_VOID, .errno_value = ENOMEM});
         return;
     }
+    add_to_history(probe, result, probe->started_ms);
     if (has_passed) {
         probe->streak = (struct probe_streak){0};
     }
     if (probe_timing_count(&probe->timing, result, settings) && before == CHECK_ONLINE) {
         probe->count.n_against = settings->n_failures - 1;
     }
-    has_changed = probe_count(&probe->count, has_passed, settings) || is_slow(probe) != was_slow;
+    has_changed =
+        probe_count(&probe->count, has_passed, settings) || get_lateness(probe) != lateness;
     if (probe->subject.key.is_direct) {
         struct probe_group *probe_group = &probe->in_probe_group->members->probe_group;
 
@@ -397,7 +438,7 @@ static void on_side_done(struct probe_subject *subject, const struct probe_resul
     struct probe *probe = side->probe;
     uint64_t started_ms = side->started_ms;
     uint64_t waited_ms = uv_now(probe->prober->loop) - probe->started_ms;
-    bool was_slow = is_slow(probe);
+    const enum probe_timing_state lateness = get_lateness(probe);
 
     if (result->decision == PROBE_PASSED) {
         probe_attempt_stop(&probe->subject);
@@ -408,11 +449,12 @@ static void on_side_done(struct probe_subject *subject, const struct probe_resul
     stop_side(probe);
     plan_side(probe, started_ms + interval_in_probe_group_ms(probe));
     if (result->decision == PROBE_FAILED) {
+        add_to_history(probe, result, started_ms);
         probe_timing_count_side(&probe->timing,
                                 waited_ms - MIN(waited_ms, probe_attempt_own_ms(&probe->subject)),
                                 probe->subject.key.settings);
     }
-    if (is_slow(probe) != was_slow) {
+    if (get_lateness(probe) != lateness) {
         tell_subscribers(probe);
     }
 }
@@ -617,6 +659,28 @@ uint32_t prober_get_connect_ms(const struct probe_subscriber *subscriber)
     return subscriber->probe->subject.connect_time.usual_ms;
 }
 
+struct probe_history prober_get_history(const struct probe_subscriber *subscriber)
+{
+    return subscriber->probe->history;
+}
+
+bool prober_is_answering(const struct probe_subscriber *subscriber)
+{
+    const struct probe *probe = subscriber->probe;
+    const uint64_t waited_ms =
+        probe->subject.attempt == NULL ? 0 : uv_now(probe->prober->loop) - probe->started_ms;
+
+    return probe->outcome == PROBE_ANSWERED &&
+           !probe_timing_is_overdue(&probe->timing, waited_ms, probe->subject.key.settings);
+}
+
+void prober_give_up(struct probe_subscriber *subscriber)
+{
+    assert(subscriber->is_unresponsive);
+    subscriber->has_given_up = true;
+    tell_subscribers_soon(subscriber->probe);
+}
+
 void prober_note_refusal(struct prober *prober, const struct ip *address, uint16_t port)
 {
     udp_prober_note_refusal(prober->tools.udp, &(struct probe_target){*address, port});
@@ -632,13 +696,14 @@ static void introduce(struct probe_subscriber *subscriber, enum check_status kno
     struct probe *probe = subscriber->probe;
 
     subscriber->outcome = PROBE_UNKNOWN;
-    subscriber->is_slow = false;
+    subscriber->is_slow = subscriber->is_unresponsive = false;
+    /* An edit of the record must not bring back a target that was given up. */
+    subscriber->has_given_up =
+        known == CHECK_OFFLINE && get_lateness(probe) == PROBE_TIMING_UNRESPONSIVE;
     subscriber->awaits_result = probe->is_awaited;
     subscriber->known = known;
     if (probe->outcome != PROBE_UNKNOWN || is_slow(probe)) {
-        queue_remove(&probe->news_link);
-        queue_push(&probe->prober->news, &probe->news_link);
-        want_work(probe->prober);
+        tell_subscribers_soon(probe);
     }
 }
 
@@ -724,6 +789,7 @@ void prober_remove(struct prober *prober, struct probe_subscriber *subscriber)
         *probe->subject.key.settings; /* It outlives the probe. */
 
     subscriber->probe = NULL;
+    subscriber->has_given_up = false;
     queue_remove(&subscriber->link);
     if (queue_empty(&probe->subscribers)) {
         probe_free(probe);

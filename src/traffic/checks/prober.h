@@ -41,6 +41,8 @@ struct probe_subscriber {
     /* Read-only: the target misses the default timeout, but isn't offline (probe_timing.h). Its status may
      * still be unknown. ON_OUTCOME follows each change. */
     bool is_slow;
+    bool is_unresponsive;   /* The same, and it has answered nothing since it was quick. */
+    bool has_given_up;      /* Read-only: see prober_give_up(). */
     bool awaits_result;     /* Read-only: OUTCOME is older than the last prober_renew(). */
     enum probe_cause cause; /* Read-only: that of the callbacks' REASON. */
 
@@ -48,6 +50,13 @@ struct probe_subscriber {
     enum check_status known;
     struct probe *probe;
     struct queue link;
+};
+
+/* What the probes of a target have found since this node began them. */
+struct probe_history {
+    uint64_t started_ms;    /* The loop's time for the last probe that has a result. 0: none has. */
+    uint32_t n_failures;    /* Another role is none. */
+    enum probe_cause cause; /* Of that probe. */
 };
 
 struct prober *prober_open(uv_loop_t *loop);
@@ -94,6 +103,15 @@ void prober_hurry_one(struct probe_subscriber *subscriber);
 
 /* Returns the usual time in which the subscriber's target accepts a probe. 0: it isn't known. */
 uint32_t prober_get_connect_ms(const struct probe_subscriber *subscriber);
+
+struct probe_history prober_get_history(const struct probe_subscriber *subscriber);
+
+/* True: the last probe of the subscriber's target has passed, and no answer is overdue. */
+bool prober_is_answering(const struct probe_subscriber *subscriber);
+
+/* The target is offline for this subscriber alone, as long as it is unresponsive. ON_STATUS follows
+ * soon, but not before this returns. */
+void prober_give_up(struct probe_subscriber *subscriber);
 
 /* Probes the subscriber's target now, in place of an attempt that is under way. */
 void prober_repeat(struct probe_subscriber *subscriber);

@@ -308,7 +308,7 @@ static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
         (subscriber->cause != target->cause || strcmp(reason, get_reason(target)) != 0)) {
         set_status(health, target, CHECK_OFFLINE, (struct probe_reason){subscriber->cause, reason});
     }
-    if (check->has_error != had_error) {
+    if (check->has_error != had_error || subscriber->is_unresponsive) {
         health->on_changed(health->data);
     }
     if (target->is_slow != subscriber->is_slow &&
@@ -447,8 +447,46 @@ static void find_too_slow(struct health *health)
         for (size_t k = 0; k < service->ports[i].n_targets; k++) {
             const struct target *target = &service->ports[i].targets[k];
 
-            if (target->is_diverted && health->targets[target->check].is_slow) {
+            if (target->is_diverted && health->targets[target->check].is_slow &&
+                !health->targets[target->check].subscriber.has_given_up) {
                 service->checks[target->check].is_too_slow = true;
+            }
+        }
+    }
+}
+
+/* Backups count, too. */
+static bool has_answering_target(const struct health *health, const struct service_port *port)
+{
+    for (size_t i = 0; i < port->n_targets; i++) {
+        const struct health_target *target = &health->targets[port->targets[i].check];
+
+        if (service_target_is_usable(health->service, &port->targets[i]) &&
+            target->verdict == SYMPTOM_NONE && prober_is_answering(&target->subscriber)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* If no target of a port answers, the cause may be an overload, and its clients have no better place. */
+static void give_up_unresponsive(struct health *health)
+{
+    const struct service *service = health->service;
+
+    for (size_t i = 0; i < service->n_ports && health->prober != NULL; i++) {
+        const struct service_port *port = &service->ports[i];
+
+        if (!service_port_is_checked(service, port) || !has_answering_target(health, port)) {
+            continue;
+        }
+        for (size_t k = 0; k < port->n_targets; k++) {
+            struct probe_subscriber *subscriber =
+                &health->targets[port->targets[k].check].subscriber;
+
+            if (subscriber->is_unresponsive &&
+                !service_target_is_offline(service, &port->targets[k])) {
+                prober_give_up(subscriber);
             }
         }
     }
@@ -458,6 +496,7 @@ void health_divert(struct health *health)
 {
     struct service *service = health->service;
 
+    give_up_unresponsive(health);
     for (size_t i = 0; i < service->n_checks; i++) {
         const struct health_target *target = &health->targets[i];
 

@@ -94,7 +94,8 @@ void health_set_verdict(struct health *health, size_t check, enum target_symptom
                         bool blames_listen);
 
 /* Gives the service's checks their symptoms, and diverts its targets (diversion.h). To be called after
- * each change, before the service is used. */
+ * each change, before the service is used. An unresponsive target goes offline soon afterwards if another
+ * one of its port answers. */
 void health_divert(struct health *health);
 
 /* As prober_hurry_one() and prober_get_connect_ms(). HEALTH must probe. */
