@@ -9,6 +9,7 @@
 #include "traffic/kernel/tally.h"
 #include "traffic/ondemand/ondemand_check.h"
 #include "traffic/reports.h"
+#include "traffic/target_figures.h"
 
 #include <netinet/in.h>
 #include <stdio.h>
@@ -21,12 +22,14 @@
 /* A list of backends ends at this size, because lbstated takes 1 MiB. */
 #define BACKENDS_SIZE_MAX (512 * 1024)
 #define CHECKS_SIZE_MAX   (768 * 1024) /* With the backends. */
+#define TARGETS_SIZE_MAX  (960 * 1024) /* With both. */
 
 struct rpc {
     struct rpcs *rpcs;
     struct queue link;
     struct ip address;
-    char *project; /* Of RPC_CONNECTIONS; NULL: all. */
+    uint64_t asked_ms; /* On the monotonic clock. */
+    char *project;     /* Of RPC_CONNECTIONS; NULL: all. */
     struct buffer answer;
     struct json_writer writer; /* Of ANSWER, within its object. */
     struct counters_request reading;
@@ -178,6 +181,20 @@ static void write_offer(struct json_writer *w, const struct vip *vip,
     json_write_integer_member(w, "revision", record->revision);
 }
 
+/* The rest of the answer is useful without them. */
+static void write_targets(struct rpc *rpc, const struct vip *vip,
+                          const struct catalog_record *record)
+{
+    struct error error;
+
+    if (vip->health == NULL || vip->health->version != record->version) {
+        json_write_member(&rpc->writer, "targets_unknown", "It hasn't applied the record yet");
+    } else if (target_figures_write(&rpc->writer, vip->health, record, rpc->asked_ms,
+                                    TARGETS_SIZE_MAX, &error) != ERROR_NONE) {
+        json_write_member(&rpc->writer, "targets_unknown", error.message);
+    }
+}
+
 static void on_counted(void *data, const struct counts *counts, const char *failure)
 {
     struct rpc *rpc = data;
@@ -211,6 +228,7 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
     write_totals(&rpc->writer, vip, counts);
     write_backends(&rpc->writer, record, tallies);
     write_checks(&rpc->writer, vips->prober, record->service);
+    write_targets(rpc, vip, record);
     free(tallies);
     finish(rpc);
 }
@@ -294,6 +312,7 @@ static void begin(struct rpcs *rpcs, const json_t *item)
     }
     rpcs->n_open++;
     rpc->rpcs = rpcs;
+    rpc->asked_ms = clock_monotonic_us() / 1000;
     queue_init(&rpc->link);
     json_writer_init(&rpc->writer, &rpc->answer, false);
     json_write_object_begin(&rpc->writer);

@@ -5,7 +5,8 @@
  * of another release.
  *
  *     backends     "backends" has the health and the connections of each backend on this node, and
- *                  "checks" the values in effect for each checked port entry. Both may be cut.
+ *                  "checks" the values in effect for each checked port entry. "targets" is of
+ *                  target_figures.h, or "targets_unknown" says why it is missing. The lists may be cut.
  *                  "connections", "refused" and "second_tries" are the totals of the address. Behind
  *                  BGP there are also "offer", "offer_reason" and the record's "revision".
  *     check, visit ondemand/ondemand_check.h

@@ -99,3 +99,33 @@ def test_silent_targets_are_offline_soon_if_another_one_answers(site):
             create(site, backend(b1), backend(b3, state="drain")): ("online", "online"),
             with_late: ("online", "online")}
         site.with_stalls(scenario)
+
+
+def read_figures(site, address, *keys):
+    info = site.node.lbctl("lb", "info", "lan", address, "-f", "json", "--timeout", LIMIT_S)
+    return [tuple(each.get(key) for key in keys) for each in json.loads(info).get("targets", [])]
+
+
+def test_info_has_the_figures_of_each_target(site):
+    def has_second_try():
+        with contextlib.suppress(OSError):
+            ask(site.client, address, 80)
+        return read_figures(site, address, "second_tries") > [(0,)] * 3
+
+    b1, b2, b3 = site.backends
+    keys = "backend", "share_percent", "failed_checks", "last_probe"
+    with Server(b1, 8082):
+        address = create(site, backend(b1, target_port="8082", weight=3), backend(b2),
+                         backend(b3, target_port="1", backup=True),
+                         config={"healthcheck.interval": "3600"})
+        await_roles(site, address, "online", "online", "refused")
+        assert read_figures(site, address, *keys) == [
+            ("b1", 75, 0, "passed"), ("b2", 25, 0, "passed"), ("b3", 0, 1, "failed")]
+    start = time.monotonic()
+    wait_for("a second try", has_second_try)
+    wait_for("the diversion",
+             lambda: read_figures(site, address, "share_percent") == [(0,), (100,), (0,)])
+    passed_ms = int(1000 * (time.monotonic() - start))
+    assert min(read_figures(site, address, "last_probe_age_ms")) >= (passed_ms,)
+    text = site.node.lbctl("lb", "info", "lan", address, "--timeout", LIMIT_S)
+    assert "| tcp/80 | b2 | 100 % | 0 | 0 | passed, " in " ".join(text.split()), text

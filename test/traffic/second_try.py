@@ -173,7 +173,9 @@ def test_no_client_fails(site, name):
         site.node.lbctl("status", "--check")
         info = ("lb", "info", "lan", addresses[0])
         await_text("lb info", lambda: site.node.lbctl(*info), "| online, diverted |")
-        rows = json.loads(site.node.lbctl(*info, "-f", "json", "--timeout", "60"))["backends"]
+        figures = json.loads(site.node.lbctl(*info, "-f", "json", "--timeout", "60"))
+        assert figures["targets"][0]["second_tries"] > 0, figures
+        rows = figures["backends"]
         assert [(row["health"], row.get("diverted")) for row in rows] == [
             ("online", True), ("online", None), ("online", None)]
 

@@ -153,6 +153,13 @@ static int ask(const struct traffic_reader *reader, json_t *info, struct traffic
     return question->member[0] != '\0' ? ask_holder(reader, question, error) : LBSTATE_OK;
 }
 
+static void copy_member(json_t *to, const json_t *from, const char *key)
+{
+    if (json_object_get(from, key) != NULL) {
+        xjson_set(to, key, json_incref(json_object_get(from, key)));
+    }
+}
+
 int backend_figures_add(const struct traffic_reader *reader, json_t *info, const json_t *lb,
                         struct lbstate_error *error)
 {
@@ -172,6 +179,8 @@ int backend_figures_add(const struct traffic_reader *reader, json_t *info, const
     if (json_array_size(json_object_get(question.answer, "checks")) > 0) {
         xjson_set(info, "checks", json_incref(json_object_get(question.answer, "checks")));
     }
+    copy_member(info, question.answer, "targets");
+    copy_member(info, question.answer, "targets_unknown");
     json_decref(question.answer);
     return rv;
 }
@@ -209,12 +218,73 @@ static void add_row(struct table *table, const json_t *row, const json_t *stored
     table_add(table, texts);
 }
 
+static void add_target_row(struct table *table, const json_t *target)
+{
+    const bool is_checked = json_object_get(target, "failed_checks") != NULL;
+    char numbers[2][NUMBER_SIZE];
+    char port[32];
+    char share[32];
+    char probe[64] = "none yet";
+    const char *const texts[] = {
+        port,
+        member_text(target, "backend"),
+        share,
+        is_checked ? format_number(target, "second_tries", numbers[0]) : "",
+        is_checked ? format_number(target, "failed_checks", numbers[1]) : "",
+        is_checked ? probe : ""};
+
+    snprintf(port, sizeof port, "%.3s/%" JSON_INTEGER_FORMAT, member_text(target, "protocol"),
+             member_integer(target, "listen_port"));
+    snprintf(share, sizeof share, "%" JSON_INTEGER_FORMAT " %%",
+             member_integer(target, "share_percent"));
+    if (json_object_get(target, "last_probe") != NULL) {
+        snprintf(probe, sizeof probe, "%.16s, %" JSON_INTEGER_FORMAT " s ago",
+                 member_text(target, "last_probe"),
+                 member_integer(target, "last_probe_age_ms") / 1000);
+    }
+    table_add(table, texts);
+}
+
+static int print_targets(struct ctl *ctl, const json_t *info, struct lbstate_error *error)
+{
+    static const char *const headers[] = {"PORT",         "BACKEND",       "SHARE",
+                                          "SECOND TRIES", "FAILED CHECKS", "LAST PROBE"};
+    const size_t n_unchecked_columns = 3;
+    const json_t *targets = json_object_get(info, "targets");
+    struct table table;
+
+    if (json_array_size(targets) == 0) {
+        return LBSTATE_OK;
+    }
+    format_table_init(ctl, &table, headers,
+                      json_object_get(info, "checks") != NULL ? sizeof headers / sizeof headers[0]
+                                                              : n_unchecked_columns);
+    for (size_t i = 0; i < json_array_size(targets); i++) {
+        add_target_row(&table, json_array_get(targets, i));
+    }
+    return format_table(ctl, &table, error);
+}
+
+/* The member KEY of INFO says why the FIGURES are unknown, if they are. */
+static int print_unknown(struct ctl *ctl, const json_t *info, const char *figures, const char *key,
+                         struct lbstate_error *error)
+{
+    struct buffer note = {0};
+
+    if (!json_is_string(json_object_get(info, key))) {
+        return LBSTATE_OK;
+    }
+    buffer_printf(&note, "The %s are unknown. ", figures);
+    traffic_text_member(&note, info, key);
+    buffer_append_string(&note, ".\n");
+    return traffic_text_print(ctl, &note, error);
+}
+
 int backend_figures_print(struct ctl *ctl, const json_t *info, struct lbstate_error *error)
 {
     static const char *const headers[] = {"BACKEND", "ADDRESS", "STATE", "WEIGHT",
                                           "HEALTH",  "OPEN",    "TOTAL"};
     const json_t *rows = json_object_get(info, "backends");
-    struct buffer note = {0};
     struct table table;
     int rv;
 
@@ -223,11 +293,8 @@ int backend_figures_print(struct ctl *ctl, const json_t *info, struct lbstate_er
         add_row(&table, json_array_get(rows, i), json_object_get(info, "backend_health"));
     }
     rv = format_table(ctl, &table, error);
-    if (rv != LBSTATE_OK || !json_is_string(json_object_get(info, "connections_unknown"))) {
-        return rv;
-    }
-    buffer_append_string(&note, "The connections are unknown. ");
-    traffic_text_member(&note, info, "connections_unknown");
-    buffer_append_string(&note, ".\n");
-    return traffic_text_print(ctl, &note, error);
+    rv = rv != LBSTATE_OK ? rv : print_targets(ctl, info, error);
+    rv = rv != LBSTATE_OK ? rv : print_unknown(ctl, info, "shares", "targets_unknown", error);
+    return rv != LBSTATE_OK ? rv
+                            : print_unknown(ctl, info, "connections", "connections_unknown", error);
 }

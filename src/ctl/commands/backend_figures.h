@@ -6,12 +6,12 @@
 
 /* Asks the holder, and adds the members "backends" and "connections_unknown" to INFO, which has
  * "holder" and "backend_health". LB is the record of /2.0. A holder that doesn't answer is no
- * error. If INFO has "bgp_members", it asks all members, and also adds "offers". It adds "checks" if
- * the answer has some. */
+ * error. If INFO has "bgp_members", it asks all members, and also adds "offers". It adds "checks",
+ * "targets" and "targets_unknown" if the answer has them. */
 int backend_figures_add(const struct traffic_reader *reader, json_t *info, const json_t *lb,
                         struct lbstate_error *error);
 
-/* Prints these members as a table. */
+/* Prints these members as tables. */
 int backend_figures_print(struct ctl *ctl, const json_t *info, struct lbstate_error *error);
 
 #endif

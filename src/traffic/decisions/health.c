@@ -17,6 +17,7 @@ struct health_target {
     struct probe_subscriber subscriber;
     int64_t since;
     char *reason;             /* NULL: "", which most targets have. */
+    uint32_t n_diverted;      /* See health_count_diverted(). */
     enum check_status stored; /* See health_note_stored(). */
     uint8_t cause;            /* The enum probe_cause of REASON. */
     uint8_t bar;              /* An enum probe_cause; see health_bar(). */
@@ -63,6 +64,7 @@ static void inherit_check(struct health *health, size_t index, const struct heal
 
         health->service->checks[index].status = same->status;
         health->targets[index].since = target->since;
+        health->targets[index].n_diverted = target->n_diverted;
         health->targets[index].is_slow = target->is_slow;
         health->targets[index].was_too_slow = target->was_too_slow;
         set_reason(health, index, (struct probe_reason){target->cause, get_reason(target)});
@@ -527,6 +529,24 @@ void health_hurry(struct health *health, size_t check)
 uint32_t health_get_connect_ms(const struct health *health, size_t check)
 {
     return prober_get_connect_ms(&health->targets[check].subscriber);
+}
+
+struct probe_history health_get_history(const struct health *health, size_t check)
+{
+    return health->prober == NULL ? (struct probe_history){0}
+                                  : prober_get_history(&health->targets[check].subscriber);
+}
+
+void health_count_diverted(struct health *health, uint32_t check)
+{
+    if (check != SERVICE_NO_CHECK) {
+        health->targets[check].n_diverted++;
+    }
+}
+
+uint32_t health_get_n_diverted(const struct health *health, size_t check)
+{
+    return health->targets[check].n_diverted;
 }
 
 void health_set_drained(struct health *health, size_t backend)

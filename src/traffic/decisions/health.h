@@ -102,6 +102,13 @@ void health_divert(struct health *health);
 void health_hurry(struct health *health, size_t check);
 uint32_t health_get_connect_ms(const struct health *health, size_t check);
 
+/* As prober_get_history(). It is all zeros unless HEALTH probes. */
+struct probe_history health_get_history(const struct health *health, size_t check);
+
+/* Counts a client that has waited for the diverted target. It does nothing for SERVICE_NO_CHECK. */
+void health_count_diverted(struct health *health, uint32_t check);
+uint32_t health_get_n_diverted(const struct health *health, size_t check);
+
 void health_set_drained(struct health *health, size_t backend);
 
 /* BACKEND isn't active. True: this node has found no connection of it; with NAT it sees only its own.

@@ -6,6 +6,7 @@
 #include "traffic/decisions/dsr_backends.h"
 #include "traffic/decisions/target_places.h"
 #include "traffic/decisions/vip_update.h"
+#include "traffic/kernel/nat.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -191,12 +192,13 @@ static void on_drained(void *data, const struct ip *address, int64_t tag, size_t
     }
 }
 
-static void on_diverted(void *data, const struct ip *address, size_t n_flows)
+static void on_diverted(void *data, const struct flow *flow)
 {
-    struct vip *vip = vips_find(data, address);
+    struct vip *vip = vips_find(data, &flow->address);
 
-    if (vip != NULL) {
-        vip->n_diverted += n_flows;
+    if (vip != NULL && vip->health != NULL) {
+        vip->n_diverted++;
+        health_count_diverted(vip->health, nat_find_check(vip->health->service, flow));
     }
 }
 

@@ -14,6 +14,7 @@
 
 #include <uv.h>
 
+struct flow;
 struct forwarding;
 struct loader;
 struct shared_service;
@@ -42,9 +43,8 @@ struct forwarding_options {
      * count. */
     void (*on_drained)(void *data, const struct ip *address, int64_t tag, size_t backend);
 
-    /* So many clients have waited for a diverted target of this service. Their next SYN goes to
-     * another one. */
-    void (*on_diverted)(void *data, const struct ip *address, size_t n_flows);
+    /* The client of FLOW has waited for a diverted target. Its next SYN goes to another one. */
+    void (*on_diverted)(void *data, const struct flow *flow);
 
     /* The kernel has the service with this switch_number, and no open flow of nat_supersedes_flow(). */
     void (*on_switched)(void *data, const struct ip *address, uint32_t number);

@@ -489,6 +489,18 @@ static bool has_former_source(const struct service *service, const struct flow *
     }
 }
 
+uint32_t nat_find_check(const struct service *service, const struct flow *flow)
+{
+    const struct service_port *port = service->n_checks > 0 ? nat_find_port(service, flow) : NULL;
+
+    for (size_t i = 0; port != NULL && i < port->n_targets; i++) {
+        if (nat_flow_goes_to(flow, &port->targets[i])) {
+            return port->targets[i].check;
+        }
+    }
+    return SERVICE_NO_CHECK;
+}
+
 bool nat_diverts_flow(const struct service *service, const struct flow *flow)
 {
     const struct service_port *port = service != NULL && flow->is_translated && flow->is_opening

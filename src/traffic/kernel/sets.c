@@ -474,6 +474,7 @@ static void read_raw_message(void *data, const struct nlmsghdr *message)
                                       .left_ms =
                                           left == NULL ? 0 : be64toh(mnl_attr_get_u64(left))};
 
+        element.n_packets = get_packets(item);
         element.key_size = get_bytes(item, NFTA_SET_ELEM_KEY, &element.key);
         element.value_size = get_bytes(item, NFTA_SET_ELEM_DATA, &element.value);
         reader->on_element(reader->data, &element);

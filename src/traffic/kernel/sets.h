@@ -44,8 +44,9 @@ struct raw_element {
     const uint8_t *key;
     size_t key_size;
     const uint8_t *value;
-    size_t value_size; /* 0: it has none. */
-    uint64_t left_ms;  /* Until it expires. */
+    size_t value_size;  /* 0: it has none. */
+    uint64_t left_ms;   /* Until it expires. */
+    uint64_t n_packets; /* Its counter, or 0. */
 };
 
 /* As sets_read(), for a set that the packets fill, in the table inet or in that for direct return.

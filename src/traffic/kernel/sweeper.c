@@ -71,7 +71,6 @@ struct item {
     bool is_lost;
     struct drain_probes *probes; /* The task's. NULL: this sweeper leaves the drains alone. */
     bool *is_busy;               /* For each backend. */
-    size_t n_diverted;           /* Flows that were deleted for nat_diverts_flow(). */
     atomic_bool is_outdated;
 };
 
@@ -95,8 +94,9 @@ struct sweeper {
     bool has_affinity; /* The items include all addresses with entries. */
     struct affinity_sweep affinity;
     uint32_t probe_period_s;
-    uint64_t cost_ms;    /* Its CPU time. */
-    struct buffer ended; /* Of struct flow: connections that were deleted, or are probed. */
+    uint64_t cost_ms;       /* Its CPU time. */
+    struct buffer ended;    /* Of struct flow: connections that were deleted, or are probed. */
+    struct buffer diverted; /* The same for nat_diverts_flow(). They are only counted. */
     struct error error;
 
     void (*closed)(void *data); /* Not NULL while it closes. */
@@ -407,7 +407,9 @@ static bool keeps_flow(void *data, const struct flow *flow)
                                         !nat_supersedes_flow(item->shared->service, flow));
     }
     if (nat_diverts_flow(shared_service_get(item->shared), flow)) {
-        item->n_diverted += !flow->is_try;
+        if (!flow->is_try) {
+            buffer_append(&sweeper->diverted, flow, sizeof(*flow));
+        }
         return false;
     }
     if (!(item->is_lost && !is_own_address(sweeper, &flow->client)) &&
@@ -419,6 +421,16 @@ static bool keeps_flow(void *data, const struct flow *flow)
         buffer_append(&sweeper->ended, flow, sizeof(*flow));
     }
     return false;
+}
+
+static void report_diverted(struct sweeper *sweeper)
+{
+    const struct flow *flows = (const void *)sweeper->diverted.data;
+
+    for (size_t i = 0; i < sweeper->diverted.size / sizeof *flows && sweeper->closed == NULL; i++) {
+        sweeper->options.on_diverted(sweeper->options.data, &flows[i]);
+    }
+    buffer_close(&sweeper->diverted);
 }
 
 /* Runs in the thread. Another sweep wouldn't find these flows, so a failure is only logged. */
@@ -600,12 +612,10 @@ static void finish_sweep(uv_work_t *work, int status)
                 finish_task(sweeper, task, item);
             }
         }
-        if (item->n_diverted > 0 && sweeper->closed == NULL) {
-            sweeper->options.on_diverted(sweeper->options.data, &item->address, item->n_diverted);
-        }
         shared_service_unref(item->shared);
         free(item->is_busy);
     }
+    report_diverted(sweeper);
     free(sweeper->items);
     sweeper->items = NULL;
     sweeper->n_items = 0;

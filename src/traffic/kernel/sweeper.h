@@ -37,11 +37,13 @@ enum sweeper_job {
     N_SWEEPER_JOBS,
 };
 
+struct flow;
+
 struct sweeper_options {
     uv_loop_t *loop;
     void *data;
     void (*on_drained)(void *data, const struct ip *address, int64_t tag, size_t backend);
-    void (*on_diverted)(void *data, const struct ip *address, size_t n_flows);
+    void (*on_diverted)(void *data, const struct flow *flow);
     void (*on_switched)(void *data, const struct ip *address, uint32_t number);
     enum sweeper_job job;
     struct loader *loader; /* Borrowed until the sweeper has closed. */
