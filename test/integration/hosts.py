@@ -387,11 +387,14 @@ def test_enabling_waits_for_the_checks(server):
                  backend("c", H4, "8082", state="off"), backend("d", H5), config=checked),
         balancer("203.0.113.2", backend("a", H4), backend("b", "10.0.0.6", state="off"))])
     others = target(H4, "offline", 8082), target(H5, "offline")
-    with holding(server):
+    probe = {"backend": "a", "failed_checks": 0, "last_probe": "passed", "last_probe_age_ms": 0}
+    answers = {"/addresses/": {"targets": [probe, {"backend": "c", "failed_checks": 1}]}}
+    line = f"host enable {H4} --wait"
+    with holding(server), interrupted(server, answers=answers) as path:
         report(server, "203.0.113.1", [target(H4, "offline"), *others])
         assert ("2 of the host's targets are still offline or unknown. To wait for the checks, "
                 "add --wait\n") in lbctl(server, f"host enable {H4}")[1]
-        with subprocess.Popen(command(server, f"host enable {H4} --wait --timeout {LIMIT_S}"),
+        with subprocess.Popen(command(server, f"{line} --timeout {LIMIT_S}", path),
                               text=True, stdout=subprocess.PIPE) as waiter:
             equal(waiter.stdout.readline(), f"Host {H4}: nothing to change\n")
             report(server, "203.0.113.1", [target(H4, "online"), *others], drained=["c"])
@@ -402,6 +405,14 @@ def test_enabling_waits_for_the_checks(server):
                 target(H4, "online"), target(H4, "offline", 8081, other_role=True), *others])
             equal((waiter.stdout.read(), waiter.wait()), (f"Host {H4} has no offline target\n", 0))
         assert "--wait" not in lbctl(server, f"host enable {H4}")[1]
+        for answer, obstacle in (
+                ({"targets": [{**probe, "last_probe_age_ms": 1000 * LIMIT_S}]}, "A target of"),
+                ({"targets": [probe], "backends": {"a": {"diverted": True}}}, "A target of"),
+                ({"unanswered": "It is busy"}, "The holder of")):
+            answers["/addresses/"] = answer
+            check_timeout(server, line, f"Not ready after 1 s. {obstacle} 203.0.113.1", path)
+        answers["/addresses/"] = {"backends": {}}
+        assert "A holder has an earlier release" in lbctl(server, line, path=path)[1]
     assert "No backend of the host is active" in lbctl(server, "host enable 10.0.0.6 --wait", 1)[1]
 
 

@@ -129,3 +129,24 @@ def test_info_has_the_figures_of_each_target(site):
     assert min(read_figures(site, address, "last_probe_age_ms")) >= (passed_ms,)
     text = site.node.lbctl("lb", "info", "lan", address, "--timeout", LIMIT_S)
     assert "| tcp/80 | b2 | 100 % | 0 | 0 | passed, " in " ".join(text.split()), text
+
+
+def test_enabling_waits_for_a_probe_after_the_command(site):
+    """The stored health stays online, and only the enabling causes a probe."""
+    def drain_and_enable(timeout_s):
+        site.node.lbctl("host", "drain", b1.ipv4, "--wait", "--timeout", LIMIT_S)
+        return site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket, "host",
+                                 "enable", b1.ipv4, "--wait", "--timeout", timeout_s)
+
+    b1 = site.backends[0]
+    with Server(b1, 8083):
+        addresses = [create(site, backend(b1, target_port=port),
+                            config={"healthcheck.interval": "3600"})
+                     for port in ["8080"] * 9 + ["8083"]]
+        for address in addresses:
+            await_roles(site, address, "online")
+    result = drain_and_enable(3)
+    assert result.returncode == 4 and "hasn't passed a new probe" in result.stderr, result
+    with Server(b1, 8083):
+        result = drain_and_enable(LIMIT_S)
+        assert result.returncode == 0, result

@@ -59,9 +59,10 @@ void host_warn_of_forwards(const struct inventory *inventory, const struct in6_a
 int host_await(struct inventory *inventory, const struct in6_addr *host,
                struct lbstate_error *error);
 
-/* Waits until no checked target of HOST's active backends is offline or unknown, and says so.
+/* Waits until no checked target of HOST's active backends is offline or unknown, and each has passed a
+ * probe that began after SINCE_US on the monotonic clock. Then it says so.
  * LBSTATE_TIMEOUT after --timeout. LBSTATE_REFUSED: no backend is active. In host_online.c. */
-int host_await_online(struct inventory *inventory, const struct in6_addr *host,
+int host_await_online(struct inventory *inventory, const struct in6_addr *host, uint64_t since_us,
                       struct lbstate_error *error);
 
 /* Warns of the targets that host_await_online() would wait for. In host_online.c. */

@@ -315,6 +315,7 @@ static int report(const struct change *change, const char *done, struct lbstate_
 static int run(struct ctl *ctl, struct change *change, const char *done,
                struct lbstate_error *error)
 {
+    const uint64_t start_us = clock_monotonic_us();
     int rv = host_parse(ctl, &change->host, error);
 
     change->inventory = (struct inventory){.ctl = ctl, .keeps_lines = true, .host = &change->host};
@@ -328,7 +329,7 @@ static int run(struct ctl *ctl, struct change *change, const char *done,
     if (rv == LBSTATE_OK && ctl->arguments->values[OPTION_WAIT_DRAINED] != NULL) {
         rv = host_await(&change->inventory, &change->host, error);
     } else if (rv == LBSTATE_OK && ctl->arguments->values[OPTION_WAIT_ONLINE] != NULL) {
-        rv = host_await_online(&change->inventory, &change->host, error);
+        rv = host_await_online(&change->inventory, &change->host, start_us, error);
     } else if (rv == LBSTATE_OK && change->state == LBSTATE_BACKEND_STATE_ACTIVE) {
         host_warn_of_offline(&change->inventory, &change->host);
     }

@@ -1,11 +1,13 @@
 /* lbctl host enable --wait: follows the watch until the checks have found the targets of a host
- * working. */
+ * working, and asks the holders whether that result is new. */
 #include "base/clock.h"
 #include "ctl/commands/host.h"
+#include "ctl/commands/host_probes.h"
 #include "ctl/commands/stored_health.h"
 #include "ctl/io/format.h"
 
-#define TEXT_SIZE 96
+#define TEXT_SIZE    96
+#define ASK_PAUSE_US 500000
 
 struct readiness {
     bool has_active;
@@ -50,37 +52,64 @@ void host_warn_of_offline(const struct inventory *inventory, const struct in6_ad
 }
 
 static int time_out(const struct inventory *inventory, size_t n_awaited,
-                    struct lbstate_error *error)
+                    const struct host_probes *probes, struct lbstate_error *error)
 {
     const unsigned given_ms = inventory->ctl->arguments->timeout_ms;
     const unsigned seconds = (given_ms != 0 ? given_ms : LBSTATE_TIMEOUT_DEFAULT_MS) / 1000;
+    const char *advice = inventory->disconnection.code != LBSTATE_OK
+                             ? inventory->disconnection.message
+                             : "The backends stay enabled; see `lbctl status`";
     char text[TEXT_SIZE];
 
+    if (n_awaited == 0 && probes->obstacle[0] != '\0') {
+        return client_fail(error, LBSTATE_TIMEOUT, "Not ready after %u s. %s. %.500s", seconds,
+                           probes->obstacle, advice);
+    }
     return client_fail(error, LBSTATE_TIMEOUT, "After %u s, %s. %.800s", seconds,
-                       describe(n_awaited, text),
-                       inventory->disconnection.code != LBSTATE_OK
-                           ? inventory->disconnection.message
-                           : "The backends stay enabled; see `lbctl status`");
+                       describe(n_awaited, text), advice);
 }
 
-int host_await_online(struct inventory *inventory, const struct in6_addr *host,
+static int follow(struct inventory *inventory, struct host_probes *probes,
+                  struct lbstate_error *error)
+{
+    const uint64_t deadline_us = arguments_deadline_us(inventory->ctl->arguments);
+    uint64_t ask_due_us = 0;
+    int rv = LBSTATE_OK;
+
+    while (rv == LBSTATE_OK) {
+        const size_t n_awaited = judge(inventory, probes->host).n_awaited;
+
+        if (n_awaited == 0 && inventory->disconnection.code == LBSTATE_OK &&
+            clock_monotonic_us() >= ask_due_us) {
+            rv = host_probes_advance(probes, inventory, error);
+            if (rv != LBSTATE_OK || probes->obstacle[0] == '\0') {
+                return rv;
+            }
+            ask_due_us = clock_monotonic_us() + ASK_PAUSE_US;
+        }
+        rv = clock_monotonic_us() < deadline_us ? inventory_follow(inventory, deadline_us, error)
+                                                : time_out(inventory, n_awaited, probes, error);
+    }
+    return rv;
+}
+
+int host_await_online(struct inventory *inventory, const struct in6_addr *host, uint64_t since_us,
                       struct lbstate_error *error)
 {
+    struct host_probes probes = {.host = host, .since_us = since_us};
     struct ctl *ctl = inventory->ctl;
-    const uint64_t deadline_us = arguments_deadline_us(ctl->arguments);
-    struct readiness readiness = judge(inventory, host);
+    const int rv = follow(inventory, &probes, error);
 
-    while (readiness.n_awaited > 0) {
-        const int rv = clock_monotonic_us() < deadline_us
-                           ? inventory_follow(inventory, deadline_us, error)
-                           : time_out(inventory, readiness.n_awaited, error);
-
-        if (rv != LBSTATE_OK) {
-            return rv;
-        }
-        readiness = judge(inventory, host);
+    if (rv != LBSTATE_OK) {
+        return rv;
     }
-    return readiness.has_active
+    if (probes.has_old_holder && ctl->arguments->values[OPTION_QUIET] == NULL) {
+        fputs("Warning: A holder has an earlier release, so its result may be older than this "
+              "command. "
+              "Confirm it with `lbctl lb check`\n",
+              ctl->err);
+    }
+    return judge(inventory, host).has_active
                ? format_done(ctl, "Host ", ctl->arguments->words[0], " has no offline target",
                              error)
                : client_fail(error, LBSTATE_REFUSED,

@@ -25,6 +25,8 @@ struct health_target {
     bool blames_listen : 1;   /* The same. */
     bool is_slow : 1;      /* As its subscriber says, or else as it was before the first result. */
     bool was_too_slow : 1; /* At the last health_divert(). */
+    bool is_paused : 1;    /* One of its backends isn't active. */
+    bool was_paused : 1;   /* In the previous version of the record. */
 };
 
 static const char *protocol_name(const struct service_check *check)
@@ -64,6 +66,7 @@ static void inherit_check(struct health *health, size_t index, const struct heal
 
         health->service->checks[index].status = same->status;
         health->targets[index].since = target->since;
+        health->targets[index].was_paused = target->is_paused;
         health->targets[index].n_diverted = target->n_diverted;
         health->targets[index].is_slow = target->is_slow;
         health->targets[index].was_too_slow = target->was_too_slow;
@@ -139,6 +142,10 @@ struct health *health_new(const struct catalog_record *record, const struct heal
 
         for (size_t k = 0; k < port->n_targets; k++) {
             health->is_drained[port->targets[k].backend] = false;
+            if (port->targets[k].state != TARGET_ACTIVE &&
+                service_port_is_checked(health->service, port)) {
+                health->targets[port->targets[k].check].is_paused = true;
+            }
         }
     }
     if (before != NULL) {
@@ -413,6 +420,10 @@ void health_start_probes(struct health *health, struct prober *prober)
         };
         prober_add(prober, subscriber, &service->checks[i],
                    &service->settings[service->checks[i].settings]);
+        /* Its server may have been restarted, and `host enable --wait` waits for a new probe. */
+        if (health->targets[i].was_paused && !health->targets[i].is_paused) {
+            prober_repeat(subscriber);
+        }
     }
     health->prober = prober;
     health->lacks_listen_source = wants_source && !has_source;
