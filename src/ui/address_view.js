@@ -1,5 +1,5 @@
 // The list of addresses, a page at a time.
-import {loadBalancerView} from "./backend_view.js";
+import {loadBalancerSummary, loadBalancerView} from "./backend_view.js";
 import {h} from "./dom.js";
 import {isTrue} from "./health.js";
 import {cell, moreButton, noneFoundView, paginate, rowHeader, shorten, table} from "./parts.js";
@@ -9,6 +9,7 @@ import {
 } from "./words.js";
 
 const PORTS_SHOWN = 8;
+const UNFOLDED_MAX = 6; // With more load balancers in the list, the healthy ones are folded.
 
 const SEVERITY_NAMES = {error: "Failing", unknown: "Unknown", warning: "Warning", ok: "Served"};
 
@@ -54,35 +55,51 @@ function offersView(offers) {
                                                   : "No member is known to offer it through BGP.");
 }
 
-function entryView(entry, context) {
+const foldButton = (entry, isFolded, {onFold}) => h("button.fold", {
+    "type": "button",
+    "aria-label": `Backends of ${entry.name}`,
+    "aria-expanded": String(!isFolded),
+    "onclick": () => onFold(entry.key),
+}, loadBalancerSummary(entry));
+
+const isLoadBalancer = entry => entry.kind === "load-balancer";
+
+// Only an element with a data-key causes questions to its holder.
+function entryView(entry, isOneOfMany, context) {
     const {key, kind, name, record, isServed} = entry;
     const severity = context.addresses.severityOf(entry);
     const faults = context.addresses.faultsOf(entry).filter(fault => !fault.isInRows);
     const offers = context.addresses.offersOf(entry);
-    return h(`article.card.address.${severity}`, {key, "data-key": key, "aria-label": name},
+    const mayFold = isOneOfMany && isLoadBalancer(entry) && severity === "ok" &&
+        entry.backends.every(backend => backend.state === "active");
+    const isFolded = mayFold && !context.unfolded.has(key);
+    return h(`article.card.address.${severity}`,
+        {key, "data-key": (!isFolded || context.isOwnView) && key, "aria-label": name},
         h("header", {},
             h("div.title", {},
                 h("h3", {}, state(isServed ? severity : "plain", [
                     isServed && h("span.unseen", {}, `${SEVERITY_NAMES[severity]}: `), name])),
                 h("bdi", {}, record.description),
-                h("span.muted", {}, `${KIND_NAMES[kind]} in ${networkName(entry)}`)),
+                h("span.muted", {}, `${KIND_NAMES[kind]} in ${networkName(entry)}`),
+                mayFold && foldButton(entry, isFolded, context)),
             h("div.holder", {},
                 h("span", {}, holderView(entry, context.addresses.standInOf(entry))),
                 h("a", {"href": link({view: "history", record: key}),
                         "aria-label": `History of ${name}`}, "History"))),
         faults.map(fault => h(`p.fault.${fault.severity}`, {},
             fault.members.length > 0 && `On ${listText(fault.members)}: `, prose(fault.cause))),
-        offers !== undefined && offersView(offers),
-        BODIES[kind](entry, context));
+        !isFolded && [offers !== undefined && offersView(offers), BODIES[kind](entry, context)]);
 }
 
 // ENTRIES are all that pass the filter. CONTEXT has addresses, connections, place, mayChange,
-// isLive, isOwnView, the keys that are expanded, onExpand and onChange.
+// isLive, isOwnView, the keys that are expanded and those that are unfolded, onExpand, onFold and
+// onChange.
 export function addressesView(entries, context) {
     const {place, addresses} = context;
     if (entries.length > 0) {
         const [shown, pages] = paginate(entries, place);
-        return [shown.map(entry => entryView(entry, context)), pages];
+        const areMany = entries.filter(isLoadBalancer).length > UNFOLDED_MAX;
+        return [shown.map(entry => entryView(entry, areMany, context)), pages];
     }
     if (addresses.sorted.length === 0) {
         return h("p.card.empty", {}, "There are no addresses yet. ",

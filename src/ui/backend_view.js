@@ -7,13 +7,16 @@ import {
 } from "./parts.js";
 import {linkToHost} from "./place.js";
 import {
-    count, endpoint, number, portName, rateText, shortList, since, state, stateName,
+    count, endpoint, isNamedByTarget, number, portName, rateText, shortList, since, state,
+    stateName,
 } from "./words.js";
 
 const GROUPS_SHOWN = 4;
 const ROWS_SHOWN = 8; // Of each group.
 const CHECKS_SHOWN = 4;
 const NAMES_SHOWN = 4; // Of the ports that have the same check.
+
+const PROBE_HEADINGS = ["Second tries", "Failed checks", "Last probe"];
 
 // Ports share their rows if these are the same. Returns groups of `ports` and `rows`. The backends
 // that are in no port have a group without ports.
@@ -131,23 +134,43 @@ function actionsView(entry, backend, {isLive, onChange}) {
             button("weight", "Weight")];
 }
 
+function nameView(backend) {
+    const target = h("a.quiet", {href: linkToHost(backend.hostAddress)},
+        endpoint(backend.target_address, backend.target_port));
+    return rowHeader(
+        isNamedByTarget(backend) ? h("span", {}, target)
+            : [h("span", {}, backend.name), " ", h("span.muted.endpoint", {}, target)],
+        backend.weight !== 1 && [" ", h("span.tag.weight", {}, `weight ${backend.weight}`)],
+        backend.backup && [" ", h("span.tag", {}, "backup")],
+        backend.state !== "active" && [" ", h("span.tag.accent", {}, stateName(backend))],
+        backend.description !== "" && h("div.muted", {}, backend.description));
+}
+
+const shareText = ([lowest, highest]) =>
+    `${lowest === highest ? lowest : `${lowest}–${highest}`}\u00a0%`;
+
+const ageText = ms => `${number(Math.floor(ms / 1000))}\u00a0s ago`;
+
+const probesView = ({secondTries, failedChecks, probeAgeMs}) => [
+    figureCell("tries", "second tries", secondTries),
+    figureCell("failed", "failed checks", failedChecks),
+    cell("probed", h("span.unit", {}, "probed "), figure(probeAgeMs, ageText))];
+
+const hasChecks = entry => entry.ports.some(port => port.isChecked);
+
 // COUNTEDIN is the group that has the backend's figures.
 function rowView(entry, group, row, countedIn, context) {
     const {backend} = row;
+    const figures = context.connections.ofTargets(entry, backend.name, group.ports);
     return h("tr", {key: backend.name, role: "row"},
-        rowHeader(h("span", {}, backend.name),
-            backend.backup && [" ", h("span.tag", {}, "backup")],
-            backend.state !== "active" && [" ", h("span.tag.accent", {}, stateName(backend))],
-            backend.description !== "" && h("div.muted", {}, backend.description)),
-        cell("target", h("a.quiet", {href: linkToHost(backend.hostAddress)},
-            endpoint(backend.target_address, backend.target_port))),
+        nameView(backend),
         cell("health", healthView(row, group.ports.some(port => port.isClosed),
             isDiverted(entry, row, context.connections), context.isOwnView)),
+        hasChecks(entry) && probesView(figures),
+        figureCell("share", "share", figures.shares, shareText),
         countedIn !== group ? h("td.elsewhere.muted", {"role": "cell", "aria-colspan": 3},
             passesCheck(row) && `counted under ${portName(countedIn.ports[0])}`)
             : figuresView(entry, backend, context.connections),
-        h("td.weight", {key: "weight", role: "cell"},
-            h("span.unit", {}, "weight "), backend.weight),
         context.mayChange &&
             h("td.actions", {key: "actions", role: "cell"}, actionsView(entry, backend, context)));
 }
@@ -183,11 +206,16 @@ export function loadBalancerView(entry, context) {
         portsView(entry, group, context),
         group.shown.map(row => rowView(entry, group, row, places.get(row.backend), context))));
     return [
-        table("backends", ["Backend", "Target", "Health", "Open", "New/s", "Total", "Weight",
-                           context.mayChange && ACTIONS_HEADING], bodies),
+        table(hasChecks(entry) ? "backends.checked" : "backends", [
+            "Backend", "Health", ...hasChecks(entry) ? PROBE_HEADINGS : [],
+            "Share", "Open", "New/s", "Total", context.mayChange && ACTIONS_HEADING], bodies),
         (all.length > GROUPS_SHOWN || groups.some(group => group.isCut)) && moreButton(entry,
             `${count(entry.backends.length, "backend")} and ${count(entry.ports.length, "port")}`,
             context),
         entry.isServed && ratesView(entry, context),
     ];
 }
+
+// The line in place of a folded load balancer's table.
+export const loadBalancerSummary = ({ports, backends}) =>
+    [shortList(ports.map(portName)), count(backends.length, "backend")].filter(Boolean).join(" · ");

@@ -2,6 +2,7 @@
 // That isn't in the watch: each load balancer takes a question. So only those on the screen are
 // asked for.
 import {request, url} from "./api.js";
+import {hasPort} from "./health.js";
 
 const AT_ONCE = 3; // A browser has six connections, and the read-only socket eight inquiries.
 const KEPT_MS = 20000;
@@ -17,6 +18,12 @@ export function rate(samples, read) {
     }
     return first === last ? undefined : 1000 * (read(samples[last]) - read(samples[first])) /
         (samples[last].at - samples[first].at);
+}
+
+function groupByBackend(targets = []) {
+    const groups = new Map(targets.map(target => [target.backend, []]));
+    targets.forEach(target => groups.get(target.backend).push(target));
+    return groups;
 }
 
 export class Connections {
@@ -44,6 +51,29 @@ export class Connections {
                 isDiverted: read("diverted")(last)};
     }
 
+    // Returns the figures of a backend's targets in PORTS: the lowest and the highest of their
+    // `shares`, the sums of their `secondTries` and `failedChecks`, and the `probeAgeMs` of the
+    // oldest last probe. Each is undefined if it is unknown.
+    ofTargets(entry, name, ports) {
+        const [last] = this.samplesOf(entry).slice(-1);
+        const all = (last && last.targets.get(name) || []).filter(target => ports.some(
+            port => port.protocol === target.protocol && hasPort(port, target.listen_port)));
+        // Several ports may lead to one target.
+        const distinct = [...new Map(all.map(each => [each.protocol + each.target_port, each]))
+            .values()];
+        const combine = (targets, field, reduce) => {
+            const values = targets.map(each => each[field]).filter(value => value !== undefined);
+            return values.length > 0 ? reduce(values) : undefined;
+        };
+        const sum = values => values.reduce((a, b) => a + b);
+        return {
+            shares: combine(all, "share_percent", each => [Math.min(...each), Math.max(...each)]),
+            secondTries: combine(distinct, "second_tries", sum),
+            failedChecks: combine(distinct, "failed_checks", sum),
+            probeAgeMs: combine(all, "last_probe_age_ms", each => Math.max(...each)),
+        };
+    }
+
     // Returns the `fresh` connections, the `refused` ones and the `secondTries` a second, and the
     // `checks`. A holder of release 0.3.0 has none of these.
     ofAddress(entry) {
@@ -59,7 +89,8 @@ export class Connections {
         const before = this.samplesOf(entry).filter(sample => sample.member === member);
         this.samples.set(entry.key, !answer.backends ? [] : [
             ...before.slice(1 - SAMPLES_MAX),
-            {...answer, backends: new Map(Object.entries(answer.backends)), member, at}]);
+            {...answer, backends: new Map(Object.entries(answer.backends)),
+             targets: groupByBackend(answer.targets), member, at}]);
     }
 
     // The status has the cause of a failure.

@@ -5,7 +5,7 @@ import {
     rowHeader, table,
 } from "./parts.js";
 import {linkToAddresses} from "./place.js";
-import {count, number, rateText, shortList, since, stateName} from "./words.js";
+import {count, isNamedByTarget, number, rateText, shortList, since, stateName} from "./words.js";
 
 // Says that N of the host's load balancers are meant, unless that is all.
 const share = (n, {all: {entries}}) =>
@@ -69,7 +69,8 @@ function hostView(host, {connections, mayChange, isLive, onChangeHost}) {
         actionButton(text, address, isLive && hasEffect, () => onChangeHost(action, host));
     return h("tr", {key, "role": "row", "data-host": key},
         rowHeader(h("span", {}, address), statesView(summary),
-            h("div.muted", {}, shortList(names))),
+            !uses.every(use => isNamedByTarget(use.backend)) &&
+                h("div.muted", {}, shortList(names))),
         cell("uses",
             h("a", {href: linkToAddresses(address)}, count(entries.length, "load balancer")),
             h("div.muted", {},

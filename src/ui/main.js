@@ -38,6 +38,7 @@ const addresses = new Addresses();
 const connections = new Connections(entry => addresses.serverOf(entry));
 const changes = new History(drawSoon);
 const expanded = new Set();
+const unfolded = new Set();
 const watch = new Watch((lines, replaces) => addresses.apply(lines, replaces), drawSoon);
 
 let rights;             // Undefined until they are known.
@@ -151,7 +152,7 @@ function draw() {
         render(byId("list"), historyView(changes, place, mayChange));
     } else {
         const context = {addresses, connections, place, isLive, isOwnView, mayChange, expanded,
-                         onExpand, onChange, onChangeHost};
+                         unfolded, onExpand, onFold, onChange, onChangeHost};
         render(byId("list"), watch.hasRecords &&
             (place.view === "hosts" ? hostsView(context) : addressesView(entries, context)));
     }
@@ -164,12 +165,15 @@ function drawSoon() {
 
 // -- The user's actions -------------------------------------------------------------------------
 
-function onExpand(key) {
-    if (!expanded.delete(key)) {
-        expanded.add(key);
+function toggle(keys, key) {
+    if (!keys.delete(key)) {
+        keys.add(key);
     }
     draw();
 }
+
+const onExpand = key => toggle(expanded, key);
+const onFold = key => toggle(unfolded, key);
 
 function notify(text) {
     render(byId("notice"), h("p", {}, text));
@@ -177,7 +181,12 @@ function notify(text) {
     noticeTimer = setTimeout(() => render(byId("notice")), NOTICE_MS);
 }
 
-const onChange = (action, entry, backend) => changeBackend(action, entry, backend, notify);
+// The load balancer must not fold away under the user's hands when its backend is enabled.
+function onChange(action, entry, backend) {
+    unfolded.add(entry.key);
+    changeBackend(action, entry, backend, notify);
+}
+
 const onChangeHost = (action, host) => changeHost(action, host, notify);
 
 function onFilter() {

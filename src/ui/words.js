@@ -25,6 +25,10 @@ export function endpoint(address, ports) {
                                                     : `${address}:${ports}`;
 }
 
+// lbctl names a backend after its target, unless the user gives a name.
+export const isNamedByTarget = ({name, target_address: address, target_port: ports}) =>
+    name === address || name === endpoint(address, ports).replace(/,/g, "+");
+
 export const networkName = ({project, network}) =>
     project === "default" ? network : `${project}/${network}`;
 

@@ -302,7 +302,8 @@ def test_shows_roles_checks_and_rates(site, page):
     def rows():
         return page.run(
             "[...document.querySelectorAll('tbody')].map(port => [...port.querySelectorAll("
-            "'.port th, .name, .health .state')].map(each => each.innerText).join())")
+            "'.port th, .name > :first-child, .health .state')].map(each => each.innerText)"
+            ".join())")
 
     b1, b2, _ = site.backends
     site.servers[0].statuses["/primary"] = site.servers[1].statuses["/replica"] = 200
@@ -337,6 +338,39 @@ def test_shows_roles_checks_and_rates(site, page):
             b2.ipv4, "offline", b1.ipv4, "online", site.backends[2].ipv4, "unchecked"])
     finally:
         site.servers[1] = Server(b2, 8080)
+
+
+def test_shows_the_figures_of_targets_and_folds_the_healthy(site, page):
+    def unfolded():
+        return page.run(
+            "[...document.querySelectorAll('article:has(table)')].map(a => a.ariaLabel)")
+
+    def column(name):
+        return page.texts(f"{card(failing)} .{name}")
+
+    b1, b2, b3 = site.backends
+    failing = site.create([b1], config=CHECKED)
+    site.set_backends(failing, backend(b1, weight=3), backend(b2, name=f"{b2.ipv4}:8080"),
+                      backend(b3, target_port="1"))
+    await_equal(lambda: column("share"), ["75 %", "25 %", "0 %"])
+    equal(column("name"), [f"b1 {b1.ipv4}:8080 weight 3", f"{b2.ipv4}:8080", f"b3 {b3.ipv4}:1"])
+    await_equal(lambda: [each.isdigit() and each != "0" for each in column("failed")[2:]], [True])
+    await_equal(lambda: column("tries"), ["0"] * 3)
+    await_equal(lambda: [each.endswith(" s ago") for each in column("probed")], [True] * 3)
+
+    healthy = [site.create([b1]) for _ in range(5)]
+    await_equal(unfolded, [failing, *healthy])
+    last = site.create([b1])
+    await_equal(unfolded, [failing])
+    page.await_text(f"{card(last)} .fold", "tcp/80 and udp/80 · 1 backend")
+    page.click(f"{card(last)} .fold")
+    await_equal(unfolded, [failing, last])
+    page.await_text(f"{card(last)} .share", "100 %")
+    equal(page.texts(f"{card(last)} .probed"), [])
+    page.set_screen(320, 800)
+    equal(page.run(BEYOND_THE_SCREEN), [])
+    set_filter(page, f'"{healthy[0]}"')
+    await_equal(unfolded, healthy[:1])
 
 
 def test_rates_follow_one_counter(page):
@@ -655,7 +689,7 @@ def test_offers_what_the_rights_allow(site, page):
     with page_through(site, page, "bob", *lbctl, "ui"):
         await_addresses(page, own)
         page.await_text("#problems", "Holders and backends show no outage", "1 address")
-        page.await_text("tbody tr", "b1", "unchecked 0 0 0 1")
+        page.await_text("tbody tr", "b1", "unchecked 33 % 0 0 0")
         equal(page.texts(".members"), [])
         open_dialog(page, f"Drain: b1 of {own}")
         tab_to(page, "Drain")
