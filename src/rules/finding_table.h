@@ -420,8 +420,8 @@ ROW(PORT_BACKENDS_OFFLINE, "port_backends_offline", FINDING_PORT, SEVERITY_ERROR
 ROW(PORT_BACKENDS_OTHER_ROLE, "port_backends_other_role", FINDING_PORT, SEVERITY_ERROR,
     TRAIT_CLOSES_PORT, "reference/health-checks.md#roles",
     "Port {protocol}/{port_number} has no usable backend: {reason}",
-    "Give a backend the role that the port's check asks for; `lbctl lb info` shows what each one "
-    "answers")
+    "Repair the offline backends, or else give one the role that the port's check asks for; "
+    "`lbctl lb info` shows what each one answers")
 ROW(LOAD_BALANCER_WITHOUT_PORTS, "load_balancer_without_ports", FINDING_PORT, SEVERITY_WARNING, 0,
     "how-to/backends.md#serve-several-ports",
     "The load balancer has no ports, so all its clients are refused",

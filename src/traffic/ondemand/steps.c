@@ -333,7 +333,8 @@ static void write_ports(struct json_writer *w, const struct ondemand_probes *pro
 
     snprintf(subject, sizeof subject, "%s/%u", protocol_name(port->protocol), port->first);
     if (probes->lacks_role) {
-        say(&step, FAILED, "Give a backend the role that the port's check asks for",
+        say(&step, FAILED,
+            "Repair the offline backends, or else give one the role that the port's check asks for",
             "No backend has the role of this port, so clients are refused%s",
             probes->n_closed_ports > 1 ? ". Further ports have no backend either" : "");
     } else if (probes->n_closed_ports > 0) {
