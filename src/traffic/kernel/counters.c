@@ -87,7 +87,9 @@ static int read_totals(struct counters *counters, struct error *error)
     size_t n;
 
     for (size_t i = 0; i < sizeof sets / sizeof sets[0] && rv == ERROR_NONE; i++) {
-        rv = sets_read(socket, sets[i], add_count, &counters->buffer, error);
+        if (counters->scope == NULL || sets[i] == SET_SENT_PORTS || sets[i] == SET_SENT_HOSTS) {
+            rv = sets_read(socket, sets[i], add_count, &counters->buffer, error);
+        }
     }
     nfnetlink_close(socket);
     if (rv == ERROR_NONE && buffer_failed(&counters->buffer)) {
@@ -121,10 +123,12 @@ static bool count_flow(void *data, const struct flow *flow)
     const struct element service = {.address = flow->address, .set = SET_CONNECTIONS};
     struct counters *counters = data;
 
-    if (!flow->is_translated || find(&counters->counts, &service) == NULL) {
+    if (!flow->is_translated) {
         return true;
     }
-    source_ports_add(&counters->source_ports, flow);
+    if (counters->scope == NULL && find(&counters->counts, &service) != NULL) {
+        source_ports_add(&counters->source_ports, flow);
+    }
     if (flow->is_open) {
         struct count *count = find(&counters->counts, &port);
 
@@ -138,7 +142,9 @@ static bool count_flow(void *data, const struct flow *flow)
 
 static void read_flows(struct counters *counters)
 {
-    int rv = flows_filter(count_flow, counters, &counters->error);
+    int rv = counters->scope == NULL
+                 ? flows_filter(count_flow, counters, &counters->error)
+                 : flows_sweep(counters->scope, count_flow, NULL, counters, &counters->error);
     bool has_ports = source_ports_finish(&counters->source_ports, &counters->ports);
 
     if (rv != ERROR_NONE) {

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/queue.h"
 #include "traffic/kernel/element.h"
+#include "traffic/kernel/flows.h"
 #include "traffic/kernel/source_ports.h"
 
 #include <uv.h>
@@ -48,6 +49,9 @@ struct counters {
     void (*add_open)(void *data, struct counts *counts);
     void *data;
     bool skips_flows; /* Set by the owner. The readings have only the totals. */
+    /* Set by the owner; may be NULL. The readings have only the targets of NAT, the open connections in this
+     * scope, and no source ports. It must not change during a reading. */
+    const struct flows_scope *scope;
 
     /* Private. */
     uv_loop_t *loop;

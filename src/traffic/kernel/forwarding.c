@@ -39,6 +39,10 @@ struct frontend {
     struct queue committed_link;
     bool has_loss; /* See forwarding_note_loss(). */
     bool is_refused;
+    /* For each stage: only adapted weights have changed. */
+    bool notes_weights;
+    bool commits_weights;
+    bool loads_weights;
 };
 
 /* While it runs, the thread owns it. */
@@ -165,6 +169,12 @@ static void enqueue(struct queue *queue, struct queue *link)
     if (queue_empty(link)) {
         queue_push(queue, link);
     }
+}
+
+static void enqueue_noted(struct forwarding *forwarding, struct frontend *frontend)
+{
+    frontend->notes_weights = false;
+    enqueue(&forwarding->noted, &frontend->noted_link);
 }
 
 static void destroy(struct forwarding *forwarding)
@@ -420,7 +430,7 @@ static void note(struct forwarding *forwarding, struct frontend *frontend,
         forwarding->may_rebuild = true;
     }
     assign(&frontend->noted, state);
-    enqueue(&forwarding->noted, &frontend->noted_link);
+    enqueue_noted(forwarding, frontend);
 }
 
 void forwarding_set(struct forwarding *forwarding, const struct service *service, int64_t tag)
@@ -449,13 +459,26 @@ void forwarding_set(struct forwarding *forwarding, const struct service *service
     shared_service_unref(shared);
 }
 
+void forwarding_set_weights(struct forwarding *forwarding, const struct service *service)
+{
+    struct frontend *frontend = find_frontend(forwarding, &service->address);
+    struct shared_service *before;
+
+    assert(frontend != NULL && frontend->noted.shared != NULL && !service->is_direct);
+    before = frontend->noted.shared;
+    frontend->noted.shared = shared_service_new(service, before->tag);
+    shared_service_unref(before);
+    frontend->notes_weights |= queue_empty(&frontend->noted_link);
+    enqueue(&forwarding->noted, &frontend->noted_link);
+}
+
 void forwarding_note_loss(struct forwarding *forwarding, const struct ip *address)
 {
     struct frontend *frontend = find_frontend(forwarding, address);
 
     if (frontend != NULL) {
         frontend->has_loss = true;
-        enqueue(&forwarding->noted, &frontend->noted_link);
+        enqueue_noted(forwarding, frontend);
     }
 }
 
@@ -465,7 +488,7 @@ void forwarding_hold(struct forwarding *forwarding, const struct ip *address, bo
 
     if (frontend != NULL && frontend->noted.shared != NULL && frontend->noted.is_held != is_held) {
         frontend->noted.is_held = is_held;
-        enqueue(&forwarding->noted, &frontend->noted_link);
+        enqueue_noted(forwarding, frontend);
     }
 }
 
@@ -551,6 +574,9 @@ uint64_t forwarding_commit(struct forwarding *forwarding)
         struct frontend *frontend = queue_object(link, struct frontend, noted_link);
 
         assign(&frontend->committed, frontend->noted);
+        frontend->commits_weights =
+            frontend->notes_weights &&
+            (frontend->commits_weights || queue_empty(&frontend->committed_link));
         enqueue(&forwarding->committed, &frontend->committed_link);
     }
     forwarding->last_number++;
@@ -593,6 +619,10 @@ static int finish_change(struct forwarding *forwarding, const struct load_change
     bool was_refused = frontend->is_refused;
     int code = ERROR_NONE;
 
+    if (frontend->loads_weights && change->refusal == NULL) {
+        assign(&frontend->loaded, frontend->loading);
+        return ERROR_NONE;
+    }
     frontend->is_refused = change->refusal != NULL;
     if (frontend->is_refused) {
         /* Its flows are left alone, because another node may take them over. */
@@ -729,10 +759,11 @@ static void add_change(struct forwarding *forwarding, struct frontend *frontend)
 
     queue_remove(&frontend->committed_link);
     assign(&frontend->loading, frontend->committed);
-    for (size_t i = 0; i < N_SWEEPER_JOBS; i++) {
+    frontend->loads_weights = frontend->commits_weights && !job->rebuilds && !frontend->is_refused;
+    for (size_t i = 0; i < N_SWEEPER_JOBS && !frontend->loads_weights; i++) {
         sweeper_pause(forwarding->sweepers[i], &frontend->address);
     }
-    if (forwarding->observer.on_loading != NULL) {
+    if (forwarding->observer.on_loading != NULL && !frontend->loads_weights) {
         forwarding->observer.on_loading(forwarding->observer.data, &frontend->address);
     }
     job->changes[job->n_changes++] = (struct load_change){

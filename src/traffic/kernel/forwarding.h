@@ -72,6 +72,10 @@ void forwarding_set(struct forwarding *forwarding, const struct service *service
 void forwarding_hold(struct forwarding *forwarding, const struct ip *address, bool is_held);
 void forwarding_remove(struct forwarding *forwarding, const struct ip *address);
 
+/* As forwarding_set(), for a SERVICE that differs from the last one only in its adapted weights. It neither
+ * causes nor interrupts a sweep. */
+void forwarding_set_weights(struct forwarding *forwarding, const struct service *service);
+
 /* The clients of the held ADDRESS go to another node now. Soon after the next commit, their flows are
  * deleted, and both ends are reset. */
 void forwarding_note_loss(struct forwarding *forwarding, const struct ip *address);

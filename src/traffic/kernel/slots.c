@@ -3,6 +3,7 @@
 #include "traffic/kernel/affinity.h"
 
 #include <assert.h>
+#include <sys/param.h>
 
 /* Random pickers have 1 to 32 slots, or a power of two from 64. Those by client have a power of two
  * from 8. */
@@ -12,10 +13,14 @@ enum { EXACT_MAX = 32, FIRST_BY_CLIENT = 42 };
  * average weight keep that error at about 3%. */
 #define SLOTS_PER_TARGET 32
 
+/* The controller of adapted weights makes up for that error, and each slot costs it time. */
+#define SLOTS_PER_ADAPTED_TARGET 16
+
 struct usable {
     uint32_t n_targets;
-    uint32_t weight;  /* The sum. */
-    uint32_t divisor; /* The greatest that the weights have in common. */
+    uint32_t weight;     /* The sum of the present weights, */
+    uint32_t configured; /* and that of the record's. */
+    uint32_t divisor;    /* The greatest that the latter have in common. */
 };
 
 struct picker picker_get(unsigned number)
@@ -48,7 +53,8 @@ static struct usable sum_usable(const struct service *service, const struct serv
     for (size_t i = 0; i < port->n_targets; i++) {
         if (service_target_gets_clients(service, &port->targets[i])) {
             usable.n_targets++;
-            usable.weight += port->targets[i].weight;
+            usable.weight += service_target_weight(&port->targets[i]);
+            usable.configured += port->targets[i].weight;
             usable.divisor = common_divisor(usable.divisor, port->targets[i].weight);
         }
     }
@@ -89,10 +95,14 @@ unsigned slots_choose_picker(const struct service *service, const struct service
     if (service->has_affinity) {
         return find_picker(FIRST_BY_CLIENT, PICKER_LAST, affinity_count_slots(port), max_slots);
     }
-    n_wanted = usable.weight / usable.divisor;
+    n_wanted = usable.configured / usable.divisor;
     if (n_wanted > EXACT_MAX && (n_wanted & (n_wanted - 1)) != 0 &&
         n_wanted < (size_t)usable.n_targets * SLOTS_PER_TARGET) {
         n_wanted = (size_t)usable.n_targets * SLOTS_PER_TARGET;
+    }
+    /* The picker doesn't depend on the adapted weights, so their changes replace only a few slots. */
+    if (port->targets[0].adapted_weight != 0) {
+        n_wanted = MAX(n_wanted, (size_t)usable.n_targets * SLOTS_PER_ADAPTED_TARGET);
     }
     return find_picker(1, FIRST_BY_CLIENT - 1, n_wanted, max_slots);
 }
@@ -109,23 +119,25 @@ static void fill_by_share(const struct service *service, const struct service_po
     assert(left.n_targets > 0 && left.n_targets <= n_slots);
     for (uint32_t i = 0; i < port->n_targets; i++) {
         const struct target *target = &port->targets[i];
+        const uint32_t weight = service_target_weight(target);
 
-        if (service_target_gets_clients(service, target) && target->weight < light_below) {
+        if (service_target_gets_clients(service, target) && weight < light_below) {
             out_targets[slot++] = i;
-            left.weight -= target->weight;
+            left.weight -= weight;
             left.n_targets--;
         }
     }
     for (uint32_t i = 0; left.weight > 0; i++) {
         const struct target *target = &port->targets[i];
+        const uint32_t weight = service_target_weight(target);
         uint32_t n_free = n_slots - slot;
         uint32_t n;
 
-        if (!service_target_gets_clients(service, target) || target->weight < light_below) {
+        if (!service_target_gets_clients(service, target) || weight < light_below) {
             continue;
         }
-        n = (n_free * target->weight + left.weight / 2) / left.weight;
-        left.weight -= target->weight;
+        n = (n_free * weight + left.weight / 2) / left.weight;
+        left.weight -= weight;
         left.n_targets--;
         n = n == 0 ? 1 : n;
         n = n > n_free - left.n_targets ? n_free - left.n_targets : n;
