@@ -63,6 +63,7 @@ nobase_dist_doc_DATA = \
 	doc/reference/https.md \
 	doc/reference/incus-compatibility.md \
 	doc/reference/keys.md \
+	doc/reference/least-connections.md \
 	doc/reference/library.md \
 	doc/reference/limits.md \
 	doc/reference/load-balancers.md \

@@ -20,6 +20,7 @@
 #include "traffic/rpcs.h"
 #include "traffic/selftest/router_test.h"
 #include "traffic/selftest/self_test.h"
+#include "traffic/share_watch.h"
 #include "traffic/sync/sync_peers.h"
 #include "traffic/tenant_watch.h"
 #include "traffic/transfer_check.h"
@@ -62,6 +63,7 @@ struct run {
     struct tenant_watch tenant_watch;
     struct flow_copies flow_copies;
     struct capacity_watch capacity_watch;
+    struct share_watch share_watch;
     struct notifier notifier;
     void (*give_up)(const struct error *error);
     struct error *error;
@@ -75,6 +77,7 @@ static void on_prepare(uv_prepare_t *prepare)
     sync_peers_advance(&run->peers);
     run->result = session_advance(&run->session, run->error);
     if (run->result == ERROR_NONE) {
+        share_watch_advance(&run->share_watch);
         choices_file_advance(&run->choices_file);
         notifier_advance(&run->notifier, run->vips.states.counts[VIP_UNVERIFIED] > 0,
                          clock_monotonic_us());
@@ -221,6 +224,7 @@ static void serve(struct run *run)
     tenant_watch_start(&run->tenant_watch, &run->loop, &run->vips);
     flow_copies_start(&run->flow_copies, &run->loop, &run->vips);
     capacity_watch_start(&run->capacity_watch, &run->loop, &run->vips, &run->counters);
+    share_watch_start(&run->share_watch, &run->loop, &run->vips);
     run->self_test = self_test_open(&run->loop, &run->vips, run->tries, &run->client_evidence);
     router_test_start(&run->router_test, &run->loop, &run->vips, run->tries);
     run->prepare.data = run;
@@ -247,6 +251,7 @@ static void finish(struct run *run)
     tenant_watch_stop(&run->tenant_watch);
     flow_copies_stop(&run->flow_copies);
     capacity_watch_stop(&run->capacity_watch);
+    share_watch_stop(&run->share_watch);
     metrics_stop(&run->metrics);
     rpcs_close(&run->rpcs);
     self_test_close(run->self_test);
@@ -267,6 +272,7 @@ static void finish(struct run *run)
     sync_peers_free(&run->peers);
     answered_ports_close(&run->answered_ports);
     capacity_watch_free(&run->capacity_watch);
+    share_watch_free(&run->share_watch);
     counters_close(&run->counters);
     uv_loop_close(&run->loop);
     notifier_close(&run->notifier); /* Last, so that its program delays nothing else. */

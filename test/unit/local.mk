@@ -273,6 +273,9 @@ test_unit_test_traffic_second_try_LINK = $(LINK) -Wl,--wrap=uv_now,--wrap=waitin
 	-Wl,--wrap=nfnetlink_open,--wrap=probe_once_start \
 	-Wl,--wrap=probe_once_cancel,--wrap=health_set_verdict,--wrap=health_get_connect_ms
 $(test_unit_test_traffic_second_try_OBJECTS): $(client_header)
+test_unit_test_traffic_shares_LDADD = $(traffic_test_libraries)
+test_unit_test_traffic_shares_simulation_LDADD = $(traffic_test_libraries)
+$(test_unit_test_traffic_shares_OBJECTS) $(test_unit_test_traffic_shares_simulation_OBJECTS): $(client_header)
 test_unit_test_traffic_single_port_LDADD = $(traffic_test_libraries)
 $(test_unit_test_traffic_single_port_OBJECTS): $(client_header)
 test_unit_test_traffic_alarms_LDADD = $(traffic_test_libraries)

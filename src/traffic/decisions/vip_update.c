@@ -9,6 +9,7 @@
 #include "traffic/decisions/open_ports.h"
 #include "traffic/decisions/target_places.h"
 #include "traffic/kernel/barriers.h"
+#include "traffic/shares/shares.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -72,6 +73,7 @@ struct vip *vip_add(struct vips *vips, const struct ip *address)
     queue_init(&vip->in_reports);
     queue_init(&vip->in_waiting);
     queue_init(&vip->in_after_move);
+    queue_init(&vip->in_adapted);
     queue_init(&vip->handover.link);
     queue_init(&vip->advertisement.in_exceptions);
     queue_init(&vip->advertisement.in_grace_periods);
@@ -79,6 +81,13 @@ struct vip *vip_add(struct vips *vips, const struct ip *address)
     queue_init(&vip->advertisement.missing_backends.link);
     hash_table_add(&vips->table, &vip->entry, &vip->address, sizeof *address);
     return vip;
+}
+
+static void forget_shares(struct vip *vip)
+{
+    queue_remove(&vip->in_adapted);
+    shares_free(vip->shares);
+    vip->shares = NULL;
 }
 
 void vip_remove(struct vip *vip)
@@ -89,6 +98,7 @@ void vip_remove(struct vip *vip)
     queue_remove(&vip->in_reports);
     queue_remove(&vip->in_waiting);
     queue_remove(&vip->in_after_move);
+    forget_shares(vip);
     handover_forget(vip);
     reach_stop(&vip->reach);
     gateway_reach_forget(vip);
@@ -318,6 +328,7 @@ static void remove_rules(struct vip *vip)
     if (vip->health == NULL) {
         return;
     }
+    forget_shares(vip);
     second_try_forget(vip);
     choices_forget(vip);
     findings_clear(&vip->vips->findings, &vip->findings, FINDING_CONNECTIONS);
@@ -403,6 +414,17 @@ static void update_after_move(struct vip *vip, const struct facts *facts, bool i
     service->balances_after_move = balances_after_move;
 }
 
+static void update_shares(struct vip *vip, bool is_held)
+{
+    if (vip->are_rules_stale || is_held != vip->is_held) {
+        const uint64_t now_ms = clock_monotonic_us() / 1000;
+
+        vip->shares = shares_follow(vip->shares, vip->health->service, is_held, now_ms);
+        vip->are_rules_stale |= vip->shares != NULL && shares_set_weights(vip->shares, now_ms);
+        enqueue(&vip->vips->adapted, &vip->in_adapted, vip->shares != NULL);
+    }
+}
+
 /* An interface that is down doesn't end the translation, so that the flows survive its restart.
  * Such an interface ends the probes, which would blame the targets. The probes also wait until
  * neighbours get answers. */
@@ -434,6 +456,9 @@ static void update_rules(struct vip *vip, const struct facts *facts)
     update_after_move(vip, facts, is_held);
     if (vip->are_rules_stale) {
         health_divert(vip->health);
+    }
+    update_shares(vip, is_held);
+    if (vip->are_rules_stale) {
         vip->are_rules_stale = false;
         vips->needs_commit = true;
         forwarding_set(vips->forwarding, vip->health->service, vip->health->version);

@@ -611,6 +611,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
     queue_init(&vips->yielded);
     queue_init(&vips->waiting);
     queue_init(&vips->after_move);
+    queue_init(&vips->adapted);
     rv = forwarding_open(&forwarding, &vips->forwarding, error);
     rv = rv != ERROR_NONE ? rv : link_open(&link, &vips->link, error);
     rv = rv != ERROR_NONE ? rv

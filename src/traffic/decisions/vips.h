@@ -53,6 +53,7 @@ struct vip {
     bool was_heard;       /* Such a try has got any answer, maybe from another address. */
     struct router_report router_report;
     struct health *health; /* NULL: the kernel has no rules for the address. */
+    struct shares *shares; /* NULL: the weights of its service aren't adapted. */
     struct vip_failover failover;
     struct handover handover;
     struct vip_tie tie;
@@ -95,6 +96,7 @@ struct vip {
     struct queue in_reports;
     struct queue in_waiting;
     struct queue in_after_move;
+    struct queue in_adapted;
 };
 
 struct vips {
@@ -152,6 +154,9 @@ struct vips {
 
     /* For gateway_reach.h. NULL until a gateway misses requests. */
     struct mnl_socket *clients_socket;
+
+    /* For share_watch.h, which also sets NEEDS_COMMIT. */
+    struct queue adapted; /* The VIPs that have SHARES. */
 
     /* For reports.h. */
     struct findings findings;

@@ -1,0 +1,39 @@
+#include "traffic/shares/share_schedule.h"
+
+#include <stdbool.h>
+#include <sys/param.h>
+
+#define READING_REST_FACTOR 19
+#define LOAD_REST_FACTOR    30
+
+/* The CPU time for making and comparing the elements of a slot, and for replacing some of them. */
+#define SLOT_COST_US 2
+
+static uint64_t get_rest_ms(const struct share_schedule *schedule, uint64_t now_ms)
+{
+    const bool must_pause =
+        now_ms < schedule->idle_from_ms && now_ms - schedule->busy_since_ms >= SHARE_BUSY_MS;
+
+    return MAX(schedule->load_rest_ms, must_pause ? SHARE_PAUSE_MS : SHARE_PERIOD_MS);
+}
+
+uint64_t share_schedule_note_reading(struct share_schedule *schedule, uint64_t cost_ms,
+                                     uint64_t now_ms)
+{
+    const uint64_t rest_ms = READING_REST_FACTOR * cost_ms;
+
+    schedule->next_reading_ms = now_ms + rest_ms;
+    return cost_ms + MAX(rest_ms, get_rest_ms(schedule, now_ms));
+}
+
+uint64_t share_schedule_end_round(struct share_schedule *schedule, size_t n_slots, uint64_t now_ms)
+{
+    if (n_slots > 0) {
+        if (now_ms >= schedule->idle_from_ms) {
+            schedule->busy_since_ms = now_ms;
+        }
+        schedule->idle_from_ms = now_ms + SHARE_PAUSE_MS;
+    }
+    schedule->load_rest_ms = (uint64_t)n_slots * SLOT_COST_US * LOAD_REST_FACTOR / 1000;
+    return get_rest_ms(schedule, now_ms);
+}

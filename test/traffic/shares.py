@@ -1,0 +1,192 @@
+"""Least connections and slow start, on a pair."""
+import collections
+import contextlib
+import re
+
+import pytest
+
+from fixture import CHECKED, COMMAND_PAUSE_S, backend, health, running_site
+from holders import await_recorded, gather
+from lab import Failure, wait_for
+from peers import TCP, UDP, Server, ask, await_answer, connect, exchange
+
+LEAST = {"traffic.balance": "least-connections"}
+SLOW = {"traffic.slow_start": "3600"}
+ALL = (0.9, 1)
+THIRD = (0.33, 0.34)
+LITTLE = (0.001, 0.07)
+
+
+@pytest.fixture(scope="module")
+def shared_site(keep):
+    site = keep(running_site(2))
+    site.add_network()
+    site.lab.await_serving()
+    return site
+
+
+def read_slots(node, address, protocol="tcp"):
+    """Returns the target of each slot in the kernel."""
+    listed = node.run("nft", "list", "map", "inet", "lbstate",
+                      f"{protocol}_targets_{'ip6' if ':' in address else 'ip'}")
+    return re.findall(rf"{re.escape(address)} \. \S+ \. \S+ : (\S+)", listed)
+
+
+def await_share(site, address, host, bounds, protocol="tcp"):
+    def attempt():
+        slots = read_slots(site.holder(address), address, protocol)
+        n_own = slots.count(host.ipv4) + slots.count(host.ipv6)
+        if not slots or not bounds[0] <= n_own / len(slots) <= bounds[1]:
+            raise Failure(str(collections.Counter(slots)))
+        return True
+    wait_for(f"a share of {bounds} for {host}", attempt, COMMAND_PAUSE_S)
+
+
+class Pool(contextlib.ExitStack):
+    """Open connections, by the names of their backends."""
+
+    def __init__(self, site, address):
+        super().__init__()
+        self.site = site
+        self.address = address
+        self.clients = collections.defaultdict(list)
+
+    def grow(self, n, kind=TCP):
+        for _ in range(n):
+            client = self.enter_context(connect(self.site.client, self.address, 80, kind))
+            self.clients[exchange(client).backend].append(client)
+
+    def lose(self, name):
+        for client in self.clients.pop(name):
+            client.close()
+
+
+def set_config(site, address, config):
+    site.node.lbctl("lb", "set", "lan", address, *(f"{key}={value}" for key, value in config.items()))
+
+
+@pytest.mark.parametrize("family, protocol, kind", [("ipv4", "tcp", TCP), ("ipv6", "udp", UDP)])
+def test_a_new_backend_catches_up(site, family, protocol, kind):
+    def scenario():
+        site.set_backends(address, *(backend(host, family) for host in (b1, b2)))
+        set_config(site, address, {key: "random"})
+        await_share(site, address, b3, (0, 0), protocol)
+        with Pool(site, address) as pool:
+            pool.grow(200, kind)
+            site.set_backends(address, *(backend(host, family) for host in site.backends))
+            set_config(site, address, {key: "least-connections"})
+            await_share(site, address, b3, ALL, protocol)
+            pool.grow(40, kind)
+            assert len(pool.clients["b3"]) >= 28
+            await_share(site, address, b3, THIRD, "udp" if kind == TCP else "tcp")
+
+    b1, b2, b3 = site.backends
+    key = f"{protocol}.80.traffic.balance"
+    address = site.serve([b1, b2], family)
+    site.unless_moved(scenario)
+
+
+def test_a_restart_keeps_the_counts(site):
+    def scenario():
+        set_config(site, address, {"traffic.balance": "random"})
+        await_share(site, address, b3, THIRD)
+        with Pool(site, address) as pool:
+            pool.grow(300)
+            set_config(site, address, LEAST)
+            holder = site.holder(address)
+            holder.traffic.stop()
+            holder.traffic.start()
+            pool.lose("b3")
+            await_share(site, address, b3, ALL)
+        await_share(site, address, b3, (0.25, 0.42))
+
+    b3 = site.backends[2]
+    address = site.serve(site.backends)
+    site.unless_moved(scenario)
+
+
+def test_shares_change_without_a_sweep_a_log_line_or_a_write(site):
+    """Any other change of a load balancer with UDP causes a sweep, which deletes untranslated flows."""
+    def plant(holder):
+        holder.run("conntrack", "-I", *flow, "--timeout", "600")
+
+    def is_planted(holder):
+        return holder.attempt("conntrack", "-G", *flow).returncode == 0
+
+    def read_traces(holder):
+        return (holder.request("GET", "/2.0/networks")["revision"],
+                [line for line in holder.traffic.log.read_text().splitlines()
+                 if address in line or '"forwarding"' in line])
+
+    def scenario():
+        holder = site.holder(address)
+        set_config(site, address, {"traffic.balance": "random"})
+        await_share(site, address, b3, THIRD)
+        with Pool(site, address) as pool:
+            pool.grow(300)
+            pool.lose("b3")
+            plant(holder)
+            set_config(site, address, LEAST)
+            wait_for("the sweep", lambda: not is_planted(holder), COMMAND_PAUSE_S)
+            await_share(site, address, b3, ALL)
+            plant(holder)
+            before = read_traces(holder)
+            pool.lose("b2")
+            await_share(site, address, b3, (0.4, 0.6))
+        await_share(site, address, b3, (0.25, 0.39))
+        holder.run("conntrack", "-D", *flow)  # It fails without the flow.
+        assert read_traces(holder) == before
+
+    b3 = site.backends[2]
+    address = site.serve(site.backends)
+    flow = ("-p", "udp", "-s", site.client.ipv4, "-d", address, "--sport", "9", "--dport", "9")
+    site.unless_moved(scenario)
+
+
+def test_added_and_enabled_backends_start_slowly(site):
+    b1, b2, b3 = site.backends
+    address = site.serve([b1, b2], config=SLOW)
+    site.set_backends(address, *map(backend, site.backends))
+    await_share(site, address, b3, LITTLE)
+    answers = site.unless_moved(lambda: [ask(site.client, address, 80).backend for _ in range(200)])
+    assert answers.count("b3") < 30
+
+    set_config(site, address, {"traffic.slow_start": "4"})
+    await_share(site, address, b3, THIRD)
+    set_config(site, address, SLOW)
+    site.node.lbctl("lb", "backend", "disable", "lan", address, "b1")
+    await_share(site, address, b1, (0, 0))
+    site.node.lbctl("lb", "backend", "enable", "lan", address, "b1")
+    await_share(site, address, b1, LITTLE)
+
+
+def test_a_return_starts_slowly_but_no_move_or_restart(site):
+    def await_health(*groups):
+        for node in site.nodes:
+            site.await_health(node, address, health(*groups))
+
+    def move():
+        old = await_recorded(site, [address])
+        return gather(site, [address], next(node for node in site.nodes if node is not old))[0]
+
+    def await_plain_slots(node):
+        """Even the slow starts of all targets at once would have more slots."""
+        await_answer(site.client, address, 80)
+        wait_for("one slot for each", lambda: len(read_slots(node, address)) == 3, COMMAND_PAUSE_S)
+
+    b1, b2, b3 = site.backends
+    with Server(b1, 9000), Server(b2, 9000):
+        with Server(b3, 9000):
+            address = site.serve(site.backends, target_port="9000",
+                                 config=CHECKED | SLOW | {"healthcheck.initial": "offline"})
+            await_health(site.backends)
+            await_plain_slots(move())
+        await_health([b1, b2], [b3])
+        with Server(b3, 9000):
+            await_share(site, address, b3, LITTLE)
+            await_health(site.backends)
+            holder = move()
+            await_share(site, address, b3, LITTLE)
+            holder.traffic.stop()
+            holder.traffic.start()
+            await_plain_slots(holder)
