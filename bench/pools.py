@@ -9,7 +9,7 @@ import dataclasses
 import itertools
 import socket
 import time
-from collections.abc import AsyncIterator, Coroutine, Iterator
+from collections.abc import AsyncIterator, Coroutine, Iterator, Sequence
 from typing import Any, TypeVar
 
 from balancers import PORT, RECORDS, TARGET_PORT
@@ -243,8 +243,9 @@ class Site:
             "POST", "/1.0/networks", {"name": "lan", "type": "lan", "config": ROUTES}))
         lab.await_serving()
 
-    def add_pool(self, system: str, has_http_check: bool = False) -> Pool:
-        """The system learns of it in run()."""
+    def add_pool(self, system: str, has_http_check: bool = False,
+                 config: dict[str, str] | None = None, lines: Sequence[str] = ()) -> Pool:
+        """The system learns of it in run(). CONFIG is for lbstate, and LINES are for HAProxy."""
         address = str(getattr(self.lab, self.family)[next(self.listen_numbers)])
         backends = [Backend(self.lab.add_host(f"b{number}", number), self.family)
                     for number in itertools.islice(self.backend_numbers, N_BACKENDS)]
@@ -252,7 +253,7 @@ class Site:
             self.records.append({
                 "listen_address": address,
                 "config": {"healthcheck": "true"} | ({"healthcheck.type": "http"}
-                                                     if has_http_check else {}),
+                                                     if has_http_check else {}) | (config or {}),
                 "backends": [{"name": each.host.name, "target_address": each.address,
                               "target_port": str(TARGET_PORT)} for each in backends],
                 "ports": [{"protocol": "tcp", "listen_port": str(PORT),
@@ -261,7 +262,7 @@ class Site:
             self.proxy.ip(f"address add {address} dev eth0" +
                           " preferred_lft 0" * (self.family == "ipv6"))  # It is no source then.
             self.sections += [f"listen lb{len(self.sections)}", f"bind {address}:{PORT}",
-                              *["option httpchk"] * has_http_check,
+                              *["option httpchk"] * has_http_check, *lines,
                               *(f"server {each.host} {each.address}:{TARGET_PORT} check"
                                 for each in backends)]
         return Pool(address, backends)
