@@ -5,8 +5,6 @@
 #include "traffic/kernel/slots.h"
 #include "traffic/shares/shares.h"
 
-#include <sys/param.h>
-
 static void begin_round(uv_timer_t *timer);
 
 static struct target_count count_target(const void *data, const struct service *service,
@@ -23,15 +21,17 @@ static struct target_count count_target(const void *data, const struct service *
 
 static size_t count_slots(const struct service *service)
 {
+    const size_t slots_per_target = nat_slots_per_target(service);
     size_t n = 0;
 
     for (size_t i = 0; i < service->n_ports; i++) {
         const struct service_port in_use = service_port_in_use(service, &service->ports[i]);
-        const unsigned picker = slots_choose_picker(service, &in_use, (size_t)NAT_SLOTS_MAX);
+        const unsigned picker =
+            slots_choose_picker(service, &in_use, slots_per_target * in_use.n_targets);
 
         n += picker == PICKER_NONE ? 0 : picker_get(picker).n_slots;
     }
-    return MIN(n, (size_t)NAT_SLOTS_MAX);
+    return n;
 }
 
 /* READING may be NULL. */

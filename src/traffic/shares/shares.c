@@ -341,7 +341,7 @@ static bool divide_by_weight(struct shares *shares, size_t index, uint64_t now_m
     for (size_t i = 0; i < port->n_targets; i++) {
         const struct target *target = &port->targets[i];
         const double part = advance_slow_start(shares, &targets[i], now_ms);
-        const bool gets_clients = target->is_backup == service_port_has_backups(&in_use) &&
+        const bool gets_clients = service_port_has_target(&in_use, target) &&
                                   service_target_gets_clients(shares->service, target);
 
         targets[i].fair = gets_clients ? part * target->weight : 0;
