@@ -101,7 +101,7 @@ async def ask(pool: Pool, connection: socket.socket, work_s: float) -> str:
 
 
 async def send_load(pool: Pool, load: float, seconds: float) -> list[float]:
-    """Returns the seconds of each client; PATIENCE_S if it has failed. All sides get the same ones."""
+    """Returns the seconds of each client; PATIENCE_S if it has failed. Each call sends the same."""
     async def client(work_s: float) -> float:
         begin = time.monotonic()
         with new_socket() as connection, contextlib.suppress(OSError):
@@ -157,7 +157,7 @@ async def pool_reconnects(delay_s: float, gap_s: float, pool: Pool) -> list[int]
                 connection.close()
             await asyncio.sleep(delay_s)
             await grow(len(lost), gap_s)
-            return [len(each) for each in kept.values()]
+    return [len(each) for each in kept.values()]
 
 
 def measure_costs(directory: str, build: str) -> list[tuple[float, int]]:

@@ -62,7 +62,7 @@ class Pool(contextlib.ExitStack):
 
 
 def set_config(site, address, config):
-    site.node.lbctl("lb", "set", "lan", address, *(f"{key}={value}" for key, value in config.items()))
+    site.node.lbctl("lb", "set", "lan", address, *map("=".join, config.items()))
 
 
 @pytest.mark.parametrize("family, protocol, kind", [("ipv4", "tcp", TCP), ("ipv6", "udp", UDP)])
@@ -106,7 +106,7 @@ def test_a_restart_keeps_the_counts(site):
 
 
 def test_shares_change_without_a_sweep_a_log_line_or_a_write(site):
-    """Any other change of a load balancer with UDP causes a sweep, which deletes untranslated flows."""
+    """With UDP, any other change causes a sweep, which deletes untranslated flows."""
     def plant(holder):
         holder.run("conntrack", "-I", *flow, "--timeout", "600")
 
