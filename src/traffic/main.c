@@ -25,7 +25,7 @@
 
 /* One for each user of libuv's pool (doc/development/threads.md). Each has one job at a time, so a load of
  * the rules never waits for a reading of all flows. */
-#define N_POOL_THREADS "13"
+#define N_POOL_THREADS "14"
 
 /* After a crash or END_TEMPORARY the systemd unit starts lbtrafficd again. */
 enum end {
