@@ -4,8 +4,9 @@
     contrib/lab/screenshot.py BUILD [FOLDER]
 
 BUILD has the programs. With FOLDER, it writes further pictures there instead, for looking at a
-change: a healthy cluster, roles, hosts, dialogs, the history, an outage, and a pair with a dead
-machine. Each is in both colour schemes and in a phone's width. It needs root or a user namespace.
+change: a healthy cluster, roles, hosts, dialogs, the history, an outage, folded load balancers,
+and a pair with a dead machine. Each is in both colour schemes and in a phone's width.
+It needs root or a user namespace.
 The page uses the font of the package fonts-inter, if that is installed.
 """
 import contextlib
@@ -21,7 +22,7 @@ from browser import Browser, running_browser, start_proxy
 from lab import Host, Lab, running_lab, wait_for
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-WIDE = (1120, 1040)
+WIDE = (1240, 1068)
 PHONE = (390, 1800)
 SHOP, DATABASE, API = "192.0.2.80", "192.0.2.81", "192.0.2.84"
 CHECKS = {"healthcheck": "true"}
@@ -188,6 +189,14 @@ def take_more(build: str, folder: pathlib.Path) -> None:
         site.stop("db2")
         browser.await_text("#problems", "no usable backend", "192.0.2.32")
         take("dead-replica")
+        for i in range(85, 90):
+            site.lbctl("lb", "create", "lan", f"192.0.2.{i}", "--port", "tcp:80",
+                       "--backend", "192.0.2.21:9000")
+        browser.await_text("[aria-label='192.0.2.89'] .fold")
+        browser.click("[aria-label='192.0.2.86'] .fold")
+        browser.run("scrollTo(0, document.body.scrollHeight)")
+        take("folded")
+        browser.run("scrollTo(0, 0)")
         site.lab.nodes[0].store.stop(signal.SIGKILL)
         browser.await_text("#stale", "Trying again")
         take("stale")

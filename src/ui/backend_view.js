@@ -112,12 +112,12 @@ function portsView(entry, group, {connections, isOwnView, expanded}) {
 function healthView({health, offline: [first], otherRole}, isClosed, diverted, isOwnView) {
     const port = health === "degraded" && first.port ? `${first.protocol}/${first.port} ` : "";
     return [
-        healthState(diverted ? "diverted" : health),
+        h("span", {title: health === "other role" && otherRole.reason},
+            healthState(diverted ? "diverted" : health)),
         first && first.since > 0 && h("span.muted", {}, ` ${port}${since(first.since)}`),
         first && Boolean(first.reason) && h("div.muted", {}, first.reason),
         health === "other role" && (isClosed ? h("div.muted", {}, otherRole.reason)
-            : h("span.muted", {title: otherRole.reason},
-                isOwnView ? " · as last stored" : " · no clients here")),
+            : isOwnView && h("span.muted", {}, " · as last stored")),
     ];
 }
 
