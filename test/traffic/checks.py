@@ -274,7 +274,7 @@ def test_info_has_the_settings_in_effect(site):
         site.node.lbctl(*info, "-f", "json")).get("checks") == expected)
     wait_for("their lines", lambda: (
         "Check of tcp/443: tcp every 2 s, timeout 10 s, failure count 3, success count 3\n"
-        "  A target that falls silent is offline within 32 s, "
+        "  A target that falls silent is taken out within 32 s, "
         "or within 10 s if another one answers\n"
         "Check of tcp/5432: http on port 8008 every 10 s, timeout 30 s, failure count 2, "
         "success count 3, asks for a role, no second try\n") in site.node.lbctl(*info))

@@ -95,7 +95,7 @@ static void append_silence(struct buffer *out, const json_t *check)
     const double replaced_s = get_seconds(check, "replaced_within_ms");
 
     if (offline_s > 0) {
-        buffer_printf(out, "  A target that falls silent is offline within %.0f s", offline_s);
+        buffer_printf(out, "  A target that falls silent is taken out within %.0f s", offline_s);
         if (replaced_s > 0) {
             buffer_printf(out, ", or within %.0f s if another one answers", replaced_s);
         }
