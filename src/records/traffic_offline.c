@@ -145,6 +145,9 @@ static bool take_target(const char **at, struct scanned_target *target)
             target->has_failed = false;
         } else if (!take_string(at, ",\"", &text) || !skip(at, ":")) {
             return false;
+        } else if (skip(at, "[")) { /* The choices, whose values are only numbers. */
+            *at += strcspn(*at, "]");
+            skip(at, "]");
         } else if (!take_string(at, "\"", &text)) {
             *at += strcspn(*at, ",}");
         }
@@ -165,6 +168,9 @@ static int decode(const struct offline_search *search, struct span text,
         rv = json_type_read(&traffic_target_json, json, JSON_MODE_STORED, search->tx->arena,
                             &listed->target, NULL, error);
         json_decref(json);
+        /* The status doesn't need them, and the cache copies only texts. */
+        listed->target.choices = NULL;
+        listed->target.n_choices = 0;
     } else if (json_error_code(&failure) == json_error_out_of_memory) {
         return error_no_memory(error);
     }

@@ -74,6 +74,9 @@ def test_each_write_shows(cluster):
     expect(cluster, [(0, target(1))], {1: (1, 1, 1)})
     report(leader, 0, target(1, reason="Timeout", cause="timeout"))
     expect(cluster, [(0, target(1, reason="Timeout", cause="timeout"))], {1: (1, 1, 1)})
+    choices = [{"listen_port": port, "generation": 1} for port in (80, 443)]
+    report(leader, 0, target(1, choices=choices), target(2))
+    expect(cluster, [(0, target(1)), (0, target(2))], {1: (1, 1, 1), 2: (1, 1, 1)})
     report(leader, 0, target(1, status="online"))
     expect(cluster, [], {})
     several = [target(1), target(1, 53), target(1, 53, protocol="udp")]
