@@ -171,6 +171,9 @@ class Checks:
     def patroni(self) -> list[Job]:
         return [self.builds["asan"].test("test/traffic/patroni.py")]
 
+    def galera(self) -> list[Job]:
+        return [self.builds["asan"].test("test/traffic/galera.py")]
+
     def openapi(self) -> list[Job]:
         return [self.builds["asan"].test("test/openapi/tools.py")]
 
@@ -235,6 +238,7 @@ PARTS |= {
     "systems": Part(Checks.systems, "--check --roots"),
     "kernels": Part(Checks.kernels, "--tools --kernels"),
     "patroni": Part(Checks.patroni, "--patroni --clang"),
+    "galera": Part(Checks.galera, "--galera --clang"),
     "openapi": Part(Checks.openapi, "--check --clang"),
     "tortures": Part(Checks.tortures, f"--tools {ROOT_SETUP}"),
     "power": Part(Checks.power, f"--tools {ROOT_SETUP}"),

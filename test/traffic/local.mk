@@ -16,6 +16,11 @@ traffic-patroni: lbstated$(EXEEXT) lbtrafficd$(EXEEXT) lbctl$(EXEEXT)
 	PYTHONDONTWRITEBYTECODE=1 PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 $(PYTEST) $(top_srcdir)/test/traffic/patroni.py
 .PHONY: traffic-patroni
 
+# It needs the packages of `contrib/setup --galera`.
+traffic-galera: lbstated$(EXEEXT) lbtrafficd$(EXEEXT) lbctl$(EXEEXT)
+	PYTHONDONTWRITEBYTECODE=1 PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 $(PYTEST) $(top_srcdir)/test/traffic/galera.py
+.PHONY: traffic-galera
+
 # make traffic-kernels CODENAMES=bookworm CASES=vlan
 EXTRA_DIST += test/traffic/kernels/run
 check_LTLIBRARIES += test/traffic/kernels/few_ports.la

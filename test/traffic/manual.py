@@ -128,7 +128,8 @@ def options_are_accepted(site):
     """Other tests have the effects of these options."""
     for page, *headings in (
             (BACKENDS, "Add a backup server", "Keep a client on one backend",
-             "Admit only some clients", "Choose the source address"),
+             "Admit only some clients", "Choose the source address", "Prefer idle backends",
+             "Let a backend warm up", "Send all clients to one backend"),
             ("how-to/health-checks", "Check by HTTP", "Check another protocol",
              "Give one port its own check"),
             ("how-to/failover", "Prefer a node")):

@@ -29,7 +29,7 @@ LABEL = r'(\w+)(?:=|!=|=~|!~)"(?:[^"\\]|\\.)*"'
 
 def start_servers(stack, site, ca):
     """Returns functions that end the replicas."""
-    first, second = (site.lab.add_host(f"server{number}", number) for number in (4, 5))
+    first, second, third = (site.lab.add_host(f"server{number}", number) for number in (4, 5, 6))
     zone = "--host-record=www.example,198.51.100.1"
     folder = site.lab.folder
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -43,6 +43,9 @@ def start_servers(stack, site, ca):
         stack.enter_context(Server(node, 6443, tls)).statuses["/readyz"] = 200
     for host in site.backends:
         host.ip("route add default via 10.0.1.1")
+    for host in first, second, third:
+        stack.enter_context(Server(host, 3306))
+        stack.enter_context(Server(host, 9200))
     for host, role in (first, "/primary"), (second, "/replica"):
         stack.enter_context(dnsmasq(host, zone))
         stack.enter_context(running(host, "vsftpd", 21, "vsftpd", folder / "vsftpd.conf"))

@@ -3,35 +3,43 @@ import contextlib
 import json
 import pathlib
 import re
+import tempfile
 
+import psycopg2
 import pytest
 
 from fixture import running_site
 from lab import LIMIT_S, Failure, wait_for
+from one_writer import fail_over_twice
 from recipe_files import apply, await_answers, await_roles, recipe
-from servers import frozen, postgres_folder, running
+from servers import PID_NAMESPACE, frozen, frozen_children, running, unprivileged_folder
 
 PROGRAMS = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin"))
 PRIMARY, REPLICAS, ALL = 5000, 5001, 5002
+RECIPE = "PostgreSQL: the primary and the replicas"
+ROLES = ("online", "other role", "online"), ("other role", "online", "online")
 
 
 class Cluster:
-    """A Patroni on each backend. Their etcd is on the client."""
+    """A database for one_writer.py: a Patroni on each of HOSTS, and their etcd on the client."""
+    errors = (psycopg2.Error,)
+    is_synchronous = False
 
-    def __init__(self, stack, site):
+    def __init__(self, stack, site, hosts):
         self.site = site
         url = f"http://{site.client.ipv4}:2379"
         stack.enter_context(running(
-            site.client, "etcd", 2379, "etcd", "--data-dir", site.lab.folder / "etcd",
+            site.client, "etcd", 2379, "etcd", "--data-dir", tempfile.mkdtemp(dir=site.lab.folder),
             "--enable-v2", "--listen-client-urls", url, "--advertise-client-urls", url))
         self.patronis = {}
         self.data = {}
-        for host in site.backends:
-            self.start(stack, host)
+        self.commands = {}
+        for host in hosts:
+            self.add(stack, host)
             wait_for(f"the PostgreSQL of {host}", lambda: self.query(host.ipv4, 5432, "SELECT 1"))
 
-    def start(self, stack, host):
-        folder, user = postgres_folder(stack)
+    def add(self, stack, host):
+        folder, user = unprivileged_folder(stack)
         self.data[host] = folder / "data"
         (folder / "patroni.yml").write_text(json.dumps({
             "scope": "lab", "name": host.name,
@@ -44,15 +52,18 @@ class Cluster:
                 "listen": "0.0.0.0:5432", "connect_address": f"{host.ipv4}:5432",
                 "data_dir": str(self.data[host]), "bin_dir": str(PROGRAMS),
                 "pgpass": str(folder / "pgpass"), "pg_hba": ["host all,replication all all trust"],
+                "use_pg_rewind": True,
                 "basebackup": ["no-sync", {"checkpoint": "fast"}],
                 "authentication": {"superuser": {"username": "lab"},
                                    "replication": {"username": "replicator"}},
                 "parameters": {"unix_socket_directories": "", "fsync": "off",
                                "shared_buffers": "1MB"}}}))
-        # Patroni detaches PostgreSQL. A namespace of processes ends that, too.
-        self.patronis[host] = host.spawn("patroni", "unshare", "--pid", "--kill-child",
-                                         "--mount-proc", *user, "patroni", folder / "patroni.yml")
+        self.commands[host] = (*PID_NAMESPACE, *user, "patroni", folder / "patroni.yml")
+        self.start(host)
         stack.callback(self.kill, host)
+
+    def start(self, host):
+        self.patronis[host] = host.spawn("patroni", *self.commands[host])
 
     def kill(self, host):
         self.patronis[host].kill()
@@ -84,6 +95,33 @@ class Cluster:
         await_answers(lambda: self.query(address, port, "SELECT inet_server_addr()"),
                       *(host.ipv4 for host in hosts), n=8)
 
+    def connect(self, address):
+        connection = psycopg2.connect(host=address, port=PRIMARY, user="lab", dbname="postgres")
+        connection.autocommit = True
+        return connection
+
+    def write(self, connection, number):
+        with connection.cursor() as cursor:
+            cursor.execute(f"INSERT INTO numbers VALUES ({number}) RETURNING inet_server_addr()")
+            address, = cursor.fetchone()
+        return next(host.name for host in self.patronis if host.ipv4 == address)
+
+    def read(self, host):
+        return set(map(int, self.query(host.ipv4, 5432, "TABLE numbers").split()))
+
+    @contextlib.contextmanager
+    def crashed(self, host):
+        self.kill(host)
+        yield
+        self.start(host)
+
+    def hung(self, host):
+        return frozen_children(self.patronis[host].pid)
+
+    def await_member(self, host):
+        wait_for(f"{host} to replicate", lambda: self.query(
+            host.ipv4, 5432, "SELECT status FROM pg_stat_wal_receiver") == "streaming")
+
 
 @pytest.fixture(scope="module")
 def shared_site(keep):
@@ -111,10 +149,10 @@ def await_status(site, n_offline, *causes):
 def test_recipe(site):
     b1, b2, b3 = site.backends
     with contextlib.ExitStack() as stack:
-        cluster = Cluster(stack, site)
+        cluster = Cluster(stack, site, site.backends)
         starts = {host: len(host.log("patroni").read_text()) for host in (b1, b2)}
-        address = apply(site, recipe("PostgreSQL: the primary and the replicas"))
-        primary, replica = ("online", "other role", "online"), ("other role", "online", "online")
+        address = apply(site, recipe(RECIPE))
+        primary, replica = ROLES
 
         print("Healthy")
         await_roles(site, address, *primary, *replica)
@@ -164,3 +202,14 @@ def test_recipe(site):
             cluster.query(address, PRIMARY, "CREATE TABLE t ()")
             assert "tcp/5001 has no usable backend: those that answer have another role" in \
                 " ".join(site.node.lbctl("status").split())
+
+
+def test_failover_under_writes(site):
+    b1, b2, _ = site.backends
+    primary, replica = ROLES
+    with contextlib.ExitStack() as stack:
+        cluster = Cluster(stack, site, (b1, b2))
+        cluster.query(b1.ipv4, 5432, "CREATE TABLE numbers (n integer)")
+        cluster.await_member(b2)
+        fail_over_twice(site, cluster, apply(site, recipe(RECIPE)),
+                        primary + replica, replica + primary)

@@ -3,11 +3,14 @@ import contextlib
 import os
 import pathlib
 import signal
+import subprocess
 import tempfile
 
 from lab import LIMIT_S, wait_for
 
 NOBODY = 65534
+# The end of this command also ends the processes that its child has detached.
+PID_NAMESPACE = ("unshare", "--pid", "--kill-child", "--mount-proc")
 
 
 @contextlib.contextmanager
@@ -36,15 +39,26 @@ def frozen(pid):
         os.kill(pid, signal.SIGCONT)
 
 
-def postgres_folder(stack):
-    """Returns a folder, and the prefix for commands of its owner. PostgreSQL refuses root."""
+@contextlib.contextmanager
+def frozen_children(pid):
+    """All descendants of the process hang."""
+    children = subprocess.run(["pgrep", "-P", str(pid)], capture_output=True).stdout
+    with contextlib.ExitStack() as stack:
+        for child in map(int, children.split()):
+            stack.enter_context(frozen(child))
+            stack.enter_context(frozen_children(child))
+        yield
+
+
+def unprivileged_folder(stack):
+    """Returns a folder, and the prefix for commands of its owner. Databases refuse root."""
     folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir="/tmp")))
     try:
         os.chown(folder, NOBODY, NOBODY)
         user = ("setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups",
                 "--pdeathsig=KILL")
     except OSError:  # The lab's user namespace has no other user.
-        user = ("unshare", "--map-user=1", "--map-group=1")
+        user = ("unshare", f"--map-user={NOBODY}", f"--map-group={NOBODY}")
     return folder, (*user, "env", "--chdir=/")
 
 

@@ -15,7 +15,9 @@ from lab import LIMIT_S, wait_for
 from needs import require
 from peers import TCP, UDP, connect
 from recipe_files import ATTEMPT_S, apply, await_answers, await_roles, recipe
-from servers import dnsmasq, frozen, haproxy, make_certificate, postgres_folder, running
+from servers import dnsmasq, frozen, haproxy, make_certificate, running, unprivileged_folder
+
+POSTGRES_LOGIN = "PostgreSQL: check by a login"
 
 
 @pytest.fixture(scope="module")
@@ -38,18 +40,19 @@ class Postgres:
     def __init__(self, stack, host, primary=None):
         self.host = host
         self.programs = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin"))
-        data, user = postgres_folder(stack)
+        data, user = unprivileged_folder(stack)
         if primary:
             host.run(*user, self.programs / "pg_basebackup", "-h", primary.host.ipv4, "-U", "lab",
                      "-D", data, "--write-recovery-conf", "--no-sync", "--checkpoint=fast",
                      "--no-manifest")
         else:
             host.run(*user, self.programs / "initdb", "-U", "lab", "--no-sync", "--no-locale", data)
-            (data / "pg_hba.conf").write_text("host all,replication all all trust\n")
-        server = stack.enter_context(running(
+            (data / "pg_hba.conf").write_text(
+                recipe(POSTGRES_LOGIN) + "host all,replication lab all trust\n")
+        self.server = stack.enter_context(running(
             host, "postgres", 5432, *user, self.programs / "postgres", "-D", data, "-h", "*",
             "-k", "", "-F", "-c", "shared_buffers=1MB", "-c", f"cluster_name={host}"))
-        stack.callback(server.send_signal, 2)  # It doesn't wait for clients.
+        stack.callback(self.server.send_signal, 2)  # It doesn't wait for clients.
         self.role = None
         self.answering = threading.Lock()
         self.update_role()
@@ -123,6 +126,26 @@ def test_postgresql(site):
                         "online", "other role", "online")
             assert "tcp/5001 has no usable backend" in wait_for("a problem", lambda: (
                 text := site.node.lbctl("status")).count("no usable backend") == 1 and text)
+
+
+def test_postgresql_login(site):
+    address = "192.0.2.92"
+    with contextlib.ExitStack() as stack:
+        first = Postgres(stack, site.backends[0])
+        second = Postgres(stack, site.backends[1], first)
+        log = first.host.log("postgres")
+        start = len(log.read_text())
+        site.shell(site.node, recipe(POSTGRES_LOGIN, 1))
+        await_roles(site, address, "online", "online")
+
+        # A server that shuts down accepts connections until its last session has ended.
+        with connect(site.client, second.host.ipv4, 5432) as session:
+            login = b"user\0lab\0database\0postgres\0\0"
+            session.send(struct.pack("!IHH", 8 + len(login), 3, 0) + login)
+            assert session.recv(1) == b"R"
+            second.server.terminate()
+            await_roles(site, address, "online", "answer")
+        assert "FATAL" not in log.read_text()[start:]
 
 
 def test_redis(site):
