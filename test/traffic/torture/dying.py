@@ -42,6 +42,8 @@ def find_demands(network, facts, attempts):
         if not (record.has_second_try and own and all(each.answer for each in own) and
                 is_settled(network, record, holder)):
             continue
+        if record.method == "affinity" and any(fact[0] != "server" for fact in facts):
+            continue  # A remembered client waits for a silent backend.
         # A backend that has just returned may still be offline, so only an answer shows its use.
         serving = {each.answer.backend for each in own}
         users = network.able_nodes(record) if network.layout.has_whole_routes else [holder]

@@ -11,6 +11,7 @@ from excuses import CAUSE_S, RECORDED_S, Excuses, Move
 from holders import TAKEN
 from knowledge import Knowledge
 from lab import LIMIT_S, Failure
+from methods import Methods
 from scenarios import Void
 from stalls import INTERVAL_S, WINDOW_S
 
@@ -35,8 +36,10 @@ def is_as_configured(network, record, attempt):
                "client": [getattr(attempt.client, record.family)],
                "node": network.list_node_addresses(record.family)}[record.seen_source]
     in_use = {name for node in network.layout.nodes for name in network.model.in_use(node, record)}
-    return answer.source in sources and answer.backend in (
-        in_use if answer.backend in record.backups else record.active)
+    usual = in_use if answer.backend in record.backups else record.active
+    # A single backup stays chosen. The clients' connections overlap, so they outlast a drain.
+    allowed = {"single": record.active, "affinity": record.enabled}.get(record.method, usual)
+    return answer.source in sources and answer.backend in allowed
 
 
 def find_failing(network, attempts):
@@ -137,6 +140,7 @@ class Judge:
         self.attempts = []  # Of the last round, like CHECK.
         self.check = None
         self.knowledge = Knowledge(network)
+        self.methods = Methods(network)
         self.contradicted = {}  # For each member whose last status was wrong, since when.
         self.contradiction_s = 0  # The longest of this step.
         self.last_complaints = []  # Of this step.
@@ -170,6 +174,9 @@ class Judge:
                 raise Violation(f"{daemon.log.stem} has ended with {daemon.process.returncode}")
         self.attempts = clients.try_all(network)
         complaints = judge_traffic(network, self.knowledge, self.attempts)
+        if complaint := self.methods.find_second_writer(self.attempts):
+            raise Violation(complaint)
+        complaints += self.methods.judge(self.attempts, len(self.moves))
         self.check = None
         self.is_unnoticeable = False
         if nodes := network.asked_nodes():
@@ -312,4 +319,5 @@ class Judge:
                 agreed.append(began)
             time.sleep(max(began + ROUND_S - time.time(), 0.1))
         self.knowledge.end_step(find_failing(self.network, self.attempts))
+        self.methods.end_step(self.attempts, len(self.moves))
         return agreed[0] - start

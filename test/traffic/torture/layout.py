@@ -1,10 +1,16 @@
 """Draws a network and its records. Hosts and links are only names here."""
 import dataclasses
+import random
 
 SOURCES = ("listen", "node", "client")
 KEYS = ("backups", "closes_offline", "is_guarded", "tied_to", "preferred")
 KINDS = {"load-balancer": 3, "forward": 1, "address": 1}  # With their shares.
 CHECKS = ("plain", "expect", "https")
+METHODS = {"random": {},
+           "single": {"traffic.balance": "single"},
+           "least-connections": {"traffic.balance": "least-connections"},
+           "slow-start": {"traffic.slow_start": "10"},
+           "affinity": {"traffic.affinity_timeout": "60"}}
 SETUPS = ("arp", "arp-direct", "bgp", "bgp-direct", "bgp-routes", "bgp-routes-direct")
 BGP_ROUTES = {"ipv4": "203.0.113.0/24", "ipv6": "2001:db8:ffff::/120"}
 DIRECT_SHARE = 0.8  # Of the load balancers, in a set-up that has direct ones.
@@ -42,6 +48,7 @@ class Layout:
     checks: tuple  # Their kinds of health checks.
     kinds: tuple  # Of records, each as often as its share.
     failover_ms: str  # The network's key; "" is the default.
+    methods: tuple = ("random",)  # Of METHODS, for load balancers.
     has_direct: bool = False
     speakers: tuple = ()  # "bird" or "frr" for each node. Then all clients are outside.
     has_whole_routes: bool = False  # traffic.announce=bgp-routes
@@ -102,6 +109,15 @@ class Record:
     check: str = "plain"  # One of CHECKS, if it is checked.
     is_direct: bool = False
     is_routed: bool = False  # Its address is in no subnet, and is announced by BGP.
+    wanted_method: str = "random"
+
+    @property
+    def method(self):
+        """The wanted one of METHODS, if the record can have it."""
+        if self.kind != "load-balancer" or self.is_direct or (
+                self.wanted_method == "single" and (self.is_routed or not self.is_checked)):
+            return "random"
+        return self.wanted_method
 
     @property
     def address(self):
@@ -146,7 +162,7 @@ class Record:
     @property
     def has_second_try(self):
         return (self.kind == "load-balancer" and self.is_checked and not self.is_direct and
-                "tcp" in self.protocols and not self.forbids_second_try)
+                "tcp" in self.protocols and not self.forbids_second_try and self.method != "single")
 
     @property
     def admits_nodes(self):
@@ -179,6 +195,7 @@ class Record:
         backends = [f"{name} ({states[name]})" if name in states else name
                     for name in self.backends]
         keys = "".join(f", {name} {value}" for name in KEYS if (value := getattr(self, name)))
+        keys += f", {self.method}" * (self.method != "random")
         keys += ", admits no node" * (not self.admits_nodes)
         keys += ", no second try" * (self.is_checked and self.forbids_second_try)
         keys += ", source pool" * bool(self.source_pool) + ", idle timeout" * self.has_idle_timeout
@@ -192,7 +209,7 @@ def some(rng, items, share):
     return tuple(item for item in items if rng.random() < share)
 
 
-def draw_layout(rng, sources, checks, kinds, setups, uplinks):
+def draw_layout(rng, sources, checks, kinds, setups, uplinks, methods):
     size = rng.random()
     nodes = ("n1", "n2", "n3")[:1 if size < 0.2 else 2 if size < 0.4 else 3]
     links = ("front", *some(rng, ["back"], 0.6), *some(rng, ["cluster"], 0.5))
@@ -211,7 +228,7 @@ def draw_layout(rng, sources, checks, kinds, setups, uplinks):
         bridges={node: rng.random() < 0.5 for node in some(rng, nodes, rng.choice((0, 0, 0.5, 1)))},
         firewalled=some(rng, nodes, rng.choice((0, 0, 1))), rp_filter=rng.choice((0, 1, 2)),
         sources=tuple(sources), checks=tuple(checks), failover_ms=rng.choice(("", "120")),
-        kinds=tuple(kind for kind in kinds for _ in range(KINDS[kind])))
+        methods=tuple(methods), kinds=tuple(kind for kind in kinds for _ in range(KINDS[kind])))
     setup = rng.choice(setups)
     if setup.endswith("direct"):  # Each backend answers the clients itself.
         layout = dataclasses.replace(layout, has_direct=True, back_gateway="back" in links)
@@ -242,12 +259,18 @@ def draw_bgp(rng, layout, uplinks):
         kinds=tuple(kind for kind in layout.kinds if kind != "address") or ("load-balancer",))
 
 
+def draw_method(rng, layout):
+    """It takes no number from RNG, so a seed has the same records and faults with any methods."""
+    return random.Random(str(rng.getstate())).choice(layout.methods)
+
+
 def draw_keys(rng, layout, record):
-    """Returns RECORD with other values for KEYS."""
+    """Returns RECORD with other values for KEYS, and another method."""
     is_balancer = record.kind == "load-balancer"
     earlier = range(max(1, record.number - 3), record.number)
     return dataclasses.replace(
         record, backups=some(rng, record.backends, 0.3 * is_balancer),
+        wanted_method=draw_method(rng, layout),
         closes_offline=is_balancer and rng.random() < 0.4,
         is_guarded=rng.random() < 0.4 and not record.is_floating,
         tied_to=rng.choice(earlier) if earlier and rng.random() < 0.3 else 0,
@@ -270,7 +293,7 @@ def draw_record(rng, layout, number, kind=None):
                     source=rng.choice(layout.sources),
                     backends=tuple(sorted(rng.sample(names, n_backends))),
                     check=layout.checks[(number + n_backends) % len(layout.checks)],
-                    is_routed=layout.is_bgp)
+                    is_routed=layout.is_bgp, wanted_method=draw_method(rng, layout))
     if layout.has_direct and kind == "load-balancer" and rng.random() < DIRECT_SHARE:
         return dataclasses.replace(record, is_direct=True, protocols=("tcp",), source="client")
     return record

@@ -11,7 +11,7 @@ import struct
 
 from fixture import ROUTES, set_multipath_as_package
 from lab import Failure, has_bridge_netfilter, wait_for
-from layout import BGP_ROUTES, CHECKED, RESPONSE_S
+from layout import BGP_ROUTES, CHECKED, METHODS, RESPONSE_S
 from model import Model
 from peers import Server
 from routing import Frr
@@ -229,7 +229,7 @@ class Network:
                 "traffic.prefer": ",".join(record.preferred),
                 "traffic.source_pool": ",".join(record.source_pool),
                 "traffic.idle_timeout": record.has_idle_timeout and "60"}
-        return {key: value for key, value in keys.items() if value}
+        return {key: value for key, value in keys.items() if value} | METHODS[record.method]
 
     def write(self, method, target, body=None):
         """Repeats a write while there is no leader, or while its outcome is unknown."""

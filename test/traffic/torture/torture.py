@@ -20,7 +20,7 @@ from dying import Dying, find_demands  # noqa: E402
 from judge import Judge, Violation  # noqa: E402
 from lab import Failure, running_lab  # noqa: E402
 from lasting import Lasting  # noqa: E402
-from layout import CHECKS, KINDS, SETUPS, SOURCES, UPLINKS, draw_layout  # noqa: E402
+from layout import CHECKS, KINDS, METHODS, SETUPS, SOURCES, UPLINKS, draw_layout  # noqa: E402
 from network import Network  # noqa: E402
 from peers import fill_table_of_flows  # noqa: E402
 from promises import find_promise  # noqa: E402
@@ -50,7 +50,7 @@ class Trial:
         self.index = index
         self.recoveries = recoveries
         self.layout = draw_layout(self.random("layout"), options.sources, options.checks,
-                                  options.kinds, options.setups, options.uplinks)
+                                  options.kinds, options.setups, options.uplinks, options.methods)
         self.faults = []
         self.steps = []
         self.passed = []  # With --network, the names of steps that count unless the run turns void.
@@ -71,6 +71,7 @@ class Trial:
         with running_lab() as lab, Stalls(lab) as stalls:
             self.network = Network(lab, self.layout)
             self.judge = Judge(self.network, stalls, self.options.margin)
+            lab.cleanup.callback(self.judge.methods.close_writers)
             self.lasting = Lasting(self.network)
             self.reconnecting = Reconnecting(self.network)
             try:
@@ -276,6 +277,7 @@ def parse_options():
     add_list_option(parser, "--uplinks", UPLINKS, "ways to the routers of BGP")
     add_list_option(parser, "--kinds", KINDS, "kinds of records")
     add_list_option(parser, "--sources", SOURCES, "values of traffic.source")
+    add_list_option(parser, "--methods", METHODS, "ways to choose a backend")
     add_list_option(parser, "--checks", CHECKS, "kinds of health checks")
     parser.add_argument("--focus", choices=faults.kinds, metavar="KIND",
                         help="makes most faults of this kind, and skips networks without it")
