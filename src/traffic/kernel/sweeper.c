@@ -552,6 +552,7 @@ static void run_sweep(uv_work_t *work)
 
 static void finish_task(struct sweeper *sweeper, struct task *task, const struct item *item)
 {
+    assert(task->shared != NULL || (!task->is_held && task->n_backends == 0));
     task->is_due = task->repeats;
     task->is_urgent = false;
     task->is_taken_over = false;
