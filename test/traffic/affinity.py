@@ -162,10 +162,10 @@ def test_only_an_open_connection_outlasts_the_timeout(site):
     address = serve(site)
     source = SOURCES["ipv4"][0]
     with connect(site.client, address, 80, source=source):
-        site.node.lbctl("lb", "set", "lan", address, f"{KEY}=5")
         start = time.monotonic()
+        site.node.lbctl("lb", "set", "lan", address, f"{KEY}=5")
         await_entries(site, address, 1)
-        assert time.monotonic() - start > 2
+        assert time.monotonic() - start > 4
         assert f"{address} . {source} " in list_entries(site)
         assert reached(site, address) == {"b1", "b2"}
     site.node.lbctl("lb", "set", "lan", address, f"{KEY}=600")
