@@ -121,6 +121,10 @@ def test_vips_share_the_ports_of_the_node_and_clients_need_none(site):
 
 def test_a_table_that_fills_up_warns_until_it_is_enlarged(site):
     address = serve(site, "listen")
+    # The daemon would still know the rate of the previous test's last seconds.
+    site.node.traffic.stop()
+    site.node.traffic.start("--metrics-address", METRICS_AT)
+    await_held(site, address)
     ports = itertools.count(2000)
     open_flows(site, address, itertools.islice(ports, 1500))  # The rate isn't known yet.
     site.size.write_text("2000")
