@@ -17,6 +17,9 @@
 
 #define PAUSE_MS 1000
 
+/* The other nodes ask about as often for the known clients of UDP. */
+#define SAMPLE_PAUSE_US UINT64_C(4000000)
+
 /* These limit the requests to the kernel in a large outage. */
 #define PORTS_MAX        FINDINGS_SENT_MAX
 #define CLIENTS_PER_PORT 4 /* In one reading. */
@@ -187,6 +190,36 @@ static void take_question(void *data, const struct open_attempt *attempt)
     backend_reply_check_take(check->backends, attempt, check->now_us);
 }
 
+/* Another node may have passed on the answers that make this client a known one. */
+static void take_attempt_at_silent_port(void *data, const struct open_attempt *attempt)
+{
+    const struct reply_check *check = data;
+
+    if (udp_clients_have(&check->answered_ports->heard_udp, &attempt->address, attempt->port,
+                         &attempt->client, check->now_us)) {
+        take_attempt(data, attempt);
+    }
+}
+
+static void take_udp_client(void *data, const struct known_udp_client *known)
+{
+    struct reply_check *check = data;
+
+    udp_clients_add(&check->answered_ports->own_udp, known, check->now_us);
+}
+
+static int sample_udp_clients(struct reply_check *check, struct error *error)
+{
+    struct udp_clients *own = &check->answered_ports->own_udp;
+    int rv;
+
+    check->sampled_us = check->now_us;
+    udp_clients_expire_all(own);
+    rv = replies_read_udp_clients(check->socket, take_udp_client, check, error);
+    udp_clients_prune(own, check->now_us);
+    return rv;
+}
+
 /* NULL: no node has seen PORT answer. The kernel knows more clients, but only those of this node. */
 static const struct transfer_history *find_history(const struct reply_check *check,
                                                    const struct failing_port *port)
@@ -215,12 +248,15 @@ static unsigned count_served(const struct reply_check *check, const struct faili
                              enum way_back back)
 {
     const struct transfer_history *history = find_history(check, port);
-    const unsigned n_answered =
-        history == NULL
-            ? 0
-            : transfer_history_count_clients(history, back == BACK_ROUTED, check->now_us);
     const unsigned n_groups = back == BACK_ROUTED ? port->groups.n_routed : port->groups.n_all;
+    unsigned n_answered = 0;
 
+    if (history != NULL) {
+        n_answered = transfer_history_count_clients(history, back == BACK_ROUTED, check->now_us);
+    } else if (port->key.protocol == IPPROTO_UDP && back == BACK_ANY) {
+        n_answered = udp_clients_count(&check->answered_ports->heard_udp, &port->key.address,
+                                       port->key.number, check->now_us);
+    }
     return MAX(n_answered, n_groups);
 }
 
@@ -444,6 +480,12 @@ static int read_and_judge(struct reply_check *check, struct error *error)
     check->now_us = clock_monotonic_us();
     rv = rv != ERROR_NONE ? rv : replies_read(check->socket, take_attempt, check, error);
     rv = rv != ERROR_NONE ? rv : replies_read_questions(check->socket, take_question, check, error);
+    if (rv == ERROR_NONE && !udp_clients_are_empty(&check->answered_ports->heard_udp)) {
+        rv = replies_read_silent_ports(check->socket, take_attempt_at_silent_port, check, error);
+    }
+    if (rv == ERROR_NONE && check->now_us - check->sampled_us >= SAMPLE_PAUSE_US) {
+        rv = sample_udp_clients(check, error);
+    }
     if (rv == ERROR_NONE) {
         rv = backend_reply_check_judge(check->backends, check->socket, check->now_us, error);
     }
@@ -471,6 +513,7 @@ static void on_timer(uv_timer_t *timer)
                   LOG_TEXT("error", error.message));
     }
     check->has_failed = has_failed;
+    udp_clients_prune(&check->answered_ports->heard_udp, clock_monotonic_us());
     for (const struct failing_port *port = next_port(check, NULL); port != NULL;
          port = next_port(check, port)) {
         if (is_first_of_address(check, port)) {
@@ -487,7 +530,7 @@ static void on_timer(uv_timer_t *timer)
 }
 
 void reply_check_start(struct reply_check *check, uv_loop_t *loop, struct vips *vips,
-                       const struct answered_ports *answered_ports)
+                       struct answered_ports *answered_ports)
 {
     *check = (struct reply_check){.vips = vips,
                                   .answered_ports = answered_ports,

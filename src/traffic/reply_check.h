@@ -10,20 +10,21 @@
 /* Private. */
 struct reply_check {
     struct vips *vips; /* NULL: it doesn't run. */
-    const struct answered_ports *answered_ports;
+    struct answered_ports *answered_ports;
     uv_timer_t timer;
     struct mnl_socket *socket;
     bool has_failed;
     uint64_t now_us;         /* Of the reading. */
+    uint64_t sampled_us;     /* When the known clients of UDP were last read. */
     struct hash_table table; /* The ports with failed attempts, */
     struct queue ports;      /* and the same in the order of their first one. */
     struct backend_reply_check *backends;
 };
 
 /* Reads the kernel's open attempts once a second while the node gets clients. VIPS and ANSWERED_PORTS are
- * borrowed. */
+ * borrowed. The check keeps the UDP clients of ANSWERED_PORTS up to date. */
 void reply_check_start(struct reply_check *check, uv_loop_t *loop, struct vips *vips,
-                       const struct answered_ports *answered_ports);
+                       struct answered_ports *answered_ports);
 
 /* CHECK may be zeroed. It must live until the loop has ended. */
 void reply_check_stop(struct reply_check *check);

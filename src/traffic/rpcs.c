@@ -258,6 +258,9 @@ static void on_flows_written(void *data)
         json_write_key(&rpc->writer, "answered");
         answered_ports_write(rpc->rpcs->sources.answered_ports, ANSWERED_PORTS_TOLD_MAX,
                              clock_monotonic_us(), &rpc->writer);
+        json_write_key(&rpc->writer, "udp_clients");
+        udp_clients_write(&rpc->rpcs->sources.answered_ports->own_udp, clock_monotonic_us(),
+                          &rpc->writer);
         finish(rpc);
     }
 }

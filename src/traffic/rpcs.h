@@ -11,7 +11,8 @@
  *                  BGP there are also "offer", "offer_reason" and the record's "revision".
  *     check, visit ondemand/ondemand_check.h
  *     connections  host_counts.h
- *     flows        doc/development/direct-return.md; "answered" is of answered_ports_write()
+ *     flows        doc/development/direct-return.md; "answered" is of answered_ports_write(), and
+ *                  "udp_clients" of udp_clients_write()
  *     health       reports_write_unstored()
  *     served       client_evidence_write() */
 #ifndef LBSTATE_TRAFFIC_RPCS_H

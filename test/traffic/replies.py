@@ -239,6 +239,37 @@ def test_new_clients_show_lost_replies_after_the_first_move(site):
         site.unless_moved(scenario)
 
 
+def test_a_udp_hang_is_noticed_on_a_holder_that_has_passed_no_answer(site):
+    """The last address has answered only once, as a server of syslog may."""
+    b1, client, (first, second) = site.backends[0], site.client, site.nodes
+
+    def use():
+        for address in addresses:
+            knock(client, address, UDP, port=PORT)
+
+    def is_told():
+        partner, = second.request("GET", "/internal/traffic/partners")
+        answer = second.request("GET", f"/internal/traffic/partners/{partner}/flows/0")
+        return {each[0] for each in answer.get("udp_clients", [])} >= set(hung)
+
+    def scenario():
+        with filtering([b1], "input", "udp dport 9001 drop"), repeating(use):
+            await_errors(site.node, dict.fromkeys(hung, f"answered at UDP port {PORT}"))
+        for address in hung:
+            await_reply(client, address, UDP)
+        await_errors(site.node, {})
+
+    with Server(b1, 9001):
+        addresses = [create_nat(site, family, target_port=9001) for family in (*FAMILIES, "ipv4")]
+        *hung, one_way = addresses
+        gather(site, addresses, first)
+        await_reply(client, one_way, UDP)
+        serve(client, hung, UDP)
+        wait_for("the sample of the clients", is_told, COMMAND_PAUSE_S)
+        gather(site, addresses, second)
+        site.unless_moved(scenario)
+
+
 def test_the_verdict_depends_on_how_many_clients_fail(site):
     """The backend drops all routed clients of direct return, and the nodes those of NAT."""
     b1 = site.backends[0]

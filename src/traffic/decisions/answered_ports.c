@@ -14,6 +14,8 @@ void answered_ports_init(struct answered_ports *ports, const struct catalog *cat
 {
     *ports = (struct answered_ports){.catalog = catalog};
     queue_init(&ports->turns);
+    udp_clients_init(&ports->own_udp);
+    udp_clients_init(&ports->heard_udp);
 }
 
 void answered_ports_close(struct answered_ports *ports)
@@ -22,6 +24,8 @@ void answered_ports_close(struct answered_ports *ports)
         answered_ports_remove(ports, answered_ports_next(ports, NULL));
     }
     hash_table_close(&ports->table);
+    udp_clients_close(&ports->own_udp);
+    udp_clients_close(&ports->heard_udp);
 }
 
 struct answered_port *answered_ports_find(const struct answered_ports *ports,

@@ -1,4 +1,4 @@
-/* answered_ports.h - the TCP ports that have answered their clients, through any node.
+/* answered_ports.h - the ports that have answered their clients, through any node. The functions concern TCP.
  *
  * Only an earlier answer tells a port that hangs from one that never answers. So the nodes tell each other
  * these ports, and a node knows them before an address comes to it, and again after a restart. A port
@@ -11,6 +11,7 @@
 #include "base/json_writer.h"
 #include "base/queue.h"
 #include "traffic/decisions/catalog.h"
+#include "traffic/decisions/udp_clients.h"
 #include "traffic/diagnosis/transfer_history.h"
 
 #include <jansson.h>
@@ -40,8 +41,11 @@ struct answered_port {
     struct queue link;
 };
 
-/* Private. */
 struct answered_ports {
+    struct udp_clients own_udp;   /* What this node tells the others, */
+    struct udp_clients heard_udp; /* and what they have told it. */
+
+    /* Private. */
     const struct catalog *catalog;
     struct hash_table table;
     struct queue turns; /* The ports that were told longest ago come first. */

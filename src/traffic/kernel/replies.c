@@ -8,7 +8,8 @@
 #include <assert.h>
 #include <string.h>
 
-static_assert(REPLIES_MEMORY_MS == 3000 && SERVED_GROUPS == 8, "The rules have these numbers");
+static_assert(REPLIES_MEMORY_MS == 3000 && REPLIES_UDP_MEMORY_MS == 300000 && SERVED_GROUPS == 8,
+              "The rules have these numbers");
 
 /* The keys of a client's packet, and those of a reply. */
 #define PORT            "$ daddr . meta l4proto . th dport"
@@ -119,8 +120,15 @@ static const char udp_rules[] =
     UDP_CLIENT_SET("answered_4")
     UDP_CLIENT_SET("awaited")
     ATTEMPT_SET("questions")
+    "set silent_port_clients_$ { " CLIENT_TYPE "; flags dynamic, timeout; timeout 3s; size 4096; }\n"
+
+    "chain replies_silent_port {\n"
+    "    $ daddr @held_$ add @silent_port_clients_$ { " CLIENT " } return\n"
+    "    $ daddr @floating_hosts_$ add @silent_port_clients_$ { " CLIENT " }\n"
+    "}\n"
 
     "chain replies_udp_request {\n"
+    "    " PORT " != @served_routed_$ jump replies_silent_port\n"
     "    " CLIENT " @answered_1_$ " CLIENT " != @sampled_clients_$"
     " add @sampled_clients_$ { " CLIENT " } goto replies_question\n"
     "}\n"
@@ -256,25 +264,39 @@ struct reader {
     void *data;
 };
 
-/* Each field of a key is padded to four bytes. */
-static void read_attempt(void *data, const struct raw_element *element)
+/* Reads a key of the form CLIENT or FLOW. Each field is padded to four bytes. False: it has neither form. */
+static bool read_key(const struct raw_element *element, struct open_attempt *ret_attempt)
 {
-    const struct reader *reader = data;
-    size_t size = element->family == 4 ? 4 : 16;
+    const size_t size = element->family == 4 ? 4 : 16;
+    const bool is_flow = element->key_size == 2 * size + 12;
     struct open_attempt attempt = {.address.family = element->family,
-                                   .client.family = element->family,
-                                   .stage = reader->stage};
+                                   .client.family = element->family};
 
-    if (element->key_size != 2 * size + 12 || element->left_ms > REPLIES_MEMORY_MS) {
-        return;
+    if (!is_flow && element->key_size != 2 * size + 8) {
+        return false;
     }
     memcpy(attempt.address.bytes, element->key, size);
     attempt.protocol = element->key[size];
     attempt.port = (uint16_t)(element->key[size + 4] << 8 | element->key[size + 5]);
     memcpy(attempt.client.bytes, element->key + size + 8, size);
-    attempt.client_port = (uint16_t)(element->key[2 * size + 8] << 8 | element->key[2 * size + 9]);
-    attempt.age_ms = (uint32_t)(REPLIES_MEMORY_MS - element->left_ms);
-    reader->visit(reader->data, &attempt);
+    if (is_flow) {
+        attempt.client_port =
+            (uint16_t)(element->key[2 * size + 8] << 8 | element->key[2 * size + 9]);
+    }
+    *ret_attempt = attempt;
+    return true;
+}
+
+static void read_attempt(void *data, const struct raw_element *element)
+{
+    const struct reader *reader = data;
+    struct open_attempt attempt;
+
+    if (element->left_ms <= REPLIES_MEMORY_MS && read_key(element, &attempt)) {
+        attempt.stage = reader->stage;
+        attempt.age_ms = (uint32_t)(REPLIES_MEMORY_MS - element->left_ms);
+        reader->visit(reader->data, &attempt);
+    }
 }
 
 int replies_read(struct mnl_socket *socket,
@@ -299,4 +321,36 @@ int replies_read_questions(struct mnl_socket *socket,
 {
     return sets_read_raw(socket, false, "questions", read_attempt,
                          &(struct reader){ATTEMPT_ARRIVED, visit, data}, error);
+}
+
+int replies_read_silent_ports(struct mnl_socket *socket,
+                              void (*visit)(void *data, const struct open_attempt *attempt),
+                              void *data, struct error *error)
+{
+    return sets_read_raw(socket, false, "silent_port_clients", read_attempt,
+                         &(struct reader){ATTEMPT_ARRIVED, visit, data}, error);
+}
+
+struct client_reader {
+    void (*visit)(void *data, const struct known_udp_client *known);
+    void *data;
+};
+
+static void read_udp_client(void *data, const struct raw_element *element)
+{
+    const struct client_reader *reader = data;
+    struct open_attempt key;
+
+    if (element->left_ms <= REPLIES_UDP_MEMORY_MS && read_key(element, &key)) {
+        reader->visit(reader->data, &(struct known_udp_client){key.address, key.port, key.client,
+                                                               (uint32_t)element->left_ms});
+    }
+}
+
+int replies_read_udp_clients(struct mnl_socket *socket,
+                             void (*visit)(void *data, const struct known_udp_client *known),
+                             void *data, struct error *error)
+{
+    return sets_read_raw(socket, false, "answered_4", read_udp_client,
+                         &(struct client_reader){visit, data}, error);
 }

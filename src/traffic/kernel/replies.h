@@ -19,6 +19,9 @@ struct mnl_socket;
 /* For so long an attempt that isn't completed can be read. */
 #define REPLIES_MEMORY_MS 3000
 
+/* For so long after its last answer a UDP client is known. */
+#define REPLIES_UDP_MEMORY_MS 300000
+
 enum attempt_stage {
     ATTEMPT_ARRIVED,   /* No reply has left this node. */
     ATTEMPT_REPLIED,   /* A SYN-ACK has, and the client has neither acknowledged nor reset it. */
@@ -33,6 +36,13 @@ struct open_attempt {
     uint16_t client_port;
     enum attempt_stage stage;
     uint32_t age_ms;
+};
+
+struct known_udp_client {
+    struct ip address;
+    uint16_t port;
+    struct ip client;
+    uint32_t left_ms;
 };
 
 /* Appends the sets and chains, for the body of the table inet. trace.c and served.c lead packets to these
@@ -59,5 +69,18 @@ MUST_CHECK int replies_read(struct mnl_socket *socket,
 MUST_CHECK int replies_read_questions(struct mnl_socket *socket,
                                       void (*visit)(void *data, const struct open_attempt *attempt),
                                       void *data, struct error *error);
+
+/* The same for one flow of each UDP client whose port has sent no answer for SERVED_MEMORY_MS. Such a client
+ * may be unknown here. The attempts have no client port. */
+MUST_CHECK int replies_read_silent_ports(struct mnl_socket *socket,
+                                         void (*visit)(void *data,
+                                                       const struct open_attempt *attempt),
+                                         void *data, struct error *error);
+
+/* Calls VISIT for each known client of UDP, of which each family has up to 16,384. Errors as above. */
+MUST_CHECK int replies_read_udp_clients(struct mnl_socket *socket,
+                                        void (*visit)(void *data,
+                                                      const struct known_udp_client *known),
+                                        void *data, struct error *error);
 
 #endif
