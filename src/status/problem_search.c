@@ -122,16 +122,22 @@ static void make_key(const struct traffic_problem *problem, const struct held_ad
     snprintf(key->address, sizeof key->address, "%s", place->address);
 }
 
+bool search_has_place(const struct problem_search *search, const struct traffic_problem *problem,
+                      const struct held_address *place)
+{
+    struct counted_key key;
+
+    make_key(problem, place, &key);
+    return hash_table_find(&search->counted, &key, sizeof key) != NULL;
+}
+
 bool search_has_problem(const struct problem_search *search, enum problem_severity severity,
                         const struct held_address *place)
 {
     const struct problem_list *list = &search->result->problems.lists[severity];
 
     for (size_t i = 0; i < list->n_listed; i++) {
-        struct counted_key key;
-
-        make_key(list->listed[i], place, &key);
-        if (hash_table_find(&search->counted, &key, sizeof key) != NULL) {
+        if (search_has_place(search, list->listed[i], place)) {
             return true;
         }
     }

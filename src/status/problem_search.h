@@ -70,6 +70,10 @@ void search_add_finding_places(struct problem_search *search, struct traffic_pro
 /* Adds those further addresses to the counts, after the last problem. */
 void search_sum_up(struct problem_search *search);
 
+/* True: PROBLEM has the address of PLACE. */
+bool search_has_place(const struct problem_search *search, const struct traffic_problem *problem,
+                      const struct held_address *place);
+
 /* True: a problem of SEVERITY has the address of PLACE. */
 bool search_has_problem(const struct problem_search *search, enum problem_severity severity,
                         const struct held_address *place);

@@ -45,6 +45,27 @@ static const struct search_node *find_active(const struct search_node *tester,
                : holder;
 }
 
+static bool is_about_real_clients(const struct traffic_problem *problem)
+{
+    return strcmp(problem->text.topic, finding_topic_name(FINDING_REPLIES)) == 0 ||
+           strcmp(problem->text.topic, finding_topic_name(FINDING_TRANSFERS)) == 0;
+}
+
+/* An error about real clients names no cause, while a self-test that FAILS names the failed step. */
+static bool is_explained(const struct problem_search *search, const struct held_address *place,
+                         bool fails)
+{
+    const struct problem_list *errors = &search->result->problems.lists[PROBLEM_ERROR];
+
+    for (size_t i = 0; i < errors->n_listed; i++) {
+        if (search_has_place(search, errors->listed[i], place) &&
+            !(fails && is_about_real_clients(errors->listed[i]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void add_finding(struct problem_search *search, const struct search_node *tester,
                         const struct lease_finding *finding)
 {
@@ -61,7 +82,7 @@ static void add_finding(struct problem_search *search, const struct search_node 
                        : finding->stands_in || (tester == holder && holder->n_covered == 0);
     struct problem_text text = search_quote(finding);
 
-    if (holding == NULL || search_has_problem(search, PROBLEM_ERROR, &holding->place) ||
+    if (holding == NULL || is_explained(search, &holding->place, fails) ||
         (routed == NULL && holder != NULL && search->fails_all[holder - search->nodes]) ||
         (routed != NULL && fails && is_excused_elsewhere(search, finding->address))) {
         return;

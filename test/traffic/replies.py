@@ -2,6 +2,7 @@
 
 A fault takes over ten seconds to be certain. So each case has many addresses, with one fault each.
 """
+import collections
 import contextlib
 import itertools
 import json
@@ -150,9 +151,10 @@ def await_errors(node, expected):
     """EXPECTED maps each address with an error to words of it. Any other error fails at once."""
     def attempt():
         result = attempt_lbctl(node, "status", "--check", "--format", "json")
-        found = {place["listen_address"]: f"{problem['cause']}. {problem['remedy']}"
-                 for problem in json.loads(result.stdout)["problems"]
-                 if problem["severity"] == "error" for place in problem["places"]}
+        found = collections.defaultdict(str)
+        for problem in json.loads(result.stdout)["problems"]:
+            for place in problem["places"] if problem["severity"] == "error" else ():
+                found[place["listen_address"]] += f"{problem['cause']}. {problem['remedy']}. "
         assert found.keys() <= expected.keys() or not expected, found
         if result.returncode != bool(expected) or not all(
                 words in found.get(address, "") for address, words in expected.items()):

@@ -347,10 +347,7 @@ def test_a_stateful_router_that_sees_only_the_answers(site):
             b1.ip(f"route add {site.client.ipv4} via {router.ipv4}")
             stack.callback(b1.ip, f"route delete {site.client.ipv4}")
             with clients(site, {address: direct_lab.PORT}):
-                # If the holder reports the failing clients first, the status has only that error.
-                wait_for("an error",
-                         lambda: attempt_lbctl(site.node, "status", "--check").returncode == 1,
-                         COMMAND_PAUSE_S)
+                await_problems(site.node, {address: words})
                 await_check(site.node, address, 1, f"failed +connection .*{words}")
         await_problems(site.node, {})
     site.unless_moved(scenario)

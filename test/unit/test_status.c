@@ -215,6 +215,16 @@ static void one_cause_is_named_once(void **state)
     assert_string_equal(result.problems.lists[PROBLEM_ERROR].listed[1]->places[0].address, B);
 }
 
+static void failing_clients_do_not_hide_the_self_test(void **state)
+{
+    (void)state;
+    set_lease(N1, FINDINGS(FINDING(A, "handshakes_ended", "replies", "unserved", "")));
+    set_lease(N2, FINDINGS(SELF_TEST(A)));
+    assert_string_equal(judge(), "error handshakes_ended n1 1; error self_test_fails n1 1");
+    set_lease(N2, FINDINGS(FINDING(A, "self_test_fails", "self_test", "warning", "")));
+    assert_string_equal(judge(), "error handshakes_ended n1 1");
+}
+
 static void a_failed_self_test_names_the_stand_in(void **state)
 {
     (void)state;
@@ -541,6 +551,7 @@ int main(void)
         TEST(the_word_on_the_link_replaces_an_old_lease),
         TEST(a_finding_is_an_error_where_clients_go),
         TEST(one_cause_is_named_once),
+        TEST(failing_clients_do_not_hide_the_self_test),
         TEST(a_failed_self_test_names_the_stand_in),
         TEST(a_holder_must_answer_for_all_its_addresses),
         TEST(stand_ins_must_have_all_addresses),
