@@ -135,6 +135,35 @@ def test_the_resets_of_several_targets_wait_for_no_other_sweep(site, family, cau
         site.with_stalls(scenario)
 
 
+def test_resets_and_drains_that_read_all_flows_end_in_time(site):
+    b1 = site.backends[0]
+
+    def scenario(stalls):
+        site.delete_all()
+        addresses = [serve(site, [b1]) for _ in range(N_DRAINED)]
+        for address in addresses:
+            site.await_backends(address, b1)
+        with Connections(site.client, addresses, 80, N_DRAINED) as kept:
+            with Stopwatch(stalls, usual_s=2, limit_s=6) as resets:
+                site.node.lbctl("host", "disable", b1.ipv4)
+                for client in kept.clients:
+                    with pytest.raises(ConnectionResetError):
+                        client.recv(1)
+        site.node.lbctl("host", "enable", b1.ipv4)
+        for address in addresses:
+            site.await_backends(address, b1)
+        with Connections(site.client, addresses, 80, N_DRAINED):
+            site.node.lbctl("host", "drain", b1.ipv4)
+            time.sleep(1)  # The first reading still finds the connections.
+        with Stopwatch(stalls, usual_s=7, limit_s=21) as drain:
+            for address in addresses:
+                site.node.lbctl("lb", "backend", "wait", "lan", address, "b1")
+        print(f"the resets took {resets.seconds:.1f} s, and the drain {drain.seconds:.1f} s")
+        resets.check("the last reset")
+        drain.check("the end of the drain")
+    site.with_stalls(scenario)
+
+
 def test_a_flood_of_syns_leaves_ports_for_clients(site):
     """Clients from the port 700 share the 424 privileged ports, so few SYNs take them all."""
     b1 = site.backends[0]
