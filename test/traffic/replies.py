@@ -264,11 +264,11 @@ def test_a_udp_hang_is_noticed_on_a_holder_that_has_passed_no_answer(site):
     with Server(b1, 9001):
         addresses = [create_nat(site, family, target_port=9001) for family in (*FAMILIES, "ipv4")]
         *hung, one_way = addresses
-        gather(site, addresses, first)
+        gather(site, moved := [site.serve([b1])], first)
         await_reply(client, one_way, UDP)
         serve(client, hung, UDP)
         wait_for("the sample of the clients", is_told, COMMAND_PAUSE_S)
-        gather(site, addresses, second)
+        gather(site, moved, second)
         site.unless_moved(scenario)
 
 
