@@ -254,12 +254,14 @@ def test_a_udp_hang_is_noticed_on_a_holder_that_has_passed_no_answer(site):
         answer = second.request("GET", f"/internal/traffic/partners/{partner}/flows/0")
         return {each[0] for each in answer.get("udp_clients", [])} >= set(hung)
 
-    def scenario():
+    def scenario(stalls):
         with filtering([b1], "input", "udp dport 9001 drop"), repeating(use):
             await_errors(site.node, dict.fromkeys(hung, f"answered at UDP port {PORT}"))
-        for address in hung:
-            await_reply(client, address, UDP)
-        await_errors(site.node, {})
+        with Stopwatch(stalls, usual_s=3, limit_s=15) as watch:
+            for address in hung:
+                await_reply(client, address, UDP)
+            await_errors(site.node, {})
+        watch.check("the end of the errors")
 
     with Server(b1, 9001):
         addresses = [create_nat(site, family, target_port=9001) for family in (*FAMILIES, "ipv4")]
@@ -269,7 +271,18 @@ def test_a_udp_hang_is_noticed_on_a_holder_that_has_passed_no_answer(site):
         serve(client, hung, UDP)
         wait_for("the sample of the clients", is_told, COMMAND_PAUSE_S)
         gather(site, moved, second)
-        site.unless_moved(scenario)
+        site.with_stalls(scenario)
+
+
+def test_no_rule_stands_behind_an_unconditional_verdict(site):
+    """The rules of both families share chains, and those of IPv6 come last."""
+    create_floating(site)
+    holder = site.holder(direct_lab.serve(site, site.backends[:1]))
+    lines = [line.strip() for line in holder.run("nft", "--terse", "list ruleset").splitlines()]
+    assert {"table inet lbstate {", "table netdev lbstate {"} <= set(lines)
+    assert [later for line, later in itertools.pairwise(lines)
+            if re.fullmatch(r"goto \w+|return|accept|drop", line)
+            and later not in (line, "}")] == []
 
 
 def test_the_verdict_depends_on_how_many_clients_fail(site):

@@ -142,7 +142,6 @@ static const char udp_rules[] =
 
     "chain replies_datagram {\n"
     "    update @served_routed_$ { " PORT_OF_REPLY " }\n"
-    "    goto replies_client_datagram\n"
     "}\n"
 
     "chain replies_client_datagram {\n"
@@ -244,6 +243,7 @@ void replies_write_rules(struct buffer *text)
     write_both_families(text, shared_rules);
     write_both_families(text, translated_rules);
     write_both_families(text, udp_rules);
+    buffer_append_string(text, "chain replies_datagram {\n    goto replies_client_datagram\n}\n");
     write_both_families(text, repetition_rules);
     write_last_rules(text);
 }
