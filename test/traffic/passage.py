@@ -284,6 +284,7 @@ def test_other_losses_have_their_own_causes(site):
     silent = site.create([b2], "ipv6")  # The backend has no route to the listen address.
     b3.route(site.lab.add_router("router", 254, site.front, site.back).on(site.back))
     detour = site.create([b3])
+    half_detour = site.create([b3, node], target_port="83")
     half = site.create([b1, node], "ipv6", config=NODE_SOURCE)  # The node has no server.
     whole = site.free_address()
     site.write("POST", "networks/lan/forwards", {
@@ -301,11 +302,13 @@ def test_other_losses_have_their_own_causes(site):
             knock(client, address, UDP)
         for _ in range(4):
             knock(client, half)
+            knock(client, half_detour)
         knock(client, astray, source=far)
         knock(client, flooded, source="203.0.113.1")
         send_segment(client, (client.ipv4, next(ports)), (flooded, 80), 1, 0, SYN)
 
-    with b1.make_socket(b1.ipv4, UDP) as sink, repeating(knock_all):
+    with b1.make_socket(b1.ipv4, UDP) as sink, Server(b3, 83), Server(node, 83), \
+            repeating(knock_all):
         sink.bind((b1.ipv4, 82))
         await_findings(node, {
             refused: ["error: No backend has accepted", "TCP port 80"],
@@ -314,6 +317,7 @@ def test_other_losses_have_their_own_causes(site):
             half: [f"error: The backend {node.ipv6} has accepted none", "healthcheck=true"],
             whole: [f"error: The backend {b2.ipv4} has accepted none", "TCP port 80"],
             detour: ["error: The strict rp_filter of eth0 drops the backends' answers"],
+            half_detour: ["error: The strict rp_filter of eth0 drops the backends' answers"],
             astray: ["error: The strict rp_filter of eth0 drops the clients'"],
             flooded: ["warning: The node has no default route for IPv4", "are forged"]})
         client.ip("address delete 203.0.113.1/32 dev lo")
@@ -322,6 +326,7 @@ def test_other_losses_have_their_own_causes(site):
         with Server(b1, 81), Server(node, 8080), Server(b2, 80):
             await_findings(node, {})
 
+    site.delete(half_detour)
     node.sysctl("net.ipv4.conf.eth1.forwarding", 0)
     await_findings(node, dict.fromkeys((refused_udp, one_way, astray, flooded, whole),
                                        ["error: The interface eth1 doesn't forward"]))

@@ -164,8 +164,8 @@ static bool explain_losses(struct host_path *host_path, struct host_path_vip *en
     return is_found;
 }
 
-static bool name_suspect(struct host_path_vip *entry, uint64_t now_us,
-                         struct obstacle *ret_obstacle)
+static bool name_suspect(struct host_path_vip *entry, const struct obstacle_scene *scene,
+                         uint64_t now_us, struct obstacle *ret_obstacle)
 {
     for (size_t i = 0; entry->suspects != NULL && i < SUSPECTS_MAX; i++) {
         struct suspect *suspect = &entry->suspects[i];
@@ -174,7 +174,7 @@ static bool name_suspect(struct host_path_vip *entry, uint64_t now_us,
             continue;
         }
         if (now_us - suspect->loss.last_us <= LOSS_MEMORY_US &&
-            obstacles_name_suspect(get_service(entry), suspect, ret_obstacle)) {
+            obstacles_name_suspect(scene, suspect, ret_obstacle)) {
             return true;
         }
         *suspect = (struct suspect){0};
@@ -309,7 +309,7 @@ static void examine(struct host_path *host_path, struct host_path_vip *entry)
                    (host_path->full_table_size == 0 &&
                     explain_losses(host_path, entry, &scene, now_us, &obstacle));
         if (!is_found || obstacle.finding.severity == FINDING_WARNING) {
-            is_found |= name_suspect(entry, now_us, &obstacle);
+            is_found |= name_suspect(entry, &scene, now_us, &obstacle);
         }
         is_found = name_stranded(host_path, entry, now_us, is_found, &obstacle);
         waits = is_found;

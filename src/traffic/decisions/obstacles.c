@@ -110,6 +110,19 @@ static bool next_target(struct path *path)
     return false;
 }
 
+static void find_way_to_target(struct path *path)
+{
+    /* A node that doesn't have a floating address is judged as if it had. */
+    path->back = path->way.is_floating
+                     ? (struct hop){.kind = HOP_LOCAL}
+                     : route_lookup_find_forwarded(path->scene->route_lookup, &path->way.target,
+                                                   &path->way.listen, path->front.interface.index);
+    path->way.back = path->back.interface;
+    path->way.is_local = path->back.kind == HOP_LOCAL;
+    path->way.may_answer_at_front = path->scene->service->source == SOURCE_LISTEN &&
+                                    path->back.interface.index != path->front.interface.index;
+}
+
 /* With direct return, only the packets for a backend on this node meet its firewall. */
 static bool next_path(struct path *path)
 {
@@ -124,15 +137,7 @@ static bool next_path(struct path *path)
     if (service->is_direct) {
         path->way.target = service->address;
     }
-    /* A node that doesn't have a floating address is judged as if it had. */
-    path->back = path->way.is_floating
-                     ? (struct hop){.kind = HOP_LOCAL}
-                     : route_lookup_find_forwarded(path->scene->route_lookup, &path->way.target,
-                                                   &path->way.listen, path->front.interface.index);
-    path->way.back = path->back.interface;
-    path->way.is_local = path->back.kind == HOP_LOCAL;
-    path->way.may_answer_at_front = path->scene->service->source == SOURCE_LISTEN &&
-                                    path->back.interface.index != path->front.interface.index;
+    find_way_to_target(path);
     return true;
 }
 
@@ -687,22 +692,42 @@ static const char *get_further_remedy(const struct service *service, size_t port
                : "";
 }
 
-bool obstacles_name_suspect(const struct service *service, const struct suspect *suspect,
+/* Answers to forged clients don't leave either, so this needs a cause on the way of PATH's target. Other
+ * targets serve their clients, so the address stays. */
+static bool explain_answers_of_target(struct path *path, struct obstacle *obstacle)
+{
+    struct firewall_verdict verdict;
+
+    find_way_to_target(path);
+    firewall_judge(path->scene->firewall, &path->way, true, &verdict);
+    if (blame_forwarding(path, obstacle) ||
+        (verdict.effect == FIREWALL_BLOCKS && blame_firewall(path, &verdict, true, obstacle)) ||
+        (path->way.may_answer_at_front && blame_filter(path, &path->front, true, obstacle))) {
+        obstacle->finding.severity = FINDING_UNSERVED;
+        return true;
+    }
+    return false;
+}
+
+bool obstacles_name_suspect(const struct obstacle_scene *scene, const struct suspect *suspect,
                             struct obstacle *ret_obstacle)
 {
-    const struct obstacle_scene scene = {.service = service};
+    const struct service *service = scene->service;
     struct path path;
     size_t port_index;
 
     if (!obstacles_find_port_index(service, suspect->protocol, suspect->port, &port_index)) {
         return false;
     }
-    path = begin_paths(&scene, (struct hop){0}, port_index, SERVICE_TARGETS_MAX);
+    path = begin_paths(scene, find_front(scene), port_index, SERVICE_TARGETS_MAX);
     do {
         if (!next_target(&path)) {
             return false;
         }
     } while (ip_compare(&path.way.target, &suspect->target) != 0);
+    if (suspect->loss.kind == LOSS_ANSWERS) {
+        return !service->is_floating && explain_answers_of_target(&path, ret_obstacle);
+    }
     blame(ret_obstacle,
           suspect->loss.kind == LOSS_SILENCE ? CODE_BACKEND_IGNORES_CLIENTS
                                              : CODE_BACKEND_REFUSES_CLIENTS,

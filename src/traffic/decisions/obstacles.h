@@ -64,8 +64,9 @@ bool obstacles_admit_without_port(const struct obstacle_scene *scene, size_t por
  * so it is an error only if the node has HAD_ROUTE. */
 void obstacles_name_stranded(int family, bool had_route, struct obstacle *ret_obstacle);
 
-/* Names a target whose loss is certain. False: the target gets no connections. */
-bool obstacles_name_suspect(const struct service *service, const struct suspect *suspect,
+/* Names a target whose loss is certain. False: the target gets no connections, or nothing explains why its
+ * answers don't leave the node. */
+bool obstacles_name_suspect(const struct obstacle_scene *scene, const struct suspect *suspect,
                             struct obstacle *ret_obstacle);
 
 #endif

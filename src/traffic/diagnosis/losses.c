@@ -209,7 +209,7 @@ bool suspects_add_sample(struct suspect suspects[SUSPECTS_MAX], const struct tra
     was_certain = suspect->loss.n_samples >= LOSS_SAMPLES;
     loss_add_sample(&suspect->loss, key->protocol,
                     stages | (has(stages, TRACE_PASSED) ? 1U << TRACE_ARRIVED : 0), now_us);
-    if (suspect->loss.kind < LOSS_SILENCE) {
+    if (suspect->loss.kind < LOSS_ANSWERS) {
         *suspect = (struct suspect){0};
     }
     return was_certain || suspect->loss.n_samples >= LOSS_SAMPLES;
