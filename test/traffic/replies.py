@@ -15,7 +15,7 @@ import pytest
 
 import direct_lab
 from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, dropping, running_site
-from holders import gather
+from holders import await_cluster, gather
 from lab import LIMIT_S, Failure, wait_for
 from passage import knock, repeating
 from peers import TCP, UDP, Server, ask, exchange, knocking, outcome, send_segment
@@ -257,6 +257,11 @@ def test_a_udp_hang_is_noticed_on_a_holder_that_has_passed_no_answer(site):
     def scenario(stalls):
         with filtering([b1], "input", "udp dport 9001 drop"), repeating(use):
             await_errors(site.node, dict.fromkeys(hung, f"answered at UDP port {PORT}"))
+            second.store.stop()
+            await_text("the holder's word", lambda: attempt_lbctl(first, "status").stdout,
+                       "says on the link that clients")
+            second.store.start()
+            await_cluster(site)
         with Stopwatch(stalls, usual_s=3, limit_s=15) as watch:
             for address in hung:
                 await_reply(client, address, UDP)

@@ -206,6 +206,20 @@ static void warnings_displace_no_failed_self_test(void **state)
     assert_string_equal(lease.body.findings[0].code, "self_test_fails_elsewhere");
 }
 
+static void failing_real_clients_are_told_on_the_link(void **state)
+{
+    const struct finding_fields fields = {
+        .port = "UDP port 53", .client = &addresses[1].address, .interface = "eth0"};
+
+    (void)state;
+    findings_assign(&findings, &addresses[0], true);
+    findings_set(&findings, &addresses[0], CODE_SELF_TEST_FAILS_ELSEWHERE, NULL);
+    findings_set(&findings, &addresses[0], CODE_FEW_CLIENTS_FAIL, &fields);
+    assert_false(findings_fail_clients(&findings));
+    findings_set(&findings, &addresses[0], CODE_UDP_ANSWERS_ENDED, &fields);
+    assert_true(findings_fail_clients(&findings));
+}
+
 static void a_long_text_is_cut_between_characters(void **state)
 {
     const struct ip backend = {4, {10, 0, 0, 1}};
@@ -265,6 +279,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_lost_gateway_of_many_addresses_concerns_only_their_routes,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(warnings_displace_no_failed_self_test, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(failing_real_clients_are_told_on_the_link, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(a_long_text_is_cut_between_characters, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_previous_form_has_no_code_and_no_new_topic, set_up,
                                         tear_down),

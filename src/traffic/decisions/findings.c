@@ -198,7 +198,7 @@ bool findings_fail_clients(const struct findings *findings)
         }
     }
     for (const struct queue *i = unserved->next; i != unserved; i = i->next) {
-        if (!is_symptom(topic_of(queue_object(i, struct finding, link)))) {
+        if (topic_of(queue_object(i, struct finding, link)) != FINDING_SELF_TEST) {
             return true;
         }
     }

@@ -81,8 +81,8 @@ void findings_assign(struct findings *findings, struct address_findings *of, boo
  * count, because they only tell that clients fail. */
 bool findings_have_cause(const struct address_findings *of);
 
-/* True: a finding above a warning concerns an assigned address, or all addresses. Those three topics
- * don't count, because they must move no address. */
+/* True: a finding above a warning concerns an assigned address, or all addresses. The self-test doesn't
+ * count, because the testing member reports it. */
 bool findings_fail_clients(const struct findings *findings);
 
 /* True: an address has a finding of TOPIC with the severity unserved. This visits all findings of
