@@ -13,6 +13,7 @@ from lab import Failure, running_lab, wait_for
 from peers import (ATTEMPT_S, TCP, UDP, Connections, Server, ask, exchange, outcome, read_answer,
                    read_udp_halves)
 from routing import Bird
+from stalls import Stopwatch
 
 KEY = "traffic.source_pool"
 RESET = "reject with tcp reset"
@@ -196,6 +197,22 @@ def test_health_checks_notice_a_later_filter_and_excuse_a_dead_backend(site):
     with filtering(b2, f"tcp dport 8080 {RESET}"):
         await_problems(site)
         await_sources(site, address, [address, *pool])
+
+
+def test_default_checks_soon_notice_an_address_that_a_backend_drops(site):
+    b1, b2, _ = site.backends
+    address, *pool = near(site, 2)
+    create(site, address, pool, {"healthcheck": "true"}, hosts=[b1, b2])
+
+    def scenario(stalls):
+        await_sources(site, address, [address, *pool])
+        with filtering(b2, f"ip saddr {pool[0]} tcp dport 8080 drop"):
+            with Stopwatch(stalls, usual_s=8, limit_s=15) as watch:
+                await_problems(site, "backend_refuses_source")
+            await_sources(site, address, [address])
+        print(f"the address was given up after {watch.seconds:.1f} s")
+        watch.check("the warning")
+    site.with_stalls(scenario)
 
 
 @pytest.mark.parametrize("family", FAMILIES)

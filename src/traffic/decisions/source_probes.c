@@ -253,6 +253,14 @@ void source_probes_update(struct source_probes *probes, const struct health *hea
     }
 }
 
+/* The probe's whole timeout is meant for a slow target. This one answers the usual source in time. */
+static bool ignores_source(const struct health *health, const struct probed_target *target,
+                           const struct source_probe *probe)
+{
+    return probe->subscriber.is_unresponsive && is_checked(target) && health->prober != NULL &&
+           prober_is_answering(health_get_subscriber(health, target->health_check));
+}
+
 struct source_judgement source_probes_judge(const struct source_probes *probes,
                                             const struct health *health, size_t index)
 {
@@ -269,7 +277,8 @@ struct source_judgement source_probes_judge(const struct source_probes *probes,
         if (is_failure(usual)) {
             n_down++;
         } else if ((probe->status == CHECK_OFFLINE && usual != PROBE_UNKNOWN) ||
-                   (is_silent && usual == PROBE_ANSWERED)) {
+                   (is_silent && usual == PROBE_ANSWERED) ||
+                   ignores_source(health, target, probe)) {
             return (struct source_judgement){.verdict = SOURCE_REFUSED, .target = &target->check};
         } else if (probe->lacks_source || (is_silent && usual == PROBE_SILENT)) {
             result.target = &target->check;
