@@ -15,6 +15,7 @@
 #define TICK_S        (TICK_MS / 1000.0)
 #define N_TICKS_MAX   80000
 #define PATIENCE_S    5 /* Of a client that waits for a worker. */
+#define REFUSAL_S     0.0005
 
 /* A closed connection keeps its flow so long, and reading a flow takes so long. */
 #define TIME_WAIT_S  63
@@ -29,6 +30,7 @@ struct scenario {
     unsigned burst_s;   /* Not 0: the connections of so many seconds come at once. */
     unsigned n_workers; /* Of each server. 0: no client waits. */
     bool has_slow;      /* The last server takes three times as long, once readings are rarest. */
+    bool has_broken;    /* From then on, the last server closes each connection at once. */
 };
 
 /* Of the last two thirds of a run. */
@@ -36,6 +38,7 @@ struct result {
     double
         imbalance; /* The root mean square of each target's distance from the mean open connections. */
     double swing; /* The standard deviation of the last target's share. */
+    double share; /* Its mean. */
     double wait_s;
     unsigned n_failed;
 };
@@ -117,8 +120,10 @@ static void connect_client(double now_s)
 {
     const struct scenario *scenario = &world.scenario;
     const uint32_t index = world.slots[(size_t)(erand48(world.seed) * world.n_slots)];
-    const bool is_slow = scenario->has_slow && index == N_TARGETS - 1 && now_s > TIME_WAIT_S;
-    const double mean_s = scenario->length_s * (is_slow ? 3 : 1);
+    const bool differs = index == N_TARGETS - 1 && now_s > TIME_WAIT_S;
+    const double mean_s = differs && scenario->has_broken
+                              ? REFUSAL_S
+                              : scenario->length_s * (differs && scenario->has_slow ? 3 : 1);
     const double length_s = scenario->is_constant ? mean_s : draw_exponential(mean_s);
     struct server *server = &world.servers[index];
     const double end_s =
@@ -224,6 +229,7 @@ static struct result run(struct scenario scenario, enum balance balance)
     shares_free(world.shares);
     return (struct result){.imbalance = sqrt(world.sums.imbalance),
                            .swing = sqrt(fmax(world.sums.swing - mean_share * mean_share, 0)),
+                           .share = mean_share,
                            .wait_s = world.sums.wait_s / (n_measured * TICK_S * scenario.rate),
                            .n_failed = world.sums.n_failed};
 }
@@ -234,11 +240,12 @@ static struct result compare(struct scenario scenario, struct result *ret_random
 
     *ret_random = run(scenario, BALANCE_RANDOM);
     if (is_verbose) {
-        print_message("%4.0f/s of %6.3f s: swing %.3f; beside random: imbalance %.1f, %.1f; "
-                      "wait %.4f s, %.4f s; failed %u, %u\n",
-                      scenario.rate, scenario.length_s, ours.swing, ours.imbalance,
-                      ret_random->imbalance, ours.wait_s, ret_random->wait_s, ours.n_failed,
-                      ret_random->n_failed);
+        print_message(
+            "%4.0f/s of %6.3f s: share %.2f, swing %.3f; beside random: imbalance %.1f, %.1f; "
+            "wait %.4f s, %.4f s; failed %u, %u\n",
+            scenario.rate, scenario.length_s, ours.share, ours.swing, ours.imbalance,
+            ret_random->imbalance, ours.wait_s, ret_random->wait_s, ours.n_failed,
+            ret_random->n_failed);
     }
     return ours;
 }
@@ -306,6 +313,19 @@ static void a_slow_server_is_relieved(void **state)
     }
 }
 
+static void a_broken_server_does_not_attract_the_clients(void **state)
+{
+    struct result random;
+
+    (void)state;
+    for (size_t i = 0; i < N_OF(rates); i++) {
+        const struct result ours = compare(
+            (struct scenario){.rate = rates[i], .length_s = 5, .has_broken = true}, &random);
+
+        assert_true(ours.share < 0.45);
+    }
+}
+
 /* At high rates the readings are too rare to help, and three targets can't share 64 slots evenly. */
 static void busy_servers_do_not_oscillate(void **state)
 {
@@ -350,6 +370,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(equal_servers_do_not_oscillate),
         cmocka_unit_test(bursts_do_not_oscillate),
         cmocka_unit_test(a_slow_server_is_relieved),
+        cmocka_unit_test(a_broken_server_does_not_attract_the_clients),
         cmocka_unit_test(busy_servers_do_not_oscillate),
         cmocka_unit_test(a_pool_becomes_even),
     };

@@ -31,6 +31,11 @@
 #define LEARNING_TURNOVERS 12.0
 #define LEARNING_MAX       0.5
 
+/* A target is empty if it has at most this part of the open connections that its weight asks for. It may be
+ * failing its clients if it stays so during this many new ones. */
+#define EMPTY_PART     0.01
+#define EMPTY_ARRIVALS 10
+
 /* The time constants with which arrivals are forgotten. */
 #define RATE_MEMORY_MS  1000.0
 #define BURST_MEMORY_MS 120000.0
@@ -49,6 +54,7 @@ struct target_share {
     uint64_t start_ms;         /* Of PHASE_RISING. */
     struct target_count count; /* At the last reading. */
     double speed;              /* Its base share, divided by FAIR. */
+    double n_while_empty;      /* Its new connections since a reading at which it wasn't empty. */
 
     /* The results of shares_set_weights(). Each adds up to 1, and is 0 for a target without new clients. */
     double fair; /* By the weights and the slow starts. */
@@ -199,6 +205,7 @@ static void follow_port(struct shares *shares, size_t index, uint64_t now_ms)
         }
         if (!is_read || target->phase == PHASE_OUT) {
             target->speed = 1;
+            target->n_while_empty = 0;
         }
         shares->n_rising += target->phase == PHASE_RISING;
     }
@@ -272,6 +279,11 @@ static void learn_arrivals(struct port_load *load, const struct turnover *seen, 
                        load->burst * exp(-elapsed_ms / BURST_MEMORY_MS));
 }
 
+static double count_opened(struct target_count before, struct target_count after)
+{
+    return fmax((double)after.n_total - (double)before.n_total, 0);
+}
+
 static void observe_port(struct shares *shares, size_t index, const struct shares_reading *reading)
 {
     const struct service_port *port = &shares->service->ports[index];
@@ -285,10 +297,20 @@ static void observe_port(struct shares *shares, size_t index, const struct share
 
         target->count = reading->count(reading->data, shares->service, port, &port->targets[i]);
         if (target->fair > 0) {
+            const double n_opened = count_opened(before, target->count);
+
+            target->n_while_empty += load->has_reading ? n_opened : 0;
             seen.n_targets++;
             seen.n_open_before += (double)before.n_open;
             seen.n_open += (double)target->count.n_open;
-            seen.n_opened += fmax((double)target->count.n_total - (double)before.n_total, 0);
+            seen.n_opened += n_opened;
+        }
+    }
+    for (size_t i = 0; i < port->n_targets; i++) {
+        struct target_share *target = &state->targets[i];
+
+        if ((double)target->count.n_open > EMPTY_PART * target->fair * seen.n_open) {
+            target->n_while_empty = 0;
         }
     }
     /* One reading doesn't tell the arrivals, without which a correction could be far too large. */
@@ -366,32 +388,63 @@ static double get_horizon(const struct port_load *load, double n_open, double n_
                         HORIZON_OPEN_MAX * n_open + HORIZON_MAX_PER_TARGET * n_targets);
 }
 
+/* A server that refuses its clients, or closes at once, never catches up. Returns the only such target among
+ * three or more, or NULL. Of two, the other one may as well be hanging. */
+static struct target_share *find_outlier(const struct port_shares *state)
+{
+    struct target_share *outlier = NULL;
+    size_t n_others = 0;
+
+    for (size_t i = 0; i < state->n_targets; i++) {
+        struct target_share *target = &state->targets[i];
+
+        if (target->fair > 0 && target->n_while_empty < EMPTY_ARRIVALS) {
+            n_others++;
+        } else if (target->fair > 0 && outlier == NULL) {
+            outlier = target;
+        } else if (target->fair > 0) {
+            return NULL;
+        }
+    }
+    return n_others >= 2 ? outlier : NULL;
+}
+
+/* An outlier is left out of the comparison. For its weight, it gets as much as the best other target. */
 static void correct_shares(struct port_shares *state)
 {
     struct target_share *const end = state->targets + state->n_targets;
+    struct target_share *const outlier = find_outlier(state);
     double n_targets = 0;
     double n_open = 0;
-    double mean_speed = 0;
+    double fair = 0;
+    double base = 0;
+    double best = 0;
     double sum = 0;
     double horizon;
 
     for (const struct target_share *target = state->targets; target < end; target++) {
-        if (target->fair > 0) {
+        if (target->fair > 0 && target != outlier) {
             n_targets++;
             n_open += (double)target->count.n_open;
-            mean_speed += target->fair * target->speed;
+            fair += target->fair;
+            base += target->fair * target->speed;
         }
     }
     horizon = get_horizon(&state->load, n_open, n_targets);
     for (struct target_share *target = state->targets; target < end; target++) {
-        if (target->fair > 0) {
-            const double n_lacking = target->fair * n_open - (double)target->count.n_open;
+        if (target->fair > 0 && target != outlier) {
+            const double n_lacking = target->fair / fair * n_open - (double)target->count.n_open;
 
-            target->speed /= mean_speed;
+            target->speed *= fair / base;
             target->share =
                 fmax(target->fair * target->speed + n_lacking / horizon, LEAST_PART * target->fair);
+            best = fmax(best, target->share / target->fair);
             sum += target->share;
         }
+    }
+    if (outlier != NULL) {
+        outlier->share = best * outlier->fair;
+        sum += outlier->share;
     }
     for (struct target_share *target = state->targets; target < end && sum > 0; target++) {
         target->share /= sum;
