@@ -2,6 +2,7 @@
 import collections
 import contextlib
 import re
+import socket
 
 import pytest
 
@@ -83,6 +84,27 @@ def test_a_new_backend_catches_up(site, family, protocol, kind):
     b1, b2, b3 = site.backends
     key = f"{protocol}.80.traffic.balance"
     address = site.serve([b1, b2], family)
+    site.unless_moved(scenario)
+
+
+def test_connections_that_the_server_has_closed_do_not_count(site):
+    def scenario():
+        set_config(site, address, {"traffic.balance": "random"})
+        await_share(site, address, b3, THIRD)
+        with Server(b1, 9000), Server(b2, 9000), Server(b3, 9000) as server:
+            with Pool(site, address) as pool:
+                pool.grow(150)
+                for connection in list(server.connections):
+                    connection.shutdown(socket.SHUT_RDWR)
+                pool.lose("b2")
+                set_config(site, address, LEAST)
+                await_share(site, address, b3, (0.45, 0.55))
+                flows = site.holder(address).run("conntrack", "-L", "-d", address, "-r", b3.ipv4)
+                assert flows.count("CLOSE_WAIT") >= len(pool.clients["b3"]), "they have expired"
+
+    b1, b2, b3 = site.backends
+    with Server(b1, 9000), Server(b2, 9000), Server(b3, 9000):
+        address = site.serve(site.backends, target_port="9000")
     site.unless_moved(scenario)
 
 

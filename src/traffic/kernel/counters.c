@@ -129,7 +129,7 @@ static bool count_flow(void *data, const struct flow *flow)
     if (counters->scope == NULL && find(&counters->counts, &service) != NULL) {
         source_ports_add(&counters->source_ports, flow);
     }
-    if (flow->is_open) {
+    if (flow->is_open && !(counters->skips_half_closed && flow->is_closed_by_target)) {
         struct count *count = find(&counters->counts, &port);
 
         count = count != NULL ? count : find(&counters->counts, &host);

@@ -49,6 +49,8 @@ struct counters {
     void (*add_open)(void *data, struct counts *counts);
     void *data;
     bool skips_flows; /* Set by the owner. The readings have only the totals. */
+    bool
+        skips_half_closed; /* Set by the owner. A connection that its target has closed isn't open. */
     /* Set by the owner; may be NULL. The readings have only the targets of NAT, the open connections in this
      * scope, and no source ports. It must not change during a reading. */
     const struct flows_scope *scope;

@@ -52,6 +52,8 @@ static struct flow get_flow(const struct nf_conntrack *entry)
         .target_port = ntohs(nfct_get_attr_u16(entry, ATTR_REPL_PORT_SRC)),
         .is_open = !is_try && state != TCP_CONNTRACK_TIME_WAIT && state != TCP_CONNTRACK_CLOSE,
         .is_opening = state == TCP_CONNTRACK_SYN_SENT,
+        .is_closed_by_target =
+            (nfct_get_attr_u8(entry, ATTR_TCP_FLAGS_REPL) & IP_CT_TCP_FLAG_CLOSE_INIT) != 0,
         .client_port = client_port,
         .source = get_address(entry, ATTR_REPL_IPV4_DST, ATTR_REPL_IPV6_DST),
         .source_port = ntohs(nfct_get_attr_u16(entry, ATTR_REPL_PORT_DST)),

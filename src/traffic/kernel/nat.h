@@ -64,6 +64,7 @@ struct flow {
     uint16_t target_port;
     bool is_open;    /* False: a try, or a TCP connection that is closed or in TIME_WAIT. */
     bool is_opening; /* A TCP connection whose SYN has no answer. */
+    bool is_closed_by_target; /* The target has sent the first FIN. The flow may still be open. */
     uint16_t client_port;
     struct ip source; /* As the target sees it. */
     uint16_t source_port;
