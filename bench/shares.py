@@ -27,7 +27,9 @@ COLD_S = 20
 SLOW_START_S = 30
 POOL_SIZE = 300
 # The pause before a pool reconnects, and that between its connections, in seconds.
-RECONNECTS = {"over 5 s": (0, 0.05), "all at once after 1 s": (1, 0), "all at once": (0, 0)}
+RECONNECTS = {"over 5 s": (0, 0.05), "with 5 ms for each login": (0, 0.005),
+              "with 2 ms for each login": (0, 0.002), "all at once after 1 s": (1, 0),
+              "all at once": (0, 0)}
 N_BALANCERS = 1000
 N_FLOWS = 100000
 FLOW_S = 40

@@ -34,11 +34,32 @@ static size_t count_slots(const struct service *service)
     return n;
 }
 
+static void begin_poll(uv_timer_t *timer)
+{
+    struct share_watch *watch = timer->data;
+
+    counters_read(&watch->totals, &watch->poll);
+}
+
+static void await_round(struct share_watch *watch, bool polls)
+{
+    const uint64_t now_ms = uv_now(watch->timer.loop);
+    const uint64_t left_ms = watch->next_round_ms > now_ms ? watch->next_round_ms - now_ms : 0;
+
+    if (polls && left_ms > SHARE_POLL_MS) {
+        uv_timer_start(&watch->timer, begin_poll, SHARE_POLL_MS, 0);
+    } else {
+        uv_timer_start(&watch->timer, begin_round, left_ms, 0);
+    }
+}
+
 /* READING may be NULL. */
 static void end_round(struct share_watch *watch, const struct shares_reading *reading)
 {
     const uint64_t now_ms = clock_monotonic_us() / 1000;
+    const uint64_t loop_ms = uv_now(watch->timer.loop);
     struct vips *vips = watch->vips;
+    bool has_idle_pool = false;
     size_t n_slots = 0;
 
     for (struct queue *i = vips->adapted.next; i != &vips->adapted; i = i->next) {
@@ -48,6 +69,7 @@ static void end_round(struct share_watch *watch, const struct shares_reading *re
         if (is_read) {
             shares_observe(vip->shares, reading);
         }
+        has_idle_pool |= shares_have_idle_pool(vip->shares);
         /* Stale rules get their weights in the next vips_settle(), with their other changes. */
         if ((is_read || shares_are_rising(vip->shares)) && !vip->are_rules_stale &&
             shares_set_weights(vip->shares, now_ms)) {
@@ -56,9 +78,9 @@ static void end_round(struct share_watch *watch, const struct shares_reading *re
             vips->needs_commit = true;
         }
     }
-    uv_timer_start(&watch->timer, begin_round,
-                   share_schedule_end_round(&watch->schedule, n_slots, uv_now(watch->timer.loop)),
-                   0);
+    watch->next_round_ms = loop_ms + share_schedule_end_round(&watch->schedule, n_slots, loop_ms);
+    await_round(watch, has_idle_pool && share_schedule_allows_polls(&watch->schedule,
+                                                                    watch->n_counters, loop_ms));
 }
 
 /* The counters log a failure. The weights then stay until a reading succeeds. */
@@ -71,6 +93,7 @@ static void on_counts(void *data, const struct counts *counts, const char *failu
         return;
     }
     if (failure == NULL) {
+        watch->n_counters = counts->n;
         reading.time_ms = counts->read_ms;
         reading.period_ms = share_schedule_note_reading(&watch->schedule, counts->cost_ms,
                                                         uv_now(watch->timer.loop));
@@ -96,6 +119,32 @@ static bool choose_scope(struct share_watch *watch)
     return is_needed;
 }
 
+static bool has_burst(const struct vips *vips, const struct counts *counts)
+{
+    const struct shares_reading totals = {.data = counts, .count = count_target};
+
+    for (struct queue *i = vips->adapted.next; i != &vips->adapted; i = i->next) {
+        if (shares_detect_burst(queue_object(i, struct vip, in_adapted)->shares, &totals)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void on_totals(void *data, const struct counts *counts, const char *failure)
+{
+    struct share_watch *watch = data;
+
+    if (watch->vips == NULL) {
+        return;
+    }
+    if (failure == NULL && has_burst(watch->vips, counts) && choose_scope(watch)) {
+        counters_read(&watch->counters, &watch->request);
+    } else {
+        await_round(watch, failure == NULL);
+    }
+}
+
 static void begin_round(uv_timer_t *timer)
 {
     struct share_watch *watch = timer->data;
@@ -111,10 +160,15 @@ static void begin_round(uv_timer_t *timer)
 
 void share_watch_start(struct share_watch *watch, uv_loop_t *loop, struct vips *vips)
 {
-    *watch = (struct share_watch){.vips = vips, .request = {.data = watch, .done = on_counts}};
+    *watch = (struct share_watch){.vips = vips,
+                                  .request = {.data = watch, .done = on_counts},
+                                  .poll = {.data = watch, .done = on_totals}};
     counters_init(&watch->counters, loop);
     watch->counters.scope = &watch->scope;
     watch->counters.skips_half_closed = true; /* A pool may notice that only at the next use. */
+    counters_init(&watch->totals, loop);
+    watch->totals.scope = &watch->scope;
+    watch->totals.skips_flows = true;
     uv_timer_init(loop, &watch->timer);
     watch->timer.data = watch;
 }
@@ -138,4 +192,5 @@ void share_watch_stop(struct share_watch *watch)
 void share_watch_free(struct share_watch *watch)
 {
     counters_close(&watch->counters);
+    counters_close(&watch->totals);
 }

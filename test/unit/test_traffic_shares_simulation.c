@@ -63,6 +63,7 @@ static struct {
     struct share_schedule schedule;
     uint64_t due_ms;
     bool is_reading;
+    bool polls;
     struct target_count read[N_TARGETS];
     struct result sums;
 } world;
@@ -145,6 +146,24 @@ static struct target_count count_target(const void *data, const struct service *
     return world.read[target - port->targets];
 }
 
+static void read_counts(void)
+{
+    for (size_t i = 0; i < N_TARGETS; i++) {
+        world.read[i] = world.servers[i].count;
+    }
+}
+
+static bool is_due(uint64_t now_ms)
+{
+    if (world.is_reading) {
+        return now_ms >= world.due_ms;
+    }
+    read_counts();
+    return (now_ms >= world.due_ms && now_ms >= world.schedule.next_reading_ms) ||
+           (world.polls && now_ms % SHARE_POLL_MS == 0 &&
+            shares_detect_burst(world.shares, &(struct shares_reading){.count = count_target}));
+}
+
 /* The counts are those of a reading's start, and the weights change at least a tick later. */
 static void run_controller(uint64_t now_ms)
 {
@@ -153,14 +172,11 @@ static void run_controller(uint64_t now_ms)
     struct shares_reading reading = {.time_ms = now_ms - cost_ms, .count = count_target};
     size_t n_slots = 0;
 
-    if (world.shares == NULL || now_ms < world.due_ms || now_ms < world.schedule.next_reading_ms) {
+    if (world.shares == NULL || !is_due(now_ms)) {
         return;
     }
     world.is_reading = !world.is_reading;
     if (world.is_reading) {
-        for (size_t i = 0; i < N_TARGETS; i++) {
-            world.read[i] = world.servers[i].count;
-        }
         world.due_ms = now_ms + cost_ms;
         return;
     }
@@ -171,6 +187,8 @@ static void run_controller(uint64_t now_ms)
         n_slots = world.n_slots;
     }
     world.due_ms = now_ms + share_schedule_end_round(&world.schedule, n_slots, now_ms);
+    world.polls = shares_have_idle_pool(world.shares) &&
+                  share_schedule_allows_polls(&world.schedule, N_TARGETS, now_ms);
 }
 
 static double get_squared_imbalance(void)
@@ -339,27 +357,62 @@ static void busy_servers_do_not_oscillate(void **state)
     }
 }
 
-/* The last server has lost its 100 connections, and they come again two seconds later. */
+/* The last server loses its 100 connections, and they come again from DELAY_MS later. SEED also chooses the
+ * moment between two readings. Returns how many that server gets. */
+static uint64_t reconnect_pool(double rate, unsigned delay_ms, unsigned short seed)
+{
+    const unsigned step_ms = 5;
+    const unsigned loss_ms = 1000 + step_ms * seed;
+    unsigned n_opened = 0;
+
+    begin((struct scenario){.length_s = INFINITY, .is_constant = true}, BALANCE_LEAST_CONNECTIONS,
+          seed);
+    for (size_t i = 0; i < N_TARGETS; i++) {
+        world.servers[i].count.n_open = 100;
+    }
+    for (unsigned now_ms = 0; n_opened < 100; now_ms += step_ms) {
+        run_controller(now_ms);
+        if (now_ms == loss_ms) {
+            world.servers[N_TARGETS - 1].count.n_open = 0;
+        }
+        for (; n_opened < fmin(100, ((double)now_ms - loss_ms - delay_ms) / 1000 * rate);
+             n_opened++) {
+            connect_client(0);
+        }
+    }
+    shares_free(world.shares);
+    return world.servers[N_TARGETS - 1].count.n_open;
+}
+
+static void check_pool(double rate, unsigned delay_ms)
+{
+    const unsigned n_runs = 50;
+    uint64_t least = UINT64_MAX;
+    uint64_t sum = 0;
+
+    for (unsigned short seed = 1; seed <= n_runs; seed++) {
+        const uint64_t n = reconnect_pool(rate, delay_ms, seed);
+
+        least = n < least ? n : least;
+        sum += n;
+    }
+    if (is_verbose) {
+        print_message("%4.0f/s after %4u ms: at least %u, %u on average\n", rate, delay_ms,
+                      (unsigned)least, (unsigned)(sum / n_runs));
+    }
+    assert_in_range(least, 85, 100);
+}
+
+/* Without a delay, the connections of the first 20 to 30 ms are spread as before the loss. */
 static void a_pool_becomes_even(void **state)
 {
-    (void)state;
-    for (size_t i = 0; i < N_OF(rates); i++) {
-        for (unsigned short seed = 1; seed <= 10; seed++) {
-            unsigned n_opened = 0;
+    static const double pool_rates[] = {1, 20, 50, 100, 200, 300, 500, 1000, 5000};
 
-            begin((struct scenario){.length_s = INFINITY, .is_constant = true},
-                  BALANCE_LEAST_CONNECTIONS, seed);
-            world.servers[0].count.n_open = world.servers[1].count.n_open = 100;
-            for (uint64_t now_ms = 0; n_opened < 100; now_ms += TICK_MS) {
-                run_controller(now_ms);
-                for (; n_opened < fmin(100, ((double)now_ms / 1000 - 2) * rates[i]); n_opened++) {
-                    connect_client(0);
-                }
-            }
-            shares_free(world.shares);
-            for (size_t k = 0; k < N_TARGETS; k++) {
-                assert_in_range(world.servers[k].count.n_open, 85, 115);
-            }
+    (void)state;
+    for (size_t i = 0; i < N_OF(pool_rates); i++) {
+        check_pool(pool_rates[i], 2000);
+        if (pool_rates[i] <= 300) {
+            check_pool(pool_rates[i], 0);
         }
     }
 }

@@ -1,14 +1,19 @@
 /* share_schedule.h - when the connections are read, and when the weights change. Pure functions.
  *
  * A round may read the connections, and then loads the changed weights. Readings take at most a twentieth of
- * a core, and loads about a thirtieth. Times are monotonic. */
+ * a core, and loads about a thirtieth.
+ *
+ * A pool can replace its connections between two rounds. So while one is idle, the counters of new connections
+ * are polled, which costs far less than a reading. A burst then begins the next round early. Times are monotonic. */
 #ifndef LBSTATE_TRAFFIC_SHARE_SCHEDULE_H
 #define LBSTATE_TRAFFIC_SHARE_SCHEDULE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#define SHARE_PERIOD_MS 250 /* The shortest time between two rounds. */
+#define SHARE_PERIOD_MS 250 /* The shortest time between two rounds, without a burst. */
+#define SHARE_POLL_MS   20
 
 /* nft and iptables begin to read the rules anew after each change of any table. So the changes pause after
  * SHARE_BUSY_MS, or a long listing would never end. */
@@ -17,7 +22,8 @@
 
 /* Zeroed at first. */
 struct share_schedule {
-    uint64_t next_reading_ms; /* Read-only. An earlier round has no reading. */
+    uint64_t
+        next_reading_ms; /* Read-only. An earlier round has no reading, unless a burst begins it. */
 
     /* Private. */
     uint64_t load_rest_ms;  /* For the last round's load. */
@@ -31,5 +37,9 @@ uint64_t share_schedule_note_reading(struct share_schedule *schedule, uint64_t c
 
 /* A round has changed services that have N_SLOTS in all. Returns the time until the next one, in ms. */
 uint64_t share_schedule_end_round(struct share_schedule *schedule, size_t n_slots, uint64_t now_ms);
+
+/* Call it after share_schedule_end_round(). True: the node's N_COUNTERS may be polled until the next round. */
+bool share_schedule_allows_polls(const struct share_schedule *schedule, size_t n_counters,
+                                 uint64_t now_ms);
 
 #endif

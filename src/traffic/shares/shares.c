@@ -36,6 +36,10 @@
 #define EMPTY_PART     0.01
 #define EMPTY_ARRIVALS 10
 
+/* A port with so many open connections is an idle pool until it gets so many new ones between two readings. */
+#define POOL_OPEN_MIN  20
+#define BURST_ARRIVALS 3
+
 /* The time constants with which arrivals are forgotten. */
 #define RATE_MEMORY_MS  1000.0
 #define BURST_MEMORY_MS 120000.0
@@ -64,10 +68,12 @@ struct target_share {
 struct port_load {
     bool has_reading;
     bool is_corrected; /* It has had open connections. */
+    bool is_idle_pool;
     uint64_t read_ms;
     uint64_t period_ms;
     double arrivals_per_ms;
-    double burst; /* The most arrivals between two recent readings. */
+    double burst;     /* The most arrivals between two recent readings. */
+    double n_missing; /* The connections that an idle pool has lost, and not replaced yet. */
 };
 
 struct port_shares {
@@ -279,6 +285,15 @@ static void learn_arrivals(struct port_load *load, const struct turnover *seen, 
                        load->burst * exp(-elapsed_ms / BURST_MEMORY_MS));
 }
 
+static void follow_pool(struct port_load *load, const struct turnover *seen)
+{
+    const double n_gained =
+        load->is_idle_pool ? seen->n_open - seen->n_open_before : seen->n_opened;
+
+    load->n_missing = fmax(load->n_missing - n_gained, 0);
+    load->is_idle_pool = seen->n_open >= POOL_OPEN_MIN && seen->n_opened < BURST_ARRIVALS;
+}
+
 static double count_opened(struct target_count before, struct target_count after)
 {
     return fmax((double)after.n_total - (double)before.n_total, 0);
@@ -318,7 +333,9 @@ static void observe_port(struct shares *shares, size_t index, const struct share
         learn_speeds(state, &seen);
         learn_arrivals(load, &seen, (double)(reading->time_ms - load->read_ms));
         load->is_corrected |= seen.n_open > 0;
+        follow_pool(load, &seen);
     }
+    load->is_idle_pool &= seen.n_targets > 0;
     load->has_reading = true;
     load->read_ms = reading->time_ms;
     load->period_ms = reading->period_ms;
@@ -332,6 +349,37 @@ void shares_observe(struct shares *shares, const struct shares_reading *reading)
             observe_port(shares, i, reading);
         }
     }
+}
+
+bool shares_have_idle_pool(const struct shares *shares)
+{
+    for (size_t i = 0; i < shares->n_ports; i++) {
+        if (shares->ports[i].load.is_idle_pool) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool shares_detect_burst(const struct shares *shares, const struct shares_reading *totals)
+{
+    for (size_t i = 0; i < shares->n_ports; i++) {
+        const struct service_port *port = &shares->service->ports[i];
+        const struct port_shares *state = &shares->ports[i];
+        double n_opened = 0;
+
+        for (size_t k = 0; k < port->n_targets && state->load.is_idle_pool; k++) {
+            if (state->targets[k].fair > 0) {
+                n_opened += count_opened(
+                    state->targets[k].count,
+                    totals->count(totals->data, shares->service, port, &port->targets[k]));
+            }
+        }
+        if (n_opened >= BURST_ARRIVALS) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Returns the part of its weight that TARGET has, and ends its slow start in time. */
@@ -378,13 +426,16 @@ static bool divide_by_weight(struct shares *shares, size_t index, uint64_t now_m
 }
 
 /* Connections that are much shorter than the period don't add up, so the horizon has an upper bound. The
- * lower one keeps a small difference from sending a whole burst to one target. */
+ * lower one keeps a small difference from sending a whole burst to one target. A pool that
+ * replaces its connections stops when it is full, whatever its rate. */
 static double get_horizon(const struct port_load *load, double n_open, double n_targets)
 {
-    const double n_expected = HORIZON_PERIODS * load->arrivals_per_ms * (double)load->period_ms;
+    const double n_by_rate =
+        fmax(HORIZON_PERIODS * load->arrivals_per_ms * (double)load->period_ms, load->burst);
+    const double n_expected = load->n_missing > 0 ? fmin(n_by_rate, load->n_missing) : n_by_rate;
     const double noise = NOISE * n_targets;
 
-    return noise + fmin(fmax(fmax(n_expected, load->burst), HORIZON_OPEN_MIN * n_open),
+    return noise + fmin(fmax(n_expected, HORIZON_OPEN_MIN * n_open),
                         HORIZON_OPEN_MAX * n_open + HORIZON_MAX_PER_TARGET * n_targets);
 }
 

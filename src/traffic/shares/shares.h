@@ -50,6 +50,12 @@ bool shares_are_rising(const struct shares *shares);
 /* Takes the connections of a held service. */
 void shares_observe(struct shares *shares, const struct shares_reading *reading);
 
+/* True: at the last reading, a port had many open connections and hardly any new ones. */
+bool shares_have_idle_pool(const struct shares *shares);
+
+/* True: such a port has got several new connections since. TOTALS needs no times and no open connections. */
+bool shares_detect_burst(const struct shares *shares, const struct shares_reading *totals);
+
 /* Sets the adapted weights. True: one has changed. They are 0 if the address isn't held, and for a port
  * without a slow start that has needed no correction yet. */
 bool shares_set_weights(struct shares *shares, uint64_t now_ms);
