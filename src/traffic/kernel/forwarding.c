@@ -1,8 +1,6 @@
-/* The state of an address passes four stages: noted, committed, loading and loaded. One job at a
- * time takes the committed states to the kernel. */
+/* One job at a time takes the committed states of stages.h to the kernel. */
 #include "traffic/kernel/forwarding.h"
 
-#include "base/hash_table.h"
 #include "base/log.h"
 #include "base/queue.h"
 #include "base/xalloc.h"
@@ -12,6 +10,7 @@
 #include "traffic/kernel/loader.h"
 #include "traffic/kernel/mute.h"
 #include "traffic/kernel/ruleset.h"
+#include "traffic/kernel/stages.h"
 #include "traffic/kernel/sweep_need.h"
 #include "traffic/kernel/sweeper.h"
 
@@ -27,23 +26,6 @@
 /* A restart of a firewall deletes the rules twice. So many further rebuilds in a tick don't wait for the
  * next one. */
 #define SPARE_REBUILDS 3
-
-struct frontend {
-    struct hash_entry entry;
-    struct ip address;
-    struct address_state noted;
-    struct address_state committed;
-    struct address_state loading;
-    struct address_state loaded;
-    struct queue noted_link; /* In the queue of its stage, or linked to itself. */
-    struct queue committed_link;
-    bool has_loss; /* See forwarding_note_loss(). */
-    bool is_refused;
-    /* For each stage: only adapted weights have changed. */
-    bool notes_weights;
-    bool commits_weights;
-    bool loads_weights;
-};
 
 /* While it runs, the thread owns it. */
 struct job {
@@ -71,9 +53,7 @@ struct forwarding {
     uv_poll_t events;
     unsigned n_ticks;
 
-    struct hash_table frontends;
-    struct queue noted;
-    struct queue committed;
+    struct stages stages;
     uint64_t last_number;     /* Of the last commit. */
     uint64_t reported_number; /* Of the last job. */
 
@@ -115,78 +95,9 @@ struct forwarding {
 
 static void start_job(struct forwarding *forwarding);
 
-static void assign(struct address_state *state, struct address_state from)
-{
-    shared_service_ref(from.shared);
-    shared_service_unref(state->shared);
-    *state = (struct address_state){from.shared, from.shared != NULL && from.is_held};
-}
-
-static struct frontend *find_frontend(const struct forwarding *forwarding, const struct ip *address)
-{
-    return hash_table_object(hash_table_find(&forwarding->frontends, address, sizeof(*address)),
-                             struct frontend, entry);
-}
-
-static struct frontend *next_frontend(const struct forwarding *forwarding,
-                                      const struct frontend *frontend)
-{
-    return hash_table_object(
-        hash_table_next(&forwarding->frontends, frontend == NULL ? NULL : &frontend->entry),
-        struct frontend, entry);
-}
-
-static struct frontend *get_frontend(struct forwarding *forwarding, const struct ip *address)
-{
-    struct frontend *frontend = find_frontend(forwarding, address);
-
-    if (frontend != NULL) {
-        return frontend;
-    }
-    frontend = xcalloc(1, sizeof(*frontend));
-    frontend->address = *address;
-    queue_init(&frontend->noted_link);
-    queue_init(&frontend->committed_link);
-    hash_table_add(&forwarding->frontends, &frontend->entry, &frontend->address,
-                   sizeof(frontend->address));
-    return frontend;
-}
-
-static void remove_frontend(struct forwarding *forwarding, struct frontend *frontend)
-{
-    hash_table_remove(&forwarding->frontends, &frontend->entry);
-    queue_remove(&frontend->noted_link);
-    queue_remove(&frontend->committed_link);
-    shared_service_unref(frontend->noted.shared);
-    shared_service_unref(frontend->committed.shared);
-    shared_service_unref(frontend->loading.shared);
-    shared_service_unref(frontend->loaded.shared);
-    free(frontend);
-}
-
-static void enqueue(struct queue *queue, struct queue *link)
-{
-    if (queue_empty(link)) {
-        queue_push(queue, link);
-    }
-}
-
-static void enqueue_noted(struct forwarding *forwarding, struct frontend *frontend)
-{
-    frontend->notes_weights = false;
-    enqueue(&forwarding->noted, &frontend->noted_link);
-}
-
 static void destroy(struct forwarding *forwarding)
 {
-    struct frontend *next;
-
-    for (struct frontend *frontend = next_frontend(forwarding, NULL); frontend != NULL;
-         frontend = next) {
-        next = next_frontend(forwarding, frontend);
-        remove_frontend(forwarding, frontend);
-    }
-    hash_table_close(&forwarding->frontends);
+    stages_close(&forwarding->stages);
     barriers_close(&forwarding->barriers);
     loader_close(forwarding->loader);
     mute_close(&forwarding->mute);
@@ -215,7 +126,6 @@ static void on_handle_closed(uv_handle_t *handle)
 static void on_tick(uv_timer_t *timer)
 {
     struct forwarding *forwarding = timer->data;
-    struct frontend *frontend = NULL;
 
     foreign_changes_tick(&forwarding->foreign_changes);
     forwarding->n_spare_rebuilds = SPARE_REBUILDS;
@@ -223,11 +133,7 @@ static void on_tick(uv_timer_t *timer)
     forwarding->needs_rebuild |= timeouts_read_host(&forwarding->timeouts);
     if (++forwarding->n_ticks % ALIVE_TICKS == 0) {
         forwarding->needs_keep_alive = true;
-        while ((frontend = next_frontend(forwarding, frontend)) != NULL) {
-            if (frontend->is_refused) {
-                enqueue(&forwarding->committed, &frontend->committed_link);
-            }
-        }
+        stages_retry_refused(&forwarding->stages);
     }
     start_job(forwarding);
 }
@@ -286,7 +192,7 @@ static int adopt(struct forwarding *forwarding, struct elements *held, struct er
         if (elements_at(held, i)->set != SET_HELD) {
             continue;
         }
-        frontend = get_frontend(forwarding, &elements_at(held, i)->address);
+        frontend = stages_get(&forwarding->stages, &elements_at(held, i)->address);
         frontend->loaded.is_held = true;
         forwarding->trusts_adopted = true;
     }
@@ -369,8 +275,7 @@ int forwarding_open(const struct forwarding_options *options, struct forwarding 
     forwarding->needs_rebuild = true;
     forwarding->may_rebuild = true;
     (void)timeouts_read_host(&forwarding->timeouts);
-    queue_init(&forwarding->noted);
-    queue_init(&forwarding->committed);
+    stages_init(&forwarding->stages);
     if (loader_open(&forwarding->loader, error) != ERROR_NONE ||
         adopt(forwarding, &held, error) != ERROR_NONE ||
         open_handles(forwarding, error) != ERROR_NONE) {
@@ -429,14 +334,14 @@ static void note(struct forwarding *forwarding, struct frontend *frontend,
         forwarding->needs_rebuild = true;
         forwarding->may_rebuild = true;
     }
-    assign(&frontend->noted, state);
-    enqueue_noted(forwarding, frontend);
+    stages_assign(&frontend->noted, state);
+    stages_note(&forwarding->stages, frontend);
 }
 
 void forwarding_set(struct forwarding *forwarding, const struct service *service, int64_t tag)
 {
     struct shared_service *shared = shared_service_new(service, tag);
-    struct frontend *frontend = get_frontend(forwarding, &service->address);
+    struct frontend *frontend = stages_get(&forwarding->stages, &service->address);
 
     note(forwarding, frontend, (struct address_state){shared, frontend->noted.is_held});
     if ((service->has_own_target && !forwarding->has_own_targets) ||
@@ -461,40 +366,32 @@ void forwarding_set(struct forwarding *forwarding, const struct service *service
 
 void forwarding_set_weights(struct forwarding *forwarding, const struct service *service)
 {
-    struct frontend *frontend = find_frontend(forwarding, &service->address);
-    struct shared_service *before;
-
-    assert(frontend != NULL && frontend->noted.shared != NULL && !service->is_direct);
-    before = frontend->noted.shared;
-    frontend->noted.shared = shared_service_new(service, before->tag);
-    shared_service_unref(before);
-    frontend->notes_weights |= queue_empty(&frontend->noted_link);
-    enqueue(&forwarding->noted, &frontend->noted_link);
+    stages_note_weights(&forwarding->stages, service);
 }
 
 void forwarding_note_loss(struct forwarding *forwarding, const struct ip *address)
 {
-    struct frontend *frontend = find_frontend(forwarding, address);
+    struct frontend *frontend = stages_find(&forwarding->stages, address);
 
     if (frontend != NULL) {
         frontend->has_loss = true;
-        enqueue_noted(forwarding, frontend);
+        stages_note(&forwarding->stages, frontend);
     }
 }
 
 void forwarding_hold(struct forwarding *forwarding, const struct ip *address, bool is_held)
 {
-    struct frontend *frontend = find_frontend(forwarding, address);
+    struct frontend *frontend = stages_find(&forwarding->stages, address);
 
     if (frontend != NULL && frontend->noted.shared != NULL && frontend->noted.is_held != is_held) {
         frontend->noted.is_held = is_held;
-        enqueue_noted(forwarding, frontend);
+        stages_note(&forwarding->stages, frontend);
     }
 }
 
 void forwarding_remove(struct forwarding *forwarding, const struct ip *address)
 {
-    struct frontend *frontend = find_frontend(forwarding, address);
+    struct frontend *frontend = stages_find(&forwarding->stages, address);
 
     if (frontend != NULL) {
         note(forwarding, frontend, (struct address_state){0});
@@ -568,17 +465,7 @@ bool forwarding_vouch(struct forwarding *forwarding, const struct ip *address, u
 
 uint64_t forwarding_commit(struct forwarding *forwarding)
 {
-    struct queue *link;
-
-    while ((link = queue_pop(&forwarding->noted)) != NULL) {
-        struct frontend *frontend = queue_object(link, struct frontend, noted_link);
-
-        assign(&frontend->committed, frontend->noted);
-        frontend->commits_weights =
-            frontend->notes_weights &&
-            (frontend->commits_weights || queue_empty(&frontend->committed_link));
-        enqueue(&forwarding->committed, &frontend->committed_link);
-    }
+    stages_commit(&forwarding->stages);
     forwarding->last_number++;
     start_job(forwarding);
     return forwarding->last_number;
@@ -615,12 +502,12 @@ static void run_job(uv_work_t *work)
 static int finish_change(struct forwarding *forwarding, const struct load_change *change,
                          struct error *error)
 {
-    struct frontend *frontend = find_frontend(forwarding, &change->address);
+    struct frontend *frontend = stages_find(&forwarding->stages, &change->address);
     bool was_refused = frontend->is_refused;
     int code = ERROR_NONE;
 
     if (frontend->loads_weights && change->refusal == NULL) {
-        assign(&frontend->loaded, frontend->loading);
+        stages_assign(&frontend->loaded, frontend->loading);
         return ERROR_NONE;
     }
     frontend->is_refused = change->refusal != NULL;
@@ -651,7 +538,8 @@ static int finish_change(struct forwarding *forwarding, const struct load_change
                                               frontend->loading.shared, frontend->loading.is_held,
                                               error);
     }
-    assign(&frontend->loaded, frontend->is_refused ? (struct address_state){0} : frontend->loading);
+    stages_assign(&frontend->loaded,
+                  frontend->is_refused ? (struct address_state){0} : frontend->loading);
     if ((frontend->is_refused || was_refused) && change->new_service != NULL) {
         forwarding->options.on_refused(forwarding->options.data, &frontend->address,
                                        change->refusal);
@@ -659,7 +547,7 @@ static int finish_change(struct forwarding *forwarding, const struct load_change
     if (code == ERROR_NONE && frontend->committed.shared == NULL &&
         frontend->loaded.shared == NULL && queue_empty(&frontend->noted_link) &&
         queue_empty(&frontend->committed_link)) {
-        remove_frontend(forwarding, frontend);
+        stages_remove(&forwarding->stages, frontend);
     }
     return code;
 }
@@ -758,7 +646,7 @@ static void add_change(struct forwarding *forwarding, struct frontend *frontend)
     struct job *job = &forwarding->job;
 
     queue_remove(&frontend->committed_link);
-    assign(&frontend->loading, frontend->committed);
+    stages_assign(&frontend->loading, frontend->committed);
     frontend->loads_weights = frontend->commits_weights && !job->rebuilds && !frontend->is_refused;
     for (size_t i = 0; i < N_SWEEPER_JOBS && !frontend->loads_weights; i++) {
         sweeper_pause(forwarding->sweepers[i], &frontend->address);
@@ -781,7 +669,7 @@ static bool needs_change(const struct forwarding *forwarding)
         return forwarding->needs_keep_alive && forwarding->trusts_adopted;
     }
     return !forwarding->needs_rebuild &&
-           (forwarding->needs_keep_alive || !queue_empty(&forwarding->committed) ||
+           (forwarding->needs_keep_alive || !queue_empty(&forwarding->stages.committed) ||
             forwarding->has_new_entrances || loader_has_postponed(forwarding->loader) ||
             forwarding->clamps != forwarding->job.clamps ||
             forwarding->last_number != forwarding->reported_number);
@@ -807,8 +695,8 @@ static void start_job(struct forwarding *forwarding)
         barriers_prepare(&forwarding->barriers);
         forwarding->needs_plain_marks = barriers_need_plain_marks(&forwarding->barriers);
     }
-    for (struct queue *link = forwarding->committed.next; link != &forwarding->committed;
-         link = link->next) {
+    for (struct queue *link = forwarding->stages.committed.next;
+         link != &forwarding->stages.committed; link = link->next) {
         n++;
     }
     *job = (struct job){
@@ -830,16 +718,16 @@ static void start_job(struct forwarding *forwarding)
         .sets_clamp = forwarding->has_bgp && forwarding->last_number != 0 &&
                       (rebuilds || forwarding->clamps != job->clamps),
         .clamps = forwarding->clamps,
-        .changes =
-            calloc((rebuilds ? forwarding->frontends.n_entries : n) + 1, sizeof(*job->changes)),
+        .changes = calloc((rebuilds ? forwarding->stages.frontends.n_entries : n) + 1,
+                          sizeof(*job->changes)),
     };
     while (job->changes != NULL && rebuilds &&
-           (frontend = next_frontend(forwarding, frontend)) != NULL) {
+           (frontend = stages_next(&forwarding->stages, frontend)) != NULL) {
         add_change(forwarding, frontend);
     }
-    while (job->changes != NULL && !queue_empty(&forwarding->committed)) {
-        add_change(forwarding,
-                   queue_object(forwarding->committed.next, struct frontend, committed_link));
+    while (job->changes != NULL && !queue_empty(&forwarding->stages.committed)) {
+        add_change(forwarding, queue_object(forwarding->stages.committed.next, struct frontend,
+                                            committed_link));
     }
     if (rebuilds) {
         foreign_changes_note_rebuild(&forwarding->foreign_changes);
