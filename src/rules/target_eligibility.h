@@ -21,9 +21,6 @@ enum target_eligibility {
 /* A target without a check has only IS_ACTIVE. A slow one is online. */
 struct target_facts {
     bool is_active;
-    /* With more checks than this, a holder stores only the offline targets. */
-#define HEALTH_STORED_CHECKS_MAX 1024
-
     enum check_status status;
     bool starts_offline;
     bool has_other_role; /* With CHECK_OFFLINE. */
