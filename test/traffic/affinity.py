@@ -9,6 +9,7 @@ import pytest
 from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, backend, dropping, running_site
 from lab import wait_for
 from peers import TCP, UDP, Server, ask, await_answer, connect, exchange, outcome
+from recipe_files import await_roles
 
 KEY = "traffic.affinity_timeout"
 TABLE_SIZE = 131072
@@ -144,6 +145,28 @@ def test_clients_leave_an_offline_backend(site):
         assert reached(site, address) == {"b2"}
     finally:
         site.servers[0] = Server(site.backends[0], 8080)
+
+
+class GreetingServer(Server):
+    greeting = b"220 Ready\r\n"
+
+    def answer(self, peer):
+        return self.greeting
+
+
+def test_a_full_backend_keeps_only_clients_with_a_connection(site):
+    """An FTP server that takes no more sessions still needs the data connections of the others."""
+    source = SOURCES["ipv4"][0]
+    expected = dict.fromkeys(SOURCES["ipv4"], "b2") | {source: "b1"}
+    with GreetingServer(site.backends[0], 21) as full, GreetingServer(site.backends[1], 21):
+        address = serve(site, config=CHECKED | {
+            "healthcheck.type": "tcp", "healthcheck.port": "21", "healthcheck.timeout": "2",
+            "healthcheck.send": r"NOOP\r\n", "healthcheck.expect": "220 "})
+        with connect(site.client, address, 80, source=source):
+            full.greeting = b"421 Too many users\r\n"
+            await_roles(site, address, "error", "error", "online", "online")
+            wait_for("the move of the others", lambda: visit(site, address) == expected,
+                     COMMAND_PAUSE_S)
 
 
 def test_only_new_clients_leave_a_backend_that_pauses(site):

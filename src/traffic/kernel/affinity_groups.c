@@ -85,6 +85,7 @@ static void mark_active(const struct service *service, const struct service_port
 
     for (size_t i = 0; i < port->n_targets; i++) {
         targets[i].is_active |= port->targets[i].state == TARGET_ACTIVE &&
+                                !service_target_has_error(service, &port->targets[i]) &&
                                 (!port->targets[i].is_backup || service_port_has_backups(&in_use));
     }
 }
@@ -164,13 +165,14 @@ bool affinity_groups_keep_clients(const struct affinity_groups *groups,
 {
     const struct affinity_target *of_port = groups->of_port[port - service->ports];
     const struct target *target = &port->targets[index];
+    const bool has_error = service_target_has_error(service, target);
 
     assert(of_port != NULL && index < port->n_targets);
-    if (target->state == TARGET_OFF || service_target_has_failed(service, target) ||
+    if (target->state == TARGET_OFF || (service_target_has_failed(service, target) && !has_error) ||
         has_stopped(service, target)) {
         return false;
     }
-    if (target->state == TARGET_DRAIN) {
+    if (target->state == TARGET_DRAIN || has_error) {
         /* New clients would otherwise come through another port, and the drain would never end. */
         return !of_port[index].is_active;
     }

@@ -18,7 +18,8 @@
 
 struct affinity_target {
     uint32_t id;
-    bool is_active; /* In a port of the group it is active, and no backup that isn't in use. */
+    /* In a port of the group it is active, sends no error replies, and is no backup that isn't in use. */
+    bool is_active;
 };
 
 /* A zeroed one is empty. */
@@ -42,7 +43,8 @@ void affinity_groups_close(struct affinity_groups *groups);
 
 /* True: the clients whose entry names the target with INDEX in PORT go there. PORT has a group.
  *
- * That includes a drained target and a backup that isn't in use. affinity_sweep.h ends their entries. */
+ * That includes a drained target, a backup that isn't in use, and a target that sends error replies: a full
+ * FTP server still needs the data connections of its sessions. affinity_sweep.h ends their entries. */
 bool affinity_groups_keep_clients(const struct affinity_groups *groups,
                                   const struct service *service, const struct service_port *port,
                                   size_t index);
