@@ -5,10 +5,10 @@ import time
 
 import pytest
 
-from fixture import CHECKED, backend, running_site
+from fixture import CHECKED, COMMAND_PAUSE_S, backend, dropping, running_site
 from lab import LIMIT_S, wait_for
 from needs import require
-from peers import Server, ask, connect
+from peers import Server, ask, connect, exchange
 from recipe_files import await_roles
 from servers import frozen, running
 from stalls import Stopwatch
@@ -104,6 +104,26 @@ def test_silent_targets_are_offline_soon_if_another_one_answers(site):
 def read_figures(site, address, *keys):
     info = site.node.lbctl("lb", "info", "lan", address, "-f", "json", "--timeout", LIMIT_S)
     return [tuple(each.get(key) for key in keys) for each in json.loads(info).get("targets", [])]
+
+
+def test_targets_that_return_together_keep_their_connections(site):
+    """One of them is the first to have passed enough probes."""
+    def have_passed_since(start):
+        age_max_ms = 1000 * (time.monotonic() - start)
+        figures = read_figures(site, address, "last_probe", "last_probe_age_ms")
+        return [word for word, age_ms in figures if age_ms < age_max_ms] == ["passed"] * 3
+
+    address = create(site, *map(backend, site.backends), config={"traffic.close_offline": "true"})
+    await_roles(site, address, *["online"] * 3)
+    with contextlib.ExitStack() as stack:
+        clients = [stack.enter_context(connect(site.client, address, 80)) for _ in range(20)]
+        backends = [exchange(client).backend for client in clients]
+        with dropping(site, "tcp dport 8080"):
+            wait_for("the misses", lambda: min(read_figures(site, address, "failed_checks")) > (1,),
+                     COMMAND_PAUSE_S)
+        recovered = time.monotonic() + 4
+        wait_for("the return", lambda: have_passed_since(recovered), COMMAND_PAUSE_S)
+        assert [exchange(client).backend for client in clients] == backends
 
 
 def test_info_has_the_figures_of_each_target(site):

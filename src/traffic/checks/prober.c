@@ -193,8 +193,8 @@ static void tell_subscriber(const struct probe *probe, struct probe_subscriber *
         subscriber->on_status(subscriber, status, reason.text);
     }
     if (subscriber->on_outcome != NULL &&
-        (probe->has_new_reason || subscriber->outcome != before.outcome ||
-         subscriber->is_slow != before.is_slow ||
+        (probe->has_new_reason || (subscriber->is_unresponsive && !subscriber->has_given_up) ||
+         subscriber->outcome != before.outcome || subscriber->is_slow != before.is_slow ||
          subscriber->awaits_result != before.awaits_result)) {
         subscriber->on_outcome(subscriber, reason.text);
     }
@@ -221,6 +221,10 @@ static void add_to_history(struct probe *probe, const struct probe_result *resul
 {
     struct probe_history *history = &probe->history;
 
+    if (result->decision == PROBE_PASSED &&
+        (history->started_ms == 0 || history->cause != CAUSE_NONE)) {
+        history->passing_ms = uv_now(probe->prober->loop);
+    }
     history->started_ms = started_ms;
     history->cause = probe_result_cause(result);
     history->n_failures += result->decision == PROBE_FAILED &&
@@ -454,7 +458,7 @@ static void on_side_done(struct probe_subject *subject, const struct probe_resul
                                 waited_ms - MIN(waited_ms, probe_attempt_own_ms(&probe->subject)),
                                 probe->subject.key.settings);
     }
-    if (get_lateness(probe) != lateness) {
+    if (get_lateness(probe) != lateness || lateness == PROBE_TIMING_UNRESPONSIVE) {
         tell_subscribers(probe);
     }
 }

@@ -41,9 +41,9 @@ struct probe_subscriber {
     /* Read-only: the target misses the default timeout, but isn't offline (probe_timing.h). Its status may
      * still be unknown. ON_OUTCOME follows each change. */
     bool is_slow;
-    bool is_unresponsive;   /* The same, and it has answered nothing since it was quick. */
-    bool has_given_up;      /* Read-only: see prober_give_up(). */
-    bool awaits_result;     /* Read-only: OUTCOME is older than the last prober_renew(). */
+    bool is_unresponsive; /* The same for that state. ON_OUTCOME follows each failed side probe. */
+    bool has_given_up;    /* Read-only: see prober_give_up(). */
+    bool awaits_result;   /* Read-only: OUTCOME is older than the last prober_renew(). */
     enum probe_cause cause; /* Read-only: that of the callbacks' REASON. */
 
     /* Private. */
@@ -55,8 +55,9 @@ struct probe_subscriber {
 /* What the probes of a target have found since this node began them. */
 struct probe_history {
     uint64_t started_ms;    /* The loop's time for the last probe that has a result. 0: none has. */
+    uint64_t passing_ms;    /* The same for the end of the first pass since the last failure. */
     uint32_t n_failures;    /* Another role is none. */
-    enum probe_cause cause; /* Of that probe. */
+    enum probe_cause cause; /* Of the last probe. */
 };
 
 struct prober *prober_open(uv_loop_t *loop);

@@ -10,6 +10,7 @@
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define SLOW_REASON "No answer within the default healthcheck.timeout"
 
@@ -317,7 +318,7 @@ static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
         (subscriber->cause != target->cause || strcmp(reason, get_reason(target)) != 0)) {
         set_status(health, target, CHECK_OFFLINE, (struct probe_reason){subscriber->cause, reason});
     }
-    if (check->has_error != had_error || subscriber->is_unresponsive) {
+    if (check->has_error != had_error) {
         health->on_changed(health->data);
     }
     if (target->is_slow != subscriber->is_slow &&
@@ -468,39 +469,51 @@ static void find_too_slow(struct health *health)
     }
 }
 
-/* Backups count, too. */
-static bool has_answering_target(const struct health *health, const struct service_port *port)
+/* Returns since when a target of PORT has been answering, or UINT64_MAX. Backups count, too. */
+static uint64_t find_answering_ms(const struct health *health, const struct service_port *port)
 {
+    uint64_t since_ms = UINT64_MAX;
+
     for (size_t i = 0; i < port->n_targets; i++) {
         const struct health_target *target = &health->targets[port->targets[i].check];
 
         if (service_target_is_usable(health->service, &port->targets[i]) &&
             target->verdict == SYMPTOM_NONE && prober_is_answering(&target->subscriber)) {
-            return true;
+            since_ms = MIN(since_ms, prober_get_history(&target->subscriber).passing_ms);
         }
     }
-    return false;
+    return since_ms;
 }
 
-/* If no target of a port answers, the cause may be an overload, and its clients have no better place. */
-static void give_up_unresponsive(struct health *health)
+/* If no target answers, the cause may be an overload, and the clients have no better place. After such
+ * a time the targets return one by one, so the failures within it don't count. */
+static void give_up_in_port(struct health *health, const struct service_port *port)
+{
+    const uint64_t answering_ms = find_answering_ms(health, port);
+
+    for (size_t i = 0; i < port->n_targets; i++) {
+        struct probe_subscriber *subscriber = &health->targets[port->targets[i].check].subscriber;
+        const struct probe_history last = prober_get_history(subscriber);
+
+        if (subscriber->is_unresponsive && last.cause != CAUSE_NONE &&
+            last.started_ms >= answering_ms &&
+            !service_target_is_offline(health->service, &port->targets[i])) {
+            prober_give_up(subscriber);
+        }
+    }
+}
+
+void health_give_up_unresponsive(struct health *health)
 {
     const struct service *service = health->service;
+    bool has_any = false;
 
-    for (size_t i = 0; i < service->n_ports && health->prober != NULL; i++) {
-        const struct service_port *port = &service->ports[i];
-
-        if (!service_port_is_checked(service, port) || !has_answering_target(health, port)) {
-            continue;
-        }
-        for (size_t k = 0; k < port->n_targets; k++) {
-            struct probe_subscriber *subscriber =
-                &health->targets[port->targets[k].check].subscriber;
-
-            if (subscriber->is_unresponsive &&
-                !service_target_is_offline(service, &port->targets[k])) {
-                prober_give_up(subscriber);
-            }
+    for (size_t i = 0; i < service->n_checks && health->prober != NULL; i++) {
+        has_any |= health->targets[i].subscriber.is_unresponsive;
+    }
+    for (size_t i = 0; i < service->n_ports && has_any; i++) {
+        if (service_port_is_checked(service, &service->ports[i])) {
+            give_up_in_port(health, &service->ports[i]);
         }
     }
 }
@@ -509,7 +522,6 @@ void health_divert(struct health *health)
 {
     struct service *service = health->service;
 
-    give_up_unresponsive(health);
     for (size_t i = 0; i < service->n_checks; i++) {
         const struct health_target *target = &health->targets[i];
 

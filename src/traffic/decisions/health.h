@@ -93,9 +93,12 @@ void health_bar(struct health *health, size_t check, enum probe_cause bar);
 void health_set_verdict(struct health *health, size_t check, enum target_symptom verdict,
                         bool blames_listen);
 
+/* An unresponsive target goes offline soon afterwards if it has failed a probe while another target of its
+ * port was answering. To be called after ON_CHANGED and ON_OUTCOME. */
+void health_give_up_unresponsive(struct health *health);
+
 /* Gives the service's checks their symptoms, and diverts its targets (diversion.h). To be called after
- * each change, before the service is used. An unresponsive target goes offline soon afterwards if another
- * one of its port answers. */
+ * each change, before the service is used. */
 void health_divert(struct health *health);
 
 /* As prober_hurry_one() and prober_get_connect_ms(). HEALTH must probe. */

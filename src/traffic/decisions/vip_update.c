@@ -454,6 +454,7 @@ static void update_rules(struct vip *vip, const struct facts *facts)
     second_try_follow(vip);
     tenants_follow(vip, is_held);
     update_after_move(vip, facts, is_held);
+    health_give_up_unresponsive(vip->health);
     if (vip->are_rules_stale) {
         health_divert(vip->health);
     }
