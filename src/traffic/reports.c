@@ -1,5 +1,7 @@
 #include "traffic/reports.h"
 
+#include "traffic/decisions/health_report.h"
+
 static void write_address(struct json_writer *w, const char *key, const struct vip *vip)
 {
     char address[IP_TEXT_SIZE];
@@ -105,7 +107,7 @@ static void write_report(struct json_writer *w, const struct vip *vip,
     json_write_member(w, "network", record->network);
     write_address(w, "name", vip);
     json_write_key(w, "record");
-    health_write(vip->health, record, w);
+    health_report_write(vip->health, record, w);
 }
 
 void reports_write_health(struct vips *vips, struct queue *sent, struct buffer *body)
@@ -141,7 +143,8 @@ void reports_write_unstored(const struct vips *vips, struct json_writer *w)
         const struct catalog_record *record = catalog_find(&vips->catalog, &vip->address, NULL);
 
         if (record == NULL || vip->health == NULL || vip->health->prober == NULL ||
-            vip->health->version != record->version || !health_differs(vip->health, record)) {
+            vip->health->version != record->version ||
+            !health_report_differs(vip->health, record)) {
             continue;
         }
         json_write_object_begin(w);

@@ -2,6 +2,7 @@
 #ifndef LBSTATE_TRAFFIC_TARGET_FIGURES_H
 #define LBSTATE_TRAFFIC_TARGET_FIGURES_H
 
+#include "base/json_writer.h"
 #include "traffic/decisions/health.h"
 
 /* Writes the member "targets" (doc/reference/load-balancers.md). The list ends when the buffer of W has

@@ -1,6 +1,7 @@
 /* The health of targets: what lbtrafficd probes, takes from the store, and reports. */
 #include "base/log.h"
 #include "test/unit/vips_fixture.h"
+#include "traffic/decisions/health_report.h"
 #include "traffic/reports.h"
 
 #include <stdio.h>

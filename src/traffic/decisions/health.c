@@ -3,7 +3,6 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/xalloc.h"
-#include "traffic/decisions/choice_reports.h"
 #include "traffic/net/diversion.h"
 
 #include <assert.h>
@@ -11,8 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-
-#define SLOW_REASON "No answer within the default healthcheck.timeout"
 
 struct health_target {
     struct probe_subscriber subscriber;
@@ -29,11 +26,6 @@ struct health_target {
     bool is_paused : 1;    /* One of its backends isn't active. */
     bool was_paused : 1;   /* In the previous version of the record. */
 };
-
-static const char *protocol_name(const struct service_check *check)
-{
-    return check->protocol == IPPROTO_TCP ? "tcp" : "udp";
-}
 
 static const char *get_reason(const struct health_target *target)
 {
@@ -246,8 +238,8 @@ static void log_status(const struct service *service, const struct service_check
               : is_offline ? "A target has another role"
                            : "A target is online",
               LOG_TEXT("address", address), LOG_TEXT("target", target),
-              LOG_TEXT("protocol", protocol_name(check)), LOG_INTEGER("port", check->first),
-              LOG_TEXT(is_offline ? "reason" : NULL, reason));
+              LOG_TEXT("protocol", check->protocol == IPPROTO_TCP ? "tcp" : "udp"),
+              LOG_INTEGER("port", check->first), LOG_TEXT(is_offline ? "reason" : NULL, reason));
 }
 
 /* The caller tells the owner. */
@@ -303,6 +295,16 @@ void health_bar(struct health *health, size_t check, enum probe_cause bar)
 const char *health_get_reason(const struct health *health, size_t check)
 {
     return get_reason(&health->targets[check]);
+}
+
+enum probe_cause health_get_cause(const struct health *health, size_t check)
+{
+    return health->targets[check].cause;
+}
+
+int64_t health_get_since_s(const struct health *health, size_t check)
+{
+    return health->targets[check].since;
 }
 
 static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
@@ -538,7 +540,7 @@ void health_divert(struct health *health)
 
         if (check->is_too_slow != target->was_too_slow && check->status != CHECK_OFFLINE) {
             target->since = clock_wall_s();
-            log_status(service, check, false, SLOW_REASON);
+            log_status(service, check, false, HEALTH_SLOW_REASON);
         }
         target->was_too_slow = check->is_too_slow;
     }
@@ -579,7 +581,7 @@ void health_set_drained(struct health *health, size_t backend)
     }
 }
 
-static bool is_stored_as_drained(const struct catalog_record *record, size_t backend)
+bool health_is_stored_as_drained(const struct catalog_record *record, size_t backend)
 {
     const struct stored_health *stored = record->health;
 
@@ -596,135 +598,12 @@ static bool is_stored_as_drained(const struct catalog_record *record, size_t bac
 
 /* A backend gets no connection until its record changes, so what an earlier holder has found stays
  * true. */
-static bool is_drained(const struct health *health, const struct catalog_record *record,
-                       size_t backend)
-{
-    return record->backends[backend].state != TARGET_ACTIVE &&
-           (health->is_drained[backend] || is_stored_as_drained(record, backend));
-}
-
 bool health_is_drained(const struct health *health, const struct catalog_record *record,
                        size_t backend, bool trusts_store)
 {
-    return trusts_store ? is_drained(health, record, backend) : health->is_drained[backend];
-}
-
-static bool drained_differs(const struct health *health, const struct catalog_record *record)
-{
-    size_t n = 0;
-
-    for (size_t i = 0; i < record->n_backends; i++) {
-        if (is_drained(health, record, i)) {
-            if (!is_stored_as_drained(record, i)) {
-                return true;
-            }
-            n++;
-        }
+    if (!trusts_store) {
+        return health->is_drained[backend];
     }
-    return n != (record->health == NULL ? 0 : record->health->n_drained);
-}
-
-static bool is_reported(const struct service *service, const struct service_check *check)
-{
-    return check->status == CHECK_OFFLINE || check->is_too_slow ||
-           (check->status == CHECK_ONLINE &&
-            (service->n_checks <= HEALTH_REPORTED_MAX || check->is_chosen));
-}
-
-static bool target_differs(const struct service_check *check, const struct health_target *target,
-                           const struct stored_target *stored)
-{
-    if (check->is_too_slow || stored->check.is_too_slow) {
-        return check->is_too_slow != stored->check.is_too_slow;
-    }
-    if (check->status != stored->check.status) {
-        return true;
-    }
-    return check->status == CHECK_OFFLINE &&
-           (strcmp(get_reason(target), stored->reason) != 0 || target->cause != stored->cause ||
-            check->has_other_role != stored->check.has_other_role);
-}
-
-bool health_differs(const struct health *health, const struct catalog_record *record)
-{
-    const struct service *service = health->service;
-    size_t n_stored = record->health == NULL ? 0 : record->health->n_targets;
-    size_t n = 0;
-
-    assert(health->version == record->version);
-    for (size_t i = 0; i < service->n_checks && n < HEALTH_REPORTED_MAX; i++) {
-        n += is_reported(service, &service->checks[i]);
-    }
-    if (n != n_stored) {
-        return true;
-    }
-    for (size_t i = 0; i < n_stored; i++) {
-        const struct stored_target *stored = &record->health->targets[i];
-        const struct service_check *check = service_find_check(service, &stored->check);
-
-        if (check == NULL || choice_reports_differ(service, check, record->health, stored) ||
-            target_differs(check, &health->targets[check - service->checks], stored)) {
-            return true;
-        }
-    }
-    return drained_differs(health, record);
-}
-
-static void write_target(const struct service *service, const struct service_check *check,
-                         const struct health_target *target, struct json_writer *w)
-{
-    bool is_slow = check->is_too_slow;
-    enum probe_cause cause = is_slow ? CAUSE_SLOW : target->cause;
-    char address[IP_TEXT_SIZE];
-
-    ip_format(&check->address, address);
-    json_write_object_begin(w);
-    json_write_member(w, "address", address);
-    json_write_member(w, "protocol", protocol_name(check));
-    json_write_integer_member(w, "port", check->first);
-    json_write_integer_member(w, "last_port", check->last);
-    json_write_member(w, "status",
-                      check->status == CHECK_ONLINE && !is_slow ? "online" : "offline");
-    json_write_member(w, "reason", is_slow ? SLOW_REASON : get_reason(target));
-    json_write_integer_member(w, "since", target->since);
-    if (check->listen_port != 0) {
-        json_write_integer_member(w, "listen_port", check->listen_port);
-    }
-    if (check->has_other_role) {
-        json_write_bool_member(w, "other_role", true);
-    }
-    if (cause != CAUSE_NONE) {
-        json_write_member(w, "cause", probe_cause_name(cause));
-    }
-    choice_reports_write(service, check, w);
-    json_write_object_end(w);
-}
-
-void health_write(const struct health *health, const struct catalog_record *record,
-                  struct json_writer *w)
-{
-    const struct service *service = health->service;
-    size_t n = 0;
-
-    assert(health->version == record->version);
-    json_write_object_begin(w);
-    json_write_key(w, "targets");
-    json_write_array_begin(w);
-    for (size_t i = 0; i < service->n_checks && n < HEALTH_REPORTED_MAX; i++) {
-        if (is_reported(service, &service->checks[i])) {
-            write_target(service, &service->checks[i], &health->targets[i], w);
-            n++;
-        }
-    }
-    json_write_array_end(w);
-    json_write_key(w, "drained");
-    json_write_array_begin(w);
-    for (size_t i = 0; i < record->n_backends; i++) {
-        if (is_drained(health, record, i)) {
-            json_write_string(w, record->backends[i].name);
-        }
-    }
-    json_write_array_end(w);
-    json_write_integer_member(w, "record_revision", record->revision);
-    json_write_object_end(w);
+    return record->backends[backend].state != TARGET_ACTIVE &&
+           (health->is_drained[backend] || health_is_stored_as_drained(record, backend));
 }

@@ -3,12 +3,10 @@
 #ifndef LBSTATE_TRAFFIC_HEALTH_H
 #define LBSTATE_TRAFFIC_HEALTH_H
 
-#include "base/json_writer.h"
 #include "traffic/checks/prober.h"
 #include "traffic/decisions/catalog.h"
 
-/* Targets in a report. If a service has more checks, only the offline targets are reported. */
-#define HEALTH_REPORTED_MAX HEALTH_STORED_CHECKS_MAX
+#define HEALTH_SLOW_REASON "No answer within the default healthcheck.timeout"
 
 struct health {
     /* Set by the owner. A probe has changed a status. */
@@ -83,6 +81,10 @@ bool health_lacks_way_back(const struct health *health, size_t check);
 
 /* Returns why the target is offline, until HEALTH changes. */
 const char *health_get_reason(const struct health *health, size_t check);
+enum probe_cause health_get_cause(const struct health *health, size_t check);
+
+/* Returns when the target got its status, on the wall clock. */
+int64_t health_get_since_s(const struct health *health, size_t check);
 
 /* With CAUSE_ARP or CAUSE_LINK, the target is offline for that reason, whatever its probes say.
  * CAUSE_NONE lifts the bar. HEALTH must probe, and forgets the bar when the probes stop. */
@@ -119,11 +121,7 @@ void health_set_drained(struct health *health, size_t backend);
 bool health_is_drained(const struct health *health, const struct catalog_record *record,
                        size_t backend, bool trusts_store);
 
-/* True: a report would change the targets or the drained backends in the store. */
-bool health_differs(const struct health *health, const struct catalog_record *record);
-
-/* Writes the "record" of a report. */
-void health_write(const struct health *health, const struct catalog_record *record,
-                  struct json_writer *w);
+/* True: a holder has reported BACKEND as drained in this revision of RECORD. */
+bool health_is_stored_as_drained(const struct catalog_record *record, size_t backend);
 
 #endif

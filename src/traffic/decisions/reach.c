@@ -1,6 +1,7 @@
 #include "traffic/decisions/reach.h"
 
 #include "rules/failover.h"
+#include "traffic/decisions/health_report.h"
 
 #include <netinet/in.h>
 #include <stdio.h>
@@ -242,7 +243,7 @@ static bool has_stored_news(const struct reach *reach, const struct reach_facts 
 {
     return summary->n_down_ports > (reach->unfit_us == 0 ? 0 : reach->n_down_ports) &&
            facts->health->service->n_checks <= HEALTH_REPORTED_MAX &&
-           !health_differs(facts->health, facts->record);
+           !health_report_differs(facts->health, facts->record);
 }
 
 static void judge_holder(struct reach *reach, const struct reach_facts *facts,

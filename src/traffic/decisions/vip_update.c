@@ -5,6 +5,7 @@
 #include "base/xalloc.h"
 #include "rules/mode.h"
 #include "traffic/decisions/dsr_backends.h"
+#include "traffic/decisions/health_report.h"
 #include "traffic/decisions/record_warnings.h"
 #include "traffic/decisions/open_ports.h"
 #include "traffic/decisions/target_places.h"
@@ -713,7 +714,7 @@ void vip_update(struct vip *vip)
     queue_remove(&vip->in_reports);
     enqueue(&vips->reports, &vip->in_reports,
             vips->member_id != 0 && facts.is_assigned && vip->health != NULL &&
-                vip->health->prober != NULL && health_differs(vip->health, facts.record));
+                vip->health->prober != NULL && health_report_differs(vip->health, facts.record));
     if (facts.record == NULL) {
         source_pools_give_up(vips, &vip->address);
         vip_remove(vip);
