@@ -32,8 +32,6 @@
 #define VOID_RETRY_MS   1000
 #define WARNING_GAP_MS  60000
 
-#define UNRESPONSIVE_REASON "Timed out: it has stopped answering"
-
 /* It runs beside an attempt that waits, and counts in the slow queue; see probe_timing.h. */
 struct side_probe {
     struct probe_subject subject; /* First, for on_side_done(). */
@@ -48,21 +46,11 @@ struct probe {
 
     struct queue subscribers;
     struct queue news_link; /* In the prober's news. */
-    struct probe_count count;
-    struct probe_timing timing;
+    struct probe_state state;
     struct side_probe *side; /* NULL: none runs. */
-    char *reason;            /* Why it fails; see probe_reason_yields(). NULL: it never has. */
-    struct probe_streak streak;
-    struct probe_history history;
 
-    /* A node may have 30,000 probes, so these share a word. While OUTCOME is unknown, the status is
-     * what the first subscriber knew. */
-    enum probe_outcome outcome : 8;
-    enum probe_cause cause : 8; /* Of REASON. */
-    bool has_new_reason : 1;    /* The subscribers don't know it yet. */
-    bool is_repeated : 1;       /* Its last result blamed the source, and wasn't counted. */
-    bool is_awaited : 1;        /* See prober_renew(). */
-    uint8_t queue;              /* An enum queue_kind. */
+    bool is_repeated; /* Its last result blamed the source, and wasn't counted. */
+    uint8_t queue;    /* An enum queue_kind. */
     uint32_t serial;
     struct queue queue_link; /* While it waits for its queue. */
     struct alarm alarm;      /* For its next turn, or for the next step of its attempt. */
@@ -150,17 +138,13 @@ static uint32_t interval_in_probe_group_ms(const struct probe *probe)
 {
     return probe->subject.key.is_direct
                ? probe_group_interval_ms(&probe->in_probe_group->members->probe_group,
-                                         &probe->count, own_interval_ms(probe))
+                                         &probe->state.count, own_interval_ms(probe))
                : own_interval_ms(probe);
 }
 
-/* Returns the state for the subscribers. That of an offline target doesn't concern them. */
 static enum probe_timing_state get_lateness(const struct probe *probe)
 {
-    return probe->count.status != CHECK_OFFLINE &&
-                   probe_timing_is_slow(&probe->timing, probe->subject.key.settings)
-               ? (enum probe_timing_state)probe->timing.state
-               : PROBE_TIMING_PROMPT;
+    return probe_state_get_lateness(&probe->state, probe->subject.key.settings);
 }
 
 static bool is_slow(const struct probe *probe)
@@ -168,45 +152,14 @@ static bool is_slow(const struct probe *probe)
     return get_lateness(probe) != PROBE_TIMING_PROMPT;
 }
 
-static void tell_subscriber(const struct probe *probe, struct probe_subscriber *subscriber)
-{
-    const struct probe_subscriber before = *subscriber;
-    enum check_status status = probe->count.status;
-    struct probe_reason reason = {CAUSE_NONE, ""};
-
-    subscriber->is_slow = is_slow(probe);
-    subscriber->is_unresponsive = get_lateness(probe) == PROBE_TIMING_UNRESPONSIVE;
-    subscriber->has_given_up &= subscriber->is_unresponsive;
-    subscriber->outcome = subscriber->has_given_up ? PROBE_DOWN : probe->outcome;
-    if (subscriber->has_given_up) {
-        status = CHECK_OFFLINE;
-        reason = (struct probe_reason){CAUSE_TIMEOUT, UNRESPONSIVE_REASON};
-    } else if (status == CHECK_OFFLINE) {
-        reason = probe->reason != NULL
-                     ? (struct probe_reason){probe->cause, probe->reason}
-                     : (struct probe_reason){CAUSE_OTHER, "Has not passed enough probes yet"};
-    }
-    subscriber->cause = reason.cause;
-    subscriber->awaits_result &= probe->is_awaited;
-    if (subscriber->known != status && probe->outcome != PROBE_UNKNOWN) {
-        subscriber->known = status;
-        subscriber->on_status(subscriber, status, reason.text);
-    }
-    if (subscriber->on_outcome != NULL &&
-        (probe->has_new_reason || (subscriber->is_unresponsive && !subscriber->has_given_up) ||
-         subscriber->outcome != before.outcome || subscriber->is_slow != before.is_slow ||
-         subscriber->awaits_result != before.awaits_result)) {
-        subscriber->on_outcome(subscriber, reason.text);
-    }
-}
-
 static void tell_subscribers(struct probe *probe)
 {
     queue_remove(&probe->news_link);
     for (struct queue *at = probe->subscribers.next; at != &probe->subscribers; at = at->next) {
-        tell_subscriber(probe, queue_object(at, struct probe_subscriber, link));
+        probe_state_tell(&probe->state, probe->subject.key.settings,
+                         queue_object(at, struct probe_subscriber, link));
     }
-    probe->has_new_reason = false;
+    probe->state.has_new_reason = false;
 }
 
 static void tell_subscribers_soon(struct probe *probe)
@@ -214,45 +167,6 @@ static void tell_subscribers_soon(struct probe *probe)
     queue_remove(&probe->news_link);
     queue_push(&probe->prober->news, &probe->news_link);
     want_work(probe->prober);
-}
-
-static void add_to_history(struct probe *probe, const struct probe_result *result,
-                           uint64_t started_ms)
-{
-    struct probe_history *history = &probe->history;
-
-    if (result->decision == PROBE_PASSED &&
-        (history->started_ms == 0 || history->cause != CAUSE_NONE)) {
-        history->passing_ms = uv_now(probe->prober->loop);
-    }
-    history->started_ms = started_ms;
-    history->cause = probe_result_cause(result);
-    history->n_failures += result->decision == PROBE_FAILED &&
-                           !probe_cause_is_role(history->cause, probe->subject.key.settings);
-}
-
-/* False: out of memory. */
-static bool keep_reason(struct probe *probe, const struct probe_result *result)
-{
-    char reason[PROBE_REASON_SIZE];
-    const struct probe_reason latest = {probe_result_cause(result), reason};
-    bool is_offline = probe->count.status == CHECK_OFFLINE;
-    char *copy;
-
-    probe_result_format(result, reason, sizeof reason);
-    if (is_offline && probe->reason != NULL &&
-        !probe_reason_yields(&probe->streak, (struct probe_reason){probe->cause, probe->reason},
-                             latest, probe->subject.key.settings)) {
-        return true;
-    }
-    copy = strdup(reason);
-    if (copy != NULL) {
-        free(probe->reason);
-        probe->reason = copy;
-        probe->cause = latest.cause;
-        probe->has_new_reason = is_offline;
-    }
-    return copy != NULL;
 }
 
 static void count_void(struct probe *probe, const struct probe_result *result)
@@ -282,7 +196,7 @@ static bool is_learning(const struct probe *probe)
 /* A target that recovers between a probe and its control seems to lack a way back. */
 static bool may_have_recovered(const struct probe *probe)
 {
-    return probe->count.status == CHECK_OFFLINE && probe->outcome == PROBE_DOWN &&
+    return probe->state.count.status == CHECK_OFFLINE && probe->state.outcome == PROBE_DOWN &&
            !probe->is_repeated;
 }
 
@@ -301,17 +215,19 @@ static void tell_probe_group(const struct probe *probe, const struct probe_resul
     for (struct queue *at = members->probes.next; at != &members->probes; at = at->next) {
         struct probe *other = queue_object(at, struct probe, in_probe_group[0].link);
 
-        if (other->count.status != (effect == PROBE_GROUP_FAILS ? CHECK_ONLINE : CHECK_OFFLINE)) {
+        if (other->state.count.status !=
+            (effect == PROBE_GROUP_FAILS ? CHECK_ONLINE : CHECK_OFFLINE)) {
             continue;
         }
-        if (effect == PROBE_GROUP_FAILS && keep_reason(other, result)) {
+        if (effect == PROBE_GROUP_FAILS &&
+            probe_state_keep_reason(&other->state, other->subject.key.settings, result)) {
             members->probe_group.n_members[CHECK_ONLINE]--;
             members->probe_group.n_members[CHECK_OFFLINE]++;
-            other->count = probe->count;
-            other->outcome = probe->outcome;
+            other->state.count = probe->state.count;
+            other->state.outcome = probe->state.outcome;
             tell_subscribers(other);
         }
-        if (other->count.n_against == 0 && is_idle(other)) {
+        if (other->state.count.n_against == 0 && is_idle(other)) {
             wait_for_turn(other,
                           probe_turn_ms(other->serial, interval_ms, uv_now(probe->prober->loop)));
         }
@@ -323,7 +239,7 @@ static void count_result(struct probe *probe, const struct probe_result *result)
     const struct check_settings *settings = probe->subject.key.settings;
     enum probe_outcome outcome = probe_result_outcome(result);
     bool has_passed = result->decision == PROBE_PASSED;
-    enum check_status before = probe->count.status;
+    enum check_status before = probe->state.count.status;
     const enum probe_timing_state lateness = get_lateness(probe);
     uint32_t gap_ms;
     enum probe_group_effect effect = PROBE_GROUP_NONE;
@@ -340,35 +256,37 @@ static void count_result(struct probe *probe, const struct probe_result *result)
         wake_after(probe, REPEAT_MS, on_turn);
         return;
     }
-    if (!has_passed && !keep_reason(probe, result)) {
+    if (!has_passed && !probe_state_keep_reason(&probe->state, settings, result)) {
         count_void(probe, &(struct probe_result){.decision = PROBE_VOID, .errno_value = ENOMEM});
         return;
     }
-    add_to_history(probe, result, probe->started_ms);
+    probe_state_add_to_history(&probe->state, settings, result, probe->started_ms,
+                               uv_now(probe->prober->loop));
     if (has_passed) {
-        probe->streak = (struct probe_streak){0};
+        probe->state.streak = (struct probe_streak){0};
     }
-    if (probe_timing_count(&probe->timing, result, settings) && before == CHECK_ONLINE) {
-        probe->count.n_against = settings->n_failures - 1;
+    if (probe_timing_count(&probe->state.timing, result, settings) && before == CHECK_ONLINE) {
+        probe->state.count.n_against = settings->n_failures - 1;
     }
     has_changed =
-        probe_count(&probe->count, has_passed, settings) || get_lateness(probe) != lateness;
+        probe_count(&probe->state.count, has_passed, settings) || get_lateness(probe) != lateness;
     if (probe->subject.key.is_direct) {
         struct probe_group *probe_group = &probe->in_probe_group->members->probe_group;
 
-        effect = probe_group_count(probe_group, before, probe->count.status, has_passed,
+        effect = probe_group_count(probe_group, before, probe->state.count.status, has_passed,
                                    own_interval_ms(probe), uv_now(probe->prober->loop));
     }
-    gap_ms = probe_timing_gap_ms(&probe->timing, &probe->count, interval_in_probe_group_ms(probe),
-                                 settings);
+    gap_ms = probe_timing_gap_ms(&probe->state.timing, &probe->state.count,
+                                 interval_in_probe_group_ms(probe), settings);
     /* After a late answer the next turn has passed, but the server needs a rest. */
-    wait_for_turn(probe,
-                  probe_timing_was_late(&probe->timing, settings)
-                      ? uv_now(probe->prober->loop) + gap_ms
-                      : probe_next_ms(probe->serial, gap_ms, probe->started_ms, &probe->count));
-    if (has_changed || outcome != probe->outcome || probe->has_new_reason || probe->is_awaited) {
-        probe->is_awaited = false;
-        probe->outcome = outcome;
+    wait_for_turn(
+        probe, probe_timing_was_late(&probe->state.timing, settings)
+                   ? uv_now(probe->prober->loop) + gap_ms
+                   : probe_next_ms(probe->serial, gap_ms, probe->started_ms, &probe->state.count));
+    if (has_changed || outcome != probe->state.outcome || probe->state.has_new_reason ||
+        probe->state.is_awaited) {
+        probe->state.is_awaited = false;
+        probe->state.outcome = outcome;
         tell_subscribers(probe);
     }
     if (effect != PROBE_GROUP_NONE) {
@@ -424,15 +342,15 @@ static void plan_side(struct probe *probe, uint64_t turn_ms)
 {
     uint64_t now_ms = uv_now(probe->prober->loop);
 
-    if (probe_timing_has_sides(&probe->timing, probe->subject.key.settings)) {
+    if (probe_timing_has_sides(&probe->state.timing, probe->subject.key.settings)) {
         wake_after(probe, turn_ms > now_ms ? turn_ms - now_ms : 1, on_side_turn);
     }
 }
 
 static void plan_first_side(struct probe *probe)
 {
-    plan_side(probe, probe->started_ms +
-                         probe_timing_alone_ms(&probe->timing, interval_in_probe_group_ms(probe)));
+    plan_side(probe, probe->started_ms + probe_timing_alone_ms(&probe->state.timing,
+                                                               interval_in_probe_group_ms(probe)));
 }
 
 /* A failure doesn't end the waiting attempt: the server may take only one connection at a time. */
@@ -453,8 +371,9 @@ static void on_side_done(struct probe_subject *subject, const struct probe_resul
     stop_side(probe);
     plan_side(probe, started_ms + interval_in_probe_group_ms(probe));
     if (result->decision == PROBE_FAILED) {
-        add_to_history(probe, result, started_ms);
-        probe_timing_count_side(&probe->timing,
+        probe_state_add_to_history(&probe->state, probe->subject.key.settings, result, started_ms,
+                                   uv_now(probe->prober->loop));
+        probe_timing_count_side(&probe->state.timing,
                                 waited_ms - MIN(waited_ms, probe_attempt_own_ms(&probe->subject)),
                                 probe->subject.key.settings);
     }
@@ -534,8 +453,8 @@ static void on_not_quick(struct alarm *alarm)
 /* A control takes time, so it is skipped while a failure would only be counted. */
 static bool needs_explanation(const struct probe *probe)
 {
-    return probe->count.status != CHECK_ONLINE || is_learning(probe) || is_slow(probe) ||
-           probe->count.n_against + 1 >= probe->subject.key.settings->n_failures;
+    return probe->state.count.status != CHECK_ONLINE || is_learning(probe) || is_slow(probe) ||
+           probe->state.count.n_against + 1 >= probe->subject.key.settings->n_failures;
 }
 
 /* Returns its share of a burst. */
@@ -546,7 +465,7 @@ static unsigned start(struct probe *probe)
     probe_queues_charge(queues_of(probe), tenant_of(probe),
                         is_source_datagram || first_queue(probe) == QUEUE_TLS,
                         uv_now(probe->prober->loop));
-    probe_timing_begin(&probe->timing);
+    probe_timing_begin(&probe->state.timing);
     if (!probe_attempt_start(&probe->subject, needs_explanation(probe))) {
         const struct probe_result result = probe_result_of_errno(ENOMEM);
 
@@ -594,7 +513,7 @@ static struct probe *probe_new(struct prober *prober, const struct probe_key *ke
         .subject = {.key = *key, .done = on_done},
         .prober = prober,
         .serial = ++prober->last_serial,
-        .count = {.status = status},
+        .state.count.status = status,
     };
     if (!probe_subject_init(&probe->subject, &prober->tools)) {
         xalloc_die();
@@ -637,7 +556,8 @@ static void hurry(struct probe *probe)
 {
     uint64_t now_ms = uv_now(probe->prober->loop);
 
-    if (probe->count.status == CHECK_ONLINE && now_ms >= probe->next_hurry_ms && is_idle(probe)) {
+    if (probe->state.count.status == CHECK_ONLINE && now_ms >= probe->next_hurry_ms &&
+        is_idle(probe)) {
         probe->next_hurry_ms = now_ms + own_interval_ms(probe);
         wake_after(probe, 0, on_turn);
     }
@@ -653,7 +573,7 @@ void prober_hurry(struct prober *prober)
 
 void prober_hurry_one(struct probe_subscriber *subscriber)
 {
-    if (subscriber->probe->count.n_against == 0) {
+    if (subscriber->probe->state.count.n_against == 0) {
         hurry(subscriber->probe);
     }
 }
@@ -665,7 +585,7 @@ uint32_t prober_get_connect_ms(const struct probe_subscriber *subscriber)
 
 struct probe_history prober_get_history(const struct probe_subscriber *subscriber)
 {
-    return subscriber->probe->history;
+    return subscriber->probe->state.history;
 }
 
 bool prober_is_answering(const struct probe_subscriber *subscriber)
@@ -674,8 +594,8 @@ bool prober_is_answering(const struct probe_subscriber *subscriber)
     const uint64_t waited_ms =
         probe->subject.attempt == NULL ? 0 : uv_now(probe->prober->loop) - probe->started_ms;
 
-    return probe->outcome == PROBE_ANSWERED &&
-           !probe_timing_is_overdue(&probe->timing, waited_ms, probe->subject.key.settings);
+    return probe->state.outcome == PROBE_ANSWERED &&
+           !probe_timing_is_overdue(&probe->state.timing, waited_ms, probe->subject.key.settings);
 }
 
 void prober_give_up(struct probe_subscriber *subscriber)
@@ -704,9 +624,9 @@ static void introduce(struct probe_subscriber *subscriber, enum check_status kno
     /* An edit of the record must not bring back a target that was given up. */
     subscriber->has_given_up =
         known == CHECK_OFFLINE && get_lateness(probe) == PROBE_TIMING_UNRESPONSIVE;
-    subscriber->awaits_result = probe->is_awaited;
+    subscriber->awaits_result = probe->state.is_awaited;
     subscriber->known = known;
-    if (probe->outcome != PROBE_UNKNOWN || is_slow(probe)) {
+    if (probe->state.outcome != PROBE_UNKNOWN || is_slow(probe)) {
         tell_subscribers_soon(probe);
     }
 }
@@ -732,8 +652,8 @@ void prober_repeat(struct probe_subscriber *subscriber)
 void prober_renew(struct probe_subscriber *subscriber)
 {
     subscriber->awaits_result = true;
-    if (!subscriber->probe->is_awaited) {
-        subscriber->probe->is_awaited = true;
+    if (!subscriber->probe->state.is_awaited) {
+        subscriber->probe->state.is_awaited = true;
         prober_repeat(subscriber);
     }
 }
@@ -773,7 +693,7 @@ static void probe_free(struct probe *probe)
     }
     if (probe->subject.key.is_direct) {
         probe_group_table_leave(&probe->prober->probe_groups, probe->in_probe_group,
-                                probe->count.status);
+                                probe->state.count.status);
     } else if (has_source(probe)) {
         probe_queues_remove_source(queues_of(probe), tenant_of(probe), &probe->subject.key.listen);
     }
@@ -782,7 +702,7 @@ static void probe_free(struct probe *probe)
     queue_remove(&probe->queue_link);
     hash_table_remove(&probe->prober->probes, &probe->entry);
     alarm_cancel(&probe->alarm);
-    free(probe->reason);
+    probe_state_close(&probe->state);
     free(probe);
 }
 

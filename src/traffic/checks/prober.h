@@ -6,8 +6,7 @@
 #ifndef LBSTATE_TRAFFIC_PROBER_H
 #define LBSTATE_TRAFFIC_PROBER_H
 
-#include "base/queue.h"
-#include "traffic/checks/probe_rules.h"
+#include "traffic/checks/probe_state.h"
 #include "traffic/net/usage_counts.h"
 
 #include <uv.h>
@@ -17,48 +16,6 @@
 #define PROBER_SOURCES_MAX 256
 
 struct prober;
-struct probe;
-
-/* Embedded in its owner. */
-struct probe_subscriber {
-    void *data;
-    /* A listen address that this node answers for. NULL: probes have the node's own address. */
-    const struct ip *source;
-    /* Instead of a source: the listen address of direct return, which any node can probe. */
-    const struct ip *destination;
-
-    /* The status has changed. REASON is "" for CHECK_ONLINE, and is valid during the call. The
-     * function must not add or remove a subscriber. */
-    void (*on_status)(struct probe_subscriber *subscriber, enum check_status status,
-                      const char *reason);
-    /* OUTCOME or the reason has changed. It is called after ON_STATUS, in the same way, and may be NULL. */
-    void (*on_outcome)(struct probe_subscriber *subscriber, const char *reason);
-
-    bool rechecks_status; /* It is probed at once, and the first result decides. */
-    bool expects_answer;  /* A UDP target fails unless it or its host answers. */
-
-    enum probe_outcome outcome; /* Read-only: that of the last probe. */
-    /* Read-only: the target misses the default timeout, but isn't offline (probe_timing.h). Its status may
-     * still be unknown. ON_OUTCOME follows each change. */
-    bool is_slow;
-    bool is_unresponsive; /* The same for that state. ON_OUTCOME follows each failed side probe. */
-    bool has_given_up;    /* Read-only: see prober_give_up(). */
-    bool awaits_result;   /* Read-only: OUTCOME is older than the last prober_renew(). */
-    enum probe_cause cause; /* Read-only: that of the callbacks' REASON. */
-
-    /* Private. */
-    enum check_status known;
-    struct probe *probe;
-    struct queue link;
-};
-
-/* What the probes of a target have found since this node began them. */
-struct probe_history {
-    uint64_t started_ms;    /* The loop's time for the last probe that has a result. 0: none has. */
-    uint64_t passing_ms;    /* The same for the end of the first pass since the last failure. */
-    uint32_t n_failures;    /* Another role is none. */
-    enum probe_cause cause; /* Of the last probe. */
-};
 
 struct prober *prober_open(uv_loop_t *loop);
 
