@@ -55,7 +55,7 @@ struct check_settings {
     bool has_default_interval;
     bool has_default_timeout;
     uint16_t prompt_ms; /* A provisional timeout before TIMEOUT_MS; 0: there is none. */
-    bool is_steady;     /* No load stretches the default interval. */
+    bool is_floating;   /* It checks the service of a floating address. */
     uint8_t unused;
     uint64_t tenant; /* In whose share its probes run (traffic/net/usage_counts.h); 0: in none. */
     /* Borrowed, and as the keys have them (check_value.h). NULL: the key isn't set. */

@@ -94,6 +94,16 @@ def test_published_port_with_a_proxy_follows_its_container(site):
         await_all([n1], [])
 
 
+def test_floating_address_ignores_a_port_published_at_the_own_address(site):
+    """Its clients reach the node's own server, so the dead container doesn't concern them."""
+    n1, n2, _ = site.nodes
+    address = site.free_address()
+    with published(n1, n2), Server(n1, 30080):
+        site.write("POST", "networks/lan/addresses", {
+            "listen_address": address, "config": CHECKED | {"healthcheck.port": "30080"}})
+        await_outcomes(site.client, address, 30080, {"n1"})
+
+
 def test_udp_probe_forgets_that_it_was_translated(site):
     """The early table translates probes, as the runtime's does before lbtrafficd has its rules."""
     n1, b1 = site.node, site.backends[0]

@@ -60,7 +60,7 @@ static void the_load_stretches_the_interval(void **state)
     struct check_settings steady = tcp;
 
     (void)state;
-    steady.is_steady = true;
+    steady.is_floating = true;
     assert_int_equal(probe_timing_interval_ms(&steady, 30000), 2000);
     assert_int_equal(probe_timing_load(&hourly), 0);
     assert_int_equal(probe_timing_interval_ms(&tcp, 0), 2000);

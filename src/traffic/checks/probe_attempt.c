@@ -121,13 +121,14 @@ static bool is_published(struct probe_subject *subject)
     return false;
 }
 
+/* The clients of a floating address don't go to the node's own address, which its probes have. */
 static bool needs_detour(const struct probe_attempt *attempt)
 {
     struct probe_subject *subject = attempt->subject;
 
     return attempt->result.decision == PROBE_PASSED && !attempt->takes_detour &&
-           !subject->key.is_direct && !exchange_needs_response(subject->key.settings) &&
-           is_published(subject);
+           !subject->key.is_direct && !subject->key.settings->is_floating &&
+           !exchange_needs_response(subject->key.settings) && is_published(subject);
 }
 
 /* A refusal shows that a host has the address. */

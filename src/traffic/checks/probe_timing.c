@@ -124,9 +124,10 @@ uint32_t probe_timing_gap_ms(const struct probe_timing *timing, const struct pro
                                                                       : interval_ms;
 }
 
+/* No other record's targets may delay the failover of a floating address. */
 static bool stretches(const struct check_settings *settings)
 {
-    return settings->has_default_interval && !settings->is_steady;
+    return settings->has_default_interval && !settings->is_floating;
 }
 
 unsigned probe_timing_load(const struct check_settings *settings)

@@ -69,6 +69,7 @@ int catalog_record_read_own_check(struct catalog_record *record,
         return ERROR_NONE;
     }
     settings = check_config_read(&config, NULL);
+    settings.is_floating = true;
     if (settings.port == 0) {
         return error_set(error, ERROR_INVALID, "Its health check has no valid healthcheck.port");
     }

@@ -122,8 +122,7 @@ void own_service_follow(struct own_service *service, struct prober *prober,
     settings = *record->own_check;
     check.protocol = resolve(&settings);
     check.first = check.last = settings.port;
-    settings.port = 0;         /* Reasons would begin with the port. */
-    settings.is_steady = true; /* No other record's targets may delay a failover. */
+    settings.port = 0; /* Reasons would begin with the port. */
     *next = (struct probe_subscriber){
         .data = service, .on_status = on_status, .on_outcome = on_outcome};
     prober_add(prober, next, &check, &settings);

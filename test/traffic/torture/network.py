@@ -297,8 +297,6 @@ class Network:
         self.records[record.number] = record
         self.families[record.number] = record.family
         self.update_servers()
-        for name in self.layout.published if record.is_floating and not old else ():
-            self.load_firewall(name)
         if self.needs_routes(record) != self.needs_routes(old):
             self.route_answers(record, "add" if self.needs_routes(record) else "delete")
         if not old:
@@ -397,10 +395,7 @@ class Network:
         published = []
         if name in self.layout.published:
             host = self.hosts[name]
-            # The service of a floating address runs on the node itself.
-            own = {record.target_port for record in self.records.values() if record.is_floating}
-            ports = ", ".join(f"{port} : {port + PUBLISHED_OFFSET}" for port in range(8001, 8100)
-                              if port not in own)
+            ports = ", ".join(f"{port} : {port + PUBLISHED_OFFSET}" for port in range(8001, 8100))
             published = [f"{ip} daddr {address} meta l4proto {protocol} "
                          f"dnat {ip} to {literal} : {protocol} dport map {{ {ports} }}"
                          for ip, address, literal in (("ip", host.ipv4, host.ipv4),
