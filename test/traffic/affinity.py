@@ -94,6 +94,8 @@ def test_least_connections_move_no_client(site):
     await_rules(site)
     first = visit(site, address)
     assert len(set(first.values())) > 1
+    info = site.node.lbctl("lb", "info", "lan", address)
+    assert f"Balancing: {KEY}=600, traffic.balance=least-connections\n" in info, info
     with contextlib.ExitStack() as stack:
         for _ in range(30):
             stack.enter_context(connect(site.client, address, 80))

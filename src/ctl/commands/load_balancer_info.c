@@ -10,7 +10,9 @@
 #include "ctl/commands/offerers.h"
 #include "ctl/commands/traffic_text.h"
 #include "ctl/io/xjson.h"
+#include "rules/balance.h"
 #include "rules/idle_timeout.h"
+#include "rules/port_key.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -144,11 +146,29 @@ static void append_idle_timeout(struct buffer *out, const json_t *config)
     }
 }
 
+/* These keys explain shares and counts that differ from the weights. */
+static void append_balancing(struct buffer *out, json_t *config)
+{
+    bool has_any = false;
+
+    for (void *at = json_object_iter(config); at != NULL; at = json_object_iter_next(config, at)) {
+        const char *key = json_object_iter_key(at);
+
+        if (strcmp(port_key_general(key), BALANCE_KEY) == 0 || strcmp(key, SLOW_START_KEY) == 0 ||
+            strcmp(key, AFFINITY_KEY) == 0 || strcmp(key, AFFINITY_TIMEOUT_KEY) == 0) {
+            buffer_printf(out, "%s%s=", has_any ? ", " : "Balancing: ", key);
+            traffic_text_member(out, config, key);
+            has_any = true;
+        }
+    }
+    buffer_append_string(out, has_any ? "\n" : "");
+}
+
 /* LB is the record of /2.0, or NULL. */
 static int print_holder(struct ctl *ctl, const json_t *info, const json_t *lb,
                         struct lbstate_error *error)
 {
-    const json_t *config = json_object_get(lb, "config");
+    json_t *config = json_object_get(lb, "config");
     const json_t *checks = json_object_get(info, "checks");
     struct buffer text = {0};
     int rv;
@@ -161,6 +181,7 @@ static int print_holder(struct ctl *ctl, const json_t *info, const json_t *lb,
         buffer_append_char(&text, '\n');
     }
     append_idle_timeout(&text, config);
+    append_balancing(&text, config);
     for (size_t i = 0; i < json_array_size(checks); i++) {
         append_check(&text, json_array_get(checks, i));
     }
@@ -197,7 +218,8 @@ static int print_health(struct ctl *ctl, const json_t *info, const json_t *lb,
                    "later changes of the record, its holder and its health are unknown.\n");
         if (json_object_get(info, "stand_in") != NULL &&
             !json_is_string(json_object_get(info, "connections_unknown"))) {
-            buffer_append_string(&text, "Only the table is current: it comes from the stand-in.\n");
+            buffer_append_string(&text,
+                                 "Only the tables are current: they come from the stand-in.\n");
         }
     }
     return traffic_text_print(ctl, &text, error);
