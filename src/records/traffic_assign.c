@@ -1,6 +1,7 @@
 #include "records/traffic_assign.h"
 
 #include "records/frontend_stmt.h"
+#include "records/traffic_health.h"
 #include "records/traffic_records.h"
 #include "records/traffic_ties.h"
 #include "rules/network.h"
@@ -126,6 +127,14 @@ static int select_network(struct work *work, int64_t id, struct error *error)
     return work->is_damaged ? ERROR_NONE : rv;
 }
 
+static int expire_health(struct work *work, const struct db_value *row, struct error *error)
+{
+    return row[COLUMN_HAS_HEALTH].integer
+               ? store_health_expire(work->tx, &work->network, row[COLUMN_ADDRESS].bytes.data,
+                                     error)
+               : ERROR_NONE;
+}
+
 /* Writes WANTED, which has a member, unless ROW has it already. */
 static int write_holder(struct work *work, const struct db_value *row, struct assignment wanted,
                         struct error *error)
@@ -156,11 +165,17 @@ static int write_holder(struct work *work, const struct db_value *row, struct as
         rv = traffic_records_put_holder(work->tx, &work->network, has_holder ? &former : NULL,
                                         &holder, error);
     }
-    if (rv != ERROR_NONE || !wanted.is_stranded || !row[COLUMN_HAS_HEALTH].integer) {
-        return rv;
-    }
-    /* Nobody reports on the targets any longer. */
-    return traffic_records_delete_health(work->tx, &work->network, holder.listen_address, error);
+    return rv != ERROR_NONE || !wanted.is_stranded ? rv : expire_health(work, row, error);
+}
+
+static int delete_holder(struct work *work, const struct db_value *row, struct error *error)
+{
+    const int rv = expire_health(work, row, error);
+
+    return rv != ERROR_NONE || !row[COLUMN_HAS_HOLDER].integer
+               ? rv
+               : traffic_records_delete_holder(work->tx, &work->network,
+                                               row[COLUMN_ADDRESS].bytes.data, error);
 }
 
 /* Notes that the address IP of ITEM has left its holder for TAKER_ID, which may be 0. */
@@ -250,7 +265,7 @@ static int write_item(struct work *work, const struct item *item,
         return rv;
     }
     return wanted.member_id != 0 ? write_holder(work, row, wanted, error)
-                                 : delete_records(work, row, error);
+                                 : delete_holder(work, row, error);
 }
 
 static int read_row(struct work *work, int64_t network_id, const char *address,

@@ -62,6 +62,25 @@ static int replace(struct store_tx *tx, const struct network *network,
                : traffic_records_put_health(tx, network, &current, health, error);
 }
 
+int store_health_expire(struct store_tx *tx, const struct network *network, const char *address,
+                        struct error *error)
+{
+    struct traffic_health kept = {.network_id = network->id, .listen_address = address};
+    struct traffic_health current;
+    const int rv = store_health_get(tx, network->id, address, &current, error);
+
+    if (rv == ERROR_NONE) {
+        kept.record_revision = current.record_revision;
+        kept.targets = current.targets;
+        for (size_t i = 0; i < current.n_targets; i++) {
+            if (current.targets[i].n_choices > 0) {
+                kept.targets[kept.n_targets++] = current.targets[i];
+            }
+        }
+    }
+    return rv != ERROR_NONE && rv != ERROR_CORRUPT ? rv : replace(tx, network, &kept, error);
+}
+
 static int apply(struct store_tx *tx, int64_t member_id, const struct health_report *report,
                  struct error *error)
 {

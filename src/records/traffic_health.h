@@ -2,6 +2,7 @@
 #ifndef LBSTATE_RECORDS_TRAFFIC_HEALTH_H
 #define LBSTATE_RECORDS_TRAFFIC_HEALTH_H
 
+#include "entity/network.h"
 #include "rules/traffic_body.h"
 #include "store/store.h"
 
@@ -18,6 +19,11 @@ struct store_health_request {
  * A report without a difference changes nothing. */
 MUST_CHECK int store_health_report(struct store_request *request, struct store_tx *tx,
                                    struct error *error);
+
+/* For an address on which nobody reports any longer. Deletes its health, except for the targets that
+ * traffic.balance=single has chosen: the next holder may have no other copy of those choices. */
+MUST_CHECK int store_health_expire(struct store_tx *tx, const struct network *network,
+                                   const char *address, struct error *error);
 
 /* Read into the transaction's arena. If the canonical ADDRESS has no such record, the output is
  * zeroed. */

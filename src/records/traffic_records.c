@@ -85,6 +85,12 @@ int traffic_records_delete_health(struct store_tx *tx, const struct network *net
     return delete_record(tx, RECORD_HEALTH, network, address, error);
 }
 
+int traffic_records_delete_holder(struct store_tx *tx, const struct network *network,
+                                  const char *address, struct error *error)
+{
+    return delete_record(tx, RECORD_HOLDER, network, address, error);
+}
+
 int traffic_records_delete(struct store_tx *tx, const struct network *network, const char *address,
                            struct error *error)
 {

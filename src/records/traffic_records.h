@@ -15,9 +15,11 @@ MUST_CHECK int traffic_records_put_health(struct store_tx *tx, const struct netw
                                           const struct traffic_health *former,
                                           struct traffic_health *health, struct error *error);
 
-/* Delete the health of the canonical ADDRESS, or its health and its holder, if there are any.
+/* Delete the health of the canonical ADDRESS, its holder, or both, if there are any.
  * NETWORK has no name if an administrator's SQL has deleted it. */
 MUST_CHECK int traffic_records_delete_health(struct store_tx *tx, const struct network *network,
+                                             const char *address, struct error *error);
+MUST_CHECK int traffic_records_delete_holder(struct store_tx *tx, const struct network *network,
                                              const char *address, struct error *error);
 MUST_CHECK int traffic_records_delete(struct store_tx *tx, const struct network *network,
                                       const char *address, struct error *error);
