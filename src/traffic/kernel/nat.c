@@ -423,11 +423,26 @@ static bool is_superseded(const struct service_port *port, const struct flow *fl
     return chosen != NULL ? !nat_flow_goes_to(flow, chosen) : port->is_switching;
 }
 
+/* An edit has removed the listen port of FLOW. Any port that switches may be its replacement. */
+static bool is_superseded_without_port(const struct service *service, const struct flow *flow)
+{
+    for (size_t i = 0; service->switch_number != 0 && i < service->n_ports; i++) {
+        const struct service_port *port = &service->ports[i];
+        const struct target *chosen = port->is_switching ? service_port_find_chosen(port) : NULL;
+
+        if (chosen != NULL && port->protocol == flow->protocol &&
+            ip_compare(&chosen->address, &flow->target) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool nat_supersedes_flow(const struct service *service, const struct flow *flow)
 {
     const struct service_port *port = nat_find_port(service, flow);
 
-    return port != NULL && is_superseded(port, flow);
+    return port != NULL ? is_superseded(port, flow) : is_superseded_without_port(service, flow);
 }
 
 /* Several backends may have the same target. The one that allows most decides. */
@@ -540,6 +555,9 @@ bool nat_keeps_flow(const struct service *service, const struct flow *flow, bool
     port = service == NULL ? NULL : nat_find_port(service, flow);
     if (port != NULL) {
         return !is_superseded(port, flow) && port_keeps_flow(service, port, flow, busy_backends);
+    }
+    if (service != NULL && is_superseded_without_port(service, flow)) {
+        return false;
     }
     return is_established(flow) ||
            (service != NULL && service->has_default && flow->target_port == flow->port &&

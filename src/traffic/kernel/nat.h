@@ -107,7 +107,8 @@ bool nat_loses_target(const struct service *before, const struct service *after)
 /* True: SERVICE translates other protocols than TCP. */
 bool nat_has_datagrams(const struct service *service);
 
-/* FLOW is translated. True: its port has BALANCE_SINGLE, and has chosen another target. */
+/* FLOW is translated. True: its port has BALANCE_SINGLE, and has chosen another target. Or its port
+ * is gone, and such a port is switching to another host. */
 bool nat_supersedes_flow(const struct service *service, const struct flow *flow);
 
 #endif
