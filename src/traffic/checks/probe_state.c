@@ -41,6 +41,7 @@ void probe_state_tell(const struct probe_state *state, const struct check_settin
     }
     subscriber->cause = reason.cause;
     subscriber->awaits_result &= state->is_awaited;
+    subscriber->is_blocked = state->n_voids == PROBE_VOIDS_MAX;
     if (subscriber->known != status && state->outcome != PROBE_UNKNOWN) {
         subscriber->known = status;
         subscriber->on_status(subscriber, status, reason.text);
@@ -48,6 +49,7 @@ void probe_state_tell(const struct probe_state *state, const struct check_settin
     if (subscriber->on_outcome != NULL &&
         (state->has_new_reason || (subscriber->is_unresponsive && !subscriber->has_given_up) ||
          subscriber->outcome != before.outcome || subscriber->is_slow != before.is_slow ||
+         subscriber->is_blocked != before.is_blocked ||
          subscriber->awaits_result != before.awaits_result)) {
         subscriber->on_outcome(subscriber, reason.text);
     }

@@ -6,6 +6,8 @@
 #include "base/queue.h"
 #include "traffic/checks/probe_timing.h"
 
+#define PROBE_VOIDS_MAX 3
+
 struct probe;
 
 /* Embedded in its owner. */
@@ -33,6 +35,7 @@ struct probe_subscriber {
     bool is_unresponsive; /* The same for that state. ON_OUTCOME follows each failed side probe. */
     bool has_given_up;    /* Read-only: see prober_give_up(). */
     bool awaits_result;   /* Read-only: OUTCOME is older than the last prober_renew(). */
+    bool is_blocked;      /* Read-only: this node can't send probes. prober_renew() clears it. */
     enum probe_cause cause; /* Read-only: that of the callbacks' REASON. */
 
     /* Private. */
@@ -63,6 +66,7 @@ struct probe_state {
     enum probe_cause cause : 8; /* Of REASON. */
     bool has_new_reason : 1;    /* The subscribers don't know it yet. */
     bool is_awaited : 1;        /* See prober_renew(). */
+    uint8_t n_voids;            /* Void results in a row, up to PROBE_VOIDS_MAX. */
 };
 
 void probe_state_close(struct probe_state *state);

@@ -175,6 +175,9 @@ static void count_void(struct probe *probe, const struct probe_result *result)
     char reason[PROBE_REASON_SIZE];
 
     wake_after(probe, VOID_RETRY_MS, on_turn);
+    if (probe->state.n_voids == PROBE_VOIDS_MAX || ++probe->state.n_voids == PROBE_VOIDS_MAX) {
+        tell_subscribers_soon(probe);
+    }
     if (uv_now(prober->loop) >= prober->next_warning_ms) {
         prober->next_warning_ms = uv_now(prober->loop) + WARNING_GAP_MS;
         probe_result_format(result, reason, sizeof reason);
@@ -283,6 +286,8 @@ static void count_result(struct probe *probe, const struct probe_result *result)
         probe, probe_timing_was_late(&probe->state.timing, settings)
                    ? uv_now(probe->prober->loop) + gap_ms
                    : probe_next_ms(probe->serial, gap_ms, probe->started_ms, &probe->state.count));
+    has_changed |= probe->state.n_voids == PROBE_VOIDS_MAX;
+    probe->state.n_voids = 0;
     if (has_changed || outcome != probe->state.outcome || probe->state.has_new_reason ||
         probe->state.is_awaited) {
         probe->state.is_awaited = false;
@@ -652,6 +657,7 @@ void prober_repeat(struct probe_subscriber *subscriber)
 void prober_renew(struct probe_subscriber *subscriber)
 {
     subscriber->awaits_result = true;
+    subscriber->is_blocked = false;
     if (!subscriber->probe->state.is_awaited) {
         subscriber->probe->state.is_awaited = true;
         prober_repeat(subscriber);

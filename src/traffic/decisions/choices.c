@@ -290,11 +290,16 @@ void choices_note_switched(struct vip *vip, uint32_t number)
     }
 }
 
-/* Nobody waits for the result of a target that has missed the default timeout. */
+/* Nobody waits for the result of a target that has missed the default timeout, or can't be probed. */
 static enum single_probe get_probe(const void *data, const struct target *target)
 {
-    const struct probe_subscriber *probe = health_get_subscriber(data, target->check);
+    const struct health *health = data;
+    const struct probe_subscriber *probe = health_get_subscriber(health, target->check);
 
+    if (probe->is_blocked) {
+        return service_target_has_failed(health->service, target) ? SINGLE_PROBE_FAILED
+                                                                  : SINGLE_PROBE_PASSED;
+    }
     if (probe->awaits_result || probe->outcome == PROBE_UNKNOWN) {
         return probe->is_slow ? SINGLE_PROBE_FAILED : SINGLE_PROBE_PENDING;
     }
