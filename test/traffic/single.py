@@ -166,6 +166,28 @@ def test_connections_end_before_the_next_target_gets_any(site, checks):
             edit.join()
 
 
+def test_switch_ends_connections_of_a_removed_listen_port(site, checks):
+    def edit(listen_port, *backends):
+        site.write("PATCH", f"networks/lan/load-balancers/{address}",
+                   site.targets(backends, listen_port))
+
+    def scenario():
+        edit("80", backend(b1))
+        await_target(site.client, address, b1, former=b2)
+        with connect(site.client, address, 80) as client:
+            edit("81", backend(b1), backend(b2))
+            await_target(site.client, address, b1, port=81)
+            assert exchange(client).backend == "b1"
+            edit("81", backend(b2))
+            await_target(site.client, address, b2, former=b1, port=81)
+            assert outcome(exchange, client) == "reset"
+
+    b1, b2, _ = site.backends
+    address = site.create([b1], config=SINGLE)
+    await_target(site.client, address, b1)
+    site.unless_moved(scenario)
+
+
 def test_key_is_set_and_unset_with_default_checks(site):
     def scenario():
         site.node.lbctl("lb", "set", "lan", address, "traffic.balance=random")
@@ -206,6 +228,16 @@ def test_successor_must_pass_a_new_probe(site, checks):
     checks.fail(b2)
     site.set_backends(address, backend(b1, state="drain"), backend(b2), backend(b3))
     await_target(site.client, address, b3, former=b1)
+
+
+def test_port_opens_although_the_firewall_refuses_its_probes(site):
+    with contextlib.ExitStack() as stack:
+        for node in site.nodes:
+            node.run("nft", "-f", "-", stdin="""table inet strict { chain output {
+                type filter hook output priority 0; udp dport 8080 drop; }; }""")
+            stack.callback(node.run, "nft", "delete table inet strict")
+        address = site.create(site.backends, config={**CHECKED, "traffic.balance": "single"})
+        await_target(site.client, address, site.backends[0])
 
 
 def test_affinity_keeps_no_client_with_the_former_target(site, checks):
@@ -280,6 +312,23 @@ def test_store_alone_keeps_the_choice(site, checks):
         for node in site.nodes:
             await_saved(node, address, site.backends[1])
             assert "Can't read the chosen targets" in node.traffic.log.read_text()
+
+
+@pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGUSR1], ids=["crash", "shutdown"])
+def test_store_keeps_the_choice_while_no_node_serves(site, checks, number):
+    address = serve_second(site, checks)
+    for node in site.nodes:
+        node.traffic.send(number)
+        node.traffic.reap(-number if number == signal.SIGKILL else 0)
+    wait_for("the address to be stranded, or to have no holder",
+             lambda: site.node.records("holder").get(address, {}).get("stranded", True))
+    assert [each["address"] for each in stored_targets(site, address)] == [
+        site.backends[1].ipv4] * 2
+    for node in site.nodes:
+        node.run("nft", "flush", "ruleset")
+        file_of(node).unlink()
+    boot(*site.nodes)
+    await_target(site.client, address, site.backends[1])
 
 
 def test_failed_save_is_repeated(site, checks):
