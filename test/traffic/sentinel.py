@@ -6,7 +6,7 @@ import pytest
 from fixture import await_text, running_site
 from lab import LIMIT_S, Failure, wait_for
 from needs import require
-from one_writer import fail_over_twice
+from one_writer import Writer, fail_over_twice
 from peers import connect
 from recipe_files import apply, recipe
 from servers import frozen, running
@@ -26,9 +26,10 @@ class Redis:
         self.processes = {}
         b1, b2, self.sentinel = site.backends
         for host, lines in ((b1, ""), (b2, f"replicaof {b1.ipv4} 6379"),
-                            (self.sentinel, f"sentinel monitor lab {b1.ipv4} 6379 1\n"
-                                            "sentinel down-after-milliseconds lab 6000\n"
-                                            "sentinel failover-timeout lab 15000")):
+                            (self.sentinel, f"sentinel monitor mymaster {b1.ipv4} 6379 1\n"
+                                            "sentinel down-after-milliseconds mymaster 6000\n"
+                                            "sentinel failover-timeout mymaster 15000")):
+            (site.lab.folder / f"{host}.rdb").unlink(missing_ok=True)
             (site.lab.folder / f"{host}.conf").write_text(
                 f'protected-mode no\nsave ""\ndir {site.lab.folder}\ndbfilename {host}.rdb\n'
                 f"repl-diskless-sync-delay 0\n{lines}\n")
@@ -46,7 +47,7 @@ class Redis:
 
     def await_replica(self, host, *words):
         await_text("Sentinel's replicas", lambda: self.sentinel.run(
-            "redis-cli", "-p", SENTINEL_PORT, "SENTINEL", "REPLICAS", "lab"),
+            "redis-cli", "-p", SENTINEL_PORT, "SENTINEL", "REPLICAS", "mymaster"),
             f"name\n{host.ipv4}:6379\n", *words)
 
     def list_problems(self):
@@ -100,3 +101,18 @@ def test_failover_under_writes(site):
     with contextlib.ExitStack() as stack:
         fail_over_twice(site, Redis(stack, site), apply(site, recipe("Redis: the master")),
                         ("online", "other role"), ("other role", "online"))
+
+
+def test_planned_failover_loses_no_write(site):
+    b1, b2, _ = site.backends
+    with contextlib.ExitStack() as stack:
+        redis = Redis(stack, site)
+        address = apply(site, recipe("Redis: the master"))
+        with contextlib.closing(Writer(site.client, redis, address)) as writer:
+            writer.await_writes(b1)
+            wait_for("the replication to begin", lambda: redis.read(b2))
+            site.shell(site.node, recipe("Redis: the master", 1))
+            writer.await_writes(b2)
+        names, numbers = zip(*writer.periods())
+        assert names == ("b1", "b2")
+        assert set().union(*numbers) <= redis.read(b2)
