@@ -123,6 +123,31 @@ static void test_loss_of_all_targets_keeps_the_choice(void **state)
     assert_int_equal(single.choice.generation, 1);
 }
 
+static void test_former_target_is_probed_after_a_loss_of_all(void **state)
+{
+    (void)state;
+    assert_int_equal(settle("ohh"), 1);
+    assert_int_equal(settle("ooo"), 1);
+    assert_int_equal(step("hoo"), SINGLE_PROBE);
+    assert_int_equal(settle("hsh"), 1);
+    assert_int_equal(settle("hrh"), 1);
+    assert_int_equal(settle("hhh"), 1);
+
+    assert_int_equal(settle("ooo"), 1);
+    assert_int_equal(settle("roo"), 1);
+    assert_int_equal(step("hoo"), SINGLE_SWITCH);
+}
+
+static void test_promotion_awaits_no_probe_of_the_former_target(void **state)
+{
+    (void)state;
+    checks[1].has_other_role = true;
+    assert_int_equal(settle("hoo"), 0);
+    assert_int_equal(settle("ooo"), 0);
+    checks[1].has_other_role = false;
+    assert_int_equal(step("rho"), SINGLE_SWITCH);
+}
+
 static void test_only_the_holders_own_probe_ends_a_choice(void **state)
 {
     (void)state;
@@ -271,6 +296,8 @@ int main(void)
         cmocka_unit_test_setup(test_order_of_the_record_with_backups_last, set_up),
         cmocka_unit_test_setup(test_switch_probes_and_closes_first, set_up),
         cmocka_unit_test_setup(test_loss_of_all_targets_keeps_the_choice, set_up),
+        cmocka_unit_test_setup(test_former_target_is_probed_after_a_loss_of_all, set_up),
+        cmocka_unit_test_setup(test_promotion_awaits_no_probe_of_the_former_target, set_up),
         cmocka_unit_test_setup(test_only_the_holders_own_probe_ends_a_choice, set_up),
         cmocka_unit_test_setup(test_preferred_hosts, set_up),
         cmocka_unit_test_setup(test_newer_choice_wins, set_up),

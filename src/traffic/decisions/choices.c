@@ -343,7 +343,8 @@ static const struct ip *find_preferred(const struct vip_choices *own,
     for (const struct chosen_port *other = own->ports; other < own->ports + own->n_ports; other++) {
         const struct choice *choice = &other->single.choice;
 
-        if (other->single.state != SINGLE_SEARCHING && choice->generation != 0 &&
+        if (other->single.state != SINGLE_SEARCHING && other->single.state != SINGLE_WAITING &&
+            choice->generation != 0 &&
             ip_compare(&choice->target, &port->single.choice.target) != 0 &&
             have_same_hosts(&ports[other->index], &ports[port->index])) {
             return &choice->target;

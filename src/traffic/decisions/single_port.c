@@ -71,9 +71,29 @@ static const struct target *find_successor(const struct single_facts *facts,
                                                                                         : NULL;
 }
 
+/* True: no active target passes its probe, has another role, or is a candidate whose probe is pending. */
+static bool have_all_failed(const struct single_facts *facts)
+{
+    for (size_t i = 0; i < facts->port->n_targets; i++) {
+        const struct target *target = &facts->port->targets[i];
+        const enum single_probe probe = facts->get_probe(facts->data, target);
+
+        if (target->state == TARGET_ACTIVE &&
+            (probe == SINGLE_PROBE_PASSED ||
+             service_target_has_other_role(facts->service, target) ||
+             (probe == SINGLE_PROBE_PENDING &&
+              !service_target_is_offline(facts->service, target)))) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static enum single_state judge(enum single_state state, const struct target *chosen,
                                const struct single_facts *facts)
 {
+    bool has_failed;
+
     if (!facts->may_choose) {
         return SINGLE_FOLLOWING;
     }
@@ -83,9 +103,14 @@ static enum single_state judge(enum single_state state, const struct target *cho
     if (service_target_is_usable(facts->service, chosen)) {
         return SINGLE_SERVING;
     }
-    return state == SINGLE_SEARCHING || facts->get_probe(facts->data, chosen) == SINGLE_PROBE_FAILED
-               ? SINGLE_SEARCHING
-               : SINGLE_VERIFYING;
+    has_failed = facts->get_probe(facts->data, chosen) == SINGLE_PROBE_FAILED;
+    if ((has_failed || state == SINGLE_WAITING) && have_all_failed(facts)) {
+        return SINGLE_WAITING;
+    }
+    if (state == SINGLE_WAITING) {
+        return SINGLE_VERIFYING;
+    }
+    return state == SINGLE_SEARCHING || has_failed ? SINGLE_SEARCHING : SINGLE_VERIFYING;
 }
 
 /* True: an edit has changed the ports, but PORT still leads to the host of CHOICE. */
@@ -110,7 +135,8 @@ enum single_action single_port_advance(struct single_port *single, const struct 
         return SINGLE_NOTHING;
     }
     single->state = judge(before, chosen, facts);
-    if (single->state == SINGLE_FOLLOWING || single->state == SINGLE_SERVING) {
+    if (single->state == SINGLE_FOLLOWING || single->state == SINGLE_SERVING ||
+        single->state == SINGLE_WAITING) {
         return SINGLE_NOTHING;
     }
     if (single->state != before) {

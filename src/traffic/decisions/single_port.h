@@ -2,6 +2,8 @@
  * (doc/reference/single-target.md). Pure functions.
  *
  *     following <--> serving <--> verifying --> searching --> closing --> following
+ *                                     ^             |
+ *                                     +-- waiting <-+
  *
  * Every node runs this machine, but only the one that has the address chooses. The others learn its
  * choice. Each way to another target leads through `closing`. */
@@ -14,10 +16,11 @@
 enum single_state {
     SINGLE_FOLLOWING, /* Another node chooses. */
     SINGLE_SERVING,   /* The chosen target is usable. */
-    /* It is unusable only by the stored health, which may be older than the choice. */
+    /* It is unusable only by the stored health, or by probes from a time when no target answered. */
     SINGLE_VERIFYING,
     SINGLE_SEARCHING, /* There is none, or it has failed or is drained. It may still return. */
-    SINGLE_CLOSING,   /* The port refuses clients until the flows of other targets have ended. */
+    SINGLE_WAITING, /* No target answers. The cause may be the network, so all may return at once. */
+    SINGLE_CLOSING, /* The port refuses clients until the flows of other targets have ended. */
 };
 
 /* Zeroed at first, except for the protocol and the listen port. */
