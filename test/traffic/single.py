@@ -236,8 +236,11 @@ def test_port_opens_although_the_firewall_refuses_its_probes(site):
             node.run("nft", "-f", "-", stdin="""table inet strict { chain output {
                 type filter hook output priority 0; udp dport 8080 drop; }; }""")
             stack.callback(node.run, "nft", "delete table inet strict")
-        address = site.create(site.backends, config={**CHECKED, "traffic.balance": "single"})
-        await_target(site.client, address, site.backends[0])
+        b1, b2, _ = site.backends
+        address = site.create([b1, b2], config={**CHECKED, "traffic.balance": "single"})
+        await_target(site.client, address, b1)
+        site.set_backends(address, backend(b1, state="drain"), backend(b2))
+        await_target(site.client, address, b2, former=b1)
 
 
 def test_affinity_keeps_no_client_with_the_former_target(site, checks):
