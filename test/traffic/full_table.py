@@ -149,8 +149,8 @@ def test_resets_and_drains_that_read_all_flows_end_in_time(site):
                 for client in kept.clients:
                     with pytest.raises(ConnectionResetError):
                         client.recv(1)
-        site.node.lbctl("host", "enable", b1.ipv4)
         for address in addresses:
+            site.node.lbctl("lb", "backend", "enable", "lan", address, "b1")
             site.await_backends(address, b1)
         with Connections(site.client, addresses, 80, N_DRAINED):
             site.node.lbctl("host", "drain", b1.ipv4)
