@@ -139,7 +139,7 @@ static int check_direct(const struct network_load_balancer *lb, const struct bal
     if (is_set(lb, AFFINITY_TIMEOUT_KEY)) {
         return refuse(AFFINITY_TIMEOUT_KEY,
                       "It needs " MODE_KEY "=nat. With direct return, all nodes must choose the "
-                                           "same backend for a client. Use " AFFINITY_KEY "=true",
+                      "same backend for a client. Use " AFFINITY_KEY "=true",
                       error);
     }
     if (adapting != NULL) {
