@@ -111,7 +111,7 @@ def test_planned_failover_loses_no_write(site):
         with contextlib.closing(Writer(site.client, redis, address)) as writer:
             writer.await_writes(b1)
             wait_for("the replication to begin", lambda: redis.read(b2))
-            site.shell(site.node, recipe("Redis: the master", 1))
+            site.shell(site.node, recipe("A planned failover with Sentinel"))
             writer.await_writes(b2)
         names, numbers = zip(*writer.periods())
         assert names == ("b1", "b2")
