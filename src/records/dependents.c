@@ -6,7 +6,7 @@
 #include "records/floating_targets.h"
 #include "records/lookup.h"
 #include "records/source_pool_table.h"
-#include "rules/balance_rules.h"
+#include "rules/balance_validate.h"
 #include "rules/config_key.h"
 #include "rules/external_subnet.h"
 #include "rules/mode.h"
@@ -472,7 +472,7 @@ static int check_balance(struct store_tx *tx, int64_t network_id, const struct n
     for (size_t i = 0; rv == ERROR_NONE && i < lbs.n_objects; i++) {
         struct error refusal = ERROR_INIT;
 
-        if (balance_check_network(&lbs.objects[i], changed, &refusal) != ERROR_NONE) {
+        if (balance_validate_network(&lbs.objects[i], changed, &refusal) != ERROR_NONE) {
             error_set(error, ERROR_INVALID, "Change the load balancer %s first. %s",
                       lbs.objects[i].frontend.listen_address, refusal.message);
             rv = error_in_field(error, "config." ANNOUNCE_KEY);

@@ -1,13 +1,13 @@
 #include "rules/additions.h"
 
-#include "rules/port_key.h"
+#include "rules/per_port_key.h"
 
 #include <string.h>
 
 /* NULL: the previous release knows PAIR, or no release does. */
 static const struct addition *find_pair(const struct string_pair *pair)
 {
-    const char *key = port_key_general(pair->key);
+    const char *key = per_port_key_general(pair->key);
 
     for (const struct addition *row = additions; row->name != NULL; row++) {
         if (row->is_used == NULL && strcmp(row->name, key) == 0 &&

@@ -1,6 +1,6 @@
 /* What release 0.4.0 doesn't know. test/upgrade/next_additions.c has a row of each sort, and takes the
  * place of this file in tests. */
-#include "rules/balance.h"
+#include "rules/balance_config.h"
 #include "rules/additions.h"
 
 #include "rules/client_ports.h"

@@ -1,6 +1,6 @@
 #include "rules/check.h"
 
-#include "rules/port_key.h"
+#include "rules/per_port_key.h"
 #include "rules/mode.h"
 #include "rules/port.h"
 #include "rules/text.h"
@@ -91,7 +91,7 @@ void check_config_init(struct check_config *config)
 static struct check_keys *get_port(struct check_config *config, const char *key)
 {
     const struct check_keys port = {.protocol = key[0] == 't' ? IPPROTO_TCP : IPPROTO_UDP,
-                                    .listen_port = port_key_listen_port(key),
+                                    .listen_port = per_port_key_listen_port(key),
                                     .first_key = key};
 
     for (struct check_keys *at = config->ports; at < config->ports + config->n_ports; at++) {
@@ -108,7 +108,7 @@ static struct check_keys *get_port(struct check_config *config, const char *key)
 
 void check_config_add(struct check_config *config, const char *key, const char *value)
 {
-    const char *general = port_key_general(key);
+    const char *general = per_port_key_general(key);
     size_t i = find_key(general);
     struct check_keys *keys;
 
@@ -263,7 +263,7 @@ int check_key_refuse_port(const char *key, struct error *error)
     error_set(error, ERROR_INVALID,
               "The load balancer has no listen port %.3s/%u. Add a port before its keys, and "
               "unset them before you remove it",
-              key, port_key_listen_port(key));
+              key, per_port_key_listen_port(key));
     return check_key_blame(key, error);
 }
 

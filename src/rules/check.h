@@ -1,6 +1,6 @@
 /* check.h - a health check, and the config keys that describe it.
  *
- * Each key has a general form and a port form (port_key.h).
+ * Each key has a general form and a port form (per_port_key.h).
  *
  *     struct check_config config;
  *     check_config_init(&config);

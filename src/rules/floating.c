@@ -1,7 +1,7 @@
 #include "rules/floating.h"
 
 #include "entity/network_frontend.mapper.h"
-#include "rules/port_key.h"
+#include "rules/per_port_key.h"
 #include "rules/check.h"
 #include "rules/config_rule.h"
 #include "rules/frontend.h"
@@ -22,7 +22,7 @@ static int check_key(const struct string_pair *pair, struct error *error)
 
     if (rule != NULL) {
         rv = config_rule_check(rule, pair->value, error);
-    } else if (port_key_general(pair->key) != pair->key) {
+    } else if (per_port_key_general(pair->key) != pair->key) {
         rv = error_set(error, ERROR_INVALID,
                        "A floating address has no ports. Its one check has the keys healthcheck.*");
     }

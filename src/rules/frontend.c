@@ -1,6 +1,6 @@
 #include "rules/frontend.h"
 
-#include "rules/port_key.h"
+#include "rules/per_port_key.h"
 #include "rules/allow.h"
 #include "rules/cause.h"
 #include "rules/check.h"
@@ -83,10 +83,10 @@ int frontend_check_config(const struct string_map *config, enum key_owner owner,
         if (config_is_user_key(pair->key)) {
             continue;
         }
-        rule = keys_find(owner, port_key_general(pair->key));
+        rule = keys_find(owner, per_port_key_general(pair->key));
         if (rule == NULL) {
             error_set(error, ERROR_INVALID, "Invalid option %s", TEXT_QUOTED(pair->key));
-            config_suggest_key(owner, port_key_general(pair->key), error);
+            config_suggest_key(owner, per_port_key_general(pair->key), error);
             return error_in_field(error, "config.%s", pair->key);
         }
         rv = config_rule_check(rule, pair->value, error);

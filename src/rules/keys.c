@@ -1,6 +1,6 @@
 #include "rules/keys.h"
 
-#include "rules/port_key.h"
+#include "rules/per_port_key.h"
 #include "rules/check.h"
 #include "rules/client_ports.h"
 #include "rules/tenant.h"
@@ -98,7 +98,7 @@ bool key_has_name_part(const struct config_rule *rule)
 
 bool key_has_port_form(const struct config_rule *rule)
 {
-    return (rule->owners & OF_LOAD_BALANCER) != 0 && port_key_is_allowed(rule->key);
+    return (rule->owners & OF_LOAD_BALANCER) != 0 && per_port_key_is_allowed(rule->key);
 }
 
 const char *key_owner_name(enum key_owner owner)

@@ -1,5 +1,5 @@
 /* The keys of load balancers, forwards and floating addresses. */
-#include "rules/balance.h"
+#include "rules/balance_config.h"
 #include "rules/allow.h"
 #include "rules/check_value.h"
 #include "rules/client_ports.h"

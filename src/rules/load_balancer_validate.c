@@ -1,8 +1,8 @@
 #include "rules/load_balancer.h"
 
 #include "entity/network_frontend.mapper.h"
-#include "rules/port_key.h"
-#include "rules/balance_rules.h"
+#include "rules/per_port_key.h"
+#include "rules/balance_validate.h"
 #include "rules/cause.h"
 #include "rules/check.h"
 #include "rules/frontend.h"
@@ -36,7 +36,7 @@ struct known_backends {
 
 const struct config_rule *load_balancer_rule(const char *key)
 {
-    return keys_find(OF_LOAD_BALANCER, port_key_general(key));
+    return keys_find(OF_LOAD_BALANCER, per_port_key_general(key));
 }
 
 bool load_balancer_may_unset(const char *key)
@@ -44,7 +44,7 @@ bool load_balancer_may_unset(const char *key)
     const struct config_rule *rule = load_balancer_rule(key);
 
     return config_is_user_key(key) ||
-           (rule != NULL && (!rule->required || port_key_general(key) != key));
+           (rule != NULL && (!rule->required || per_port_key_general(key) != key));
 }
 
 /* Returns the index of NAME, or the index to insert it at. */
@@ -301,7 +301,7 @@ int load_balancer_validate(const struct network_load_balancer *current,
         rv = mode_check(lb, error);
     }
     if (rv == ERROR_NONE) {
-        rv = balance_check(lb, &checks, network, error);
+        rv = balance_validate(lb, &checks, network, error);
     }
     return rv != ERROR_NONE ? rv
                             : record_check_size(&network_load_balancer_json, current, lb, error);

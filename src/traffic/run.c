@@ -7,7 +7,7 @@
 #include "traffic/answered_file.h"
 #include "traffic/boot_check.h"
 #include "traffic/capacity_watch.h"
-#include "traffic/choices_file.h"
+#include "traffic/single_target_file.h"
 #include "traffic/filter_check.h"
 #include "traffic/flow_copies.h"
 #include "traffic/gateway_check.h"
@@ -45,7 +45,7 @@ struct run {
     struct sync_peers peers;
     struct answered_ports answered_ports;
     struct answered_file answered_file;
-    struct choices_file choices_file;
+    struct single_target_file single_target_file;
     struct tries *tries;
     struct client_evidence client_evidence;
     struct self_test *self_test;
@@ -78,7 +78,7 @@ static void on_prepare(uv_prepare_t *prepare)
     run->result = session_advance(&run->session, run->error);
     if (run->result == ERROR_NONE) {
         share_watch_advance(&run->share_watch);
-        choices_file_advance(&run->choices_file);
+        single_target_file_advance(&run->single_target_file);
         notifier_advance(&run->notifier, run->vips.states.counts[VIP_UNVERIFIED] > 0,
                          clock_monotonic_us());
     }
@@ -219,7 +219,7 @@ static void serve(struct run *run)
     reply_check_start(&run->reply_check, &run->loop, &run->vips, &run->answered_ports);
     transfer_check_start(&run->transfer_check, &run->loop, &run->vips, &run->answered_ports);
     answered_file_start(&run->answered_file, &run->loop, &run->answered_ports, &run->vips.catalog);
-    choices_file_start(&run->choices_file, &run->loop, &run->vips.choices);
+    single_target_file_start(&run->single_target_file, &run->loop, &run->vips.single_targets);
     boot_check_start(&run->boot_check, &run->loop, &run->vips.findings);
     tenant_watch_start(&run->tenant_watch, &run->loop, &run->vips);
     flow_copies_start(&run->flow_copies, &run->loop, &run->vips);
@@ -246,7 +246,7 @@ static void finish(struct run *run)
     reply_check_stop(&run->reply_check);
     transfer_check_stop(&run->transfer_check);
     answered_file_stop(&run->answered_file);
-    choices_file_stop(&run->choices_file);
+    single_target_file_stop(&run->single_target_file);
     boot_check_stop(&run->boot_check);
     tenant_watch_stop(&run->tenant_watch);
     flow_copies_stop(&run->flow_copies);

@@ -1,7 +1,7 @@
-/* What the previous release makes of the keys of balance.h. test/integration/balance_keys.py has
+/* What the previous release makes of the keys of balance_config.h. test/integration/balance_keys.py has
  * their validation. */
 #include "rules/additions.h"
-#include "rules/balance.h"
+#include "rules/balance_config.h"
 #include "test/lib/cmocka_all.h"
 
 static void an_old_lbtrafficd_holds_only_what_it_serves_rightly(void **state)

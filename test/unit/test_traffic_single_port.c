@@ -1,6 +1,6 @@
 /* The choice of a single target, its frame, and the flows that it ends. */
 #include "test/lib/cmocka_all.h"
-#include "traffic/decisions/choices.h"
+#include "traffic/decisions/single_target_sync.h"
 #include "traffic/decisions/single_port.h"
 #include "traffic/kernel/nat.h"
 #include "traffic/net/diversion.h"
@@ -77,7 +77,7 @@ static int settle(const char *letters)
 
 static enum single_action learn(size_t index, uint32_t generation, bool is_established)
 {
-    const struct choice other = {
+    const struct single_target other = {
         .target = targets[index].address, .target_port = 80, .generation = generation};
 
     return single_port_learn(&single, &other, is_established);
@@ -257,20 +257,20 @@ static void test_refusals(void **state)
     }
     service.ports = ports;
     service.n_ports = BALANCE_SINGLE_PORTS_MAX;
-    assert_null(choices_find_refusal(&service));
+    assert_null(single_target_sync_find_refusal(&service));
     service.n_ports++;
-    assert_non_null(strstr(choices_find_refusal(&service), "too many ports"));
+    assert_non_null(strstr(single_target_sync_find_refusal(&service), "too many ports"));
     service.n_checks = 0;
-    assert_non_null(strstr(choices_find_refusal(&service), "health check"));
+    assert_non_null(strstr(single_target_sync_find_refusal(&service), "health check"));
     service.is_bgp = true;
-    assert_non_null(strstr(choices_find_refusal(&service), "BGP"));
+    assert_non_null(strstr(single_target_sync_find_refusal(&service), "BGP"));
     service.ports = NULL;
 }
 
 static void test_frame(void **state)
 {
     const struct frame frame = {
-        .kind = FRAME_CHOICE,
+        .kind = FRAME_SINGLE_TARGET,
         .is_private = true,
         .sender = {{2}},
         .address = {6, {0x20, 1}},
@@ -282,7 +282,7 @@ static void test_frame(void **state)
     (void)state;
     assert_false(frame_parse(bytes, size - 1, &parsed));
     assert_true(frame_parse(bytes, size, &parsed));
-    assert_int_equal(parsed.kind, FRAME_CHOICE);
+    assert_int_equal(parsed.kind, FRAME_SINGLE_TARGET);
     assert_int_equal(ip_compare(&parsed.choice.target, &frame.choice.target), 0);
     assert_int_equal(parsed.choice.target_port, 3307);
     assert_int_equal(parsed.choice.listen_port, 3306);

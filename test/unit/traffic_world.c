@@ -480,8 +480,8 @@ void link_repeat(struct link *link, const struct ip *address)
     note("repeat", address, NULL);
 }
 
-void link_send_choice(struct link *link, const struct ip *address, int index,
-                      const struct choice *choice)
+void link_send_single_target(struct link *link, const struct ip *address, int index,
+                             const struct single_target *choice)
 {
     (void)link;
     (void)address;

@@ -10,9 +10,9 @@
 #include "ctl/commands/offerers.h"
 #include "ctl/commands/traffic_text.h"
 #include "ctl/io/xjson.h"
-#include "rules/balance.h"
+#include "rules/balance_config.h"
 #include "rules/idle_timeout.h"
-#include "rules/port_key.h"
+#include "rules/per_port_key.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -154,8 +154,9 @@ static void append_balancing(struct buffer *out, json_t *config)
     for (void *at = json_object_iter(config); at != NULL; at = json_object_iter_next(config, at)) {
         const char *key = json_object_iter_key(at);
 
-        if (strcmp(port_key_general(key), BALANCE_KEY) == 0 || strcmp(key, SLOW_START_KEY) == 0 ||
-            strcmp(key, AFFINITY_KEY) == 0 || strcmp(key, AFFINITY_TIMEOUT_KEY) == 0) {
+        if (strcmp(per_port_key_general(key), BALANCE_KEY) == 0 ||
+            strcmp(key, SLOW_START_KEY) == 0 || strcmp(key, AFFINITY_KEY) == 0 ||
+            strcmp(key, AFFINITY_TIMEOUT_KEY) == 0) {
             buffer_printf(out, "%s%s=", has_any ? ", " : "Balancing: ", key);
             traffic_text_member(out, config, key);
             has_any = true;

@@ -137,11 +137,11 @@ static void read_choices(struct stored_health *health, struct stored_target *sto
                        stored->check.address.family != 0;
          i++) {
         health->choices[health->n_choices++] =
-            (struct choice){.target = stored->check.address,
-                            .target_port = stored->check.first,
-                            .listen_port = (uint16_t)target->choices[i].listen_port,
-                            .protocol = stored->check.protocol,
-                            .generation = (uint32_t)target->choices[i].generation};
+            (struct single_target){.target = stored->check.address,
+                                   .target_port = stored->check.first,
+                                   .listen_port = (uint16_t)target->choices[i].listen_port,
+                                   .protocol = stored->check.protocol,
+                                   .generation = (uint32_t)target->choices[i].generation};
         stored->n_choices++;
     }
 }

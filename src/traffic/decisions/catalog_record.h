@@ -3,7 +3,7 @@
 #ifndef LBSTATE_TRAFFIC_CATALOG_RECORD_H
 #define LBSTATE_TRAFFIC_CATALOG_RECORD_H
 
-#include "traffic/net/choice.h"
+#include "traffic/net/single_target.h"
 #include "traffic/net/service.h"
 
 struct catalog_backend {
@@ -29,7 +29,7 @@ struct stored_health {
     size_t n_targets;
     const char **drained; /* Names of backends. */
     size_t n_drained;
-    struct choice *choices;
+    struct single_target *choices;
     size_t n_choices;
 };
 

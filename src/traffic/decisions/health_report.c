@@ -1,6 +1,6 @@
 #include "traffic/decisions/health_report.h"
 
-#include "traffic/decisions/choice_reports.h"
+#include "traffic/decisions/single_target_report.h"
 
 #include <assert.h>
 #include <netinet/in.h>
@@ -62,7 +62,7 @@ bool health_report_differs(const struct health *health, const struct catalog_rec
         const struct stored_target *stored = &record->health->targets[i];
         const struct service_check *check = service_find_check(service, &stored->check);
 
-        if (check == NULL || choice_reports_differ(service, check, record->health, stored) ||
+        if (check == NULL || single_target_report_differs(service, check, record->health, stored) ||
             target_differs(health, (size_t)(check - service->checks), stored)) {
             return true;
         }
@@ -96,7 +96,7 @@ static void write_target(const struct health *health, size_t index, struct json_
     if (cause != CAUSE_NONE) {
         json_write_member(w, "cause", probe_cause_name(cause));
     }
-    choice_reports_write(health->service, check, w);
+    single_target_report_write(health->service, check, w);
     json_write_object_end(w);
 }
 

@@ -7,7 +7,7 @@ static uint32_t next_generation(uint32_t generation)
     return generation == UINT32_MAX ? 1 : generation + 1;
 }
 
-static int compare_targets(const struct choice *a, const struct choice *b)
+static int compare_targets(const struct single_target *a, const struct single_target *b)
 {
     const int order = ip_compare(&a->target, &b->target);
 
@@ -15,7 +15,7 @@ static int compare_targets(const struct choice *a, const struct choice *b)
 }
 
 /* The two sides of a split link may use the same generation. */
-static bool is_newer(const struct choice *a, const struct choice *b)
+static bool is_newer(const struct single_target *a, const struct single_target *b)
 {
     if (a->generation == 0 || b->generation == 0) {
         return a->generation != 0;
@@ -114,7 +114,7 @@ static enum single_state judge(enum single_state state, const struct target *cho
 }
 
 /* True: an edit has changed the ports, but PORT still leads to the host of CHOICE. */
-static bool has_host(const struct service_port *port, const struct choice *choice)
+static bool has_host(const struct service_port *port, const struct single_target *choice)
 {
     for (size_t i = 0; i < port->n_targets; i++) {
         if (ip_compare(&port->targets[i].address, &choice->target) == 0) {
@@ -128,7 +128,7 @@ enum single_action single_port_advance(struct single_port *single, const struct 
 {
     const struct target *chosen = single_port_find_target(single, facts->service, facts->port);
     const enum single_state before = single->state;
-    struct choice *choice = &single->choice;
+    struct single_target *choice = &single->choice;
     const struct target *next;
 
     if (before == SINGLE_CLOSING) {
@@ -158,10 +158,10 @@ enum single_action single_port_advance(struct single_port *single, const struct 
     return SINGLE_SWITCH;
 }
 
-enum single_action single_port_learn(struct single_port *single, const struct choice *other,
+enum single_action single_port_learn(struct single_port *single, const struct single_target *other,
                                      bool is_established)
 {
-    struct choice *own = &single->choice;
+    struct single_target *own = &single->choice;
 
     assert(other->protocol == own->protocol && other->listen_port == own->listen_port);
     if (!is_newer(other, own)) {

@@ -10,7 +10,7 @@
 #ifndef LBSTATE_TRAFFIC_SINGLE_PORT_H
 #define LBSTATE_TRAFFIC_SINGLE_PORT_H
 
-#include "traffic/net/choice.h"
+#include "traffic/net/single_target.h"
 #include "traffic/net/service.h"
 
 enum single_state {
@@ -25,7 +25,7 @@ enum single_state {
 
 /* Zeroed at first, except for the protocol and the listen port. */
 struct single_port {
-    struct choice choice; /* With the generation 0, its target is only a preference. */
+    struct single_target choice; /* With the generation 0, its target is only a preference. */
     enum single_state state;
 };
 
@@ -58,7 +58,7 @@ enum single_action single_port_advance(struct single_port *single,
 
 /* Takes the choice that another node or the store has for the port. The newer one wins, unless this
  * node IS_ESTABLISHED as the holder and its target is usable. Its clients then stay. */
-enum single_action single_port_learn(struct single_port *single, const struct choice *other,
+enum single_action single_port_learn(struct single_port *single, const struct single_target *other,
                                      bool is_established);
 
 /* The flows of the last SINGLE_SWITCH have ended. */

@@ -106,7 +106,7 @@ void vip_remove(struct vip *vip)
     liveness_remove(&vip->vips->liveness, &vip->monitored);
     host_path_forget(vip);
     second_try_forget(vip);
-    choices_forget(vip);
+    single_target_sync_forget(vip);
     floats_forget(vip);
     source_pools_forget(vip);
     findings_forget(&vip->vips->findings, &vip->findings);
@@ -166,7 +166,7 @@ void vip_follow_link(struct vip *vip, bool is_unverified)
     if (vip_is_answered(vip)) {
         enter_answering(vip, is_unverified);
     }
-    if (vip->choices != NULL) {
+    if (vip->single_ports != NULL) {
         vips_mark(vip); /* An unverified node doesn't choose. */
     }
 }
@@ -267,7 +267,7 @@ static struct facts gather(const struct vips *vips, const struct vip *vip)
     ban = find_owner(vips, &vip->address, facts.record);
     ban = ban != NULL ? ban : find_trespass(vips, facts.record);
     if (ban == NULL && facts.record->service != NULL) {
-        ban = choices_find_refusal(facts.record->service);
+        ban = single_target_sync_find_refusal(facts.record->service);
     }
     facts.is_assigned =
         vips->member_id == 0 ? vip->is_adopted : facts.record->holder == vips->member_id;
@@ -331,7 +331,7 @@ static void remove_rules(struct vip *vip)
     }
     forget_shares(vip);
     second_try_forget(vip);
-    choices_forget(vip);
+    single_target_sync_forget(vip);
     findings_clear(&vip->vips->findings, &vip->findings, FINDING_CONNECTIONS);
     health_free(vip->health);
     vip->health = NULL;
@@ -451,7 +451,8 @@ static void update_rules(struct vip *vip, const struct facts *facts)
         target_places_note(vip->health->service, vips->link, vips->target_routes,
                            &vip->reach.service_routes, &vips->bridges, &vip->are_rules_stale);
     dsr_backends_update(vip);
-    choices_update(vip, facts->record, facts->has_interface ? facts->route->parent : NULL);
+    single_target_sync_update(vip, facts->record,
+                              facts->has_interface ? facts->route->parent : NULL);
     second_try_follow(vip);
     tenants_follow(vip, is_held);
     update_after_move(vip, facts, is_held);

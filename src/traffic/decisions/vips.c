@@ -207,7 +207,7 @@ static void on_switched(void *data, const struct ip *address, uint32_t number)
     struct vip *vip = vips_find(data, address);
 
     if (vip != NULL) {
-        choices_note_switched(vip, number);
+        single_target_sync_note_switched(vip, number);
     }
 }
 
@@ -294,8 +294,8 @@ static void on_usage(void *data, const struct frame *frame)
         }
         return;
     }
-    if (frame->kind == FRAME_CHOICE) {
-        choices_hear(vip, frame);
+    if (frame->kind == FRAME_SINGLE_TARGET) {
+        single_target_sync_hear(vip, frame);
         return;
     }
     if (frame->kind == FRAME_HANDOVER) {
@@ -502,7 +502,7 @@ int vips_settle(struct vips *vips, struct error *error)
         vips->n_logged = vips_count_answered(vips);
     }
     update_speaker(vips);
-    choices_settle(vips);
+    single_target_sync_settle(vips);
     liveness_settle(&vips->liveness, vips->link);
     return ERROR_NONE;
 }
@@ -602,7 +602,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
     queue_init(&vips->advertisements.outages);
     handovers_init(&vips->handovers);
     floats_init(&vips->floats);
-    choices_init(&vips->choices);
+    single_target_sync_init(&vips->single_targets);
     queue_init(&vips->refused);
     queue_init(&vips->reports);
     queue_init(&vips->marked);
@@ -669,7 +669,7 @@ void vips_close(struct vips *vips)
     liveness_close(&vips->liveness);
     routes_close(&vips->routes);
     tenants_close(&vips->tenants);
-    choices_close(&vips->choices);
+    single_target_sync_close(&vips->single_targets);
     catalog_close(&vips->catalog);
     target_routes_close(vips->target_routes);
     second_try_close(vips->second_try);

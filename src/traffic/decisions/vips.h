@@ -10,7 +10,7 @@
 
 #include "traffic/decisions/advertisement.h"
 #include "traffic/decisions/catalog.h"
-#include "traffic/decisions/choices.h"
+#include "traffic/decisions/single_target_sync.h"
 #include "traffic/decisions/conflict_check.h"
 #include "traffic/decisions/findings.h"
 #include "traffic/decisions/floats.h"
@@ -85,9 +85,9 @@ struct vip {
     struct host_path_vip *host_path;            /* Owned by host_path.c. */
     struct suspected_target *suspected_targets; /* Owned by second_try.c. */
     struct vip_source_pool *source_pool;        /* Owned by source_pools.c. */
-    struct vip_choices *choices; /* Owned by choices.c. NULL: it has no single port. */
-    uint32_t shortest_idle_s;    /* Owned by flow_copies.c. 0: it has had none. */
-    uint64_t n_diverted;         /* Clients that have waited for a diverted target. */
+    struct vip_single_ports *single_ports;      /* Owned by single_target_sync.c, or NULL. */
+    uint32_t shortest_idle_s;                   /* Owned by flow_copies.c. 0: it has had none. */
+    uint64_t n_diverted; /* Clients that have waited for a diverted target. */
 
     struct queue in_marked;
     struct queue in_commit;
@@ -119,7 +119,7 @@ struct vips {
     struct handovers handovers;
     struct floats floats;
     struct tenants tenants;
-    struct choices choices;
+    struct single_target_sync single_targets;
     struct advertisements advertisements;
     struct hash_table source_addresses; /* Of source_pools.c. */
     uint64_t member_id;                 /* 0: unknown. */

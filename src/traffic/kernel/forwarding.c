@@ -1,4 +1,4 @@
-/* One job at a time takes the committed states of stages.h to the kernel. */
+/* One job at a time takes the committed states of ruleset_queue.h to the kernel. */
 #include "traffic/kernel/forwarding.h"
 
 #include "base/log.h"
@@ -10,7 +10,7 @@
 #include "traffic/kernel/loader.h"
 #include "traffic/kernel/mute.h"
 #include "traffic/kernel/ruleset.h"
-#include "traffic/kernel/stages.h"
+#include "traffic/kernel/ruleset_queue.h"
 #include "traffic/kernel/sweep_need.h"
 #include "traffic/kernel/sweeper.h"
 
@@ -53,7 +53,7 @@ struct forwarding {
     uv_poll_t events;
     unsigned n_ticks;
 
-    struct stages stages;
+    struct ruleset_queue queue;
     uint64_t last_number;     /* Of the last commit. */
     uint64_t reported_number; /* Of the last job. */
 
@@ -97,7 +97,7 @@ static void start_job(struct forwarding *forwarding);
 
 static void destroy(struct forwarding *forwarding)
 {
-    stages_close(&forwarding->stages);
+    ruleset_queue_close(&forwarding->queue);
     barriers_close(&forwarding->barriers);
     loader_close(forwarding->loader);
     mute_close(&forwarding->mute);
@@ -133,7 +133,7 @@ static void on_tick(uv_timer_t *timer)
     forwarding->needs_rebuild |= timeouts_read_host(&forwarding->timeouts);
     if (++forwarding->n_ticks % ALIVE_TICKS == 0) {
         forwarding->needs_keep_alive = true;
-        stages_retry_refused(&forwarding->stages);
+        ruleset_queue_retry_refused(&forwarding->queue);
     }
     start_job(forwarding);
 }
@@ -192,7 +192,7 @@ static int adopt(struct forwarding *forwarding, struct elements *held, struct er
         if (elements_at(held, i)->set != SET_HELD) {
             continue;
         }
-        frontend = stages_get(&forwarding->stages, &elements_at(held, i)->address);
+        frontend = ruleset_queue_get(&forwarding->queue, &elements_at(held, i)->address);
         frontend->loaded.is_held = true;
         forwarding->trusts_adopted = true;
     }
@@ -275,7 +275,7 @@ int forwarding_open(const struct forwarding_options *options, struct forwarding 
     forwarding->needs_rebuild = true;
     forwarding->may_rebuild = true;
     (void)timeouts_read_host(&forwarding->timeouts);
-    stages_init(&forwarding->stages);
+    ruleset_queue_init(&forwarding->queue);
     if (loader_open(&forwarding->loader, error) != ERROR_NONE ||
         adopt(forwarding, &held, error) != ERROR_NONE ||
         open_handles(forwarding, error) != ERROR_NONE) {
@@ -334,14 +334,14 @@ static void note(struct forwarding *forwarding, struct frontend *frontend,
         forwarding->needs_rebuild = true;
         forwarding->may_rebuild = true;
     }
-    stages_assign(&frontend->noted, state);
-    stages_note(&forwarding->stages, frontend);
+    ruleset_queue_assign(&frontend->noted, state);
+    ruleset_queue_note(&forwarding->queue, frontend);
 }
 
 void forwarding_set(struct forwarding *forwarding, const struct service *service, int64_t tag)
 {
     struct shared_service *shared = shared_service_new(service, tag);
-    struct frontend *frontend = stages_get(&forwarding->stages, &service->address);
+    struct frontend *frontend = ruleset_queue_get(&forwarding->queue, &service->address);
 
     note(forwarding, frontend, (struct address_state){shared, frontend->noted.is_held});
     if ((service->has_own_target && !forwarding->has_own_targets) ||
@@ -366,32 +366,32 @@ void forwarding_set(struct forwarding *forwarding, const struct service *service
 
 void forwarding_set_weights(struct forwarding *forwarding, const struct service *service)
 {
-    stages_note_weights(&forwarding->stages, service);
+    ruleset_queue_note_weights(&forwarding->queue, service);
 }
 
 void forwarding_note_loss(struct forwarding *forwarding, const struct ip *address)
 {
-    struct frontend *frontend = stages_find(&forwarding->stages, address);
+    struct frontend *frontend = ruleset_queue_find(&forwarding->queue, address);
 
     if (frontend != NULL) {
         frontend->has_loss = true;
-        stages_note(&forwarding->stages, frontend);
+        ruleset_queue_note(&forwarding->queue, frontend);
     }
 }
 
 void forwarding_hold(struct forwarding *forwarding, const struct ip *address, bool is_held)
 {
-    struct frontend *frontend = stages_find(&forwarding->stages, address);
+    struct frontend *frontend = ruleset_queue_find(&forwarding->queue, address);
 
     if (frontend != NULL && frontend->noted.shared != NULL && frontend->noted.is_held != is_held) {
         frontend->noted.is_held = is_held;
-        stages_note(&forwarding->stages, frontend);
+        ruleset_queue_note(&forwarding->queue, frontend);
     }
 }
 
 void forwarding_remove(struct forwarding *forwarding, const struct ip *address)
 {
-    struct frontend *frontend = stages_find(&forwarding->stages, address);
+    struct frontend *frontend = ruleset_queue_find(&forwarding->queue, address);
 
     if (frontend != NULL) {
         note(forwarding, frontend, (struct address_state){0});
@@ -465,7 +465,7 @@ bool forwarding_vouch(struct forwarding *forwarding, const struct ip *address, u
 
 uint64_t forwarding_commit(struct forwarding *forwarding)
 {
-    stages_commit(&forwarding->stages);
+    ruleset_queue_commit(&forwarding->queue);
     forwarding->last_number++;
     start_job(forwarding);
     return forwarding->last_number;
@@ -502,12 +502,12 @@ static void run_job(uv_work_t *work)
 static int finish_change(struct forwarding *forwarding, const struct load_change *change,
                          struct error *error)
 {
-    struct frontend *frontend = stages_find(&forwarding->stages, &change->address);
+    struct frontend *frontend = ruleset_queue_find(&forwarding->queue, &change->address);
     bool was_refused = frontend->is_refused;
     int code = ERROR_NONE;
 
     if (frontend->loads_weights && change->refusal == NULL) {
-        stages_assign(&frontend->loaded, frontend->loading);
+        ruleset_queue_assign(&frontend->loaded, frontend->loading);
         return ERROR_NONE;
     }
     frontend->is_refused = change->refusal != NULL;
@@ -538,8 +538,8 @@ static int finish_change(struct forwarding *forwarding, const struct load_change
                                               frontend->loading.shared, frontend->loading.is_held,
                                               error);
     }
-    stages_assign(&frontend->loaded,
-                  frontend->is_refused ? (struct address_state){0} : frontend->loading);
+    ruleset_queue_assign(&frontend->loaded,
+                         frontend->is_refused ? (struct address_state){0} : frontend->loading);
     if ((frontend->is_refused || was_refused) && change->new_service != NULL) {
         forwarding->options.on_refused(forwarding->options.data, &frontend->address,
                                        change->refusal);
@@ -547,7 +547,7 @@ static int finish_change(struct forwarding *forwarding, const struct load_change
     if (code == ERROR_NONE && frontend->committed.shared == NULL &&
         frontend->loaded.shared == NULL && queue_empty(&frontend->noted_link) &&
         queue_empty(&frontend->committed_link)) {
-        stages_remove(&forwarding->stages, frontend);
+        ruleset_queue_remove(&forwarding->queue, frontend);
     }
     return code;
 }
@@ -646,7 +646,7 @@ static void add_change(struct forwarding *forwarding, struct frontend *frontend)
     struct job *job = &forwarding->job;
 
     queue_remove(&frontend->committed_link);
-    stages_assign(&frontend->loading, frontend->committed);
+    ruleset_queue_assign(&frontend->loading, frontend->committed);
     frontend->loads_weights = frontend->commits_weights && !job->rebuilds && !frontend->is_refused;
     for (size_t i = 0; i < N_SWEEPER_JOBS && !frontend->loads_weights; i++) {
         sweeper_pause(forwarding->sweepers[i], &frontend->address);
@@ -669,7 +669,7 @@ static bool needs_change(const struct forwarding *forwarding)
         return forwarding->needs_keep_alive && forwarding->trusts_adopted;
     }
     return !forwarding->needs_rebuild &&
-           (forwarding->needs_keep_alive || !queue_empty(&forwarding->stages.committed) ||
+           (forwarding->needs_keep_alive || !queue_empty(&forwarding->queue.committed) ||
             forwarding->has_new_entrances || loader_has_postponed(forwarding->loader) ||
             forwarding->clamps != forwarding->job.clamps ||
             forwarding->last_number != forwarding->reported_number);
@@ -695,8 +695,8 @@ static void start_job(struct forwarding *forwarding)
         barriers_prepare(&forwarding->barriers);
         forwarding->needs_plain_marks = barriers_need_plain_marks(&forwarding->barriers);
     }
-    for (struct queue *link = forwarding->stages.committed.next;
-         link != &forwarding->stages.committed; link = link->next) {
+    for (struct queue *link = forwarding->queue.committed.next;
+         link != &forwarding->queue.committed; link = link->next) {
         n++;
     }
     *job = (struct job){
@@ -718,16 +718,16 @@ static void start_job(struct forwarding *forwarding)
         .sets_clamp = forwarding->has_bgp && forwarding->last_number != 0 &&
                       (rebuilds || forwarding->clamps != job->clamps),
         .clamps = forwarding->clamps,
-        .changes = calloc((rebuilds ? forwarding->stages.frontends.n_entries : n) + 1,
+        .changes = calloc((rebuilds ? forwarding->queue.frontends.n_entries : n) + 1,
                           sizeof(*job->changes)),
     };
     while (job->changes != NULL && rebuilds &&
-           (frontend = stages_next(&forwarding->stages, frontend)) != NULL) {
+           (frontend = ruleset_queue_next(&forwarding->queue, frontend)) != NULL) {
         add_change(forwarding, frontend);
     }
-    while (job->changes != NULL && !queue_empty(&forwarding->stages.committed)) {
-        add_change(forwarding, queue_object(forwarding->stages.committed.next, struct frontend,
-                                            committed_link));
+    while (job->changes != NULL && !queue_empty(&forwarding->queue.committed)) {
+        add_change(forwarding,
+                   queue_object(forwarding->queue.committed.next, struct frontend, committed_link));
     }
     if (rebuilds) {
         foreign_changes_note_rebuild(&forwarding->foreign_changes);

@@ -97,10 +97,10 @@ static const uint8_t private_header[] = {'l', 'b', 's', 't'};
 
 /* The numbers of the kinds in private frames. 0: the kind is never private. */
 static const uint8_t private_kinds[] = {
-    [FRAME_PING] = 1,     [FRAME_CHALLENGE] = 2,      [FRAME_CLAIM] = 3,
-    [FRAME_BLOCKED] = 4,  [FRAME_HELLO] = 5,          [FRAME_HELLO_REPLY] = 6,
-    [FRAME_HANDOVER] = 7, [FRAME_FAILURE_REPORT] = 8, [FRAME_ROUTER_REPORT] = 9,
-    [FRAME_CHOICE] = 10,
+    [FRAME_PING] = 1,           [FRAME_CHALLENGE] = 2,      [FRAME_CLAIM] = 3,
+    [FRAME_BLOCKED] = 4,        [FRAME_HELLO] = 5,          [FRAME_HELLO_REPLY] = 6,
+    [FRAME_HANDOVER] = 7,       [FRAME_FAILURE_REPORT] = 8, [FRAME_ROUTER_REPORT] = 9,
+    [FRAME_SINGLE_TARGET] = 10,
 };
 
 /* The identifier, the sequence number and the data. They never change, so that all echoes of a node
@@ -287,7 +287,7 @@ static bool parse_choice(const uint8_t *data, size_t size, struct frame *frame)
     if (size < AT_CHOICE_END) {
         return false;
     }
-    frame->choice = (struct choice){
+    frame->choice = (struct single_target){
         .target = get_ip(data + AT_CHOICE_TARGET, frame->address.family),
         .target_port = (uint16_t)get_16(data + AT_CHOICE_TARGET_PORT),
         .listen_port = (uint16_t)get_16(data + AT_REPORT_PORT),
@@ -340,7 +340,7 @@ static bool parse_private(const uint8_t *data, size_t size, struct frame *frame)
     if (frame->kind == FRAME_ROUTER_REPORT && size >= AT_ROUTER_REPORT_END) {
         frame->minutes = (uint16_t)get_16(data + AT_ROUTER_REPORT_MINUTES);
     }
-    return frame->kind != FRAME_CHOICE || parse_choice(data, size, frame);
+    return frame->kind != FRAME_SINGLE_TARGET || parse_choice(data, size, frame);
 }
 
 bool frame_parse(const uint8_t *data, size_t size, struct frame *ret_frame)
@@ -485,7 +485,7 @@ static size_t write_echo(const struct frame *frame, uint8_t *out)
     return ETH_ZLEN;
 }
 
-static size_t write_choice(const struct choice *choice, uint8_t *out)
+static size_t write_choice(const struct single_target *choice, uint8_t *out)
 {
     static_assert(AT_CHOICE_END <= FRAME_SIZE_MAX, "it is the longest frame");
     put_16(out + AT_REPORT_PORT, choice->listen_port);
@@ -522,7 +522,7 @@ static size_t write_private(const struct frame *frame, uint8_t *out)
     put_64(out + AT_PRIVATE_REVISION, speaker->revision);
     put_64(out + AT_PRIVATE_HISTORY, speaker->history);
     put_64(out + AT_PRIVATE_WHOLE_REVISION, speaker->whole_revision);
-    if (frame->kind == FRAME_CHOICE) {
+    if (frame->kind == FRAME_SINGLE_TARGET) {
         return write_choice(&frame->choice, out);
     }
     put_16(out + AT_REPORT_PORT, frame->port);

@@ -4,7 +4,7 @@
 #define LBSTATE_TRAFFIC_FRAME_H
 
 #include "rules/ip.h"
-#include "traffic/net/choice.h"
+#include "traffic/net/single_target.h"
 #include "traffic/net/mac.h"
 
 #define FRAME_SIZE_MAX 101 /* Of the frames that frame_write() makes. */
@@ -23,7 +23,7 @@ enum frame_kind {
     FRAME_HANDOVER,       /* The sender's clients fail, and it asks for a successor. */
     FRAME_FAILURE_REPORT, /* The sender's self-test of the address fails, and no RPC tells that. */
     FRAME_ROUTER_REPORT,  /* The router has brought routed clients of the address to a holder. */
-    FRAME_CHOICE,         /* The target that the sender knows for a port of the address. */
+    FRAME_SINGLE_TARGET,  /* The target that the sender knows for a port of the address. */
     FRAME_HELLO,          /* Asks daemons whether they hear the sender. Has no address. */
     FRAME_HELLO_REPLY,    /* The answer to a hello. Has no address. */
 
@@ -77,8 +77,8 @@ struct frame {
     bool needs_gateway; /* In a hand-over: only a successor that reaches its gateway would help. */
     uint8_t protocol;   /* This and the next only in the two reports. 0: it concerns no port. */
     uint16_t port;
-    uint16_t minutes;     /* For so long a router report counts. */
-    struct choice choice; /* Only in FRAME_CHOICE. */
+    uint16_t minutes;            /* For so long a router report counts. */
+    struct single_target choice; /* Only in FRAME_SINGLE_TARGET. */
 };
 
 /* Parses an Ethernet frame without a VLAN tag. False: the frame is of another kind, or invalid. */

@@ -190,7 +190,7 @@ static void note_usage(struct link *link, const struct frame *frame)
 {
     if (frame->kind == FRAME_BLOCKED || frame->kind == FRAME_HANDOVER ||
         frame->kind == FRAME_FAILURE_REPORT || frame->kind == FRAME_ROUTER_REPORT ||
-        frame->kind == FRAME_CHOICE ||
+        frame->kind == FRAME_SINGLE_TARGET ||
         (frame->kind == FRAME_CLAIM && (frame->is_private || !frame->is_unicast))) {
         link->options.on_usage(link->options.data, frame);
     }
@@ -755,14 +755,14 @@ void link_send_router_report(struct link *link, const struct interface *interfac
     send_frame(link, interface, &frame, false);
 }
 
-void link_send_choice(struct link *link, const struct ip *address, int index,
-                      const struct choice *choice)
+void link_send_single_target(struct link *link, const struct ip *address, int index,
+                             const struct single_target *choice)
 {
     const struct place place = {.address = *address,
                                 .interface = interfaces_get(link->interfaces, index)};
 
     if (place.interface != NULL && place.interface->is_ethernet) {
-        struct frame frame = place_make_private(&place, FRAME_CHOICE);
+        struct frame frame = place_make_private(&place, FRAME_SINGLE_TARGET);
 
         frame.choice = *choice;
         send_frame(link, place.interface, &frame, false);

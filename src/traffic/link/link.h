@@ -195,9 +195,9 @@ void link_send_failure_report(struct link *link, const struct ip *address, int i
 void link_send_router_report(struct link *link, const struct interface *interface,
                              const struct frame *report);
 
-/* Sends a FRAME_CHOICE on the interface with INDEX, if that exists and is Ethernet. */
-void link_send_choice(struct link *link, const struct ip *address, int index,
-                      const struct choice *choice);
+/* Sends a FRAME_SINGLE_TARGET on the interface with INDEX, if that exists and is Ethernet. */
+void link_send_single_target(struct link *link, const struct ip *address, int index,
+                             const struct single_target *choice);
 
 /* The store confirms this node's addresses until UNTIL_US (monotonic). If they weren't confirmed
  * just before, they are announced again, because a neighbour may remember another holder. */

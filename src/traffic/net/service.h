@@ -6,7 +6,7 @@
 #include "base/error.h"
 #include "lbstate/records.h"
 #include "rules/allow.h"
-#include "rules/balance.h"
+#include "rules/balance_config.h"
 #include "rules/check.h"
 #include "rules/client_ports.h"
 #include "rules/ip.h"
@@ -39,7 +39,8 @@ struct target {
     uint32_t check;   /* For service_check_of(). */
     bool is_backup;
     bool is_diverted; /* The owner of the service sets it (diversion.h). */
-    bool is_chosen;   /* The one target of a port with BALANCE_SINGLE. The same (choices.h). */
+    bool
+        is_chosen; /* The one target of a port with BALANCE_SINGLE. The same (single_target_sync.h). */
     /* 1 to 1000: replaces WEIGHT for least connections and during a slow start; 0: WEIGHT applies.
      * The owner of the service sets it for all targets of a port, or for none. */
     uint16_t adapted_weight;
@@ -57,9 +58,9 @@ struct service_port {
     bool continues;  /* The range of the one before, which leads to other target ports. */
     bool is_first;   /* FIRST is the first port that its port entry names. */
     uint8_t balance; /* An enum balance. */
-    /* With BALANCE_SINGLE, the owner of the service sets these two (choices.h). */
+    /* With BALANCE_SINGLE, the owner of the service sets these two (single_target_sync.h). */
     bool is_switching;   /* No target is in use, until only the chosen one has flows. */
-    uint32_t generation; /* Of its struct choice. */
+    uint32_t generation; /* Of its struct single_target. */
     /* Backups come last. Each part is ordered by address and port, so that the record's order is
      * irrelevant. */
     struct target *targets;

@@ -1,4 +1,4 @@
-#include "traffic/decisions/choice_reports.h"
+#include "traffic/decisions/single_target_report.h"
 
 static bool has_chosen(const struct service *service, const struct service_port *port,
                        const struct service_check *check)
@@ -8,8 +8,8 @@ static bool has_chosen(const struct service *service, const struct service_port 
     return target != NULL && service_check_of(service, target) == check;
 }
 
-void choice_reports_write(const struct service *service, const struct service_check *check,
-                          struct json_writer *w)
+void single_target_report_write(const struct service *service, const struct service_check *check,
+                                struct json_writer *w)
 {
     if (!check->is_chosen) {
         return;
@@ -27,8 +27,9 @@ void choice_reports_write(const struct service *service, const struct service_ch
     json_write_array_end(w);
 }
 
-bool choice_reports_differ(const struct service *service, const struct service_check *check,
-                           const struct stored_health *health, const struct stored_target *stored)
+bool single_target_report_differs(const struct service *service, const struct service_check *check,
+                                  const struct stored_health *health,
+                                  const struct stored_target *stored)
 {
     size_t at = stored->first_choice;
     const size_t end = at + stored->n_choices;

@@ -1,7 +1,7 @@
-#include "rules/balance.h"
+#include "rules/balance_config.h"
 
 #include "rules/port.h"
-#include "rules/port_key.h"
+#include "rules/per_port_key.h"
 
 #include <string.h>
 
@@ -21,7 +21,7 @@ void balance_config_init(struct balance_config *config)
 
 void balance_config_add(struct balance_config *config, const char *key, const char *value)
 {
-    const char *general = port_key_general(key);
+    const char *general = per_port_key_general(key);
 
     if (strcmp(general, BALANCE_KEY) != 0 || *value == '\0') {
         return;
@@ -30,7 +30,7 @@ void balance_config_add(struct balance_config *config, const char *key, const ch
         config->general.method = read_method(value);
     } else if (config->n_ports < BALANCE_PORTS_MAX) {
         config->ports[config->n_ports++] = (struct balance_setting){
-            .key = key, .listen_port = port_key_listen_port(key), .method = read_method(value)};
+            .key = key, .listen_port = per_port_key_listen_port(key), .method = read_method(value)};
     } else if (config->excess_key == NULL) {
         config->excess_key = key;
     }

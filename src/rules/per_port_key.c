@@ -1,30 +1,30 @@
-#include "rules/port_key.h"
+#include "rules/per_port_key.h"
 
-#include "rules/balance.h"
+#include "rules/balance_config.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-bool port_key_is_allowed(const char *general)
+bool per_port_key_is_allowed(const char *general)
 {
     return strncmp(general, "healthcheck", strlen("healthcheck")) == 0 ||
            strcmp(general, BALANCE_KEY) == 0;
 }
 
 /* A port has one spelling, so that no two keys mean the same. */
-const char *port_key_general(const char *key)
+const char *per_port_key_general(const char *key)
 {
     char *end;
 
     if ((strncmp(key, "tcp.", 4) != 0 && strncmp(key, "udp.", 4) != 0) || key[4] < '1' ||
         key[4] > '9' || strtoul(key + 4, &end, 10) > UINT16_MAX || *end != '.' ||
-        !port_key_is_allowed(end + 1)) {
+        !per_port_key_is_allowed(end + 1)) {
         return key;
     }
     return end + 1;
 }
 
-uint16_t port_key_listen_port(const char *key)
+uint16_t per_port_key_listen_port(const char *key)
 {
     return (uint16_t)strtoul(key + 4, NULL, 10);
 }

@@ -1,7 +1,7 @@
-/* stages.h - the addresses of forwarding.h. The state of each passes four stages on its way to the kernel:
- * noted, committed, loading and loaded. The functions run on the loop, and do no I/O. */
-#ifndef LBSTATE_TRAFFIC_STAGES_H
-#define LBSTATE_TRAFFIC_STAGES_H
+/* ruleset_queue.h - the addresses of forwarding.h. The state of each passes four stages on its way
+ * to the kernel: noted, committed, loading and loaded. The functions run on the loop, and do no I/O. */
+#ifndef LBSTATE_TRAFFIC_RULESET_QUEUE_H
+#define LBSTATE_TRAFFIC_RULESET_QUEUE_H
 
 #include "base/hash_table.h"
 #include "base/queue.h"
@@ -25,37 +25,38 @@ struct frontend {
     bool loads_weights;
 };
 
-struct stages {
+struct ruleset_queue {
     struct hash_table frontends; /* Owned. */
     struct queue noted;          /* Those that wait for a commit, */
     struct queue committed;      /* and for a load. */
 };
 
-/* STAGES must be zeroed. */
-void stages_init(struct stages *stages);
-void stages_close(struct stages *stages);
+/* QUEUE must be zeroed. */
+void ruleset_queue_init(struct ruleset_queue *queue);
+void ruleset_queue_close(struct ruleset_queue *queue);
 
 /* For an unknown ADDRESS, the first returns NULL, and the second adds a frontend. */
-struct frontend *stages_find(const struct stages *stages, const struct ip *address);
-struct frontend *stages_get(struct stages *stages, const struct ip *address);
+struct frontend *ruleset_queue_find(const struct ruleset_queue *queue, const struct ip *address);
+struct frontend *ruleset_queue_get(struct ruleset_queue *queue, const struct ip *address);
 
 /* Returns the first one if FRONTEND is NULL, and NULL after the last. */
-struct frontend *stages_next(const struct stages *stages, const struct frontend *frontend);
+struct frontend *ruleset_queue_next(const struct ruleset_queue *queue,
+                                    const struct frontend *frontend);
 
 /* Frees FRONTEND. */
-void stages_remove(struct stages *stages, struct frontend *frontend);
+void ruleset_queue_remove(struct ruleset_queue *queue, struct frontend *frontend);
 
 /* Copies FROM with a new reference. A state without a service isn't held. */
-void stages_assign(struct address_state *state, struct address_state from);
+void ruleset_queue_assign(struct address_state *state, struct address_state from);
 
 /* The caller has changed FRONTEND for the next commit. */
-void stages_note(struct stages *stages, struct frontend *frontend);
+void ruleset_queue_note(struct ruleset_queue *queue, struct frontend *frontend);
 
 /* Notes a copy of SERVICE, which differs from the noted one only in its adapted weights. */
-void stages_note_weights(struct stages *stages, const struct service *service);
+void ruleset_queue_note_weights(struct ruleset_queue *queue, const struct service *service);
 
 /* These add to COMMITTED: all noted frontends, or the refused ones. */
-void stages_commit(struct stages *stages);
-void stages_retry_refused(struct stages *stages);
+void ruleset_queue_commit(struct ruleset_queue *queue);
+void ruleset_queue_retry_refused(struct ruleset_queue *queue);
 
 #endif

@@ -1,7 +1,7 @@
-#include "rules/balance_rules.h"
+#include "rules/balance_validate.h"
 
 #include "rules/port.h"
-#include "rules/balance.h"
+#include "rules/balance_config.h"
 #include "rules/mode.h"
 #include "rules/text.h"
 
@@ -166,8 +166,8 @@ static int check_network(const struct balance_config *config, const struct netwo
                   error);
 }
 
-int balance_check(const struct network_load_balancer *lb, const struct check_config *checks,
-                  const struct network *network, struct error *error)
+int balance_validate(const struct network_load_balancer *lb, const struct check_config *checks,
+                     const struct network *network, struct error *error)
 {
     struct balance_config config;
     int rv;
@@ -190,8 +190,8 @@ int balance_check(const struct network_load_balancer *lb, const struct check_con
     return rv != ERROR_NONE ? rv : check_affinity(lb, &config, error);
 }
 
-int balance_check_network(const struct network_load_balancer *lb, const struct network *network,
-                          struct error *error)
+int balance_validate_network(const struct network_load_balancer *lb, const struct network *network,
+                             struct error *error)
 {
     struct balance_config config;
 

@@ -1,13 +1,13 @@
-/* balance.h - the keys that say how a load balancer chooses the target of a new connection. */
-#ifndef LBSTATE_RULES_BALANCE_H
-#define LBSTATE_RULES_BALANCE_H
+/* balance_config.h - the keys that say how a load balancer chooses the target of a new connection. */
+#ifndef LBSTATE_RULES_BALANCE_CONFIG_H
+#define LBSTATE_RULES_BALANCE_CONFIG_H
 
 #include "base/string_map.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* It has a port form, such as tcp.3306.traffic.balance (port_key.h). */
+/* It has a port form, such as tcp.3306.traffic.balance (per_port_key.h). */
 #define BALANCE_KEY       "traffic.balance"
 #define BALANCE_PORTS_MAX 64 /* Port forms in one record. */
 

@@ -1,4 +1,4 @@
-#include "traffic/choices_file.h"
+#include "traffic/single_target_file.h"
 
 #include "base/json_writer.h"
 #include "base/log.h"
@@ -18,7 +18,7 @@
 #define NAME     "chosen-targets"
 #define RETRY_MS 5000
 
-static bool parse_choice(json_t *item, struct saved_choice *saved)
+static bool parse_choice(json_t *item, struct saved_single_target *saved)
 {
     const char *address;
     const char *protocol;
@@ -33,10 +33,10 @@ static bool parse_choice(json_t *item, struct saved_choice *saved)
         return false;
     }
     saved->choice =
-        (struct choice){.protocol = strcmp(protocol, "tcp") == 0 ? IPPROTO_TCP : IPPROTO_UDP,
-                        .listen_port = (uint16_t)listen_port,
-                        .target_port = (uint16_t)port,
-                        .generation = (uint32_t)generation};
+        (struct single_target){.protocol = strcmp(protocol, "tcp") == 0 ? IPPROTO_TCP : IPPROTO_UDP,
+                               .listen_port = (uint16_t)listen_port,
+                               .target_port = (uint16_t)port,
+                               .generation = (uint32_t)generation};
     return ip_parse(address, &saved->address) && ip_parse(target, &saved->choice.target) &&
            saved->address.family == saved->choice.target.family &&
            saved->choice.listen_port == listen_port && saved->choice.target_port == port &&
@@ -44,23 +44,23 @@ static bool parse_choice(json_t *item, struct saved_choice *saved)
 }
 
 /* False: ROOT is invalid, and nothing is restored. */
-static bool restore(struct choices *choices, const json_t *root)
+static bool restore(struct single_target_sync *choices, const json_t *root)
 {
     const size_t n = json_array_size(root);
-    struct saved_choice *saved = xcalloc(n + 1, sizeof *saved);
+    struct saved_single_target *saved = xcalloc(n + 1, sizeof *saved);
     bool is_valid = json_is_array(root);
 
     for (size_t i = 0; is_valid && i < n; i++) {
         is_valid = parse_choice(json_array_get(root, i), &saved[i]);
     }
     if (is_valid) {
-        choices_restore(choices, saved, n);
+        single_target_sync_restore(choices, saved, n);
     }
     free(saved);
     return is_valid;
 }
 
-static void read_file(const struct choices_file *file)
+static void read_file(const struct single_target_file *file)
 {
     char path[PATH_MAX];
     json_error_t error;
@@ -80,7 +80,7 @@ static void read_file(const struct choices_file *file)
     json_decref(root);
 }
 
-static void write_choice(struct json_writer *w, const struct saved_choice *saved)
+static void write_choice(struct json_writer *w, const struct saved_single_target *saved)
 {
     char text[IP_TEXT_SIZE];
 
@@ -96,17 +96,17 @@ static void write_choice(struct json_writer *w, const struct saved_choice *saved
     json_write_object_end(w);
 }
 
-static void make_next_text(struct choices_file *file)
+static void make_next_text(struct single_target_file *file)
 {
     struct buffer list = {0};
     struct json_writer w;
 
     assert(file->next_text.size == 0);
-    choices_list(file->choices, &list);
+    single_target_sync_list(file->choices, &list);
     xalloc_check_buffer(&list);
     json_writer_init(&w, &file->next_text, false);
     json_write_array_begin(&w);
-    for (size_t at = 0; at < list.size; at += sizeof(struct saved_choice)) {
+    for (size_t at = 0; at < list.size; at += sizeof(struct saved_single_target)) {
         write_choice(&w, (const void *)(list.data + at));
     }
     json_write_array_end(&w);
@@ -152,14 +152,14 @@ static int replace(const char *folder, const struct buffer *text)
 
 static void run_write(uv_work_t *work)
 {
-    struct choices_file *file = work->data;
+    struct single_target_file *file = work->data;
 
     file->errno_value = replace(file->folder, &file->text);
 }
 
 static void finish_write(uv_work_t *work, int status);
 
-static void start_write(struct choices_file *file)
+static void start_write(struct single_target_file *file)
 {
     if (!file->is_writing && file->next_text.size > 0) {
         file->text = file->next_text;
@@ -171,7 +171,7 @@ static void start_write(struct choices_file *file)
 
 static void finish_write(uv_work_t *work, int status)
 {
-    struct choices_file *file = work->data;
+    struct single_target_file *file = work->data;
 
     assert(status == 0);
     if (file->errno_value != 0 && file->retry_ms == 0) {
@@ -184,23 +184,24 @@ static void finish_write(uv_work_t *work, int status)
     start_write(file);
 }
 
-void choices_file_start(struct choices_file *file, uv_loop_t *loop, struct choices *choices)
+void single_target_file_start(struct single_target_file *file, uv_loop_t *loop,
+                              struct single_target_sync *choices)
 {
     const char *folder = getenv("STATE_DIRECTORY");
 
-    *file = (struct choices_file){.loop = loop, .folder = folder, .work.data = file};
+    *file = (struct single_target_file){.loop = loop, .folder = folder, .work.data = file};
     if (folder != NULL && folder[0] != '\0') {
         file->choices = choices;
         read_file(file);
     }
 }
 
-static bool is_outdated(const struct choices_file *file)
+static bool is_outdated(const struct single_target_file *file)
 {
     return file->choices != NULL && (file->choices->must_save || file->retry_ms != 0);
 }
 
-void choices_file_advance(struct choices_file *file)
+void single_target_file_advance(struct single_target_file *file)
 {
     if (is_outdated(file) && !file->is_writing && uv_now(file->loop) >= file->retry_ms) {
         make_next_text(file);
@@ -208,7 +209,7 @@ void choices_file_advance(struct choices_file *file)
     }
 }
 
-void choices_file_stop(struct choices_file *file)
+void single_target_file_stop(struct single_target_file *file)
 {
     if (is_outdated(file)) {
         make_next_text(file);

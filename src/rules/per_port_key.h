@@ -1,21 +1,21 @@
-/* port_key.h - config keys that concern one port of a load balancer.
+/* per_port_key.h - config keys that concern one port of a load balancer.
  *
  * A *general* key, such as healthcheck.type, concerns all ports. Its *port form*, such as
  * tcp.443.healthcheck.type, replaces it for the port entry with that listen port. The keys of health
  * checks and traffic.balance have one. Pure functions. */
-#ifndef LBSTATE_RULES_PORT_KEY_H
-#define LBSTATE_RULES_PORT_KEY_H
+#ifndef LBSTATE_RULES_PER_PORT_KEY_H
+#define LBSTATE_RULES_PER_PORT_KEY_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
 /* True: the key GENERAL may follow a protocol and a port. */
-bool port_key_is_allowed(const char *general);
+bool per_port_key_is_allowed(const char *general);
 
 /* Returns the general key of a port form, which points into KEY, and any other KEY as it is. */
-const char *port_key_general(const char *key);
+const char *per_port_key_general(const char *key);
 
 /* KEY is a port form. */
-uint16_t port_key_listen_port(const char *key);
+uint16_t per_port_key_listen_port(const char *key);
 
 #endif

@@ -1,4 +1,4 @@
-#include "traffic/decisions/choices.h"
+#include "traffic/decisions/single_target_sync.h"
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -22,7 +22,7 @@ struct chosen_port {
     size_t index; /* In the service's ports. Those that continue its range share the choice. */
 };
 
-struct vip_choices {
+struct vip_single_ports {
     struct vip *vip;
     struct queue in_all;
     struct queue in_news;
@@ -34,33 +34,34 @@ struct vip_choices {
     struct chosen_port ports[];
 };
 
-void choices_init(struct choices *choices)
+void single_target_sync_init(struct single_target_sync *choices)
 {
-    *choices = (struct choices){0};
+    *choices = (struct single_target_sync){0};
     queue_init(&choices->all);
     queue_init(&choices->news);
 }
 
-void choices_close(struct choices *choices)
+void single_target_sync_close(struct single_target_sync *choices)
 {
     buffer_close(&choices->restored);
 }
 
-static int compare_ports(const struct choice *a, const struct choice *b)
+static int compare_ports(const struct single_target *a, const struct single_target *b)
 {
     return a->protocol != b->protocol ? a->protocol - b->protocol : a->listen_port - b->listen_port;
 }
 
 static int compare_saved(const void *left, const void *right)
 {
-    const struct saved_choice *a = left;
-    const struct saved_choice *b = right;
+    const struct saved_single_target *a = left;
+    const struct saved_single_target *b = right;
     const int order = ip_compare(&a->address, &b->address);
 
     return order != 0 ? order : compare_ports(&a->choice, &b->choice);
 }
 
-void choices_restore(struct choices *choices, const struct saved_choice *saved, size_t n)
+void single_target_sync_restore(struct single_target_sync *choices,
+                                const struct saved_single_target *saved, size_t n)
 {
     assert(choices->restored.size == 0);
     if (n > 0) {
@@ -70,13 +71,14 @@ void choices_restore(struct choices *choices, const struct saved_choice *saved, 
     }
 }
 
-void choices_list(const struct choices *choices, struct buffer *out)
+void single_target_sync_list(const struct single_target_sync *choices, struct buffer *out)
 {
     for (struct queue *at = choices->all.next; at != &choices->all; at = at->next) {
-        const struct vip_choices *own = queue_object(at, struct vip_choices, in_all);
+        const struct vip_single_ports *own = queue_object(at, struct vip_single_ports, in_all);
 
         for (size_t i = 0; i < own->n_ports; i++) {
-            const struct saved_choice saved = {own->vip->address, own->ports[i].single.choice};
+            const struct saved_single_target saved = {own->vip->address,
+                                                      own->ports[i].single.choice};
 
             if (saved.choice.generation != 0) {
                 buffer_append(out, &saved, sizeof saved);
@@ -100,7 +102,7 @@ static size_t count_ports(const struct service *service)
     return n;
 }
 
-const char *choices_find_refusal(const struct service *service)
+const char *single_target_sync_find_refusal(const struct service *service)
 {
     size_t n = 0;
 
@@ -124,7 +126,7 @@ const char *choices_find_refusal(const struct service *service)
 }
 
 /* OWN may be NULL. */
-static struct chosen_port *find_port(struct vip_choices *own, const struct choice *key)
+static struct chosen_port *find_port(struct vip_single_ports *own, const struct single_target *key)
 {
     for (size_t i = 0; own != NULL && i < own->n_ports; i++) {
         if (compare_ports(&own->ports[i].single.choice, key) == 0) {
@@ -134,32 +136,32 @@ static struct chosen_port *find_port(struct vip_choices *own, const struct choic
     return NULL;
 }
 
-void choices_forget(struct vip *vip)
+void single_target_sync_forget(struct vip *vip)
 {
-    if (vip->choices != NULL) {
-        queue_remove(&vip->choices->in_all);
-        queue_remove(&vip->choices->in_news);
-        free(vip->choices);
-        vip->choices = NULL;
-        vip->vips->choices.must_save = true;
+    if (vip->single_ports != NULL) {
+        queue_remove(&vip->single_ports->in_all);
+        queue_remove(&vip->single_ports->in_news);
+        free(vip->single_ports);
+        vip->single_ports = NULL;
+        vip->vips->single_targets.must_save = true;
     }
 }
 
-static void tell_soon(struct vip_choices *own)
+static void tell_soon(struct vip_single_ports *own)
 {
     if (queue_empty(&own->in_news)) {
-        queue_push(&own->vip->vips->choices.news, &own->in_news);
+        queue_push(&own->vip->vips->single_targets.news, &own->in_news);
     }
 }
 
 /* Returns what the former version of the record, or else the last run, had for PORT. */
 static struct single_port recall(const struct vip *vip, const struct service_port *port)
 {
-    const struct saved_choice key = {vip->address,
-                                     {.protocol = port->protocol, .listen_port = port->first}};
-    const struct buffer *restored = &vip->vips->choices.restored;
-    const struct chosen_port *former = find_port(vip->choices, &key.choice);
-    const struct saved_choice *saved = NULL;
+    const struct saved_single_target key = {
+        vip->address, {.protocol = port->protocol, .listen_port = port->first}};
+    const struct buffer *restored = &vip->vips->single_targets.restored;
+    const struct chosen_port *former = find_port(vip->single_ports, &key.choice);
+    const struct saved_single_target *saved = NULL;
 
     if (former != NULL) {
         return former->single;
@@ -172,12 +174,12 @@ static struct single_port recall(const struct vip *vip, const struct service_por
 }
 
 /* A port that an edit puts in the place of another one prefers the host of that. */
-static void inherit_hosts(struct vip_choices *own, struct vip_choices *former)
+static void inherit_hosts(struct vip_single_ports *own, struct vip_single_ports *former)
 {
     size_t k = 0;
 
     for (size_t i = 0; i < own->n_ports; i++) {
-        struct choice *choice = &own->ports[i].single.choice;
+        struct single_target *choice = &own->ports[i].single.choice;
 
         while (k < former->n_ports && find_port(own, &former->ports[k].single.choice) != NULL) {
             k++;
@@ -192,10 +194,10 @@ static void follow_record(struct vip *vip)
 {
     const struct service *service = vip->health->service;
     const size_t n = count_ports(service);
-    struct vip_choices *own;
+    struct vip_single_ports *own;
 
     if (n == 0) {
-        choices_forget(vip);
+        single_target_sync_forget(vip);
         return;
     }
     own = xcalloc(1, sizeof *own + n * sizeof *own->ports);
@@ -207,18 +209,18 @@ static void follow_record(struct vip *vip)
             own->ports[own->n_ports++] = (struct chosen_port){recall(vip, &service->ports[i]), i};
         }
     }
-    if (vip->choices != NULL) {
-        own->switch_number = vip->choices->switch_number;
-        own->established_us = vip->choices->established_us;
-        inherit_hosts(own, vip->choices);
-        choices_forget(vip);
+    if (vip->single_ports != NULL) {
+        own->switch_number = vip->single_ports->switch_number;
+        own->established_us = vip->single_ports->established_us;
+        inherit_hosts(own, vip->single_ports);
+        single_target_sync_forget(vip);
     }
     queue_init(&own->in_news);
-    queue_push(&vip->vips->choices.all, &own->in_all);
-    vip->choices = own;
+    queue_push(&vip->vips->single_targets.all, &own->in_all);
+    vip->single_ports = own;
 }
 
-static void log_choice(const struct vip *vip, const struct choice *choice)
+static void log_choice(const struct vip *vip, const struct single_target *choice)
 {
     char address[IP_TEXT_SIZE];
     char target[IP_TEXT_SIZE];
@@ -232,9 +234,10 @@ static void log_choice(const struct vip *vip, const struct choice *choice)
               LOG_INTEGER("port", choice->target_port));
 }
 
-static void act(struct vip_choices *own, const struct chosen_port *port, enum single_action action)
+static void act(struct vip_single_ports *own, const struct chosen_port *port,
+                enum single_action action)
 {
-    struct choices *choices = &own->vip->vips->choices;
+    struct single_target_sync *choices = &own->vip->vips->single_targets;
 
     assert(action != SINGLE_PROBE);
     if (action >= SINGLE_TELL) {
@@ -249,7 +252,8 @@ static void act(struct vip_choices *own, const struct chosen_port *port, enum si
 }
 
 /* Acts if the result is LEAST or more. True: the choice has changed. */
-static bool learn(struct vip_choices *own, const struct choice *other, enum single_action least)
+static bool learn(struct vip_single_ports *own, const struct single_target *other,
+                  enum single_action least)
 {
     struct chosen_port *port = find_port(own, other);
     enum single_action action;
@@ -266,15 +270,15 @@ static bool learn(struct vip_choices *own, const struct choice *other, enum sing
     return action >= SINGLE_SAVE;
 }
 
-void choices_hear(struct vip *vip, const struct frame *frame)
+void single_target_sync_hear(struct vip *vip, const struct frame *frame)
 {
-    if (vip->choices != NULL && frame->speaker.history == vip->vips->catalog.history &&
-        learn(vip->choices, &frame->choice, SINGLE_TELL)) {
+    if (vip->single_ports != NULL && frame->speaker.history == vip->vips->catalog.history &&
+        learn(vip->single_ports, &frame->choice, SINGLE_TELL)) {
         vips_mark(vip);
     }
 }
 
-static void end_switch(struct vip_choices *own)
+static void end_switch(struct vip_single_ports *own)
 {
     own->switch_number = 0;
     for (size_t i = 0; i < own->n_ports; i++) {
@@ -282,10 +286,10 @@ static void end_switch(struct vip_choices *own)
     }
 }
 
-void choices_note_switched(struct vip *vip, uint32_t number)
+void single_target_sync_note_switched(struct vip *vip, uint32_t number)
 {
-    if (vip->choices != NULL && vip->choices->switch_number == number) {
-        end_switch(vip->choices);
+    if (vip->single_ports != NULL && vip->single_ports->switch_number == number) {
+        end_switch(vip->single_ports);
         vips_mark(vip);
     }
 }
@@ -335,13 +339,13 @@ static bool have_same_hosts(const struct service_port *a, const struct service_p
 }
 
 /* Returns the host that another port with the same hosts has chosen, or NULL. */
-static const struct ip *find_preferred(const struct vip_choices *own,
+static const struct ip *find_preferred(const struct vip_single_ports *own,
                                        const struct chosen_port *port)
 {
     const struct service_port *ports = own->vip->health->service->ports;
 
     for (const struct chosen_port *other = own->ports; other < own->ports + own->n_ports; other++) {
-        const struct choice *choice = &other->single.choice;
+        const struct single_target *choice = &other->single.choice;
 
         if (other->single.state != SINGLE_SEARCHING && other->single.state != SINGLE_WAITING &&
             choice->generation != 0 &&
@@ -353,7 +357,7 @@ static const struct ip *find_preferred(const struct vip_choices *own,
     return NULL;
 }
 
-static void advance(struct vip_choices *own, struct chosen_port *port)
+static void advance(struct vip_single_ports *own, struct chosen_port *port)
 {
     const struct health *health = own->vip->health;
     struct single_facts facts = {.service = health->service,
@@ -400,7 +404,7 @@ static bool apply(const struct chosen_port *chosen, struct service *service)
 }
 
 /* A node that joins the link tells its choices, so that the others correct the outdated ones. */
-static void follow_address(struct vip_choices *own, const char *parent)
+static void follow_address(struct vip_single_ports *own, const char *parent)
 {
     const struct vip *vip = own->vip;
     const struct interface *interface =
@@ -419,16 +423,17 @@ static void follow_address(struct vip_choices *own, const char *parent)
     }
 }
 
-void choices_update(struct vip *vip, const struct catalog_record *record, const char *parent)
+void single_target_sync_update(struct vip *vip, const struct catalog_record *record,
+                               const char *parent)
 {
     struct service *service = vip->health->service;
-    const bool is_new = vip->choices == NULL;
-    struct vip_choices *own;
+    const bool is_new = vip->single_ports == NULL;
+    struct vip_single_ports *own;
 
-    if (is_new || vip->choices->version != vip->health->version) {
+    if (is_new || vip->single_ports->version != vip->health->version) {
         follow_record(vip);
     }
-    own = vip->choices;
+    own = vip->single_ports;
     if (own == NULL) {
         return;
     }
@@ -451,18 +456,18 @@ void choices_update(struct vip *vip, const struct catalog_record *record, const 
 }
 
 /* Returns the number of frames. */
-static size_t tell(const struct vip_choices *own)
+static size_t tell(const struct vip_single_ports *own)
 {
     for (size_t i = 0; i < own->n_ports; i++) {
-        link_send_choice(own->vip->vips->link, &own->vip->address, own->interface,
-                         &own->ports[i].single.choice);
+        link_send_single_target(own->vip->vips->link, &own->vip->address, own->interface,
+                                &own->ports[i].single.choice);
     }
     return own->n_ports;
 }
 
-void choices_settle(struct vips *vips)
+void single_target_sync_settle(struct vips *vips)
 {
-    struct choices *choices = &vips->choices;
+    struct single_target_sync *choices = &vips->single_targets;
     uint64_t now_us;
 
     /* The file may have choices of records that are gone. */
@@ -478,13 +483,13 @@ void choices_settle(struct vips *vips)
     }
     while (choices->n_sent < BURST_FRAMES && !queue_empty(&choices->news)) {
         choices->n_sent +=
-            tell(queue_object(queue_pop(&choices->news), struct vip_choices, in_news));
+            tell(queue_object(queue_pop(&choices->news), struct vip_single_ports, in_news));
     }
     if (now_us >= choices->next_repeat_us) {
         struct queue *link = queue_pop(&choices->all);
 
         queue_push(&choices->all, link);
         choices->next_repeat_us =
-            now_us + REPEAT_US * tell(queue_object(link, struct vip_choices, in_all));
+            now_us + REPEAT_US * tell(queue_object(link, struct vip_single_ports, in_all));
     }
 }

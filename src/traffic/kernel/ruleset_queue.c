@@ -1,0 +1,125 @@
+#include "traffic/kernel/ruleset_queue.h"
+
+#include "base/xalloc.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+void ruleset_queue_assign(struct address_state *state, struct address_state from)
+{
+    shared_service_ref(from.shared);
+    shared_service_unref(state->shared);
+    *state = (struct address_state){from.shared, from.shared != NULL && from.is_held};
+}
+
+struct frontend *ruleset_queue_find(const struct ruleset_queue *queue, const struct ip *address)
+{
+    return hash_table_object(hash_table_find(&queue->frontends, address, sizeof(*address)),
+                             struct frontend, entry);
+}
+
+struct frontend *ruleset_queue_next(const struct ruleset_queue *queue,
+                                    const struct frontend *frontend)
+{
+    return hash_table_object(
+        hash_table_next(&queue->frontends, frontend == NULL ? NULL : &frontend->entry),
+        struct frontend, entry);
+}
+
+struct frontend *ruleset_queue_get(struct ruleset_queue *queue, const struct ip *address)
+{
+    struct frontend *frontend = ruleset_queue_find(queue, address);
+
+    if (frontend != NULL) {
+        return frontend;
+    }
+    frontend = xcalloc(1, sizeof(*frontend));
+    frontend->address = *address;
+    queue_init(&frontend->noted_link);
+    queue_init(&frontend->committed_link);
+    hash_table_add(&queue->frontends, &frontend->entry, &frontend->address,
+                   sizeof(frontend->address));
+    return frontend;
+}
+
+void ruleset_queue_remove(struct ruleset_queue *queue, struct frontend *frontend)
+{
+    hash_table_remove(&queue->frontends, &frontend->entry);
+    queue_remove(&frontend->noted_link);
+    queue_remove(&frontend->committed_link);
+    shared_service_unref(frontend->noted.shared);
+    shared_service_unref(frontend->committed.shared);
+    shared_service_unref(frontend->loading.shared);
+    shared_service_unref(frontend->loaded.shared);
+    free(frontend);
+}
+
+static void enqueue(struct queue *queue, struct queue *link)
+{
+    if (queue_empty(link)) {
+        queue_push(queue, link);
+    }
+}
+
+void ruleset_queue_note(struct ruleset_queue *queue, struct frontend *frontend)
+{
+    frontend->notes_weights = false;
+    enqueue(&queue->noted, &frontend->noted_link);
+}
+
+void ruleset_queue_note_weights(struct ruleset_queue *queue, const struct service *service)
+{
+    struct frontend *frontend = ruleset_queue_find(queue, &service->address);
+    struct shared_service *before;
+
+    assert(frontend != NULL && frontend->noted.shared != NULL && !service->is_direct);
+    before = frontend->noted.shared;
+    frontend->noted.shared = shared_service_new(service, before->tag);
+    shared_service_unref(before);
+    frontend->notes_weights |= queue_empty(&frontend->noted_link);
+    enqueue(&queue->noted, &frontend->noted_link);
+}
+
+void ruleset_queue_commit(struct ruleset_queue *queue)
+{
+    struct queue *link;
+
+    while ((link = queue_pop(&queue->noted)) != NULL) {
+        struct frontend *frontend = queue_object(link, struct frontend, noted_link);
+
+        ruleset_queue_assign(&frontend->committed, frontend->noted);
+        frontend->commits_weights =
+            frontend->notes_weights &&
+            (frontend->commits_weights || queue_empty(&frontend->committed_link));
+        enqueue(&queue->committed, &frontend->committed_link);
+    }
+}
+
+void ruleset_queue_retry_refused(struct ruleset_queue *queue)
+{
+    struct frontend *frontend = NULL;
+
+    while ((frontend = ruleset_queue_next(queue, frontend)) != NULL) {
+        if (frontend->is_refused) {
+            enqueue(&queue->committed, &frontend->committed_link);
+        }
+    }
+}
+
+void ruleset_queue_init(struct ruleset_queue *queue)
+{
+    queue_init(&queue->noted);
+    queue_init(&queue->committed);
+}
+
+void ruleset_queue_close(struct ruleset_queue *queue)
+{
+    struct frontend *next;
+
+    for (struct frontend *frontend = ruleset_queue_next(queue, NULL); frontend != NULL;
+         frontend = next) {
+        next = ruleset_queue_next(queue, frontend);
+        ruleset_queue_remove(queue, frontend);
+    }
+    hash_table_close(&queue->frontends);
+}
