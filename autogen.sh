@@ -45,7 +45,9 @@ export LC_ALL
     list shell_files $(find test -name '*.sh' -o -name '*.bash' | sort)
     list shell_tests $(unnamed $(find test -name '*.sh' -perm -u+x | sort))
     list python_files $(find test -name '*.py' | sort)
-    list python_tests $(unnamed $(grep -rl --include='*.py' '^def test_' test | sort))
+    # Those of test/machines need the packages, which make doesn't build.
+    list python_tests $(unnamed \
+        $(grep -rl --include='*.py' --exclude-dir=machines '^def test_' test | sort))
 } >sources.mk
 
 mkdir -p build-aux

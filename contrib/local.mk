@@ -35,6 +35,8 @@ EXTRA_DIST += \
 	contrib/lab/cluster.py \
 	contrib/lab/demo.py \
 	contrib/lab/lab.py \
+	contrib/lab/machine.py \
+	contrib/lab/machine_site.py \
 	contrib/lab/member.py \
 	contrib/lab/packages.py \
 	contrib/lab/processes.py \
