@@ -11,17 +11,18 @@ import sys
 import textwrap
 import time
 
-from lab import LIMIT_S, Host, Process, running_lab, wait_for
+from lab import Host, Node, Process, running_lab, wait_for
 
 ADDRESS = "192.0.2.80"
 COMMANDS = (
     "network create lan --type lan ipv4.routes=192.0.2.80/28",
     f"lb create lan {ADDRESS} --port tcp:80 --backend 192.0.2.4:8080 --backend 192.0.2.5:8080 "
-    "healthcheck=true healthcheck.interval=1 healthcheck.failure_count=1",
+    "healthcheck=true",
 )
-TIMEOUT_S = 0.25
+TIMEOUT_S = 10  # As real clients do, it repeats a SYN that got no answer.
 INTERVAL_S = 0.02
-N_IN_A_ROW = 50
+N_PAGES = 100
+FAILURES_MAX = 3
 WIDTH = 100
 
 
@@ -58,49 +59,61 @@ def start_web_server(host: Host) -> Process:
     return server
 
 
-def fetch_until_steady(client: Host, began: float) -> None:
-    """Fetches pages until many in a row have arrived, and prints what the client has seen."""
+def fetch_pages(client: Host, began: float) -> None:
+    """Prints what the client has seen since BEGAN, and exits if a request has failed."""
     pages: collections.Counter[str] = collections.Counter()
-    n_failed = n_in_a_row = 0
     last = began
     longest_s = 0.0
-    while n_in_a_row < N_IN_A_ROW:
-        page = fetch(client)
-        now = time.monotonic()
-        if page:
-            pages[page] += 1
-            n_in_a_row += 1
-            longest_s, last = max(longest_s, now - last), now
-        else:
+    n_failed = 0
+    while pages.total() < N_PAGES and n_failed < FAILURES_MAX:
+        if not (page := fetch(client)):
             n_failed += 1
-            n_in_a_row = 0
-        if now > began + LIMIT_S:
-            sys.exit(f"contrib/demo: requests still fail after {LIMIT_S} s")
+            continue
+        now = time.monotonic()
+        pages[page] += 1
+        longest_s, last = max(longest_s, now - last), now
         time.sleep(INTERVAL_S)
     served = " and ".join(f"{n} pages from {name}" for name, n in sorted(pages.items()))
     show(f"{served}; failed requests: {n_failed}; longest pause: {longest_s * 1000:.0f} ms")
+    if n_failed > 0:
+        sys.exit(1)
+
+
+def show_command(node: Node, command: str) -> int:
+    """Returns the exit code of lbctl."""
+    print(f"$ lbctl {command}")
+    result = node.attempt(node.lab.build / "lbctl", "--socket", node.socket, *command.split())
+    show(result.stdout + result.stderr)
+    return result.returncode
 
 
 def main(build: str) -> None:
     say("A LAN in network namespaces: three nodes, the web servers b1 and b2, and a client")
     with running_lab(build) as lab:
         nodes = lab.add_cluster(3)
-        servers = [start_web_server(lab.add_host(f"b{i}", 3 + i)) for i in (1, 2)]
+        backends = [lab.add_host(f"b{i}", 3 + i) for i in (1, 2)]
+        servers = [start_web_server(backend) for backend in backends]
         client = lab.add_host("client", 100)
         for command in COMMANDS:
-            show(f"lbctl {command}", " \\")
+            show(f"$ lbctl {command}", " \\")
             nodes[0].lbctl(*command.split())
+        lab.await_serving()
         wait_for("the first page", lambda: fetch(client))
 
         say(f"The client fetches http://{ADDRESS}/ every {INTERVAL_S * 1000:.0f} ms")
-        fetch_until_steady(client, time.monotonic())
+        fetch_pages(client, time.monotonic())
 
-        say(f"lbctl lb info lan {ADDRESS}")
-        show(nodes[0].lbctl("lb", "info", "lan", ADDRESS))
+        say(f"b2 gets a wrong route to {ADDRESS} for a moment, and one command finds that")
+        backends[1].ip(f"route add blackhole {ADDRESS}")
+        if show_command(nodes[0], f"lb check lan {ADDRESS}") == 0:
+            sys.exit("contrib/demo: the check has missed the fault")
+        backends[1].ip(f"route delete blackhole {ADDRESS}")
+        wait_for("a page from b2", lambda: fetch(client) == "b2")
 
         say("Killing the web server b1 with kill -9")
         servers[0].kill()
-        fetch_until_steady(client, time.monotonic())
+        servers[0].wait()
+        fetch_pages(client, time.monotonic())
 
         holder = lab.holder(ADDRESS, nodes[0])
         say(f"Killing {holder}, which holds {ADDRESS}: it loses its cable and both daemons")
@@ -108,11 +121,8 @@ def main(build: str) -> None:
         holder.pull_cable()
         for daemon in (holder.traffic, holder.store):
             daemon.stop(signal.SIGKILL)
-        fetch_until_steady(client, began)
-
-        say("lbctl status")
-        survivor = next(node for node in nodes if node is not holder)
-        show(survivor.attempt(lab.build / "lbctl", "--socket", survivor.socket, "status").stdout)
+        fetch_pages(client, began)
+        show_command(next(node for node in nodes if node is not holder), "status")
 
 
 if __name__ == "__main__":
