@@ -24,6 +24,7 @@ EXTRA_DIST += \
 	contrib/cluster \
 	contrib/cluster-common.sh \
 	contrib/conntrackd.conf \
+	contrib/container \
 	contrib/debian \
 	contrib/debian-guest.sh \
 	contrib/debian-root.sh \

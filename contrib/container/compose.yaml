@@ -1,0 +1,38 @@
+# A node of lbstate on the host's network. See doc/how-to/container.md.
+
+# The volumes keep their names, whichever folder has this file.
+name: lbstate
+
+services:
+  lbstate:
+    image: localhost/lbstate
+    pull_policy: never
+    container_name: lbstate
+    network_mode: host
+    restart: unless-stopped
+    # The daemons usually stop within seconds, and have limits of their own.
+    stop_grace_period: 75s
+    environment:
+      # Further options of lbstated(8) and lbtrafficd(8), such as --metrics-address=HOST:PORT.
+      LBSTATED_OPTIONS: ""
+      LBTRAFFICD_OPTIONS: ""
+    volumes:
+      - state:/var/lib/lbstate
+      - traffic:/var/lib/lbtrafficd
+    read_only: true
+    tmpfs:
+      - /run/lbstate:uid=10443,gid=10443,mode=700
+      - /tmp
+    cap_drop: [ALL]
+    cap_add: [NET_ADMIN, NET_RAW]
+    # No process is root, and only lbtrafficd gets the two capabilities, from its file.
+    security_opt: ["no-new-privileges=false"]
+    ulimits:
+      nofile: 65536
+    logging:
+      driver: json-file
+      options: {max-size: 20m, max-file: "5"}
+
+volumes:
+  state:
+  traffic:
