@@ -136,20 +136,39 @@ class Checks:
             jobs.append(engines)
         return jobs
 
-    def packages(self) -> list[Job]:
+    @functools.cached_property
+    def package_builds(self) -> list[Job]:
         work = self.archive.work
-        reads = ["contrib/package", "contrib/package-*", "contrib/lab/packages.py"]
         new = Job("package", Kind.COMPILING,
                   ["contrib/package", work / "package", self.archive.file], self.top,
                   [self.archive.job], is_check=False)
         old = Job("package-previous", Kind.COMPILING,
                   ["contrib/package", "--previous", work / "package-previous"], self.top,
                   env=self.archive.history, is_check=False)
+        return [new, old]
+
+    def packages(self) -> list[Job]:
+        work = self.archive.work
+        reads = ["contrib/package", "contrib/package-*", "contrib/lab/packages.py"]
         return [Job(f"package-test-{codename}", Kind.TIMED, [
             "contrib/package-test", "--on", codename, "--systemd", "--previous",
             work / "package-previous", work / "package", work / f"package-test-{codename}"],
-            self.top, [new, old], reads=reads)
+            self.top, self.package_builds, reads=reads)
             for codename in SYSTEMS[SYSTEMS.index(CODENAME) if CODENAME in SYSTEMS else 0:]]
+
+    def machines(self) -> list[Job]:
+        work = self.archive.work
+        root = Job("machine-root", Kind.COMPILING,
+                   ["test/machines/make-root", work / "machine-root"], self.top, is_check=False)
+        env = {"LBSTATE_MACHINE_ROOT": f"{work}/machine-root",
+               "LBSTATE_PACKAGES": f"{work}/package",
+               "LBSTATE_PREVIOUS_PACKAGES": f"{work}/package-previous",
+               "PYTHONDONTWRITEBYTECODE": "1", "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
+        return [Job(f"machines-{path.stem}", Kind.TIMED, ["pytest-3", path], self.top,
+                    [root, *self.package_builds], env,
+                    reads=[f"test/machines/{path.name}", "contrib/package", "contrib/package-*"])
+                for path in sorted(self.top.glob("test/machines/*.py"))
+                if "\ndef test_" in path.read_text()]
 
     def systems(self) -> list[Job]:
         """Each has its own compilers, and its own tests with timers."""
@@ -235,6 +254,7 @@ for name in ("gcc", "asan", "tsan"):
 PARTS |= {
     "releases": Part(Checks.releases, f"--tools --clang {ROOT_SETUP}"),
     "packages": Part(Checks.packages, "--tools --packaging --roots"),
+    "machines": Part(Checks.machines, "--tools --packaging --roots"),
     "systems": Part(Checks.systems, "--check --roots"),
     "kernels": Part(Checks.kernels, "--tools --kernels"),
     "patroni": Part(Checks.patroni, "--patroni --clang"),

@@ -10,8 +10,8 @@ from collections.abc import Iterable, Sequence
 SEPARATE = ("test/*.py", "test/*.md", "test/*.bash", "test/*.patch", "test/promises/run",
             "test/plan.toml", "test/times", "test/*.sh", "!test/simulation/*.sh",
             "contrib/checks/*", "contrib/lint", "contrib/package", "contrib/package-*",
-            "contrib/lab/packages.py", "contrib/source-test", "test/unit/test_*.c",
-            "test/integration/test_*.c")
+            "contrib/lab/packages.py", "contrib/lab/machine*.py", "contrib/source-test",
+            "test/unit/test_*.c", "test/integration/test_*.c")
 SCRIPTS = (".py", ".sh", ".bash", ".patch")  # The head of a patch names its test.
 NEWEST_HOURS = 12
 NEWEST_COUNT = 20
