@@ -98,6 +98,7 @@ upgrade() {
     start n1
     write n1 a
     ln -s "$LBSTATE_BUILD" "$work/home/lbstate_new.deb"
+    sed -i 's/ --ready//' "$work/blocks/Upgrade each node 1" # As the guide says for a witness.
     must block n1 'Copy the state directory' 1
     must block n1 'Upgrade each node' 1
     [[ /proc/$(pid_of n1)/exe -ef $LBSTATED ]] || die "the old release still runs"

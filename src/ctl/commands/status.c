@@ -1,9 +1,11 @@
 /* lbctl status: problems, members, holders and failed backends on one screen. */
+#include "base/clock.h"
 #include "base/xalloc.h"
 #include "ctl/commands/backend_state.h"
 #include "ctl/commands/drain_progress.h"
 #include "ctl/commands/record.h"
 #include "ctl/commands/status_problems.h"
+#include "ctl/commands/status_ready.h"
 #include "ctl/commands/traffic_read.h"
 #include "ctl/commands/traffic_text.h"
 #include "ctl/io/text.h"
@@ -16,6 +18,10 @@
 /* An lbstated expects its first report for two seconds. */
 #define START_TRIES    20
 #define START_PAUSE_NS 100000000
+
+/* An lbtrafficd that has just started needs some time to find the faults of its host. */
+#define STEADY_US     UINT64_C(3000000)
+#define WAIT_PAUSE_NS 250000000
 
 static const char *name_of(const json_t *member)
 {
@@ -261,19 +267,90 @@ static bool awaits_first_report(const json_t *status)
     return false;
 }
 
+static int read_status(struct ctl *ctl, json_t **ret_status, struct lbstate_error *error)
+{
+    json_t *status = NULL;
+    int rv = traffic_read_status(ctl, &status, error);
+
+    for (int i = 0; i < START_TRIES && rv == LBSTATE_OK && awaits_first_report(status); i++) {
+        json_decref(status);
+        status = NULL;
+        nanosleep(&(struct timespec){.tv_nsec = START_PAUSE_NS}, NULL);
+        rv = traffic_read_status(ctl, &status, error);
+    }
+    *ret_status = status;
+    return rv;
+}
+
+/* STATUS usually comes from the leader, so it doesn't say which member was asked. */
+static int check_ready(struct ctl *ctl, const json_t *status, struct lbstate_error *error)
+{
+    json_t *server = NULL;
+    int rv;
+
+    if (member_flag(status, "own_view")) {
+        return status_ready_check(status, member_text(status, "member"), error);
+    }
+    rv = record_get(ctl, "/1.0", &server, NULL, error);
+    if (rv == LBSTATE_OK) {
+        rv = status_ready_check(
+            status, member_text(json_object_get(server, "environment"), "server_name"), error);
+    }
+    json_decref(server);
+    return rv;
+}
+
+/* Checks what the options ask for. */
+static int judge(struct ctl *ctl, const json_t *status, struct lbstate_error *error)
+{
+    const char *const *options = ctl->arguments->values;
+    int rv = options[OPTION_READY] != NULL ? check_ready(ctl, status, error) : LBSTATE_OK;
+
+    if (rv == LBSTATE_OK && options[OPTION_CHECK] != NULL) {
+        rv = status_problems_check(status, error);
+    }
+    if (rv == LBSTATE_OK && options[OPTION_WAIT_READY] != NULL && member_flag(status, "own_view")) {
+        rv = client_fail(error, LBSTATE_REFUSED, "No leader answers");
+    }
+    return rv;
+}
+
+/* Reads the status until it has passed for STEADY_US, or fails after the deadline. Returns the result of
+ * the last reading. */
+static int await_status(const struct ctl *ctl, json_t **ret_status, struct lbstate_error *error)
+{
+    const uint64_t deadline_us = arguments_deadline_us(ctl->arguments);
+    struct arguments arguments = *ctl->arguments;
+    struct ctl each_try = *ctl;
+    uint64_t failed_us = clock_monotonic_us();
+
+    arguments.timeout_ms = 0; /* It limits the whole wait, not that for the leader's answer. */
+    each_try.arguments = &arguments;
+    for (;;) {
+        json_t *status = NULL;
+        int rv = traffic_read_status(&each_try, &status, error);
+        bool is_denied = rv == LBSTATE_REFUSED && error->http_status / 100 == 4;
+        bool passes = rv == LBSTATE_OK && judge(&each_try, status, error) == LBSTATE_OK;
+        uint64_t now_us = clock_monotonic_us();
+
+        if (passes ? now_us - failed_us >= STEADY_US : is_denied || now_us >= deadline_us) {
+            *ret_status = status;
+            return rv;
+        }
+        failed_us = passes ? failed_us : now_us;
+        json_decref(status);
+        nanosleep(&(struct timespec){.tv_nsec = WAIT_PAUSE_NS}, NULL);
+    }
+}
+
 int verb_status_show(struct ctl *ctl, struct lbstate_error *error)
 {
     json_t *status = NULL;
     int rv = format_record_check(ctl->arguments, error);
 
     if (rv == LBSTATE_OK) {
-        rv = traffic_read_status(ctl, &status, error);
-    }
-    for (int i = 0; i < START_TRIES && rv == LBSTATE_OK && awaits_first_report(status); i++) {
-        json_decref(status);
-        status = NULL;
-        nanosleep(&(struct timespec){.tv_nsec = START_PAUSE_NS}, NULL);
-        rv = traffic_read_status(ctl, &status, error);
+        rv = ctl->arguments->values[OPTION_WAIT_READY] != NULL ? await_status(ctl, &status, error)
+                                                               : read_status(ctl, &status, error);
     }
     if (rv == LBSTATE_OK && ctl->arguments->format != FORMAT_DEFAULT) {
         rv = format_record(ctl, status, error);
@@ -281,8 +358,8 @@ int verb_status_show(struct ctl *ctl, struct lbstate_error *error)
         drain_progress_read_status(ctl, status, LINES_MAX);
         rv = print_status(ctl, status, error);
     }
-    if (rv == LBSTATE_OK && ctl->arguments->values[OPTION_CHECK] != NULL) {
-        rv = status_problems_check(status, error);
+    if (rv == LBSTATE_OK) {
+        rv = judge(ctl, status, error);
     }
     json_decref(status);
     return rv;

@@ -1,0 +1,13 @@
+/* status_ready.h - whether one node can serve, for `lbctl status --ready`. Pure. */
+#ifndef LBSTATE_CTL_STATUS_READY_H
+#define LBSTATE_CTL_STATUS_READY_H
+
+#include "lbstate/lbstate.h"
+
+#include <jansson.h>
+
+/* Checks that the member NAME of STATUS could hold each address. Other members don't count, nor do
+ * backends and services that fail their checks. LBSTATE_REFUSED gives the first reason against it. */
+int status_ready_check(const json_t *status, const char *name, struct lbstate_error *error);
+
+#endif
