@@ -73,14 +73,17 @@ contrib/completion/lbctl: contrib/completion/lbctl.bash
 
 # The directories of an installation are known to make only.
 services = contrib/systemd/lbstated.service contrib/systemd/lbtrafficd.service \
+	contrib/systemd/lbtrafficd-forwarding.service \
 	contrib/systemd/lbtrafficd-holder@.service
 CLEANFILES += $(services) $(sysusers_DATA) $(tmpfiles_DATA)
 EXTRA_DIST += contrib/systemd/lbstated.service.in contrib/systemd/lbtrafficd.service.in \
+	contrib/systemd/lbtrafficd-forwarding.service.in \
 	contrib/systemd/lbstate.sysusers contrib/systemd/lbstate-traffic.sysusers \
 	contrib/systemd/lbstate.tmpfiles contrib/systemd/lbtrafficd-holder@.service.in
 contrib/systemd/lbstated.service: contrib/systemd/lbstated.service.in
 contrib/systemd/lbtrafficd.service: contrib/systemd/lbtrafficd.service.in
 contrib/systemd/lbtrafficd-holder@.service: contrib/systemd/lbtrafficd-holder@.service.in
+contrib/systemd/lbtrafficd-forwarding.service: contrib/systemd/lbtrafficd-forwarding.service.in
 $(services): Makefile
 	$(AM_V_GEN)$(MKDIR_P) contrib/systemd && \
 	sed -e 's|@sbindir[@]|$(sbindir)|g' -e 's|@sysconfdir[@]|$(sysconfdir)|g' \

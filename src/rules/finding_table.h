@@ -108,6 +108,12 @@ ROW(SAVED_FIREWALL_HAS_LBSTATE, "saved_firewall_has_lbstate", FINDING_PASSAGE, S
     "is missing at boot, nft may refuse the whole file, and the node starts without a firewall",
     "Delete the tables named lbstate from the file: \"Save the firewall\" in "
     "doc/how-to/firewalls.md has the command")
+ROW(DOCKER_FILTER_OFF, "docker_filter_off", FINDING_PASSAGE, SEVERITY_WARNING, 0,
+    "how-to/firewalls.md#docker",
+    "The file /etc/sysctl.d/50-lbstate-routing.conf switches forwarding on before Docker starts, "
+    "so Docker sets no forward filter. Neighbours may reach unpublished ports and other networks",
+    "Add the rule of \"Docker\" in doc/how-to/firewalls.md, delete the file, and reboot. If the "
+    "node routes on purpose, rename the file")
 ROW(FORWARDING_OFF, "forwarding_off", FINDING_PASSAGE, SEVERITY_UNFIT, 0,
     "reference/firewalls.md#what-lbtrafficd-detects",
     "The interface {interface} doesn't forward the backends' answers",

@@ -3,10 +3,13 @@
 #include "traffic/kernel/ruleset.h"
 
 #include <assert.h>
+#include <net/if.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define SAVED_FIREWALL "/etc/nftables.conf"
+#define KEPT_ROUTING   "/etc/sysctl.d/50-lbstate-routing.conf"
 #define PAUSE_MS       2000
 #define READ_SIZE_MAX  (256 << 20)
 
@@ -38,13 +41,14 @@ static bool is_unchanged(const struct stat *a, const struct stat *b)
            a->st_ctim.tv_sec == b->st_ctim.tv_sec && a->st_ctim.tv_nsec == b->st_ctim.tv_nsec;
 }
 
-static void judge_file(uv_work_t *work)
+static void judge_files(uv_work_t *work)
 {
     struct boot_check *check = work->data;
     struct stat status;
     bool exists = stat(SAVED_FIREWALL, &status) == 0 && S_ISREG(status.st_mode);
     FILE *file;
 
+    check->preempts_docker = access(KEPT_ROUTING, F_OK) == 0 && if_nametoindex("docker0") != 0;
     if (exists && is_unchanged(&status, &check->judged)) {
         return;
     }
@@ -66,6 +70,8 @@ static void report(uv_work_t *work, int status)
     }
     if (check->names_interfaces) {
         findings_set(check->findings, &check->of_host, CODE_SAVED_FIREWALL_HAS_LBSTATE, NULL);
+    } else if (check->preempts_docker) {
+        findings_set(check->findings, &check->of_host, CODE_DOCKER_FILTER_OFF, NULL);
     } else {
         findings_clear(check->findings, &check->of_host, FINDING_PASSAGE);
     }
@@ -77,7 +83,7 @@ static void on_timer(uv_timer_t *timer)
 {
     struct boot_check *check = timer->data;
 
-    uv_queue_work(timer->loop, &check->work, judge_file, report);
+    uv_queue_work(timer->loop, &check->work, judge_files, report);
 }
 
 void boot_check_start(struct boot_check *check, uv_loop_t *loop, struct findings *findings)

@@ -60,7 +60,8 @@ static enum finding_code find_cause(struct route_lookup *routes, const struct ip
         return sysctl_read("ipv6/conf/all/forwarding") == 0 ? CODE_DSR_GATEWAY_FORWARDING_OFF
                                                             : CODE_DSR_GATEWAY_DROPS;
     }
-    if (sysctl_read("ipv4/conf/%s/forwarding", interface->name) == 0) {
+    if (sysctl_read("ipv4/conf/%s/forwarding", interface->name) == 0 ||
+        interface->tag == INTERFACE_OWN_TAG) {
         return CODE_DSR_GATEWAY_FORWARDING_OFF;
     }
     back = route_lookup_find(routes, address);
@@ -97,9 +98,12 @@ static void take_answer(void *data, const struct lost_answer *lost)
     buffer_append(&reading->losses, &loss, sizeof loss);
     /* The margin is for the kernel's coarse clock. */
     if (reading->now_us - loss.since_us > (lost->age_ms + UINT64_C(50)) * 1000) {
-        findings_set(&vips->findings, &vip->findings, loss.cause,
-                     FIELDS(.interface = interface->name, .family = vip->address.family,
-                            .setting = vip->address.family == 4 ? interface->name : "all"));
+        findings_set(
+            &vips->findings, &vip->findings, loss.cause,
+            FIELDS(.interface = interface->name, .family = vip->address.family,
+                   .setting = vip->address.family == 4 && interface->tag != INTERFACE_OWN_TAG
+                                  ? interface->name
+                                  : "all"));
     } else {
         findings_clear(&vips->findings, &vip->findings, FINDING_GATEWAY);
     }

@@ -1,8 +1,10 @@
 /* The two functions of forwarding.h that work without the module: the check and the clean-up. */
 #include "traffic/diagnosis/firewall_check.h"
+#include "traffic/diagnosis/sysctl_files.h"
 #include "traffic/kernel/barriers.h"
 #include "traffic/kernel/flows.h"
 #include "traffic/kernel/forwarding.h"
+#include "traffic/kernel/own_forwarding.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/sets.h"
 #include "traffic/net/addresses.h"
@@ -43,8 +45,31 @@ static unsigned check_forwarding(struct buffer *report)
     buffer_append_string(report,
                          "IP forwarding is off: run \"sysctl -w net.ipv4.ip_forward=1\", and for "
                          "IPv6 \"sysctl -w net.ipv6.conf.all.forwarding=1\". Only direct return "
-                         "works without it.\n");
+                         "and floating addresses work without it.\n");
     return 1;
+}
+
+/* The installation of any package with a file in sysctl.d may apply all of them, too. */
+static unsigned check_next_boot(bool has_own_forwarding, struct buffer *report)
+{
+    static const char *const ipv4[] = {"net.ipv4.ip_forward", "net.ipv4.conf.all.forwarding", NULL};
+    static const char *const ipv6[] = {"net.ipv6.conf.all.forwarding", NULL};
+    struct sysctl_assignment last;
+    unsigned n = 0;
+
+    if (sysctl_files_find("", ipv4, &last) && last.value == 0) {
+        buffer_printf(report, "%s sets %s=0 at each boot: %s.\n", last.path, ipv4[0],
+                      has_own_forwarding ? "the node then forwards only lbstate's connections"
+                                         : "change it there, or IPv4 VIPs with NAT fail");
+        n += !has_own_forwarding;
+    }
+    if (sysctl_files_find("", ipv6, &last) && last.value == 0) {
+        buffer_printf(report,
+                      "%s sets %s=0 at each boot: change it there, or IPv6 VIPs with NAT fail.\n",
+                      last.path, ipv6[0]);
+        n += sysctl_read("ipv6/conf/all/forwarding") > 0; /* Otherwise it has none that work. */
+    }
+    return n;
 }
 
 static unsigned check_tracking(struct buffer *report)
@@ -98,7 +123,7 @@ static void remark_on_timeouts(struct buffer *report)
     }
 }
 
-static unsigned check_netfilter(struct buffer *report)
+static unsigned check_netfilter(bool has_own_forwarding, struct buffer *report)
 {
     struct error error = ERROR_INIT;
     struct mnl_socket *socket = NULL;
@@ -114,7 +139,7 @@ static unsigned check_netfilter(struct buffer *report)
             "nft_reject_inet.\n",
             error.message);
         n++;
-    } else if (firewall_check(report, &n_drops, &error) != ERROR_NONE) {
+    } else if (firewall_check(has_own_forwarding, report, &n_drops, &error) != ERROR_NONE) {
         buffer_printf(report, "Can't read the firewall's rules (%s): try again.\n", error.message);
         n++;
     }
@@ -131,14 +156,15 @@ static unsigned check_netfilter(struct buffer *report)
     return n + n_drops;
 }
 
-unsigned forwarding_check_host(struct buffer *report)
+unsigned forwarding_check_host(bool has_own_forwarding, struct buffer *report)
 {
     unsigned n = check_capability(report, CAP_NET_ADMIN, "CAP_NET_ADMIN");
 
     n += check_capability(report, CAP_NET_RAW, "CAP_NET_RAW");
-    n += check_forwarding(report);
+    n += has_own_forwarding ? 0 : check_forwarding(report);
+    n += check_next_boot(has_own_forwarding, report);
     if (has_capability(CAP_NET_ADMIN)) {
-        n += check_netfilter(report);
+        n += check_netfilter(has_own_forwarding, report);
     }
     return n + check_tracking(report);
 }
@@ -169,6 +195,9 @@ int forwarding_clean_up(struct error *error)
     int code = export_interface_remove(&exports, error); /* First, so that the router turns away. */
 
     export_interface_close(&exports);
+    if (code == ERROR_NONE) {
+        code = own_forwarding_restore(NULL, error);
+    }
     if (code == ERROR_NONE) {
         code = nfnetlink_open(&socket, error);
     }

@@ -117,6 +117,13 @@ int lock_take(struct lock *ret_lock, struct error *error)
     return rv;
 }
 
+bool lock_is_taken(void)
+{
+    pid_t pid;
+
+    return find_daemon(&pid);
+}
+
 void lock_release(struct lock *lock)
 {
     if (lock->name_fd >= 0) {

@@ -3,6 +3,7 @@
 #include "base/stop_limit.h"
 #include "lbstate/lbstate.h"
 #include "rules/traffic_body.h"
+#include "traffic/kernel/own_forwarding.h"
 #include "traffic/lock.h"
 #include "traffic/options.h"
 #include "traffic/process.h"
@@ -22,6 +23,10 @@
 
 #define LEAVE_TIMEOUT_MS 2000
 #define STOP_LIMIT_MS    20000 /* Below TimeoutStopSec of the systemd unit. */
+
+/* The cluster moves the addresses of a stopped daemon after five seconds. */
+#define RESTART_WAIT_MS 10000
+#define RESTART_POLL_MS 250
 
 /* One for each user of libuv's pool (doc/development/threads.md). Each has one job at a time, so a load of
  * the rules never waits for a reading of all flows. */
@@ -50,7 +55,7 @@ static unsigned check_notify(struct buffer *report, const char *path)
 static int check_host(const struct traffic_options *options)
 {
     struct buffer report = {0};
-    unsigned n_of_host = forwarding_check_host(&report);
+    unsigned n_of_host = forwarding_check_host(options->has_own_forwarding, &report);
     unsigned n_lacks = n_of_host + check_notify(&report, options->notify);
     const char *text =
         n_lacks == 0 && report.size == 0 ? "This host lacks nothing.\n" : buffer_string(&report);
@@ -77,6 +82,25 @@ static void leave(const char *socket)
     }
     lbstate_response_close(&response);
     lbstate_close(client);
+}
+
+/* Without a daemon, nobody would bring the filter back after a `flush ruleset`. */
+static int end_forwarding(void)
+{
+    struct error error;
+
+    for (unsigned waited_ms = 0; own_forwarding_is_on() && !lock_is_taken();
+         waited_ms += RESTART_POLL_MS) {
+        if (waited_ms < RESTART_WAIT_MS) {
+            uv_sleep(RESTART_POLL_MS);
+        } else if (own_forwarding_restore(NULL, &error) == ERROR_NONE) {
+            break;
+        } else {
+            fprintf(stderr, "lbtrafficd: %s\n", error.message);
+            return END_REFUSED;
+        }
+    }
+    return END_DONE;
 }
 
 static int clean_up(const char *socket)
@@ -200,6 +224,8 @@ int main(int argc, char **argv)
         return check_host(&options);
     case TRAFFIC_CLEAN_UP:
         return clean_up(options.socket);
+    case TRAFFIC_END_FORWARDING:
+        return end_forwarding();
     case TRAFFIC_RUN:
         break;
     }

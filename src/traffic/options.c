@@ -16,6 +16,8 @@ const char traffic_help[] =
     "\n"
     "      --socket=PATH          socket of this machine's lbstated (default:\n"
     "                             $LBSTATE_SOCKET, or " LBSTATE_SOCKET_DEFAULT ")\n"
+    "      --forwarding=MODE      own: forwards its own IPv4 connections even while\n"
+    "                             net.ipv4.ip_forward is 0; host (default): doesn't\n"
     "      --metrics-address=HOST:PORT\n"
     "                             serves GET /metrics there over TCP, to everyone\n"
     "      --notify=PROGRAM       runs PROGRAM EVENT ADDRESS... when this node gains\n"
@@ -28,13 +30,29 @@ const char traffic_help[] =
     "      --check                names what this host lacks, and changes nothing\n"
     "      --cleanup              gives up the addresses, and removes the rules and\n"
     "                             flows that a stopped lbtrafficd has left\n"
+    "      --end-forwarding       undoes --forwarding=own, unless an lbtrafficd runs\n"
+    "                             within ten seconds\n"
     "      --version              prints the version\n"
     "  -h, --help                 prints this text\n";
 
-enum { SOCKET = 256, METRICS, NOTIFY, REPEAT, LEVEL, TARGET, FORMAT, CHECK, CLEANUP, VERSION };
+enum {
+    SOCKET = 256,
+    FORWARDING,
+    METRICS,
+    NOTIFY,
+    REPEAT,
+    LEVEL,
+    TARGET,
+    FORMAT,
+    CHECK,
+    CLEANUP,
+    END_FORWARDING,
+    VERSION
+};
 
 static const struct option known[] = {
     {"socket", required_argument, NULL, SOCKET},
+    {"forwarding", required_argument, NULL, FORWARDING},
     {"metrics-address", required_argument, NULL, METRICS},
     {"notify", required_argument, NULL, NOTIFY},
     {"notify-repeat", required_argument, NULL, REPEAT},
@@ -43,6 +61,7 @@ static const struct option known[] = {
     {"log-format", required_argument, NULL, FORMAT},
     {"check", no_argument, NULL, CHECK},
     {"cleanup", no_argument, NULL, CLEANUP},
+    {"end-forwarding", no_argument, NULL, END_FORWARDING},
     {"version", no_argument, NULL, VERSION},
     {"help", no_argument, NULL, 'h'},
     {0},
@@ -68,8 +87,9 @@ static int set_action(struct traffic_options *options, enum traffic_action actio
                       struct error *error)
 {
     if (options->action != TRAFFIC_RUN && options->action != action) {
-        return error_set(error, ERROR_INVALID,
-                         "Only one of --check, --cleanup, --version and --help can be given");
+        return error_set(
+            error, ERROR_INVALID,
+            "Only one of --check, --cleanup, --end-forwarding, --version and --help can be given");
     }
     options->action = action;
     return ERROR_NONE;
@@ -85,6 +105,10 @@ static int set_option(struct traffic_options *options, int option, const char *v
     case SOCKET:
         options->socket = value;
         return ERROR_NONE;
+    case FORWARDING:
+        options->has_own_forwarding = strcmp(value, "own") == 0;
+        return require(options->has_own_forwarding || strcmp(value, "host") == 0,
+                       "--forwarding must be own or host", value, error);
     case METRICS:
         options->metrics_address = value;
         return require(address_split(value, host, port),
@@ -112,6 +136,8 @@ static int set_option(struct traffic_options *options, int option, const char *v
         return set_action(options, TRAFFIC_CHECK, error);
     case CLEANUP:
         return set_action(options, TRAFFIC_CLEAN_UP, error);
+    case END_FORWARDING:
+        return set_action(options, TRAFFIC_END_FORWARDING, error);
     default:
         return set_action(options, option == VERSION ? TRAFFIC_VERSION : TRAFFIC_HELP, error);
     }
@@ -126,6 +152,7 @@ int traffic_options_read(int argc, char **argv, struct traffic_options *ret_opti
         .socket = socket != NULL && *socket != '\0' ? socket : LBSTATE_SOCKET_DEFAULT,
         .log_level = LOG_LEVEL_INFO,
     };
+    bool has_mode = false;
 
     optind = 1;
     for (;;) {
@@ -142,6 +169,7 @@ int traffic_options_read(int argc, char **argv, struct traffic_options *ret_opti
         if (set_option(&options, option, optarg, error) != ERROR_NONE) {
             return ERROR_INVALID;
         }
+        has_mode |= option == FORWARDING;
     }
     if (optind < argc) {
         return error_set(error, ERROR_INVALID, "Unexpected argument \"%s\"", argv[optind]);
@@ -153,6 +181,8 @@ int traffic_options_read(int argc, char **argv, struct traffic_options *ret_opti
     if (options.notify_repeat_s != 0 && options.notify == NULL) {
         return error_set(error, ERROR_INVALID, "--notify-repeat needs --notify");
     }
+    /* A check by hand is meant for the service, whose unit has this option. */
+    options.has_own_forwarding |= options.action == TRAFFIC_CHECK && !has_mode;
     *ret_options = options;
     return ERROR_NONE;
 }

@@ -5,7 +5,14 @@
 #include "base/error.h"
 #include "base/log.h"
 
-enum traffic_action { TRAFFIC_RUN, TRAFFIC_CHECK, TRAFFIC_CLEAN_UP, TRAFFIC_HELP, TRAFFIC_VERSION };
+enum traffic_action {
+    TRAFFIC_RUN,
+    TRAFFIC_CHECK,
+    TRAFFIC_CLEAN_UP,
+    TRAFFIC_END_FORWARDING,
+    TRAFFIC_HELP,
+    TRAFFIC_VERSION
+};
 
 /* The texts are in ARGV or in the environment. */
 struct traffic_options {
@@ -14,6 +21,7 @@ struct traffic_options {
     const char *metrics_address; /* NULL: none. */
     const char *notify;          /* The same. */
     unsigned notify_repeat_s;    /* 0: never. */
+    bool has_own_forwarding;     /* See kernel/own_forwarding.h. */
     enum log_level log_level;
     enum log_target log_target;
     enum log_format log_format;

@@ -12,6 +12,7 @@
 #include "traffic/flow_copies.h"
 #include "traffic/gateway_check.h"
 #include "traffic/kernel/floods.h"
+#include "traffic/kernel/own_forwarding.h"
 #include "traffic/kernel/reconnect_watch.h"
 #include "traffic/metrics.h"
 #include "traffic/near_targets.h"
@@ -313,10 +314,14 @@ int traffic_run(const struct traffic_options *options, int metrics_fd,
     xalloc_set_end(on_no_memory, &run);
     run.result = start(&run, options->socket, metrics_fd, error);
     if (run.result == ERROR_NONE) {
+        run.vips.has_own_forwarding = options->has_own_forwarding;
         start_notifier(&run, options);
         serve(&run);
     }
     xalloc_set_end(NULL, NULL);
     finish(&run);
+    if (run.result == ERROR_NONE && run.vips.is_leaving) {
+        return own_forwarding_restore(NULL, error);
+    }
     return run.result;
 }

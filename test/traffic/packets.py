@@ -456,7 +456,7 @@ def test_check_names_what_the_host_lacks(site):
     node = site.node
 
     def check():
-        result = node.attempt(site.lab.build / "lbtrafficd", "--check")
+        result = node.attempt(site.lab.build / "lbtrafficd", "--check", "--forwarding=host")
         return result.returncode, result.stdout + result.stderr
 
     assert check()[0] == 0, check()

@@ -741,7 +741,7 @@ static void assert_report(const char *command, unsigned n_lines, const char *par
     struct buffer report = {0};
 
     assert_true(lan_run(NODE, command));
-    assert_int_equal(forwarding_check_host(&report), n_lines);
+    assert_int_equal(forwarding_check_host(false, &report), n_lines);
     assert_non_null(strstr(buffer_string(&report), part));
     buffer_close(&report);
 }

@@ -91,6 +91,14 @@ void forwarding_hold(struct forwarding *forwarding, const struct ip *address, bo
     note(is_held ? "translate" : "pass", address, NULL);
 }
 
+void forwarding_follow_interfaces(struct forwarding *forwarding,
+                                  const struct interfaces *interfaces, bool switches_on)
+{
+    (void)forwarding;
+    (void)interfaces;
+    (void)switches_on;
+}
+
 void forwarding_set_bridges(struct forwarding *forwarding, const struct bridges *bridges)
 {
     (void)forwarding;
@@ -403,10 +411,11 @@ void link_set_extra_failover_ms(struct link *link, unsigned extra_failover_ms)
     (void)extra_failover_ms;
 }
 
-void link_excuse_forwarding(struct link *link, bool is_excused)
+void link_excuse_forwarding(struct link *link, bool for_ipv4, bool for_ipv6)
 {
     (void)link;
-    (void)is_excused;
+    (void)for_ipv4;
+    (void)for_ipv6;
 }
 
 const char *link_find_excused_fault(const struct link *link, const struct ip *address,

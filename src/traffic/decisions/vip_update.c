@@ -176,16 +176,25 @@ static bool is_direct(const struct catalog_record *record)
     return record != NULL && record->service != NULL && record->service->is_direct;
 }
 
-/* The first and the last record with direct return change what a route needs. */
-static void count_direct(struct vip *vip, const struct catalog_record *record)
+/* The first and the last record of a kind change what a route needs. */
+static void count(struct vips *vips, size_t *n, bool *is_counted, bool counts)
+{
+    bool had_none = *n == 0;
+
+    *n = *n - *is_counted + counts;
+    *is_counted = counts;
+    vips->catalog.routes_changed |= had_none != (*n == 0);
+}
+
+static void count_kinds(struct vip *vip, const struct catalog_record *record)
 {
     struct vips *vips = vip->vips;
-    bool had_none = vips->n_direct == 0;
+    bool is_floating = record != NULL && record->is_floating;
+    bool is_nat = record != NULL && !is_floating && !is_direct(record);
 
-    vips->n_direct -= vip->is_direct;
-    vip->is_direct = is_direct(record);
-    vips->n_direct += vip->is_direct;
-    vips->catalog.routes_changed |= had_none != (vips->n_direct == 0);
+    count(vips, &vips->n_direct, &vip->is_direct, is_direct(record));
+    count(vips, &vips->n_floating, &vip->counts_as_floating, is_floating);
+    count(vips, &vips->n_ipv4_nat, &vip->is_ipv4_nat, is_nat && vip->address.family == 4);
 }
 
 static void count_routed_nat(struct vip *vip, const struct facts *facts)
@@ -260,7 +269,7 @@ static struct facts gather(const struct vips *vips, const struct vip *vip)
         fault = "It isn't in a route of its network";
     }
     facts.route = facts.route == NULL ? NULL : routes_resolve(&vips->routes, facts.route);
-    if (fault == NULL && !is_direct(facts.record)) {
+    if (fault == NULL && vip_needs_host_forwarding(vip, facts.record)) {
         fault = link_find_excused_fault(vips->link, &vip->address, facts.route->parent);
     }
     facts.is_routed = facts.record->is_bgp;
@@ -671,7 +680,7 @@ void vip_update(struct vip *vip)
     const struct service *held;
 
     update_floating(vip, &facts);
-    count_direct(vip, facts.record);
+    count_kinds(vip, facts.record);
     count_routed_nat(vip, &facts);
     update_failover(vip, &facts);
     update_conflict_check(vip, &facts);

@@ -369,6 +369,7 @@ static void find_bridges(struct vips *vips)
 
 static int check_routes(struct vips *vips, struct error *error)
 {
+    const bool has_unforwarded = vips->n_direct + vips->n_floating > 0;
     struct entrances parents = {0};
     bool has_changed;
     int rv = follow_uplinks(vips, error);
@@ -378,7 +379,8 @@ static int check_routes(struct vips *vips, struct error *error)
     }
     vips->liveness.extra_failover_ms = catalog_get_extra_failover_ms(&vips->catalog);
     link_set_extra_failover_ms(vips->link, vips->liveness.extra_failover_ms);
-    link_excuse_forwarding(vips->link, vips->n_direct > 0);
+    link_excuse_forwarding(vips->link, has_unforwarded || vips->has_own_forwarding,
+                           has_unforwarded);
     has_changed = routes_check(&vips->routes, &vips->catalog, vips->link,
                                vips->advertisements.uplinks, vips->protected_addresses);
     routes_find_parents(&vips->routes, vips->link, vips->advertisements.uplinks, &parents);
@@ -387,6 +389,8 @@ static int check_routes(struct vips *vips, struct error *error)
     /* Each backend that flaps may change the hellos, but no bridge depends on them. */
     if (vips->catalog.routes_changed || has_changed) {
         find_bridges(vips);
+        forwarding_follow_interfaces(vips->forwarding, link_get_interfaces(vips->link),
+                                     vips->has_own_forwarding && vips->n_ipv4_nat > 0);
     }
     vips->catalog.routes_changed = false;
     vips->has_news = true;

@@ -71,6 +71,8 @@ struct vip {
     uint64_t balances_until_us;
     bool are_rules_stale;
     bool is_direct;                 /* The VIP counts in N_DIRECT. */
+    bool counts_as_floating;        /* In N_FLOATING. */
+    bool is_ipv4_nat;               /* It counts in N_IPV4_NAT. */
     bool is_routed_nat;             /* The same for N_ROUTED_NAT. */
     char parent[ROUTE_PARENT_SIZE]; /* With which an earlier run has held the address. */
     bool is_refused_by_check; /* REFUSAL comes from the check of a floating address' service. */
@@ -129,12 +131,15 @@ struct vips {
     size_t n_logged;     /* vips_count_answered() as the log has last said it. */
     size_t n_refused;    /* Without the VIPs that only a check refuses. */
     size_t n_direct;     /* VIPs whose records have direct return. */
+    size_t n_floating;   /* VIPs whose records are floating addresses. */
+    size_t n_ipv4_nat;   /* IPv4 VIPs whose records have NAT. */
     size_t n_routed_nat; /* VIPs whose records have NAT behind BGP. */
     size_t n_tied;       /* VIPs whose records have traffic.with. */
 
     /* Set by the owner. */
-    bool is_stopping; /* The daemon expects to be back soon. */
-    bool has_notify;  /* A program may change the host when an address comes or goes. */
+    bool is_stopping;        /* The daemon expects to be back soon. */
+    bool has_notify;         /* A program may change the host when an address comes or goes. */
+    bool has_own_forwarding; /* As in options.h. */
 
     /* Read-only. */
     bool is_evacuated;
@@ -309,5 +314,13 @@ void vips_leave(struct vips *vips);
 /* The store confirms the catalog's holders until UNTIL_US. VIPS must be settled, and must be
  * settled again afterwards. */
 void vips_confirm(struct vips *vips, uint64_t until_us);
+
+/* True: the RECORD of VIP can't be served unless the host's own settings forward its family. */
+static inline bool vip_needs_host_forwarding(const struct vip *vip,
+                                             const struct catalog_record *record)
+{
+    return record->service != NULL && !record->service->is_direct && !record->is_floating &&
+           !(vip->address.family == 4 && vip->vips->has_own_forwarding);
+}
 
 #endif

@@ -105,9 +105,10 @@ static bool blocks_family(const struct firewall *firewall, const struct candidat
 
 /* A family that the host doesn't forward is of no interest, unless it forwards none yet. */
 static unsigned report_families(const struct firewall *firewall,
-                                const struct candidates *candidates, struct buffer *report)
+                                const struct candidates *candidates, bool has_own_forwarding,
+                                struct buffer *report)
 {
-    const bool forwards[] = {sysctl_read("ipv4/ip_forward") > 0,
+    const bool forwards[] = {has_own_forwarding || sysctl_read("ipv4/ip_forward") > 0,
                              sysctl_read("ipv6/conf/all/forwarding") > 0};
     struct firewall_verdict reported = {0};
     unsigned n_lines = 0;
@@ -132,7 +133,8 @@ static unsigned report_families(const struct firewall *firewall,
     return n_lines;
 }
 
-int firewall_check(struct buffer *report, unsigned *ret_n_lines, struct error *error)
+int firewall_check(bool has_own_forwarding, struct buffer *report, unsigned *ret_n_lines,
+                   struct error *error)
 {
     struct candidates candidates = {0};
     struct firewall firewall = {0};
@@ -140,7 +142,7 @@ int firewall_check(struct buffer *report, unsigned *ret_n_lines, struct error *e
 
     code = code != ERROR_NONE ? code : firewall_read(&firewall, false, error);
     if (code == ERROR_NONE) {
-        *ret_n_lines = report_families(&firewall, &candidates, report);
+        *ret_n_lines = report_families(&firewall, &candidates, has_own_forwarding, report);
     }
     firewall_close(&firewall);
     return code;

@@ -67,7 +67,7 @@ void bridges_add(struct bridges *bridges, const struct interface *interface)
     size_t at = 0;
 
     if (interface == NULL || !interface->is_bridge || bridges->n == BRIDGES_MAX ||
-        strpbrk(interface->name, "\"\\*") != NULL) {
+        !interface_has_plain_name(interface)) {
         return;
     }
     while (at < bridges->n && bridges->all[at].index < interface->index) {
@@ -107,23 +107,25 @@ void bridges_add_crossing(struct bridges *bridges, const struct interface *bridg
     struct crossing *all = bridges->crossings;
     size_t at = bridges->n_crossings;
 
-    if (at == BRIDGES_MAX || bridges_have(bridges, bridge->index) ||
-        bridges_have_crossing(bridges, bridge->index)) {
+    if (at == BRIDGES_MAX || !interface_has_plain_name(bridge) ||
+        bridges_have(bridges, bridge->index) || bridges_have_crossing(bridges, bridge->index)) {
         return;
     }
     for (; at > 0 && all[at - 1].index > bridge->index; at--) {
         all[at] = all[at - 1];
     }
     all[at] = (struct crossing){.index = bridge->index};
+    snprintf(all[at].name, INTERFACE_NAME_SIZE, "%s", bridge->name);
     mac_format(&bridge->mac, all[at].mac);
     bridges->n_crossings++;
 }
 
+/* With `iif`, nft would refuse a saved ruleset while the bridge doesn't exist yet. */
 static void write_match(const struct bridges *bridges, struct buffer *text)
 {
-    buffer_append_string(text, "    iif {");
+    buffer_append_string(text, "    iifname {");
     for (size_t i = 0; i < bridges->n; i++) {
-        buffer_printf(text, "%s %d", i == 0 ? "" : ",", bridges->all[i].index);
+        buffer_printf(text, "%s \"%s\"", i == 0 ? "" : ",", bridges->all[i].name);
     }
     buffer_append_string(text, " } ");
 }
@@ -148,8 +150,8 @@ void bridges_write_exceptions(const struct bridges *bridges, struct buffer *text
             /* br_netfilter gives a frame for another machine the packet type of one for this node. */
             for (size_t k = 0; k < bridges->n_crossings; k++) {
                 rule_text_expand(text, family, rules[i][0]);
-                buffer_printf(text, "    iif %d ether daddr != %s ", bridges->crossings[k].index,
-                              bridges->crossings[k].mac);
+                buffer_printf(text, "    iifname \"%s\" ether daddr != %s ",
+                              bridges->crossings[k].name, bridges->crossings[k].mac);
                 rule_text_expand(text, family, rules[i][1]);
             }
         }

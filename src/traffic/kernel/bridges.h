@@ -25,6 +25,7 @@ struct bridges {
      * because it translates for its guests. */
     struct crossing {
         int index;
+        char name[INTERFACE_NAME_SIZE];
         char mac[MAC_TEXT_SIZE + 2];
     } crossings[BRIDGES_MAX]; /* Ordered by index. */
     size_t n_crossings;
@@ -33,7 +34,8 @@ struct bridges {
 /* Adds INTERFACE if it is a bridge, the list has room, and nft can quote its name. It may be NULL. */
 void bridges_add(struct bridges *bridges, const struct interface *interface);
 
-/* Adds BRIDGE to the crossings, unless the other list has it already or there is no room. */
+/* Adds BRIDGE to the crossings, unless the other list has it already, there is no room, or nft can't
+ * quote its name. */
 void bridges_add_crossing(struct bridges *bridges, const struct interface *bridge);
 
 bool bridges_have(const struct bridges *bridges, int index);

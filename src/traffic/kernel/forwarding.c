@@ -9,10 +9,12 @@
 #include "traffic/kernel/foreign_changes.h"
 #include "traffic/kernel/loader.h"
 #include "traffic/kernel/mute.h"
+#include "traffic/kernel/own_forwarding.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/ruleset_queue.h"
 #include "traffic/kernel/sweep_need.h"
 #include "traffic/kernel/sweeper.h"
+#include "traffic/net/sysctl.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -35,6 +37,8 @@ struct job {
     bool keeps_alive;
     bool sets_clamp;
     bool clamps;
+    bool configures_interfaces;
+    struct own_forwarding own_forwarding;
     struct bridges bridges;
     struct entrances entrances;
     struct timeouts timeouts;
@@ -59,6 +63,9 @@ struct forwarding {
 
     struct bridges bridges;
     bool lacks_bridges;
+    bool has_br_netfilter; /* The module is loaded. */
+    struct own_forwarding own_forwarding;
+    bool must_configure_interfaces;
     struct entrances entrances;
     bool has_new_entrances;
     struct timeouts timeouts;
@@ -123,6 +130,16 @@ static void on_handle_closed(uv_handle_t *handle)
     release(handle->data);
 }
 
+/* Only br_netfilter needs the rules for bridges. Their hooks name interfaces, so older kernels refuse a
+ * saved ruleset with them at boot. */
+static void follow_br_netfilter(struct forwarding *forwarding)
+{
+    if (!forwarding->has_br_netfilter && sysctl_read("bridge/bridge-nf-call-iptables") >= 0) {
+        forwarding->has_br_netfilter = true;
+        forwarding->needs_rebuild |= forwarding->bridges.n + forwarding->bridges.n_crossings > 0;
+    }
+}
+
 static void on_tick(uv_timer_t *timer)
 {
     struct forwarding *forwarding = timer->data;
@@ -131,6 +148,7 @@ static void on_tick(uv_timer_t *timer)
     forwarding->n_spare_rebuilds = SPARE_REBUILDS;
     forwarding->may_rebuild = true;
     forwarding->needs_rebuild |= timeouts_read_host(&forwarding->timeouts);
+    follow_br_netfilter(forwarding);
     if (++forwarding->n_ticks % ALIVE_TICKS == 0) {
         forwarding->needs_keep_alive = true;
         ruleset_queue_retry_refused(&forwarding->queue);
@@ -275,6 +293,7 @@ int forwarding_open(const struct forwarding_options *options, struct forwarding 
     forwarding->needs_rebuild = true;
     forwarding->may_rebuild = true;
     (void)timeouts_read_host(&forwarding->timeouts);
+    follow_br_netfilter(forwarding);
     ruleset_queue_init(&forwarding->queue);
     if (loader_open(&forwarding->loader, error) != ERROR_NONE ||
         adopt(forwarding, &held, error) != ERROR_NONE ||
@@ -417,6 +436,28 @@ void forwarding_set_entrances(struct forwarding *forwarding, const struct entran
     }
 }
 
+void forwarding_follow_interfaces(struct forwarding *forwarding,
+                                  const struct interfaces *interfaces, bool switches_on)
+{
+    const struct interface *interface = NULL;
+    struct own_forwarding list = {0};
+
+    while ((interface = interfaces_next(interfaces, interface)) != NULL) {
+        forwarding->must_configure_interfaces |= own_forwarding_plan(&list, interface, switches_on);
+    }
+    if (memcmp(&list, &forwarding->own_forwarding, sizeof list) != 0) {
+        log_event(LOG_LEVEL_INFO, "forwarding",
+                  list.n > 0 ? "Forwarding only lbstate's IPv4 connections"
+                             : "Leaving IPv4 forwarding to the host",
+                  LOG_INTEGER("interfaces", list.n));
+        forwarding->own_forwarding = list;
+        forwarding->must_configure_interfaces = true;
+        forwarding->needs_rebuild = true;
+        forwarding->may_rebuild = true;
+    }
+    start_job(forwarding);
+}
+
 void forwarding_clamp(struct forwarding *forwarding, bool clamps)
 {
     if (clamps != forwarding->clamps) {
@@ -471,6 +512,30 @@ uint64_t forwarding_commit(struct forwarding *forwarding)
     return forwarding->last_number;
 }
 
+/* The order of the steps leaves no interface switched on without the filter. */
+static int load(struct loader *loader, struct job *job)
+{
+    struct error error = ERROR_INIT;
+    int code;
+
+    if (job->configures_interfaces &&
+        own_forwarding_restore(&job->own_forwarding, &job->error) != ERROR_NONE) {
+        return (int)job->error.code;
+    }
+    code = job->rebuilds ? loader_rebuild(loader, &job->bridges, job->extras, job->changes,
+                                          job->n_changes, &job->error)
+                         : loader_change(loader, job->changes, job->n_changes, &job->error);
+    if (code == ERROR_NONE && job->configures_interfaces) {
+        return own_forwarding_switch_on(&job->own_forwarding, &job->error);
+    }
+    if (code != ERROR_NONE && job->rebuilds && job->own_forwarding.n > 0 &&
+        own_forwarding_restore(NULL, &error) != ERROR_NONE) {
+        log_event(LOG_LEVEL_ERROR, "forwarding", "The node may route for its neighbours",
+                  LOG_TEXT("error", error.message));
+    }
+    return code;
+}
+
 static void run_job(uv_work_t *work)
 {
     struct forwarding *forwarding = work->data;
@@ -482,10 +547,7 @@ static void run_job(uv_work_t *work)
         return;
     }
     loader_set_entrances(forwarding->loader, &job->entrances);
-    code = job->rebuilds
-               ? loader_rebuild(forwarding->loader, &job->bridges, job->extras, job->changes,
-                                job->n_changes, &job->error)
-               : loader_change(forwarding->loader, job->changes, job->n_changes, &job->error);
+    code = load(forwarding->loader, job);
     if (code == ERROR_NONE && job->keeps_alive) {
         code = loader_keep_alive(forwarding->loader, &job->error);
     }
@@ -617,6 +679,8 @@ static void finish_job(uv_work_t *work, int status)
                   LOG_TEXT("error", loader_get_timeouts_failure(forwarding->loader)));
     }
     forwarding->needs_rebuild |= has_failed;
+    forwarding->must_configure_interfaces |=
+        has_failed && (job->configures_interfaces || job->own_forwarding.n > 0);
     note_barriers(forwarding);
 
     if (!has_failed && !forwarding->is_closing && loader_take_direct_load(forwarding->loader) &&
@@ -671,7 +735,7 @@ static bool needs_change(const struct forwarding *forwarding)
     return !forwarding->needs_rebuild &&
            (forwarding->needs_keep_alive || !queue_empty(&forwarding->queue.committed) ||
             forwarding->has_new_entrances || loader_has_postponed(forwarding->loader) ||
-            forwarding->clamps != forwarding->job.clamps ||
+            forwarding->must_configure_interfaces || forwarding->clamps != forwarding->job.clamps ||
             forwarding->last_number != forwarding->reported_number);
 }
 
@@ -703,7 +767,10 @@ static void start_job(struct forwarding *forwarding)
         .work.data = forwarding,
         .number = forwarding->last_number,
         .rebuilds = rebuilds,
-        .bridges = forwarding->bridges,
+        .configures_interfaces =
+            forwarding->must_configure_interfaces && forwarding->last_number != 0,
+        .own_forwarding = forwarding->own_forwarding,
+        .bridges = forwarding->has_br_netfilter ? forwarding->bridges : (struct bridges){.n = 0},
         .entrances = forwarding->entrances,
         .timeouts = forwarding->timeouts,
         .extras = {.has_own_targets = forwarding->has_own_targets,
@@ -713,6 +780,7 @@ static void start_job(struct forwarding *forwarding)
                    .has_barriers = forwarding->has_barriers && !forwarding->needs_plain_marks,
                    .has_source_pools = forwarding->has_source_pools,
                    .has_affinity = forwarding->has_affinity,
+                   .own_forwarding = &job->own_forwarding,
                    .timeouts = &job->timeouts},
         .keeps_alive = forwarding->needs_keep_alive && !rebuilds,
         .sets_clamp = forwarding->has_bgp && forwarding->last_number != 0 &&
@@ -736,6 +804,7 @@ static void start_job(struct forwarding *forwarding)
     forwarding->needs_rebuild &= !rebuilds;
     forwarding->needs_keep_alive = false;
     forwarding->has_new_entrances = false;
+    forwarding->must_configure_interfaces &= !job->configures_interfaces;
     forwarding->is_running = true;
     forwarding->n_open++;
     uv_queue_work(forwarding->options.loop, &job->work, run_job, finish_job);

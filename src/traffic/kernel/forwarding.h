@@ -86,6 +86,11 @@ void forwarding_set_bridges(struct forwarding *forwarding, const struct bridges 
 /* Names the interfaces on which packets for direct return arrive. */
 void forwarding_set_entrances(struct forwarding *forwarding, const struct entrances *entrances);
 
+/* Call it after each change of INTERFACES. While SWITCHES_ON, they forward IPv4 for lbstate even if the
+ * host doesn't route (own_forwarding.h). */
+void forwarding_follow_interfaces(struct forwarding *forwarding,
+                                  const struct interfaces *interfaces, bool switches_on);
+
 /* While CLAMPS, new translated TCP connections get an MSS that needs no error about the path's MTU
  * (too_big.h). It has no effect without a service behind BGP. */
 void forwarding_clamp(struct forwarding *forwarding, bool clamps);
@@ -132,10 +137,11 @@ struct loader *forwarding_observe(struct forwarding *forwarding,
 void forwarding_unobserve(struct forwarding *forwarding);
 
 /* Appends a line to REPORT for each thing that this host lacks, with the remedy. Returns their
- * number, without what only direct return needs. Changes nothing. */
-unsigned forwarding_check_host(struct buffer *report);
+ * number, without what only direct return needs. Changes nothing. HAS_OWN_FORWARDING is as in options.h. */
+unsigned forwarding_check_host(bool has_own_forwarding, struct buffer *report);
 
-/* Deletes the offers, the table, the flows that it has translated, and the barriers. */
+/* Deletes the offers, the table, the flows that it has translated, and the barriers. Restores the
+ * forwarding of the interfaces. */
 MUST_CHECK int forwarding_clean_up(struct error *error);
 
 #endif

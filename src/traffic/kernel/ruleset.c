@@ -7,6 +7,7 @@
 #include "traffic/kernel/mute.h"
 #include "traffic/kernel/nat.h"
 #include "traffic/kernel/nfnetlink.h"
+#include "traffic/kernel/own_forwarding.h"
 #include "traffic/kernel/reconnects.h"
 #include "traffic/kernel/replies.h"
 #include "traffic/kernel/port_ranges.h"
@@ -467,6 +468,9 @@ static void write_table(struct buffer *text, const struct ruleset *ruleset,
     if (extras.has_own_targets) {
         buffer_append_string(text, apart_hooks);
     }
+    if (extras.own_forwarding != NULL) {
+        own_forwarding_write_rules(extras.own_forwarding, text);
+    }
     if (extras.has_barriers) {
         barriers_write_rules(text);
     }
@@ -596,8 +600,8 @@ int ruleset_replace(struct ruleset *ruleset, const struct bridges *bridges,
     return run_with_table(ruleset, DELETE_TABLE, bridges, extras, error);
 }
 
-int ruleset_load_direct(struct ruleset *ruleset, const struct entrances *entrances, bool replaces,
-                        struct error *error)
+static int run_with_direct(struct ruleset *ruleset, const struct entrances *entrances,
+                           bool replaces, bool is_adopted, struct error *error)
 {
     struct buffer text = {0};
     int code;
@@ -605,10 +609,23 @@ int ruleset_load_direct(struct ruleset *ruleset, const struct entrances *entranc
     buffer_append_string(&text, replaces ? DELETE_DIRECT : FLUSH_DIRECT);
     buffer_append_string(&text, "table netdev " RULESET_TABLE " {\n");
     transfers_write_rules(&text, ruleset->has_log);
-    direct_rules_write(entrances, &text);
+    direct_rules_write(entrances, is_adopted, &text);
     buffer_append_string(&text, "}\n" READ_ONLY_OWN("netdev"));
     code = run(ruleset, buffer_string(&text), error);
     buffer_close(&text);
+    return code;
+}
+
+/* A map can't change its type, and a new table would lose the flows. */
+int ruleset_load_direct(struct ruleset *ruleset, const struct entrances *entrances, bool replaces,
+                        struct error *error)
+{
+    int code = run_with_direct(ruleset, entrances, replaces, false, error);
+
+    if (code == ERROR_IO && !replaces) {
+        error_clear(error);
+        code = run_with_direct(ruleset, entrances, false, true, error);
+    }
     return code;
 }
 

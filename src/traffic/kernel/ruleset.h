@@ -29,6 +29,8 @@
 /* The questions of detours.h that the rules have noted; see RULESET_QUESTION. */
 #define RULESET_DETOURS_SET "detours"
 
+struct own_forwarding;
+
 /* The rules that cost packets some time, and so are left out on a node that doesn't need them. */
 struct ruleset_extras {
     bool has_own_targets;  /* Those that look into SET_VISITORS. */
@@ -38,6 +40,8 @@ struct ruleset_extras {
     bool has_barriers;     /* Those of barriers.h. */
     bool has_source_pools; /* Those of source_slots.h. */
     bool has_affinity;     /* Those of affinity_rules.h. */
+
+    const struct own_forwarding *own_forwarding; /* Borrowed for a load. May be NULL. */
 
     const struct timeouts *timeouts; /* Borrowed for a load. NULL: flows get those of the host. */
     const char *timeout_objects;     /* The same. The existing ones, for timeouts_write_rules(). */

@@ -38,7 +38,7 @@ struct link {
     struct segments segments;
     struct queue lookups;
     struct speaker speaker;
-    bool excuses_forwarding;
+    bool excuses_forwarding[2]; /* For IPv4 and IPv6. */
 
     /* The timer ticks several times in a turn while pings are quick. */
     unsigned turn_left_ms;
@@ -565,9 +565,15 @@ void link_set_extra_failover_ms(struct link *link, unsigned extra_failover_ms)
     link->segments.extra_failover_ms = extra_failover_ms;
 }
 
-void link_excuse_forwarding(struct link *link, bool is_excused)
+void link_excuse_forwarding(struct link *link, bool for_ipv4, bool for_ipv6)
 {
-    link->excuses_forwarding = is_excused;
+    link->excuses_forwarding[0] = for_ipv4;
+    link->excuses_forwarding[1] = for_ipv6;
+}
+
+static bool is_excused(const struct link *link, const struct ip *address)
+{
+    return link->excuses_forwarding[address->family == 6];
 }
 
 const char *link_find_excused_fault(const struct link *link, const struct ip *address,
@@ -575,7 +581,7 @@ const char *link_find_excused_fault(const struct link *link, const struct ip *ad
 {
     const struct ip_subnet host = {*address, address->family == 4 ? 32 : 128};
     const struct interface *interface =
-        link->excuses_forwarding ? interfaces_find(link->interfaces, &host, parent) : NULL;
+        is_excused(link, address) ? interfaces_find(link->interfaces, &host, parent) : NULL;
 
     return interface == NULL ? NULL : interfaces_find_forwarding_fault(interface, address->family);
 }
@@ -584,7 +590,8 @@ int link_check_route(struct link *link, const struct ip_subnet *route, const cha
                      struct error *error)
 {
     const char *name = parent == NULL ? "" : parent;
-    int code = interfaces_check(link->interfaces, route, name, !link->excuses_forwarding, error);
+    int code =
+        interfaces_check(link->interfaces, route, name, !is_excused(link, &route->address), error);
     const struct interface *interface;
 
     if (code != ERROR_NONE) {
@@ -632,7 +639,8 @@ void link_expect_neighbour(struct link *link, int index, const struct ip *addres
 int link_check_interface(const struct link *link, const struct ip_subnet *route, const char *parent,
                          struct error *error)
 {
-    return interfaces_check(link->interfaces, route, parent, !link->excuses_forwarding, error);
+    return interfaces_check(link->interfaces, route, parent, !is_excused(link, &route->address),
+                            error);
 }
 
 const struct interfaces *link_get_interfaces(const struct link *link)

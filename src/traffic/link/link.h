@@ -87,9 +87,9 @@ void link_forget_routes(struct link *link);
 /* A daemon that has fallen silent stays in the "links" of a lease for so much longer. */
 void link_set_extra_failover_ms(struct link *link, unsigned extra_failover_ms);
 
-/* Direct return needs no forwarding. While IS_EXCUSED, link_check_route() doesn't demand
- * forwarding. */
-void link_excuse_forwarding(struct link *link, bool is_excused);
+/* Not every record needs the host's forwarding. link_check_route() doesn't demand it for an excused
+ * family. */
+void link_excuse_forwarding(struct link *link, bool for_ipv4, bool for_ipv6);
 
 /* Returns what was excused for the route of ADDRESS, or NULL. PARENT may be "". */
 const char *link_find_excused_fault(const struct link *link, const struct ip *address,

@@ -15,12 +15,6 @@ struct interfaces {
     uint64_t last_epoch;
 };
 
-static void inventory_close(struct inventory *inventory)
-{
-    free(inventory->interfaces);
-    free(inventory->addresses);
-}
-
 static bool arrays_equal(const void *a, size_t n_a, const void *b, size_t n_b, size_t size)
 {
     return n_a == n_b && (n_a == 0 || memcmp(a, b, n_a * size) == 0);

@@ -7,7 +7,12 @@
 #include "rules/ip.h"
 #include "traffic/net/mac.h"
 
+#include <string.h>
+
 #define INTERFACE_NAME_SIZE 16
+
+/* lbtrafficd has switched the forwarding of an interface with this tag on. */
+#define INTERFACE_OWN_TAG 27746 /* "lb" */
 
 struct interface {
     int index;
@@ -25,7 +30,9 @@ struct interface {
     bool has_carrier;
     bool forwards_ipv4;
     bool forwards_ipv6;
-    struct ip ipv4; /* Its first address. The family 0: it has none. */
+    bool host_forwards_ipv4; /* net.ipv4.ip_forward. */
+    uint32_t tag;            /* net.ipv4.conf.NAME.tag. */
+    struct ip ipv4;          /* Its first address. The family 0: it has none. */
     bool has_ipv6;
     struct ip ipv6; /* If HAS_IPV6: one of its addresses, link-local if it has one. */
 
@@ -42,6 +49,12 @@ struct interface {
 };
 
 struct interfaces;
+
+/* True: a rule of nftables can have its name in quotes. */
+static inline bool interface_has_plain_name(const struct interface *interface)
+{
+    return strpbrk(interface->name, "\"\\*") == NULL;
+}
 
 /* Reads the interfaces. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int interfaces_open(struct interfaces **ret_interfaces, struct error *error);

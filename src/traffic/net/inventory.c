@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <linux/if.h>
 #include <linux/if_arp.h>
+#include <linux/ip.h>
 #include <linux/netconf.h>
 #include <stdio.h>
 #include <string.h>
@@ -56,6 +57,14 @@ static const struct nlattr *attribute_of(const struct nlmsghdr *message, size_t 
     return find_attribute(first, (size_t)(end - first), type);
 }
 
+/* NEST may be NULL. */
+static const struct nlattr *find_nested(const struct nlattr *nest, uint16_t type)
+{
+    return nest == NULL
+               ? NULL
+               : find_attribute(mnl_attr_get_payload(nest), mnl_attr_get_payload_len(nest), type);
+}
+
 /* False: ATTRIBUTE is NULL, or has another size. */
 static bool get_value(const struct nlattr *attribute, void *out, size_t size)
 {
@@ -76,9 +85,7 @@ static const char *get_text(const struct nlattr *attribute)
 /* TYPE asks for the kind of the interface, or for that of its master. */
 static const char *get_kind(const struct nlattr *link_info, uint16_t type)
 {
-    return link_info == NULL ? ""
-                             : get_text(find_attribute(mnl_attr_get_payload(link_info),
-                                                       mnl_attr_get_payload_len(link_info), type));
+    return get_text(find_nested(link_info, type));
 }
 
 static bool is_port(const struct nlattr *link_info)
@@ -86,6 +93,18 @@ static bool is_port(const struct nlattr *link_info)
     const char *kind = get_kind(link_info, IFLA_INFO_SLAVE_KIND);
 
     return strcmp(kind, "bridge") == 0 || strcmp(kind, "bond") == 0;
+}
+
+/* The settings of IPv4 are an array, whose numbers begin at 1. */
+static uint32_t get_tag(const struct nlattr *families)
+{
+    const struct nlattr *settings = find_nested(find_nested(families, AF_INET), IFLA_INET_CONF);
+    uint32_t values[IPV4_DEVCONF_TAG] = {0};
+
+    if (settings != NULL && mnl_attr_get_payload_len(settings) >= sizeof values) {
+        memcpy(values, mnl_attr_get_payload(settings), sizeof values);
+    }
+    return values[IPV4_DEVCONF_TAG - 1];
 }
 
 static int add_interface(const struct nlmsghdr *message, void *data)
@@ -118,6 +137,7 @@ static int add_interface(const struct nlmsghdr *message, void *data)
                   sizeof interface->vlan_base);
     }
     interface->is_port = is_port(attribute_of(message, sizeof *header, IFLA_LINKINFO));
+    interface->tag = get_tag(attribute_of(message, sizeof *header, IFLA_AF_SPEC));
     interface->is_loopback = (header->ifi_flags & IFF_LOOPBACK) != 0;
     interface->is_up = (header->ifi_flags & IFF_UP) != 0;
     interface->has_carrier = (header->ifi_flags & CARRIER_FLAGS) == CARRIER_FLAGS;
@@ -177,6 +197,10 @@ static int add_forwarding(const struct nlmsghdr *message, void *data)
     interface = inventory_find(inventory, index);
     if (header->ncm_family == AF_INET && interface != NULL) {
         interface->forwards_ipv4 = forwards != 0;
+    } else if (header->ncm_family == AF_INET && index == NETCONFA_IFINDEX_ALL) {
+        for (size_t i = 0; i < inventory->n_interfaces; i++) {
+            inventory->interfaces[i].host_forwards_ipv4 = forwards != 0;
+        }
     } else if (header->ncm_family == AF_INET6 && index == NETCONFA_IFINDEX_ALL) {
         /* One switch decides for all interfaces. */
         for (size_t i = 0; i < inventory->n_interfaces; i++) {

@@ -1,4 +1,4 @@
-/* inventory.h - reads the interfaces and their addresses from the kernel, for interfaces.c. */
+/* inventory.h - reads the interfaces and their addresses from the kernel. */
 #ifndef LBSTATE_TRAFFIC_INVENTORY_H
 #define LBSTATE_TRAFFIC_INVENTORY_H
 
@@ -13,7 +13,7 @@ struct interface_address {
     uint32_t scope;
 };
 
-/* The owner frees both arrays. They are zeroed before they are filled, so that inventories can be
+/* The arrays are zeroed before they are filled, so that inventories can be
  * compared as bytes. */
 struct inventory {
     struct interface *interfaces; /* Ordered by index. */
@@ -39,6 +39,13 @@ int inventory_watch_fd(const struct inventory_watch *watch);
 /* Reads the notifications, and sets WAS_DOWN in the interfaces of INVENTORY. True: INVENTORY may be
  * outdated. */
 bool inventory_watch_read(struct inventory_watch *watch, struct inventory *inventory);
+
+static inline void inventory_close(struct inventory *inventory)
+{
+    free(inventory->interfaces);
+    free(inventory->addresses);
+    *inventory = (struct inventory){0};
+}
 
 static inline int inventory_compare_interfaces(const void *left, const void *right)
 {

@@ -207,9 +207,10 @@ static const struct vip *find_held(struct json_writer *w, const struct vips *vip
 {
     const struct vip *vip = vips_find(vips, address);
     const struct route *route;
+    const struct catalog_record *record = catalog_find(&vips->catalog, address, &route);
 
     *ret_fault = NULL;
-    if (catalog_find(&vips->catalog, address, &route) == NULL || vip == NULL ||
+    if (record == NULL || vip == NULL ||
         !(vip->is_assigned || vip_stands_in(vip) || vip->advertisement.is_routed)) {
         say(&(struct step){w, "holder", NULL}, FAILED, "See `lbctl status`",
             "Its lbtrafficd doesn't know that it holds the address");
@@ -220,7 +221,7 @@ static const struct vip *find_held(struct json_writer *w, const struct vips *vip
     } else if (route != NULL && link_check_route(vips->link, &route->subnet, route_parent(route),
                                                  error) != ERROR_NONE) {
         *ret_fault = error->message;
-    } else if (route != NULL && !vip->is_direct) {
+    } else if (route != NULL && vip_needs_host_forwarding(vip, record)) {
         *ret_fault = link_find_excused_fault(vips->link, address, route->parent);
     }
     return vip;

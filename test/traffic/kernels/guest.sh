@@ -91,6 +91,10 @@ plain)
     # shellcheck source=test/traffic/kernels/plain.sh
     . /plain.sh
     ;;
+hardened)
+    # shellcheck source=test/traffic/kernels/hardened.sh
+    . /hardened.sh
+    ;;
 timeouts)
     # shellcheck source=test/traffic/kernels/timeouts.sh
     . /timeouts.sh

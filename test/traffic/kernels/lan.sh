@@ -12,10 +12,20 @@ address add 2001:db8::$2/64 dev eth0 nodad
 END
 }
 
+put_on_bridge() {
+    on node ip -batch - <<END
+address flush dev eth0
+link add br0 address 02:00:00:00:00:11 up type bridge
+link set eth0 master br0
+address add 192.0.2.11/24 dev br0
+address add 2001:db8::11/64 dev br0 nodad
+END
+}
+
 start_traffic() {
     # shellcheck disable=SC2086 # A case may set it to several assignments.
     nsenter -n/run/netns/node env ${traffic_environment-} lbtrafficd --socket "$LBSTATE_SOCKET" \
-        2>>/tmp/lbtrafficd.log 3>&- 4<&- &
+        ${traffic_options-} 2>>/tmp/lbtrafficd.log 3>&- 4<&- &
     # shellcheck disable=SC2034 # The cases read it.
     traffic=$!
 }

@@ -134,13 +134,7 @@ replace_interface() {
 
 use_bridge() {
     say "the node's addresses move to a bridge"
-    on node ip -batch - <<END
-address flush dev eth0
-link add br0 address 02:00:00:00:00:11 up type bridge
-link set eth0 master br0
-address add 192.0.2.11/24 dev br0
-address add 2001:db8::11/64 dev br0 nodad
-END
+    put_on_bridge
     await_all
     if grep -i 'rules for bridges' /tmp/lbtrafficd.log; then
         fail "the kernel refuses the rules for bridges"

@@ -1,0 +1,175 @@
+#include "traffic/kernel/own_forwarding.h"
+
+#include "traffic/net/inventory.h"
+#include "traffic/net/rtnetlink.h"
+
+#include <errno.h>
+#include <linux/ethtool.h>
+#include <linux/if.h>
+#include <linux/ip.h>
+#include <linux/sockios.h>
+#include <string.h>
+#include <sys/ioctl.h>
+
+#define READ_TRIES 10
+
+static bool is_tagged(const struct interface *interface)
+{
+    return interface->tag == INTERFACE_OWN_TAG;
+}
+
+static bool is_eligible(const struct interface *interface)
+{
+    return !interface->host_forwards_ipv4 && !interface->is_loopback && !interface->is_port &&
+           interface_has_plain_name(interface) &&
+           (is_tagged(interface) || (interface->tag == 0 && !interface->forwards_ipv4));
+}
+
+static bool is_listed(const struct own_forwarding *list, const struct interface *interface)
+{
+    for (size_t i = 0; list != NULL && i < list->n; i++) {
+        if (strcmp(list->all[i].name, interface->name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool own_forwarding_plan(struct own_forwarding *list, const struct interface *interface,
+                         bool is_wanted)
+{
+    if (!is_wanted || !is_eligible(interface) || list->n == OWN_FORWARDING_MAX) {
+        return is_tagged(interface);
+    }
+    memcpy(list->all[list->n].name, interface->name, INTERFACE_NAME_SIZE);
+    list->all[list->n++].is_bridge = interface->is_bridge;
+    return !interface->forwards_ipv4;
+}
+
+void own_forwarding_write_rules(const struct own_forwarding *list, struct buffer *text)
+{
+    if (list->n == 0) {
+        return;
+    }
+    buffer_append_string(text, "chain own_forwarding {\n"
+                               "    type filter hook forward priority -10; policy accept;\n"
+                               "    meta nfproto ipv6 accept\n"
+                               "    ct status dnat ct original ip daddr @held_ip accept\n");
+    for (size_t i = 0; i < list->n; i++) {
+        buffer_printf(text, "    iifname \"%s\"", list->all[i].name);
+        if (list->all[i].is_bridge) {
+            /* With br_netfilter, the frames between its ports pass this hook, too. */
+            buffer_printf(text, " oifname != \"%s\"", list->all[i].name);
+        }
+        buffer_append_string(text, " drop\n");
+    }
+    buffer_append_string(text, "}\n");
+}
+
+/* The caller closes INVENTORY in any case. */
+static int read_interfaces(struct inventory *inventory, struct error *error)
+{
+    int code = inventory_read(inventory, error);
+
+    for (int i = 1; code == ERROR_UNAVAILABLE && i < READ_TRIES; i++) {
+        inventory_close(inventory);
+        error_clear(error);
+        code = inventory_read(inventory, error);
+    }
+    return code;
+}
+
+/* The kernel can't forward packets that the card has merged. It switches LRO off for the sysctl, but
+ * older kernels don't for netlink. A bond or bridge passes the change on to its ports. As for the sysctl,
+ * a card that refuses is no error. */
+static void disable_lro(const struct interface *interface)
+{
+    struct ethtool_value flags = {.cmd = ETHTOOL_GFLAGS};
+    struct ifreq request = {.ifr_data = &flags};
+    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+
+    if (fd < 0) {
+        return;
+    }
+    memcpy(request.ifr_name, interface->name, INTERFACE_NAME_SIZE);
+    if (ioctl(fd, SIOCETHTOOL, &request) == 0 && (flags.data & ETH_FLAG_LRO) != 0) {
+        flags.cmd = ETHTOOL_SFLAGS;
+        flags.data &= ~(uint32_t)ETH_FLAG_LRO;
+        (void)ioctl(fd, SIOCETHTOOL, &request);
+    }
+    close(fd);
+}
+
+/* One request has both settings, so that no crash leaves forwarding on without the tag. */
+static int configure(const struct interface *interface, bool forwards, uint32_t tag,
+                     struct error *error)
+{
+    union rtnetlink_buffer buffer;
+    struct ifinfomsg *header = rtnetlink_begin(&buffer, RTM_SETLINK, NLM_F_ACK, sizeof *header);
+    struct nlattr *families = mnl_attr_nest_start(&buffer.header, IFLA_AF_SPEC);
+    struct nlattr *ipv4 = mnl_attr_nest_start(&buffer.header, AF_INET);
+    struct nlattr *settings = mnl_attr_nest_start(&buffer.header, IFLA_INET_CONF);
+    int errno_value;
+
+    header->ifi_index = interface->index;
+    mnl_attr_put_u32(&buffer.header, IPV4_DEVCONF_TAG, tag);
+    mnl_attr_put_u32(&buffer.header, IPV4_DEVCONF_FORWARDING, forwards);
+    mnl_attr_nest_end(&buffer.header, settings);
+    mnl_attr_nest_end(&buffer.header, ipv4);
+    mnl_attr_nest_end(&buffer.header, families);
+    errno_value = rtnetlink_ask(NULL, &buffer, NULL, NULL);
+
+    /* The interface may have gone, or be of a kind without IPv4. */
+    if (errno_value == 0 || errno_value == ENODEV || errno_value == EAFNOSUPPORT) {
+        return ERROR_NONE;
+    }
+    return error_errno(error, ERROR_IO, errno_value, "Can't set the IPv4 forwarding of %s",
+                       interface->name);
+}
+
+int own_forwarding_switch_on(const struct own_forwarding *list, struct error *error)
+{
+    struct inventory inventory = {0};
+    int code = read_interfaces(&inventory, error);
+
+    for (size_t i = 0; code == ERROR_NONE && i < inventory.n_interfaces; i++) {
+        const struct interface *interface = &inventory.interfaces[i];
+
+        if (!interface->forwards_ipv4 && is_eligible(interface) && is_listed(list, interface)) {
+            disable_lro(interface);
+            code = configure(interface, true, INTERFACE_OWN_TAG, error);
+        }
+    }
+    inventory_close(&inventory);
+    return code;
+}
+
+int own_forwarding_restore(const struct own_forwarding *kept, struct error *error)
+{
+    struct inventory inventory = {0};
+    int code = read_interfaces(&inventory, error);
+
+    for (size_t i = 0; code == ERROR_NONE && i < inventory.n_interfaces; i++) {
+        const struct interface *interface = &inventory.interfaces[i];
+
+        if (is_tagged(interface) && !is_listed(kept, interface)) {
+            code = configure(interface, interface->host_forwards_ipv4 && interface->forwards_ipv4,
+                             0, error);
+        }
+    }
+    inventory_close(&inventory);
+    return code;
+}
+
+bool own_forwarding_is_on(void)
+{
+    struct inventory inventory = {0};
+    struct error error = ERROR_INIT;
+    bool is_on = read_interfaces(&inventory, &error) != ERROR_NONE;
+
+    for (size_t i = 0; i < inventory.n_interfaces; i++) {
+        is_on |= is_tagged(&inventory.interfaces[i]);
+    }
+    inventory_close(&inventory);
+    return is_on;
+}

@@ -1,0 +1,164 @@
+"""A node with two networks whose host doesn't route, and the checks that say whether it serves."""
+import signal
+
+import pytest
+
+from fixture import CHECKED, await_text, running_site
+from lab import has_bridge_netfilter, wait_for
+from peers import UDP, Connections, Server, ask, await_answer, outcome
+
+OWN = "--forwarding=own"
+SILENCE_S = 0.5
+
+
+@pytest.fixture
+def site(keep_for_test):
+    """As in a container, lbtrafficd can't write to /proc/sys."""
+    site = keep_for_test(running_site(1, back=True))
+    node = site.node
+    site.add_network()
+    site.lab.await_serving()
+    node.traffic.stop()
+    node.set_forwarding(False)
+    node.traffic.command = ("unshare", "--mount", "sh", "-c",
+                            'mount --rbind -o ro /proc/sys /proc/sys && exec "$@"', "sh",
+                            *node.traffic.command)
+    site.client.route(node.on(site.front))
+    site.backends[0].route(node.on(site.back))
+    return site
+
+
+def settings(site):
+    """Returns ip_forward, and the forwarding of eth0 and eth1."""
+    return "".join(site.node.run("sysctl", "-n", *(
+        f"net.ipv4.conf.{name}.forwarding" for name in ("all", "eth0", "eth1"))).split())
+
+
+def routes(site):
+    return outcome(ask, site.client, site.backends[0].ipv4, 8080, timeout_s=SILENCE_S) == "b1"
+
+
+def ready(site, *options):
+    result = site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket, "status",
+                               "--ready", *options)
+    return result.returncode, result.stderr
+
+
+def test_forwards_only_its_own_connections(site):
+    node, b1 = site.node, site.backends[0]
+    node.traffic.start(OWN)
+    wait_for("a ready node", lambda: ready(site) == (0, ""))
+    assert settings(site) == "000"
+    addresses = [site.serve([b1], config={"traffic.source": source})
+                 for source in ("node", "client")] + [site.serve([b1])]
+    assert ask(site.client, addresses[1], 80, UDP).source == site.client.ipv4
+    assert settings(site) == "011" and not routes(site)
+
+    print("Another program's translation stays without effect.")
+    node.run("nft", "table ip other { chain c { type nat hook prerouting priority 0;"
+             f" tcp dport 81 dnat to {b1.ipv4}:8080; }}; }}")
+    assert outcome(ask, site.client, node.ipv4, 81, timeout_s=SILENCE_S) == "silent"
+
+    with Connections(site.client, addresses, 80, 3) as connections:
+        for how in (signal.SIGTERM, signal.SIGKILL):
+            node.traffic.stop(how)
+            connections.check()
+            assert not routes(site)
+            node.traffic.start(OWN)
+            site.serve([b1])
+    node.run("nft", "flush ruleset")
+    site.await_backends(addresses[0], b1)
+    node.run(site.lab.build / "lbtrafficd", "--end-forwarding")
+    assert settings(site) == "011" and not routes(site)
+
+    site.delete_all()
+    wait_for("the end of forwarding", lambda: settings(site) == "000")
+
+
+def test_follows_the_hosts_setting(site):
+    site.node.traffic.start(OWN)
+    address = site.serve(site.backends[:1])
+    with Connections(site.client, [address], 80, 1) as connections:
+        for _ in range(2):
+            site.node.sysctl("net.ipv4.ip_forward", 1)
+            wait_for("routing", lambda: routes(site))
+            site.node.sysctl("net.ipv4.ip_forward", 0)
+            wait_for("forwarding", lambda: settings(site) == "011")
+            connections.check()
+            assert not routes(site)
+    wait_for("a ready node", lambda: ready(site, "--check") == (0, ""))
+
+
+@pytest.mark.parametrize("end", ["leave", "cleanup", "option"])
+def test_restores_only_what_it_has_changed(site, end):
+    node = site.node
+    node.sysctl("net.ipv4.conf.eth1.forwarding", 1)
+    node.traffic.start(OWN)
+    site.serve(site.backends[:1])
+    node.traffic.send(signal.SIGUSR1 if end == "leave" else signal.SIGTERM)
+    node.traffic.reap()
+    if end == "cleanup":
+        node.run(*node.traffic.command, "--cleanup")
+    elif end == "option":
+        node.traffic.start(OWN, "--forwarding=host")
+    wait_for("the former settings", lambda: settings(site) == "001")
+    assert node.run("sysctl", "-n", "net.ipv4.conf.eth0.tag") == "0\n"
+
+
+def test_new_bridge_still_switches_frames(site):
+    node = site.node
+    node.traffic.start(OWN)
+    address = site.serve(site.backends[:1])
+    node.on(site.front).put_on_bridge(netfilter=has_bridge_netfilter())
+    site.await_backends(address, site.backends[0])
+    assert not routes(site)
+
+    side = site.lab.add_link("side")
+    guest = site.lab.add_host("guest", 50, side)
+    node.ip(f"link set {node.attach(side).name} master br0")
+    guest.ip("address add 192.0.2.50/24 dev eth0")
+    with Server(guest, 8080):
+        await_answer(site.client, "192.0.2.50", 8080)
+
+
+@pytest.mark.parametrize("mode, family, setting", [
+    ("host", "ipv4", "net.ipv4.ip_forward=1"), ("own", "ipv6", "net.ipv6.conf.all.forwarding=1")])
+def test_only_nat_needs_forwarding(site, mode, family, setting):
+    site.node.traffic.start(f"--forwarding={mode}")
+    floating = site.free_address(family)
+    site.write("POST", "networks/lan/addresses", {"listen_address": floating})
+    with Server(site.node, 80):
+        await_answer(site.client, floating, 80)
+        wait_for("a ready node", lambda: ready(site) == (0, ""))
+        address = site.create(site.backends[:1], family)
+        await_text("the reason", lambda: ready(site)[1], f"can't serve {address}", setting)
+        await_answer(site.client, floating, 80)
+    assert settings(site) == "000"
+
+
+def test_ready_judges_the_node_and_not_its_backends(site):
+    node = site.node
+    status, said = ready(site, "--wait", "--timeout", "1")
+    assert status == 1 and "its lbtrafficd" in said, said
+    node.traffic.start(OWN)
+    site.serve(site.backends[:1])
+    site.create(site.backends[1:2], target_port="9", config=CHECKED)
+    await_text("the status", lambda: ready(site, "--check")[1], "Not all addresses")
+
+    node.store.stop()
+    node.store.start()
+    assert ready(site, "--wait", "--timeout", "100") == (0, "")
+
+    node.run("nft", "table inet wall { chain c { type filter hook forward priority 0; drop; }; }")
+    await_text("the reason", lambda: ready(site)[1], "This node can't serve", "inet wall c")
+
+
+def test_survivor_of_a_pair_is_ready(keep_for_test):
+    site = keep_for_test(running_site(2))
+    site.add_network()
+    site.serve(site.backends[:1])
+    site.lab.await_serving()
+    site.nodes[1].traffic.stop(signal.SIGKILL)
+    site.nodes[1].store.stop(signal.SIGKILL)
+    await_text("the reason", lambda: ready(site, "--wait", "--timeout", "1")[1], "No leader")
+    wait_for("a ready node", lambda: ready(site) == (0, ""))
