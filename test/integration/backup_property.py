@@ -168,9 +168,9 @@ def start_cluster_of_one(cluster):
     return member
 
 
-def restore(source):
+def restore(source, name):
     """Returns what went wrong."""
-    file = source.state.parent / "backup.json"
+    file = source.state.parent / name
     source.lbctl("export", str(file))
     with running_cluster(source.release) as cluster:
         target = start_cluster_of_one(cluster)
@@ -201,7 +201,7 @@ def test_exports_are_restored(pytestconfig):
             history.populate()
             never_unset -= {change[1:] for change in history.run(changes) if change[0] == "unset"}
             step(f"seed {options.seed}, round {n_rounds}: {dict(history.counts)}")
-            for problem in restore(source):
+            for problem in restore(source, "backup.json" if n_rounds % 2 else "backup.yaml"):
                 print("FAILED:", problem)
                 failed_rounds.add(n_rounds)
             never_restored -= {(record.kind, key) for record in list_records(source)

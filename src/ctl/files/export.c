@@ -180,6 +180,16 @@ static int download_as_yaml(struct ctl *ctl, struct download *d, struct lbstate_
     return rv;
 }
 
+static bool is_saved_as_yaml(const struct arguments *arguments, const char *path)
+{
+    const char *suffix = strrchr(path, '.');
+
+    if (arguments->format != FORMAT_DEFAULT) {
+        return arguments->format == FORMAT_YAML;
+    }
+    return suffix != NULL && (strcmp(suffix, ".yaml") == 0 || strcmp(suffix, ".yml") == 0);
+}
+
 static int save(struct ctl *ctl, const char *path, struct download *d, struct lbstate_error *error)
 {
     struct export_file file;
@@ -187,7 +197,7 @@ static int save(struct ctl *ctl, const char *path, struct download *d, struct lb
 
     if (rv == LBSTATE_OK) {
         d->out = file.out;
-        rv = (ctl->arguments->format == FORMAT_YAML ? download_as_yaml : download)(ctl, d, error);
+        rv = (is_saved_as_yaml(ctl->arguments, path) ? download_as_yaml : download)(ctl, d, error);
     }
     if (d->write_errno != 0) {
         errno = d->write_errno;

@@ -13,6 +13,7 @@ struct writer {
     struct reader *reader;
     FILE *out;
     bool names_default; /* Without `project: default`, an apply could choose another project. */
+    bool is_backup;
     bool has_written;
 };
 
@@ -71,8 +72,18 @@ static bool is_drain(const struct field *field, const json_t *record)
     return strcmp(field->name, "state") == 0 && member_is(record, "state", "drain");
 }
 
+static bool is_needed(const struct writer *w, const struct field *field, const json_t *record)
+{
+    if (strcmp(field->name, "exact") == 0 || strcmp(field->name, "owner") == 0 ||
+        is_drain(field, record)) {
+        return w->is_backup;
+    }
+    return field->type != FIELD_IGNORED;
+}
+
 /* Copies the FIELDS of RECORD that a file needs to OUT. Returns false if there is no memory. */
-static bool copy_fields(const json_t *record, const struct field *fields, json_t *out)
+static bool copy_fields(const struct writer *w, const json_t *record, const struct field *fields,
+                        json_t *out)
 {
     bool ok = out != NULL;
 
@@ -80,8 +91,7 @@ static bool copy_fields(const json_t *record, const struct field *fields, json_t
         json_t *value = json_object_get(record, field->name);
         json_t *list;
 
-        if (field->type == FIELD_IGNORED || strcmp(field->name, "owner") == 0 ||
-            record_diff_is_default(field->name, value) || is_drain(field, record)) {
+        if (!is_needed(w, field, record) || record_diff_is_default(field->name, value)) {
             continue;
         }
         if (field->type != FIELD_RECORD_LIST) {
@@ -92,7 +102,7 @@ static bool copy_fields(const json_t *record, const struct field *fields, json_t
         ok = json_object_set_new(out, field->name, list) == 0;
         for (size_t i = 0; ok && i < json_array_size(value); i++) {
             ok = json_array_append_new(list, json_object()) == 0 &&
-                 copy_fields(json_array_get(value, i), field->fields, json_array_get(list, i));
+                 copy_fields(w, json_array_get(value, i), field->fields, json_array_get(list, i));
         }
     }
     return ok;
@@ -105,8 +115,10 @@ static int write_record(struct writer *w, enum file_kind_id kind, const char *pr
     json_t *document;
     int rv;
 
-    drop_filled(kind, record);
-    if (is_initial(kind, record)) {
+    if (!w->is_backup) {
+        drop_filled(kind, record);
+    }
+    if (record == NULL || (!w->is_backup && is_initial(kind, record))) {
         return LBSTATE_OK;
     }
     if (project != NULL && !w->names_default && strcmp(project, "default") == 0) {
@@ -114,9 +126,14 @@ static int write_record(struct writer *w, enum file_kind_id kind, const char *pr
     }
     document = json_pack("{s:s, s:s*, s:s*}", "kind", file_kinds[kind].name, "project", project,
                          "network", network);
+    /* An import knows a backup by its first document. */
+    if (w->is_backup && !w->has_written && json_object_set(document, "exact", json_true()) != 0) {
+        json_decref(document);
+        return client_no_memory(error);
+    }
     fputs(w->has_written ? "---\n" : "", w->out);
     w->has_written = true;
-    rv = copy_fields(record, file_kinds[kind].fields, document)
+    rv = copy_fields(w, record, file_kinds[kind].fields, document)
              ? format_yaml(w->out, document, error)
              : client_no_memory(error);
     json_decref(document);
@@ -225,13 +242,13 @@ static int write_export(struct writer *w, struct lbstate_error *error)
 int export_yaml_write(const struct ctl *ctl, FILE *export, FILE *out, struct lbstate_error *error)
 {
     struct ctl source = *ctl;
-    struct writer w = {.out = out};
+    struct writer w = {.out = out, .is_backup = ctl->arguments->format != FORMAT_YAML};
     const char *project = ctl->arguments->values[OPTION_PROJECT];
     char *current = NULL;
     int rv = project == NULL ? project_current(ctl, &current, error) : LBSTATE_OK;
 
     project = project != NULL ? project : current;
-    w.names_default = project != NULL && strcmp(project, "default") != 0;
+    w.names_default = w.is_backup || (project != NULL && strcmp(project, "default") != 0);
     free(current);
     source.in = export;
     if (rv == LBSTATE_OK) {

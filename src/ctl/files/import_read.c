@@ -3,12 +3,15 @@
 #include "base/guess.h"
 #include "ctl/files/import_record.h"
 #include "ctl/files/import_report.h"
+#include "ctl/io/format.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 /* Bytes of a JSON path. A longer one is truncated. */
 #define PATH_SIZE 640
+
+#define USE_APPLY "a file with this field is for `lbctl apply`"
 
 /* The members of a preseed that describe what lbstate lacks. */
 static const char *const preseed_members[] = {"certificates",   "cluster",  "cluster_groups",
@@ -248,7 +251,7 @@ static int refuse_member(const struct import_walk *walk, const struct reader_ite
     } else {
         snprintf(what, sizeof what, "%s",
                  strcmp(item->key, "kind") == 0
-                     ? "a file with this field is for `lbctl apply`"
+                     ? USE_APPLY
                      : "expected projects, networks, load_balancers, forwards, addresses, or a key "
                        "of the form PROJECT/NETWORK");
     }
@@ -299,17 +302,82 @@ static int read_document(struct import_walk *walk, const struct reader_item *doc
     return rv;
 }
 
+/* Offers INPUT, a document of a backup in YAML, without the fields that say where its record is. */
+static int offer_document(struct import_walk *walk, struct input *input,
+                          struct lbstate_error *error)
+{
+    char path[32];
+    struct import_source source = {.path = path};
+    json_t *network = json_object_get(input->json, "network");
+    json_t *project = json_object_get(input->json, "project");
+    int rv;
+
+    while (source.kind < N_FILE_KINDS &&
+           !member_is(input->json, "kind", file_kinds[source.kind].name)) {
+        source.kind++;
+    }
+    if (!walk->file->is_backup && !member_is(input->json, "exact", "true")) {
+        return wrong(walk, input->line, "kind", USE_APPLY, error);
+    }
+    if (source.kind == N_FILE_KINDS) {
+        return wrong(walk, input->line, "kind", "expected the kind of a record", error);
+    }
+    if (file_kinds[source.kind].is_in_network != json_is_string(network)) {
+        return wrong(walk, input->line, "network", "expected with a listen address, and only there",
+                     error);
+    }
+    if (file_kinds[source.kind].is_in_project != json_is_string(project)) {
+        return wrong(walk, input->line, "project",
+                     "expected for a network and its records, and only there", error);
+    }
+    snprintf(path, sizeof path, "line %zu", input->line);
+    source.project = json_string_value(json_incref(project));
+    source.network = json_string_value(json_incref(network));
+    json_object_del(input->json, "kind");
+    json_object_del(input->json, "project");
+    json_object_del(input->json, "network");
+    rv = import_offer(walk, &source, input, error);
+    json_decref(project);
+    json_decref(network);
+    return rv;
+}
+
+static int read_record_document(struct import_walk *walk, struct lbstate_error *error)
+{
+    struct input input = {0};
+    int rv = reader_take(walk->file->reader, &input, error);
+
+    rv = rv != LBSTATE_OK ? rv : offer_document(walk, &input, error);
+    input_close(&input);
+    return rv;
+}
+
+/* Opens walk->file, and looks at its first key. */
+static int open_file(struct import_walk *walk, struct lbstate_error *error)
+{
+    struct import_file *file = walk->file;
+    struct reader_item item;
+    int rv = reader_new(walk->ctl, file->path, &file->reader, error);
+
+    if (next(walk, &item, &rv, error) && item.type == READER_MAPPING) {
+        rv = reader_enter(file->reader, error);
+        file->has_kinds = next(walk, &item, &rv, error) && strcmp(item.key, "kind") == 0;
+    }
+    return rv;
+}
+
 int import_read(struct import_walk *walk, struct lbstate_error *error)
 {
     struct import_file *file = walk->file;
     struct reader_item document;
     bool is_empty = true;
-    int rv = file->reader != NULL ? reader_rewind(file->reader, error)
-                                  : reader_new(walk->ctl, file->path, &file->reader, error);
+    int rv = file->reader != NULL ? LBSTATE_OK : open_file(walk, error);
 
+    rv = rv != LBSTATE_OK ? rv : reader_rewind(file->reader, error);
     while (next(walk, &document, &rv, error)) {
         is_empty = false;
-        rv = read_document(walk, &document, error);
+        rv = file->has_kinds ? read_record_document(walk, error)
+                             : read_document(walk, &document, error);
     }
     if (rv == LBSTATE_OK && is_empty) {
         return client_fail(error, LBSTATE_REFUSED, "%s is empty", file->name);

@@ -49,6 +49,7 @@ struct import_file {
 
     /* Set by the first walk. */
     bool is_backup; /* An export or a dump of lbstate. */
+    bool has_kinds; /* Each document is one record, as for `lbctl apply`. */
     size_t n_records[N_STAGES];
 };
 

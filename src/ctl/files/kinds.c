@@ -9,6 +9,7 @@
 static const struct field server_fields[] = {
     {.name = "config", .type = FIELD_TEXT_MAP},
     {.name = "changed_at", .type = FIELD_IGNORED},
+    {.name = "exact", .type = FIELD_IGNORED},
     {0},
 };
 

@@ -8,7 +8,8 @@
     "import`. An existing FILE is replaced once the new one is complete. Without FILE, or with\n"  \
     "-, writes to standard output.\n"                                                              \
     "\n"                                                                                           \
-    "--format yaml writes documents for `lbctl apply` instead. They are no exact backup.\n"        \
+    "A FILE *.yaml or *.yml gets YAML, which `lbctl apply` reads, too. Any other gets JSON.\n"     \
+    "--format yaml writes shorter documents, only for `lbctl apply`. They are no exact backup.\n"  \
     "--project saves only that project, its networks with their records, and their uplinks.\n"     \
     "--local saves this member's own copy, which needs no majority of the members, and shows\n"    \
     "the time of its newest change."
