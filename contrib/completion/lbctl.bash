@@ -144,7 +144,14 @@ _lbctl_records() {
         } | sort -u
         ;;
     PAIR:*) _lbctl_keys "$help" | sed 's/$/=/' ;;
-    PROTOCOL:*) printf '%s\n' tcp udp ;;
+    PORT:ui) ;;
+    PORT:*)
+        if [[ ${path[-1]} == @(add|create) ]]; then
+            printf '%s\n' tcp: udp:
+        else
+            lbctl "${connection[@]}" "${kind[@]}" port list "${names[@]}" --format csv --columns p 2>/dev/null | tr -d '"'
+        fi
+        ;;
     esac
 }
 
@@ -203,7 +210,7 @@ _lbctl() {
             compopt -o filenames 2>/dev/null
             COMPREPLY=($(compgen -f -- "$cur"))
         elif [[ $help != *"Usage: lbctl "*" create "* || $word != NAME ]]; then
-            [[ $word != PAIR ]] || compopt -o nospace 2>/dev/null
+            [[ $word != PAIR && $word:${path[-1]} != PORT:@(add|create) ]] || compopt -o nospace 2>/dev/null
             _lbctl_offer "$(_lbctl_records "$word")"
         fi
     fi

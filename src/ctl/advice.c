@@ -3,47 +3,14 @@
 #include "base/guess.h"
 #include "ctl/io/format.h"
 #include "ctl/io/text.h"
+#include "ctl/warning.h"
 #include "rules/keys.h"
+#include "rules/text.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define CHECK_KEY "healthcheck"
-
-/* The parts of a record that one warning is about. */
-struct finding {
-    const char *first;
-    size_t n_parts;
-};
-
-static void note(struct finding *finding, const char *name)
-{
-    if (finding->n_parts++ == 0) {
-        finding->first = name;
-    }
-}
-
-/* Appends "KIND NAME FAULT. CURE" to WARNINGS unless nothing was found. False: no memory. */
-static bool add(json_t *warnings, const char *kind, const struct finding *finding,
-                const char *fault, const char *cure)
-{
-    struct buffer text = {0};
-    bool ok;
-
-    if (finding->n_parts == 0) {
-        return true;
-    }
-    buffer_printf(&text, "%s \"", kind);
-    text_escape(&text, finding->first, strlen(finding->first));
-    buffer_append_char(&text, '"');
-    if (finding->n_parts > 1) {
-        buffer_printf(&text, " (and %zu more)", finding->n_parts - 1);
-    }
-    buffer_printf(&text, " %s. %s", fault, cure);
-    ok = json_array_append_new(warnings, json_string(buffer_string(&text))) == 0;
-    buffer_close(&text);
-    return ok;
-}
 
 /* True: RECORD has a value for the config key KEY that BEFORE doesn't have. */
 static bool is_new_value(const json_t *before, const json_t *record, const char *key)
@@ -76,20 +43,6 @@ static const char *find_check_key(const json_t *config, const char *key, const c
     return member_text(config, out)[0] != '\0' ? out : out + size;
 }
 
-/* WORDS have single blanks between them. */
-static bool has_word(const char *words, const char *word)
-{
-    const size_t size = strlen(word);
-
-    for (; *words != '\0'; words += *words == ' ') {
-        if (strcspn(words, " ") == size && strncmp(words, word, size) == 0) {
-            return true;
-        }
-        words += strcspn(words, " ");
-    }
-    return false;
-}
-
 /* True: the check that KEY belongs to is on, and has one of TYPES unless that is NULL. */
 static bool check_uses(const json_t *config, const char *key, const char *types)
 {
@@ -105,8 +58,9 @@ static bool check_uses(const json_t *config, const char *key, const char *types)
         return is_on;
     }
     /* Without a type, UDP ports ignore the path. */
-    return type[0] != '\0' ? has_word(types, type)
-                           : has_word(types, "udp") || (has_path && has_word(types, "http"));
+    return type[0] != '\0'
+               ? text_in_words(type, types)
+               : text_in_words("udp", types) || (has_path && text_in_words("http", types));
 }
 
 /* A general key also has an effect through the check of any port. */
@@ -126,8 +80,8 @@ static bool has_effect(json_t *config, const char *key, const char *types)
 static bool add_idle_keys(json_t *warnings, const json_t *before, const json_t *lb)
 {
     json_t *config = json_object_get(lb, "config");
-    struct finding idle = {0};
-    struct finding unused = {0};
+    struct warning_parts idle = {0};
+    struct warning_parts unused = {0};
     struct buffer cure = {0};
     bool ok;
 
@@ -143,20 +97,21 @@ static bool add_idle_keys(json_t *warnings, const json_t *before, const json_t *
             continue;
         }
         if (!has_effect(config, key, NULL)) {
-            note(&idle, key);
+            warning_note(&idle, key);
         } else if (types != NULL && !has_effect(config, key, types)) {
             if (unused.n_parts == 0) {
                 buffer_printf(&cure, "Set healthcheck.type%s",
                               strchr(types, ' ') != NULL ? " to " : "=");
                 key_write_words(&cure, types);
             }
-            note(&unused, key);
+            warning_note(&unused, key);
         }
     }
     ok = buffer_string(&cure) != NULL &&
-         add(warnings, "The key", &idle, "has no effect without healthcheck=true",
-             "Set that, too") &&
-         add(warnings, "The key", &unused, "has no effect on a check of this type", cure.data);
+         warning_add(warnings, "The key", &idle, "has no effect without healthcheck=true",
+                     "Set that, too") &&
+         warning_add(warnings, "The key", &unused, "has no effect on a check of this type",
+                     cure.data);
     buffer_close(&cure);
     return ok;
 }
@@ -198,104 +153,28 @@ static bool add_blind_role(json_t *warnings, const json_t *before, const json_t 
 {
     const char *key = find_blind_role(json_object_get(record, "config"));
     const char *former = find_blind_role(json_object_get(before, "config"));
-    struct finding blind = {0};
+    struct warning_parts blind = {0};
 
     if (key != NULL && (former == NULL || strcmp(key, former) != 0)) {
-        note(&blind, key);
+        warning_note(&blind, key);
     }
-    return add(warnings, "The key", &blind, "has no effect on a check that reads no answer",
-               "Set healthcheck.http_path or healthcheck.expect");
+    return warning_add(warnings, "The key", &blind, "has no effect on a check that reads no answer",
+                       "Set healthcheck.http_path or healthcheck.expect");
 }
 
 static bool add_ended_checks(json_t *warnings, const json_t *before, const json_t *lb)
 {
     const json_t *config = json_object_get(lb, "config");
-    struct finding ended = {0};
+    struct warning_parts ended = {0};
 
     if (member_text(config, CHECK_KEY)[0] == '\0' && !member_is(config, "traffic.mode", "direct") &&
         member_is(json_object_get(before, "config"), "traffic.mode", "direct") &&
         check_uses(json_object_get(before, "config"), CHECK_KEY, NULL)) {
-        note(&ended, "traffic.mode");
+        warning_note(&ended, "traffic.mode");
     }
-    return add(warnings, "The change of", &ended,
-               "ends the health checks that direct return has by default",
-               "Set healthcheck=true to keep them");
-}
-
-/* Returns the names of the backends that BEFORE has, or that a port of LB uses, as the keys of an
- * object. NULL: no memory. */
-static json_t *new_known_backends(const json_t *before, const json_t *lb)
-{
-    const json_t *backends = json_object_get(before, "backends");
-    const json_t *ports = json_object_get(lb, "ports");
-    json_t *known = json_object();
-    bool ok = known != NULL;
-
-    for (size_t i = 0; ok && i < json_array_size(backends); i++) {
-        ok = json_object_set(known, member_text(json_array_get(backends, i), "name"),
-                             json_null()) == 0;
-    }
-    for (size_t i = 0; ok && i < json_array_size(ports); i++) {
-        const json_t *names = json_object_get(json_array_get(ports, i), "target_backend");
-
-        for (size_t j = 0; ok && j < json_array_size(names); j++) {
-            const char *name = json_string_value(json_array_get(names, j));
-
-            ok = name == NULL || json_object_set(known, name, json_null()) == 0;
-        }
-    }
-    if (!ok) {
-        json_decref(known);
-        return NULL;
-    }
-    return known;
-}
-
-static bool add_idle_backends(json_t *warnings, const json_t *before, const json_t *lb,
-                              enum advice_source source)
-{
-    const json_t *backends = json_object_get(lb, "backends");
-    json_t *known = new_known_backends(before, lb);
-    struct finding idle = {0};
-
-    if (known == NULL) {
-        return false;
-    }
-    for (size_t i = 0; i < json_array_size(backends); i++) {
-        const char *name = member_text(json_array_get(backends, i), "name");
-
-        if (json_object_get(known, name) == NULL) {
-            note(&idle, name);
-        }
-    }
-    json_decref(known);
-    return add(warnings, "The backend", &idle, "belongs to no port, so it gets no connections",
-               source == ADVICE_OF_FILE
-                   ? "Name it in the target_backend of a port"
-                   : "Name it in a new port with `lbctl lb port add`, or in the target_backend of "
-                     "a port with `lbctl lb edit`. --port does that for a new backend");
-}
-
-static bool add_idle_ports(json_t *warnings, const json_t *before, const json_t *lb,
-                           enum advice_source source)
-{
-    const json_t *ports = json_object_get(lb, "ports");
-    struct finding idle = {0};
-
-    for (size_t i = 0; i < json_array_size(ports); i++) {
-        const json_t *port = json_array_get(ports, i);
-
-        /* The port of a forward has an address instead. */
-        if (json_object_get(port, "target_address") == NULL &&
-            json_array_size(json_object_get(port, "target_backend")) == 0 &&
-            !list_has(json_object_get(before, "ports"), port)) {
-            note(&idle, member_text(port, "listen_port"));
-        }
-    }
-    return add(warnings, "The port", &idle, "has no backend, so its clients get no answer",
-               source == ADVICE_OF_FILE ? "Name one in its target_backend"
-                                        : "Add one with `lbctl lb backend add NETWORK "
-                                          "LISTEN_ADDRESS ADDRESS[:PORT]`");
+    return warning_add(warnings, "The change of", &ended,
+                       "ends the health checks that direct return has by default",
+                       "Set healthcheck=true to keep them");
 }
 
 /* Of the types that a network gets if it names none, only a bridge accepts routes. They serve the
@@ -309,16 +188,16 @@ static bool add_forgotten_type(json_t *warnings, const json_t *before, const jso
     const bool is_bridge = before == NULL ? lacks_type
                                           : member_is(before, "type", "bridge") &&
                                                 (lacks_type || source == ADVICE_OF_COMMAND);
-    struct finding bridge = {0};
+    struct warning_parts bridge = {0};
 
     if (is_bridge && member_text(network, "name")[0] != '\0' &&
         (is_new_value(before, network, "ipv4.routes") ||
          is_new_value(before, network, "ipv6.routes")) &&
         member_text(config, "ipv4.ovn.ranges")[0] == '\0' &&
         member_text(config, "ipv6.ovn.ranges")[0] == '\0') {
-        note(&bridge, member_text(network, "name"));
+        warning_note(&bridge, member_text(network, "name"));
     }
-    return add(
+    return warning_add(
         warnings, "The network", &bridge,
         "has the default type, bridge, so it can have no load balancers or forwards",
         source == ADVICE_OF_FILE
@@ -328,13 +207,14 @@ static bool add_forgotten_type(json_t *warnings, const json_t *before, const jso
 
 json_t *advice_new(const json_t *before, const json_t *record, enum advice_source source)
 {
+    const json_t *known = source == ADVICE_OF_COMMAND ? before : NULL;
     json_t *warnings = json_array();
 
     if (warnings == NULL || !add_forgotten_type(warnings, before, record, source) ||
-        !add_idle_keys(warnings, before, record) || !add_blind_role(warnings, before, record) ||
+        !add_idle_keys(warnings, known, record) || !add_blind_role(warnings, known, record) ||
         !add_ended_checks(warnings, before, record) ||
-        !add_idle_backends(warnings, before, record, source) ||
-        !add_idle_ports(warnings, before, record, source)) {
+        !advice_add_times(warnings, before, record) ||
+        !advice_add_ports(warnings, before, record, source)) {
         json_decref(warnings);
         return NULL;
     }

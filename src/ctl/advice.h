@@ -6,14 +6,22 @@
 
 #include <jansson.h>
 
-/* Decides which next step a warning names. */
-enum advice_source { ADVICE_OF_COMMAND, ADVICE_OF_FILE };
+enum advice_source {
+    ADVICE_OF_COMMAND, /* It changes a part, so what the record had already gets no warning. */
+    ADVICE_OF_INPUT,   /* `create` and `edit` give the whole record. */
+    ADVICE_OF_FILE     /* So does `apply`. The next step is a change of the file. */
+};
 
-/* Returns an array of warnings about RECORD, for json_decref(); NULL: no memory. There are at most
- * five, however large the record is, and they are escaped for a terminal. RECORD may be of any kind, and needn't
- * be valid. BEFORE is the record that it replaces; NULL if there is none or if it is unknown. What
- * BEFORE had already gets no warning. */
+/* Compares RECORD with BEFORE, the record that it replaces; NULL if there is none or if it is unknown.
+ * Returns an array of warnings, for json_decref(); NULL: no memory. There is at most one of each sort,
+ * however large the record is, and they are escaped for a terminal. RECORD may be of any kind, and
+ * needn't be valid. A pure function. */
 json_t *advice_new(const json_t *before, const json_t *record, enum advice_source source);
+
+/* Its parts in advice_ports.c and advice_times.c. False: no memory. */
+bool advice_add_ports(json_t *warnings, const json_t *before, const json_t *record,
+                      enum advice_source source);
+bool advice_add_times(json_t *warnings, const json_t *before, const json_t *record);
 
 /* False with --quiet, which keeps a script silent. The next two functions then print nothing. */
 bool advice_is_wanted(const struct ctl *ctl);

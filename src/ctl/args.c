@@ -6,6 +6,8 @@
 #include "base/xalloc.h"
 #include "entity/kinds.mapper.h"
 #include "lbstate/watch.h"
+#include "ctl/foreign_verbs.h"
+#include "ctl/io/duration.h"
 #include "ctl/io/xjson.h"
 
 #include <getopt.h>
@@ -135,35 +137,14 @@ static int unknown_option(const struct arguments *arguments, const char *word,
     return unknown(arguments, error, "Unknown option: ", &guess);
 }
 
-#define HINT_AT_REVERT                                                                             \
-    "To take a change back, find its revision with `lbctl history`, and run `lbctl revert "        \
-    "REVISION`"
-#define HINT_AT_DRAIN                                                                              \
-    "To drain a backend, run `lbctl host drain ADDRESS`, or for one load balancer "                \
-    "`lbctl lb backend drain`. To drain a node, run `lbctl cluster evacuate NAME`"
-
-/* Commands of other programs, for which lbctl has other words. */
-static const struct {
-    const char *parent;
-    const char *word;
-    const char *hint;
-} foreign_verbs[] = {
-    {"lbctl", "rollback", HINT_AT_REVERT}, {"lbctl", "undo", HINT_AT_REVERT},
-    {"lbctl", "drain", HINT_AT_DRAIN},     {"load-balancer", "drain", HINT_AT_DRAIN},
-    {"cluster", "drain", HINT_AT_DRAIN},
-};
-
 static int unknown_verb(const struct arguments *arguments, const char *word,
                         struct lbstate_error *error)
 {
     struct guess guess = {.word = word, .size = strlen(word)};
+    const char *hint = foreign_verb_hint(arguments->verb->name, word);
 
-    for (size_t i = 0; i < sizeof foreign_verbs / sizeof foreign_verbs[0]; i++) {
-        if (strcmp(foreign_verbs[i].parent, arguments->verb->name) == 0 &&
-            strcmp(foreign_verbs[i].word, word) == 0) {
-            return client_fail(error, LBSTATE_INVALID, "Unknown command: %s. %s", word,
-                               foreign_verbs[i].hint);
-        }
+    if (hint != NULL) {
+        return client_fail(error, LBSTATE_INVALID, "Unknown command: %s. %s", word, hint);
     }
     for (const struct verb *verb = arguments->verb->verbs; verb->name != NULL; verb++) {
         guess_try(&guess, verb->name, strlen(verb->name));
@@ -171,6 +152,10 @@ static int unknown_verb(const struct arguments *arguments, const char *word,
             guess_try(&guess, p, strcspn(p, ","));
             p += strcspn(p, ",");
         }
+    }
+    /* "unevacuate" is close to "evacuate", but means the opposite. */
+    if (strncmp(word, "un", 2) == 0 && strcmp(word + 2, guess.best) == 0) {
+        guess.best[0] = '\0';
     }
     return unknown(arguments, error, "Unknown command: ", &guess);
 }
@@ -482,16 +467,20 @@ const char *arguments_word(const struct arguments *arguments, size_t i)
     return i < arguments->n_words ? arguments->words[i] : NULL;
 }
 
-static void apply_pair(const char *key, size_t key_size, const char *value, json_t *config)
+static int apply_pair(const char *key, size_t key_size, const char *value, json_t *config,
+                      struct lbstate_error *error)
 {
     char *name = xalloc_check(strndup(key, key_size));
+    char number[DURATION_SIZE];
+    int rv = duration_convert(name, value, number, error);
 
     if (value[0] == '\0') {
         json_object_del(config, name); /* Fails if the key is absent, which is fine. */
-    } else {
-        xjson_set(config, name, json_string(value));
+    } else if (rv == LBSTATE_OK) {
+        xjson_set(config, name, json_string(number[0] != '\0' ? number : value));
     }
     free(name);
+    return rv;
 }
 
 static int apply_word(const char *word, json_t *config, struct lbstate_error *error)
@@ -501,8 +490,7 @@ static int apply_word(const char *word, json_t *config, struct lbstate_error *er
     if (equals == NULL || equals == word) {
         return client_fail(error, LBSTATE_INVALID, "\"%s\" isn't of the form key=value", word);
     }
-    apply_pair(word, (size_t)(equals - word), equals + 1, config);
-    return LBSTATE_OK;
+    return apply_pair(word, (size_t)(equals - word), equals + 1, config, error);
 }
 
 int arguments_apply_pairs(const struct arguments *arguments, size_t first, bool two_words,
@@ -520,7 +508,7 @@ int arguments_apply_pairs(const struct arguments *arguments, size_t first, bool 
     }
     if (two_words && n_words == 2 && words[0][0] != '\0' && strchr(words[0], '=') == NULL) {
         if (rv == LBSTATE_OK) {
-            apply_pair(words[0], strlen(words[0]), words[1], config);
+            rv = apply_pair(words[0], strlen(words[0]), words[1], config, error);
         }
         return rv;
     }

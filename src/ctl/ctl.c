@@ -26,11 +26,11 @@ void ctl_warn_if_waiting(const struct ctl *ctl)
 {
     struct pollfd input = {.fd = fileno(ctl->in), .events = POLLIN};
 
-    if (ctl->err != NULL && ctl->arguments->values[OPTION_QUIET] == NULL && input.fd >= 0 &&
-        !ctl_is_terminal(ctl->in) && poll(&input, 1, INPUT_PATIENCE_MS) == 0) {
-        fputs("Reading standard input until its end. If this command needs no input, run it with "
-              "</dev/null\n",
-              ctl->err);
+    if (ctl->err != NULL && input.fd >= 0 && poll(&input, 1, INPUT_PATIENCE_MS) == 0) {
+        fprintf(ctl->err, "Reading standard input until its end. %s\n",
+                ctl_is_terminal(ctl->in)
+                    ? "Ctrl-D ends it"
+                    : "If this command needs no input, run it with </dev/null");
     }
 }
 
@@ -64,12 +64,12 @@ int ctl_read_input(struct ctl *ctl, size_t size_max, char **ret_text, size_t *re
 int ctl_read_file(const struct ctl *ctl, const char *path, size_t size_max, char **ret_text,
                   struct lbstate_error *error)
 {
-    struct ctl file = {.in = ctl->in};
+    struct ctl file = {.in = ctl->in, .err = ctl->err};
     size_t size;
     int rv;
 
     if (strcmp(path, "-") != 0) {
-        file.in = fopen(path, "re");
+        file = (struct ctl){.in = fopen(path, "re")};
         if (file.in == NULL) {
             return client_fail(error, LBSTATE_INVALID, "Can't read %s: %s", path, strerror(errno));
         }

@@ -47,8 +47,8 @@ enum ctl_exit ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err);
 /* Returns false for a FILE without a file descriptor, too. */
 bool ctl_is_terminal(FILE *file);
 
-/* Waits a moment for standard input. If none comes, prints to ctl->err that lbctl waits, unless
- * ctl->err is NULL or --quiet was given. */
+/* Waits a moment for standard input. If none comes, prints to ctl->err that lbctl waits, also with
+ * --quiet. ctl->err may be NULL. */
 void ctl_warn_if_waiting(const struct ctl *ctl);
 
 /* Reads all of standard input after ctl_warn_if_waiting(), for free(). More than SIZE_MAX bytes are

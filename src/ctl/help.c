@@ -85,7 +85,7 @@ static void print_example(FILE *out, const char *example)
     }
 }
 
-static void print_options(FILE *out, uint64_t options, uint64_t taken)
+static void print_options(FILE *out, const struct verb *verb, uint64_t options, uint64_t taken)
 {
     for (unsigned i = 0; i < OPTION_MAX; i++) {
         const struct option_info *info = &option_table[i];
@@ -105,7 +105,8 @@ static void print_options(FILE *out, uint64_t options, uint64_t taken)
         }
         snprintf(left, sizeof left, "%s--%s%s%s", letter, info->name,
                  info->value != NULL ? " " : "", info->value != NULL ? info->value : "");
-        print_row(out, left, info->help);
+        print_row(out, left,
+                  i == OPTION_FORCE && verb->force_help != NULL ? verb->force_help : info->help);
     }
 }
 
@@ -167,6 +168,10 @@ static void print_keys(FILE *out, unsigned owners)
         }
     }
     fputs("\nKeys that begin with \"user.\" are for your own use.\n", out);
+    if ((owners & (OF_FRONTENDS | OF_LAN | OF_SERVER)) != 0) {
+        fputs("Seconds and milliseconds can also have a unit, as in 2000ms, 2s, 5m, 1h or 1d.\n",
+              out);
+    }
     if ((owners & OF_LOAD_BALANCER) != 0) {
         fputs("A key such as tcp.443.healthcheck.type or tcp.443.traffic.balance concerns only\n"
               "that listen port.\n",
@@ -202,10 +207,10 @@ void verb_help(FILE *out, const struct verb *const *verbs, size_t n_verbs)
     }
     if (verb->options != 0) {
         fprintf(out, "\nOptions:\n");
-        print_options(out, verb->options, 0);
+        print_options(out, verb, verb->options, 0);
     }
     fprintf(out, "\nOptions of every command:\n");
-    print_options(out, OPTIONS_EVERYWHERE, verb->options);
+    print_options(out, verb, OPTIONS_EVERYWHERE, verb->options);
     if (verb->notes != NULL) {
         fputc('\n', out);
         print_notes(out, verb->notes);

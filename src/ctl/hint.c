@@ -26,8 +26,7 @@
 
 /* The first row is used whose status, verb and words (a part of Incus' message) match the error. In
  * the hint, @ stands for the first word of the command line, # for the name of the object that
- * failed, % for its --project, ^ for the verb above the one that ran, and ~ for all arguments with
- * their names in the usage. */
+ * failed, % for its --project, and ^ for the verb above the one that ran. */
 static const struct {
     int http_status;
     const char *verb;  /* The verb that ran; NULL: any. */
@@ -96,14 +95,17 @@ static const struct {
     {400, NULL, "Only empty projects",
      "To see what the project contains, run `lbctl project show #` and look at used_by"},
     {400, "remove", "Invalid target backend name",
-     "Ports use this backend. To list them, run `lbctl load-balancer show @% ...`; to remove them, "
-     "run `lbctl load-balancer port remove @% ...`. --detach takes the backend out of them"},
+     "Ports use this backend. To take it out of them, too, add --detach. To list them, run `lbctl "
+     "load-balancer port list @% ...`"},
+    {400, NULL, "Mismatch of listen port(s)",
+     "A target has no port, one, or as many as there are listen ports. `port set` can change "
+     "listen_port and target_port together"},
     {400, NULL, "Invalid target backend name",
      "To add a backend, run `lbctl load-balancer backend add @% ...`; to list the backends, run "
-     "`lbctl load-balancer show`"},
+     "`lbctl load-balancer backend list`"},
     {400, "add", "Invalid target address",
-     "It is an IP address without a port. The arguments were read as ~"},
-    {400, "add", "Invalid", "The arguments were read as ~"},
+     "It is an IP address, and no host name. Write a target as one word, such as 192.0.2.4:8080"},
+    {400, "add", "Invalid", "For the order of the arguments, see `^ add --help`"},
     {503, NULL, "Too many connections",
      "Nothing was changed. Other clients use all connections: try again in a few seconds. If the "
      "error persists, look for a client that sends requests without pause"},
@@ -122,21 +124,6 @@ static const struct {
      "the error persists, a majority of the members is down or can't be reached: see `journalctl "
      "-u lbstated`"},
 };
-
-/* Appends each argument after its name in the usage: "NETWORK lan, NAME b1". */
-static void append_arguments(struct buffer *out, const struct arguments *arguments)
-{
-    const char *name = arguments->verb->words;
-
-    for (size_t i = 0; i < arguments->n_words && *name != '\0'; i++) {
-        name += strspn(name, " [");
-        buffer_append_string(out, i == 0 ? "" : ", ");
-        buffer_append(out, name, strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_"));
-        buffer_append_char(out, ' ');
-        text_escape(out, arguments->words[i], strlen(arguments->words[i]));
-        name += strcspn(name, " ");
-    }
-}
 
 /* Appends a hint, with its marks replaced. */
 static void append_filled(struct buffer *out, const struct arguments *arguments, const char *name,
@@ -160,8 +147,6 @@ static void append_filled(struct buffer *out, const struct arguments *arguments,
 
             verb_path(arguments->verbs, arguments->n_verbs - 1, path, sizeof path);
             buffer_append_string(out, path);
-        } else if (*p == '~') {
-            append_arguments(out, arguments);
         } else {
             buffer_append_char(out, *p);
         }

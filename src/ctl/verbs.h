@@ -107,9 +107,10 @@ struct verb {
     size_t n_words_max; /* SIZE_MAX: any number. */
     /* Index of the first word that is key=value. 0 without TWO_WORDS: there is none. */
     size_t first_pair;
-    bool two_words;   /* A single pair may also be two words, "key" and "value". */
-    uint64_t options; /* Of OPTION_BIT(), besides those of all verbs. */
-    bool shares_f;    /* -f is --format before the name of a format, and else --force. */
+    bool two_words;         /* A single pair may also be two words, "key" and "value". */
+    uint64_t options;       /* Of OPTION_BIT(), besides those of all verbs. */
+    bool shares_f;          /* -f is --format before the name of a format, and else --force. */
+    const char *force_help; /* What OPTION_FORCE does in this verb. */
     /* Paragraphs for --help, which folds them; may be NULL. A line that begins with a blank is
      * printed as it is. */
     const char *notes;
@@ -235,6 +236,7 @@ int verb_forward_create(struct ctl *ctl, struct lbstate_error *error);
 int verb_forward_set(struct ctl *ctl, struct lbstate_error *error);
 int verb_forward_delete(struct ctl *ctl, struct lbstate_error *error);
 int verb_forward_port_add(struct ctl *ctl, struct lbstate_error *error);
+int verb_forward_port_set(struct ctl *ctl, struct lbstate_error *error);
 int verb_forward_port_remove(struct ctl *ctl, struct lbstate_error *error);
 
 /* host_list.c, host_change.c, host_wait.c */
@@ -261,6 +263,7 @@ int verb_load_balancer_info(struct ctl *ctl, struct lbstate_error *error);
 
 /* load_balancer_backends.c */
 int verb_backend_add(struct ctl *ctl, struct lbstate_error *error);
+int verb_backend_set(struct ctl *ctl, struct lbstate_error *error);
 int verb_backend_remove(struct ctl *ctl, struct lbstate_error *error);
 int verb_backend_backup(struct ctl *ctl, struct lbstate_error *error);
 int verb_backend_weight(struct ctl *ctl, struct lbstate_error *error);
@@ -273,7 +276,13 @@ int verb_backend_wait(struct ctl *ctl, struct lbstate_error *error);
 
 /* load_balancer_ports.c */
 int verb_port_add(struct ctl *ctl, struct lbstate_error *error);
+int verb_port_set(struct ctl *ctl, struct lbstate_error *error);
 int verb_port_remove(struct ctl *ctl, struct lbstate_error *error);
+
+/* list_parts.c */
+int verb_backend_list(struct ctl *ctl, struct lbstate_error *error);
+int verb_port_list(struct ctl *ctl, struct lbstate_error *error);
+int verb_forward_port_list(struct ctl *ctl, struct lbstate_error *error);
 
 /* project.c */
 int verb_project_list(struct ctl *ctl, struct lbstate_error *error);

@@ -131,7 +131,7 @@ static const struct verb root_verbs[] = {
      .example = "lbctl revert --dry-run 812"},
     {.name = "cluster",
      .heading = "the cluster",
-     .summary = "Manage the members of the cluster",
+     .summary = "Manage the members of the cluster: the nodes",
      .verbs = verbs_cluster,
      .no_project = true},
     {.name = "config",
@@ -195,7 +195,15 @@ const struct verb verb_root = {
     .summary = "Manages the load balancers of lbstated",
     .verbs = root_verbs,
     .options = OPTION_BIT(OPTION_VERSION),
-    .notes = "Exit codes:\n"
+    .notes = "Everyday tasks:\n"
+             "  lbctl lb port ...       add, list, set or remove listen ports\n"
+             "  lbctl lb backend ...    add, list, set, drain, enable or remove backends\n"
+             "  lbctl lb set            tune the health checks and the balancing\n"
+             "  lbctl lb info           see the health and the statistics of backends\n"
+             "  lbctl cluster evacuate  take a node out; `cluster restore` puts it back\n"
+             "  lbctl export all.yaml   make a backup, which import and apply read\n"
+             "\n"
+             "Exit codes:\n"
              "  0  success\n"
              "  1  the daemon refused the request, or a file or a record in it is invalid\n"
              "  2  wrong usage; nothing was sent\n"

@@ -14,6 +14,9 @@
 /* The keys of a record share long beginnings, so a guess with more wrong letters misleads. */
 #define WRONG_LETTERS_MAX 3
 
+/* A load balancer has these beside its config. */
+#define PART_WORDS "port ports listen_port target_port backend backends weight backup"
+
 #define CHECK_ROW(NAME, CHECK, ...) [KEY_##NAME] = (CHECK),
 
 static const config_check checks[N_KEY_TYPES] = {KEY_TYPES(CHECK_ROW, CHECK_ROW)};
@@ -88,14 +91,57 @@ static bool is_fuller_key(const char *known, const char *key)
            strncmp(known, key, (size_t)(dot + 1 - key)) == 0;
 }
 
+/* Returns the key of OWNER for which HAProxy, keepalived or Kubernetes have the last part of KEY, or
+ * NULL. */
+static const char *find_foreign_key(enum key_owner owner, const char *key)
+{
+    static const struct {
+        const char *words;
+        const char *key;
+    } rows[] = {
+        {"rise successThreshold", "healthcheck.success_count"},
+        {"fall retry retries nb_get_retry failureThreshold", "healthcheck.failure_count"},
+        {"inter delay_loop periodSeconds", "healthcheck.interval"},
+        {"connect_timeout timeoutSeconds", "healthcheck.timeout"},
+        {"connect_port", "healthcheck.port"},
+        {"check", "healthcheck"},
+        {"httpchk uri url", "healthcheck.http_path"},
+        {"status_code", "healthcheck.http_status"},
+        {"virtualhost sni", "healthcheck.http_host"},
+        {"redispatch", "healthcheck.second_try"},
+        {"lb_algo lvs_sched algorithm scheduler", "traffic.balance"},
+        {"lb_kind lvs_method", "traffic.mode"},
+        {"persistence_timeout persistence stick sticky sessionAffinity",
+         "traffic.affinity_timeout"},
+        {"slowstart", "traffic.slow_start"},
+        {"priority preempt", "traffic.prefer"},
+        {"advert_int", "traffic.failover_ms"},
+    };
+    const char *dot = strrchr(key, '.');
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        if (text_in_words(dot != NULL ? dot + 1 : key, rows[i].words) &&
+            keys_find(owner, rows[i].key) != NULL) {
+            return rows[i].key;
+        }
+    }
+    return NULL;
+}
+
 int config_suggest_key(enum key_owner owner, const char *key, struct error *error)
 {
     struct guess guess = {.word = key, .size = strlen(key)};
     struct key_cursor at = {.owners = owner};
     char message[ERROR_MESSAGE_SIZE];
     const char *longer = NULL;
-    const char *meant = NULL;
+    const char *meant = find_foreign_key(owner, key);
 
+    memcpy(message, error->message, sizeof message);
+    if (owner == OF_LOAD_BALANCER && text_in_words(key, PART_WORDS)) {
+        return error_set(error, error->code,
+                         "%s. Did you mean `lbctl lb port set` or `lbctl lb backend set`?",
+                         message);
+    }
     while (meant == NULL && keys_next(&at)) {
         const char *known = at.rule->key;
 
@@ -111,6 +157,5 @@ int config_suggest_key(enum key_owner owner, const char *key, struct error *erro
     if (meant == NULL) {
         return (int)error->code;
     }
-    memcpy(message, error->message, sizeof message);
     return error_set(error, error->code, "%s. Did you mean \"%s\"?", message, meant);
 }

@@ -55,7 +55,7 @@ struct config_rule {
     const char *words; /* Valid besides TYPE, with blanks between them. With KEY_ANY: only these. */
     int64_t low;       /* For a type whose check takes its bounds from the row. */
     int64_t high;
-    const char *unit; /* Of a KEY_RANGE, for the message about an invalid value; may be NULL. */
+    const char *unit; /* "seconds" or "milliseconds" for a time; else NULL. */
     bool list;        /* The value is a list with commas; each element is checked. */
     bool required;    /* The empty value is checked like others. */
 

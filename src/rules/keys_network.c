@@ -26,7 +26,7 @@ const struct config_rule keys_of_networks[] = {
      .meaning = "How clients find the active node: by gratuitous ARP and neighbour discovery, or "
                 "by BGP with a route for each VIP (bgp) or for each whole subnet (bgp-routes)."},
     {FAILOVER_KEY, OF_SERVED, KEY_RANGE, .low = FAILOVER_MIN_MS, .high = FAILOVER_MAX_MS,
-     .fallback = KEY_TEXT(FAILOVER_SILENT_MS),
+     .unit = "milliseconds", .fallback = KEY_TEXT(FAILOVER_SILENT_MS),
      .meaning = "The milliseconds of silence after which another node takes over the VIPs of a "
                 "dead machine, also without quorum."},
     {GATEWAY_FAILOVER_KEY, OF_SERVED, KEY_BOOL, .fallback = "true",

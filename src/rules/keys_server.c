@@ -10,6 +10,7 @@ const struct config_rule keys_of_server[] = {
      .meaning = "The number of stand-bys: non-voters that have a replica, and take over the vote "
                 "of a failed voter."},
     {"cluster.offline_threshold", OF_SERVER, KEY_THRESHOLD, .low = 2, .high = 3600, .fallback = "5",
+     .unit = "seconds",
      .meaning = "The seconds without a heartbeat after which a member is OFFLINE, and its vote "
                 "goes to another member."},
     {SERVER_CONFIG_JOIN_TOKEN_EXPIRY, OF_SERVER, KEY_EXPIRY, .fallback = "3H",

@@ -126,7 +126,7 @@ def test_wrong_values_name_their_key(member):
           '"maybe". The key is healthcheck. Use true or false')
     check(member, f"lb set {LB} healthcheck=on healthcheck.timeout=on", 1,
           "The key is healthcheck.timeout")
-    check(member, "lb create lan 192.0.2.85 healthcheck.interval=9s", 1,
+    check(member, "lb create lan 192.0.2.85 healthcheck.interval=soon", 1,
           "The key is healthcheck.interval")
     check(member, "forward set lan 192.0.2.83 traffic.preserve_source=x", 1,
           "The key is traffic.preserve_source")

@@ -612,7 +612,7 @@ def test_slow_and_unreported_targets_are_usable(server):
 def test_crossed_ports_get_the_right_form(server):
     def create(options):
         errors = lbctl(server, f"lb create lan 203.0.113.1 {options}")[1]
-        return [line.strip() for line in errors.splitlines()[1:]]
+        return [line.strip() for line in errors.splitlines() if line.startswith(" ")]
 
     def delete():
         expect(204, server, "DELETE", f"{LBS}/203.0.113.1")

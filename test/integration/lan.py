@@ -95,7 +95,7 @@ def test_short_forms_have_lists_and_ipv6(server):
     for word in "", "web", "192.0.2.4:", "192.0.2.4:http", "[::4", "[::4]80", "[::4]:", "1" * 99:
         lbctl(server, f"lb create lan 192.0.2.81 --backend={word}", 2, "isn't an IP address")
     for word in "80", "tcp", "tcp:", "sctp:80", "tcp:www":
-        lbctl(server, f"lb create lan 192.0.2.81 --port {word}", 2, "--port must be")
+        lbctl(server, f"lb create lan 192.0.2.81 --port {word}", 2, "A port must be")
     lbctl(server, "lb create lan 192.0.2.81" + " --port tcp:1" * 1001, 2, "more than 1000 times")
     lbctl(server, "lb create lan 192.0.2.81 --port tcp:65536", 1, "port")
     equal(revision(server), before)

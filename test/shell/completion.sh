@@ -37,6 +37,7 @@ lbctl_of_test='lbctl() {
     *" trust list-tokens "*) printf "%s\n" carol ;;
     *" host list --all-projects "*) printf "%s\n" 10.0.0.1 10.1.0.1 ;;
     *" host list "*) printf "%s\n" 10.0.0.1 fd00::1 ;;
+    *" lb port list ovn0 192.0.2.1 "*) printf "%s\n" tcp:80 udp:53 ;;
     *" network list "*) printf "%s\n" ovn0 UPLINK ;;
     *" address list ovn0 "*) printf "%s\n" 198.18.0.8 ;;
     *" forward list ovn0 "* | *" net fwd list ovn0 "*) printf "%s\n" 198.18.0.7 ;;
@@ -154,7 +155,11 @@ expect "fd00::1" lbctl host drain --wait f
 expect "10.0.0.1 10.1.0.1" lbctl host enable --all-projects ""
 expect "--wait" lbctl host enable 10.0.0.1 --w
 expect "" lbctl host wait 10.0.0.1 ""
-expect "tcp udp" lbctl lb port add ovn0 192.0.2.1 ""
+expect "tcp: udp:" lbctl lb port add ovn0 192.0.2.1 ""
+expect "tcp:80 udp:53" lbctl lb port remove ovn0 192.0.2.1 ""
+expect "target_backend= target_port=" lbctl lb port set ovn0 192.0.2.1 tcp:80 t
+expect "weight=" lbctl lb backend set ovn0 192.0.2.1 b1 w
+expect "b1 10.0.0.1:80" lbctl lb port add ovn0 192.0.2.1 tcp:80 ""
 expect "b1 10.0.0.1:80" lbctl lb port add ovn0 192.0.2.1 tcp 80 ""
 expect "traffic.mode= traffic.balance= traffic.slow_start= traffic.affinity= traffic.affinity_timeout= traffic.allow= traffic.withdraw= traffic.self_test= traffic.close_offline= traffic.idle_timeout= traffic.source= traffic.source_pool= traffic.preserve_source= traffic.with= traffic.prefer=" lbctl lb set ovn0 192.0.2.1 user.a=b t
 expect "healthcheck.interval=" lbctl lb create ovn0 192.0.2.9 --port tcp:80 healthcheck.int

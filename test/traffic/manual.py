@@ -124,6 +124,22 @@ def two_ports_and_hosts(site):
         site.await_backends("192.0.2.82", b1, b2)
 
 
+def changes_of_ports(site):
+    b1, b2, b3 = site.backends
+    address = "192.0.2.82"
+    move, retarget, shorten, choose, remove = scripts(BACKENDS, "Change ports and backends")
+
+    with Server(b1, 8443), Server(b2, 8443), Server(b3, 8443):
+        site.shell(site.node, move)
+        await_outcomes(site.client, address, 9001, {"b3"})
+        site.shell(site.node, retarget)
+        wait_for("the new target port", lambda: ask(site.client, address, 9001).port == 8443)
+        site.shell(site.node, f"{shorten}\n{choose}\n{remove}")
+        await_outcomes(site.client, address, 443, {"b2", "b3"})
+    assert site.node.lbctl("lb", "port", "list", "lan", address, "-f", "csv").strip() == \
+        "tcp:443,192.0.2.5:8443 192.0.2.6:8443,"
+
+
 def options_are_accepted(site):
     """Other tests have the effects of these options."""
     for page, *headings in (
@@ -149,6 +165,7 @@ def test_the_manual_in_its_order(site):
     follow_a_packet(site)
     everyday_commands(site)
     two_ports_and_hosts(site)
+    changes_of_ports(site)
     options_are_accepted(site)
     site.delete_all()
     site.write("DELETE", "networks/lan")

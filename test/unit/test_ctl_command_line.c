@@ -130,8 +130,7 @@ static void help_goes_to_standard_output(void **state)
     assert_non_null(strstr(ctl_printed.out, "Exit codes:\n  0  success\n"));
     assert_int_equal(lbctl(NOWHERE, "lb", "port", "remove", "-h"), 0);
     assert_non_null(strstr(ctl_printed.out, "Usage: lbctl load-balancer port remove NETWORK "
-                                            "LISTEN_ADDRESS [PROTOCOL\n"
-                                            "       [LISTEN_PORT]] [OPTIONS]\n"));
+                                            "LISTEN_ADDRESS [PORT] [OPTIONS]\n"));
     assert_non_null(strstr(ctl_printed.out, "  -f, --force "));
     assert_non_null(strstr(ctl_printed.out, "      --format FORMAT"));
     assert_string_equal(ctl_printed.err, "");

@@ -23,6 +23,7 @@ static size_t check_help(const struct verb **verbs, size_t n)
     size_t n_verbs = 1;
 
     assert_non_null(out);
+    assert_true((verb->force_help != NULL) == ((verb->options & OPTION_BIT(OPTION_FORCE)) != 0));
     verb_help(out, verbs, n);
     assert_int_equal(fclose(out), 0);
     for (const char *line = text; *line != '\0'; line += strcspn(line, "\n") + 1) {
@@ -90,6 +91,14 @@ static void words_of_other_programs_get_a_hint(void **state)
         {{"lbctl", "drain", "192.0.2.4"}, "`lbctl host drain ADDRESS`"},
         {{"lbctl", "lb", "drain"}, "`lbctl lb backend drain`"},
         {{"lbctl", "cluster", "drain", "n2"}, "`lbctl cluster evacuate NAME`"},
+        {{"lbctl", "undrain"}, "`lbctl host enable ADDRESS`"},
+        {{"lbctl", "cluster", "uncordon"}, "`lbctl cluster restore NAME`"},
+        {{"lbctl", "backup"}, "`lbctl export FILE`"},
+        {{"lbctl", "snapshot", "save"}, "`lbctl export FILE`"},
+        {{"lbctl", "node"}, "`lbctl cluster list`"},
+        {{"lbctl", "top"}, "`lbctl host list`"},
+        {{"lbctl", "stats"}, "`lbctl lb info "},
+        {{"lbctl", "lb", "undelete"}, "undelete. See "},
         {{"lbctl", "project", "drain"}, "See `lbctl project --help`"},
     };
 

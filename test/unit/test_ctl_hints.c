@@ -75,7 +75,7 @@ static void refusals_have_hints(void **state)
          ". To see what the project contains, run `lbctl project show ovn0` and look at used_by"},
         {400, "Invalid target backend name \"b\" in port specification 0",
          ". To add a backend, run `lbctl load-balancer backend add ovn0 --project web ...`; to "
-         "list the backends, run `lbctl load-balancer show`"},
+         "list the backends, run `lbctl load-balancer backend list`"},
         {400, "Invalid load balancer listen address foo", ""},
         {503, "No member leads the database",
          ". Nothing was changed. Try again in a few seconds: the cluster may be electing a leader. "
@@ -128,17 +128,15 @@ static void hints_are_of_the_command(void **state)
 
     (void)state;
     assert_int_equal(lbctl(socket, "lb", "backend", "remove", "ovn0", "192.0.2.1", "b1"), 1);
-    assert_non_null(strstr(ctl_printed.err, " 0. Ports use this backend. To list them, run `lbctl "
-                                            "load-balancer show ovn0 ...`; to remove them, run "
-                                            "`lbctl load-balancer port remove ovn0 ...`"));
+    assert_non_null(strstr(ctl_printed.err,
+                           " 0. Ports use this backend. To take it out of them, too, add --detach. "
+                           "To list them, run `lbctl load-balancer port list ovn0 ...`"));
     refusal = &address;
     assert_int_equal(
         lbctl(socket, "lb", "backend", "add", "ovn0", "192.0.2.1", "b9", "80", "10.0.0.1"), 1);
-    assert_string_equal(
-        ctl_printed.err,
-        "Error: Invalid target address for backend \"b9\". It is an IP address without a port. "
-        "The arguments were read as NETWORK "
-        "ovn0, LISTEN_ADDRESS 192.0.2.1, NAME b9, TARGET_ADDRESS 80, TARGET_PORT 10.0.0.1\n");
+    assert_string_equal(ctl_printed.err,
+                        "Error: Invalid target address for backend \"b9\". It is an IP address, "
+                        "and no host name. Write a target as one word, such as 192.0.2.4:8080\n");
     ctl_run_end();
     fake_daemon_stop(daemon);
 }

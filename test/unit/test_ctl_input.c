@@ -297,7 +297,7 @@ static void who_forgot_the_input_is_told(void **state)
                               "input, run it with </dev/null\n");
     free(text);
     text = errors_of("--quiet");
-    assert_string_equal(text, "");
+    assert_non_null(strstr(text, "Reading standard input"));
     free(text);
 }
 

@@ -221,7 +221,9 @@ static void backends_and_ports_are_edited(void **state)
     assert_int_equal(
         lbctl(socket, "lb", "port", "add", "ovn0", "192.0.2.1", "tcp", "443,444", "b2 , b3"), 0);
     assert_int_equal(lbctl(socket, "lb", "port", "remove", "ovn0", "192.0.2.1", "udp", "54"), 1);
-    assert_string_equal(ctl_printed.err, "Error: No matching port(s) found\n");
+    assert_string_equal(ctl_printed.err,
+                        "Error: No matching port(s) found. The ports are: tcp:80 udp:53 "
+                        "tcp:443,444. Name a list whole; `port set` can give it other numbers\n");
     assert_int_equal(lbctl(socket, "lb", "port", "remove", "ovn0", "192.0.2.1", "tcp"), 1);
     assert_string_equal(ctl_printed.err,
                         "Error: Multiple ports match. Use --force to remove them all\n");

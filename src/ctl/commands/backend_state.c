@@ -14,8 +14,7 @@
 /* For the status the daemon scans all load balancers. A shorter list is cheaper to read twice. */
 #define SURVEY_SIZE_MIN ((size_t)128 * 1024)
 
-/* NULL: the backend is active. */
-static const char *word_of_state(const json_t *backend)
+const char *backend_state_word(const json_t *backend)
 {
     const char *state = member_text(backend, "state");
 
@@ -32,14 +31,14 @@ static json_int_t weight_of(const json_t *backend)
 
 bool backend_state_is_marked(const json_t *backend)
 {
-    return word_of_state(backend) != NULL || weight_of(backend) > 1 ||
+    return backend_state_word(backend) != NULL || weight_of(backend) > 1 ||
            member_flag(backend, "backup");
 }
 
 void backend_state_append(struct buffer *out, const char *before, const json_t *backend,
                           const char *after)
 {
-    const char *state = word_of_state(backend);
+    const char *state = backend_state_word(backend);
     const char *separator = before;
 
     if (!backend_state_is_marked(backend)) {

@@ -10,6 +10,9 @@
 
 #include <jansson.h>
 
+/* Returns "draining", "drained" or "disabled"; NULL: BACKEND is active. */
+const char *backend_state_word(const json_t *backend);
+
 /* True: BACKEND, which may be NULL, is drained, disabled, weighted or a backup. */
 bool backend_state_is_marked(const json_t *backend);
 

@@ -38,6 +38,7 @@ void closed_ports_warn(const struct ctl *ctl, struct mention *ports)
     mention_warn(ctl, ports, "No usable backend is left for ", ". New clients are refused there");
 }
 
+/* DATA is an array of backends, or NULL for all. */
 static bool is_among(const void *data, const struct lbstate_backend *backend)
 {
     const json_t *found = data;
@@ -47,7 +48,7 @@ static bool is_among(const void *data, const struct lbstate_backend *backend)
             return true;
         }
     }
-    return false;
+    return found == NULL;
 }
 
 static int decode(enum lbstate_kind kind, json_t *json, void **ret_record,
@@ -57,7 +58,8 @@ static int decode(enum lbstate_kind kind, json_t *json, void **ret_record,
                                 : LBSTATE_OK;
 }
 
-static int find_of_backend(struct ctl *ctl, struct mention *ports, struct lbstate_error *error)
+static int find_of_backends(struct ctl *ctl, bool is_of_all, struct mention *ports,
+                            struct lbstate_error *error)
 {
     struct traffic_reader reader = {.ctl = ctl, .collection = "load-balancers"};
     /* The user has just named the project. */
@@ -71,7 +73,9 @@ static int find_of_backend(struct ctl *ctl, struct mention *ports, struct lbstat
     int rv = traffic_read_record(&reader, &record, error);
 
     rv = rv != LBSTATE_OK ? rv : traffic_read_holder(&reader, &traffic, error);
-    rv = rv != LBSTATE_OK ? rv : record_part_find_backends(ctl, record, &found, error);
+    if (rv == LBSTATE_OK && !is_of_all) {
+        rv = record_part_find_backends(ctl, record, &found, error);
+    }
     rv = rv != LBSTATE_OK ? rv : decode(LBSTATE_KIND_LOAD_BALANCER, record, &lb, error);
     rv = rv != LBSTATE_OK
              ? rv
@@ -92,14 +96,24 @@ static int find_of_backend(struct ctl *ctl, struct mention *ports, struct lbstat
     return rv;
 }
 
-void closed_ports_warn_of_backend(struct ctl *ctl)
+static void warn_of_backends(struct ctl *ctl, bool is_of_all)
 {
     struct mention ports = {0};
     struct lbstate_error error;
 
-    if (advice_is_wanted(ctl) && find_of_backend(ctl, &ports, &error) != LBSTATE_OK) {
+    if (advice_is_wanted(ctl) && find_of_backends(ctl, is_of_all, &ports, &error) != LBSTATE_OK) {
         text_print_line(ctl->err, "Warning: The change is made, but the other backends are unknown",
                         error.message);
     }
     closed_ports_warn(ctl, &ports);
+}
+
+void closed_ports_warn_of_backend(struct ctl *ctl)
+{
+    warn_of_backends(ctl, false);
+}
+
+void closed_ports_warn_of_record(struct ctl *ctl)
+{
+    warn_of_backends(ctl, true);
 }

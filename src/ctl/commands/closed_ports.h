@@ -18,4 +18,7 @@ void closed_ports_warn(const struct ctl *ctl, struct mention *ports);
  * made, so a failure to read is only another warning. */
 void closed_ports_warn_of_backend(struct ctl *ctl);
 
+/* The same for all backends of that load balancer. */
+void closed_ports_warn_of_record(struct ctl *ctl);
+
 #endif

@@ -72,7 +72,7 @@ int create_record(struct ctl *ctl, const char *path, const struct file_kind *kin
     }
     if (rv == LBSTATE_OK) {
         warn_of_other_type(ctl, &input, record);
-        rv = record_input_send(ctl, &input, kind, "POST", path, record, NULL, error);
+        rv = record_input_send(ctl, &input, kind, "POST", path, NULL, record, NULL, error);
     }
     json_decref(record);
     input_close(&input);

@@ -151,11 +151,11 @@ static bool append_lists(struct buffer *out, const struct options *options)
 }
 
 static void append_port_command(struct buffer *out, const struct arguments *arguments,
-                                const char *verb, const json_t *port)
+                                const json_t *port)
 {
     const char *project = arguments->values[OPTION_PROJECT];
 
-    buffer_printf(out, "  lbctl lb port %s ", verb);
+    buffer_append_string(out, "  lbctl lb port set ");
     if (project != NULL) {
         buffer_append_string(out, "--project ");
         text_escape(out, project, strlen(project));
@@ -165,7 +165,7 @@ static void append_port_command(struct buffer *out, const struct arguments *argu
         text_escape(out, arguments->words[i], strlen(arguments->words[i]));
         buffer_append_char(out, ' ');
     }
-    buffer_printf(out, "%s %s", member_text(port, "protocol"), member_text(port, "listen_port"));
+    buffer_printf(out, "%s:%s", member_text(port, "protocol"), member_text(port, "listen_port"));
 }
 
 static void append_repair(struct buffer *out, const struct arguments *arguments,
@@ -173,11 +173,9 @@ static void append_repair(struct buffer *out, const struct arguments *arguments,
 {
     for (size_t i = 0; i < json_array_size(options->ports); i++) {
         const json_t *port = json_array_get(options->ports, i);
-        const char *before = " '";
+        const char *before = " target_backend='";
 
-        append_port_command(out, arguments, "remove", port);
-        buffer_append_char(out, '\n');
-        append_port_command(out, arguments, "add", port);
+        append_port_command(out, arguments, port);
         for (size_t j = 0; j < json_array_size(options->backends); j++) {
             const json_t *backend = json_array_get(options->backends, j);
 

@@ -1,6 +1,7 @@
 #include "ctl/commands/edit.h"
 
 #include "base/xalloc.h"
+#include "ctl/advice.h"
 #include "ctl/commands/record_input.h"
 #include "ctl/io/editor.h"
 #include "ctl/io/text.h"
@@ -36,9 +37,28 @@ static void warn_of_other_name(struct ctl *ctl, const struct input *input,
     }
 }
 
-/* Reads FILE and sends the record. */
+/* Sends RECORD, which was made of INPUT. Without BEFORE, it first gets that for the warnings. */
+static int replace(struct ctl *ctl, const char *path, const struct file_kind *kind,
+                   const struct input *input, const json_t *before, json_t *record,
+                   const char *etag, struct lbstate_error *error)
+{
+    json_t *stored = NULL;
+    int rv = before == NULL && kind->is_in_network && advice_is_wanted(ctl)
+                 ? record_get(ctl, path, &stored, NULL, error)
+                 : LBSTATE_OK;
+
+    /* The PUT reports a refusal in its own words. */
+    if (rv == LBSTATE_OK || rv == LBSTATE_REFUSED) {
+        rv = record_input_send(ctl, input, kind, "PUT", path, before != NULL ? before : stored,
+                               record, etag, error);
+    }
+    json_decref(stored);
+    return rv;
+}
+
+/* Reads FILE and sends the record. BEFORE and ETAG are those of the editor's text, or NULL. */
 static int put(struct ctl *ctl, const char *path, const struct file_kind *kind, const char *file,
-               const char *etag, struct lbstate_error *error)
+               const json_t *before, const char *etag, struct lbstate_error *error)
 {
     struct input input;
     json_t *record;
@@ -55,7 +75,7 @@ static int put(struct ctl *ctl, const char *path, const struct file_kind *kind, 
         if (kind->name_field != NULL) {
             warn_of_other_name(ctl, &input, kind);
         }
-        rv = record_input_send(ctl, &input, kind, "PUT", path, record, etag, error);
+        rv = replace(ctl, path, kind, &input, before, record, etag, error);
         json_decref(record);
     }
     input_close(&input);
@@ -86,7 +106,7 @@ static bool ask(struct ctl *ctl, const struct lbstate_error *error)
 
 /* Runs the editor on FILE until the record was put, or the user stops. */
 static int edit_file(struct ctl *ctl, const char *path, const struct file_kind *kind,
-                     const char *file, const char *shown, const char *etag,
+                     const char *file, const char *shown, const json_t *before, const char *etag,
                      struct lbstate_error *error)
 {
     for (;;) {
@@ -100,7 +120,7 @@ static int edit_file(struct ctl *ctl, const char *path, const struct file_kind *
             fputs("Nothing was changed\n", ctl->err);
             return LBSTATE_OK;
         }
-        rv = put(ctl, path, kind, file, etag, error);
+        rv = put(ctl, path, kind, file, before, etag, error);
         if (rv == LBSTATE_OK || !is_curable(error) || !ask(ctl, error)) {
             return rv;
         }
@@ -144,7 +164,7 @@ static int edit_on_terminal(struct ctl *ctl, const char *path, const struct file
     yaml_write(&text, record);
     rv = editor_file(xalloc_string(&text), text.size, file, error);
     if (rv == LBSTATE_OK) {
-        rv = edit_file(ctl, path, kind, file, text.data, etag, error);
+        rv = edit_file(ctl, path, kind, file, text.data, record, etag, error);
         rv = end_file(file, rv, error);
     }
     buffer_close(&text);
@@ -163,7 +183,7 @@ int edit_record(struct ctl *ctl, record_path make_path, const struct file_kind *
         return rv;
     }
     rv = ctl_is_terminal(ctl->in) ? edit_on_terminal(ctl, path, kind, notes, error)
-                                  : put(ctl, path, kind, "-", NULL, error);
+                                  : put(ctl, path, kind, "-", NULL, NULL, error);
     free(path);
     return rv;
 }

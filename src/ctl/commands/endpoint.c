@@ -2,6 +2,7 @@
 
 #include "base/xalloc.h"
 #include "ctl/io/format.h"
+#include "ctl/io/xjson.h"
 #include "ctl/commands/port_list.h"
 
 #include <arpa/inet.h>
@@ -98,6 +99,34 @@ static void append_name(struct buffer *name, const struct endpoint *endpoint)
     }
 }
 
+json_t *endpoint_new_name(const json_t *backend)
+{
+    const char *address = member_text(backend, "target_address");
+    struct endpoint endpoint = {.ports = member_text(backend, "target_port")};
+    struct buffer name = {0};
+    json_t *result;
+
+    if (parse_address(address, strlen(address), &endpoint)) {
+        append_name(&name, &endpoint);
+    } else {
+        buffer_append_string(&name, address);
+    }
+    result = xalloc_check(json_string(xalloc_string(&name)));
+    buffer_close(&name);
+    return result;
+}
+
+void endpoint_set_target(json_t *part, const char *text)
+{
+    struct endpoint endpoint;
+    const bool has_ports = parse(text, &endpoint) && endpoint.ports[0] != '\0';
+
+    if (has_ports) {
+        xjson_set(part, "target_port", json_string(endpoint.ports));
+    }
+    xjson_set(part, "target_address", json_string(has_ports ? endpoint.address : text));
+}
+
 int endpoint_new_backend(const char *text, json_t **ret_backend, struct lbstate_error *error)
 {
     struct endpoint endpoint;
@@ -120,8 +149,8 @@ int endpoint_new_backend(const char *text, json_t **ret_backend, struct lbstate_
 /* Returns the ports of PROTOCOL:PORTS; NULL: TEXT has another form. */
 static const char *ports_of(const char *text)
 {
-    if (strncmp(text, "tcp:", PROTOCOL_SIZE + 1) != 0 &&
-        strncmp(text, "udp:", PROTOCOL_SIZE + 1) != 0) {
+    if ((strncmp(text, "tcp", PROTOCOL_SIZE) != 0 && strncmp(text, "udp", PROTOCOL_SIZE) != 0) ||
+        (text[PROTOCOL_SIZE] != ':' && text[PROTOCOL_SIZE] != '/')) {
         return NULL;
     }
     text += PROTOCOL_SIZE + 1;
@@ -134,7 +163,7 @@ int endpoint_new_port(const char *text, json_t **ret_port, struct lbstate_error 
 
     if (ports == NULL) {
         return client_fail(error, LBSTATE_INVALID,
-                           "--port must be tcp or udp with ports, such as tcp:80 or "
+                           "A port must be tcp or udp with ports, such as tcp:80 or "
                            "udp:53,8000-8010, not \"%s\"",
                            text);
     }

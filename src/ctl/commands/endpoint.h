@@ -23,7 +23,15 @@ bool endpoint_is_same_address(const char *a, const char *b);
  * LBSTATE_INVALID: TEXT has another form. */
 int endpoint_new_backend(const char *text, json_t **ret_backend, struct lbstate_error *error);
 
-/* Makes a port without backends from PROTOCOL:PORTS. For json_decref(). LBSTATE_INVALID. */
+/* Returns the name that endpoint_new_backend() gives to the target of BACKEND, for json_decref(). */
+json_t *endpoint_new_name(const json_t *backend);
+
+/* Sets the target address of PART from ADDRESS[:PORTS], and the target ports if TEXT has them. Any other
+ * TEXT counts as an address, which the daemon refuses. */
+void endpoint_set_target(json_t *part, const char *text);
+
+/* Makes a port without backends from PROTOCOL:PORTS, or from PROTOCOL/PORTS, as the status writes it.
+ * For json_decref(). LBSTATE_INVALID. */
 int endpoint_new_port(const char *text, json_t **ret_port, struct lbstate_error *error);
 
 /* True: TEXT is the address of BACKEND, alone or with its target ports. */

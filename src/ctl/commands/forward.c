@@ -2,10 +2,12 @@
 #include "ctl/commands/create.h"
 #include "ctl/commands/edit.h"
 #include "ctl/commands/list.h"
+#include "ctl/commands/ports.h"
 #include "ctl/commands/record_parts.h"
-#include "ctl/io/xjson.h"
 
 #include <stdlib.h>
+
+#define PORT_KEYS "listen_port protocol target_address target_port description"
 
 static const struct file_kind *const kind = &file_kinds[FILE_KIND_FORWARD];
 
@@ -133,24 +135,36 @@ int verb_forward_delete(struct ctl *ctl, struct lbstate_error *error)
 
 static int add_port(struct ctl *ctl, json_t *forward, struct lbstate_error *error)
 {
-    char **words = ctl->arguments->words;
-    const char *target_port = arguments_word(ctl->arguments, 5);
-    json_t *ports = record_part_list(forward, "ports");
+    const size_t next = ports_next_word(ctl->arguments);
 
     (void)error;
-    xjson_append(ports,
-                 json_pack("{s:s, s:s, s:s, s:s, s:s}", "description", record_part_description(ctl),
-                           "protocol", words[2], "listen_port", words[3], "target_port",
-                           target_port != NULL ? target_port : "", "target_address", words[4]));
+    record_part_set_target(ctl->arguments, next, ports_append(ctl, forward));
     return LBSTATE_OK;
 }
 
 int verb_forward_port_add(struct ctl *ctl, struct lbstate_error *error)
 {
-    return record_modify(ctl, forward_path, add_port, error);
+    int rv = ports_check_words(ctl->arguments, 1, 2, error);
+
+    return rv != LBSTATE_OK ? rv : record_modify(ctl, forward_path, add_port, error);
+}
+
+static int set_port(struct ctl *ctl, json_t *forward, struct lbstate_error *error)
+{
+    json_t *port;
+    int rv = ports_find(ctl, forward, &port, error);
+
+    return rv != LBSTATE_OK ? rv : ports_read_fields(ctl, PORT_KEYS, port, error);
+}
+
+int verb_forward_port_set(struct ctl *ctl, struct lbstate_error *error)
+{
+    int rv = ports_check_set(ctl, PORT_KEYS, error);
+
+    return rv != LBSTATE_OK ? rv : record_modify(ctl, forward_path, set_port, error);
 }
 
 int verb_forward_port_remove(struct ctl *ctl, struct lbstate_error *error)
 {
-    return record_modify(ctl, forward_path, record_ports_remove, error);
+    return ports_remove(ctl, forward_path, error);
 }

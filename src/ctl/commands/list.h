@@ -92,4 +92,8 @@ void list_write_listen_ports(struct buffer *out, const json_t *record);
 void list_write_backends(struct buffer *out, const json_t *lb);
 void list_write_port_targets(struct buffer *out, const json_t *forward);
 
+/* Write one item of these: "tcp:80,443", and the "10.0.0.1:8080" of a backend or a forward's port. */
+void list_write_port(struct buffer *out, const json_t *port);
+void list_write_target(struct buffer *out, const json_t *target);
+
 #endif

@@ -23,12 +23,12 @@ static void write_items(struct buffer *out, const json_t *items,
     }
 }
 
-static void write_port(struct buffer *out, const json_t *port)
+void list_write_port(struct buffer *out, const json_t *port)
 {
     buffer_printf(out, "%s:%s", member_text(port, "protocol"), member_text(port, "listen_port"));
 }
 
-static void write_target(struct buffer *out, const json_t *target)
+void list_write_target(struct buffer *out, const json_t *target)
 {
     const char *address = member_text(target, "target_address");
     const char *ports = member_text(target, "target_port");
@@ -47,12 +47,12 @@ void list_write_listen_address(struct buffer *out, const json_t *record)
 
 void list_write_listen_ports(struct buffer *out, const json_t *record)
 {
-    write_items(out, json_object_get(record, "ports"), write_port);
+    write_items(out, json_object_get(record, "ports"), list_write_port);
 }
 
 static void write_backend(struct buffer *out, const json_t *backend)
 {
-    write_target(out, backend);
+    list_write_target(out, backend);
     backend_state_append(out, " (", backend, ")");
 }
 
@@ -77,5 +77,5 @@ void list_write_backends(struct buffer *out, const json_t *lb)
 
 void list_write_port_targets(struct buffer *out, const json_t *forward)
 {
-    write_items(out, json_object_get(forward, "ports"), write_target);
+    write_items(out, json_object_get(forward, "ports"), list_write_target);
 }

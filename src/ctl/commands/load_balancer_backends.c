@@ -10,19 +10,8 @@
 
 #include <string.h>
 
-#define WEIGHT_MAX 1000
-
-int load_balancer_path(struct ctl *ctl, char **ret_path, struct lbstate_error *error)
-{
-    return lbstate_path(ret_path, error, "1.0", "networks", ctl->arguments->words[0],
-                        "load-balancers", ctl->arguments->words[1], NULL);
-}
-
-int load_balancer_path_v2(struct ctl *ctl, char **ret_path, struct lbstate_error *error)
-{
-    return lbstate_path(ret_path, error, "2.0", "networks", ctl->arguments->words[0],
-                        "load-balancers", ctl->arguments->words[1], NULL);
-}
+#define WEIGHT_MAX   1000
+#define BACKEND_KEYS "target_address target_port weight backup name description"
 
 static void add_to_port(json_t *port, const json_t *backend)
 {
@@ -77,7 +66,6 @@ static int new_backend(struct ctl *ctl, json_t **ret_backend, struct lbstate_err
 {
     const struct arguments *arguments = ctl->arguments;
     const char *weight_text = arguments->values[OPTION_WEIGHT];
-    const char *target_port = arguments_word(arguments, 4);
     json_t *backend = NULL;
     unsigned weight = 0;
     int rv = LBSTATE_OK;
@@ -86,9 +74,9 @@ static int new_backend(struct ctl *ctl, json_t **ret_backend, struct lbstate_err
         rv = arguments_number("--weight", weight_text, WEIGHT_MAX, &weight, error);
     }
     if (rv == LBSTATE_OK && has_name_word(arguments)) {
-        backend = json_pack("{s:s, s:s, s:s, s:s}", "name", arguments->words[2], "description", "",
-                            "target_port", target_port != NULL ? target_port : "", "target_address",
-                            arguments->words[3]);
+        backend =
+            xalloc_check(json_pack("{s:s, s:s}", "name", arguments->words[2], "description", ""));
+        record_part_set_target(arguments, 3, backend);
     } else if (rv == LBSTATE_OK) {
         rv = endpoint_new_backend(arguments->words[2], &backend, error);
     }
@@ -224,7 +212,76 @@ static int remove_backends(struct ctl *ctl, json_t *lb, struct lbstate_error *er
 
 int verb_backend_remove(struct ctl *ctl, struct lbstate_error *error)
 {
-    return record_modify(ctl, load_balancer_path, remove_backends, error);
+    int rv = record_modify(ctl, load_balancer_path, remove_backends, error);
+
+    if (rv == LBSTATE_OK && ctl->arguments->values[OPTION_DETACH] != NULL) {
+        closed_ports_warn_of_record(ctl);
+    }
+    return rv;
+}
+
+static int check_boolean(const char *word, struct lbstate_error *error)
+{
+    if (strcmp(word, "true") != 0 && strcmp(word, "false") != 0) {
+        return client_fail(error, LBSTATE_INVALID, "Expected true or false, found \"%s\"", word);
+    }
+    return LBSTATE_OK;
+}
+
+static int set_short(json_t *fields, const char *word, struct lbstate_error *error)
+{
+    json_t *backend = NULL;
+    int rv = endpoint_new_backend(word, &backend, error);
+
+    json_decref(backend);
+    endpoint_set_target(fields, word);
+    return rv;
+}
+
+/* Sets the fields that the words of `backend set` name in FIELDS, with their types. */
+static int read_fields(const struct ctl *ctl, json_t *fields, struct lbstate_error *error)
+{
+    unsigned weight = 0;
+    int rv = record_part_read_fields(ctl->arguments, 3, BACKEND_KEYS, set_short, fields, error);
+
+    if (rv == LBSTATE_OK && json_object_get(fields, "weight") != NULL) {
+        rv = arguments_number("weight", member_text(fields, "weight"), WEIGHT_MAX, &weight, error);
+        xjson_set(fields, "weight", json_integer(weight));
+    }
+    if (rv == LBSTATE_OK && json_object_get(fields, "backup") != NULL) {
+        rv = check_boolean(member_text(fields, "backup"), error);
+        xjson_set(fields, "backup", json_boolean(member_is(fields, "backup", "true")));
+    }
+    return rv;
+}
+
+static int set_fields(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
+{
+    json_t *fields = xalloc_check(json_object());
+    json_t *found = NULL;
+    int rv = read_fields(ctl, fields, error);
+
+    rv = rv != LBSTATE_OK ? rv : record_part_find_backends(ctl, lb, &found, error);
+    /* These two fields tell the backends of a host apart. */
+    if (json_array_size(found) > 1 && (json_object_get(fields, "target_port") != NULL ||
+                                       json_object_get(fields, "name") != NULL)) {
+        rv = client_fail(error, LBSTATE_REFUSED, SEVERAL_BACKENDS, ctl->arguments->words[2]);
+    }
+    for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(found); i++) {
+        record_part_update_backend(lb, json_array_get(found, i), fields);
+    }
+    json_decref(found);
+    json_decref(fields);
+    return rv;
+}
+
+int verb_backend_set(struct ctl *ctl, struct lbstate_error *error)
+{
+    json_t *fields = xalloc_check(json_object());
+    int rv = read_fields(ctl, fields, error);
+
+    json_decref(fields);
+    return rv != LBSTATE_OK ? rv : record_modify(ctl, load_balancer_path_v2, set_fields, error);
 }
 
 /* Sets the member KEY of the chosen backends to VALUE, and takes ownership of VALUE. */
@@ -280,12 +337,9 @@ static int set_backup(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
 
 int verb_backend_backup(struct ctl *ctl, struct lbstate_error *error)
 {
-    const char *word = ctl->arguments->words[3];
+    int rv = check_boolean(ctl->arguments->words[3], error);
 
-    if (strcmp(word, "true") != 0 && strcmp(word, "false") != 0) {
-        return client_fail(error, LBSTATE_INVALID, "Expected true or false, found \"%s\"", word);
-    }
-    return record_modify(ctl, load_balancer_path_v2, set_backup, error);
+    return rv != LBSTATE_OK ? rv : record_modify(ctl, load_balancer_path_v2, set_backup, error);
 }
 
 static int take_out(struct ctl *ctl, record_change change, struct lbstate_error *error)
@@ -305,7 +359,11 @@ static int set_drain(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
 
 int verb_backend_drain(struct ctl *ctl, struct lbstate_error *error)
 {
-    return take_out(ctl, set_drain, error);
+    int rv = take_out(ctl, set_drain, error);
+
+    return rv == LBSTATE_OK && ctl->arguments->values[OPTION_WAIT_DRAINED] != NULL
+               ? verb_backend_wait(ctl, error)
+               : rv;
 }
 
 static int set_active(struct ctl *ctl, json_t *lb, struct lbstate_error *error)

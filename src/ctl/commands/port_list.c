@@ -1,5 +1,7 @@
 #include "ctl/commands/port_list.h"
 
+#include "ctl/io/format.h"
+
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
@@ -67,4 +69,35 @@ bool port_list_equal(const char *a, const char *b)
         }
     }
     return false;
+}
+
+bool port_list_contains(const char *list, long number)
+{
+    struct port_span span;
+
+    while (port_list_take(&list, &span)) {
+        if (span.first <= number && number <= span.last) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool port_list_is_same_entry(const json_t *a, const json_t *b)
+{
+    return member_is(a, "protocol", member_text(b, "protocol")) &&
+           port_list_equal(member_text(a, "listen_port"), member_text(b, "listen_port"));
+}
+
+bool port_list_has_same_entries(const json_t *before, const json_t *record)
+{
+    const json_t *former = json_object_get(before, "ports");
+    const json_t *ports = json_object_get(record, "ports");
+
+    for (size_t i = 0; i < json_array_size(former); i++) {
+        if (!port_list_is_same_entry(json_array_get(former, i), json_array_get(ports, i))) {
+            return false;
+        }
+    }
+    return true;
 }

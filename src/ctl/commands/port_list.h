@@ -4,6 +4,7 @@
 
 #include "base/buffer.h"
 
+#include <jansson.h>
 #include <stdbool.h>
 
 /* Appends LIST as the daemon stores it: without blanks, plus signs and leading zeros. */
@@ -19,5 +20,13 @@ bool port_list_take(const char **list, struct port_span *ret_span);
 
 /* True: the lists differ in spelling at most. */
 bool port_list_equal(const char *a, const char *b);
+
+bool port_list_contains(const char *list, long number);
+
+/* True: two items of "ports" have the same protocol and listen ports. Either may be NULL. */
+bool port_list_is_same_entry(const json_t *a, const json_t *b);
+
+/* True: RECORD has each of the "ports" of BEFORE at its former position. */
+bool port_list_has_same_entries(const json_t *before, const json_t *record);
 
 #endif

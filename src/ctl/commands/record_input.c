@@ -44,9 +44,6 @@ int record_input_read(struct ctl *ctl, const char *file, const struct file_kind 
     int rv = reader_new(ctl, file, &reader, error);
 
     if (rv == LBSTATE_OK) {
-        if (strcmp(file, "-") == 0) {
-            ctl_warn_if_waiting(ctl);
-        }
         rv = take_only_document(reader, &input, error);
     }
     reader_free(reader);
@@ -287,8 +284,8 @@ void record_input_locate(struct ctl *ctl, const struct input *input, const struc
 }
 
 int record_input_send(struct ctl *ctl, const struct input *input, const struct file_kind *kind,
-                      const char *method, const char *path, json_t *body, const char *if_match,
-                      struct lbstate_error *error)
+                      const char *method, const char *path, const json_t *before, json_t *body,
+                      const char *if_match, struct lbstate_error *error)
 {
     json_t *advice;
     int rv = check_empty_keys(ctl, input, kind, body, error);
@@ -296,7 +293,7 @@ int record_input_send(struct ctl *ctl, const struct input *input, const struct f
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    advice = advice_new(NULL, body, ADVICE_OF_COMMAND);
+    advice = advice_new(before, body, ADVICE_OF_INPUT);
     rv = advice != NULL ? record_send(ctl, method, path, body, if_match, error)
                         : client_no_memory(error);
     if (rv == LBSTATE_OK) {

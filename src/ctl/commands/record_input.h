@@ -28,11 +28,12 @@ void record_input_locate(struct ctl *ctl, const struct input *input, const struc
                          const char *op, json_t *body, struct lbstate_error *error);
 
 /* Sends BODY, which was made of INPUT and the command line, by POST or PUT. Prints the warnings of
- * advice.h after a success, and calls record_input_locate() after a refusal. IF_MATCH may be NULL.
+ * advice.h after a success, and calls record_input_locate() after a refusal. BEFORE is the record that
+ * BODY replaces. It may be NULL, and so may IF_MATCH.
  * LBSTATE_INVALID: a dry run found an unknown config key without a value in INPUT. Other errors are
  * those of record_send(). */
 int record_input_send(struct ctl *ctl, const struct input *input, const struct file_kind *kind,
-                      const char *method, const char *path, json_t *body, const char *if_match,
-                      struct lbstate_error *error);
+                      const char *method, const char *path, const json_t *before, json_t *body,
+                      const char *if_match, struct lbstate_error *error);
 
 #endif

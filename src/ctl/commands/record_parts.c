@@ -1,9 +1,11 @@
 #include "ctl/commands/record_parts.h"
 
-#include "ctl/commands/port_list.h"
 #include "ctl/commands/endpoint.h"
 #include "ctl/io/xjson.h"
+#include "rules/keys.h"
+#include "rules/text.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 json_t *record_part_list(json_t *record, const char *member)
@@ -24,41 +26,91 @@ const char *record_part_description(const struct ctl *ctl)
     return description != NULL ? description : "";
 }
 
-/* A missing word matches all ports. */
-static bool port_matches(const struct ctl *ctl, const json_t *port)
+void record_part_set_target(const struct arguments *arguments, size_t i, json_t *part)
 {
-    const char *protocol = arguments_word(ctl->arguments, 2);
-    const char *listen_port = arguments_word(ctl->arguments, 3);
+    const char *ports = arguments_word(arguments, i + 1);
 
-    return (protocol == NULL || member_is(port, "protocol", protocol)) &&
-           (listen_port == NULL || port_list_equal(member_text(port, "listen_port"), listen_port));
+    xjson_set(part, "target_port", json_string(ports != NULL ? ports : ""));
+    if (ports != NULL) {
+        xjson_set(part, "target_address", json_string(arguments->words[i]));
+    } else {
+        endpoint_set_target(part, arguments->words[i]);
+    }
 }
 
-int record_ports_remove(struct ctl *ctl, json_t *record, struct lbstate_error *error)
+static int read_field(const char *word, const char *keys, json_t *part, struct lbstate_error *error)
 {
-    json_t *ports = record_part_list(record, "ports");
-    size_t n_removed = 0;
+    char *key = xalloc_check(strndup(word, strcspn(word, "=")));
+    struct buffer known = {0};
+    int rv = LBSTATE_OK;
 
-    for (size_t i = json_array_size(ports); i-- > 0;) {
-        if (port_matches(ctl, json_array_get(ports, i))) {
-            json_array_remove(ports, i);
-            n_removed++;
+    if (text_in_words(key, keys)) {
+        xjson_set(part, key, json_string(word + strlen(key) + 1));
+    } else {
+        key_write_words(&known, keys);
+        rv = client_fail(error, LBSTATE_INVALID, "Unknown key \"%.200s\". Use %s", key,
+                         xalloc_string(&known));
+    }
+    buffer_close(&known);
+    free(key);
+    return rv;
+}
+
+int record_part_read_fields(const struct arguments *arguments, size_t first, const char *keys,
+                            int (*set_short)(json_t *part, const char *word,
+                                             struct lbstate_error *error),
+                            json_t *part, struct lbstate_error *error)
+{
+    int rv = LBSTATE_OK;
+
+    for (size_t i = first; rv == LBSTATE_OK && i < arguments->n_words; i++) {
+        const char *word = arguments->words[i];
+
+        if (strchr(word, '=') != NULL) {
+            rv = read_field(word, keys, part, error);
+        } else if (i == first && !text_in_words(word, keys)) {
+            rv = set_short(part, word, error);
+        } else {
+            rv = client_fail(error, LBSTATE_INVALID, "\"%s\" isn't of the form key=value", word);
         }
     }
-    if (n_removed == 0) {
-        return client_fail(error, LBSTATE_REFUSED, "No matching port(s) found");
-    }
-    if (n_removed > 1 && ctl->arguments->values[OPTION_FORCE] == NULL) {
-        return client_fail(error, LBSTATE_REFUSED,
-                           "Multiple ports match. Use --force to remove them all");
-    }
-    return LBSTATE_OK;
+    return rv;
 }
 
-int record_part_find_backends(struct ctl *ctl, const json_t *lb, json_t **ret_backends,
-                              struct lbstate_error *error)
+bool record_part_has_backend(const json_t *port, const json_t *backend)
 {
-    const char *word = ctl->arguments->words[2];
+    return list_has(json_object_get(port, "target_backend"), json_object_get(backend, "name"));
+}
+
+static void rename_in_ports(const json_t *ports, const json_t *former, json_t *name)
+{
+    for (size_t i = 0; i < json_array_size(ports); i++) {
+        json_t *names = json_object_get(json_array_get(ports, i), "target_backend");
+
+        for (size_t j = 0; j < json_array_size(names); j++) {
+            if (json_equal(json_array_get(names, j), former)) {
+                json_array_set(names, j, name); /* Allocates nothing. */
+            }
+        }
+    }
+}
+
+void record_part_update_backend(json_t *lb, json_t *backend, json_t *fields)
+{
+    json_t *former = json_incref(json_object_get(backend, "name"));
+    json_t *made = endpoint_new_name(backend);
+
+    xjson_update(backend, fields);
+    if (json_equal(former, made) && json_object_get(fields, "name") == NULL) {
+        xjson_set(backend, "name", endpoint_new_name(backend));
+    }
+    rename_in_ports(json_object_get(lb, "ports"), former, json_object_get(backend, "name"));
+    json_decref(made);
+    json_decref(former);
+}
+
+json_t *record_part_match_backends(const json_t *lb, const char *word)
+{
     const json_t *backends = json_object_get(lb, "backends");
     json_t *found = xalloc_check(json_array());
     bool is_name = false;
@@ -74,6 +126,14 @@ int record_part_find_backends(struct ctl *ctl, const json_t *lb, json_t **ret_ba
             xjson_append(found, json_incref(backend));
         }
     }
+    return found;
+}
+
+int record_part_find_backends(struct ctl *ctl, const json_t *lb, json_t **ret_backends,
+                              struct lbstate_error *error)
+{
+    json_t *found = record_part_match_backends(lb, ctl->arguments->words[2]);
+
     if (json_array_size(found) == 0) {
         json_decref(found);
         return client_fail(error, LBSTATE_REFUSED, "No matching backend found");

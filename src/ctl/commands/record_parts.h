@@ -10,13 +10,27 @@ json_t *record_part_list(json_t *record, const char *member);
 /* Returns --description, or "". */
 const char *record_part_description(const struct ctl *ctl);
 
-/* A record_change that removes the ports that match the words [PROTOCOL [LISTEN_PORT]] from the
- * third on. Removes several ports only with --force. */
-int record_ports_remove(struct ctl *ctl, json_t *record, struct lbstate_error *error);
+/* Sets the target of PART from the word at I, ADDRESS[:PORTS], or as in Incus from that and the next. */
+void record_part_set_target(const struct arguments *arguments, size_t i, json_t *part);
 
-/* Finds the backend of LB that has the third word as its name, or else all that have it as their
- * address. RET_BACKENDS is an array of LB's own objects, for json_decref(). LBSTATE_REFUSED: there
- * is none. */
+/* Sets the fields of PART that the words from FIRST on name, as texts. A word is key=value with one of
+ * KEYS, which have blanks between them, or a short form for SET_SHORT. LBSTATE_INVALID. */
+int record_part_read_fields(const struct arguments *arguments, size_t first, const char *keys,
+                            int (*set_short)(json_t *part, const char *word,
+                                             struct lbstate_error *error),
+                            json_t *part, struct lbstate_error *error);
+
+bool record_part_has_backend(const json_t *port, const json_t *backend);
+
+/* Gives BACKEND of LB the FIELDS. A name that was made of its target follows the target, and the ports
+ * follow the name. */
+void record_part_update_backend(json_t *lb, json_t *backend, json_t *fields);
+
+/* Returns the backend of LB with the name WORD, or else all that have it as their target: an array of
+ * LB's own objects, for json_decref(). */
+json_t *record_part_match_backends(const json_t *lb, const char *word);
+
+/* The same for the third word. LBSTATE_REFUSED: there is none. */
 int record_part_find_backends(struct ctl *ctl, const json_t *lb, json_t **ret_backends,
                               struct lbstate_error *error);
 

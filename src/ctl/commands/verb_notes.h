@@ -21,6 +21,19 @@
     "The holder tests its link, its rules, its forwarding and each target. Other members\n"        \
     "connect as clients. Exits with 1 if clients fail, and with 4 if that is unknown."
 
+#define NOTES_OF_PORT                                                                              \
+    "PORT is a protocol with listen ports, such as tcp:80 or udp:53,8000-8010. As in Incus,\n"     \
+    "it can also be two words: tcp 80.\n"
+
+#define NOTES_OF_TARGET                                                                            \
+    "TARGET is an IP address with its ports, such as 192.0.2.4:8080, 192.0.2.4:8080,8443 or\n"     \
+    "[2001:db8::4]:8080. Without ports it gets the listen ports.\n"
+
+#define NOTES_OF_PORT_REMOVE                                                                       \
+    NOTES_OF_PORT "A protocol alone matches each of its ports, and no PORT matches all."
+
+#define FORCE_OF_PORT_REMOVE "Remove all matching ports, if there are several"
+
 #define NOTES_OF_DELETE "Several are deleted one after the other, also if one of them fails."
 
 #define NOTES_OF_CREATE                                                                            \

@@ -224,6 +224,7 @@ const struct verb verbs_cluster[] = {
      .n_words_min = 1,
      .n_words_max = 1,
      .options = OPTION_BIT(OPTION_FORCE),
+     .force_help = "Also if the member can't be reached",
      .notes = "With --force, also a member that can't be reached.",
      .example = "lbctl cluster remove n2"},
     {.name = "rename",

@@ -1,4 +1,5 @@
 /* The table of `lbctl forward`. */
+#include "ctl/args.h"
 #include "ctl/commands/verb_notes.h"
 #include "ctl/verbs.h"
 
@@ -6,22 +7,49 @@ static const struct verb port_verbs[] = {
     {.name = "add",
      .summary = "Add a port to a forward",
      .run = verb_forward_port_add,
-     .words = "NETWORK LISTEN_ADDRESS PROTOCOL LISTEN_PORT TARGET_ADDRESS [TARGET_PORT]",
-     .n_words_min = 5,
+     .words = "NETWORK LISTEN_ADDRESS PORT TARGET",
+     .n_words_min = 4,
      .n_words_max = 6,
      .options = OPTION_BIT(OPTION_DESCRIPTION) | OPTION_BIT(OPTION_TARGET),
-     .notes = "PROTOCOL is tcp or udp. Both ports are lists of ports and ranges, such as\n"
-              "80,443,8000-8010. Without TARGET_PORT the listen ports are used.",
-     .example = "lbctl forward port add lan 192.0.2.81 tcp 25,465 192.0.2.5"},
+     .notes = NOTES_OF_PORT "\n" NOTES_OF_TARGET "Its ports can also be a further word.",
+     .example = "lbctl forward port add lan 192.0.2.81 tcp:25 192.0.2.5:2525"},
+    {.name = "list",
+     .alias = "ls",
+     .summary = "List the ports of a forward",
+     .run = verb_forward_port_list,
+     .words = "NETWORK LISTEN_ADDRESS",
+     .n_words_min = 2,
+     .n_words_max = 2,
+     .options = OPTION_BIT(OPTION_COLUMNS) | OPTION_BIT(OPTION_LOCAL),
+     .notes = "Columns: p port, t target, d description.",
+     .example = "lbctl forward port list lan 192.0.2.81"},
     {.name = "remove",
      .alias = "rm",
      .summary = "Remove ports from a forward",
      .run = verb_forward_port_remove,
-     .words = "NETWORK LISTEN_ADDRESS [PROTOCOL [LISTEN_PORT]]",
+     .words = "NETWORK LISTEN_ADDRESS [PORT]",
      .n_words_min = 2,
      .n_words_max = 4,
      .options = OPTION_BIT(OPTION_FORCE) | OPTION_BIT(OPTION_TARGET),
-     .example = "lbctl forward port remove lan 192.0.2.81 tcp 53"},
+     .force_help = FORCE_OF_PORT_REMOVE,
+     .notes = NOTES_OF_PORT_REMOVE,
+     .example = "lbctl forward port remove lan 192.0.2.81 tcp:53"},
+    {.name = "set",
+     .summary = "Change a listen port, or where it leads",
+     .run = verb_forward_port_set,
+     .words = "NETWORK LISTEN_ADDRESS PORT key=value...",
+     .n_words_min = 4,
+     .n_words_max = ARGS_PAIRS_MAX,
+     .notes = NOTES_OF_PORT
+     "A new PORT can replace the first pair.\n"
+     "\n"
+     "Keys:\n"
+     "  listen_port     ports and ranges, with commas\n"
+     "  protocol        tcp or udp\n"
+     "  target_address  an IP address\n"
+     "  target_port     one port, one for each listen port, or empty: the listen ports\n"
+     "  description     any text",
+     .example = "lbctl forward port set lan 192.0.2.81 tcp:53 target_port=5353"},
     {.name = NULL},
 };
 

@@ -25,6 +25,7 @@ const struct verb verbs_host[] = {
      .notes = "Its open connections go on. Disabled backends stay so.\n" NOTES_OF_HOST,
      .example = "lbctl host drain 192.0.2.4 --wait --timeout 600"},
     {.name = "enable",
+     .alias = "undrain",
      .summary = "Send a host connections again",
      .run = verb_host_enable,
      .words = "ADDRESS",

@@ -1,4 +1,5 @@
 /* The table of `lbctl load-balancer`. */
+#include "ctl/args.h"
 #include "ctl/commands/verb_notes.h"
 #include "ctl/verbs.h"
 
@@ -11,17 +12,18 @@ static const struct verb backend_verbs[] = {
      .alias = "create",
      .summary = "Add a backend to a load balancer",
      .run = verb_backend_add,
-     .words = "NETWORK LISTEN_ADDRESS NAME TARGET_ADDRESS [TARGET_PORT...]",
+     .words = "NETWORK LISTEN_ADDRESS [NAME] TARGET",
      .n_words_min = 3,
      .n_words_max = 5,
      .options = OPTION_BIT(OPTION_DESCRIPTION) | OPTION_BIT(OPTION_PORT) |
                 OPTION_BIT(OPTION_WEIGHT) | OPTION_BIT(OPTION_BACKUP) | OPTION_BIT(OPTION_TARGET),
-     .notes = "TARGET_PORT is a list of ports and ranges, such as 80,443,8000-8010.\n"
-              "Without it the listen ports are used. The backend joins the ports of --port.\n"
-              "A single word such as 192.0.2.6:8080 can replace NAME and the target. Without\n"
-              "--port, that backend joins all ports.",
+     .notes = NOTES_OF_TARGET
+     "After a NAME, the ports can also be a further word, as in Incus.\n"
+     "\n"
+     "The backend joins the ports of --port. Without that option it joins all ports, or\n"
+     "none if it has a NAME.",
      .example = "lbctl lb backend add lan 192.0.2.80 192.0.2.6:8080 --weight 2\n"
-                "lbctl lb backend add lan 192.0.2.80 b2 192.0.2.5 8080"},
+                "lbctl lb backend add lan 192.0.2.80 b2 192.0.2.5:8080 --port tcp:80"},
     {.name = "backup",
      .summary = "Make a backend a backup, or an ordinary one",
      .run = verb_backend_backup,
@@ -45,9 +47,11 @@ static const struct verb backend_verbs[] = {
      .words = "NETWORK LISTEN_ADDRESS BACKEND",
      .n_words_min = 3,
      .n_words_max = 3,
+     .options = OPTION_BIT(OPTION_WAIT_DRAINED),
      .notes = "Its open connections go on.\n" NOTES_OF_BACKEND,
      .example = "lbctl lb backend drain lan 192.0.2.80 192.0.2.4"},
     {.name = "enable",
+     .alias = "undrain",
      .summary = "Send a backend connections again",
      .run = verb_backend_enable,
      .words = "NETWORK LISTEN_ADDRESS BACKEND",
@@ -55,16 +59,46 @@ static const struct verb backend_verbs[] = {
      .n_words_max = 3,
      .notes = NOTES_OF_BACKEND,
      .example = "lbctl lb backend enable lan 192.0.2.80 b1"},
+    {.name = "list",
+     .alias = "ls",
+     .summary = "List the backends of a load balancer",
+     .run = verb_backend_list,
+     .words = "NETWORK LISTEN_ADDRESS",
+     .n_words_min = 2,
+     .n_words_max = 2,
+     .options = OPTION_BIT(OPTION_COLUMNS) | OPTION_BIT(OPTION_LOCAL),
+     .notes = "Columns: n name, t target, p ports, s state, w weight, b backup, d description.\n"
+              "`lbctl lb info` shows their health and their connections.",
+     .example = "lbctl lb backend list lan 192.0.2.80"},
     {.name = "remove",
      .alias = "rm,delete",
-     .summary = "Remove a backend from a load balancer",
+     .summary = "Remove a backend; one in use needs --detach",
      .run = verb_backend_remove,
      .words = "NETWORK LISTEN_ADDRESS BACKEND",
      .n_words_min = 3,
      .n_words_max = 3,
      .options = OPTION_BIT(OPTION_DETACH) | OPTION_BIT(OPTION_TARGET),
      .notes = NOTES_OF_BACKEND,
-     .example = "lbctl lb backend remove lan 192.0.2.80 spare"},
+     .example = "lbctl lb backend remove lan 192.0.2.80 spare --detach"},
+    {.name = "set",
+     .summary = "Change a backend's address, port, weight or name",
+     .run = verb_backend_set,
+     .words = "NETWORK LISTEN_ADDRESS BACKEND key=value...",
+     .n_words_min = 4,
+     .n_words_max = ARGS_PAIRS_MAX,
+     .notes = NOTES_OF_BACKEND
+     "\n"
+     "A new target, such as 192.0.2.4:9090, can replace the first pair. A name that was\n"
+     "made of the target changes with it.\n"
+     "\n"
+     "Keys:\n"
+     "  target_address  an IP address\n"
+     "  target_port     one port, one for each listen port, or empty: the listen ports\n"
+     "  weight          1 to 1000\n"
+     "  backup          true or false\n"
+     "  name            a word\n"
+     "  description     any text",
+     .example = "lbctl lb backend set lan 192.0.2.80 192.0.2.4 target_port=9090"},
     {.name = "wait",
      .summary = "Wait until a drained backend has no connection left",
      .run = verb_backend_wait,
@@ -92,21 +126,55 @@ static const struct verb port_verbs[] = {
      .alias = "create",
      .summary = "Add a port to a load balancer",
      .run = verb_port_add,
-     .words = "NETWORK LISTEN_ADDRESS PROTOCOL LISTEN_PORT BACKEND[,BACKEND...]",
-     .n_words_min = 5,
-     .n_words_max = 5,
-     .options = OPTION_BIT(OPTION_DESCRIPTION) | OPTION_BIT(OPTION_TARGET),
-     .notes = "PROTOCOL is tcp or udp. LISTEN_PORT is a list of ports and ranges.",
-     .example = "lbctl lb port add lan 192.0.2.80 tcp 443 b1"},
+     .words = "NETWORK LISTEN_ADDRESS PORT BACKEND...",
+     .n_words_min = 3,
+     .n_words_max = SIZE_MAX,
+     .options =
+         OPTION_BIT(OPTION_DESCRIPTION) | OPTION_BIT(OPTION_BACKEND) | OPTION_BIT(OPTION_TARGET),
+     .notes = NOTES_OF_PORT
+     "\n"
+     "BACKEND is the name or the target of a backend, or a list of them with commas. A\n"
+     "target that no backend has, such as 192.0.2.7:8443, becomes a new backend.",
+     .example = "lbctl lb port add lan 192.0.2.80 tcp:443 192.0.2.7:8443 192.0.2.8:8443"},
+    {.name = "list",
+     .alias = "ls",
+     .summary = "List the ports of a load balancer",
+     .run = verb_port_list,
+     .words = "NETWORK LISTEN_ADDRESS",
+     .n_words_min = 2,
+     .n_words_max = 2,
+     .options = OPTION_BIT(OPTION_COLUMNS) | OPTION_BIT(OPTION_LOCAL),
+     .notes = "Columns: p port, b backends, d description.",
+     .example = "lbctl lb port list lan 192.0.2.80"},
     {.name = "remove",
      .alias = "rm,delete",
      .summary = "Remove ports from a load balancer",
      .run = verb_port_remove,
-     .words = "NETWORK LISTEN_ADDRESS [PROTOCOL [LISTEN_PORT]]",
+     .words = "NETWORK LISTEN_ADDRESS [PORT]",
      .n_words_min = 2,
      .n_words_max = 4,
      .options = OPTION_BIT(OPTION_FORCE) | OPTION_BIT(OPTION_TARGET),
-     .example = "lbctl lb port remove lan 192.0.2.80 tcp 80"},
+     .force_help = FORCE_OF_PORT_REMOVE,
+     .notes = NOTES_OF_PORT_REMOVE,
+     .example = "lbctl lb port remove lan 192.0.2.80 tcp:80"},
+    {.name = "set",
+     .summary = "Change a listen port, or where it leads",
+     .run = verb_port_set,
+     .words = "NETWORK LISTEN_ADDRESS PORT key=value...",
+     .n_words_min = 4,
+     .n_words_max = ARGS_PAIRS_MAX,
+     .notes = NOTES_OF_PORT
+     "A new PORT can replace the first pair. Config keys such as tcp.80.healthcheck.type\n"
+     "move with their port.\n"
+     "\n"
+     "Keys:\n"
+     "  listen_port     ports and ranges, with commas\n"
+     "  protocol        tcp or udp\n"
+     "  target_backend  names or targets, with commas, as for `port add`\n"
+     "  target_port     that of all its backends, unless other ports have them, too\n"
+     "  description     any text",
+     .example = "lbctl lb port set lan 192.0.2.80 tcp:80 tcp:8000\n"
+                "lbctl lb port set lan 192.0.2.80 tcp:8000 target_port=9090"},
     {.name = NULL},
 };
 
@@ -169,6 +237,7 @@ const struct verb verbs_load_balancer[] = {
      .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET) | OPTION_BIT(OPTION_LOCAL),
      .example = "lbctl lb get lan 192.0.2.80 healthcheck"},
     {.name = "info",
+     .alias = "stats",
      .summary = "Show the holder, and each backend's health and connections",
      .run = verb_load_balancer_info,
      .words = "NETWORK LISTEN_ADDRESS",

@@ -23,6 +23,7 @@ const struct verb verbs_project[] = {
      .n_words_min = 1,
      .n_words_max = SIZE_MAX,
      .options = OPTION_BIT(OPTION_FORCE),
+     .force_help = "Also delete the projects' networks with all their records",
      .shares_f = true,
      .notes = "--force also deletes its networks with all their records. Before the name\n"
               "of a format, such as json, -f is --format. Before another word, -f deletes\n"

@@ -128,9 +128,7 @@ static int advise(struct apply *apply, struct step *step, struct lbstate_error *
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    /* Only a dry run has the BEFORE of the other kinds, and diff must warn as apply does. */
-    advice = advice_new(step->kind == FILE_KIND_NETWORK ? step->before : NULL, step->input.json,
-                        ADVICE_OF_FILE);
+    advice = advice_new(step->before, step->input.json, ADVICE_OF_FILE);
     step_unload(step);
     if (advice == NULL) {
         return client_no_memory(error);
@@ -150,7 +148,8 @@ static int warn_of_step(struct apply *apply, struct step *step, struct lbstate_e
 {
     int rv = tell_warnings(apply, "Warning", step, step->warnings, error);
 
-    return rv == LBSTATE_OK && step->may_get_advice && apply->n_advised <= APPLY_ADVICE_MAX
+    return rv == LBSTATE_OK && (step->may_get_advice || step->action == STEP_UPDATES) &&
+                   apply->n_advised <= APPLY_ADVICE_MAX
                ? advise(apply, step, error)
                : rv;
 }

@@ -447,6 +447,9 @@ static int load(struct ctl *ctl, struct import_file *file, struct lbstate_error 
     if (in == NULL) {
         return client_fail(error, LBSTATE_REFUSED, "%s: %s", file->name, strerror(errno));
     }
+    if (in == ctl->in) {
+        ctl_warn_if_waiting(ctl);
+    }
     rv = import_dump_new(file->name, in, &file->dump, error);
     if (in != ctl->in) {
         fclose(in);

@@ -91,7 +91,7 @@ static int read_results(struct plan *plan, const struct plan_batch *batch,
             rv = pending_add(&plan->context.pending, batch->steps[i], error);
         }
         if (rv == LBSTATE_OK) {
-            rv = step_pack_result(batch->steps[i], !plan->context.omits_after, error);
+            rv = step_pack_result(batch->steps[i], error);
         }
     }
     json_decref(json);

@@ -60,7 +60,7 @@ struct step {
     bool is_done;
     int64_t done_revision; /* Of its transaction; 0: the answer was unreadable. */
 
-    bool may_get_advice; /* For the caller, who needn't load the other steps to warn. */
+    bool may_get_advice; /* For the caller, who needn't load other new records to warn. */
 
     /* Private; see step_pack(). */
     struct spool *spool;
@@ -101,8 +101,7 @@ int plan_new(struct ctl *ctl, const char *owner, struct plan **ret_plan,
 /* PLAN may be NULL. */
 void plan_free(struct plan *plan);
 
-/* From now on, the steps of load balancers and forwards get no AFTER, and packed ones no BEFORE.
- * That saves time. */
+/* From now on, the steps of load balancers and forwards get no AFTER. That saves time. */
 void plan_omit_after(struct plan *plan);
 
 /* Checks any number of STEPS, in their order, and changes nothing. A step sees the projects and

@@ -20,9 +20,8 @@ void step_write(const struct step *step, const char *owner, enum step_form form,
 /* Sets what plan_check() sets from RESULT, an item of the results of an explained dry run. */
 int step_read_result(struct step *step, const json_t *result, struct lbstate_error *error);
 
-/* If STEP is packed, moves its BEFORE and AFTER to its spool, or forgets them unless IS_NEEDED.
- * Errors of spool_check(). */
-int step_pack_result(struct step *step, bool is_needed, struct lbstate_error *error);
+/* If STEP is packed, moves its BEFORE and AFTER to its spool. Errors of spool_check(). */
+int step_pack_result(struct step *step, struct lbstate_error *error);
 
 /* Refuses STEP. DETAIL and FIELD are those of the daemon's problem. Errors of step_load(). */
 int step_refuse(struct step *step, const char *detail, const char *field,

@@ -41,15 +41,15 @@ int step_pack(struct step *step, struct spool *spool, struct lbstate_error *erro
     return spool_check(spool, error);
 }
 
-int step_pack_result(struct step *step, bool is_needed, struct lbstate_error *error)
+int step_pack_result(struct step *step, struct lbstate_error *error)
 {
     bool ok;
 
     if (step->spool == NULL) {
         return LBSTATE_OK;
     }
-    ok = pack_value(step->spool, is_needed ? step->before : NULL, &step->packed.before) &&
-         pack_value(step->spool, is_needed ? step->after : NULL, &step->packed.after);
+    ok = pack_value(step->spool, step->before, &step->packed.before) &&
+         pack_value(step->spool, step->after, &step->packed.after);
     step_unload(step);
     return ok ? spool_check(step->spool, error) : client_no_memory(error);
 }

@@ -1,6 +1,7 @@
 #include "ctl/io/fields.h"
 
 #include "base/guess.h"
+#include "ctl/io/duration.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -245,6 +246,27 @@ static int fail_on_stray_text(const struct check *check, const struct place *pla
                       "The key has no value. " READER_HINT_AT_QUOTES);
 }
 
+static int check_config_value(const struct check *check, const struct place *place,
+                              const json_t *value, json_t **ret_new)
+{
+    char number[DURATION_SIZE];
+    struct lbstate_error why;
+    char path[PATH_SIZE];
+
+    if (!json_is_string(value)) {
+        return check_text(check, place, value, ret_new);
+    }
+    if (duration_convert(place->key, json_string_value(value), number, &why) != LBSTATE_OK) {
+        write_path(place, path);
+        return input_fail(check->input, path, check->error, "%s", why.message);
+    }
+    if (number[0] == '\0') {
+        return LBSTATE_OK;
+    }
+    *ret_new = json_string(number);
+    return *ret_new != NULL ? LBSTATE_OK : client_no_memory(check->error);
+}
+
 static int check_map(const struct check *check, const struct place *place, json_t *map)
 {
     int rv = LBSTATE_OK;
@@ -258,8 +280,9 @@ static int check_map(const struct check *check, const struct place *place, json_
         const json_t *value = json_object_iter_value(i);
         json_t *replacement = NULL;
 
-        rv = is_stray_text(inner.key, value) ? fail_on_stray_text(check, &inner)
-                                             : check_text(check, &inner, value, &replacement);
+        rv = is_stray_text(inner.key, value)
+                 ? fail_on_stray_text(check, &inner)
+                 : check_config_value(check, &inner, value, &replacement);
         if (replacement != NULL) {
             json_object_iter_set_new(map, i, replacement); /* Allocates nothing. */
         }

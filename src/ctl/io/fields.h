@@ -34,7 +34,8 @@ struct field {
 };
 
 /* Gives the members of INPUT, a mapping, the types of FIELDS in place, and removes the ignored and
- * the null ones. It adds none. LBSTATE_INVALID, as input_fail() words it: a member has another
+ * the null ones. It adds none. A time loses its unit (duration.h).
+ * LBSTATE_INVALID, as input_fail() words it: a member has another
  * type, or isn't in FIELDS; the message suggests the nearest known name. If WARNINGS, an array,
  * isn't NULL, an unknown member is removed instead, and that message is appended; one last warning
  * stands for all after the first FIELD_WARNINGS_MAX. Null within a map or list of texts is "", unless

@@ -56,6 +56,9 @@ int reader_new(struct ctl *ctl, const char *file, struct reader **ret_reader,
         return client_no_memory(error);
     }
     reader->ctl = ctl;
+    if (strcmp(file, "-") == 0) {
+        ctl_warn_if_waiting(ctl);
+    }
     rv = source_open(&reader->source, file, ctl->in, error);
     if (rv != LBSTATE_OK) {
         reader_free(reader);
