@@ -6,7 +6,9 @@
 
 #include "base/xalloc.h"
 #include "ctl/files/kinds.h"
+#include "ctl/io/duration.h"
 #include "ctl/io/xjson.h"
+#include "describe/field_rules.h"
 #include "rules/keys.h"
 
 #include <assert.h>
@@ -55,7 +57,7 @@ static json_t *make_case(const char *field, const char *value, json_t *then)
 
 /* -- Values ---------------------------------------------------------------- */
 
-static json_t *make_words(const char *words)
+static json_t *make_words(const char *words, bool may_be_empty, bool may_be_null)
 {
     json_t *list = PACK("[]");
 
@@ -65,8 +67,12 @@ static json_t *make_words(const char *words)
         xjson_append(list, json_stringn(words, size));
         words += size + (words[size] == ' ');
     }
-    xjson_append(list, json_string(""));
-    xjson_append(list, json_null());
+    if (may_be_empty) {
+        xjson_append(list, json_string(""));
+    }
+    if (may_be_null) {
+        xjson_append(list, json_null());
+    }
     return PACK("{so}", "enum", list);
 }
 
@@ -96,6 +102,13 @@ static json_t *make_number(void)
                 "^([-+]?[0-9]+)?$", "patternErrorMessage", "Expected a whole number.");
 }
 
+static json_t *make_time(void)
+{
+    return PACK("{s[sss] ss ss}", "type", "integer", "string", "null", "pattern",
+                "^([-+]?[0-9]+|" DURATION_PATTERN ")?$", "patternErrorMessage",
+                "Expected a whole number, alone or with a unit, such as 2s.");
+}
+
 static json_t *make_value(const struct config_rule *rule)
 {
     struct buffer text = {0};
@@ -106,9 +119,9 @@ static json_t *make_value(const struct config_rule *rule)
     if (rule->type == KEY_BOOL) {
         schema = make_boolean();
     } else if (rule->type == KEY_ANY && rule->words != NULL) {
-        schema = make_words(rule->words);
+        schema = make_words(rule->words, true, true);
     } else if (key_get_bounds(rule, &low, &high)) {
-        schema = make_number();
+        schema = rule->unit != NULL ? make_time() : make_number();
         xjson_set(schema, "minimum", json_integer(low));
         xjson_set(schema, "maximum", json_integer(high));
     } else {
@@ -173,7 +186,7 @@ static json_t *make_config(unsigned owners)
 
 /* -- Records --------------------------------------------------------------- */
 
-static json_t *make_fields(const struct field *fields, unsigned owners);
+static json_t *make_fields(const char *parent, const struct field *fields, unsigned owners);
 
 static json_t *make_field(const struct field *field, unsigned owners)
 {
@@ -183,7 +196,9 @@ static json_t *make_field(const struct field *field, unsigned owners)
     case FIELD_TEXT:
         return make_scalar();
     case FIELD_FLAG:
-        return make_boolean();
+        return PACK("{s[sss] ss ss}", "type", "boolean", "string", "null", "pattern",
+                    "^(true|True|TRUE|false|False|FALSE)$", "patternErrorMessage",
+                    "Expected true or false.");
     case FIELD_INTEGER:
         return make_number();
     case FIELD_TEXT_MAP:
@@ -195,18 +210,59 @@ static json_t *make_field(const struct field *field, unsigned owners)
     case FIELD_RECORD_LIST:
         break;
     }
-    return PACK("{s[ss] so}", "type", "array", "null", "items", make_fields(field->fields, owners));
+    return PACK("{s[ss] so}", "type", "array", "null", "items",
+                make_fields(field->name, field->fields, owners));
 }
 
-static json_t *make_fields(const struct field *fields, unsigned owners)
+static json_t *make_form(const struct field *field, const struct field_rule *rule)
+{
+    const bool may_be_empty = !rule->is_required && field->type == FIELD_TEXT;
+    json_t *types = PACK("[s]", "string");
+    json_t *schema = PACK("{so ss++ ss}", "type", types, "pattern", "^(", rule->form->pattern,
+                          may_be_empty ? ")?$" : ")$", "patternErrorMessage", rule->form->expected);
+
+    if (rule->form->high > 0) {
+        xjson_append(types, json_string("integer"));
+        xjson_set(schema, "minimum", json_integer(1));
+        xjson_set(schema, "maximum", json_integer(rule->form->high));
+    }
+    if (!rule->is_required) {
+        xjson_append(types, json_string("null"));
+    }
+    return schema;
+}
+
+static json_t *make_ruled_field(const struct field *field, const struct field_rule *rule,
+                                unsigned owners)
+{
+    json_t *schema = rule->words != NULL  ? make_words(rule->words, false, !rule->is_required)
+                     : rule->form != NULL ? make_form(field, rule)
+                                          : make_field(field, owners);
+
+    if (rule->n_items_max > 0) {
+        xjson_set(schema, "maxItems", json_integer(rule->n_items_max));
+    }
+    xjson_set(schema, "description", json_string(rule->meaning));
+    return schema;
+}
+
+static json_t *make_fields(const char *parent, const struct field *fields, unsigned owners)
 {
     json_t *properties = PACK("{}");
+    json_t *required = PACK("[]");
 
     for (; fields->name != NULL; fields++) {
-        xjson_set(properties, fields->name, make_field(fields, owners));
+        const struct field_rule *rule = field_rule_find(parent, fields->name);
+
+        xjson_set(properties, fields->name,
+                  rule != NULL ? make_ruled_field(fields, rule, owners)
+                               : make_field(fields, owners));
+        if (rule != NULL && rule->is_required) {
+            xjson_append(required, json_string(fields->name));
+        }
     }
-    return PACK("{ss so sb}", "type", "object", "properties", properties, "additionalProperties",
-                false);
+    return PACK("{ss so so sb}", "type", "object", "properties", properties, "required", required,
+                "additionalProperties", false);
 }
 
 static json_t *make_with_config(unsigned owners)
@@ -230,7 +286,7 @@ static void add_network_types(json_t *network)
     }
     xjson_append(names, json_string(""));
     xjson_append(names, json_null());
-    xjson_set(json_object_get(network, "properties"), "type", PACK("{so}", "enum", names));
+    xjson_set(json_object_get(json_object_get(network, "properties"), "type"), "enum", names);
     xjson_set(network, "allOf", PACK("[o]", chain));
 }
 
@@ -238,18 +294,10 @@ static json_t *make_kind(enum file_kind_id id)
 {
     const struct file_kind *kind = &file_kinds[id];
     struct field fields[FILE_FIELDS_MAX];
-    json_t *required = PACK("[]");
     json_t *schema;
 
     file_kind_list_fields(kind, fields);
-    schema = make_fields(fields, owners_of_kinds[id]);
-    if (kind->is_in_network) {
-        xjson_append(required, json_string("network"));
-    }
-    if (kind->name_field != NULL) {
-        xjson_append(required, json_string(kind->name_field));
-    }
-    xjson_set(schema, "required", required);
+    schema = make_fields(kind->name, fields, owners_of_kinds[id]);
     if (id == FILE_KIND_NETWORK) {
         add_network_types(schema);
     }

@@ -16,6 +16,8 @@ TOP = pathlib.Path(__file__).resolve().parents[2]
 KIND_LINE = r"(?m)^ *(?:- )?\{?kind: "
 LB = {"kind": "load-balancer", "network": "lan", "listen_address": "192.0.2.80"}
 LAN = {"kind": "network", "name": "lan", "type": "lan"}
+BACKEND = {"name": "a", "target_address": "192.0.2.4"}
+PORT = {"protocol": "tcp", "listen_port": 80}
 
 
 @pytest.fixture(scope="module", name="validator")
@@ -87,7 +89,7 @@ def test_each_key_with_its_valid_values(validator, kind):
     [],
     LB | {"config": {"healthcheck": True, "healthcheck.interval": 1, "traffic.affinity": "YES"}},
     LB | {"config": {"udp.53.healthcheck": 0, "user.example.com/team": 1.5}, "ports": None},
-    LB | {"backends": [{"name": 1, "target_port": 80, "weight": "2", "backup": "True"}]},
+    LB | {"backends": [{"name": 1, "target_address": "::1", "weight": "2", "backup": "True"}]},
     {"kind": "network", "name": "old", "config": {"traffic.serve": True, "dns.mode": "none"}},
 ])
 def test_other_spellings(validator, document):
@@ -99,15 +101,15 @@ def test_other_spellings(validator, document):
     ({"name": "lan"}, "kind"),
     ({"kind": "forward", "listen_address": "192.0.2.81"}, "network"),
     (LB | {"backend": []}, "backend"),
-    ([LAN, LB | {"backends": [{"name": "a", "target_adress": "192.0.2.4"}]}], "target_adress"),
-    (LB | {"ports": [{"listen_ports": 80}]}, "listen_ports"),
+    ([LAN, LB | {"backends": [BACKEND | {"target_prot": 80}]}], "target_prot"),
+    (LB | {"ports": [PORT | {"listen_ports": 80}]}, "listen_ports"),
     (LB | {"config": {"healthcheck.intervall": 1}}, "healthcheck.intervall"),
     (LB | {"config": {"tcp.80.traffic.slow_start": 5}}, "tcp.80.traffic.slow_start"),
     (LB | {"config": {"tcp.80.healthcheck.tipe": "tcp"}}, "tcp.80.healthcheck.tipe"),
     (LB | {"config": {"tcp.80.traffic.mode": "nat"}}, "tcp.80.traffic.mode"),
     (LB | {"config": {"traffic.mode": "dsr"}}, "dsr"),
     (LB | {"config": {"healthcheck": "ture"}}, "ture"),
-    (LB | {"config": {"healthcheck.interval": "2s"}}, "2s"),
+    (LB | {"config": {"healthcheck.interval": "2x"}}, "2x"),
     (LB | {"kind": "forward", "config": {"healthcheck": True}}, "healthcheck"),
     (LB | {"kind": "address", "config": {"tcp.80.healthcheck": True}}, "tcp.80.healthcheck"),
     (LAN | {"type": "vlan"}, "vlan"),
@@ -122,6 +124,40 @@ def test_other_spellings(validator, document):
 def test_a_mistake_is_named_once(validator, document, word):
     found = faults(validator, document)
     assert len(found) == 1 and word in found[0], found
+
+
+@pytest.mark.parametrize("part, field, valid, invalid", [
+    ("ports", "protocol", ["udp"], ["http", "TCP", "", None]),
+    ("ports", "listen_port", [65535, "1-65535", "080, +81"],
+     [0, 65536, "80,65536", "80,", "http", "", None]),
+    ("backends", "target_port", [1, "", None], [0, "70000", True]),
+    ("backends", "target_address", ["::ffff:192.0.2.4"],
+     ["web1", "192.0.2.4:80", "192.0.2.256", "", None]),
+    ("backends", "weight", [1, 1000, "01000", None], [0, "0", 1001, "1001", ""]),
+    ("backends", "state", ["active", "drain", "off", None], ["drained", ""]),
+    ("backends", "backup", [False, "TRUE", None], ["yes", 1, ""]),
+    ("config", "healthcheck.interval", ["2000ms", "2s", "1m", "1min", "1h", "1d"], ["2 s", "1.5s"]),
+])
+def test_the_schema_agrees_with_apply(validator, member, part, field, valid, invalid):
+    for value in valid + invalid:
+        parts = {"ports": PORT, "backends": BACKEND, "config": {}}
+        parts[part] = parts[part] | {field: value}
+        records = [LAN | {"config": {"ipv4.routes": "192.0.2.80/28"}},
+                   LB | parts | {"ports": [parts["ports"]], "backends": [parts["backends"]]}]
+        code = subprocess.run([CURRENT.lbctl, "--socket", member.socket, "apply", "--dry-run", "-"],
+                              input=json.dumps(records), text=True).returncode
+        is_valid = any(value is other for other in valid)
+        assert (validator.is_valid(records), code == 0) == (is_valid, is_valid), value
+
+
+def test_each_field_has_a_description(validator):
+    def check(schema):
+        for name, field in schema.get("properties", {}).items():
+            assert "description" in field or field.get("doNotSuggest"), name
+            check(field.get("items", {}))
+    for kind, schema in validator.schema["definitions"].items():
+        if kind != "record":
+            check(schema)
 
 
 def test_an_export(validator, member, tmp_path):
