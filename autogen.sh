@@ -25,7 +25,7 @@ LC_ALL=C
 export LC_ALL
 {
     echo '# Made by autogen.sh: the files of each folder.'
-    for folder in cluster daemon db generate http mapper node records rules status store tunnel; do
+    for folder in cluster convert daemon db generate http mapper node records rules status store tunnel; do
         list "${folder}_sources" src/$folder/*.[ch]
     done
     list api_sources src/api/*.[ch] src/api/*/*.[ch]

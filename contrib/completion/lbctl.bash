@@ -206,7 +206,7 @@ _lbctl() {
         if [[ $word == TOKEN && $cur == @* ]]; then
             compopt -o filenames 2>/dev/null
             COMPREPLY=($(compgen -P @ -f -- "${cur#@}"))
-        elif [[ ${path[1]} == @(apply|diff|import) || $word == FILE ]]; then
+        elif [[ ${path[1]} == @(apply|convert|diff|import) || $word == FILE ]]; then
             compopt -o filenames 2>/dev/null
             COMPREPLY=($(compgen -f -- "$cur"))
         elif [[ $help != *"Usage: lbctl "*" create "* || $word != NAME ]]; then

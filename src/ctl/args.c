@@ -344,6 +344,9 @@ static int check_words(const struct arguments *arguments, struct lbstate_error *
 /* NULL: only the last value of the option counts. */
 static struct repeated *find_repeated(struct arguments *arguments, enum option_id id)
 {
+    if (id >= OPTION_VIP && id <= OPTION_PREFER) {
+        return &arguments->of_convert[id - OPTION_VIP];
+    }
     return id == OPTION_CONFIG    ? &arguments->configs
            : id == OPTION_PORT    ? &arguments->ports
            : id == OPTION_BACKEND ? &arguments->backends

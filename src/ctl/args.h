@@ -50,6 +50,7 @@ struct arguments {
     struct repeated ports;
     struct repeated backends;
     size_t n_runs; /* A run is values of one of these three, without another of them in between. */
+    struct repeated of_convert[OPTION_PREFER - OPTION_VIP + 1];
     unsigned timeout_ms;  /* 0: not given. */
     unsigned connections; /* 0: not given. */
     char **words;         /* All other words; borrowed from argv. */

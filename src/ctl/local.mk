@@ -2,8 +2,8 @@
 #
 # All of it is in a library, so that tests can run lbctl in their process.
 noinst_LIBRARIES += libctl.a
-ctl_libraries = libctl.a librules.a libhttp.a $(llhttp_libraries) $(SQLITE_LIBS) $(YAML_LIBS) \
-	$(client_libraries)
+ctl_libraries = libctl.a libconvert.a librules.a libentity.a libmapper.a libdb.a libhttp.a \
+	$(llhttp_libraries) $(SQLITE_LIBS) $(YAML_LIBS) $(client_libraries)
 libctl_a_SOURCES = $(ctl_sources)
 $(libctl_a_OBJECTS): $(client_header) $(entity_kinds)
 

@@ -67,12 +67,24 @@ enum option_id {
     OPTION_PROBLEMS,
     OPTION_PERMANENT,
     OPTION_VERSION,
+    /* Those of `convert`. They share one bit, and those up to OPTION_PREFER may be repeated. */
+    OPTION_VIP,
+    OPTION_ACCEPT,
+    OPTION_HOST,
+    OPTION_DEFINE,
+    OPTION_CHECK_PORT,
+    OPTION_PREFER,
+    OPTION_SOURCE,
+    OPTION_RESOLVE,
+    OPTION_KEEP_HAPROXY,
+    OPTION_CONFIG_ID,
+    OPTION_NEW_NETWORK,
     OPTION_MAX
 };
 
-#define OPTION_BIT(id) (UINT64_C(1) << (id))
+#define OPTION_BIT(id) (UINT64_C(1) << ((id) < OPTION_VIP ? (id) : OPTION_VIP))
 
-_Static_assert(OPTION_MAX <= 64, "A verb has its options as the bits of a uint64_t");
+_Static_assert(OPTION_VIP < 64, "A verb has its options as the bits of a uint64_t");
 
 struct option_info {
     const char *name;
@@ -309,6 +321,9 @@ int verb_revert_revision(struct ctl *ctl, struct lbstate_error *error);
 /* import.c */
 int verb_export_records(struct ctl *ctl, struct lbstate_error *error);
 int verb_import_files(struct ctl *ctl, struct lbstate_error *error);
+
+/* convert.c */
+int verb_convert_files(struct ctl *ctl, struct lbstate_error *error);
 
 /* sql.c */
 int verb_sql_run(struct ctl *ctl, struct lbstate_error *error);

@@ -97,6 +97,22 @@ static const struct verb root_verbs[] = {
      .notes = NOTES_OF_DIFF,
      .example = "lbctl export --format yaml web.yaml\n"
                 "lbctl diff web.yaml"},
+    {.name = "convert",
+     .summary = "Make a file for apply from those of keepalived and HAProxy",
+     .run = verb_convert_files,
+     .no_project = true,
+     .no_client = true,
+     .words = "FILE...|-",
+     .n_words_min = 1,
+     .n_words_max = SIZE_MAX,
+     .options = OPTION_BIT(OPTION_VIP),
+     .notes = "Prints YAML, and names each line that isn't carried over. It needs no daemon, and\n"
+              "runs nothing. If a loss is unsafe or a fact is missing, it prints no YAML, names\n"
+              "the option to give, and exits with 1.\n"
+              "\n"
+              "The options from --vip to --prefer may be repeated. For one VIP only, write\n"
+              "--check-port VIP=PORT or --prefer VIP=NODE. --host NAME= leaves a server out.",
+     .example = "lbctl convert --vip 192.0.2.80 haproxy.cfg >lbstate.yaml"},
     {.name = "export",
      .summary = "Save all records to a file",
      .run = verb_export_records,

@@ -2,7 +2,7 @@
 noinst_PROGRAMS += src/describe/describe
 src_describe_describe_SOURCES = src/describe/describe.h src/describe/main.c src/describe/page.c \
 	src/describe/findings.c src/describe/schema.c src/describe/field_rules.h \
-	src/describe/field_rules.c
+	src/describe/field_rules.c src/describe/settings.c
 src_describe_describe_LDADD = $(ctl_libraries)
 $(src_describe_describe_OBJECTS): $(client_header) $(entity_kinds) $(entity_mappers)
 EXTRA_DIST += src/describe/README.md
@@ -23,3 +23,9 @@ update-findings: src/describe/describe$(EXEEXT)
 	$(AM_V_GEN)src/describe/describe$(EXEEXT) findings >problems.md.tmp && \
 	mv problems.md.tmp $(srcdir)/doc/reference/problems.md
 .PHONY: update-findings
+
+update-settings: src/describe/describe$(EXEEXT)
+	$(AM_V_GEN)sed '/^| keepalived | HAProxy |/,$$d' $(srcdir)/doc/how-to/migrate.md >migrate.md.tmp && \
+	src/describe/describe$(EXEEXT) settings >>migrate.md.tmp && \
+	mv migrate.md.tmp $(srcdir)/doc/how-to/migrate.md
+.PHONY: update-settings

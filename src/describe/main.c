@@ -11,8 +11,10 @@ int main(int argc, char **argv)
         describe_schema(stdout);
     } else if (argc == 2 && strcmp(argv[1], "findings") == 0) {
         describe_findings(stdout);
+    } else if (argc == 2 && strcmp(argv[1], "settings") == 0) {
+        describe_settings(stdout);
     } else {
-        fputs("usage: describe page|schema|findings\n", stderr);
+        fputs("usage: describe page|schema|findings|settings\n", stderr);
         return 2;
     }
     if (fflush(stdout) != 0 || ferror(stdout)) {

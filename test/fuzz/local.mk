@@ -5,7 +5,9 @@ test_programs += \
 	test/fuzz/fuzz_exchange \
 	test/fuzz/fuzz_filter \
 	test/fuzz/fuzz_generate \
+	test/fuzz/fuzz_haproxy \
 	test/fuzz/fuzz_http \
+	test/fuzz/fuzz_keepalived \
 	test/fuzz/fuzz_reader \
 	test/fuzz/fuzz_server_certificate \
 	test/fuzz/fuzz_remote \
@@ -14,6 +16,7 @@ test_programs += \
 	test/fuzz/fuzz_wal \
 	test/fuzz/fuzz_websocket \
 	test/fuzz/fuzz_wire
+fuzz_convert_sources = test/fuzz/convert_text.c test/fuzz/convert_text.h test/fuzz/replay.c
 test_fuzz_fuzz_body_SOURCES = test/fuzz/fuzz_body.c test/fuzz/replay.c
 test_fuzz_fuzz_certificate_SOURCES = test/fuzz/fuzz_certificate.c test/fuzz/replay.c
 test_fuzz_fuzz_exchange_SOURCES = test/fuzz/fuzz_exchange.c test/fuzz/replay.c
@@ -22,7 +25,9 @@ $(test_fuzz_fuzz_exchange_OBJECTS): $(client_header)
 test_fuzz_fuzz_filter_SOURCES = test/fuzz/fuzz_filter.c test/fuzz/replay.c
 test_fuzz_fuzz_generate_SOURCES = test/fuzz/fuzz_generate.c test/fuzz/replay.c
 test_fuzz_fuzz_generate_LDADD = $(generate_libraries)
+test_fuzz_fuzz_haproxy_SOURCES = test/fuzz/fuzz_haproxy.c $(fuzz_convert_sources)
 test_fuzz_fuzz_http_SOURCES = test/fuzz/fuzz_http.c test/fuzz/replay.c
+test_fuzz_fuzz_keepalived_SOURCES = test/fuzz/fuzz_keepalived.c $(fuzz_convert_sources)
 test_fuzz_fuzz_reader_SOURCES = test/fuzz/fuzz_reader.c test/fuzz/replay.c
 test_fuzz_fuzz_server_certificate_SOURCES = test/fuzz/fuzz_server_certificate.c test/fuzz/replay.c
 test_fuzz_fuzz_remote_SOURCES = test/fuzz/fuzz_remote.c test/fuzz/replay.c

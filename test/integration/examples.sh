@@ -45,6 +45,7 @@ make_room() {
         lbctl network create inner --type ovn network=up ipv4.address=192.0.2.1/24 ipv4.nat=true
         lbctl lb create inner 198.51.100.1 --port tcp:80 --backend 192.0.2.4
         ;;
+    *'lbctl convert'*) printf 'listen web\n bind :80\n server a 192.0.2.4\n' >haproxy.cfg ;;
     *'address create'*) lbctl address delete lan 192.0.2.82 ;;
     *'lb setup'*)
         lbctl lb delete lan 192.0.2.80

@@ -1,0 +1,52 @@
+/* conversion.h - the state of one conversion. Its arena owns all that the functions of this folder
+ * return. */
+#ifndef LBSTATE_CONVERT_CONVERSION_H
+#define LBSTATE_CONVERT_CONVERSION_H
+
+#include "base/hash_table.h"
+#include "base/string_map.h"
+#include "convert/convert.h"
+
+struct conversion {
+    const struct convert_options *options;
+    const struct convert_io *io;
+    struct arena arena;
+    struct hash_table index;
+
+    /* The input. The children of these two are the top levels of all files. */
+    struct directive *keepalived;
+    struct directive *haproxy;
+    size_t n_directives;
+    size_t n_files;
+    size_t input_size;
+
+    /* The plan. */
+    struct plan_vip *vips[CONVERT_VIPS_MAX];
+    size_t n_vips;
+    size_t n_listeners;
+    size_t n_targets;
+    unsigned failover_ms; /* 0: the default. */
+    bool has_failed;      /* A verdict is CONVERT_ERROR, so the plan may be incomplete. */
+};
+
+/* The memory is zeroed. */
+void *conversion_alloc(struct conversion *c, size_t size);
+char *conversion_copy(struct conversion *c, const char *text, size_t size);
+char *conversion_printf(struct conversion *c, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/* Returns the text of BUFFER, and closes it. */
+char *conversion_take(struct conversion *c, struct buffer *buffer);
+
+/* Returns the next item of a list with commas, and advances *LIST. NULL: the list has ended. */
+char *conversion_next_item(struct conversion *c, const char **list);
+
+/* KEY and VALUE are borrowed. */
+void conversion_set(struct conversion *c, struct string_map *map, const char *key,
+                    const char *value);
+
+/* The index has a value for each NAME in each SCOPE, which is any pointer. NULL: there is none. */
+void conversion_put(struct conversion *c, const void *scope, const char *name, void *value);
+void *conversion_get(const struct conversion *c, const void *scope, const char *name);
+
+#endif

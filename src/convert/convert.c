@@ -1,0 +1,156 @@
+#include "convert/convert.h"
+
+#include "convert/haproxy.h"
+#include "convert/keepalived.h"
+#include "convert/options.h"
+#include "convert/records.h"
+#include "convert/verdict.h"
+#include "convert/words.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* The first keyword that only one of the two programs has tells the format. */
+static int read_file(struct conversion *c, struct input_file *file, struct error *error)
+{
+    bool is_empty = true;
+
+    for (const char *line = file->rest; *line != '\0'; line += strcspn(line, "\n")) {
+        char word[32];
+
+        line += strspn(line, " \n");
+        snprintf(word, sizeof word, "%.*s", (int)strcspn(line, " \n{#!"), line);
+        if (word_in(word, HAPROXY_SECTIONS)) {
+            return haproxy_read(c, file, error);
+        }
+        if (word_in(word, KEEPALIVED_BLOCKS ", include*, @*")) {
+            return keepalived_read(c, file, error);
+        }
+        is_empty &= strchr("#!", *line) != NULL;
+    }
+    return is_empty ? ERROR_NONE
+                    : error_set(error, ERROR_INVALID,
+                                "%s: The file has no block of keepalived, such as vrrp_instance, "
+                                "and no section of HAProxy, such as frontend",
+                                file->place.file);
+}
+
+static int read_files(struct conversion *c, struct error *error)
+{
+    int rv = ERROR_NONE;
+
+    c->keepalived = conversion_alloc(c, sizeof *c->keepalived);
+    c->haproxy = conversion_alloc(c, sizeof *c->haproxy);
+    c->keepalived->keyword = c->haproxy->keyword = "";
+    c->keepalived->is_used = c->haproxy->is_used = true;
+    for (size_t i = 0; rv == ERROR_NONE && i < c->options->files.n_items; i++) {
+        struct input_file file;
+
+        rv = input_file_load(c, c->options->files.items[i], &file, error);
+        if (rv == ERROR_NONE && !file.is_repeated) {
+            rv = read_file(c, &file, error);
+        }
+    }
+    return rv;
+}
+
+static void make_plan(struct conversion *c)
+{
+    for (size_t i = 0; i < c->options->vips.n_items; i++) {
+        struct ip ip;
+
+        if (ip_parse(c->options->vips.items[i], &ip)) {
+            plan_add_vip(c, NULL, &ip);
+        }
+    }
+    keepalived_add_vips(c);
+    keepalived_add_listeners(c); /* IPVS takes a packet before a socket of HAProxy can. */
+    haproxy_add_listeners(c);
+    keepalived_add_failover(c);
+    for (size_t i = 0; i < c->n_vips; i++) {
+        if (c->vips[i]->origin != NULL) {
+            convert_make_config(c, c->vips[i]);
+        }
+    }
+}
+
+static int check_named_vips(const struct conversion *c, const char *flag,
+                            const struct convert_list *list, struct error *error)
+{
+    for (size_t i = 0; i < list->n_items; i++) {
+        struct ip ip;
+
+        convert_option_split(list->items[i], &ip);
+        if (ip.family != 0 && plan_find_vip(c, &ip) == NULL) {
+            return error_set(error, ERROR_INVALID, "%s %s names no VIP of the files", flag,
+                             list->items[i]);
+        }
+    }
+    return ERROR_NONE;
+}
+
+static int check_flags_apply(const struct conversion *c, struct error *error)
+{
+    int rv;
+
+    for (size_t i = 0; i < c->n_vips; i++) {
+        const char *vip = c->vips[i]->text;
+
+        if (c->vips[i]->origin == NULL) {
+            return error_set(error, ERROR_INVALID,
+                             "Nothing in the files listens on --vip %s. To move frontends there "
+                             "from another address, give --host ADDRESS=%s",
+                             vip, vip);
+        }
+    }
+    rv = check_named_vips(c, "--check-port", &c->options->check_ports, error);
+    return rv != ERROR_NONE ? rv : check_named_vips(c, "--prefer", &c->options->preferred, error);
+}
+
+static int translate(struct conversion *c, struct convert_result *result, struct error *error)
+{
+    make_plan(c);
+    if (!c->has_failed && c->n_vips > 0) {
+        int rv = check_flags_apply(c, error);
+
+        if (rv != ERROR_NONE) {
+            return rv;
+        }
+        result->records = convert_make_records(c);
+    }
+    verdict_finish(c, result);
+    if (result->n_statements[CONVERT_UNSAFE] + result->n_statements[CONVERT_ERROR] > 0) {
+        json_decref(result->records);
+        result->records = NULL;
+    } else if (c->n_vips == 0) {
+        return error_set(
+            error, ERROR_INVALID,
+            "The files have no VIP: no virtual_ipaddress, no virtual_server with an address, and "
+            "no frontend for other machines. Name all files of the configuration");
+    }
+    return ERROR_NONE;
+}
+
+int convert_files(const struct convert_options *options, const struct convert_io *io,
+                  struct convert_result *ret_result, struct error *error)
+{
+    struct conversion c = {.options = options, .io = io};
+    struct convert_result result = {0};
+    int rv = read_files(&c, error);
+
+    rv = rv != ERROR_NONE ? rv : translate(&c, &result, error);
+    hash_table_close(&c.index);
+    arena_take(&result.arena, &c.arena);
+    if (rv == ERROR_NONE) {
+        *ret_result = result;
+    } else {
+        convert_result_close(&result);
+    }
+    return rv;
+}
+
+void convert_result_close(struct convert_result *result)
+{
+    json_decref(result->records);
+    arena_close(&result->arena);
+}

@@ -1,0 +1,100 @@
+/* convert.h - makes records from the files of keepalived and HAProxy.
+ *
+ * The library does no I/O: files and host names come through struct convert_io. Without memory it
+ * ends the process (base/xalloc.h), so only the main thread may call it. */
+#ifndef LBSTATE_CONVERT_CONVERT_H
+#define LBSTATE_CONVERT_CONVERT_H
+
+#include "base/arena.h"
+#include "base/buffer.h"
+#include "base/error.h"
+
+#include <jansson.h>
+
+/* For all files together. */
+#define CONVERT_SIZE_MAX       ((size_t)4 << 20) /* Bytes, with the values of variables. */
+#define CONVERT_FILES_MAX      1024
+#define CONVERT_STATEMENTS_MAX 100000
+#define CONVERT_VIPS_MAX       1024
+#define CONVERT_LISTENERS_MAX  4096  /* Ports or ranges of all VIPs. */
+#define CONVERT_TARGETS_MAX    65536 /* The servers of all those ports. */
+
+#define CONVERT_LINE_MAX  16384 /* Bytes. */
+#define CONVERT_WORDS_MAX 256   /* In a statement. */
+#define CONVERT_BLOCK_MAX 4096  /* Statements in a block or section. */
+#define CONVERT_DEPTH_MAX 16    /* Of blocks, includes, variables and inherited defaults. */
+
+struct convert_list {
+    const char *const *items;
+    size_t n_items;
+};
+
+/* The words and flags of `lbctl convert`. NULL or empty: not given. */
+struct convert_options {
+    struct convert_list files;
+    struct convert_list vips;
+    struct convert_list accepted;    /* LOSS,... */
+    struct convert_list hosts;       /* NAME=ADDRESS,... */
+    struct convert_list variables;   /* NAME=VALUE */
+    struct convert_list check_ports; /* [VIP=]PORT */
+    struct convert_list preferred;   /* [VIP=]NODE,... */
+    const char *source;
+    const char *network;
+    const char *config_id;
+    bool keeps_haproxy;
+};
+
+/* Each function appends its results to buffers. Its error's message is only the cause. */
+struct convert_io {
+    void *data;
+    /* Gives the bytes of a file, and a text that is the same for all its paths. It may stop after
+     * more than CONVERT_SIZE_MAX bytes. */
+    int (*read)(void *data, const char *path, struct buffer *bytes, struct buffer *identity,
+                struct error *error);
+    /* Gives the sorted paths of the regular files that match, each with its NUL. */
+    void (*match)(void *data, const char *pattern, struct buffer *paths);
+    /* Gives the addresses of a host, with commas. NULL: names aren't resolved. */
+    int (*resolve)(void *data, const char *name, struct buffer *addresses, struct error *error);
+};
+
+/* What has become of a statement, from the mildest to the gravest. */
+enum convert_verdict {
+    CONVERT_UNJUDGED,
+    CONVERT_NEEDLESS,
+    CONVERT_STAYS, /* HAProxy goes on doing it. */
+    CONVERT_CARRIED,
+    CONVERT_LOST,   /* The loss is harmless, or accepted. */
+    CONVERT_UNSAFE, /* The loss needs --accept. */
+    CONVERT_ERROR,  /* The statement is invalid, or a fact is missing. */
+    CONVERT_VERDICT_MAX
+};
+
+/* Says why a statement isn't carried over as it is. The strings may have any bytes of the input. */
+struct convert_note {
+    enum convert_verdict verdict;
+    const char *file;
+    unsigned line;
+    unsigned last_line; /* Above LINE: the note holds for a whole block. */
+    const char *keyword;
+    const char *text;
+    struct convert_note *next;
+};
+
+struct convert_result {
+    json_t *records;            /* For `lbctl apply`. NULL: a note is unsafe, or an error. */
+    struct convert_note *notes; /* In the order of the input. */
+    size_t n_statements[CONVERT_VERDICT_MAX];
+    struct arena arena; /* Private. */
+};
+
+/* ERROR_INVALID, whose message names the flag. */
+MUST_CHECK int convert_check_options(const struct convert_options *options, struct error *error);
+
+/* OPTIONS have passed that check. ERROR_INVALID: a file can't be read or parsed, or exceeds a limit;
+ * or there is no VIP; or a flag names a VIP to which it doesn't apply. */
+MUST_CHECK int convert_files(const struct convert_options *options, const struct convert_io *io,
+                             struct convert_result *ret_result, struct error *error);
+
+void convert_result_close(struct convert_result *result);
+
+#endif

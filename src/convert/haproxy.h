@@ -1,0 +1,31 @@
+/* haproxy.h - the reader and the translators of haproxy.cfg. A `listen` section is both a FRONTEND
+ * and a BACKEND. */
+#ifndef LBSTATE_CONVERT_HAPROXY_H
+#define LBSTATE_CONVERT_HAPROXY_H
+
+#include "convert/input.h"
+#include "convert/plan.h"
+
+#define HAPROXY_SECTIONS                                                                           \
+    "global, defaults, listen, frontend, backend, resolvers, peers, userlist, mailers, cache, "    \
+    "program, ring, http-errors, fcgi-app, log-forward, log-profile, crt-store, traces, acme"
+#define HAPROXY_SERVERS "server, server-template"
+
+/* haproxy_read.c: adds the statements of FILE. It inherits the defaults of the previous file.
+ * ERROR_INVALID. */
+MUST_CHECK int haproxy_read(struct conversion *c, struct input_file *file, struct error *error);
+
+/* haproxy_frontend.c: adds the listeners of the frontends, or leaves their VIPs to HAProxy. */
+void haproxy_add_listeners(struct conversion *c);
+
+/* haproxy_backend.c: returns the finished pool that serves FRONTEND. */
+struct pool *haproxy_make_pool(struct conversion *c, struct directive *frontend,
+                               struct directive *backend);
+
+/* haproxy_check.c: sets the checks of the servers that POOL has from BACKEND. */
+void haproxy_set_checks(struct conversion *c, struct pool *pool, struct directive *backend);
+
+/* haproxy_acl.c: sets traffic.allow by the rules of a frontend or a backend. */
+void haproxy_set_allowed(struct conversion *c, struct pool *pool, struct directive *section);
+
+#endif

@@ -1,0 +1,433 @@
+/* The health checks of a backend. Its section says what a probe asks, and each server when. */
+#include "convert/haproxy.h"
+
+#include "base/xalloc.h"
+#include "convert/argument.h"
+#include "convert/verdict.h"
+#include "convert/words.h"
+
+#include <string.h>
+
+#define CHECK_OPTIONS                                                                              \
+    "option httpchk, option tcp-check, option mysql-check, option pgsql-check, option "            \
+    "redis-check, option smtpchk, option ssl-hello-chk, option ldap-check, option spop-check, "    \
+    "option external-check"
+#define HTTP_RULES "http-check connect, http-check send, http-check expect"
+#define TCP_RULES  "tcp-check connect, tcp-check send, tcp-check send-binary, tcp-check expect"
+
+#define USER_SIZE_MAX 128 /* So the size of a login fits in one byte. */
+
+/* The paths of Patroni's API. */
+#define PRIMARY_PATHS "/primary, /master, /leader, /read-write, /standby-leader"
+#define REPLICA_PATHS "/replica, /replica?*, /sync, /synchronous, /async, /async?*, /asynchronous*"
+
+struct probe {
+    struct string_map keys;
+    struct directive *tls; /* A rule that asks for TLS, or NULL. */
+};
+
+static void refuse_step(struct conversion *c, struct directive *rule)
+{
+    verdict_unsafe(c, rule, LOSS_CHECK,
+                   "It is left out: a probe sends one request, and expects statuses or one fixed "
+                   "text. Review the keys healthcheck.*.");
+}
+
+static void set_connection(struct conversion *c, struct probe *probe, struct directive *rule)
+{
+    for (size_t i = 0; i < rule->n_args; i++) {
+        if (word_in(rule->args[i], "port")) {
+            argument_set(c, rule, &probe->keys, "healthcheck.port", directive_arg(rule, ++i));
+        } else if (word_in(rule->args[i], "sni")) {
+            argument_set(c, rule, &probe->keys, "healthcheck.http_host", directive_arg(rule, ++i));
+        } else if (word_in(rule->args[i], "ssl")) {
+            probe->tls = rule;
+        } else if (word_in(rule->args[i], "comment")) {
+            i++;
+        } else if (!word_in(rule->args[i], "default, linger")) {
+            refuse_step(c, rule);
+        }
+    }
+}
+
+/* Returns the statuses that a regular expression such as ^2 or (2|3)[0-9][0-9] matches, or NULL. */
+static const char *find_statuses(const char *pattern)
+{
+    if (word_in(pattern, "^2, ^2.., 2.., 2[0-9][0-9], ^2[0-9][0-9], ^2[0-9][0-9]$")) {
+        return "200-299";
+    }
+    return word_in(pattern, "^[23], [23].., (2|3)[0-9][0-9], [23][0-9][0-9], ^[23][0-9][0-9]$")
+               ? "200-399"
+               : NULL;
+}
+
+static void set_expectation(struct conversion *c, struct probe *probe, struct directive *rule)
+{
+    struct buffer value = {0};
+    const char *pattern;
+    const char *match;
+    const char *key;
+    size_t i = 0;
+
+    while (word_in(directive_arg(rule, i), "comment, min-recv, error-status, tout-status, on-*")) {
+        i += 2;
+    }
+    match = directive_arg(rule, i);
+    pattern = directive_arg(rule, i + 1);
+    key = word_in(match, "status, rstatus") ? "healthcheck.http_status" : "healthcheck.expect";
+    if (word_in(match, "status, string") ||
+        (word_in(match, "rstring") && argument_is_literal(pattern))) {
+        argument_escape(&value, pattern);
+    } else if (word_in(match, "rstatus") && find_statuses(pattern) != NULL) {
+        buffer_append_string(&value, find_statuses(pattern));
+    } else if (word_in(match, "binary") && !argument_escape_hex(&value, pattern)) {
+        argument_refuse(c, rule, pattern, "hexadecimal digits");
+    }
+    if (value.size == 0 || string_map_get(&probe->keys, key) != NULL) {
+        refuse_step(c, rule);
+        buffer_close(&value);
+    } else {
+        argument_set(c, rule, &probe->keys, key, conversion_take(c, &value));
+    }
+}
+
+static void set_header(struct conversion *c, struct probe *probe, struct directive *d,
+                       const char *name, const char *value)
+{
+    if (strcasecmp(name, "Host") == 0) {
+        argument_set(c, d, &probe->keys, "healthcheck.http_host", value);
+    } else if (strcasecmp(name, "Connection") != 0 && strcasecmp(name, "User-Agent") != 0) {
+        verdict_unsafe(
+            c, d, LOSS_CHECK,
+            "Of the headers, only Host is sent. Let the servers answer without the others.");
+    }
+}
+
+/* Older files have headers after the version, as in "HTTP/1.1\r\nHost:\ www". */
+static void set_headers_of_version(struct conversion *c, struct probe *probe,
+                                   struct directive *option)
+{
+    const char *version = directive_arg(option, 2);
+    char *rest = conversion_copy(c, version, strlen(version));
+
+    strsep(&rest, "\r\n");
+    while (rest != NULL) {
+        char *value = strsep(&rest, "\r\n");
+        const char *name = strsep(&value, ":");
+
+        if (value != NULL && value[strspn(value, " ")] != '\0') {
+            set_header(c, probe, option, name, value + strspn(value, " "));
+        }
+    }
+    if (option->n_args > 3) {
+        set_header(c, probe, option, "Host", option->args[3]);
+    }
+}
+
+/* Translates `http-check send`, and changes *METHOD if it names one. */
+static void set_request(struct conversion *c, struct probe *probe, struct directive *rule,
+                        const char **method)
+{
+    for (size_t i = 0; i < rule->n_args; i += 2) {
+        const char *value = directive_arg(rule, i + 1);
+
+        if (word_in(rule->args[i], "meth")) {
+            *method = value;
+        } else if (word_in(rule->args[i], "uri")) {
+            argument_set(c, rule, &probe->keys, "healthcheck.http_path", value);
+        } else if (word_in(rule->args[i], "hdr")) {
+            set_header(c, probe, rule, value, directive_arg(rule, i + 2));
+            i++;
+        } else if (!word_in(rule->args[i], "ver, comment")) {
+            refuse_step(c, rule);
+        }
+    }
+}
+
+/* Returns the section whose RULES hold for BACKEND: its own replace those of the defaults. */
+static const struct directive *find_rules(const struct conversion *c,
+                                          const struct directive *backend, const char *rules)
+{
+    const struct directive *last = directive_find(c, backend, rules);
+
+    return last != NULL ? last->parent : backend;
+}
+
+static void set_http(struct conversion *c, struct probe *probe, struct directive *option,
+                     const struct directive *backend)
+{
+    const char *method = option->n_args > 1 ? option->args[0] : "OPTIONS";
+    const char *path = directive_arg(option, option->n_args > 1);
+    unsigned n_connects = 0;
+    unsigned n_sends = 0;
+
+    conversion_set(c, &probe->keys, "healthcheck.type", "http");
+    if (path[0] == '/' || path[0] == '$') {
+        argument_set(c, option, &probe->keys, "healthcheck.http_path", path);
+    } else if (path[0] != '\0') {
+        verdict_unsafe(c, option, LOSS_CHECK,
+                       "The URI is no path, so probes ask for /. Set healthcheck.http_path.");
+    }
+    set_headers_of_version(c, probe, option);
+    FOR_DIRECTIVES(rule, find_rules(c, backend, HTTP_RULES), HTTP_RULES) {
+        n_connects += directive_is(verdict_carry(rule), "http-check connect");
+        n_sends += directive_is(rule, "http-check send");
+        if (n_connects > 1 || n_sends > 1) {
+            refuse_step(c, rule);
+        } else if (directive_is(rule, "http-check connect")) {
+            set_connection(c, probe, rule);
+        } else if (directive_is(rule, "http-check send")) {
+            set_request(c, probe, rule, &method);
+        } else {
+            set_expectation(c, probe, rule);
+        }
+    }
+    /* HAProxy ignores the status if it expects a text. */
+    if (string_map_get(&probe->keys, "healthcheck.expect") != NULL &&
+        string_map_get(&probe->keys, "healthcheck.http_status") == NULL) {
+        conversion_set(c, &probe->keys, "healthcheck.http_status", "200-599");
+    }
+    if (word_in(method, "OPTIONS, HEAD")) {
+        verdict_give(c, option, CONVERT_LOST,
+                     "Probes use GET instead of %s. Check that the servers answer it alike.",
+                     method);
+    } else if (strcasecmp(method, "GET") != 0) {
+        verdict_unsafe(c, option, LOSS_CHECK, "Probes only use GET. Let the servers answer that.");
+    }
+}
+
+static void add_bytes(struct conversion *c, struct directive *rule, struct buffer *request)
+{
+    const char *data = directive_arg(rule, 0);
+
+    if (directive_is(rule, "tcp-check send")) {
+        argument_escape(request, data);
+    } else if (!argument_escape_hex(request, data)) {
+        verdict_give(c, rule, CONVERT_ERROR, "Expected hexadecimal digits.");
+    }
+    if (strcasestr(data, "AUTH") != NULL || strcasestr(data, "PASS") != NULL ||
+        strcasestr(data, "LOGIN") != NULL) {
+        verdict_unsafe(c, rule, LOSS_PASSWORD,
+                       "It seems to have a password, which all readers of the record will see. Use "
+                       "an account that may only run the check.");
+    }
+}
+
+static bool expects_redis_role(const struct directive *rule)
+{
+    return directive_is(rule, "tcp-check expect") &&
+           word_in(directive_arg(rule, 0), "string, rstring") &&
+           word_in(directive_arg(rule, 1), "role:*");
+}
+
+/* A probe has the steps up to the first expectation. But Redis takes all commands at once, and only
+ * its role matters. */
+static void set_dialogue(struct conversion *c, struct probe *probe, struct directive *option,
+                         const struct directive *backend)
+{
+    const struct directive *section = find_rules(c, backend, TCP_RULES);
+    const struct directive *first = directive_next(section->children, TCP_RULES);
+    struct buffer request = {0};
+    bool is_redis = false;
+    bool has_ended = false;
+
+    FOR_DIRECTIVES(rule, section, TCP_RULES) {
+        is_redis |= expects_redis_role(rule);
+    }
+    FOR_DIRECTIVES(rule, section, TCP_RULES) {
+        has_ended |= (directive_is(rule, "tcp-check connect") && rule != first) ||
+                     request.size > CONVERT_LINE_MAX;
+        if (has_ended) {
+            refuse_step(c, rule);
+        } else if (directive_is(rule, "tcp-check connect")) {
+            set_connection(c, probe, verdict_carry(rule));
+        } else if (!directive_is(rule, "tcp-check expect")) {
+            add_bytes(c, verdict_carry(rule), &request);
+        } else if (!is_redis || expects_redis_role(rule)) {
+            set_expectation(c, probe, verdict_carry(rule));
+            has_ended = !is_redis;
+        } else if (word_in(directive_arg(rule, 1), "+OK*, +PONG*, OK, PONG")) {
+            verdict_give(c, rule, CONVERT_NEEDLESS,
+                         "A server that tells its role has passed this step.");
+        } else {
+            refuse_step(c, rule);
+        }
+    }
+    /* Otherwise the probe of a server with another role would wait for its timeout. */
+    if (is_redis && strcasestr(xalloc_string(&request), "QUIT") == NULL) {
+        argument_escape(&request, "QUIT\r\n");
+    }
+    if (request.size > 0) {
+        argument_set(c, option, &probe->keys, "healthcheck.send", conversion_take(c, &request));
+    }
+}
+
+/* doc/how-to/recipes.md explains both logins. */
+static void set_login(struct conversion *c, struct probe *probe, struct directive *option)
+{
+    const char *user = directive_arg_after(option, "user");
+    struct buffer login = {0};
+
+    if (user == NULL) {
+        verdict_give(c, option, CONVERT_LOST,
+                     "Without a user, probes only connect. For a login, add `user NAME`.");
+        return;
+    }
+    if (user[0] == '\0' || strlen(user) > USER_SIZE_MAX) {
+        verdict_give(c, option, CONVERT_ERROR, "Expected a user of 1 to %d bytes.", USER_SIZE_MAX);
+        return;
+    }
+    if (directive_is(option, "option mysql-check")) {
+        buffer_printf(&login, "\\x%02zx", 34 + strlen(user));
+        argument_escape_hex(&login,
+                            "000001018200000000000121"); /* Sequence, flags, limit, charset. */
+        for (int i = 0; i < 23; i++) {
+            argument_escape_hex(&login, "00");
+        }
+        argument_escape(&login, user);
+        argument_escape_hex(&login, "00000100000001"); /* No password; COM_QUIT. */
+        conversion_set(c, &probe->keys, "healthcheck.expect", "\\x07\\x00\\x00\\x02\\x00");
+    } else {
+        buffer_printf(&login, "\\x00\\x00\\x00\\x%02zx\\x00\\x03\\x00\\x00user\\x00",
+                      15 + strlen(user));
+        argument_escape(&login, user);
+        argument_escape_hex(&login, "0000");
+        conversion_set(c, &probe->keys, "healthcheck.expect", "R\\x00\\x00\\x00");
+    }
+    argument_set(c, option, &probe->keys, "healthcheck.send", conversion_take(c, &login));
+}
+
+static struct probe make_probe(struct conversion *c, const struct directive *backend)
+{
+    struct directive *option = verdict_take(c, backend, CHECK_OPTIONS);
+    const struct directive *redispatch = verdict_take(c, backend, "option redispatch");
+    struct probe probe = {0};
+
+    if (directive_is(option, "option httpchk")) {
+        set_http(c, &probe, option, backend);
+    } else if (directive_is(option, "option tcp-check")) {
+        set_dialogue(c, &probe, option, backend);
+    } else if (directive_is(option, "option mysql-check, option pgsql-check")) {
+        set_login(c, &probe, option);
+    } else if (directive_is(option, "option redis-check")) {
+        conversion_set(c, &probe.keys, "healthcheck.send", "PING\\r\\n");
+        conversion_set(c, &probe.keys, "healthcheck.expect", "+PONG");
+    } else if (directive_is(option, "option smtpchk")) {
+        conversion_set(c, &probe.keys, "healthcheck.expect", "220");
+        verdict_give(c, option, CONVERT_LOST, "Probes expect the greeting, but send no HELO.");
+    } else if (option != NULL) {
+        verdict_from_table(c, option);
+    } else if ((option = directive_find(c, backend, TCP_RULES)) != NULL) {
+        verdict_unsafe(
+            c, option, LOSS_CHECK,
+            "The rules tcp-check are left out. If they should count, add `option tcp-check`.");
+    }
+    if (argument_number(c, verdict_take(c, backend, "retries"), 3) == 0 ||
+        word_in(directive_arg(redispatch, 0), "0") ||
+        (redispatch == NULL &&
+         verdict_carry(directive_next(backend->children, "option redispatch")) != NULL)) {
+        conversion_set(c, &probe.keys, "healthcheck.second_try", "false");
+    }
+    return probe;
+}
+
+static void set_tls(struct conversion *c, struct pool_server *server, struct directive *cause)
+{
+    struct string_map *check = &server->check;
+
+    if (string_map_get(check, "healthcheck.type") != NULL) {
+        struct directive *sni = verdict_take(c, server->origin, "check-sni");
+
+        conversion_set(c, check, "healthcheck.type", "https");
+        if (sni != NULL && string_map_get(check, "healthcheck.http_host") == NULL) {
+            argument_set(c, sni, check, "healthcheck.http_host", directive_arg(sni, 0));
+        }
+    } else if (string_map_remove(check, "healthcheck.expect")) {
+        string_map_remove(check, "healthcheck.send");
+        verdict_unsafe(
+            c, cause, LOSS_CHECK,
+            "Only HTTP probes have TLS, so this one only connects. Check a port without TLS.");
+    } else {
+        string_map_remove(check, "healthcheck.send");
+        verdict_give(c, cause, CONVERT_LOST,
+                     "Probes only connect. For a web server, set healthcheck.type=https.");
+    }
+}
+
+/* A check for a database's role fails on healthy servers, too, and must never admit two writers. */
+static void set_role(struct conversion *c, struct pool *pool, struct string_map *check)
+{
+    const char *path = string_map_get_or_empty(check, "healthcheck.http_path");
+    const char *expect = string_map_get_or_empty(check, "healthcheck.expect");
+    const bool is_patroni_root =
+        string_map_get(check, "healthcheck.type") != NULL && strlen(path) <= 1 &&
+        word_in(string_map_get_or_empty(check, "healthcheck.port"), "8008") &&
+        pool->servers->port != 8008;
+    const bool is_primary =
+        is_patroni_root || word_in(path, PRIMARY_PATHS) || word_in(expect, "role:master*");
+
+    if (is_primary || word_in(path, REPLICA_PATHS) || word_in(expect, "role:*")) {
+        conversion_set(c, check, "healthcheck.role", "true");
+        conversion_set(c, check, "healthcheck.initial", "offline");
+    }
+    if (is_primary && !pool_is_single(pool)) {
+        verdict_give(c, pool->origin, CONVERT_LOST,
+                     "Its check seems to ask for a database's primary, so only one server gets "
+                     "clients, even if several pass. Otherwise unset traffic.balance.");
+        conversion_set(c, &pool->config, "traffic.balance", "single");
+    }
+}
+
+static void set_check(struct conversion *c, struct pool *pool, struct pool_server *server,
+                      const struct probe *probe)
+{
+    const struct directive *d = server->origin;
+    struct directive *tls = verdict_take(c, d, "check-ssl");
+    struct string_map *check = &server->check;
+    struct check_times times;
+
+    for (size_t i = 0; i < probe->keys.n_pairs; i++) {
+        conversion_set(c, check, probe->keys.pairs[i].key, probe->keys.pairs[i].value);
+    }
+    if (string_map_get(check, "healthcheck.port") == NULL) {
+        pool_set_check_port(c, server, verdict_take(c, d, "port"));
+    }
+    pool_set_check_address(c, server, verdict_take(c, d, "addr"));
+    if (tls != NULL || probe->tls != NULL) {
+        set_tls(c, server, tls != NULL ? tls : probe->tls);
+    }
+    times.interval_s = argument_seconds(c, verdict_take(c, d, "inter"), 2);
+    times.timeout_s = times.interval_s;
+    /* `timeout check` begins once the probe has its connection. */
+    if (string_map_get(check, "healthcheck.type") != NULL ||
+        string_map_get(check, "healthcheck.expect") != NULL) {
+        times.timeout_s =
+            argument_seconds(c, verdict_take(c, d->parent, "timeout check"), times.interval_s);
+    }
+    times.fall = argument_number(c, verdict_take(c, d, "fall"), 3);
+    times.rise = argument_number(c, verdict_take(c, d, "rise"), 2);
+    pool_set_times(c, check, times);
+    if (word_in(directive_arg(verdict_take(c, d, "init-state"), 0), "down, fully-down")) {
+        conversion_set(c, check, "healthcheck.initial", "offline");
+    }
+    set_role(c, pool, check);
+}
+
+void haproxy_set_checks(struct conversion *c, struct pool *pool, struct directive *backend)
+{
+    struct directive *redispatch = directive_find(c, backend, "option redispatch");
+    struct probe probe = {0};
+    bool has_probe = false;
+
+    for (struct pool_server *server = pool->servers; server != NULL; server = server->next) {
+        if (verdict_take(c, server->origin, "check") != NULL) {
+            probe = has_probe ? probe : make_probe(c, backend);
+            has_probe = true;
+            set_check(c, pool, server, &probe);
+        }
+    }
+    if (!has_probe && redispatch != NULL && pool->n_servers > 1) {
+        verdict_give(c, redispatch, CONVERT_LOST,
+                     "Ports without a check have no second try. Set healthcheck=true.");
+    }
+}

@@ -1,0 +1,382 @@
+/* Frontends: which VIPs they bind, and whether a load balancer can replace them. */
+#include "convert/haproxy.h"
+
+#include "convert/argument.h"
+#include "convert/verdict.h"
+#include "convert/words.h"
+#include "rules/client_ports.h"
+
+#include <stdio.h>
+#include <string.h>
+
+struct frontend {
+    struct directive *section;
+    struct directive *backend;     /* The section with its servers. */
+    struct directive *proxy_cause; /* A statement that needs HAProxy, or NULL. */
+    struct pool *pool;             /* NULL until a listener needs it. */
+    bool is_bound;                 /* It has a binding. */
+};
+
+/* A frontend listens on ports of a VIP. */
+struct binding {
+    struct frontend *frontend;
+    struct directive *bind;
+    struct plan_vip *vip;
+    struct port_range ports;
+    bool is_wildcard;
+};
+
+struct bindings {
+    struct binding items[CONVERT_LISTENERS_MAX];
+    size_t n_items;
+    size_t n_known_vips; /* Those from keepalived and --vip, which wildcards stand for. */
+    bool haproxy_stays;
+};
+
+static bool is_disabled(const struct conversion *c, const struct directive *section)
+{
+    return directive_is(directive_find(c, section, "disabled, enabled"), "disabled");
+}
+
+static bool is_statistics_page(const struct conversion *c, const struct frontend *f)
+{
+    bool has_page = directive_find(c, f->section, "stats") != NULL ||
+                    directive_find(c, f->backend, "stats") != NULL;
+
+    FOR_DIRECTIVES(rule, f->section, "http-request, redirect") {
+        if (directive_is(rule, "redirect") || word_in(directive_arg(rule, 0), "redirect, return")) {
+            return false;
+        }
+        has_page |= directive_arg_after(rule, "prometheus-exporter") != NULL;
+    }
+    return has_page && directive_find(c, f->section, "use_backend") == NULL &&
+           directive_find(c, f->backend, HAPROXY_SERVERS) == NULL;
+}
+
+/* Returns a setting of BLOCK that the table leaves to HAProxy, or NULL. */
+static struct directive *find_proxy_setting(const struct conversion *c,
+                                            const struct directive *block, enum dialect dialect)
+{
+    struct directive *found = NULL;
+
+    for (const struct convert_setting *row = convert_settings;
+         found == NULL && row->verdict != CONVERT_UNJUDGED; row++) {
+        for (const char *rest = row->keywords[dialect];
+             found == NULL && row->verdict == CONVERT_STAYS && *rest != '\0';) {
+            const char *start = rest;
+            char keyword[32];
+
+            /* One by one, because a negated setting would hide the others. */
+            snprintf(keyword, sizeof keyword, "%.*s", (int)words_next(&rest), start);
+            found = directive_find(c, block, keyword);
+        }
+    }
+    return found;
+}
+
+/* True: the address of SERVER is no fixed host, or its port is an offset. */
+static bool has_special_address(struct conversion *c, const struct directive *server)
+{
+    const char *word = directive_arg(server, directive_is(server, "server") ? 1 : 2);
+    struct host_and_port endpoint = argument_endpoint(c, word);
+
+    return word[0] != '\0' && (endpoint.host == NULL || word_in(endpoint.host, "0.0.0.0, ::") ||
+                               word_in(endpoint.port, "+*, -*"));
+}
+
+static struct directive *search_proxy_cause(struct conversion *c, const struct directive *section)
+{
+    struct directive *mode = directive_find(c, section, "mode");
+
+    if (mode != NULL && !word_in(directive_arg(mode, 0), "tcp")) {
+        if (!word_in(directive_arg(mode, 0), "http, health, log, spop")) {
+            argument_refuse(c, mode, directive_arg(mode, 0), "tcp or http");
+        }
+        return mode;
+    }
+    FOR_DIRECTIVES(line, section, "bind, " HAPROXY_SERVERS) {
+        struct directive *option = find_proxy_setting(c, line, DIALECT_OPTION);
+
+        if (option != NULL) {
+            return option;
+        }
+        if (!directive_is(line, "bind") && has_special_address(c, line)) {
+            return line;
+        }
+    }
+    return find_proxy_setting(c, section, DIALECT_HAPROXY);
+}
+
+/* Searches each section once, as many frontends may share a backend. In the index, the section
+ * itself means that there is no cause. */
+static struct directive *find_proxy_cause(struct conversion *c, struct directive *section)
+{
+    struct directive *cause = conversion_get(c, &section->children, "cause");
+
+    if (cause == NULL) {
+        cause = search_proxy_cause(c, section);
+        conversion_put(c, &section->children, "cause", cause != NULL ? cause : section);
+    }
+    return cause != section ? cause : NULL;
+}
+
+static void add_binding(struct conversion *c, struct bindings *all, struct binding binding,
+                        const struct ip *ip)
+{
+    binding.frontend->is_bound = true;
+    if (all->n_items == CONVERT_LISTENERS_MAX) {
+        verdict_give(c, binding.bind, CONVERT_ERROR, "The VIPs have more than %d ports.",
+                     CONVERT_LISTENERS_MAX);
+        return;
+    }
+    binding.vip = plan_add_vip(c, binding.bind, ip);
+    if (binding.vip == NULL) {
+        return;
+    }
+    if (binding.vip->proxy_cause == NULL) {
+        binding.vip->proxy_cause = binding.frontend->proxy_cause;
+    }
+    if (binding.vip->proxy_port == 0) {
+        binding.vip->proxy_port = binding.ports.first;
+    }
+    all->items[all->n_items++] = binding;
+}
+
+static void bind_wildcard(struct conversion *c, struct bindings *all, struct binding binding,
+                          bool is_ipv6)
+{
+    const bool has_ipv4 = !is_ipv6 || directive_find(c, binding.bind, "v6only") == NULL;
+
+    binding.is_wildcard = true;
+    for (size_t i = 0; i < all->n_known_vips && binding.bind->verdict != CONVERT_ERROR; i++) {
+        if (c->vips[i]->ip.family == 6 ? is_ipv6 : has_ipv4) {
+            add_binding(c, all, binding, &c->vips[i]->ip);
+        }
+    }
+}
+
+static void bind_host(struct conversion *c, struct bindings *all, struct binding binding,
+                      const char *host)
+{
+    const bool has_vrrp = directive_find(c, c->keepalived, "vrrp_instance") != NULL;
+    const char *addresses = argument_addresses(c, binding.bind, host);
+    struct ip ip;
+
+    for (const char *text;
+         (text = conversion_next_item(c, &addresses)) != NULL && ip_parse(text, &ip);) {
+        if (ip_host_fault(&ip) != NULL) {
+            verdict_give(c, binding.bind, CONVERT_STAYS,
+                         "%s can't be a VIP. Keep HAProxy for its clients.", text);
+            all->haproxy_stays = true;
+        } else if (has_vrrp && plan_find_vip(c, &ip) == NULL) {
+            verdict_give(
+                c, binding.bind, CONVERT_STAYS,
+                "keepalived doesn't have this address. Keep HAProxy for it, or give --vip %s.",
+                text);
+            all->haproxy_stays = true;
+        } else {
+            add_binding(c, all, binding, &ip);
+        }
+    }
+}
+
+/* Returns a wildcard that BIND has, or NULL. */
+static const char *add_bind(struct conversion *c, struct bindings *all, struct frontend *f,
+                            struct directive *bind)
+{
+    const char *list = directive_arg(bind, 0);
+    const char *wildcard = NULL;
+
+    if (list[0] == '\0') {
+        argument_refuse(c, bind, list, "ADDRESS:PORT");
+    }
+    for (const char *word; (word = conversion_next_item(c, &list)) != NULL;) {
+        struct host_and_port endpoint = argument_endpoint(c, word);
+        struct binding binding = {.frontend = f, .bind = bind};
+        struct error error = ERROR_INIT;
+
+        if (endpoint.host == NULL) {
+            verdict_give(c, bind, CONVERT_STAYS,
+                         "It is no TCP port. Keep HAProxy for its clients.");
+            all->haproxy_stays = true;
+        } else if (port_range_parse(endpoint.port, &binding.ports, &error) != ERROR_NONE) {
+            argument_refuse(c, bind, word, "ADDRESS:PORT with a port from 1 to 65535");
+        } else if (word_in(endpoint.host, "0.0.0.0, ::")) {
+            wildcard = endpoint.host;
+            bind_wildcard(c, all, binding, wildcard[0] == ':');
+        } else {
+            bind_host(c, all, binding, endpoint.host);
+        }
+    }
+    return wildcard;
+}
+
+/* Returns SECTION itself if it names no other backend. */
+static struct directive *find_backend(struct conversion *c, struct directive *section)
+{
+    struct directive *d = directive_find(c, section, "default_backend");
+    const char *name = directive_arg(d, 0);
+    struct directive *backend;
+
+    if (d == NULL) {
+        return section;
+    }
+    backend = directive_named(c, d, "backend", name);
+    backend = backend != NULL ? backend : directive_named(c, d, "listen", name);
+    if (backend == NULL) {
+        verdict_give(c, d, CONVERT_ERROR, "No file has the backend %s. Name its file, too.", name);
+    }
+    return backend != NULL ? backend : section;
+}
+
+static void add_frontend(struct conversion *c, struct bindings *all, struct directive *section)
+{
+    struct frontend *f = conversion_alloc(c, sizeof *f);
+    struct directive *wildcard_bind = NULL;
+    const char *family = NULL;
+
+    f->section = section;
+    f->backend = find_backend(c, section);
+    if (is_statistics_page(c, f)) {
+        verdict_give(c, section, CONVERT_NEEDLESS,
+                     "It is a statistics page. Use `lbctl ui`, or the metrics.");
+        return;
+    }
+    f->proxy_cause = c->options->keeps_haproxy ? section : find_proxy_cause(c, section);
+    f->proxy_cause = f->proxy_cause != NULL ? f->proxy_cause : find_proxy_cause(c, f->backend);
+    FOR_DIRECTIVES(bind, section, "bind") {
+        const char *wildcard = add_bind(c, all, f, bind);
+
+        if (wildcard != NULL && wildcard_bind == NULL) {
+            wildcard_bind = bind;
+            family = wildcard[0] != ':'                          ? "IPv4 "
+                     : directive_find(c, bind, "v6only") != NULL ? "IPv6 "
+                                                                 : "";
+        }
+    }
+    if (wildcard_bind != NULL && (!f->is_bound || all->n_known_vips == 0)) {
+        verdict_give(c, wildcard_bind, CONVERT_ERROR,
+                     "It binds all %saddresses, and none is known as a VIP. Give --vip ADDRESS, or "
+                     "name keepalived's file, too.",
+                     family);
+    } else if (directive_find(c, section, "bind") == NULL) {
+        verdict_give(c, section, CONVERT_LOST,
+                     "It has no `bind`, so it gives no port. Add one if it has clients.");
+    }
+}
+
+/* Adds the port to traffic.ports, so that the nodes test it. */
+static void name_client_port(struct conversion *c, const struct binding *b)
+{
+    const char *ports = string_map_get_or_empty(&b->vip->config, "traffic.ports");
+    const char *port = conversion_printf(c, "%u", b->ports.first);
+    size_t n_ports = 0;
+
+    for (const char *rest = ports; *rest != '\0'; words_next(&rest)) {
+        n_ports++;
+    }
+    if (word_in(port, ports)) {
+        return;
+    }
+    if (n_ports == CLIENT_PORTS_MAX) {
+        verdict_give(c, b->bind, CONVERT_STAYS,
+                     "The port works, but the nodes test only the %d of traffic.ports.",
+                     CLIENT_PORTS_MAX);
+    } else {
+        conversion_set(c, &b->vip->config, "traffic.ports",
+                       conversion_printf(c, "%s%s%s", ports, n_ports > 0 ? "," : "", port));
+    }
+}
+
+static void leave_to_haproxy(struct conversion *c, const struct binding *b)
+{
+    const struct directive *cause =
+        b->frontend->proxy_cause != NULL ? b->frontend->proxy_cause : b->vip->proxy_cause;
+    const char *reason = c->options->keeps_haproxy
+                             ? "--keep-haproxy"
+                             : conversion_printf(c, "`%s` at %s:%u", cause->keyword,
+                                                 cause->place.file, cause->place.line);
+
+    verdict_give(c, b->frontend->section, CONVERT_STAYS,
+                 "HAProxy keeps serving it behind the floating address %s, because of %s.",
+                 b->vip->text, reason);
+    if (!b->is_wildcard) {
+        verdict_give(c, b->bind, CONVERT_STAYS,
+                     "HAProxy must run on nodes without the VIP, too. Bind all addresses, or keep "
+                     "ip_nonlocal_bind on.");
+    }
+    name_client_port(c, b);
+    for (const struct plan_listener *l = b->vip->listeners; l != NULL; l = l->next) {
+        verdict_unsafe(c, l->origin, LOSS_SERVICE,
+                       "It is left out, because HAProxy needs %s as a floating address. Move it to "
+                       "HAProxy, or to another VIP.",
+                       b->vip->text);
+    }
+    b->vip->listeners = NULL;
+}
+
+static void serve(struct conversion *c, struct bindings *all, const struct binding *b)
+{
+    struct frontend *f = b->frontend;
+
+    if (b->vip->proxy_cause != NULL) {
+        all->haproxy_stays = true;
+        leave_to_haproxy(c, b);
+    } else if (!plan_is_full(c)) {
+        f->pool = f->pool != NULL ? f->pool : haproxy_make_pool(c, f->section, f->backend);
+        plan_add_listener(c, b->vip, b->bind, b->ports, f->pool);
+        if (b->is_wildcard) {
+            verdict_give(c, b->bind, CONVERT_LOST,
+                         "Only VIPs get this port. Point clients of localhost or of a node's "
+                         "address to a VIP.");
+        }
+    }
+}
+
+/* Judges the sections that no frontend has used. */
+static void judge_other_sections(struct conversion *c, bool haproxy_stays)
+{
+    FOR_DIRECTIVES(section, c->haproxy, "*") {
+        struct directive *limit = directive_find(c, section, "maxconn");
+
+        if (section->verdict != CONVERT_UNJUDGED) {
+            continue;
+        }
+        if (haproxy_stays) {
+            verdict_give(c, section, CONVERT_STAYS, "Keep it in HAProxy's file.");
+        } else if (directive_is(section, "log-forward, program")) {
+            verdict_unsafe(c, section, LOSS_SERVICE,
+                           "It ends with HAProxy. Let another service do its work.");
+        } else if (directive_is(section, "global") && limit != NULL) {
+            verdict_from_table(c, limit);
+        }
+    }
+}
+
+void haproxy_add_listeners(struct conversion *c)
+{
+    struct bindings *all = conversion_alloc(c, sizeof *all);
+
+    all->n_known_vips = c->n_vips;
+    FOR_DIRECTIVES(section, c->haproxy, "*") {
+        struct directive *bind = directive_next(section->children, "bind");
+
+        if (is_disabled(c, section)) {
+            verdict_give(c, section, CONVERT_NEEDLESS, "It is disabled.");
+        } else if (directive_is(section, "listen, frontend")) {
+            add_frontend(c, all, section);
+        } else if (bind != NULL && directive_is(section, "global, defaults, backend")) {
+            verdict_give(c, bind, CONVERT_ERROR,
+                         "It is outside of a frontend. Check the line that begins its section.");
+        }
+    }
+    /* The socket of one address goes before a wildcard with the same port. */
+    for (int wildcards = 0; wildcards <= 1; wildcards++) {
+        for (size_t i = 0; i < all->n_items; i++) {
+            if (all->items[i].is_wildcard == wildcards) {
+                serve(c, all, &all->items[i]);
+            }
+        }
+    }
+    judge_other_sections(c, all->haproxy_stays);
+}

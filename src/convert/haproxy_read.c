@@ -1,0 +1,248 @@
+/* The syntax of haproxy.cfg: sections, quotes, escapes, variables, and what inherits from what. */
+#include "convert/haproxy.h"
+
+#include "convert/options.h"
+#include "convert/words.h"
+
+#include <string.h>
+
+#define PROXIES "defaults, listen, frontend, backend"
+
+/* Keywords that go on in a second word. */
+#define PREFIXES "option, timeout, stick, http-check, tcp-check, tcp-request, tcp-response"
+
+/* The other known options have one value. */
+#define OPTIONS_WITHOUT_VALUE                                                                      \
+    "accept-proxy, agent-check, backup, check, check-send-proxy, check-ssl, defer-accept, "        \
+    "disabled, enabled, force-*, non-stick, send-proxy*, ssl, ssl-reuse, tfo, tls-tickets, "       \
+    "transparent, v4v6, v6only"
+
+/* Appends what the backslash at TEXT stands for, and returns the text after the escape. */
+static const char *take_escape(const char *text, struct buffer *word)
+{
+    static const char written[] = " #\\'\"$rnt";
+    static const char meant[] = " #\\'\"$\r\n\t";
+    const char *found = text[1] == '\0' ? NULL : strchr(written, text[1]);
+
+    if (found != NULL) {
+        buffer_append_char(word, meant[found - written]);
+        return text + 2;
+    }
+    if (text[1] == 'x' && word_hex_digit(text[2]) >= 0 && word_hex_digit(text[3]) >= 0) {
+        buffer_append_char(word, (char)(word_hex_digit(text[2]) * 16 + word_hex_digit(text[3])));
+        return text + 4;
+    }
+    buffer_append_char(word, '\\');
+    return text + 1;
+}
+
+/* Appends the value of the $NAME, ${NAME} or ${NAME-DEFAULT} at *TEXT, and advances *TEXT. An unknown
+ * variable stays as it is, so it only matters if a translator needs it. */
+static int take_variable(struct conversion *c, const char **text, struct place place,
+                         struct buffer *word, struct error *error)
+{
+    const bool has_braces = (*text)[1] == '{';
+    const char *start = *text + 1 + has_braces;
+    const char *after = start + word_name_size(start);
+    const char *end = has_braces ? strchr(after, '}') : after;
+    const char *name = conversion_copy(c, start, (size_t)(after - start));
+    const char *value = convert_option_named(&c->options->variables, name);
+
+    if (end == NULL) {
+        return place_error(place, error, "A ${ lacks its }");
+    }
+    if (value == NULL) {
+        value = directive_arg(conversion_get(c, &c->options->variables, name), 1);
+        if (value[0] == '\0' && has_braces && *after == '-') {
+            value = conversion_copy(c, after + 1, (size_t)(end - after - 1));
+        } else if (value[0] == '\0') {
+            value = name[0] == '\0' ? "$" : conversion_printf(c, "${%s}", name);
+        }
+    }
+    buffer_append_string(word, value);
+    *text = end + has_braces;
+    if (word->size > CONVERT_LINE_MAX) {
+        return place_error(place, error, "The line is longer than %d bytes", CONVERT_LINE_MAX);
+    }
+    return input_count_value(c, strlen(value), place, error);
+}
+
+static int take_word(struct conversion *c, const char **text, struct place place,
+                     struct buffer *word, struct error *error)
+{
+    const char *at = *text;
+    char quote = '\0';
+    int rv = ERROR_NONE;
+
+    while (rv == ERROR_NONE && *at != '\0' && (quote != '\0' || strchr(" #", *at) == NULL)) {
+        if (*at == quote) {
+            quote = '\0';
+            at++;
+        } else if (quote == '\0' && strchr("\"'", *at) != NULL) {
+            quote = *at++;
+        } else if (*at == '\\' && quote != '\'') {
+            at = take_escape(at, word);
+        } else if (*at == '$' && (quote == '"' || (quote == '\0' && at[1] == '{'))) {
+            rv = take_variable(c, &at, place, word, error);
+        } else {
+            buffer_append_char(word, *at++);
+        }
+    }
+    *text = at;
+    return rv == ERROR_NONE && quote != '\0' ? place_error(place, error, "A quote isn't closed")
+                                             : rv;
+}
+
+static int split(struct conversion *c, const char *line, struct place place,
+                 struct line_words *words, struct error *error)
+{
+    int rv = ERROR_NONE;
+
+    words->n_items = 0;
+    for (line += strspn(line, " "); rv == ERROR_NONE && *line != '\0' && *line != '#';
+         line += strspn(line, " ")) {
+        struct buffer word = {0};
+        const char *text;
+
+        rv = take_word(c, &line, place, &word, error);
+        text = conversion_take(c, &word);
+        rv = rv != ERROR_NONE ? rv : line_words_add(words, text, place, error);
+    }
+    return rv;
+}
+
+static int inherit(struct directive *d, struct directive *base, struct error *error)
+{
+    unsigned depth = 0;
+
+    for (d->base = base; base != NULL; base = base->base) {
+        if (++depth > CONVERT_DEPTH_MAX) {
+            return place_error(d->place, error, "Defaults are nested more than %d deep",
+                               CONVERT_DEPTH_MAX);
+        }
+    }
+    return ERROR_NONE;
+}
+
+static const char *without_no(const char *option)
+{
+    return word_in(option, "no-*") ? option + strlen("no-") : option;
+}
+
+/* Makes children of the arguments of LINE, from the index FIRST on. */
+static int add_options(struct conversion *c, struct directive *line, size_t first,
+                       struct error *error)
+{
+    for (size_t i = first; i < line->n_args;) {
+        const char *written = line->args[i++];
+        const char *words[4] = {without_no(written)};
+        const bool is_known = convert_setting_find(DIALECT_OPTION, words[0]) != NULL;
+        size_t n_words = 1;
+        int rv;
+
+        if (i < line->n_args && !word_in(words[0], OPTIONS_WITHOUT_VALUE) &&
+            (is_known || convert_setting_find(DIALECT_OPTION, without_no(line->args[i])) == NULL) &&
+            words[0] == written) {
+            words[n_words++] = line->args[i++];
+        }
+        if (i + 1 < line->n_args && strcmp(line->args[i], "usesrc") == 0) {
+            words[n_words++] = line->args[i++];
+            words[n_words++] = line->args[i++];
+        }
+        rv = directive_add(c, line, DIALECT_OPTION, line->place, words, n_words, error);
+        if (rv != ERROR_NONE) {
+            return rv;
+        }
+        line->last_child->is_negated = words[0] != written;
+    }
+    return ERROR_NONE;
+}
+
+static int add_section(struct conversion *c, const struct line_words *words, struct place place,
+                       struct error *error)
+{
+    struct directive *defaults = directive_find(c, c->haproxy, "defaults");
+    int rv =
+        directive_add(c, c->haproxy, DIALECT_HAPROXY, place, words->items, words->n_items, error);
+    struct directive *section = c->haproxy->last_child;
+    const char *from;
+
+    if (rv != ERROR_NONE || !directive_is(section, PROXIES)) {
+        return rv;
+    }
+    from = directive_arg_after(section, "from");
+    if (from != NULL) {
+        defaults = directive_named(c, section, "defaults", from);
+        return defaults == NULL
+                   ? place_error(place, error,
+                                 "No earlier section is \"defaults %s\". Name its file first", from)
+                   : inherit(section, defaults, error);
+    }
+    if (directive_is(section, "listen, frontend") && section->n_args > 1) {
+        const char *bind[] = {"bind", section->args[1]};
+
+        rv = directive_add(c, section, DIALECT_HAPROXY, place, bind, 2, error);
+    }
+    return rv != ERROR_NONE || directive_is(section, "defaults")
+               ? rv
+               : inherit(section, defaults, error);
+}
+
+static int add_setting(struct conversion *c, struct directive *section, struct line_words *words,
+                       struct place place, struct error *error)
+{
+    const bool is_negated = words->n_items > 1 && word_in(words->items[0], "no, default");
+    struct directive *default_server = directive_find(c, section, "default-server");
+    size_t first = is_negated;
+    struct directive *d;
+    int rv;
+
+    if (first + 1 < words->n_items && word_in(words->items[first], PREFIXES)) {
+        words->items[first + 1] =
+            conversion_printf(c, "%s %s", words->items[first], words->items[first + 1]);
+        first++;
+    }
+    rv = directive_add(c, section, DIALECT_HAPROXY, place, words->items + first,
+                       words->n_items - first, error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    d = section->last_child;
+    d->is_negated = is_negated;
+    if (directive_is(d, "setenv, presetenv")) {
+        conversion_put(c, &c->options->variables, directive_arg(d, 0), d);
+    } else if (directive_is(d, "bind")) {
+        rv = add_options(c, d, 1, error);
+    } else if (directive_is(d, HAPROXY_SERVERS ", default-server")) {
+        first = directive_is(d, "server") ? 2 : directive_is(d, "server-template") ? 3 : 0;
+        rv = inherit(d, default_server, error);
+        rv = rv != ERROR_NONE ? rv : add_options(c, d, first, error);
+    }
+    return rv;
+}
+
+int haproxy_read(struct conversion *c, struct input_file *file, struct error *error)
+{
+    struct directive *section = NULL;
+    struct line_words words;
+    int rv = ERROR_NONE;
+
+    for (const char *line; rv == ERROR_NONE && (line = input_file_next(file)) != NULL;) {
+        rv = split(c, line, file->place, &words, error);
+        if (rv != ERROR_NONE || words.n_items == 0) {
+            continue;
+        }
+        if (word_in(words.items[0], HAPROXY_SECTIONS)) {
+            rv = add_section(c, &words, file->place, error);
+            section = c->haproxy->last_child;
+        } else if (word_in(words.items[0], ".if, .elif, .else, .endif")) {
+            rv = place_error(file->place, error,
+                             "Conditions aren't supported. Keep only the lines that apply");
+        } else if (section == NULL) {
+            rv = place_error(file->place, error, "The line is outside of any section");
+        } else {
+            rv = add_setting(c, section, &words, file->place, error);
+        }
+    }
+    return rv;
+}

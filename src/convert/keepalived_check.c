@@ -1,0 +1,164 @@
+/* The checkers of real servers. The defaults are those of keepalived.conf(5). */
+#include "convert/keepalived.h"
+
+#include "convert/argument.h"
+#include "convert/verdict.h"
+
+#include <string.h>
+
+#define CHECKERS "TCP_CHECK, HTTP_GET, SSL_GET, SMTP_CHECK, DNS_CHECK, UDP_CHECK"
+
+static void set_text(struct conversion *c, struct directive *d, struct string_map *check,
+                     const char *key)
+{
+    if (d != NULL) {
+        argument_set(c, d, check, key, directive_arg(d, 0));
+    }
+}
+
+static void set_statuses(struct conversion *c, struct directive *url, struct string_map *check)
+{
+    struct buffer list = {0};
+
+    FOR_DIRECTIVES(d, url, "status_code") {
+        verdict_carry(d);
+        for (size_t i = 0; i < d->n_args; i++) {
+            buffer_printf(&list, "%s%s", list.size > 0 ? "," : "", d->args[i]);
+        }
+    }
+    argument_set(c, url, check, "healthcheck.http_status",
+                 list.size > 0 ? conversion_take(c, &list) : "200-299");
+}
+
+static void set_http(struct conversion *c, struct directive *checker, struct string_map *check)
+{
+    struct directive *url = verdict_carry(directive_next(checker->children, "url"));
+    struct directive *regex = verdict_take(c, url, "regex");
+
+    url->base = checker;
+    conversion_set(c, check, "healthcheck.type",
+                   directive_is(checker, "SSL_GET") ? "https" : "http");
+    set_text(c, verdict_take(c, url, "path"), check, "healthcheck.http_path");
+    set_text(c, verdict_take(c, url, "virtualhost"), check, "healthcheck.http_host");
+    set_statuses(c, url, check);
+    if (regex != NULL && argument_is_literal(directive_arg(regex, 0)) &&
+        directive_find(c, url, "regex_no_match, regex_options") == NULL) {
+        set_text(c, regex, check, "healthcheck.expect");
+    } else if (regex != NULL) {
+        verdict_unsafe(c, regex, LOSS_CHECK,
+                       "Only the status is tested. Set healthcheck.expect to a fixed text.");
+    }
+    FOR_DIRECTIVES(other, checker, "url") {
+        if (other != url) {
+            verdict_unsafe(c, other, LOSS_CHECK,
+                           "Only the first URL is probed. Let that one test everything.");
+        }
+    }
+}
+
+static void set_bytes(struct conversion *c, struct directive *d, struct string_map *check,
+                      const char *key)
+{
+    struct buffer bytes = {0};
+    bool is_fixed;
+
+    if (d == NULL) {
+        return;
+    }
+    is_fixed = d->n_args > 0;
+    for (size_t i = 0; i < d->n_args; i++) {
+        is_fixed &= argument_escape_hex(&bytes, d->args[i]);
+    }
+    if (is_fixed) {
+        argument_set(c, d, check, key, conversion_take(c, &bytes));
+    } else {
+        verdict_unsafe(c, d, LOSS_CHECK, "It is left out. Set %s to fixed bytes.", key);
+        buffer_close(&bytes);
+    }
+}
+
+static void set_probe(struct conversion *c, const struct pool *pool, struct directive *checker,
+                      struct string_map *check)
+{
+    const char *protocol = directive_is(checker, "UDP_CHECK, DNS_CHECK") ? "udp" : "tcp";
+
+    if (strcmp(protocol, pool->protocol) != 0) {
+        conversion_set(c, check, "healthcheck.type", protocol);
+    }
+    if (directive_is(checker, "HTTP_GET, SSL_GET")) {
+        set_http(c, checker, check);
+    } else if (directive_is(checker, "DNS_CHECK")) {
+        struct directive *name = verdict_take(c, checker, "name");
+
+        conversion_set(c, check, "healthcheck.type", "dns");
+        if (strcmp(directive_arg(name, 0), ".") != 0) {
+            set_text(c, name, check, "healthcheck.dns_name");
+        }
+    } else if (directive_is(checker, "UDP_CHECK")) {
+        set_bytes(c, verdict_take(c, checker, "payload"), check, "healthcheck.send");
+        set_bytes(c, verdict_take(c, checker, "require_reply"), check, "healthcheck.expect");
+    } else if (directive_is(checker, "SMTP_CHECK")) {
+        conversion_set(c, check, "healthcheck.expect", "220");
+        verdict_give(c, checker, CONVERT_LOST, "Probes expect the greeting, but send no HELO.");
+    }
+}
+
+/* Returns the first checker that asks for something, or else the first one, or NULL. */
+static struct directive *choose_checker(struct conversion *c, const struct directive *server)
+{
+    struct directive *chosen = NULL;
+
+    FOR_DIRECTIVES(d, server, CHECKERS) {
+        struct directive *dropped = d;
+
+        if (directive_is(d, "HTTP_GET, SSL_GET") && directive_next(d->children, "url") == NULL) {
+            continue; /* keepalived ignores it. */
+        }
+        if (chosen == NULL ||
+            (directive_is(chosen, "TCP_CHECK") && !directive_is(d, "TCP_CHECK"))) {
+            dropped = chosen;
+            chosen = d;
+        }
+        if (dropped != NULL) {
+            verdict_unsafe(c, dropped, LOSS_CHECK,
+                           "A server has only one check. Let that of line %u test everything.",
+                           chosen->place.line);
+        }
+    }
+    return chosen;
+}
+
+void keepalived_set_check(struct conversion *c, const struct pool *pool, struct pool_server *server)
+{
+    struct directive *checker = verdict_carry(choose_checker(c, server->origin));
+    const char *listen_port = directive_arg(pool->origin, 1);
+    const char *retry =
+        directive_is(checker, "HTTP_GET, SSL_GET") ? "retry, nb_get_retry" : "retry";
+    struct directive *port = verdict_take(c, checker, "connect_port");
+    struct directive *block = checker != NULL ? checker : server->origin;
+    struct check_times times = {.rise = 1};
+
+    /* A connection replaces these checkers, so that a dead server still gets no clients. */
+    if (checker == NULL && directive_find(c, block, "MISC_CHECK, PING_CHECK, BFD_CHECK") == NULL) {
+        return;
+    }
+    if (port == NULL && server->port == 0 && listen_port[strspn(listen_port, "0")] == '\0') {
+        verdict_unsafe(c, block, LOSS_CHECK,
+                       "The check is left out, because it has no port. Add a connect_port.");
+        return;
+    }
+    if (checker != NULL) {
+        checker->base = server->origin;
+        set_probe(c, pool, checker, &server->check);
+    }
+    times.interval_s = argument_seconds(c, verdict_take(c, block, "delay_loop"), 60);
+    times.timeout_s = argument_seconds(c, verdict_take(c, block, "connect_timeout"), 5);
+    times.fall = 1 + argument_number(c, verdict_take(c, block, retry),
+                                     directive_is(checker, "DNS_CHECK") ? 3 : 1);
+    pool_set_times(c, &server->check, times);
+    pool_set_check_port(c, server, port);
+    pool_set_check_address(c, server, verdict_take(c, checker, "connect_ip"));
+    if (argument_is_on(verdict_take(c, block, "alpha"))) {
+        conversion_set(c, &server->check, "healthcheck.initial", "offline");
+    }
+}

@@ -1,0 +1,294 @@
+/* Virtual servers: their addresses, real servers, schedulers and forwarding methods. */
+#include "convert/keepalived.h"
+
+#include "convert/argument.h"
+#include "convert/verdict.h"
+#include "convert/words.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#define METHOD                "lb_kind, lvs_method"
+#define PERSISTENCE_DEFAULT_S 360
+
+static bool is_direct(const struct pool *pool)
+{
+    return string_map_get(&pool->config, "traffic.mode") != NULL;
+}
+
+static void add_servers(struct conversion *c, struct pool *pool)
+{
+    FOR_DIRECTIVES(d, pool->origin, "real_server, sorry_server") {
+        struct pool_server *server =
+            pool_add_server(c, pool, d, directive_arg(d, 0), directive_arg(d, 1));
+
+        if (server != NULL) {
+            d->base = pool->origin;
+            server->is_backup = directive_is(d, "sorry_server");
+            server->weight = argument_number(c, verdict_take(c, d, "weight"), 1);
+            pool->limit = pool->limit != NULL ? pool->limit : directive_find(c, d, "uthreshold");
+        }
+    }
+}
+
+static void set_forwarding(struct conversion *c, struct pool *pool)
+{
+    struct directive *first =
+        verdict_take(c, pool->servers != NULL ? pool->servers->origin : pool->origin, METHOD);
+    struct directive *cause = first != NULL ? first : pool->origin;
+    const char *method = first != NULL ? directive_arg(first, 0) : "NAT";
+    const char *source = c->options->source;
+    bool is_mixed = false;
+
+    for (struct pool_server *s = pool->servers; s != NULL; s = s->next) {
+        const struct directive *own = verdict_take(c, s->origin, METHOD);
+        const char *own_method = own != NULL ? directive_arg(own, 0) : "NAT";
+
+        is_mixed |= strcasecmp(own_method, method) != 0;
+        if (word_in(own_method, "DR, dr, TUN, tun")) {
+            s->port = 0; /* These methods change no port. */
+        }
+    }
+    if (!is_mixed && strcasecmp(method, "DR") == 0 && strcmp(pool->protocol, "tcp") == 0) {
+        conversion_set(c, &pool->config, "traffic.mode", "direct");
+        return;
+    }
+    if (is_mixed || strcasecmp(method, "NAT") != 0) {
+        verdict_unsafe(c, cause, LOSS_FORWARDING,
+                       "Direct return needs TCP, and DR for all servers, so this becomes NAT. Take "
+                       "the VIP from the servers, and let them listen on their own addresses.");
+    } else if (source == NULL) {
+        verdict_give(c, cause, CONVERT_ERROR,
+                     "NAT needs a choice. Give --source client if the active node is the servers' "
+                     "gateway, so that they still see the clients. Otherwise give --source node.");
+    }
+    conversion_set(c, &pool->config, "traffic.source", source != NULL ? source : "node");
+}
+
+/* The scheduler fo takes the highest weight, and among equal ones the server that was added last. */
+static void sort_by_weight(struct pool *pool)
+{
+    struct pool_server *rest = pool->servers;
+
+    pool->servers = NULL;
+    while (rest != NULL) {
+        struct pool_server **at = &pool->servers;
+        struct pool_server *server = rest;
+
+        rest = rest->next;
+        while (*at != NULL && (*at)->weight > server->weight) {
+            at = &(*at)->next;
+        }
+        server->next = *at;
+        *at = server;
+        pool->last_server = server->next == NULL ? server : pool->last_server;
+    }
+}
+
+static void set_scheduler(struct conversion *c, struct pool *pool)
+{
+    struct directive *d = verdict_take(c, pool->origin, "lb_algo, lvs_sched");
+    const char *name = d != NULL ? directive_arg(d, 0) : "wlc";
+
+    d = d != NULL ? d : pool->origin;
+    if (word_in(name, "rr, lc")) { /* These ignore the weights. */
+        for (struct pool_server *s = pool->servers; s != NULL; s = s->next) {
+            s->weight = MIN(s->weight, 1);
+        }
+    }
+    if (word_in(name, "sh, mh")) {
+        conversion_set(c, &pool->config, "traffic.affinity", "true");
+    } else if (word_in(name, "lc, wlc, sed, nq, twos")) {
+        if (is_direct(pool)) {
+            verdict_give(
+                c, d, CONVERT_LOST,
+                "Direct return balances by weight, not by connections. For those, use NAT.");
+        } else {
+            conversion_set(c, &pool->config, "traffic.balance", "least-connections");
+        }
+    } else if (strcmp(name, "fo") == 0 && !is_direct(pool)) {
+        sort_by_weight(pool);
+        pool_use_first(c, pool, d);
+    } else if (word_in(name, "fo, ovf, dh, lblc, lblcr")) {
+        verdict_unsafe(c, d, LOSS_BALANCE,
+                       "All servers will get clients at once, by weight. For one at a time, use "
+                       "NAT and traffic.balance=single.");
+    } else if (!word_in(name, "rr, wrr")) {
+        argument_refuse(c, d, name, "a scheduler such as wrr");
+    }
+}
+
+/* A virtual server for all ports is always persistent. */
+static void set_persistence(struct conversion *c, struct pool *pool)
+{
+    struct directive *d = verdict_take(c, pool->origin, "persistence_timeout");
+    const char *port = directive_arg(pool->origin, 1);
+    unsigned seconds = 0;
+
+    if (d != NULL && d->n_args > 0) {
+        seconds = argument_number(c, d, 0);
+    } else if (d != NULL || port[strspn(port, "0")] == '\0' ||
+               directive_find(c, pool->origin, "persistence_granularity") != NULL) {
+        seconds = PERSISTENCE_DEFAULT_S;
+    }
+    d = d != NULL ? d : pool->origin;
+    if (seconds > 0 && is_direct(pool)) {
+        conversion_set(c, &pool->config, "traffic.affinity", "true");
+        verdict_give(c, d, CONVERT_LOST,
+                     "With direct return, a client keeps its server only while the servers stay "
+                     "the same. For a timeout, use NAT.");
+    } else if (seconds > 0) {
+        argument_set_number(c, d, &pool->config, "traffic.affinity_timeout",
+                            MIN(seconds, POOL_TIMEOUT_MAX_S));
+    }
+}
+
+static void set_idle_timeout(struct conversion *c, struct pool *pool)
+{
+    struct directive *d =
+        directive_find(c, directive_find(c, c->keepalived, "global_defs"), "lvs_timeouts");
+    const char *seconds = directive_arg_after(d, pool->protocol);
+
+    if (seconds != NULL && is_direct(pool)) {
+        verdict_give(c, d, CONVERT_LOST,
+                     "Direct return has no idle timeout. Set one on the servers.");
+    } else if (seconds != NULL && strcmp(seconds, "0") != 0) {
+        argument_set(c, verdict_carry(d), &pool->config, "traffic.idle_timeout", seconds);
+    }
+}
+
+/* NULL: the virtual server is left out. */
+static struct pool *make_pool(struct conversion *c, struct directive *block)
+{
+    struct directive *protocol = directive_find(c, block, "protocol");
+    struct directive *quorum = directive_find(c, block, "quorum");
+    const char *name = protocol != NULL ? directive_arg(protocol, 0) : "UDP";
+    struct pool *pool;
+
+    if (strcasecmp(name, "TCP") != 0 && strcasecmp(name, "UDP") != 0) {
+        verdict_unsafe(c, block, LOSS_SERVICE,
+                       "It is left out, because its protocol is neither TCP nor UDP. Keep IPVS for "
+                       "it, on another VIP.");
+        return NULL;
+    }
+    if (verdict_carry(protocol) == NULL) {
+        verdict_unsafe(
+            c, block, LOSS_SYNTAX,
+            "It names no protocol, which means UDP to keepalived. For TCP, add `protocol TCP`.");
+    }
+    if (argument_number(c, quorum, 1) <= 1) {
+        verdict_carry(quorum);
+    }
+    pool = pool_create(c, block, strcasecmp(name, "TCP") == 0 ? "tcp" : "udp");
+    add_servers(c, pool);
+    for (struct pool_server *s = pool->servers; s != NULL; s = s->next) {
+        keepalived_set_check(c, pool, s);
+        /* IPVS drops the packets for a server that keepalived has removed. */
+        if (s->check.n_pairs > 0 &&
+            !argument_is_on(verdict_take(c, s->origin, "inhibit_on_failure"))) {
+            conversion_set(c, &pool->config, "traffic.close_offline", "true");
+        }
+    }
+    set_forwarding(c, pool);
+    set_scheduler(c, pool);
+    set_persistence(c, pool);
+    set_idle_timeout(c, pool);
+    pool_finish(c, pool);
+    if (is_direct(pool) && string_map_get(&pool->config, "healthcheck") == NULL) {
+        conversion_set(c, &pool->config, "healthcheck", "false");
+    }
+    return pool;
+}
+
+/* Parses an address, a subnet, FIRST-LAST, or a range of the last part as in 192.0.2.1-9. */
+static bool parse_range(struct conversion *c, const char *text, struct ip_range *ret_range)
+{
+    const char *dash = strchr(text, '-');
+    struct ip_subnet subnet;
+
+    if (ip_subnet_parse(text, &subnet)) {
+        *ret_range = (struct ip_range){ip_subnet_first(&subnet), ip_subnet_last(&subnet)};
+        return true;
+    }
+    if (dash != NULL && strpbrk(dash, ".:") == NULL) {
+        const char *part = dash;
+
+        while (part > text && strchr(".:", part[-1]) == NULL) {
+            part--;
+        }
+        text = conversion_printf(c, "%.*s-%.*s%s", (int)(dash - text), text, (int)(part - text),
+                                 text, dash + 1);
+    }
+    return ip_range_parse(text, ret_range);
+}
+
+static void refuse_mark(struct conversion *c, struct directive *d)
+{
+    verdict_unsafe(c, d, LOSS_SERVICE,
+                   "It is left out, because only the firewall knows what has this mark. Replace "
+                   "the mark by addresses and ports.");
+}
+
+static void add_range(struct conversion *c, struct directive *d, const char *addresses,
+                      const char *port_text, const struct pool *pool)
+{
+    const uint16_t port = argument_port(c, d, port_text);
+    const struct port_range ports =
+        port != 0 ? (struct port_range){port, port} : (struct port_range){1, UINT16_MAX};
+    struct ip_range range;
+
+    if (!parse_range(c, addresses, &range)) {
+        argument_refuse(c, d, addresses, "an address");
+        return;
+    }
+    for (struct ip ip = range.first, next; !plan_is_full(c); ip = next) {
+        struct plan_vip *vip = plan_add_vip(c, d, &ip);
+
+        if (vip != NULL) {
+            plan_add_listener(c, vip, d, ports, pool);
+        }
+        if (vip == NULL || ip_compare(&ip, &range.last) == 0 || !ip_next(&ip, &next)) {
+            break;
+        }
+    }
+}
+
+static void add_group(struct conversion *c, const struct pool *pool)
+{
+    const char *name = directive_arg(pool->origin, 1);
+    struct directive *group =
+        verdict_carry(directive_named(c, pool->origin, "virtual_server_group", name));
+
+    if (group == NULL) {
+        verdict_give(c, pool->origin, CONVERT_ERROR,
+                     "No file has the group %s. Name its file, too.", name);
+        return;
+    }
+    FOR_DIRECTIVES(entry, group, "*") {
+        if (directive_is(entry, "fwmark")) {
+            refuse_mark(c, entry);
+        } else if (!directive_is(entry, KEEPALIVED_READER_LINES) &&
+                   entry->verdict != CONVERT_ERROR) {
+            add_range(c, entry, entry->keyword, directive_arg(entry, 0), pool);
+        }
+    }
+}
+
+void keepalived_add_listeners(struct conversion *c)
+{
+    FOR_DIRECTIVES(block, c->keepalived, "virtual_server") {
+        const char *address = directive_arg(block, 0);
+        const struct pool *pool;
+
+        if (strcmp(address, "fwmark") == 0) {
+            refuse_mark(c, block);
+            continue;
+        }
+        pool = plan_is_full(c) ? NULL : make_pool(c, block);
+        if (pool != NULL && strcmp(address, "group") == 0) {
+            add_group(c, pool);
+        } else if (pool != NULL) {
+            add_range(c, block, address, directive_arg(block, 1), pool);
+        }
+    }
+}

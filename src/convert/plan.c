@@ -1,0 +1,96 @@
+#include "convert/plan.h"
+
+#include "convert/verdict.h"
+
+#include <string.h>
+
+struct plan_vip *plan_find_vip(const struct conversion *c, const struct ip *ip)
+{
+    char text[IP_TEXT_SIZE];
+
+    ip_format(ip, text);
+    return conversion_get(c, c->vips, text);
+}
+
+struct plan_vip *plan_add_vip(struct conversion *c, struct directive *origin, const struct ip *ip)
+{
+    struct plan_vip *vip = plan_find_vip(c, ip);
+    const char *fault = ip_is_link_local6(ip) ? "is link-local" : ip_host_fault(ip);
+
+    if (fault != NULL) {
+        verdict_unsafe(c, origin, LOSS_SERVICE,
+                       "The address %s, so it is left out. Give its clients another VIP.", fault);
+        return NULL;
+    }
+    if (vip == NULL && c->n_vips == CONVERT_VIPS_MAX) {
+        verdict_give(c, origin, CONVERT_ERROR, "There are more than %d VIPs.", CONVERT_VIPS_MAX);
+        return NULL;
+    }
+    if (vip == NULL) {
+        vip = c->vips[c->n_vips++] = conversion_alloc(c, sizeof *vip);
+        vip->ip = *ip;
+        ip_format(ip, vip->text);
+        conversion_put(c, c->vips, vip->text, vip);
+    }
+    if (vip->origin == NULL) {
+        vip->origin = origin;
+    }
+    return vip;
+}
+
+struct plan_vip *plan_first_tied(struct plan_vip *vip)
+{
+    while (vip->tie != NULL) {
+        vip = vip->tie;
+    }
+    return vip;
+}
+
+void plan_tie(struct plan_vip *a, struct plan_vip *b)
+{
+    a = plan_first_tied(a);
+    b = plan_first_tied(b);
+    if (a != b) {
+        b->tie = a;
+    }
+}
+
+bool plan_is_full(const struct conversion *c)
+{
+    return c->n_listeners > CONVERT_LISTENERS_MAX || c->n_targets > CONVERT_TARGETS_MAX;
+}
+
+void plan_add_listener(struct conversion *c, struct plan_vip *vip, struct directive *origin,
+                       struct port_range ports, const struct pool *pool)
+{
+    struct plan_listener **end = &vip->listeners;
+
+    verdict_carry(origin);
+    c->n_listeners++;
+    c->n_targets += pool->n_servers;
+    if (plan_is_full(c)) {
+        verdict_give(c, origin, CONVERT_ERROR, "The VIPs have more than %d ports or %d targets.",
+                     CONVERT_LISTENERS_MAX, CONVERT_TARGETS_MAX);
+        return;
+    }
+    pool_judge_limit(c, pool, ports.first);
+    for (; *end != NULL; end = &(*end)->next) {
+        const struct plan_listener *other = *end;
+
+        if (strcmp(other->pool->protocol, pool->protocol) != 0 || other->ports.last < ports.first ||
+            other->ports.first > ports.last) {
+            continue;
+        }
+        /* The files of two nodes repeat each other. */
+        if (other->ports.first > ports.first || other->ports.last < ports.last ||
+            !pool_equal(other->pool, pool)) {
+            verdict_unsafe(
+                c, origin, LOSS_SERVICE,
+                "It is left out for %s, where %s:%u has the same port. Check which one you need.",
+                vip->text, other->origin->place.file, other->origin->place.line);
+        }
+        return;
+    }
+    *end = conversion_alloc(c, sizeof **end);
+    **end = (struct plan_listener){.origin = origin, .ports = ports, .pool = pool};
+}

@@ -1,0 +1,199 @@
+#include "convert/settings.h"
+
+#include "convert/words.h"
+
+const char *const convert_losses[LOSS_MAX] = {
+    [LOSS_ACL] = "acl",
+    [LOSS_BACKUPS] = "backups",
+    [LOSS_BALANCE] = "balance",
+    [LOSS_CHECK] = "check",
+    [LOSS_FORWARDING] = "forwarding",
+    [LOSS_INCLUDE] = "include",
+    [LOSS_LIMIT] = "limit",
+    [LOSS_NOTIFY] = "notify",
+    [LOSS_OTHER_PORTS] = "other-ports",
+    [LOSS_PASSWORD] = "password",
+    [LOSS_QUORUM] = "quorum",
+    [LOSS_ROUTES] = "routes",
+    [LOSS_SCRIPT] = "script",
+    [LOSS_SEND_PROXY] = "send-proxy",
+    [LOSS_SERVICE] = "service",
+    [LOSS_SYNTAX] = "syntax",
+};
+
+/* The arguments are the keywords of each dialect, and the text. */
+#define ROW(verdict, loss, keepalived, haproxy, option, text)                                      \
+    {                                                                                              \
+        verdict, loss, {keepalived, haproxy, option}, text                                         \
+    }
+#define CARRIED(...)      ROW(CONVERT_CARRIED, LOSS_NONE, __VA_ARGS__)
+#define STAYS(...)        ROW(CONVERT_STAYS, LOSS_NONE, __VA_ARGS__)
+#define UNSAFE(loss, ...) ROW(CONVERT_UNSAFE, loss, __VA_ARGS__)
+#define LOST(...)         ROW(CONVERT_LOST, LOSS_NONE, __VA_ARGS__)
+#define NEEDLESS(...)     ROW(CONVERT_NEEDLESS, LOSS_NONE, __VA_ARGS__)
+
+/* The first row that matches counts. */
+const struct convert_setting convert_settings[] = {
+    CARRIED(
+        "vrrp_instance, virtual_ipaddress, virtual_ipaddress_excluded", "", "",
+        "a VIP; without balanced ports, a [floating address](../reference/floating-addresses.md)"),
+    CARRIED("vrrp_sync_group, group", "", "", "`traffic.with`"),
+    CARRIED("priority, nopreempt", "", "", "`traffic.prefer`, from `--prefer`"),
+    CARRIED("advert_int", "", "", "`traffic.failover_ms`, if it is above 1 s or very short"),
+    CARRIED("track_script, track_process, vrrp_script, vrrp_track_process, script, process", "", "",
+            "a floating address's check of `--check-port`"),
+    CARRIED("virtual_server, virtual_server_group, protocol",
+            "listen, frontend, backend, defaults, bind, default_backend, mode", "",
+            "a load balancer's port"),
+    CARRIED("real_server, weight", "server, server-template, default-server, disabled, enabled",
+            "weight, disabled, enabled", "a backend; the weight 0 drains it"),
+    CARRIED("sorry_server", "option allbackups", "backup",
+            "[backup servers](backends.md#add-a-backup-server); `single` for one server whose "
+            "backups serve in turn"),
+    CARRIED("lb_algo, lvs_sched", "balance", "",
+            "`traffic.balance`: `random` for round robin, `least-connections`, or "
+            "[`single`](../reference/single-target.md) for `fo` and `first`. `traffic.affinity` "
+            "for source hashes."),
+    CARRIED("persistence_timeout", "stick on, stick match, stick store-request, stick-table", "",
+            "`traffic.affinity_timeout`; `single` for `dst`"),
+    CARRIED("", "", "slowstart", "`traffic.slow_start`"),
+    CARRIED("lb_kind, lvs_method", "source", "source",
+            "`traffic.source`, or [`traffic.mode=direct`](dsr.md)"),
+    CARRIED("lvs_timeouts",
+            "timeout client, timeout server, timeout tunnel, clitimeout, srvtimeout", "",
+            "`traffic.idle_timeout`"),
+    CARRIED("", "acl, tcp-request connection, tcp-request session, tcp-request content", "",
+            "`traffic.allow`, for admitted source addresses"),
+    CARRIED("TCP_CHECK, connect_port, connect_ip", "", "check, port, addr",
+            "`healthcheck`, `.port`; one check for all servers"),
+    CARRIED("delay_loop, interval, connect_timeout, timeout", "timeout check", "inter",
+            "`healthcheck.interval`, `.timeout`"),
+    CARRIED("retry, nb_get_retry, fall, rise, alpha", "", "fall, rise, init-state",
+            "`healthcheck.failure_count`, `.success_count`, `.initial`"),
+    CARRIED("HTTP_GET, SSL_GET, url, path, status_code, virtualhost, regex",
+            "option httpchk, http-check connect, http-check send, http-check expect",
+            "check-ssl, check-sni", "`healthcheck.http_*`, `.expect`; `.role` for Patroni"),
+    CARRIED("UDP_CHECK, payload, require_reply, SMTP_CHECK",
+            "option tcp-check, tcp-check connect, tcp-check send, tcp-check send-binary, tcp-check "
+            "expect, option mysql-check, option pgsql-check, option redis-check, option smtpchk",
+            "", "one `healthcheck.send` and one `.expect`; `.role` for Redis"),
+    CARRIED("DNS_CHECK, name", "", "", "`healthcheck.dns_name`"),
+    CARRIED("", "option redispatch, retries", "",
+            "[the second try](../explanation/health.md#the-second-try), which comes with checks"),
+    CARRIED("inhibit_on_failure", "", "on-marked-down, on-marked-up", "`traffic.close_offline`"),
+
+    STAYS("",
+          "use_backend, use-server, filter, dispatch, transparent, option transparent, "
+          "tcp-response content, persist",
+          "ssl, accept-proxy, accept-netscaler-cip, socks4, namespace", "HAProxy stays."),
+
+    UNSAFE(LOSS_SEND_PROXY, "", "", "send-proxy*, check-send-proxy",
+           "Servers get no PROXY header. Switch that protocol off there."),
+    UNSAFE(LOSS_NOTIFY,
+           "notify, notify_master, notify_backup, notify_fault, notify_stop, notify_fifo*, "
+           "vrrp_notify_fifo*, startup_script",
+           "", "",
+           "The program won't run. Use `lbtrafficd --notify`, or the unit lbtrafficd-holder@VIP."),
+    UNSAFE(LOSS_SCRIPT, "track_file, track_bfd", "", "",
+           "It won't move the VIP. Use `lbctl cluster evacuate`."),
+    UNSAFE(LOSS_CHECK, "MISC_CHECK, FILE_CHECK, BFD_CHECK",
+           "option external-check, option ldap-check, option spop-check, tcp-check send-*",
+           "agent-check, track, check-proto",
+           "This test is left out. Let a small server run it, and set `healthcheck.port`."),
+    UNSAFE(LOSS_CHECK, "regex_*, host", "", "",
+           "A probe asks one address for one fixed text. Review `healthcheck.expect`."),
+    UNSAFE(LOSS_ROUTES, "virtual_routes, virtual_rules, static_*", "", "",
+           "They vanish with keepalived. Add them to the nodes' network configuration."),
+    UNSAFE(LOSS_QUORUM, "quorum", "", "",
+           "One usable backend keeps a port open. Let the backends' check test the quorum."),
+    UNSAFE(LOSS_BALANCE, "persistence_engine, ops", "stick store-response", "",
+           "Whole flows are balanced, unread. Consider `traffic.affinity`."),
+    UNSAFE(LOSS_ACL, "no_accept", "", "interface",
+           "All clients reach the VIP. Restrict them in the firewall."),
+
+    LOST("uthreshold", "maxconn, rate-limit", "maxconn",
+         "Connections aren't limited. Limit them on the servers."),
+    LOST("use_vmac*, use_ipvlan", "", "",
+         "The VIP has its node's MAC address. Neighbours must accept gratuitous ARP."),
+    LOST("notify_*, quorum_up, quorum_down, smtp_alert, notification_email", "email-alert", "",
+         "Nobody is notified. Use `lbctl watch`, or the metrics."),
+    LOST("lvs_sync_daemon*", "peers", "",
+         "A failover forgets connections and affinity. conntrackd can keep connections."),
+    LOST("delay_before_retry", "", "fastinter, downinter",
+         "Probes have one interval. Adjust `healthcheck.interval`."),
+    LOST("digest, type, min_reply_length, max_reply_length, PING_CHECK",
+         "option ssl-hello-chk, http-check disable-on-404", "",
+         "Probes don't test that. Consider `healthcheck.expect`."),
+    LOST("SSL", "", "ca-file, crt",
+         "Probes send and verify no certificate. Consider `healthcheck.tls_ca`."),
+    LOST("bindto, bind_*", "", "", "Probes come from the node or the VIP. Admit both."),
+    LOST("persistence_granularity, sh-port, mh-port", "", "non-stick",
+         "Affinity is by client address, for all backends. Review `traffic.affinity`."),
+    LOST("preempt_delay", "", "", "Preemption waits 10 s. To avoid it, omit `--prefer`."),
+    LOST("net_namespace*, vrf", "", "", "lbtrafficd serves where it runs. Start it there."),
+    LOST("", "option tcplog", "",
+         "Connections aren't logged. Use the metrics, or the servers' logs."),
+    LOST("", "option tcpka, option clitcpka, option srvtcpka", "",
+         "Nodes send no keepalives. Let the servers send them."),
+
+    NEEDLESS("interface", "", "",
+             "Each node uses its interface in the VIP's subnet. If it has none, set the network's "
+             "`parent`."),
+    NEEDLESS(
+        "track_interface, dont_track_primary, track_src_ip, linkbeat_*, interface_up_down_delays",
+        "", "", "A VIP leaves a node that loses the link to its clients or backends."),
+    NEEDLESS(
+        "state, preempt, virtual_router_id, authentication, auth_*, unicast_*, mcast_*, version, "
+        "native_ipv6, garp_*, vmac_*, accept, strict_mode, promote_secondaries, check_unicast_src, "
+        "skip_check_adv_addr, lower_prio_no_advert, higher_prio_send_advert, global_tracking, "
+        "sync_group_tracking_weight, vrrp_*, bfd_instance, no_virtual_ipaddress",
+        "", "", "The cluster knows its nodes, and needs no VRRP."),
+    NEEDLESS("global_defs, router_id, lvs_*, smtp_*, notification_email_from, "
+             "enable_script_security, enable_snmp*, enable_traps, enable_dbus, script_user, user, "
+             "debug, instance, use_pid_dir, snmp_*, max_auto_priority, checker_*, process_names, "
+             "dynamic_interfaces, nftables*, default_interface, nat_mask, ha_suspend, omega, "
+             "hysteresis, lthreshold, ip_family, sh-fallback, mh-fallback, hashed, sorry_server_*",
+             "", "", "It only concerns keepalived itself."),
+    NEEDLESS(
+        "warmup, enable_sni, init_fail, log_all_failures, http_protocol, fast_recovery, "
+        "tls_compliant, helo_name, delay, fork_delay, terminate_delay, full_command, param_match",
+        "external-check, http-check comment, http-check send-state, tcp-check comment",
+        "verify*, observe, error-limit, on-error, agent-*", "lbstate's probes work without it."),
+    NEEDLESS("", "stats, option socket-stats, option contstats", "",
+             "`lbctl ui` and the metrics have the statistics."),
+    NEEDLESS(
+        "",
+        "errorfile*, errorloc*, http-request, http-response, http-after-response, http-error*, "
+        "http-reuse, http-send-name-header, option http*, option forward*, option originalto, "
+        "option accept-*, option h1-*, option checkcache, option forceclose, option "
+        "prefer-last-server, timeout http*, timeout tarpit, compression, cookie, capture, "
+        "redirect, monitor*, unique-id-*, retry-on, declare, max-keep-alive-queue, use-fcgi-app, "
+        "option disable-h2-upgrade, option idle-close-on-response, req*, rsp*",
+        "cookie, redir, pool-*, max-reuse, proto", "It only applies to HTTP mode."),
+    NEEDLESS("",
+             "timeout connect, timeout queue, timeout client-fin, timeout server-fin, contimeout, "
+             "backlog, fullconn, option abortonclose, option splice-*, option tcp-smart-*, option "
+             "nolinger, option independent-streams, tcp-request inspect-delay, tcp-response "
+             "inspect-delay, clitcpka-*, srvtcpka-*",
+             "backlog, maxqueue, minconn, defer-accept, tfo, tcp-ut, mss, transparent",
+             "The nodes pass packets, and have no sockets or queues for them."),
+    NEEDLESS("",
+             "global, resolvers, userlist, mailers, cache, ring, crt-store, traces, log, "
+             "log-format*, log-tag, error-log-format, option log*, option dontlog*, description, "
+             "id, guid, bind-process, hash-*, load-server-state-from-file, server-state-file-name",
+             "id, guid, name, process, thread, shards, nice, v4v6, v6only, resolve*, init-addr, "
+             "sni, alpn, npn, crl-file, proxy-v2-options, ciphers*, ssl-*, sslv3, tls*, force-*",
+             "It only concerns HAProxy itself."),
+    {.verdict = CONVERT_UNJUDGED},
+};
+
+const struct convert_setting *convert_setting_find(enum dialect dialect, const char *keyword)
+{
+    for (const struct convert_setting *row = convert_settings; row->verdict != CONVERT_UNJUDGED;
+         row++) {
+        if (word_in(keyword, row->keywords[dialect])) {
+            return row;
+        }
+    }
+    return NULL;
+}

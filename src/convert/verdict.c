@@ -1,0 +1,143 @@
+#include "convert/verdict.h"
+
+#include "convert/words.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+struct directive *verdict_carry(struct directive *d)
+{
+    for (struct directive *used = d; used != NULL; used = used->base) {
+        used->verdict = MAX(used->verdict, CONVERT_CARRIED);
+        used->is_used = true;
+    }
+    return d;
+}
+
+struct directive *verdict_take(const struct conversion *c, const struct directive *block,
+                               const char *keywords)
+{
+    struct directive *d = directive_find(c, block, keywords);
+
+    assert(d == NULL || d->setting != NULL); /* So the manual lists all that is translated. */
+    return verdict_carry(d);
+}
+
+void verdict_give(struct conversion *c, struct directive *d, enum convert_verdict verdict,
+                  const char *format, ...)
+{
+    struct convert_note **end = &d->notes;
+    char text[2 * ERROR_MESSAGE_SIZE];
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    d->verdict = MAX(d->verdict, verdict);
+    c->has_failed |= verdict == CONVERT_ERROR;
+    for (; *end != NULL; end = &(*end)->next) {
+        /* Further errors mostly follow from the first one. */
+        if ((*end)->verdict == verdict &&
+            (verdict == CONVERT_ERROR || strcmp((*end)->text, text) == 0)) {
+            return;
+        }
+    }
+    *end = conversion_alloc(c, sizeof **end);
+    **end = (struct convert_note){
+        .verdict = verdict,
+        .file = d->place.file,
+        .line = d->place.line,
+        .keyword = d->keyword,
+        .text = conversion_copy(c, text, strlen(text)),
+    };
+}
+
+void verdict_unsafe(struct conversion *c, struct directive *d, enum loss loss, const char *format,
+                    ...)
+{
+    const struct convert_list *accepted = &c->options->accepted;
+    char text[ERROR_MESSAGE_SIZE];
+    va_list args;
+
+    assert(loss != LOSS_NONE);
+    va_start(args, format);
+    vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    for (size_t i = 0; i < accepted->n_items; i++) {
+        if (word_in(convert_losses[loss], accepted->items[i])) {
+            verdict_give(c, d, CONVERT_LOST, "%s", text);
+            return;
+        }
+    }
+    verdict_give(c, d, CONVERT_UNSAFE, "%s To go on, give --accept %s%s.", text,
+                 convert_losses[loss],
+                 d->dialect == DIALECT_KEEPALIVED ? "" : ", or --keep-haproxy");
+}
+
+void verdict_from_table(struct conversion *c, struct directive *d)
+{
+    const struct convert_setting *row = d->setting;
+
+    if (row == NULL) {
+        verdict_give(c, d, CONVERT_LOST,
+                     "The keyword is unknown, and is left out. Check its spelling, and whether you "
+                     "need it.");
+    } else if (d->is_negated) {
+        verdict_give(c, d, CONVERT_NEEDLESS, "The setting is switched off.");
+    } else if (row->verdict == CONVERT_CARRIED || row->verdict == CONVERT_STAYS) {
+        verdict_give(c, d, CONVERT_NEEDLESS, "It is overridden, or has no effect on the records.");
+    } else if (row->verdict == CONVERT_UNSAFE) {
+        verdict_unsafe(c, d, row->loss, "%s", row->text);
+    } else {
+        verdict_give(c, d, row->verdict, "%s", row->text);
+    }
+}
+
+/* Returns the last line that the notes of D cover. */
+static unsigned find_last_line(const struct directive *d)
+{
+    while (!d->is_used && d->last_child != NULL && d->last_child->place.file == d->place.file) {
+        d = d->last_child;
+    }
+    return d->place.line;
+}
+
+/* Moves the notes below BLOCK to the END of a list, and returns its new end. */
+static struct convert_note **finish_block(struct conversion *c, const struct directive *block,
+                                          size_t *counts, struct convert_note **end)
+{
+    for (struct directive *d = block->children; d != NULL; d = d->next) {
+        if (d->verdict == CONVERT_UNJUDGED && block->is_used) {
+            verdict_from_table(c, d);
+        } else if (d->verdict == CONVERT_UNJUDGED) {
+            d->verdict = block->verdict;
+        }
+        counts[d->verdict]++;
+        for (struct convert_note *note = d->notes; note != NULL; note = note->next) {
+            if (note->verdict != CONVERT_NEEDLESS || d->verdict == CONVERT_NEEDLESS) {
+                note->last_line = note->verdict <= CONVERT_LOST ? find_last_line(d) : note->line;
+                *end = note;
+                end = &note->next;
+            }
+        }
+        *end = NULL;
+        end = finish_block(c, d, counts, end);
+    }
+    return end;
+}
+
+void verdict_finish(struct conversion *c, struct convert_result *result)
+{
+    struct convert_note **end =
+        finish_block(c, c->keepalived, result->n_statements, &result->notes);
+    size_t n_judged = 0;
+
+    finish_block(c, c->haproxy, result->n_statements, end);
+    for (int verdict = CONVERT_NEEDLESS; verdict < CONVERT_VERDICT_MAX; verdict++) {
+        n_judged += result->n_statements[verdict];
+    }
+    assert(n_judged == c->n_directives);
+    (void)n_judged;
+}

@@ -1,0 +1,38 @@
+/* The table at the end of doc/how-to/migrate.md. Mild losses and needless settings aren't in it: the
+ * converter explains those where it meets them. */
+#include "describe/describe.h"
+
+#include "convert/settings.h"
+#include "convert/words.h"
+
+/* Returns the separator for a further list in the same cell. */
+static const char *print_keywords(FILE *out, const char *list, const char *separator)
+{
+    while (*list != '\0') {
+        const char *keyword = list;
+
+        fprintf(out, "%s`%.*s`", separator, (int)words_next(&list), keyword);
+        separator = ", ";
+    }
+    return separator;
+}
+
+void describe_settings(FILE *out)
+{
+    fputs("| keepalived | HAProxy | lbstate |\n|---|---|---|\n", out);
+    for (const struct convert_setting *row = convert_settings; row->verdict != CONVERT_UNJUDGED;
+         row++) {
+        const char *separator;
+
+        if (row->verdict == CONVERT_NEEDLESS || row->verdict == CONVERT_LOST) {
+            continue;
+        }
+        fputs("|", out);
+        print_keywords(out, row->keywords[DIALECT_KEEPALIVED], " ");
+        fputs(" |", out);
+        separator = print_keywords(out, row->keywords[DIALECT_HAPROXY], " ");
+        print_keywords(out, row->keywords[DIALECT_OPTION], separator);
+        fprintf(out, " | %s%s |\n", row->verdict == CONVERT_UNSAFE ? "**Unsafe.** " : "",
+                row->text);
+    }
+}

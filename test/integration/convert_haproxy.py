@@ -1,0 +1,213 @@
+"""What `lbctl convert` makes of haproxy.cfg, alone and beside keepalived.conf."""
+import pytest
+
+from cluster import CURRENT, running_cluster
+from convert_common import INSTANCE, VIP, Converter, keys, times
+
+SOURCE = {"traffic.source": "node"}
+SINGLE = {"traffic.balance": "single"}
+CHECKED = SOURCE | times(2, 2, 3, 2)
+ROLE = keys("healthcheck", role="true", initial="offline")
+BACKUPS = "server y 192.0.2.8:80 check backup; server z 192.0.2.9:80 check backup"
+
+
+@pytest.fixture(scope="module")
+def convert(keep, tmp_path_factory):
+    return Converter(keep(running_cluster(CURRENT)).members[0], tmp_path_factory.mktemp("files"))
+
+
+def listen(lines="", options="", port=80, host=VIP):
+    return (f"listen p{port}; bind {host}:{port}; {lines}; server a 192.0.2.4:80 check {options};"
+            f" server b 192.0.2.5:80 check {options};").replace(";", "\n")
+
+
+def http(**values):
+    return keys("healthcheck", **{"type": "http", **values})
+
+
+def test_a_whole_configuration(convert):
+    keepalived = 'vrrp_script up { script "pidof haproxy" }\n' + INSTANCE % """
+        track_script { up }
+        authentication {
+            auth_pass s3}cret'
+        }"""
+    result = convert(keepalived, """
+        global
+            daemon
+        defaults
+            mode http
+            timeout client 1m
+            default-server inter 5s fall 2
+        listen page
+            bind :9000
+            stats auth admin:s3cret""", """
+        frontend in *:80
+            mode tcp
+            bind :::7000-7009
+            default_backend out
+        backend out
+            mode tcp
+            default-server check
+            server a 192.0.2.4 weight 3
+            server b 192.0.2.5:8080 weight 0 cookie backup
+            server c 192.0.2.6 backup disabled""")
+    assert result.network == {"kind": "network", "name": "lan", "type": "lan",
+                              "config": {"ipv4.routes": f"{VIP}/32"}}
+    assert result.records == [{
+        "kind": "load-balancer", "network": "lan", "listen_address": VIP,
+        "config": SOURCE | times(5, 5, 2, 2) | {"traffic.idle_timeout": "60"},
+        "backends": [
+            {"name": "a", "target_address": "192.0.2.4", "weight": 3},
+            {"name": "b", "target_address": "192.0.2.5", "target_port": "8080", "state": "drain"},
+            {"name": "c", "target_address": "192.0.2.6", "state": "off", "backup": True}],
+        "ports": [{"description": "in", "protocol": "tcp", "listen_port": port,
+                   "target_backend": ["a", "b", "c"]} for port in ("80", "7000-7009")]}]
+    assert result.noted("lost") == [VIP, "bind", "bind"]
+    assert result.noted("needless") == [
+        "vrrp_script", "up", "authentication", "global", "mode", "listen", "cookie"]
+    assert "# f1:8-10: needless: listen: It is a statistics page." in result.output
+    assert "cret" not in result.output
+
+
+@pytest.mark.parametrize("lines, options, config", (
+    ("", "", {}),
+    ("balance leastconn", "slowstart 1m",
+     keys("traffic", balance="least-connections", slow_start=60)),
+    ("balance source", "", keys("traffic", affinity="true")),
+    ("balance first", "", SINGLE),
+    ("stick-table type ip size 1; stick on dst", "", SINGLE),
+    ("stick-table type ip size 9k expire 30m; stick on src", "",
+     keys("traffic", affinity_timeout=1800)),
+    (f"option allbackups; {BACKUPS}", "", {}),
+    ("server first 192.0.2.3:80 check", "backup", SINGLE),
+    ("default-server backup ssl; default-server no-ssl", "no-backup", {}),
+    ("timeout client 1h; timeout server 50000", "", keys("traffic", idle_timeout=50)),
+    ("timeout client 1s; timeout tunnel 1d", "", keys("traffic", idle_timeout=86400)),
+    ("source 0.0.0.0 usesrc clientip", "", keys("traffic", source="client")),
+    ("", "on-marked-down shutdown-sessions", keys("traffic", close_offline="true")),
+    ("no option redispatch", "", keys("healthcheck", second_try="false")),
+    ("timeout check 9s", "inter 500 rise 1 fall 4 port 80", times(1, 1, 4, 1)),
+    ("timeout check 9s; option httpchk /up", "port 81", http(http_path="/up", port=81, timeout=9)),
+    (r"option httpchk GET /a HTTP/1.1\r\nHost:\ w.example", "check-ssl verify none",
+     http(type="https", http_path="/a", http_host="w.example")),
+    ("option httpchk; http-check send meth GET uri /b hdr host w; http-check expect status 200-204",
+     "", http(http_path="/b", http_host="w", http_status="200-204")),
+    ("option httpchk; http-check expect string 'a #b'", "",
+     http(expect="a #b", http_status="200-599")),
+    ("option httpchk", "port 8008", http(port=8008) | ROLE | SINGLE),
+    ("option httpchk /replica", "port 8008", http(port=8008, http_path="/replica") | ROLE),
+    (r"option tcp-check; tcp-check send PING\r\n; tcp-check expect string +PONG;"
+     r"tcp-check send INFO\r\n; tcp-check expect string role:master", "",
+     keys("healthcheck", send=r"PING\r\nINFO\r\nQUIT\r\n", expect="role:master") | ROLE | SINGLE),
+    ("option tcp-check; tcp-check connect port 7; tcp-check send-binary 00FF;"
+     "tcp-check expect binary 0a", "",
+     keys("healthcheck", port=7, send=r"\x00\xff", expect=r"\x0a")),
+    ("option pgsql-check user lbstate", "", keys(
+        "healthcheck", send=r"\x00\x00\x00\x16\x00\x03\x00\x00user\x00lbstate\x00\x00",
+        expect=r"R\x00\x00\x00")),
+    ("option mysql-check user lbstate", "", keys(
+        "healthcheck", send=r"\x29\x00\x00\x01\x01\x82\x00\x00\x00\x00\x00\x01\x21" + r"\x00" * 23
+        + r"lbstate\x00\x00\x01\x00\x00\x00\x01", expect=r"\x07\x00\x00\x02\x00")),
+    ("option redis-check", "", keys("healthcheck", send=r"PING\r\n", expect="+PONG")),
+    ("option smtpchk", "", keys("healthcheck", expect=220)),
+    ("", "maxconn 9", {}),
+))
+def test_settings(convert, lines, options, config):
+    assert convert(listen(lines, options)).config == CHECKED | config
+
+
+def with_rules(rules):
+    return listen("acl a src 10.0.0.1/8; acl b src 192.0.2.1; acl c src -f list;" + ";".join(
+        f"tcp-request connection {rule}" for rule in rules.split(",")))
+
+
+@pytest.mark.parametrize("rules", (
+    "reject unless a or b", "reject if ! a !b", "accept if a, accept if b, reject",
+    "accept if a, reject unless b", "reject if !{ src 10.0.0.0/8 192.0.2.1 }"))
+def test_admitted_clients(convert, rules):
+    assert convert(with_rules(rules)).config["traffic.allow"] == "10.0.0.0/8,192.0.2.1"
+
+
+@pytest.mark.parametrize("rules", (
+    "reject if a", "reject unless a b", "reject if !a or !b", "reject unless c", "reject",
+    "accept if c, reject unless a", "reject unless a, reject unless b", "expect-proxy layer4"))
+def test_other_rules_are_unsafe(convert, rules):
+    convert.unsafe("acl", with_rules(rules))
+
+
+@pytest.mark.parametrize("loss, text", (
+    ("backups", listen(BACKUPS)),
+    ("balance", listen("balance first", "maxconn 9")),
+    ("balance", listen("balance rdp-cookie")),
+    ("send-proxy", "defaults\n default-server send-proxy-v2\n" + listen()),
+    ("limit", listen("", "maxconn 100", 5432)),
+    ("limit", listen("maxconn 100", "", 3306)),
+    ("check", listen("option external-check")),
+    ("check", listen("balance first", "no-check")),
+    ("check", listen("server c 192.0.2.6:80 check port 9")),
+    ("check", listen("option httpchk; http-check expect ! status 500")),
+    ("check", listen("option httpchk; http-check send hdr Authorization s3cret")),
+    ("check", listen("option tcp-check; tcp-check expect string a; tcp-check expect string b")),
+    ("forwarding", listen("source 192.0.2.3")),
+    ("acl", with_rules("reject unless a") + listen(port=81)),
+    ("service", listen() + listen("balance source")),
+    ("other-ports", listen(port=53)),
+), ids=lambda value: value[:11])
+def test_unsafe_losses(convert, loss, text):
+    assert "s3cret" not in convert.unsafe(loss, text).output
+    assert convert(text, "--keep-haproxy").record["kind"] == "address"
+
+
+def test_the_password_of_a_check_is_copied_only_on_request(convert):
+    text = listen(r"option tcp-check; tcp-check send AUTH\ s3cret")
+    assert "s3cret" not in convert.refusal(text)
+    assert "s3cret" not in convert.refusal(text.replace("cret", "cret" * 300))
+    assert convert.unsafe("password", text).config["healthcheck.send"] == "AUTH s3cret"
+
+
+@pytest.mark.parametrize("line", ("mode http", f"bind {VIP}:443 ssl crt a", "use_backend x if y",
+                                  "default-server ssl", "server c /run/socket"))
+def test_one_frontend_keeps_its_whole_vip_with_haproxy(convert, line):
+    result = convert(listen("", "send-proxy") + listen(line, port=443) + listen(host="192.0.2.81"))
+    assert [record["kind"] for record in result.records] == ["address", "load-balancer"]
+    assert result.config == {"healthcheck": "true", "healthcheck.port": "80",
+                             "traffic.ports": "80,443"}
+    assert result.noted("stays").count("listen") == 2
+
+
+def test_ports_keep_their_own_checks_and_order(convert):
+    result = convert(listen("timeout client 9s") + f"""
+        listen db
+            bind {VIP}:81
+            balance first
+            timeout client 10s
+            server b 192.0.2.5:81 check fall 1
+            server a 192.0.2.4:81 check fall 1""")
+    assert {key: value for key, value in result.config.items() if key not in CHECKED} == {
+        "tcp.80.healthcheck.failure_count": "3", "tcp.81.healthcheck.failure_count": "1",
+        "tcp.81.traffic.balance": "single", "traffic.idle_timeout": "10"}
+    assert [backend["name"] for backend in result.record["backends"]] == ["a", "b", "a-81"]
+    assert result.record["ports"][1]["target_backend"] == ["b", "a-81"]
+    assert "f0:1: lost: listen: It gets traffic.idle_timeout=10" in result.output
+
+
+@pytest.mark.parametrize("text, message, flag, addresses", (
+    (listen(host="*"), "--vip ADDRESS", f"--vip={VIP}", []),
+    (listen(host='"${IP}"'), "--define IP=VALUE", f"--define=IP={VIP}", []),
+    (listen("server c db.invalid:80"), "--host db.invalid=ADDRESS, or --resolve",
+     "--host=db.invalid=", []),
+    (listen("server c 127.0.0.1:80"), "--host 127.0.0.1=", "--host=127.0.0.1=10.0.0.1,10.0.0.2",
+     ["10.0.0.1", "10.0.0.2"]),
+    # The C library resolves this name without asking a server.
+    (listen("server c 0xa000001:80"), "--resolve", "--resolve", ["10.0.0.1"]),
+), ids=range(5))
+def test_a_missing_fact_names_its_flag(convert, text, message, flag, addresses):
+    assert message in convert.refusal(text)
+    record = convert(text, flag).record
+    assert record["listen_address"] == VIP
+    assert [backend["target_address"] for backend in record["backends"][:-2]] == addresses
+
+
+def test_an_address_that_keepalived_lacks_is_no_vip(convert):
+    result = convert(INSTANCE % "", listen() + listen(host="192.0.2.11"))
+    assert len(result.records) == 1 and result.noted("stays") == ["listen", "bind"]

@@ -1,0 +1,154 @@
+"""What `lbctl convert` makes of keepalived.conf."""
+import pytest
+
+from cluster import CURRENT, running_cluster
+from convert_common import INSTANCE, VIP, Converter, keys, times
+
+NAT = "--source=client"
+SOURCE = {"traffic.source": "client"}
+CHECKED = SOURCE | times(60, 5, 2, 1) | {"traffic.close_offline": "true"}
+SCRIPT = "vrrp_script up {\n script /bin/up\n interval 3\n fall 2\n}\n"
+TRACKED = SCRIPT + INSTANCE % "track_script { up }"
+
+
+@pytest.fixture(scope="module")
+def convert(keep, tmp_path_factory):
+    return Converter(keep(running_cluster(CURRENT)).members[0], tmp_path_factory.mktemp("files"))
+
+
+def virtual(lines="", real="", address=f"{VIP} 80"):
+    return (f"virtual_server {address} {{ protocol TCP; lb_algo wrr; {lines};"
+            f"real_server 192.0.2.4 8080 {{ weight 1500; {real} }};"
+            f"real_server 192.0.2.5 8080;{{ weight 3000; {real} }} }};").replace(";", "\n")
+
+
+@pytest.mark.parametrize("lines, real, config", (
+    ("", "", SOURCE),
+    ("lvs_sched wlc", "", SOURCE | keys("traffic", balance="least-connections")),
+    ("lb_algo sh", "", SOURCE | keys("traffic", affinity="true")),
+    ("persistence_timeout", "", SOURCE | keys("traffic", affinity_timeout=360)),
+    ("lb_kind DR; lb_algo lc; persistence_timeout 50", "",
+     keys("traffic", mode="direct", affinity="true") | {"healthcheck": "false"}),
+    ("", "TCP_CHECK {}", CHECKED),
+    ("lb_algo fo", "TCP_CHECK { nb_get_retry 9 }", CHECKED | keys("traffic", balance="single")),
+    ("delay_loop 2.5; retry 9; alpha; inhibit_on_failure",
+     "retry 0; TCP_CHECK { connect_timeout 1; connect_port 81 }",
+     SOURCE | times(3, 1, 1, 1) | keys("healthcheck", port=81, initial="offline")),
+    ("virtualhost w", "HTTP_GET { url { path '/a!b' } nb_get_retry 3 }", CHECKED | keys(
+        "healthcheck", type="http", http_path="/a!b", http_host="w", http_status="200-299",
+        failure_count=4)),
+    ("", 'SSL_GET { url { status_code 200 301-302; regex "all well" } }',
+     CHECKED | keys("healthcheck", type="https", http_status="200,301-302", expect="all well")),
+    ("protocol UDP", "DNS_CHECK { name w.example }",
+     CHECKED | keys("healthcheck", type="dns", dns_name="w.example", failure_count=4)),
+    ("protocol UDP", "UDP_CHECK { payload Ab1 2; require_reply ff }",
+     CHECKED | keys("healthcheck", send=r"\xab\x01\x02", expect=r"\xff")),
+    ("protocol UDP", "TCP_CHECK {}", CHECKED | keys("healthcheck", type="tcp")),
+))
+def test_settings(convert, lines, real, config):
+    assert convert(virtual(lines, real), NAT).config == config
+
+
+@pytest.mark.parametrize("lines, field, values", (
+    ("", "weight", [500, 1000]),
+    ("lb_algo rr", "weight", [None, None]),
+    ("lb_algo fo", "target_address", ["192.0.2.5", "192.0.2.4"]),
+    ("", "target_port", ["8080", "8080"]),
+    ("lb_kind DR", "target_port", [None, None]),
+    ("sorry_server 192.0.2.9 80", "backup", [True, None, None]),
+))
+def test_backends(convert, lines, field, values):
+    backends = convert(virtual(lines, "TCP_CHECK {}"), NAT).record["backends"]
+    assert [backend.get(field) for backend in backends] == values
+
+
+def test_groups_ranges_and_all_ports(convert):
+    result = convert(f"virtual_server_group G {{ {VIP}-81 80\n {VIP} 443 }}\n"
+                     + virtual(address="group G") + virtual(address="192.0.2.90"), NAT)
+    assert {record["listen_address"]: [port["listen_port"] for port in record["ports"]]
+            for record in result.records} == {
+        VIP: ["80", "443"], "192.0.2.81": ["80"], "192.0.2.90": ["1-65535"]}
+
+
+def test_instances_and_sync_groups(convert):
+    first = INSTANCE % "advert_int 2\n virtual_ipaddress_excluded { 2001:DB8::80/64 dev a }"
+    result = convert(first + """
+        vrrp_instance B { virtual_ipaddress { 10.0.0.1/24 brd 10.0.0.255 label a:1 } }
+        vrrp_instance C { virtual_ipaddress { 10.0.0.2 } }
+        vrrp_sync_group G { group { A B } }""", "--prefer=10.0.0.2=n2,n1", "--network=old")
+    assert result.network["name"] == "old" and result.network["config"] == {
+        "ipv4.routes": f"{VIP}/32,10.0.0.1/32,10.0.0.2/32", "ipv6.routes": "2001:db8::80/128",
+        "traffic.failover_ms": "6000"}
+    assert [record["config"] for record in result.records] == [
+        {}, {"traffic.with": VIP}, {"traffic.with": VIP}, {"traffic.prefer": "n2,n1"}]
+
+
+def test_the_files_of_two_nodes_give_one_record(convert):
+    master, backup = (INSTANCE % f"priority {n}" + virtual() for n in (150, 100))
+    result = convert(master, backup, NAT)
+    assert result.records == convert(master, NAT).records and "--prefer" in result.output
+
+
+def test_missing_facts_name_their_flags(convert):
+    assert "--source client" in convert.refusal(virtual())
+    assert "--check-port PORT" in convert.refusal(TRACKED)
+    result = convert(TRACKED, "--check-port=53")
+    assert result.config == times(3, 3, 2, 1) | {"healthcheck.port": "53"}
+
+
+def test_the_other_ports_of_a_vip_are_named(convert):
+    assert f"Other ports of {VIP} no longer reach" in convert(INSTANCE % "" + virtual(), NAT).output
+    assert "Other ports" not in convert(INSTANCE % "").output
+    tcp, udp = (virtual(f"protocol {name}", address=f"{VIP} 53") for name in ("TCP", "UDP"))
+    convert.unsafe("other-ports", tcp, NAT)
+    convert.unsafe("other-ports", TRACKED + virtual(), NAT)
+    convert(tcp + udp, NAT)
+
+
+@pytest.mark.parametrize("loss, text", (
+    ("script", TRACKED),
+    ("notify", INSTANCE % "notify_master /bin/promote"),
+    ("routes", INSTANCE % "virtual_routes { 10.0.0.0/8 dev a }"),
+    ("include", INSTANCE % "include missing/*"),
+    ("syntax", INSTANCE % "}"),
+    ("syntax", INSTANCE % "unicast_peer {"),
+    ("syntax", virtual().replace("protocol TCP", "")),
+    ("quorum", virtual("quorum 2")),
+    ("service", virtual() + virtual(address="fwmark 1")),
+    ("forwarding", virtual("lb_kind TUN")),
+    ("forwarding", virtual("lb_kind DR; protocol UDP")),
+    ("forwarding", virtual("lb_kind DR") + virtual(address=f"{VIP} 81")),
+    ("balance", virtual("lb_kind DR; lb_algo fo")),
+    ("check", virtual("", "MISC_CHECK { misc_path /bin/up }")),
+    ("check", virtual("", "HTTP_GET { url { path /a } url { path /b } }")),
+    ("check", virtual("sorry_server 192.0.2.9 80", "HTTP_GET { url { path /a } }")),
+    ("limit", virtual("", "uthreshold 9", f"{VIP} 3306")),
+), ids=lambda value: value[:10])
+def test_unsafe_losses(convert, loss, text):
+    convert.unsafe(loss, text, NAT)
+
+
+def test_a_virtual_server_cannot_share_a_vip_with_haproxy(convert):
+    result = convert.unsafe("service", virtual(), "listen web\n bind :443\n mode http", NAT)
+    assert result.record["kind"] == "address"
+
+
+def test_an_unknown_keyword_is_only_named(convert):
+    result = convert(INSTANCE % "novel {\n a b }")
+    assert "f0:2-3: lost: novel: The keyword is unknown" in result.output
+
+
+def test_conditions_variables_and_includes(convert):
+    (convert.folder / "d[1]").mkdir()
+    (convert.folder / "d[1]/a.conf").write_text("include b")
+    (convert.folder / "d[1]/b").write_text("\n$ONE")
+    text = """$ONE= \\
+        vrrp_instance A { use_vmac \\
+            virtual_ipaddress { 192.0.2.${N} } }
+        @left $N=80
+        @^left $N=81
+        include d*/*.conf"""
+    assert "f0:4: The line depends on the machine" in convert.refusal(text)
+    assert convert(text, "--config-id=right").record["listen_address"] == "192.0.2.81"
+    result = convert(text, "--config-id=left")
+    assert result.record["listen_address"] == VIP and "d[1]/b:2: lost: use_vmac" in result.output
