@@ -43,10 +43,12 @@ struct lbstate_client {
 
 static pthread_once_t curl_once = PTHREAD_ONCE_INIT;
 static CURLcode curl_ready;
+static const curl_version_info_data *curl_loaded;
 
 static void init_curl(void)
 {
     curl_ready = curl_global_init(CURL_GLOBAL_DEFAULT);
+    curl_loaded = curl_version_info(CURLVERSION_NOW);
 }
 
 const char *lbstate_version(void)
@@ -127,6 +129,11 @@ static int open_client(const char *socket_path, const struct lbstate_remote *rem
         return rv;
     }
     pthread_once(&curl_once, init_curl);
+    if (curl_loaded->version_num < CURL_VERSION_BITS(7, 76, 0)) {
+        return client_fail(error, LBSTATE_INVALID,
+                           "libcurl %s is too old: lbstate needs 7.76 or later",
+                           curl_loaded->version);
+    }
     client = calloc(1, sizeof *client);
     if (curl_ready != CURLE_OK || client == NULL) {
         free(client);

@@ -1,6 +1,7 @@
 #include "client/remote.h"
 
 #include "client/fail.h"
+#include "client/sigpipe.h"
 
 #include <arpa/inet.h>
 #include <openssl/err.h>
@@ -82,10 +83,14 @@ int remote_check_fingerprint(const char *text, struct lbstate_error *error)
 static int check(const struct lbstate_remote *given, struct lbstate_error *error)
 {
     const char *tls = curl_version_info(CURLVERSION_NOW)->ssl_version;
+    char own[32];
 
-    /* Another library's curl would give prepare_tls() another kind of object. */
-    if (tls == NULL || strncmp(tls, "OpenSSL/", strlen("OpenSSL/")) != 0) {
-        return client_fail(error, LBSTATE_INVALID, "Remotes need a libcurl that uses OpenSSL");
+    /* With another library or major version, curl would give prepare_tls() another kind of object. */
+    snprintf(own, sizeof own, "OpenSSL/%d.", OPENSSL_VERSION_MAJOR);
+    if (tls == NULL || strncmp(tls, own, strlen(own)) != 0) {
+        return client_fail(error, LBSTATE_INVALID,
+                           "Remotes need a libcurl that uses OpenSSL %d, but this one uses %s",
+                           OPENSSL_VERSION_MAJOR, tls != NULL ? tls : "no TLS");
     }
     if (given->addresses == NULL || given->n_addresses == 0 ||
         given->n_addresses > LBSTATE_REMOTE_ADDRESSES_MAX) {
@@ -249,6 +254,7 @@ static CURLcode prepare_tls(CURL *easy, void *context, void *data)
     struct remote *remote = data;
 
     (void)easy;
+    sigpipe_prevent(context);
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
     SSL_CTX_set_cert_verify_callback(context, check_pin, remote);
     return SSL_CTX_use_cert_and_key(context, remote->certificate, remote->key, NULL, 1) == 1
@@ -284,6 +290,5 @@ bool remote_set_options(struct remote *remote, size_t member, CURL *easy)
     ok = ok && curl_easy_setopt(easy, CURLOPT_CAPATH, NULL) == CURLE_OK;
     ok = ok && curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, prepare_tls) == CURLE_OK;
     ok = ok && curl_easy_setopt(easy, CURLOPT_SSL_CTX_DATA, remote) == CURLE_OK;
-    ok = ok && curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "https") == CURLE_OK;
     return ok && curl_easy_setopt(easy, CURLOPT_URL, url) == CURLE_OK;
 }

@@ -113,6 +113,12 @@ static size_t take_answer(char *data, size_t size, size_t count, void *user_data
     return buffer_failed(&transfer->answer) ? 0 : count;
 }
 
+static size_t take_header(char *data, size_t size, size_t count, void *user_data)
+{
+    (void)size; /* Always 1. */
+    return answer_headers_read(user_data, data, count) ? count : 0;
+}
+
 static bool add_header(struct transfer *transfer, const char *name, const char *value)
 {
     struct buffer line = {0};
@@ -183,19 +189,48 @@ static bool takes_key(const char *path)
     return false;
 }
 
-/* curl is about to send the request. It does that a second time if a kept connection breaks. */
+/* curl sends the request a second time if a kept connection breaks. */
+static void note_sending(struct transfer *transfer)
+{
+    transfer->was_lost |= transfer->is_sent && transfer->writes;
+    transfer->is_sent = true;
+}
+
 // NOLINTNEXTLINE(readability-non-const-parameter): the type is curl's.
 static int on_send(void *data, char *ip, char *own_ip, int port, int own_port)
 {
-    struct transfer *transfer = data;
-
     (void)ip;
     (void)own_ip;
     (void)port;
     (void)own_port;
-    transfer->was_lost |= transfer->is_sent && transfer->writes;
-    transfer->is_sent = true;
+    note_sending(data);
     return CURL_PREREQFUNC_OK;
+}
+
+// NOLINTNEXTLINE(readability-non-const-parameter): the type is curl's.
+static int on_trace(CURL *easy, curl_infotype type, char *bytes, size_t size, void *data)
+{
+    (void)easy;
+    (void)bytes;
+    (void)size;
+    if (type == CURLINFO_HEADER_OUT) {
+        note_sending(data);
+    }
+    return 0;
+}
+
+/* Before 7.80, only curl's trace tells of each sending. There a head that leaves in two pieces counts
+ * twice, which at worst turns a refusal into an unknown outcome. */
+static bool watch_sending(struct transfer *transfer)
+{
+    CURL *easy = transfer->easy;
+
+    if (curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_send) == CURLE_OK) {
+        return curl_easy_setopt(easy, CURLOPT_PREREQDATA, transfer) == CURLE_OK;
+    }
+    return curl_easy_setopt(easy, CURLOPT_DEBUGFUNCTION, on_trace) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_DEBUGDATA, transfer) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_VERBOSE, 1L) == CURLE_OK;
 }
 
 /* Also prevents that curl uses the proxies of the environment, and installs signal handlers. */
@@ -208,10 +243,8 @@ static bool set_options(struct transfer *transfer, const struct lbstate_request 
     if (settings->remote == NULL) {
         ok = ok && curl_easy_setopt(easy, CURLOPT_URL, URL) == CURLE_OK;
         ok = ok && curl_easy_setopt(easy, CURLOPT_UNIX_SOCKET_PATH, settings->socket) == CURLE_OK;
-        ok = ok && curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http") == CURLE_OK;
     } else {
-        ok = ok && curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_send) == CURLE_OK;
-        ok = ok && curl_easy_setopt(easy, CURLOPT_PREREQDATA, transfer) == CURLE_OK;
+        ok = ok && watch_sending(transfer);
     }
     ok = ok && curl_easy_setopt(easy, CURLOPT_PROXY, "") == CURLE_OK;
     ok = ok && curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, CURL_HTTP_VERSION_1_1) == CURLE_OK;
@@ -219,6 +252,8 @@ static bool set_options(struct transfer *transfer, const struct lbstate_request 
     ok = ok && curl_easy_setopt(easy, CURLOPT_USERAGENT, settings->user_agent) == CURLE_OK;
     ok = ok && curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request->method) == CURLE_OK;
     ok = ok && curl_easy_setopt(easy, CURLOPT_HTTPHEADER, transfer->headers) == CURLE_OK;
+    ok = ok && curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, take_header) == CURLE_OK;
+    ok = ok && curl_easy_setopt(easy, CURLOPT_HEADERDATA, &transfer->answer_headers) == CURLE_OK;
     ok = ok && curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, take_answer) == CURLE_OK;
     ok = ok && curl_easy_setopt(easy, CURLOPT_WRITEDATA, transfer) == CURLE_OK;
     ok = ok && curl_easy_setopt(easy, CURLOPT_PRIVATE, transfer) == CURLE_OK;
@@ -296,6 +331,7 @@ bool transfer_aim(struct transfer *transfer, size_t member)
     transfer->place = remote->addresses[member];
     transfer->heard_us = clock_monotonic_us();
     transfer->is_sent = false;
+    answer_headers_clear(&transfer->answer_headers);
     buffer_reset(&transfer->answer);
     return remote_set_options(remote, member, transfer->easy);
 }
@@ -371,6 +407,7 @@ void transfer_free(struct transfer *transfer)
     }
     curl_easy_cleanup(transfer->easy);
     curl_slist_free_all(transfer->headers);
+    answer_headers_clear(&transfer->answer_headers);
     buffer_close(&transfer->answer);
     buffer_close(&transfer->tries.faults);
     free(transfer->body);
@@ -407,7 +444,8 @@ const char *transfer_reason(const struct transfer *transfer, CURLcode result)
  * and whether the request writes. */
 static int broken(struct transfer *transfer, CURLcode result, struct lbstate_error *error)
 {
-    bool no_memory = result == CURLE_OUT_OF_MEMORY || buffer_failed(&transfer->answer);
+    bool no_memory = result == CURLE_OUT_OF_MEMORY || buffer_failed(&transfer->answer) ||
+                     transfer->answer_headers.lacks_memory;
     const char *reason = transfer_reason(transfer, result);
     long sent = transfer->is_sent;
 
@@ -453,18 +491,13 @@ static int broken(struct transfer *transfer, CURLcode result, struct lbstate_err
                        transfer->place, reason);
 }
 
-const char *transfer_header(struct transfer *transfer, const char *name)
+const char *transfer_header(const struct transfer *transfer, enum answer_header name)
 {
-    struct curl_header *header;
-
-    if (curl_easy_header(transfer->easy, name, 0, CURLH_HEADER, -1, &header) != CURLHE_OK) {
-        return NULL;
-    }
-    return header->value;
+    return transfer->answer_headers.values[name];
 }
 
 /* If there is no such header, *RET_VALUE doesn't change. */
-static bool copy_header(struct transfer *transfer, const char *name, char **ret_value)
+static bool copy_header(struct transfer *transfer, enum answer_header name, char **ret_value)
 {
     const char *value = transfer_header(transfer, name);
 
@@ -478,7 +511,7 @@ static bool copy_header(struct transfer *transfer, const char *name, char **ret_
 bool transfer_is_unknown(struct transfer *transfer)
 {
     /* The envelope can't express this. */
-    const char *outcome = transfer_header(transfer, "Lbstate-Outcome");
+    const char *outcome = transfer_header(transfer, ANSWER_HEADER_OUTCOME);
 
     return outcome != NULL && strcmp(outcome, "unknown") == 0;
 }
@@ -580,8 +613,8 @@ static int read_answer(struct transfer *transfer, long status, struct lbstate_re
         response->metadata = response->private_body;
         response->metadata_size = strlen("null");
     }
-    if (response->metadata == NULL || !copy_header(transfer, "etag", &response->etag) ||
-        !copy_header(transfer, "location", &response->location)) {
+    if (response->metadata == NULL || !copy_header(transfer, ANSWER_HEADER_ETAG, &response->etag) ||
+        !copy_header(transfer, ANSWER_HEADER_LOCATION, &response->location)) {
         return no_memory_for_answer(transfer, error);
     }
     return LBSTATE_OK;

@@ -4,6 +4,7 @@
 
 #include "base/buffer.h"
 #include "base/queue.h"
+#include "client/answer_headers.h"
 #include "client/stream.h"
 #include "lbstate/types.h"
 
@@ -78,6 +79,7 @@ struct transfer {
     struct curl_slist *headers;
     char *body;           /* Copy of the request's body; may be NULL. */
     struct buffer answer; /* The received part of the body. */
+    struct answer_headers answer_headers;
     bool answer_too_large;
     bool raw;   /* The response is the whole answer. */
     bool is_v2; /* The answer has no envelope. */
@@ -110,8 +112,8 @@ bool transfer_may_retry(struct transfer *transfer, CURLcode result);
 /* The curl handle must not be in a multi handle. TRANSFER may be NULL. */
 void transfer_free(struct transfer *transfer);
 
-/* Returns a header of the answer, valid until the next call; NULL if there is none. */
-const char *transfer_header(struct transfer *transfer, const char *name);
+/* Returns a header of the answer, valid until the next try; NULL if there is none. */
+const char *transfer_header(const struct transfer *transfer, enum answer_header name);
 
 /* True: the daemon has answered that it doesn't know the outcome. */
 bool transfer_is_unknown(struct transfer *transfer);

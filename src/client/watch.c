@@ -223,7 +223,7 @@ static bool take_bytes(void *data, const char *bytes, size_t size)
     struct collector *collector = &watch->collector;
 
     if (collector->stream_history[0] == '\0') {
-        const char *history = transfer_header(watch->transfer, "Lbstate-History");
+        const char *history = transfer_header(watch->transfer, ANSWER_HEADER_HISTORY);
 
         /* Without its history, the stream couldn't be resumed safely. */
         if (history == NULL || history[0] == '\0' || strlen(history) >= sizeof collector->history) {
