@@ -7,10 +7,14 @@
 #include "node/node.h"
 
 #include <malloc.h>
+#include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "config.h"
+
+/* As in configure.ac. An older SQLite has all functions, but fails at some statements. */
+#define SQLITE_VERSION_MIN 3040000
 
 /* After a crash or END_TEMPORARY the systemd unit starts lbstated again. */
 enum end {
@@ -120,6 +124,11 @@ int main(int argc, char **argv)
     if (action == DAEMON_SHOW_VERSION) {
         printf("lbstated %s (%s)\n", PACKAGE_VERSION, node_engine_version());
         return END_STOPPED;
+    }
+    if (sqlite3_libversion_number() < SQLITE_VERSION_MIN) {
+        fprintf(stderr, "lbstated: libsqlite3 %s is too old: lbstate needs 3.40 or later\n",
+                sqlite3_libversion());
+        return END_REFUSED;
     }
     for (size_t i = 0; action != DAEMON_RUN && i < settings.dubious.n_warnings; i++) {
         fprintf(stderr, "lbstated: warning: %s\n", settings.dubious.warnings[i]);

@@ -129,9 +129,13 @@ static unsigned check_netfilter(bool has_own_forwarding, struct buffer *report)
     struct mnl_socket *socket = NULL;
     unsigned n_drops = 0;
     unsigned n = 0;
+    int code = nfnetlink_open(&socket, &error);
 
-    if (nfnetlink_open(&socket, &error) != ERROR_NONE ||
-        ruleset_check(false, &error) != ERROR_NONE) {
+    code = code != ERROR_NONE ? code : ruleset_check(false, &error);
+    if (code == ERROR_CONFLICT) {
+        buffer_printf(report, "%s.\n", error.message);
+        n++;
+    } else if (code != ERROR_NONE) {
         buffer_printf(
             report,
             "The kernel refuses the rules (%s): load the modules nf_tables, nft_chain_nat, "

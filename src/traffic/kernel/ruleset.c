@@ -512,10 +512,13 @@ static struct nft_ctx *new_context(void)
 }
 
 /* The last command is as READ_ONLY_OWN. */
-#define TEST_OF(RULE)                                                                              \
-    "table inet " RULESET_TABLE "_test {\nset test { type nf_proto; }\nchain test { " RULE         \
+#define TEST_WITH_KEY(KEY, RULE)                                                                   \
+    "table inet " RULESET_TABLE "_test {\nset test { typeof " KEY "; }\nchain test { " RULE        \
     "; }\n}\n"                                                                                     \
     "list set inet " RULESET_TABLE "_test test\n"
+
+/* Many of our sets have a number in a concatenation, which libnftables 1.0.2 refuses. */
+#define TEST_OF(RULE) TEST_WITH_KEY("ip daddr . numgen random mod 1", RULE)
 
 /* For the statements without which a kernel must still serve. The test has its own context, because a dry run
  * leaves its objects in the cache. */
@@ -533,6 +536,14 @@ static bool kernel_accepts(const char *commands)
     return is_accepted;
 }
 
+/* libnftables doesn't tell its version. Each dry run delays the start, so earlier ones count. */
+static bool is_library_too_old(const struct ruleset *ruleset)
+{
+    return !ruleset->has_log && !ruleset->has_labels &&
+           kernel_accepts(TEST_WITH_KEY("ip daddr", "accept")) &&
+           !kernel_accepts(TEST_OF("accept"));
+}
+
 int ruleset_open(struct ruleset **ret_ruleset, struct error *error)
 {
     struct ruleset *ruleset = calloc(1, sizeof(*ruleset));
@@ -542,6 +553,11 @@ int ruleset_open(struct ruleset **ret_ruleset, struct error *error)
     }
     ruleset->has_log = kernel_accepts(TEST_OF(TRANSFERS_TEST_RULE));
     ruleset->has_labels = kernel_accepts(TEST_OF(TRACE_SET_LABEL));
+    if (is_library_too_old(ruleset)) {
+        ruleset_close(ruleset);
+        return error_set(error, ERROR_CONFLICT,
+                         "libnftables is too old: lbtrafficd needs 1.0.6 or later");
+    }
     ruleset->context = new_context();
     if (ruleset->context == NULL || nft_ctx_buffer_output(ruleset->context) != 0 ||
         nft_ctx_buffer_error(ruleset->context) != 0) {

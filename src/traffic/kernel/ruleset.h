@@ -51,7 +51,8 @@ struct mnl_socket;
 struct ruleset;
 
 /* Call it while the process has few descriptors: libnftables passes its socket to select(), which
- * aborts for one above 1,023. The same holds for ruleset_check(). */
+ * aborts for one above 1,023. The same holds for ruleset_check().
+ * ERROR_CONFLICT, also from ruleset_check(): libnftables is too old. ERROR_NO_MEMORY. */
 MUST_CHECK int ruleset_open(struct ruleset **ret_ruleset, struct error *error);
 
 /* RULESET may be NULL. */
