@@ -48,6 +48,7 @@ EXTRA_DIST += \
 	contrib/package \
 	contrib/package-steps \
 	contrib/package-test \
+	contrib/rpm \
 	contrib/setup \
 	contrib/source-test \
 	contrib/tarball
@@ -56,6 +57,21 @@ EXTRA_DIST += \
 noinst_PROGRAMS += contrib/impair-link
 contrib_impair_link_SOURCES = contrib/impair_link.c
 contrib_impair_link_LDADD = $(base_libraries)
+
+# The programs of the tarball: the same objects, linked to need fewer libraries.
+portable_programs = portable/lbctl portable/lbstated portable/lbtrafficd
+portable_link = $(AM_V_CCLD)$(LINK) -Lportable/lib -Wl,--as-needed,--exclude-libs=ALL,--strip-debug,-z,now
+portable-programs: $(portable_programs)
+.PHONY: portable-programs
+CLEANFILES += $(portable_programs) portable/lib/*
+portable/lib/libcurl.so: contrib/tarball/gather-libraries contrib/tarball/contained
+	$(AM_V_GEN)CC='$(CC)' $(srcdir)/contrib/tarball/gather-libraries portable/lib
+portable/lbctl: lbctl$(EXEEXT) portable/lib/libcurl.so
+	$(portable_link) $(lbctl_OBJECTS) $(lbctl_LDADD) -lm
+portable/lbstated: lbstated$(EXEEXT) portable/lib/libcurl.so
+	$(portable_link) '-Wl,-rpath,$$ORIGIN/../lib/lbstate' $(lbstated_OBJECTS) $(lbstated_LDADD)
+portable/lbtrafficd: lbtrafficd$(EXEEXT) portable/lib/libcurl.so
+	$(portable_link) $(lbtrafficd_OBJECTS) $(lbtrafficd_LDADD)
 
 bgpdir = $(pkgdatadir)/bgp
 dist_bgp_DATA = contrib/bgp/bird.conf contrib/bgp/frr.conf
