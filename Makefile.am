@@ -76,6 +76,7 @@ include test/golden/local.mk
 include test/integration/local.mk
 include test/library/local.mk
 include test/openapi/local.mk
+include test/tarball/local.mk
 include test/conformance/local.mk
 include test/fuzz/local.mk
 include test/torture/local.mk

@@ -170,6 +170,11 @@ class Checks:
                 for path in sorted(self.top.glob("test/machines/*.py"))
                 if "\ndef test_" in path.read_text()]
 
+    def old_libraries(self) -> list[Job]:
+        return [self.gcc.job("old-libraries", Kind.TIMED, [
+            "make", "check-old-libraries", f"LBSTATE_PACKAGES={self.archive.work}/package"],
+            self.gcc.tools, self.package_builds[0])]
+
     def systems(self) -> list[Job]:
         """Each has its own compilers, and its own tests with timers."""
         reads = ["contrib/source-test", "contrib/checks/*.py", "test/plan.toml",
@@ -264,3 +269,5 @@ PARTS |= {
     "power": Part(Checks.power, f"--tools {ROOT_SETUP}"),
     "promises": Part(Checks.promises, "--tools"),
 }
+if CODENAME == "bookworm":  # The tarball of a later Debian needs a later glibc.
+    PARTS["old-libraries"] = Part(Checks.old_libraries, "--tools --servers --packaging")
