@@ -67,6 +67,7 @@ const struct option_info option_table[OPTION_MAX] = {
     [OPTION_DETACH] = {"detach", '\0', NULL, "Also take the backend out of the ports that use it"},
     [OPTION_KEEP_TOKEN] = {"keep-token", '\0', NULL,
                            "Use the same link in each run with this PORT"},
+    [OPTION_IF_NEEDED] = {"if-needed", '\0', NULL, "Succeed if this server is a member already"},
     [OPTION_TARGET] = {"target", '\0', "MEMBER", "The member of the cluster to use"},
     [OPTION_RAW] = {"raw", '\0', NULL, "Print the whole answer, also if it is an error"},
     [OPTION_WAIT] = {"wait", '\0', NULL, "No effect; for scripts written for incus"},

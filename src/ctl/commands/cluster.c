@@ -388,7 +388,7 @@ static int choose_address(struct ctl *ctl, char address[MACHINE_ADDRESS_SIZE],
     return LBSTATE_OK;
 }
 
-int verb_cluster_enable(struct ctl *ctl, struct lbstate_error *error)
+static int enable(struct ctl *ctl, struct lbstate_error *error)
 {
     const char *name = arguments_word(ctl->arguments, 0);
     const char *address = arguments_word(ctl->arguments, 1);
@@ -423,6 +423,23 @@ int verb_cluster_enable(struct ctl *ctl, struct lbstate_error *error)
     reach_warn(ctl, address);
     snprintf(at, sizeof at, "%s%s", own_address[0] == '\0' ? "" : " at ", own_address);
     return format_done(ctl, "Clustering enabled: this server is member ", name, at, error);
+}
+
+int verb_cluster_enable(struct ctl *ctl, struct lbstate_error *error)
+{
+    json_t *view;
+    int rv;
+
+    if (ctl->arguments->values[OPTION_IF_NEEDED] == NULL) {
+        return enable(ctl, error);
+    }
+    /* Unlike /1.0/cluster, the view needs no leader. A single server refuses it with 400. */
+    rv = record_get(ctl, "/internal/cluster/view", &view, NULL, error);
+    if (rv != LBSTATE_OK) {
+        return rv == LBSTATE_REFUSED && error->http_status == 400 ? enable(ctl, error) : rv;
+    }
+    json_decref(view);
+    return format_done(ctl, "This server is already a member of a cluster", "", "", error);
 }
 
 static int transfer_path(struct ctl *ctl, char **ret_path, struct lbstate_error *error)

@@ -122,6 +122,7 @@ const struct verb verbs_cluster[] = {
      .only_socket = true,
      .words = "[NAME [ADDRESS]]",
      .n_words_max = 2,
+     .options = OPTION_BIT(OPTION_IF_NEEDED),
      .notes =
          "The other members reach this server at ADDRESS: host, host:port, or [ip]:port. If its\n"
          "IP address may change, give a host name that all members can resolve. The defaults are\n"
