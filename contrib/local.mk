@@ -1,6 +1,7 @@
 # Included by the Makefile.am at the top.
 EXTRA_DIST += \
 	contrib/README.md \
+	contrib/ansible \
 	contrib/check \
 	contrib/check-format \
 	contrib/check-includes \

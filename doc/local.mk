@@ -24,6 +24,7 @@ nobase_dist_doc_DATA = \
 	doc/getting-started/overview.md \
 	doc/getting-started/pair.md \
 	doc/getting-started/three-nodes.md \
+	doc/how-to/ansible.md \
 	doc/how-to/backends.md \
 	doc/how-to/backup.md \
 	doc/how-to/bgp.md \

@@ -259,7 +259,7 @@ for name in ("gcc", "asan", "tsan"):
 PARTS |= {
     "releases": Part(Checks.releases, f"--tools --clang {ROOT_SETUP}"),
     "packages": Part(Checks.packages, "--tools --packaging --roots"),
-    "machines": Part(Checks.machines, "--tools --packaging --roots"),
+    "machines": Part(Checks.machines, "--tools --packaging --roots --ansible"),
     "systems": Part(Checks.systems, "--check --roots"),
     "kernels": Part(Checks.kernels, "--tools --kernels"),
     "patroni": Part(Checks.patroni, "--patroni --clang"),

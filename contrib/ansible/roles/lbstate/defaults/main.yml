@@ -1,0 +1,14 @@
+---
+# meta/argument_specs.yml describes these variables.
+lbstate_group: lbstate
+lbstate_packages: packages
+lbstate_package_format: auto
+lbstate_name: >-
+  {{ 'node-' ~ inventory_hostname | regex_replace('[.:]+', '-') if inventory_hostname is search('^[0-9.]+$|:')
+     else inventory_hostname_short | replace('_', '-') }}
+lbstate_address: ""
+lbstate_witness: false
+lbstate_records: []
+lbstate_prune: true
+lbstate_check_clients: true
+lbstate_timeout: 60

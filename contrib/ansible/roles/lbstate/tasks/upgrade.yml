@@ -1,0 +1,43 @@
+---
+- name: Inspect the node
+  ansible.builtin.import_tasks: inspect.yml
+
+- name: Check the play and the node
+  ansible.builtin.assert:
+    that:
+      - ansible_play_batch | length == 1
+      - "'lbstate' in lbstate_present"
+    fail_msg: "An upgrade needs a play with `serial: 1`, and a node that has lbstate. lbstate.cluster.deploy adds new nodes."
+    quiet: true
+
+- name: Replace the packages
+  vars:
+    lbstate_names: "{{ lbstate_present }}"
+  block:
+    # This node itself may be broken, because other packages may be its repair. Exit code 3: its lbstated is down.
+    - name: Wait until all other nodes are in service
+      ansible.builtin.command: lbctl status --format json
+      register: lbstate_before
+      until: lbstate_before.rc == 3 or (lbstate_before.rc == 0 and lbstate_others_out | length == 0)
+      retries: "{{ lbstate_timeout | int // 2 + 1 }}"
+      delay: 2
+      failed_when: false  # It fails only when the retries are used up.
+      ignore_errors: true
+      no_log: true  # The next task has the short form of this output.
+      changed_when: false
+      check_mode: false
+      when: lbstate_new_files | length > 0
+
+    - name: Stop while another node is out of service
+      ansible.builtin.fail:
+        msg: >-
+          {{ 'Out of service: ' ~ lbstate_others_out | join(', ') if lbstate_before.rc == 0 else lbstate_before.stderr }}.
+          See `lbctl status`.
+      when: lbstate_before is failed
+
+    - name: Install the packages
+      ansible.builtin.import_tasks: install.yml
+
+# Also without new packages, so that a second run stops at the same node.
+- name: Wait for the node
+  ansible.builtin.import_tasks: wait.yml

@@ -1,0 +1,78 @@
+"""The playbook upgrades the previous release. Each test continues from the one before."""
+import pytest
+
+from ansible_control import DEPLOY, REINSTALL, UPGRADE, Control, counted, members
+from lab import wait_for
+
+FIREWALL = "table inet closed { chain forward { type filter hook forward priority 0; drop; }; }"
+
+
+@pytest.fixture(scope="module")
+def control(site):
+    control = Control(site)
+    control.boot(3)
+    control.offer("/packages/previous")
+    control.run(DEPLOY)
+    site.add_addresses()
+    control.offer("/packages")
+    control.run(REINSTALL)
+    return control
+
+
+def upgraded(site):
+    """Returns the machines whose running daemons are both of the new release."""
+    new = next(site.packages["/packages"].glob("lbstate_*.deb")).name.split("_")[1].split("-")[0]
+    script = """for unit in lbstated lbtrafficd; do
+        /proc/$(systemctl show --property=MainPID --value $unit)/exe --version; done"""
+    return [each.name for each in site.machines if each.run(script).count(f"d {new}") == 2]
+
+
+def test_deploy_and_preview_upgrade_nothing(site, control):
+    output = control.run(DEPLOY)
+    assert "upgrade would install lbctl_" in output and counted(output, "changed") == []
+    assert counted(control.run(f"{UPGRADE} --check --limit n1"), "changed") == ["n1"]
+    assert upgraded(site) == []
+
+
+def test_rolling_upgrade(site, control):
+    with site.under_traffic("the upgrade", may_move=False):
+        control.run(UPGRADE)
+    assert upgraded(site) == ["n1", "n2", "n3"]
+
+
+def test_way_back(site, control):
+    control.offer("/packages/previous")
+    with site.under_traffic("the downgrade", may_move=False):
+        control.run(f"{UPGRADE} --limit n2,n3")
+    assert upgraded(site) == ["n1"]
+    control.offer("/packages")
+
+
+def test_another_node_is_out_of_service(site, control):
+    n3 = site.machines[2]
+    n3.run("systemctl stop lbtrafficd lbstated")
+    wait_for("n3 to be missed", lambda: "n3,OFFLINE" in members(site.first))
+    assert "Out of service: n3." in control.run(f"{UPGRADE} --limit n2 -e lbstate_timeout=5", 2)
+    n3.run("systemctl start lbstated lbtrafficd")
+    site.await_members()
+    assert upgraded(site) == ["n1"]
+
+
+def test_stop_at_a_node_that_cannot_serve(site, control):
+    """n2 holds no address, so all clients are served."""
+    n2 = site.machines[1]
+    site.first.run("lbctl cluster evacuate --quiet n2; lbctl cluster restore n2")
+    n2.run("nft -f -", stdin=FIREWALL)
+    wait_for("the firewall to be found", lambda: "closed" in n2.run("lbctl status --check"))
+    control.hosts["n2"]["lbstate_timeout"] = 15
+    control.save()
+    with site.under_traffic("the upgrade with a stop", may_move=False):
+        for changed in ["n2"], []:
+            output = control.run(UPGRADE, 2)
+            assert counted(output, "failed") == ["n2"] and "firewall" in output
+            assert counted(output, "changed") == changed
+            assert upgraded(site) == ["n1", "n2"]
+        n2.run("nft delete table inet closed")
+        n2.run("lbctl status --ready --wait --timeout 100")
+        assert counted(control.run(UPGRADE), "changed") == ["n3"]
+    assert upgraded(site) == ["n1", "n2", "n3"]
