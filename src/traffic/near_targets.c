@@ -102,6 +102,26 @@ static const struct examined *visit_target(struct round *round, const struct ser
     return target->state == TARGET_ACTIVE ? failing : NULL;
 }
 
+/* Clients would fail at TARGET. True: so would this node's probes, which take the target out. A standby
+ * can't tell that by the status, which is the holder's. */
+static bool fails_check(struct round *round, const struct service *service,
+                        const struct target *target)
+{
+    const struct service_check *check = service_check_of(service, target);
+    struct examined checked = {.target.address = target->address};
+    struct check_settings settings;
+    const struct examined *result;
+
+    if (check == NULL || !check->is_elsewhere) {
+        return check != NULL;
+    }
+    settings = service->settings[check->settings];
+    checked.protocol = check_settings_resolve(&settings, check->protocol);
+    checked.target.port = settings.port != 0 ? settings.port : check->first;
+    result = find(round, checked, link_is_own_address(round->near->vips->link, &target->address));
+    return result != NULL && result->fails;
+}
+
 /* A target at which this node would translate a connection twice. */
 struct near_target {
     const struct ip *target; /* NULL: there is none. */
@@ -156,10 +176,9 @@ static void visit_vip(struct round *round, struct vip *vip)
 
         for (size_t j = 0; j < port->n_targets; j++) {
             const struct examined *result = visit_target(round, port, &port->targets[j]);
-            const struct service_check *check = service_check_of(service, &port->targets[j]);
 
-            /* A check of that very port takes the target out. */
-            if (worst.is_avoided && result != NULL && (check == NULL || check->is_elsewhere) &&
+            if (worst.is_avoided && result != NULL &&
+                !fails_check(round, service, &port->targets[j]) &&
                 !service_target_has_failed(service, &port->targets[j]) &&
                 service_port_has_target(&in_use, &port->targets[j])) {
                 worst = describe(vip, port, &port->targets[j]);
