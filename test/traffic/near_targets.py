@@ -1,6 +1,7 @@
 """Three nodes that are backends, too: published ports, chains of listen addresses, conntrackd."""
 import contextlib
 import itertools
+import json
 import types
 
 import pytest
@@ -32,12 +33,14 @@ def table(node, name, text):
     node.run("nft", "delete", "table", "inet", name)
 
 
-def published(node, container):
+def published(node, container, everywhere=False):
     """Publishes port 8080 of CONTAINER as port 30080 of NODE, as a container runtime does."""
-    rules = "".join(f"""meta l4proto {{ tcp, udp }} th dport 30080 {word} daddr {own}\
+    rules = "".join(f"""meta l4proto {{ tcp, udp }} th dport 30080 fib daddr type local\
+                        {word} daddr {f'!= {loopback}' if everywhere else own}\
                         dnat {word} to {target}:8080\n"""
-                    for word, own, target in (("ip", node.ipv4, container.ipv4),
-                                              ("ip6", node.ipv6, f"[{container.ipv6}]")))
+                    for word, own, loopback, target in (
+                        ("ip", node.ipv4, "127.0.0.0/8", container.ipv4),
+                        ("ip6", node.ipv6, "::1", f"[{container.ipv6}]")))
     return table(node, "runtime", f"""table inet runtime {{
         chain prerouting {{ type nat hook prerouting priority -100; {rules} }}
         chain output {{ type nat hook output priority -100; {rules} }}
@@ -69,6 +72,26 @@ def test_published_port_is_offline_on_its_holder(site):
                 await_outcomes(site.client, address, 80, {"b2"}, kind)
 
 
+def test_standby_is_fit_if_its_check_would_take_its_published_port_out(site):
+    """The check by TCP also judges the UDP port. One round examines both load balancers."""
+    def find_problems():
+        problems = json.loads(n1.lbctl("status", "-f", "json"))["problems"]
+        return str([each for each in problems if each["code"] == "backend_is_published_port"])
+
+    n1, n2, _ = site.nodes
+    b1, b2, _ = site.backends
+    with published(n1, b1), published(n2, b2):
+        with only_on(site, n1):
+            address = site.create([n1, n2], target_port="30080",
+                                  config={**CHECKED, "healthcheck.type": "tcp"})
+            site.await_health(n2, address, health([n2], [n1]))
+        unchecked = site.create([n2], target_port="30080")
+        assert address not in await_text("the problems", find_problems, unchecked)
+        with only_on(site, n2):
+            for kind in (TCP, UDP):
+                await_outcomes(site.client, address, 80, {"b1"}, kind)
+
+
 def test_published_port_with_a_proxy_follows_its_container(site):
     """Like Docker's proxy, the node's sockets take connections and datagrams in any case."""
     def await_all(*hosts):
@@ -92,6 +115,29 @@ def test_published_port_with_a_proxy_follows_its_container(site):
         finally:
             site.servers[0] = Server(b1, 8080)
         await_all([n1], [])
+
+
+@pytest.mark.parametrize("family", FAMILIES)
+def test_floating_address_leaves_a_dead_container_behind_a_proxy(site, family):
+    n1, n2, _ = site.nodes
+    address = site.free_address(family)
+    of_bridge = "172.17.0.1/32" if family == "ipv4" else "fd00:17::1/128"
+    with contextlib.ExitStack() as stack:
+        for node, container in zip((n1, n2), site.backends):
+            node.ip(f"address add {of_bridge} dev lo")
+            stack.callback(node.ip, f"address delete {of_bridge} dev lo")
+            stack.enter_context(published(node, container, everywhere=True))
+            stack.enter_context(Server(node, 30080))
+        site.write("POST", "networks/lan/addresses", {
+            "listen_address": address,
+            "config": CHECKED | {"healthcheck.port": "30080", "traffic.prefer": "n1"}})
+        await_outcomes(site.client, address, 30080, {"b1"})
+        site.servers[0].close()
+        try:
+            await_outcomes(site.client, address, 30080, {"b2"})
+        finally:
+            site.servers[0] = Server(site.backends[0], 8080)
+        await_outcomes(site.client, address, 30080, {"b1"})
 
 
 def test_floating_address_ignores_a_port_published_at_the_own_address(site):

@@ -121,14 +121,25 @@ static bool is_published(struct probe_subject *subject)
     return false;
 }
 
-/* The clients of a floating address don't go to the node's own address, which its probes have. */
+/* The probes of a floating address go to the node's own address. Its clients meet no detour that is only there. */
+static bool concerns_clients(const struct probe_subject *subject)
+{
+    struct error error = ERROR_INIT;
+    bool is_found = false;
+
+    return !subject->key.settings->is_floating ||
+           (detours_find_further(&subject->tools->detours, (uint8_t)subject->key.protocol,
+                                 &subject->key.target, &is_found, &error) == ERROR_NONE &&
+            is_found);
+}
+
 static bool needs_detour(const struct probe_attempt *attempt)
 {
     struct probe_subject *subject = attempt->subject;
 
     return attempt->result.decision == PROBE_PASSED && !attempt->takes_detour &&
-           !subject->key.is_direct && !subject->key.settings->is_floating &&
-           !exchange_needs_response(subject->key.settings) && is_published(subject);
+           !subject->key.is_direct && !exchange_needs_response(subject->key.settings) &&
+           is_published(subject) && concerns_clients(subject);
 }
 
 /* A refusal shows that a host has the address. */

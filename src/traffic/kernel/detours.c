@@ -4,11 +4,14 @@
 #include "traffic/kernel/ruleset.h"
 
 #include <errno.h>
+#include <ifaddrs.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <stdalign.h>
 #include <unistd.h>
+
+#define FURTHER_ADDRESSES_MAX 8
 
 void detours_close(struct detours *detours)
 {
@@ -90,6 +93,55 @@ int detours_find(struct detours *detours, uint8_t protocol, const struct probe_t
     error_clear(error);
     *ret_has_detour = code == ERROR_NONE;
     return ERROR_NONE;
+}
+
+/* Returns the address of OWN, or all zeros if it has none that works without an interface. */
+static struct ip read_address(const struct ifaddrs *own)
+{
+    const int family = own->ifa_addr == NULL ? AF_UNSPEC : own->ifa_addr->sa_family;
+    union socket_address address = {.v6 = {0}};
+
+    if (family == AF_INET || family == AF_INET6) {
+        memcpy(&address, own->ifa_addr, family == AF_INET ? sizeof address.v4 : sizeof address.v6);
+    }
+    return address.v6.sin6_scope_id == 0 ? probe_target_from_socket(&address).address
+                                         : (struct ip){0};
+}
+
+static bool is_further(const struct ip *address, const struct probe_target *target)
+{
+    return address->family == target->address.family && ip_compare(address, &target->address) != 0;
+}
+
+/* Listing the addresses takes long beside many containers, so the last one is tried first. */
+int detours_find_further(struct detours *detours, uint8_t protocol,
+                         const struct probe_target *target, bool *ret_has_detour,
+                         struct error *error)
+{
+    struct ip *last = &detours->further[target->address.family == 6];
+    struct probe_target other = {*last, target->port};
+    struct ifaddrs *all = NULL;
+    bool is_found = false;
+    size_t n_asked = 0;
+    int code = is_further(last, target) ? detours_find(detours, protocol, &other, &is_found, error)
+                                        : ERROR_NONE;
+
+    if (code == ERROR_NONE && !is_found && getifaddrs(&all) != 0) {
+        return error_errno(error, ERROR_IO, errno, "Can't list the addresses of this machine");
+    }
+    for (const struct ifaddrs *own = all; own != NULL && code == ERROR_NONE && !is_found;
+         own = own->ifa_next) {
+        other.address = read_address(own);
+        if (is_further(&other.address, target) && n_asked++ < FURTHER_ADDRESSES_MAX) {
+            code = detours_find(detours, protocol, &other, &is_found, error);
+        }
+    }
+    freeifaddrs(all);
+    if (code == ERROR_NONE) {
+        *last = is_found ? other.address : *last;
+        *ret_has_detour = is_found;
+    }
+    return code;
 }
 
 int detours_set_apart(uint8_t protocol, const struct probe_target *target, bool is_apart,

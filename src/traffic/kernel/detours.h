@@ -14,6 +14,7 @@
 struct detours {
     /* Private. */
     struct mnl_socket *socket;
+    struct ip further[2]; /* By family: where detours_find_further() has last found one. */
 };
 
 void detours_close(struct detours *detours);
@@ -23,6 +24,12 @@ void detours_close(struct detours *detours);
 MUST_CHECK int detours_find(struct detours *detours, uint8_t protocol,
                             const struct probe_target *target, bool *ret_has_detour,
                             struct error *error);
+
+/* The same for the port of TARGET at a few other addresses of this node, such as that of the containers'
+ * bridge. A detour there shows that the port is published at all addresses. */
+MUST_CHECK int detours_find_further(struct detours *detours, uint8_t protocol,
+                                    const struct probe_target *target, bool *ret_has_detour,
+                                    struct error *error);
 
 /* Says whether the flows from other holders to TARGET, which is on this node, get a zone of their own.
  * It lasts for a day. A target with a detour must not get it. ERROR_IO. */
