@@ -1,11 +1,12 @@
 """One node: targets that are full, fall silent or restart, and their figures in `lb info`."""
 import contextlib
 import json
+import signal
 import time
 
 import pytest
 
-from fixture import CHECKED, COMMAND_PAUSE_S, backend, dropping, running_site
+from fixture import CHECKED, COMMAND_PAUSE_S, await_text, backend, dropping, running_site
 from lab import LIMIT_S, wait_for
 from needs import require
 from peers import Server, ask, connect, exchange
@@ -98,6 +99,36 @@ def test_silent_targets_are_offline_soon_if_another_one_answers(site):
             create(site, backend(b1), backend(b2, backup=True)): ("online", "online"),
             create(site, backend(b1), backend(b3, state="drain")): ("online", "online"),
             with_late: ("online", "online")}
+        site.with_stalls(scenario)
+
+
+def test_a_new_process_tells_a_silent_target_from_a_late_one(site):
+    """Like a new holder, it knows their past only from the store."""
+    b1, b2, b3 = site.backends
+    http = {"healthcheck.type": "http", "healthcheck.port": "8008", "traffic.close_offline": "true"}
+
+    def scenario(stalls):
+        for address in silent, hung:
+            await_roles(site, address, "online", "online")
+        await_text("the health", lambda: str(site.node.records("health").get(late)), "'late'")
+        with connect(site.client, late, 80) as client:
+            site.node.traffic.stop(signal.SIGKILL)
+            servers[0].delay_s = LIMIT_S
+            with dropping(site, f"ip daddr {b1.ipv4} tcp dport 8080"):
+                site.node.traffic.start()
+                with Stopwatch(stalls, usual_s=11, limit_s=20) as watch:
+                    for address in silent, hung:
+                        await_roles(site, address, "timeout", "online")
+            servers[0].delay_s = 0
+            site.await_backends(hung, b1)
+            assert exchange(client).backend == "b2"
+        watch.check("the silent targets to go offline")
+
+    with contextlib.ExitStack() as stack:
+        servers = [stack.enter_context(LateServer(host, 8008)) for host in site.backends]
+        servers[1].delay_s = 10
+        silent, hung, late = (create(site, backend(host), backend(b3, backup=True), config=config)
+                              for host, config in ((b1, {}), (b1, http), (b2, http)))
         site.with_stalls(scenario)
 
 

@@ -450,7 +450,7 @@ def test_the_default_timeout_takes_out_half_and_resets_nothing(site):
         wait_for("one slow target", lambda: [
             (each["status"], each.get("cause")) for each in
             site.node.records("health")[address]["targets"]] == [
-                ("offline", "slow"), ("online", None), ("online", None)])
+                ("offline", "slow"), ("online", "late"), ("online", None)])
         site.await_backends(address, b2, b3)
         connections.check()
         site.node.lbctl("lb", "set", "lan", address, "healthcheck.timeout=30")

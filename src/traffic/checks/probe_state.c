@@ -19,6 +19,12 @@ enum probe_timing_state probe_state_get_lateness(const struct probe_state *state
                : PROBE_TIMING_PROMPT;
 }
 
+bool probe_state_is_late(const struct probe_state *state, const struct check_settings *settings)
+{
+    return state->timing.state == PROBE_TIMING_SLOW &&
+           probe_timing_was_late(&state->timing, settings);
+}
+
 void probe_state_tell(const struct probe_state *state, const struct check_settings *settings,
                       struct probe_subscriber *subscriber)
 {
@@ -38,18 +44,20 @@ void probe_state_tell(const struct probe_state *state, const struct check_settin
         reason = state->reason != NULL
                      ? (struct probe_reason){state->cause, state->reason}
                      : (struct probe_reason){CAUSE_OTHER, "Has not passed enough probes yet"};
+    } else if (probe_state_is_late(state, settings)) {
+        reason.cause = CAUSE_LATE;
     }
     subscriber->cause = reason.cause;
     subscriber->awaits_result &= state->is_awaited;
     subscriber->is_blocked = state->n_voids == PROBE_VOIDS_MAX;
-    if (subscriber->known != status && state->outcome != PROBE_UNKNOWN) {
+    if (subscriber->known != status && subscriber->outcome != PROBE_UNKNOWN) {
         subscriber->known = status;
         subscriber->on_status(subscriber, status, reason.text);
     }
     if (subscriber->on_outcome != NULL &&
         (state->has_new_reason || (subscriber->is_unresponsive && !subscriber->has_given_up) ||
          subscriber->outcome != before.outcome || subscriber->is_slow != before.is_slow ||
-         subscriber->is_blocked != before.is_blocked ||
+         subscriber->is_blocked != before.is_blocked || subscriber->cause != before.cause ||
          subscriber->awaits_result != before.awaits_result)) {
         subscriber->on_outcome(subscriber, reason.text);
     }

@@ -26,6 +26,7 @@ struct probe_subscriber {
     void (*on_outcome)(struct probe_subscriber *subscriber, const char *reason);
 
     bool rechecks_status; /* It is probed at once, and the first result decides. */
+    bool was_quick;       /* The stored health says that the target answers in time. */
     bool expects_answer;  /* A UDP target fails unless it or its host answers. */
 
     enum probe_outcome outcome; /* Read-only: that of the last probe. */
@@ -74,6 +75,9 @@ void probe_state_close(struct probe_state *state);
 /* Returns the state of the timing for the subscribers. That of an offline target doesn't concern them. */
 enum probe_timing_state probe_state_get_lateness(const struct probe_state *state,
                                                  const struct check_settings *settings);
+
+/* True: the target keeps answering, but not within the provisional timeout. */
+bool probe_state_is_late(const struct probe_state *state, const struct check_settings *settings);
 
 /* Brings SUBSCRIBER up to date, and calls its functions for what has changed. */
 void probe_state_tell(const struct probe_state *state, const struct check_settings *settings,

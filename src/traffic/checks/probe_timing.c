@@ -18,7 +18,8 @@ static void count_miss(struct probe_timing *timing, const struct check_settings 
     if (timing->state != PROBE_TIMING_PROMPT) {
         timing->n_against = 0;
     } else if (++timing->n_against >= settings->n_failures) {
-        timing->state = timing->was_quick && !probe_timing_was_late(timing, settings)
+        timing->state = (timing->was_quick || timing->was_quick_before) &&
+                                !probe_timing_was_late(timing, settings)
                             ? PROBE_TIMING_UNRESPONSIVE
                             : PROBE_TIMING_SLOW;
         timing->n_against = 0;

@@ -25,7 +25,8 @@ enum probe_timing_state { PROBE_TIMING_PROMPT, PROBE_TIMING_UNRESPONSIVE, PROBE_
 
 /* A zeroed one is that of a new target. */
 struct probe_timing {
-    uint8_t state; /* An enum probe_timing_state. */
+    uint8_t state;             /* An enum probe_timing_state. */
+    bool was_quick_before : 1; /* For an earlier holder or process. The owner sets it. */
 
     /* Private. */
     bool was_quick : 1;  /* A probe has ever passed in time. */

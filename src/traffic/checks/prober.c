@@ -244,6 +244,7 @@ static void count_result(struct probe *probe, const struct probe_result *result)
     bool has_passed = result->decision == PROBE_PASSED;
     enum check_status before = probe->state.count.status;
     const enum probe_timing_state lateness = get_lateness(probe);
+    const bool was_late = probe_state_is_late(&probe->state, settings);
     uint32_t gap_ms;
     enum probe_group_effect effect = PROBE_GROUP_NONE;
     bool has_changed;
@@ -271,8 +272,9 @@ static void count_result(struct probe *probe, const struct probe_result *result)
     if (probe_timing_count(&probe->state.timing, result, settings) && before == CHECK_ONLINE) {
         probe->state.count.n_against = settings->n_failures - 1;
     }
-    has_changed =
-        probe_count(&probe->state.count, has_passed, settings) || get_lateness(probe) != lateness;
+    has_changed = probe_count(&probe->state.count, has_passed, settings) ||
+                  get_lateness(probe) != lateness ||
+                  probe_state_is_late(&probe->state, settings) != was_late;
     if (probe->subject.key.is_direct) {
         struct probe_group *probe_group = &probe->in_probe_group->members->probe_group;
 
@@ -683,6 +685,7 @@ void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
     if (probe == NULL) {
         probe =
             probe_new(prober, &key, subscriber->rechecks_status ? CHECK_UNKNOWN : check->status);
+        probe->state.timing.was_quick_before = subscriber->was_quick;
     } else {
         probe_settings_release(&prober->tools.settings, key.settings);
     }

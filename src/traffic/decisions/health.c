@@ -23,6 +23,7 @@ struct health_target {
     bool blames_listen : 1;   /* The same. */
     bool is_slow : 1;      /* As its subscriber says, or else as it was before the first result. */
     bool was_too_slow : 1; /* At the last health_divert(). */
+    bool was_quick : 1;    /* As the stored health says. */
     bool is_paused : 1;    /* One of its backends isn't active. */
     bool was_paused : 1;   /* In the previous version of the record. */
 };
@@ -197,7 +198,7 @@ bool health_follow_store(struct health *health, const struct catalog_record *rec
         service->checks[i].status = health->targets[i].stored;
         service->checks[i].has_other_role = false;
         service->checks[i].has_error = false;
-        health->targets[i].is_slow = false;
+        health->targets[i].is_slow = health->targets[i].was_quick = false;
     }
     for (size_t i = 0; record->health != NULL && i < record->health->n_targets; i++) {
         const struct stored_target *stored = &record->health->targets[i];
@@ -208,6 +209,8 @@ bool health_follow_store(struct health *health, const struct catalog_record *rec
 
             health->targets[index].since = stored->since;
             health->targets[index].is_slow = stored->check.is_too_slow;
+            health->targets[index].was_quick =
+                stored->check.status == CHECK_ONLINE && stored->cause == CAUSE_NONE;
             set_reason(health, index,
                        stored->check.is_too_slow
                            ? (struct probe_reason){CAUSE_NONE, ""}
@@ -320,6 +323,9 @@ static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
         (subscriber->cause != target->cause || strcmp(reason, get_reason(target)) != 0)) {
         set_status(health, target, CHECK_OFFLINE, (struct probe_reason){subscriber->cause, reason});
     }
+    if (check->status == CHECK_ONLINE && subscriber->outcome != PROBE_UNKNOWN) {
+        target->cause = (uint8_t)subscriber->cause;
+    }
     if (check->has_error != had_error) {
         health->on_changed(health->data);
     }
@@ -416,6 +422,7 @@ void health_start_probes(struct health *health, struct prober *prober)
             .destination = service->is_direct ? &service->address : NULL,
             .rechecks_status = health->trust == HEALTH_RECHECK_ALL ||
                                (health->trust == HEALTH_RECHECK_OFFLINE && is_offline),
+            .was_quick = health->targets[i].was_quick,
             /* Otherwise a new holder would let a dead host pass UDP by its silence. */
             .expects_answer = is_offline && cause == CAUSE_DEAD_HOST,
             .on_status = on_status,

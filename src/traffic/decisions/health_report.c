@@ -36,12 +36,11 @@ static bool target_differs(const struct health *health, size_t index,
     if (check->is_too_slow || stored->check.is_too_slow) {
         return check->is_too_slow != stored->check.is_too_slow;
     }
-    if (check->status != stored->check.status) {
+    if (check->status != stored->check.status || health_get_cause(health, index) != stored->cause) {
         return true;
     }
     return check->status == CHECK_OFFLINE &&
            (strcmp(health_get_reason(health, index), stored->reason) != 0 ||
-            health_get_cause(health, index) != stored->cause ||
             check->has_other_role != stored->check.has_other_role);
 }
 
