@@ -6,13 +6,15 @@ import time
 
 import pytest
 
-from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, backend, dropping, running_site
-from lab import wait_for
+from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, backend, dropping, health, running_site
+from lab import LIMIT_S, wait_for
 from peers import TCP, UDP, Server, ask, await_answer, connect, exchange, outcome
 from recipe_files import await_roles
+from stalls import Stopwatch
 
 KEY = "traffic.affinity_timeout"
 TABLE_SIZE = 131072
+RARELY_CHECKED = {"healthcheck": "true", "healthcheck.interval": "3600"}
 # The hash gives some of them to each backend.
 SOURCES = {"ipv4": [f"192.0.2.{n}" for n in range(30, 60)],
            "ipv6": [f"2001:db8::{n:x}" for n in range(30, 60)]}
@@ -171,16 +173,38 @@ def test_a_full_backend_keeps_only_clients_with_a_connection(site):
                      COMMAND_PAUSE_S)
 
 
-def test_only_new_clients_leave_a_backend_that_pauses(site):
-    config = CHECKED | {KEY: "600", "healthcheck.failure_count": "10"}
-    known = serve(site, config=config)
-    new = site.create(site.backends[:2], config=config)
-    await_rules(site)
-    with dropping(site, f"ip daddr {site.backends[0].ipv4}"):
-        assert reached(site, new) == {"b2"}
-        assert outcome(ask, site.client, known, 80, timeout_s=3.5) == "silent"
-    assert ask(site.client, known, 80).backend == "b1"
-    assert reached(site, known) == {"b1"}
+def test_clients_stay_with_a_backend_that_pauses(site):
+    def scenario(stalls):
+        address = serve(site, config=RARELY_CHECKED)
+        with site.client.make_socket(address) as client:
+            with Stopwatch(stalls, usual_s=0.9, limit_s=1.7) as watch, \
+                    dropping(site, f"ip daddr {site.backends[0].ipv4}"):
+                client.setblocking(False)
+                client.connect_ex((address, 80))
+                time.sleep(0.8)
+            watch.check("the pause")
+            client.settimeout(LIMIT_S)
+            assert exchange(client).backend == "b1"
+        assert reached(site, address) == {"b1"}
+    site.with_stalls(scenario)
+
+
+@pytest.mark.parametrize("n_silent", (1, 2))
+def test_clients_leave_a_backend_that_stays_silent(site, n_silent):
+    """Of two silent backends only one is diverted."""
+    def scenario(stalls):
+        address = site.create(site.backends, config=RARELY_CHECKED | {KEY: "600"})
+        site.await_health(site.node, address, health(site.backends))
+        sources = {name: source for source, name in visit(site, address).items()}
+        with dropping(site, *(f"ip daddr {host.ipv4}" for host in silent)):
+            for host in silent:
+                with Stopwatch(stalls, usual_s=3.1, limit_s=8) as watch:
+                    name = outcome(ask, site.client, address, 80, source=sources[host.name])
+                watch.check("the second try")
+                assert name in {each.name for each in site.backends[n_silent:]}
+
+    silent = site.backends[:n_silent]
+    site.with_stalls(scenario)
 
 
 def test_only_an_open_connection_outlasts_the_timeout(site):

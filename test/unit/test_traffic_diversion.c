@@ -184,21 +184,25 @@ static void an_error_counts_at_once_and_silence_twice(void **state)
     assert_int_equal(quick_probe_symptom(refusing), SYMPTOM_REFUSING);
     assert_int_equal(quick_probe_next_state(twice, PROBE_DOWN, CAUSE_UNREACHABLE), refusing);
     assert_int_equal(quick_probe_next_state(refusing, PROBE_DOWN, CAUSE_TIMEOUT), refusing);
+    assert_int_equal(quick_probe_next_state(twice, PROBE_DOWN, CAUSE_TIMEOUT),
+                     QUICK_PROBE_STILL_SILENT);
+    assert_int_equal(quick_probe_next_state(twice, PROBE_NO_WAY_BACK, CAUSE_SOURCE), twice);
     for (enum quick_probe_state i = QUICK_PROBE_ASKED; i < QUICK_PROBE_CLEARED; i++) {
         assert_int_equal(quick_probe_next_state(i, PROBE_ANSWERED, CAUSE_NONE),
                          QUICK_PROBE_CLEARED);
         assert_int_equal(quick_probe_next_state(i, PROBE_UNKNOWN, CAUSE_NONE),
-                         i == twice || i == refusing ? i : QUICK_PROBE_CLEARED);
+                         i >= twice ? i : QUICK_PROBE_CLEARED);
     }
 }
 
 static void a_far_target_gets_more_time(void **state)
 {
     (void)state;
-    assert_int_equal(quick_probe_timeout_ms(QUICK_PROBE_ASKED, 1), 200);
-    assert_int_equal(quick_probe_timeout_ms(QUICK_PROBE_ASKED_AGAIN, 300), 1200);
-    assert_int_equal(quick_probe_timeout_ms(QUICK_PROBE_ASKED, 0), 900);
-    assert_int_equal(quick_probe_timeout_ms(QUICK_PROBE_SILENT, 1), 900);
+    assert_int_equal(quick_probe_timeout_ms(QUICK_PROBE_ASKED, 1, false), 200);
+    assert_int_equal(quick_probe_timeout_ms(QUICK_PROBE_ASKED_AGAIN, 300, false), 1200);
+    assert_int_equal(quick_probe_timeout_ms(QUICK_PROBE_ASKED, 0, false), 900);
+    assert_int_equal(quick_probe_timeout_ms(QUICK_PROBE_SILENT, 1, true), 900);
+    assert_int_equal(quick_probe_timeout_ms(QUICK_PROBE_SILENT, 1, false), 1400);
     assert_false(quick_probe_is_needed(49, 1, false));
     assert_true(quick_probe_is_needed(50, 1, false));
     assert_false(quick_probe_is_needed(599, 300, false));

@@ -50,7 +50,7 @@ int __wrap_waiting_targets_read(struct mnl_socket *socket, bool is_direct,
 int __wrap_probe_once_start(struct prober *prober, const struct probe_once_options *options,
                             struct probe_once **ret_probe, struct error *error);
 void __wrap_probe_once_cancel(struct probe_once *probe);
-void __wrap_health_set_verdict(struct health *health, size_t check, enum target_symptom verdict,
+void __wrap_health_set_verdict(struct health *health, size_t check, enum quick_probe_state verdict,
                                bool blames_listen);
 uint32_t __wrap_health_get_connect_ms(const struct health *health, size_t check);
 
@@ -111,11 +111,11 @@ void __wrap_probe_once_cancel(struct probe_once *probe)
     probe->options.done = NULL;
 }
 
-void __wrap_health_set_verdict(struct health *health, size_t check, enum target_symptom verdict,
+void __wrap_health_set_verdict(struct health *health, size_t check, enum quick_probe_state verdict,
                                bool blames_listen)
 {
     assert_false(blames_listen);
-    ((struct balancer *)health->data)->backends[check].verdict = verdict;
+    ((struct balancer *)health->data)->backends[check].verdict = quick_probe_symptom(verdict);
 }
 
 uint32_t __wrap_health_get_connect_ms(const struct health *health, size_t check)

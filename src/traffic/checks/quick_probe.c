@@ -14,6 +14,10 @@
  * after a second. */
 #define LONG_TIMEOUT_MS 900
 
+/* A silent target gets a last SYN, a second after that of its next probe: from the control, or as a
+ * repetition. The verdict still comes before the SYN that a client sends after 3 s. */
+#define LAST_TIMEOUT_MS 1400
+
 /* After so long the SYN was probably repeated. A single such sample says nothing of the distance. */
 #define REPEATED_MS  1000
 #define USUAL_MAX_MS 5000
@@ -31,10 +35,13 @@ bool quick_probe_is_needed(uint32_t waited_ms, uint32_t usual_ms, bool is_direct
     return waited_ms >= MIN(MAX(is_direct ? DIRECT_WAIT_MS : WAIT_MS, 2 * usual_ms), WAIT_MAX_MS);
 }
 
-uint32_t quick_probe_timeout_ms(enum quick_probe_state state, uint32_t usual_ms)
+uint32_t quick_probe_timeout_ms(enum quick_probe_state state, uint32_t usual_ms, bool has_control)
 {
     bool is_long = usual_ms == 0 || quick_probe_symptom(state) != SYMPTOM_NONE;
 
+    if (state == QUICK_PROBE_SILENT && !has_control) {
+        return MAX(LAST_TIMEOUT_MS, TIMEOUT_FACTOR * usual_ms);
+    }
     return MAX(is_long ? LONG_TIMEOUT_MS : TIMEOUT_MS, TIMEOUT_FACTOR * usual_ms);
 }
 
@@ -54,12 +61,15 @@ enum quick_probe_state quick_probe_next_state(enum quick_probe_state state,
     if (cause != CAUSE_TIMEOUT || state == QUICK_PROBE_REFUSING) {
         return QUICK_PROBE_REFUSING;
     }
+    if (quick_probe_symptom(state) == SYMPTOM_SILENT) {
+        return QUICK_PROBE_STILL_SILENT;
+    }
     return state == QUICK_PROBE_ASKED ? QUICK_PROBE_ASKED_AGAIN : QUICK_PROBE_SILENT;
 }
 
 enum target_symptom quick_probe_symptom(enum quick_probe_state state)
 {
-    return state == QUICK_PROBE_SILENT     ? SYMPTOM_SILENT
-           : state == QUICK_PROBE_REFUSING ? SYMPTOM_REFUSING
-                                           : SYMPTOM_NONE;
+    return state == QUICK_PROBE_SILENT || state == QUICK_PROBE_STILL_SILENT ? SYMPTOM_SILENT
+           : state == QUICK_PROBE_REFUSING                                  ? SYMPTOM_REFUSING
+                                                                            : SYMPTOM_NONE;
 }

@@ -1,8 +1,8 @@
 /* quick_probe.h - the quick probes of a target whose clients wait: how long they take, and what their
  * results mean. Pure functions.
  *
- *                silence               silence
- *     --> asked --------> asked again --------> silent
+ *                silence               silence          silence
+ *     --> asked --------> asked again --------> silent --------> still silent
  *
  *     From each state, an error leads to refusing, and a pass to cleared.
  */
@@ -15,6 +15,7 @@ enum quick_probe_state {
     QUICK_PROBE_ASKED,
     QUICK_PROBE_ASKED_AGAIN,
     QUICK_PROBE_SILENT,
+    QUICK_PROBE_STILL_SILENT, /* For two seconds, so it is no short pause. */
     QUICK_PROBE_REFUSING,
     QUICK_PROBE_CLEARED,
 };
@@ -33,8 +34,8 @@ void connect_time_add(struct connect_time *time, uint64_t sample_ms);
  * sees only the client's packets, so the way to the client counts, too. */
 bool quick_probe_is_needed(uint32_t waited_ms, uint32_t usual_ms, bool is_direct);
 
-/* Returns the time that the next probe has to connect. */
-uint32_t quick_probe_timeout_ms(enum quick_probe_state state, uint32_t usual_ms);
+/* Returns the time that the next probe has to connect. HAS_CONTROL: one follows its failure. */
+uint32_t quick_probe_timeout_ms(enum quick_probe_state state, uint32_t usual_ms, bool has_control);
 
 /* Takes the result of a probe. PROBE_UNKNOWN leaves a verdict as it is, and ends any other state.
  * A cause with advice hides how the probe has failed, so it leaves a verdict, too. */

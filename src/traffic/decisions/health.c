@@ -21,6 +21,7 @@ struct health_target {
     uint8_t bar;              /* An enum probe_cause; see health_bar(). */
     uint8_t verdict;          /* An enum target_symptom; see health_set_verdict(). */
     bool blames_listen : 1;   /* The same. */
+    bool stays_silent : 1;    /* The same. */
     bool is_slow : 1;      /* As its subscriber says, or else as it was before the first result. */
     bool was_too_slow : 1; /* At the last health_divert(). */
     bool was_quick : 1;    /* As the stored health says. */
@@ -451,13 +452,19 @@ void health_stop_probes(struct health *health)
     }
 }
 
-void health_set_verdict(struct health *health, size_t check, enum target_symptom verdict,
+void health_set_verdict(struct health *health, size_t check, enum quick_probe_state verdict,
                         bool blames_listen)
 {
-    if (health->targets[check].verdict != verdict ||
-        health->targets[check].blames_listen != blames_listen) {
-        health->targets[check].verdict = (uint8_t)verdict;
-        health->targets[check].blames_listen = blames_listen;
+    struct health_target *target = &health->targets[check];
+    const enum target_symptom symptom = quick_probe_symptom(verdict);
+    const bool stays_silent =
+        verdict == QUICK_PROBE_STILL_SILENT || (symptom == SYMPTOM_SILENT && blames_listen);
+
+    if (target->verdict != symptom || target->blames_listen != blames_listen ||
+        target->stays_silent != stays_silent) {
+        target->verdict = (uint8_t)symptom;
+        target->blames_listen = blames_listen;
+        target->stays_silent = stays_silent;
         health->on_changed(health->data);
     }
 }
@@ -536,6 +543,7 @@ void health_divert(struct health *health)
 
         service->checks[i].symptom =
             target->verdict == SYMPTOM_NONE && target->is_slow ? SYMPTOM_SLOW : target->verdict;
+        service->checks[i].stays_silent = target->stays_silent;
         service->checks[i].blames_listen = target->blames_listen;
         service->checks[i].is_too_slow = false;
     }

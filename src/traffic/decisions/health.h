@@ -4,6 +4,7 @@
 #define LBSTATE_TRAFFIC_HEALTH_H
 
 #include "traffic/checks/prober.h"
+#include "traffic/checks/quick_probe.h"
 #include "traffic/decisions/catalog.h"
 
 #define HEALTH_SLOW_REASON "No answer within the default healthcheck.timeout"
@@ -92,7 +93,7 @@ void health_bar(struct health *health, size_t check, enum probe_cause bar);
 
 /* Takes the verdict of the quick probes on a target (second_try.h). BLAMES_LISTEN: the target works
  * without the listen address. */
-void health_set_verdict(struct health *health, size_t check, enum target_symptom verdict,
+void health_set_verdict(struct health *health, size_t check, enum quick_probe_state verdict,
                         bool blames_listen);
 
 /* An unresponsive target goes offline soon afterwards if it has failed a probe while another target of its

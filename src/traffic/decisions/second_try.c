@@ -266,8 +266,7 @@ static void rest(struct suspected_target *suspected)
 
 static void publish(const struct suspected_target *suspected)
 {
-    health_set_verdict(suspected->vip->health, suspected->check,
-                       quick_probe_symptom(suspected->state),
+    health_set_verdict(suspected->vip->health, suspected->check, suspected->state,
                        suspected->n_blaming_controls == BLAMING_CONTROLS);
 }
 
@@ -336,15 +335,16 @@ static void start_probe(struct lane *lane, struct suspected_target *suspected)
     const struct health *health = suspected->vip->health;
     const struct service *service = health->service;
     bool has_source = service->source == SOURCE_LISTEN && !health->lacks_listen_source;
+    bool has_control = (has_source || service->is_direct) && needs_control(suspected);
     const struct probe_once_options options = {
         .address = suspected->key.address,
         .protocol = IPPROTO_TCP,
         .port = choose_port(service, &service->checks[suspected->check]),
         .source = has_source ? &service->address : NULL,
         .destination = service->is_direct ? &service->address : NULL,
-        .timeout_ms = quick_probe_timeout_ms(suspected->state,
-                                             health_get_connect_ms(health, suspected->check)),
-        .skips_control = !(has_source || service->is_direct) || !needs_control(suspected),
+        .timeout_ms = quick_probe_timeout_ms(
+            suspected->state, health_get_connect_ms(health, suspected->check), has_control),
+        .skips_control = !has_control,
         .data = suspected,
         .done = on_probed,
     };
@@ -450,7 +450,7 @@ void second_try_follow(struct vip *vip)
             continue;
         }
         if (check != NULL) {
-            health_set_verdict(health, suspected->check, SYMPTOM_NONE, false);
+            health_set_verdict(health, suspected->check, QUICK_PROBE_CLEARED, false);
         }
         drop(suspected);
     }

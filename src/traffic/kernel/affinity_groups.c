@@ -1,6 +1,7 @@
 #include "traffic/kernel/affinity_groups.h"
 
 #include "base/fnv.h"
+#include "traffic/net/diversion.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -149,14 +150,18 @@ void affinity_groups_close(struct affinity_groups *groups)
     *groups = (struct affinity_groups){0};
 }
 
-/* A silent or slow target may only pause. One that refuses has lost its server, unless the port is in a
- * range, where most ports are closed. */
-static bool has_stopped(const struct service *service, const struct target *target)
+/* A target that is slow, or has just fallen silent, may only pause. One that refuses has lost its server.
+ * But another port's refusal says nothing about a range: FTP's sessions outlive their listener. */
+static bool has_stopped(const struct service *service, const struct service_port *port,
+                        const struct target *target)
 {
     const struct service_check *check = service_check_of(service, target);
 
+    if (check != NULL && check->stays_silent) {
+        return target->is_diverted || diversion_leaves(service, port, target);
+    }
     return target->is_diverted && check != NULL && check->symptom == SYMPTOM_REFUSING &&
-           check->first == check->last;
+           (check->first == check->last || !check->is_elsewhere);
 }
 
 bool affinity_groups_keep_clients(const struct affinity_groups *groups,
@@ -169,7 +174,7 @@ bool affinity_groups_keep_clients(const struct affinity_groups *groups,
 
     assert(of_port != NULL && index < port->n_targets);
     if (target->state == TARGET_OFF || (service_target_has_failed(service, target) && !has_error) ||
-        has_stopped(service, target)) {
+        has_stopped(service, port, target)) {
         return false;
     }
     if (target->state == TARGET_DRAIN || has_error) {

@@ -29,7 +29,6 @@ static_assert(AFFINITY_TABLE_SIZE == 131072 && AFFINITY_GROUP_SHIFT == 24 &&
 /* In a statement, nft reads a mask only in the first field of a key. */
 #define TABLE     "@" AFFINITY_TABLE_MAP "_$"
 #define FIND_POOL "meta priority set meta priority & ff:ffff . $ daddr map @affinity_pools_$"
-#define SYN       "$ saddr . tcp sport . tcp sequence"
 
 /* nft 1.0.6 can't update a map whose key has more than 16 bytes. See direct_key_address(). */
 #define SHORT(FIELD) "jhash " FIELD " mod 4294967295 seed 1"
@@ -39,12 +38,10 @@ static_assert(AFFINITY_TABLE_SIZE == 131072 && AFFINITY_GROUP_SHIFT == 24 &&
 /* An entry is added with the map's timeout, and then shortened. A saved ruleset wouldn't load if an entry
  * had more time left than its own timeout, as after the key was raised.
  *
- * A client that repeats the SYN which has made its entry has no session yet. So it chooses anew, and gets
- * its second try. Another processor may have added an entry first, which is why a new one is read back. */
+ * Another processor may have added an entry first, which is why a new one is read back. */
 #define TABLE_RULES(TYPE, KEY)                                                                     \
     "map " AFFINITY_TABLE_MAP "_$ { typeof meta priority . " TYPE " : meta priority;"              \
     " flags dynamic, timeout; timeout 12d; size 131072; }\n"                                       \
-    "set affinity_first_$ { typeof " SYN "; flags dynamic, timeout; timeout 10s; size 65536; }\n"  \
                                                                                                    \
     "chain affinity_find_$ {\n"                                                                    \
     "    meta priority set " KEY " map " TABLE " jump affinity_known_$\n"                          \
@@ -52,8 +49,7 @@ static_assert(AFFINITY_TABLE_SIZE == 131072 && AFFINITY_GROUP_SHIFT == 24 &&
     "}\n"                                                                                          \
                                                                                                    \
     "chain affinity_known_$ {\n"                                                                   \
-    "    meta l4proto udp jump affinity_send_$\n"                                                  \
-    "    " SYN " != @affinity_first_$ jump affinity_send_$\n"                                      \
+    "    jump affinity_send_$\n"                                                                   \
     "    delete " TABLE " { " KEY " : meta priority }\n"                                           \
     "    jump affinity_port_$\n"                                                                   \
     "    " FIND_POOL "\n"                                                                          \
@@ -61,7 +57,6 @@ static_assert(AFFINITY_TABLE_SIZE == 131072 && AFFINITY_GROUP_SHIFT == 24 &&
                                                                                                    \
     "chain affinity_add_$ {\n"                                                                     \
     "    add " TABLE " { " KEY " : meta priority }\n"                                              \
-    "    add @affinity_first_$ { " SYN " }\n"                                                      \
     "    meta priority set " KEY " map " TABLE " goto affinity_send_$\n"                           \
     "}\n"
 

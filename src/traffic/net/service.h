@@ -95,6 +95,7 @@ struct service_check {
     bool has_error;      /* With CHECK_OFFLINE: it answers with an error. The same. */
     bool is_too_slow;    /* It is slow and diverted, so operators see it as offline. The same. */
     bool blames_listen;  /* It has its symptom only with the listen address. The same. */
+    bool stays_silent;   /* With SYMPTOM_SILENT: that is no short pause. The same. */
     bool is_chosen;      /* As a target with this check is. The same. */
 };
 

@@ -7,7 +7,7 @@ import time
 
 from clients import LOSSY_TIMEOUT_S
 from peers import connect, exchange, start_thread
-from promises import HIDDEN_S, MOVE_S, REFUSAL_S, SECOND_TRY_S
+from promises import AFFINITY_TRY_S, HIDDEN_S, MOVE_S, REFUSAL_S, SECOND_TRY_S
 from stalls import WINDOW_S
 
 PERIOD_S = 0.04  # Between two clients of a record.
@@ -42,8 +42,6 @@ def find_demands(network, facts, attempts):
         if not (record.has_second_try and own and all(each.answer for each in own) and
                 is_settled(network, record, holder)):
             continue
-        if record.method == "affinity" and any(fact[0] != "server" for fact in facts):
-            continue  # A remembered client waits for a silent backend.
         # A backend that has just returned may still be offline, so only an answer shows its use.
         serving = {each.answer.backend for each in own}
         users = network.able_nodes(record) if network.layout.has_whole_routes else [holder]
@@ -82,7 +80,8 @@ def judge_visits(judge, demand, visits, extra_s):
     """Raises Violation unless each visit is right, or a stall explains that visit."""
     record = demand.record
     wanted = {ACCEPTED, *(record.active if demand.is_served else [REFUSED])}
-    limit_s = (SECOND_TRY_S if demand.is_served else REFUSAL_S) + judge.margin_s + extra_s
+    try_s = AFFINITY_TRY_S if record.method == "affinity" else SECOND_TRY_S
+    limit_s = (try_s if demand.is_served else REFUSAL_S) + judge.margin_s + extra_s
     outcomes = collections.Counter(each.outcome for each in visits)
     text = (f"the patient clients of {record.address} got {dict(outcomes)}, and waited for up "
             f"to {max(each.seconds for each in visits):.1f} s of {limit_s:.0f} s")

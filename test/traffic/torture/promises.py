@@ -20,6 +20,7 @@ LONGER_CHECK_S = int(CHECKED["healthcheck.failure_count"]) * (
 # doc/reference/health-checks.md, for one client: it repeats its SYN, or no other backend would
 # help.
 SECOND_TRY_S = 1
+AFFINITY_TRY_S = 3
 REFUSAL_S = 3
 HIDDEN_S = 1.5  # For so long the holder's kernel hides a backend's refusals.
 # doc/reference/floating-addresses.md: the address leaves the interface of a dead or frozen
