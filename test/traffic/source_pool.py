@@ -1,5 +1,6 @@
 """Three nodes behind a router with BIRD: traffic.source_pool, with ARP and with BGP."""
 import collections
+import concurrent.futures
 import contextlib
 import json
 import signal
@@ -212,6 +213,31 @@ def test_default_checks_soon_notice_an_address_that_a_backend_drops(site):
             await_sources(site, address, [address])
         print(f"the address was given up after {watch.seconds:.1f} s")
         watch.check("the warning")
+    site.with_stalls(scenario)
+
+
+@pytest.mark.parametrize("family, verdict", [("ipv4", "drop"), ("ipv4", "reject"), ("ipv6", RESET)])
+def test_the_clients_of_a_banned_address_get_a_second_try(site, family, verdict):
+    """No regular check comes in time, and other clients keep proving the backend."""
+    b1, b2, _ = site.backends
+    address, banned, other = near(site, 3, family)
+    create(site, address, [banned, other], {"healthcheck": "true", "healthcheck.interval": "3600"},
+           hosts=[b1, b2])
+
+    def scenario(stalls):
+        await_sources(site, address, [address, banned, other])
+        with filtering(b2, f"{'ip' if family == 'ipv4' else 'ip6'} saddr {banned}"
+                           f" tcp dport 8080 {verdict}"):
+            with Stopwatch(stalls, usual_s=1.2, limit_s=4.5) as watch, \
+                    concurrent.futures.ThreadPoolExecutor(N_ASKS) as clients:
+                outcomes = set(clients.map(lambda _: outcome(ask, site.client, address, 80),
+                                           range(N_ASKS)))
+            watch.check("the clients")
+            assert outcomes == {"b1", "b2"}
+            assert f"only from {banned}," in await_problems(site, "backend_refuses_source")
+            await_sources(site, address, [address, other])
+            site.await_backends(address, b1, b2)
+        await_sources(site, address, [address, banned, other])
     site.with_stalls(scenario)
 
 

@@ -223,9 +223,25 @@ static void one_lost_syn_makes_no_target_far(void **state)
     }
 }
 
+/* Each bit of PASSES is the result of one probe. */
+static void only_a_pass_between_two_failures_blames_a_source(void **state)
+{
+    (void)state;
+    for (unsigned passes = 0; passes < 8; passes++) {
+        enum quick_probe_state now = QUICK_PROBE_ASKED;
+
+        for (unsigned i = 0; i < 3 && now != QUICK_PROBE_CLEARED; i++) {
+            now = quick_probe_next_source_state(now, (passes & 1U << i) != 0 ? PROBE_ANSWERED
+                                                                             : PROBE_DOWN);
+        }
+        assert_int_equal(now, passes == 2 ? QUICK_PROBE_REFUSING : QUICK_PROBE_CLEARED);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_a_pass_between_two_failures_blames_a_source),
         cmocka_unit_test(diverts_only_while_a_better_target_stays),
         cmocka_unit_test(needs_tcp_and_its_key),
         cmocka_unit_test(only_a_further_diversion_is_a_growth),

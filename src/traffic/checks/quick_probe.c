@@ -67,6 +67,22 @@ enum quick_probe_state quick_probe_next_state(enum quick_probe_state state,
     return state == QUICK_PROBE_ASKED ? QUICK_PROBE_ASKED_AGAIN : QUICK_PROBE_SILENT;
 }
 
+enum quick_probe_state quick_probe_next_source_state(enum quick_probe_state state,
+                                                     enum probe_outcome outcome)
+{
+    switch (state) {
+    case QUICK_PROBE_ASKED:
+        return outcome == PROBE_DOWN ? QUICK_PROBE_COMPARING : QUICK_PROBE_CLEARED;
+    case QUICK_PROBE_COMPARING:
+        return outcome == PROBE_ANSWERED ? QUICK_PROBE_ASKED_AGAIN : QUICK_PROBE_CLEARED;
+    case QUICK_PROBE_ASKED_AGAIN:
+        return outcome == PROBE_DOWN ? QUICK_PROBE_REFUSING : QUICK_PROBE_CLEARED;
+    default:
+        assert(state == QUICK_PROBE_REFUSING);
+        return outcome == PROBE_ANSWERED ? QUICK_PROBE_CLEARED : state;
+    }
+}
+
 enum target_symptom quick_probe_symptom(enum quick_probe_state state)
 {
     return state == QUICK_PROBE_SILENT || state == QUICK_PROBE_STILL_SILENT ? SYMPTOM_SILENT

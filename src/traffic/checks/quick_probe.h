@@ -5,6 +5,13 @@
  *     --> asked --------> asked again --------> silent --------> still silent
  *
  *     From each state, an error leads to refusing, and a pass to cleared.
+ *
+ * The probes from an address of a source pool ask whether the target fails only with that address:
+ *
+ *                failure             a pass from the usual source                failure
+ *     --> asked --------> comparing -----------------------------> asked again --------> refusing
+ *
+ *     Any other result leads to cleared. So a target that dies or returns costs no address.
  */
 #ifndef LBSTATE_TRAFFIC_QUICK_PROBE_H
 #define LBSTATE_TRAFFIC_QUICK_PROBE_H
@@ -13,6 +20,7 @@
 
 enum quick_probe_state {
     QUICK_PROBE_ASKED,
+    QUICK_PROBE_COMPARING,
     QUICK_PROBE_ASKED_AGAIN,
     QUICK_PROBE_SILENT,
     QUICK_PROBE_STILL_SILENT, /* For two seconds, so it is no short pause. */
@@ -41,6 +49,10 @@ uint32_t quick_probe_timeout_ms(enum quick_probe_state state, uint32_t usual_ms,
  * A cause with advice hides how the probe has failed, so it leaves a verdict, too. */
 enum quick_probe_state quick_probe_next_state(enum quick_probe_state state,
                                               enum probe_outcome outcome, enum probe_cause cause);
+
+/* The same for an address of a source pool. */
+enum quick_probe_state quick_probe_next_source_state(enum quick_probe_state state,
+                                                     enum probe_outcome outcome);
 
 enum target_symptom quick_probe_symptom(enum quick_probe_state state);
 

@@ -17,6 +17,7 @@ struct health_target {
     char *reason;             /* NULL: "", which most targets have. */
     uint32_t n_diverted;      /* See health_count_diverted(). */
     enum check_status stored; /* See health_note_stored(). */
+    uint16_t refused_sources; /* A bit for each address of the source pool. */
     uint8_t cause;            /* The enum probe_cause of REASON. */
     uint8_t bar;              /* An enum probe_cause; see health_bar(). */
     uint8_t verdict;          /* An enum target_symptom; see health_set_verdict(). */
@@ -467,6 +468,20 @@ void health_set_verdict(struct health *health, size_t check, enum quick_probe_st
         target->stays_silent = stays_silent;
         health->on_changed(health->data);
     }
+}
+
+void health_set_source_refused(struct health *health, size_t check, size_t index, bool is_refused)
+{
+    if (health_is_source_refused(health, check, index) != is_refused) {
+        health->targets[check].refused_sources ^= (uint16_t)(1U << index);
+        health->on_outcome(health->data);
+    }
+}
+
+bool health_is_source_refused(const struct health *health, size_t check, size_t index)
+{
+    assert(index < health->service->source_pool.n);
+    return (health->targets[check].refused_sources & 1U << index) != 0;
 }
 
 static void find_too_slow(struct health *health)

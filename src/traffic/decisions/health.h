@@ -96,6 +96,10 @@ void health_bar(struct health *health, size_t check, enum probe_cause bar);
 void health_set_verdict(struct health *health, size_t check, enum quick_probe_state verdict,
                         bool blames_listen);
 
+/* The same for whether the target fails only from the address with INDEX in the source pool. */
+void health_set_source_refused(struct health *health, size_t check, size_t index, bool is_refused);
+bool health_is_source_refused(const struct health *health, size_t check, size_t index);
+
 /* An unresponsive target goes offline soon afterwards if it has failed a probe while another target of its
  * port was answering. To be called after ON_CHANGED and ON_OUTCOME. */
 void health_give_up_unresponsive(struct health *health);

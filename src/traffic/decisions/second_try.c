@@ -5,6 +5,7 @@
 #include "traffic/checks/probe_once.h"
 #include "traffic/checks/quick_probe.h"
 #include "traffic/decisions/obstacles.h"
+#include "traffic/decisions/source_pools.h"
 #include "traffic/decisions/vips.h"
 #include "traffic/kernel/direct.h"
 #include "traffic/kernel/waiting_targets.h"
@@ -42,7 +43,7 @@
 /* Suspected targets that wait for their probes. */
 struct lane {
     struct queue waiting;
-    struct queue surplus; /* Those beyond the share of their address. */
+    struct queue surplus; /* Those beyond the share of their address, or from its source pool. */
     unsigned n_started;   /* In this tick. */
     unsigned n_running;
 };
@@ -54,9 +55,10 @@ struct suspected_target {
     size_t check;         /* The index of KEY in the service. */
     uint16_t listen_port; /* At which clients wait, */
     bool is_sibling;      /* for another target. */
+    struct ip source;     /* Of the source pool. All zeros: the usual source. */
     uint64_t tenant;
     bool is_surplus;
-    bool was_spared; /* See take_result(). */
+    bool was_spared; /* See judge_target(). */
 
     unsigned n_judged_probes;    /* That have ended since the verdict. */
     unsigned n_blaming_controls; /* In a row, up to BLAMING_CONTROLS. */
@@ -79,7 +81,14 @@ struct second_try {
     struct usage_counts tenants; /* Their suspected targets. */
 };
 
+static const struct ip usual_source = {.family = 0};
+
 static void start_waiting(struct second_try *second_try);
+
+static bool is_from_pool(const struct suspected_target *suspected)
+{
+    return suspected->source.family != 0;
+}
 
 static struct lane *get_lane(const struct suspected_target *suspected)
 {
@@ -108,7 +117,7 @@ static void interrupt(struct suspected_target *suspected)
 }
 
 static void suspect(struct vip *vip, const struct target *target, uint16_t listen_port,
-                    bool is_sibling)
+                    const struct ip *source, bool is_sibling)
 {
     struct usage_counts *tenants = &vip->vips->second_try->tenants;
     const uint64_t tenant = vip->health->service->tenant;
@@ -116,7 +125,9 @@ static void suspect(struct vip *vip, const struct target *target, uint16_t liste
     size_t n = 0;
 
     for (suspected = vip->suspected_targets; suspected != NULL; suspected = suspected->next) {
-        if (suspected->check == target->check || ++n == SECOND_TRY_SUSPECTS_MAX) {
+        n += suspected->source.family == source->family;
+        if ((suspected->check == target->check && ip_compare(&suspected->source, source) == 0) ||
+            n == SECOND_TRY_SUSPECTS_MAX) {
             return;
         }
     }
@@ -128,8 +139,10 @@ static void suspect(struct vip *vip, const struct target *target, uint16_t liste
         .check = target->check,
         .listen_port = listen_port,
         .is_sibling = is_sibling,
+        .source = *source,
         .tenant = tenant,
-        .is_surplus = (tenant == 0 ? n : usage_counts_get(tenants, tenant)) >= SHARE};
+        .is_surplus =
+            source->family != 0 || (tenant == 0 ? n : usage_counts_get(tenants, tenant)) >= SHARE};
     usage_counts_add(tenants, tenant, 1);
     vip->suspected_targets = suspected;
     enqueue(suspected);
@@ -174,7 +187,9 @@ static bool is_meant(const struct waiting_target *waiting, const struct target *
 static void on_waiting_target(void *data, const struct waiting_target *waiting)
 {
     const struct second_try *second_try = data;
-    struct vip *vip = vips_find(second_try->vips, &waiting->address);
+    struct vip *listener = vips_find(second_try->vips, &waiting->address);
+    struct vip *vip =
+        listener != NULL ? listener : source_pools_find_owner(second_try->vips, &waiting->address);
     struct service_port in_use;
 
     if (!quick_probe_is_needed(waiting->waited_ms, 0, waiting->is_direct) || vip == NULL ||
@@ -188,7 +203,11 @@ static void on_waiting_target(void *data, const struct waiting_target *waiting)
             quick_probe_is_needed(waiting->waited_ms,
                                   health_get_connect_ms(vip->health, target->check),
                                   waiting->is_direct)) {
-            suspect(vip, target, waiting->port, false);
+            suspect(vip, target, waiting->port, &usual_source, false);
+            if (listener == NULL &&
+                service_target_symptom(vip->health->service, target) <= SYMPTOM_SLOW) {
+                suspect(vip, target, waiting->port, &waiting->address, false);
+            }
         }
     }
 }
@@ -207,7 +226,7 @@ static void suspect_siblings(const struct suspected_target *suspected)
 
         if (service_target_is_usable(service, target) &&
             service_target_symptom(service, target) <= SYMPTOM_SLOW) {
-            suspect(suspected->vip, target, suspected->listen_port, true);
+            suspect(suspected->vip, target, suspected->listen_port, &usual_source, true);
             n++;
         }
     }
@@ -217,7 +236,7 @@ static bool has_verdict(const struct vip *vip, size_t check)
 {
     const struct suspected_target *suspected = vip->suspected_targets;
 
-    while (suspected != NULL && suspected->check != check) {
+    while (suspected != NULL && (suspected->check != check || is_from_pool(suspected))) {
         suspected = suspected->next;
     }
     return suspected != NULL && quick_probe_symptom(suspected->state) != SYMPTOM_NONE;
@@ -264,14 +283,33 @@ static void rest(struct suspected_target *suspected)
     queue_push(&second_try->resting, &suspected->link);
 }
 
-static void publish(const struct suspected_target *suspected)
+static void publish(const struct suspected_target *suspected, enum quick_probe_state state)
 {
-    health_set_verdict(suspected->vip->health, suspected->check, suspected->state,
-                       suspected->n_blaming_controls == BLAMING_CONTROLS);
+    struct health *health = suspected->vip->health;
+    const struct ip *of_pool = service_find_source(health->service, &suspected->source);
+
+    if (!is_from_pool(suspected)) {
+        health_set_verdict(health, suspected->check, state,
+                           state != QUICK_PROBE_CLEARED &&
+                               suspected->n_blaming_controls == BLAMING_CONTROLS);
+    } else if (of_pool != NULL) {
+        health_set_source_refused(health, suspected->check,
+                                  (size_t)(of_pool - health->service->source_pool.addresses),
+                                  state == QUICK_PROBE_REFUSING);
+    }
 }
 
-static void take_result(struct suspected_target *suspected, enum probe_outcome outcome,
-                        enum probe_cause cause)
+static void plan_probe(struct suspected_target *suspected)
+{
+    if (suspected->state == QUICK_PROBE_COMPARING || suspected->state == QUICK_PROBE_ASKED_AGAIN) {
+        enqueue(suspected);
+    } else {
+        rest(suspected);
+    }
+}
+
+static void judge_target(struct suspected_target *suspected, enum probe_outcome outcome,
+                         enum probe_cause cause)
 {
     struct health *health = suspected->vip->health;
     const enum quick_probe_state next = quick_probe_next_state(suspected->state, outcome, cause);
@@ -291,16 +329,24 @@ static void take_result(struct suspected_target *suspected, enum probe_outcome o
     suspected->n_judged_probes += before != SYMPTOM_NONE;
     suspected->n_blaming_controls =
         outcome == PROBE_NO_WAY_BACK ? MIN(suspected->n_blaming_controls + 1, BLAMING_CONTROLS) : 0;
-    publish(suspected);
+    publish(suspected, next);
     if (before == SYMPTOM_NONE && symptom != SYMPTOM_NONE) {
         suspect_siblings(suspected);
     } else if (before == SYMPTOM_SILENT && symptom == SYMPTOM_NONE) {
         health_hurry(health, suspected->check); /* It may just have become slower than usual. */
     }
-    if (next == QUICK_PROBE_ASKED_AGAIN) {
-        enqueue(suspected);
+    plan_probe(suspected);
+}
+
+static void take_result(struct suspected_target *suspected, enum probe_outcome outcome,
+                        enum probe_cause cause)
+{
+    if (is_from_pool(suspected)) {
+        suspected->state = quick_probe_next_source_state(suspected->state, outcome);
+        publish(suspected, suspected->state);
+        plan_probe(suspected);
     } else {
-        rest(suspected);
+        judge_target(suspected, outcome, cause);
     }
 }
 
@@ -325,7 +371,7 @@ static uint16_t choose_port(const struct service *service, const struct service_
 
 static bool needs_control(const struct suspected_target *suspected)
 {
-    return quick_probe_symptom(suspected->state) != SYMPTOM_NONE &&
+    return !is_from_pool(suspected) && quick_probe_symptom(suspected->state) != SYMPTOM_NONE &&
            (suspected->n_blaming_controls > 0 ||
             suspected->n_judged_probes % PROBES_PER_CONTROL == 0);
 }
@@ -336,11 +382,14 @@ static void start_probe(struct lane *lane, struct suspected_target *suspected)
     const struct service *service = health->service;
     bool has_source = service->source == SOURCE_LISTEN && !health->lacks_listen_source;
     bool has_control = (has_source || service->is_direct) && needs_control(suspected);
+    const struct ip *usual = has_source ? &service->address : NULL;
     const struct probe_once_options options = {
         .address = suspected->key.address,
         .protocol = IPPROTO_TCP,
         .port = choose_port(service, &service->checks[suspected->check]),
-        .source = has_source ? &service->address : NULL,
+        .source = is_from_pool(suspected) && suspected->state != QUICK_PROBE_COMPARING
+                      ? &suspected->source
+                      : usual,
         .destination = service->is_direct ? &service->address : NULL,
         .timeout_ms = quick_probe_timeout_ms(
             suspected->state, health_get_connect_ms(health, suspected->check), has_control),
@@ -439,20 +488,18 @@ void second_try_follow(struct vip *vip)
          suspected = next) {
         const struct service_check *check = service_find_check(health->service, &suspected->key);
         bool goes_on = check != NULL && check->has_second_try && check->status != CHECK_OFFLINE &&
-                       health->prober != NULL;
+                       health->prober != NULL &&
+                       (!is_from_pool(suspected) ||
+                        service_find_source(health->service, &suspected->source) != NULL);
 
         next = suspected->next;
         if (check != NULL) {
             suspected->check = (size_t)(check - health->service->checks);
+            publish(suspected, goes_on ? suspected->state : QUICK_PROBE_CLEARED);
         }
-        if (goes_on) {
-            publish(suspected);
-            continue;
+        if (!goes_on) {
+            drop(suspected);
         }
-        if (check != NULL) {
-            health_set_verdict(health, suspected->check, QUICK_PROBE_CLEARED, false);
-        }
-        drop(suspected);
     }
 }
 

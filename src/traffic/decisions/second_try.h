@@ -1,13 +1,17 @@
 /* second_try.h - probes at once the targets whose clients wait, and gives their checks a symptom until
  * a probe passes. diversion.h says what follows from that. A part of vips.h.
  *
+ * If those clients have an address of a source pool, the target is also probed from there. A failure from
+ * that address alone takes it out of use (source_probes.h), and the target keeps its clients.
+ *
  * Clients' packets may be forged, so they only start probes, and the probes have a limited rate. */
 #ifndef LBSTATE_TRAFFIC_SECOND_TRY_H
 #define LBSTATE_TRAFFIC_SECOND_TRY_H
 
 #include "base/error.h"
 
-/* Targets of one address that are probed at a time. Further ones are left to their checks. */
+/* Targets of one address that are probed at a time. Further ones are left to their checks. As many
+ * are probed from its source pool. */
 #define SECOND_TRY_SUSPECTS_MAX 256
 
 struct second_try;

@@ -278,7 +278,9 @@ struct source_judgement source_probes_judge(const struct source_probes *probes,
             n_down++;
         } else if ((probe->status == CHECK_OFFLINE && usual != PROBE_UNKNOWN) ||
                    (is_silent && usual == PROBE_ANSWERED) ||
-                   ignores_source(health, target, probe)) {
+                   ignores_source(health, target, probe) ||
+                   (is_checked(target) &&
+                    health_is_source_refused(health, target->health_check, index))) {
             return (struct source_judgement){.verdict = SOURCE_REFUSED, .target = &target->check};
         } else if (probe->lacks_source || (is_silent && usual == PROBE_SILENT)) {
             result.target = &target->check;

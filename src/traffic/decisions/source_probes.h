@@ -3,7 +3,8 @@
  *
  * Each target is probed from each address. A failure speaks against the address only while the target
  * passes from the record's usual source. A checked target gets its health check from each address, again
- * and again. An unchecked TCP target gets a connection, until one succeeds. On the loop. */
+ * and again. An unchecked TCP target gets a connection, until one succeeds. The quick probes of
+ * second_try.h count, too. On the loop. */
 #ifndef LBSTATE_TRAFFIC_SOURCE_PROBES_H
 #define LBSTATE_TRAFFIC_SOURCE_PROBES_H
 

@@ -522,6 +522,10 @@ bool nat_diverts_flow(const struct service *service, const struct flow *flow)
                                           ? nat_find_port(service, flow)
                                           : NULL;
 
+    if (port != NULL && service_find_source(service, &flow->source) != NULL &&
+        has_former_source(service, flow)) {
+        return true;
+    }
     for (size_t i = 0; port != NULL && i < port->n_targets; i++) {
         const struct target *target = &port->targets[i];
 

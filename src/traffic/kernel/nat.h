@@ -85,8 +85,8 @@ bool nat_flow_goes_to(const struct flow *flow, const struct target *target);
 /* Returns the index of the check of the target that FLOW goes to, or SERVICE_NO_CHECK. */
 uint32_t nat_find_check(const struct service *service, const struct flow *flow);
 
-/* True: the client of FLOW waits for a diverted target, or for one that diversion_leaves(). Without the
- * flow, its next SYN draws anew. SERVICE may be NULL. */
+/* True: the client of FLOW waits for a diverted target, or for one that diversion_leaves(), or with an
+ * address of the source pool that is out of use. Without the flow, its next SYN draws anew. SERVICE may be NULL. */
 bool nat_diverts_flow(const struct service *service, const struct flow *flow);
 
 /* Says whether any other FLOW goes on at the holder. SERVICE is NULL if the record is gone. If the flow goes

@@ -452,7 +452,7 @@ static void write_table(struct buffer *text, const struct ruleset *ruleset,
         affinity_rules_write(text);
     }
     transit_write_rules(text);
-    waiting_targets_write_rules(text);
+    waiting_targets_write_rules(text, extras.has_source_pools);
     reconnects_write_rules(text);
     served_write_rules(text);
     replies_write_rules(text);

@@ -49,7 +49,7 @@ static enum sweep_need get_unanswered(const struct address_state *loaded,
     if (!loading->is_held || new == NULL) {
         return SWEEP_NONE;
     }
-    if (diversion_is_active(new)) {
+    if (diversion_is_active(new) || (old != NULL && source_slots_lose_address(old, new))) {
         return SWEEP_URGENT;
     }
     return old != NULL && nat_loses_target(old, new) ? SWEEP_LATER : SWEEP_NONE;

@@ -25,19 +25,35 @@
 #define FLOW   PORT " . ct original $ saddr . ct original proto-src"
 #define CLIENT LISTEN " . ct original $ saddr . ct original proto-src"
 
+#define SOURCE     "ct reply $ daddr"
+#define SOURCE_WAY SOURCE " . ct original proto-dst . ct reply $ saddr . ct reply proto-src"
+
 // clang-format off
 
-#define PROOF_CHAINS(SUFFIX)                                                                       \
-    PROVEN_TARGETS_SET("proven" SUFFIX, "~ . inet_service")                                         \
+/* OF begins the rules for the flows whose target is noted as KEY. */
+#define PROOF_CHAINS(SUFFIX, OF, KEY)                                                              \
     "chain doubts_skip" SUFFIX " {\n"                                                              \
-    OF_TCP WAY " @proven" SUFFIX "_$ accept\n"                                                     \
+    OF KEY " @proven" SUFFIX "_$ accept\n"                                                         \
     "}\n"                                                                                          \
     "chain doubts_answer" SUFFIX " {\n"                                                            \
-    OF_TCP LISTEN " @held_$ add @proven" SUFFIX "_$ { " WAY " }\n"                                 \
-    OF_TCP "delete @doubted_$ { " WAY " }\n"                                                       \
-    OF_TCP "delete @unanswered_$ { " FLOW " }\n"                                                   \
-    OF_TCP LISTEN " @retried_ranges_$ update @open_$ { " PORT " }\n"                               \
+    OF LISTEN " @held_$ add @proven" SUFFIX "_$ { " KEY " }\n"                                     \
+    OF "delete @doubted_$ { " KEY " }\n"                                                           \
+    OF "delete @unanswered_$ { " FLOW " }\n"                                                       \
+    OF LISTEN " @retried_ranges_$ update @open_$ { " PORT " }\n"                                   \
     "}\n"
+
+#define TARGET_RULES(OF, KEY)                                                                      \
+    PROOF_CHAINS("", OF, KEY)                                                                      \
+    PROOF_CHAINS("_own", OF, KEY)                                                                  \
+    "chain doubts_note {\n"                                                                        \
+    OF "add @doubted_$ { " KEY " }\n"                                                              \
+    "}\n"
+
+static const char plain_rules[] = TARGET_RULES(OF_TCP, WAY);
+
+/* A node with source pools has these two instead. */
+static const char usual_source_rules[] = TARGET_RULES(OF_TCP SOURCE " != @source_addresses_$ ", WAY);
+static const char pool_source_rules[] = TARGET_RULES(OF_TCP SOURCE " @source_addresses_$ ", SOURCE_WAY);
 
 /* These come before the rules of the families, which are appended to their chains.
  *
@@ -46,12 +62,14 @@
  * target's fault only if there is no route, and otherwise the word of a firewall. */
 static const char first_rules[] =
     "chain doubts_select {\n}\n"
+    "chain doubts_note {\n}\n"
     "chain doubts_hide {\n}\n"
     "chain doubts_unanswered {\n}\n"
 
     "chain doubts_request {\n"
     "    jump doubts_unanswered\n"
     "    jump doubts_select\n"
+    "    jump doubts_note\n"
     "}\n"
 
     "chain doubts_refusal {\n"
@@ -59,10 +77,13 @@ static const char first_rules[] =
     "    ct status ! confirmed icmp code > 1 accept\n"
     "    ct status ! confirmed icmpv6 code != { 0, 3 } accept\n"
     "    jump doubts_select\n"
+    "    jump doubts_note\n"
     "}\n";
 
 static const char family_rules[] =
     WAITING_TARGETS_SET("~ . inet_service")
+    PROVEN_TARGETS_SET("proven", "~ . inet_service")
+    PROVEN_TARGETS_SET("proven_own", "~ . inet_service")
 
     /* The ports of ranges that have served a client. Any other may rightly be closed. */
     "set open_$ { type ~ . inet_service; flags dynamic, timeout; timeout 1h; size 65536; }\n"
@@ -87,17 +108,10 @@ static const char family_rules[] =
     " meta priority set $ daddr . meta priority map @spares_$\n"
     "}\n"
 
-    PROOF_CHAINS("")
-    PROOF_CHAINS("_own")
-
     /* Returns only for a port with the second try. */
     "chain doubts_select {\n"
     OF_TCP PORT " @retried_$ return\n"
     OF_TCP LISTEN " @retried_ranges_$ " PORT " @open_$ return\n"
-    "}\n"
-
-    "chain doubts_request {\n"
-    OF_TCP "add @doubted_$ { " WAY " }\n"
     "}\n"
 
     /* Only targets that have refused a client get an element. */
@@ -111,7 +125,6 @@ static const char family_rules[] =
 
     /* A statement that finds its set full ends the rule, and then the refusal passes. */
     "chain doubts_refusal {\n"
-    OF_TCP "add @doubted_$ { " WAY " }\n"
     OF_TCP CLIENT " @hiding_$ goto doubts_hide\n"
     OF_TCP CLIENT " @hidden_$ " LISTEN " @excused_$ goto doubts_hide\n"
     OF_TCP CLIENT " @hidden_$ delete @open_$ { " PORT " } accept\n"
@@ -124,11 +137,20 @@ static const char last_rules[] =
 
 // clang-format on
 
-void waiting_targets_write_rules(struct buffer *text)
+void waiting_targets_write_rules(struct buffer *text, bool has_source_pools)
 {
     buffer_append_string(text, first_rules);
-    rule_text_expand(text, &rule_families[0], family_rules);
-    rule_text_expand(text, &rule_families[1], family_rules);
+    for (size_t i = 0; i < 2; i++) {
+        const struct rule_family *family = &rule_families[i];
+
+        rule_text_expand(text, family, family_rules);
+        if (has_source_pools) {
+            rule_text_expand(text, family, usual_source_rules);
+            rule_text_expand(text, family, pool_source_rules);
+        } else {
+            rule_text_expand(text, family, plain_rules);
+        }
+    }
     buffer_append_string(text, last_rules);
 }
 

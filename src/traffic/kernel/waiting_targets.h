@@ -4,6 +4,7 @@
  * A target that has just accepted a connection is *proven* for a tenth of a second. Its next
  * connections skip these rules and the traces, which that one has passed. Any other SYN makes its
  * target *waiting* until a connection is accepted. So a reading costs little while all is well.
+ * A target may drop one address of a source pool, so it is proven or waiting for each of those apart.
  *
  * The sets doubted_* have the waiting targets. They and the chains doubts_* keep their released names,
  * because a new lbtrafficd adopts the rules of an old one. */
@@ -26,7 +27,8 @@ struct mnl_socket;
     " gc-interval 500ms; size 8192; }\n"
 
 struct waiting_target {
-    struct ip address;
+    struct ip
+        address; /* The listen address, or the one of its source pool that the clients have. */
     uint16_t port;
     bool is_direct;
     uint32_t target_id; /* Under direct return; see direct_target_id(). Otherwise the next two. */
@@ -45,7 +47,7 @@ struct waiting_target {
  *     doubts_refusal                    takes a reset or an ICMP error on that way
  *
  * The node's own clients aren't traced, so their connections prove a target only for each other. */
-void waiting_targets_write_rules(struct buffer *text);
+void waiting_targets_write_rules(struct buffer *text, bool has_source_pools);
 
 /* Calls VISIT for each waiting target of the table inet, or of that for direct return. This waits for
  * no transaction, and takes some milliseconds at worst, so it may run on the loop. It has the errors
