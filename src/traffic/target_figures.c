@@ -1,12 +1,14 @@
 #include "traffic/target_figures.h"
 
 #include "traffic/kernel/nat.h"
-#include "traffic/kernel/waiting_targets.h"
+#include "traffic/kernel/sets.h"
 
 #include <assert.h>
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <sys/param.h>
+
+#define ROW_SIZE_MIN 100 /* Of a checked target, in the JSON. */
 
 struct figures {
     const struct health *health;
@@ -16,17 +18,30 @@ struct figures {
     uint64_t *n_resets; /* For each check. */
 };
 
-static void add_resets(void *data, const struct flow *way, uint64_t n_resets)
+/* Reads the counters only for the rows that can fit, because the loop waits. */
+static int read_resets(const struct figures *figures, struct error *error)
 {
-    const struct figures *figures = data;
     const struct service *service = figures->health->service;
-    const uint32_t check = ip_compare(&way->address, &service->address) == 0
-                               ? nat_find_check(service, way)
-                               : SERVICE_NO_CHECK;
+    size_t n_left = figures->size_limit / ROW_SIZE_MIN + 1;
+    struct mnl_socket *socket = NULL;
+    int code = nfnetlink_open(&socket, error);
 
-    if (check != SERVICE_NO_CHECK) {
-        figures->n_resets[check] += n_resets;
+    for (size_t i = 0; i < service->n_ports; i++) {
+        const struct service_port *port = &service->ports[i];
+
+        if (port->protocol != IPPROTO_TCP || port->continues ||
+            !service_port_is_checked(service, port)) {
+            continue;
+        }
+        for (size_t k = 0; k < port->n_targets && n_left > 0 && code == ERROR_NONE; k++, n_left--) {
+            const uint32_t check = port->targets[k].check;
+            const struct element counter = nat_reset_counter(service, &service->checks[check]);
+
+            code = sets_read_counter(socket, &counter, &figures->n_resets[check], error);
+        }
     }
+    nfnetlink_close(socket);
+    return code;
 }
 
 static const char *name_result(enum probe_cause cause, const struct check_settings *settings)
@@ -107,8 +122,7 @@ int target_figures_write(struct json_writer *w, const struct health *health,
     if (figures.n_resets == NULL) {
         return error_no_memory(error);
     }
-    if (service->n_checks > 0 &&
-        waiting_targets_count_resets(add_resets, &figures, error) != ERROR_NONE) {
+    if (service->n_checks > 0 && read_resets(&figures, error) != ERROR_NONE) {
         free(figures.n_resets);
         return (int)error->code;
     }

@@ -182,6 +182,34 @@ def test_info_has_the_figures_of_each_target(site):
     assert "| tcp/80 | b2 | 100 % | 0 | 0 | passed, " in " ".join(text.split()), text
 
 
+def test_refusals_at_many_ports_leave_other_targets_their_figures(site):
+    """Only the clients are refused. Their packets have passed a router, unlike the probes."""
+    def send_syn(address, port):
+        with site.client.make_socket(address) as client:
+            client.setblocking(False)
+            client.connect_ex((address, port))
+
+    def count_second_tries(address):
+        return sum(n for n, in read_figures(site, address, "second_tries") if n)
+
+    ports = range(10000, 18500)
+    wide = site.create(site.backends[:2], listen_port=f"{ports[0]}-{ports[-1]}", config=CHECKED)
+    other = create(site, *map(backend, site.backends[:2]))
+    site.await_backends(other, *site.backends[:2])
+    for port in ports:  # A range has the second try at the ports that have served.
+        connect(site.client, wide, port).close()
+    with contextlib.ExitStack() as stack:
+        for host in site.backends[:2]:
+            host.run("nft", "table inet wall { chain in { type filter hook input priority 0;"
+                     " ip ttl 63 tcp flags syn reject with tcp reset; }; }")
+            stack.callback(host.run, "nft", "delete table inet wall")
+        for port in ports:
+            send_syn(wide, port)
+        send_syn(other, 80)
+        assert count_second_tries(other) > 0
+        assert count_second_tries(wide) > 8192
+
+
 def test_enabling_waits_for_a_probe_after_the_command(site):
     """The stored health stays online, and only the enabling causes a probe."""
     def drain_and_enable(timeout_s):

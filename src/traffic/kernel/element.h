@@ -35,14 +35,16 @@ enum set_id {
     SET_RETRIED,        /* For waiting_targets.h: the single TCP ports with a second try, */
     SET_RETRIED_RANGES, /* the addresses whose ranges have one, */
     SET_SECOND_TRIES,   /* and the counters of hidden resets. */
-    SET_SPARES,         /* A pool with silent targets, to the one for repeated SYNs, */
-    SET_SPARED,         /* and the addresses that have such a pool. */
-    SET_PARENTS,        /* No rule uses it. It tells the next run on which interface to answer. */
-    SET_FLOATING,       /* Floating addresses, for trace.h. */
-    SET_TRIED,          /* The checked UDP ports, whose answers may be for a try. */
-    SET_PASSED,         /* Addresses with direct return. */
-    SET_IDLE_TIMEOUTS,  /* For timeouts.h: to the rounded seconds, in POOL. */
-    SET_LONG_DNS,       /* The addresses whose UDP on port 53 keeps the host's timeouts. */
+    SET_RESET_PORTS,    /* These two count them for each target (nat_reset_counter()). */
+    SET_RESET_HOSTS,
+    SET_SPARES,        /* A pool with silent targets, to the one for repeated SYNs, */
+    SET_SPARED,        /* and the addresses that have such a pool. */
+    SET_PARENTS,       /* No rule uses it. It tells the next run on which interface to answer. */
+    SET_FLOATING,      /* Floating addresses, for trace.h. */
+    SET_TRIED,         /* The checked UDP ports, whose answers may be for a try. */
+    SET_PASSED,        /* Addresses with direct return. */
+    SET_IDLE_TIMEOUTS, /* For timeouts.h: to the rounded seconds, in POOL. */
+    SET_LONG_DNS,      /* The addresses whose UDP on port 53 keeps the host's timeouts. */
     SET_USABLE_PORTS, /* For reconnects.h: the targets of single TCP ports, with the listen port in SLOT, */
     SET_USABLE_HOSTS, /* and the hosts of ranges and default targets. */
 

@@ -285,6 +285,8 @@ static bool can_wait(enum set_id set, bool is_new_direct)
     case SET_SENT_PORTS:
     case SET_SENT_HOSTS:
     case SET_SECOND_TRIES:
+    case SET_RESET_PORTS:
+    case SET_RESET_HOSTS:
     case SET_USABLE_PORTS:
     case SET_USABLE_HOSTS:
     case SET_DIRECT_RETRIED:

@@ -250,6 +250,16 @@ static bool is_range(const struct service *service, const struct service_port *p
     return is_found;
 }
 
+struct element nat_reset_counter(const struct service *service, const struct service_check *check)
+{
+    const bool has_one_port = check->first == check->last;
+
+    return (struct element){.address = service->address,
+                            .set = has_one_port ? SET_RESET_PORTS : SET_RESET_HOSTS,
+                            .target = check->address,
+                            .port = has_one_port ? check->first : 0};
+}
+
 /* The rules learn the open ports of a whole address. So its ranges have a second try only if all its
  * TCP ports have one. */
 static void add_second_try(const struct service *service, struct elements *out)
@@ -258,6 +268,13 @@ static void add_second_try(const struct service *service, struct elements *out)
     bool helps_all = true;
 
     add_address(service, SET_SECOND_TRIES, NULL, out);
+    for (size_t i = 0; i < service->n_checks; i++) {
+        if (service->checks[i].protocol == IPPROTO_TCP && service->checks[i].has_second_try) {
+            const struct element counter = nat_reset_counter(service, &service->checks[i]);
+
+            elements_add(out, &counter);
+        }
+    }
     for (size_t i = 0; i < service->n_ports && service->ports[i].protocol == IPPROTO_TCP; i++) {
         const struct service_port in_use = service_port_in_use(service, &service->ports[i]);
 

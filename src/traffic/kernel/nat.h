@@ -48,6 +48,10 @@ void nat_add_allowed(const struct service *service, enum set_id set, struct elem
 /* True: SERVICE has allowed subnets, and admits the node's own clients whatever their source is. */
 bool nat_admits_own_clients(const struct service *service);
 
+/* Returns the element that counts the hidden resets of the TCP target with CHECK. All ranges of ports of a
+ * host share one. */
+struct element nat_reset_counter(const struct service *service, const struct service_check *check);
+
 /* Returns the element that counts the connections of TARGET, which belongs to PORT. It depends on
  * nothing else, so the count survives other changes. All ranges of ports of a host share one. */
 struct element nat_counter(const struct service *service, const struct service_port *port,

@@ -446,6 +446,42 @@ int sets_read(struct mnl_socket *socket, enum set_id set,
     return code;
 }
 
+static void read_counter(void *data, const struct nlmsghdr *message)
+{
+    *(uint64_t *)data =
+        get_packets(nfnetlink_next(nfnetlink_find(message, NFTA_SET_ELEM_LIST_ELEMENTS), NULL));
+}
+
+int sets_read_counter(struct mnl_socket *socket, const struct element *element,
+                      uint64_t *ret_n_packets, struct error *error)
+{
+    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE] = {0};
+    struct nlmsghdr *request = nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETSETELEM,
+                                               get_table_family(element->set), NLM_F_ACK);
+    const struct packed key = pack(*element, set_layouts[element->set].key);
+    char name[SET_NAME_SIZE];
+    struct nlattr *list;
+    struct nlattr *item;
+    uint64_t n_packets = 0;
+    int code;
+
+    format_name(set_layouts[element->set].name, element->address.family, name);
+    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
+    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_SET, name);
+    list = mnl_attr_nest_start(request, NFTA_SET_ELEM_LIST_ELEMENTS);
+    item = mnl_attr_nest_start(request, NFTA_LIST_ELEM);
+    put_data(request, NFTA_SET_ELEM_KEY, key.bytes, key.size);
+    mnl_attr_nest_end(request, item);
+    mnl_attr_nest_end(request, list);
+    code = nfnetlink_request(socket, request, read_counter, &n_packets, error);
+    if (code != ERROR_NONE && code != ERROR_NOT_FOUND) {
+        return code;
+    }
+    error_clear(error);
+    *ret_n_packets = n_packets;
+    return ERROR_NONE;
+}
+
 struct raw_reader {
     int family;
     void (*on_element)(void *data, const struct raw_element *element);
@@ -474,7 +510,6 @@ static void read_raw_message(void *data, const struct nlmsghdr *message)
                                       .left_ms =
                                           left == NULL ? 0 : be64toh(mnl_attr_get_u64(left))};
 
-        element.n_packets = get_packets(item);
         element.key_size = get_bytes(item, NFTA_SET_ELEM_KEY, &element.key);
         element.value_size = get_bytes(item, NFTA_SET_ELEM_DATA, &element.value);
         reader->on_element(reader->data, &element);

@@ -38,15 +38,18 @@ MUST_CHECK int sets_read(struct mnl_socket *socket, enum set_id set,
                                             uint64_t n_packets),
                          void *data, struct error *error);
 
+/* Gets the counter of one ELEMENT, or 0 if the kernel lacks it. This waits for no transaction. */
+MUST_CHECK int sets_read_counter(struct mnl_socket *socket, const struct element *element,
+                                 uint64_t *ret_n_packets, struct error *error);
+
 /* An element as the kernel has it. */
 struct raw_element {
     int family;
     const uint8_t *key;
     size_t key_size;
     const uint8_t *value;
-    size_t value_size;  /* 0: it has none. */
-    uint64_t left_ms;   /* Until it expires. */
-    uint64_t n_packets; /* Its counter, or 0. */
+    size_t value_size; /* 0: it has none. */
+    uint64_t left_ms;  /* Until it expires. */
 };
 
 /* As sets_read(), for a set that the packets fill, in the table inet or in that for direct return.

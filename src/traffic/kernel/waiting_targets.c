@@ -114,13 +114,14 @@ static const char family_rules[] =
     OF_TCP LISTEN " @retried_ranges_$ " PORT " @open_$ return\n"
     "}\n"
 
-    /* Only targets that have refused a client get an element. */
-    "set hidden_resets_$ { type ~ . inet_service . ~ . inet_service; flags dynamic, timeout;"
-    " timeout 1d; size 8192; counter; }\n"
+    "chain doubts_count_$ {\n"
+    OF_TCP LISTEN " . ct reply $ saddr . ct reply proto-src @reset_ports_$ return\n"
+    OF_TCP LISTEN " . ct reply $ saddr @reset_hosts_$\n"
+    "}\n"
 
     "chain doubts_hide {\n"
     OF_TCP "tcp flags & rst == rst tcp dport != " TRY_PORTS_TEXT " " LISTEN " @second_tries_$"
-    " update @hidden_resets_$ { " WAY " }\n"
+    " jump doubts_count_$\n"
     "}\n"
 
     /* A statement that finds its set full ends the rule, and then the refusal passes. */
@@ -258,41 +259,4 @@ int waiting_targets_list_unanswered(struct buffer *out, struct error *error)
     }
     nfnetlink_close(socket);
     return code == ERROR_NONE && buffer_failed(out) ? error_no_memory(error) : code;
-}
-
-struct reset_reader {
-    void (*visit)(void *data, const struct flow *way, uint64_t n_resets);
-    void *data;
-};
-
-static void read_resets(void *data, const struct raw_element *element)
-{
-    const struct reset_reader *reader = data;
-    const size_t size = element->family == 4 ? 4 : 16;
-    struct flow way = {.protocol = IPPROTO_TCP,
-                       .address.family = element->family,
-                       .target.family = element->family};
-
-    if (element->key_size == 2 * (size + 4)) {
-        memcpy(way.address.bytes, element->key, size);
-        way.port = get_port(element->key + size);
-        memcpy(way.target.bytes, element->key + size + 4, size);
-        way.target_port = get_port(element->key + 2 * size + 4);
-        reader->visit(reader->data, &way, element->n_packets);
-    }
-}
-
-int waiting_targets_count_resets(void (*visit)(void *data, const struct flow *way,
-                                               uint64_t n_resets),
-                                 void *data, struct error *error)
-{
-    struct reset_reader reader = {visit, data};
-    struct mnl_socket *socket = NULL;
-    int code = nfnetlink_open(&socket, error);
-
-    if (code == ERROR_NONE) {
-        code = sets_read_raw(socket, false, "hidden_resets", read_resets, &reader, error);
-    }
-    nfnetlink_close(socket);
-    return code;
 }

@@ -15,7 +15,6 @@
 #include "base/error.h"
 #include "rules/ip.h"
 
-struct flow;
 struct mnl_socket;
 
 /* The declarations of the sets, for both tables. KEY names the target. */
@@ -60,11 +59,5 @@ MUST_CHECK int waiting_targets_read(struct mnl_socket *socket, bool is_direct,
  * protocol, the client and the destination, and may have got an answer since. This blocks, and has the
  * errors of nfnetlink.h. */
 MUST_CHECK int waiting_targets_list_unanswered(struct buffer *out, struct error *error);
-
-/* Calls VISIT for each target with a hidden reset in the last day. WAY has only the protocol, the
- * destination and the target. Its time and its errors are those of waiting_targets_read(). */
-MUST_CHECK int waiting_targets_count_resets(void (*visit)(void *data, const struct flow *way,
-                                                          uint64_t n_resets),
-                                            void *data, struct error *error);
 
 #endif
