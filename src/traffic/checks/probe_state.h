@@ -1,5 +1,5 @@
-/* probe_state.h - what the probes of one target have found, and what a subscriber learns of it. prober.h
- * decides when the probes run. SETTINGS are those of the probes. No I/O. */
+/* probe_state.h - what the probes of one target have found, and what a subscriber learns of it.
+ * probe_scheduler.h decides when the probes run. SETTINGS are those of the probes. No I/O. */
 #ifndef LBSTATE_TRAFFIC_PROBE_STATE_H
 #define LBSTATE_TRAFFIC_PROBE_STATE_H
 
