@@ -90,6 +90,14 @@ static bool is_from_pool(const struct suspected_target *suspected)
     return suspected->source.family != 0;
 }
 
+static bool is_held(const struct service *service, const struct ip *source)
+{
+    const struct service_source_pool *pool = &service->source_pool;
+    const struct ip *found = service_find_source(service, source);
+
+    return found != NULL && (pool->held & 1U << (found - pool->addresses)) != 0;
+}
+
 static struct lane *get_lane(const struct suspected_target *suspected)
 {
     struct second_try *second_try = suspected->vip->vips->second_try;
@@ -204,7 +212,7 @@ static void on_waiting_target(void *data, const struct waiting_target *waiting)
                                   health_get_connect_ms(vip->health, target->check),
                                   waiting->is_direct)) {
             suspect(vip, target, waiting->port, &usual_source, false);
-            if (listener == NULL &&
+            if (is_held(vip->health->service, &waiting->address) &&
                 service_target_symptom(vip->health->service, target) <= SYMPTOM_SLOW) {
                 suspect(vip, target, waiting->port, &waiting->address, false);
             }
@@ -489,8 +497,7 @@ void second_try_follow(struct vip *vip)
         const struct service_check *check = service_find_check(health->service, &suspected->key);
         bool goes_on = check != NULL && check->has_second_try && check->status != CHECK_OFFLINE &&
                        health->prober != NULL &&
-                       (!is_from_pool(suspected) ||
-                        service_find_source(health->service, &suspected->source) != NULL);
+                       (!is_from_pool(suspected) || is_held(health->service, &suspected->source));
 
         next = suspected->next;
         if (check != NULL) {

@@ -26,8 +26,8 @@ MUST_CHECK int second_try_open(struct vips *vips, struct second_try **ret_second
  * memory. */
 void second_try_close(struct second_try *second_try);
 
-/* To be called after each update of the health of VIP, which must have one. The verdicts outlive an
- * edit of the record. They end when their target goes offline, or when the node stops its checks. */
+/* To be called after each update of the health of VIP, which must have one. The verdicts on
+ * targets outlive an edit of the record. They end when their target goes offline, or when the node stops its checks. */
 void second_try_follow(struct vip *vip);
 
 /* To be called when VIP loses its health. */
