@@ -94,6 +94,9 @@ const struct convert_setting convert_settings[] = {
            "vrrp_notify_fifo*, startup_script",
            "", "",
            "The program won't run. Use `lbtrafficd --notify`, or the unit lbtrafficd-holder@VIP."),
+    UNSAFE(
+        LOSS_NOTIFY, "notify_down, quorum_down", "", "",
+        "The program won't run. If it causes a failover, add the other node's server as a backup."),
     UNSAFE(LOSS_SCRIPT, "track_file, track_bfd", "", "",
            "It won't move the VIP. Use `lbctl cluster evacuate`."),
     UNSAFE(LOSS_CHECK, "MISC_CHECK, FILE_CHECK, BFD_CHECK",
@@ -115,7 +118,7 @@ const struct convert_setting convert_settings[] = {
          "Connections aren't limited. Limit them on the servers."),
     LOST("use_vmac*, use_ipvlan", "", "",
          "The VIP has its node's MAC address. Neighbours must accept gratuitous ARP."),
-    LOST("notify_*, quorum_up, quorum_down, smtp_alert, notification_email", "email-alert", "",
+    LOST("notify_*, quorum_up, smtp_alert, notification_email", "email-alert", "",
          "Nobody is notified. Use `lbctl watch`, or the metrics."),
     LOST("lvs_sync_daemon*", "peers", "",
          "A failover forgets connections and affinity. conntrackd can keep connections."),

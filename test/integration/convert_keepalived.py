@@ -108,6 +108,7 @@ def test_the_other_ports_of_a_vip_are_named(convert):
 @pytest.mark.parametrize("loss, text", (
     ("script", TRACKED),
     ("notify", INSTANCE % "notify_master /bin/promote"),
+    ("notify", virtual("", "notify_down '/bin/systemctl stop keepalived'")),
     ("routes", INSTANCE % "virtual_routes { 10.0.0.0/8 dev a }"),
     ("include", INSTANCE % "include missing/*"),
     ("syntax", INSTANCE % "}"),
