@@ -49,11 +49,11 @@ def recipe(heading):
     return "\n".join(blocks("how-to/firewalls.md", heading)[0])
 
 
-def upgrade(machine):
+def upgrade(machine, limit_s=60):
     """Returns the result of the guide's check."""
     (install, check), = blocks("how-to/upgrade.md", "Upgrade each node")
     machine.run(install, stdin="y\n")
-    return machine.attempt(check)
+    return machine.attempt(check.replace("60", str(limit_s)))
 
 
 def forwarding_interfaces(machine):
@@ -61,20 +61,21 @@ def forwarding_interfaces(machine):
 
 
 def start_docker(machine):
-    """The container runs the machine's own Python, and publishes its port 80 as 8000."""
+    """The container runs the machine's own Python, and publishes its port 80, but not 81."""
     machine.write("/etc/systemd/system/docker.service.d/lbstate.conf",
                   f"[Service]\nExecStartPost={recipe('Docker')}\n")
     machine.run("""systemctl daemon-reload; systemctl enable --now docker
         cd /; tar -c bin lib* | docker import - empty
         docker run -d --name web --restart always --stop-signal KILL -p 8000:80 -v /usr:/usr:ro \
-            empty python3 -m http.server 80 -d /usr/games""")
+            empty sh -c 'python3 -m http.server 80 & python3 -m http.server 81' """)
 
 
 def assert_docker_is_intact(site):
     wait_for("the published port", lambda: reaches(site, site.first.host.ipv4, 8000))
     site.first.run("docker exec web bash -c ': </dev/tcp/192.0.2.4/8080'")
+    wait_for("the other port", lambda: site.first.run(f"curl -I {CONTAINER}:81"))
     assert "-P FORWARD DROP" in site.first.run("iptables -S FORWARD")
-    assert not reaches(site, CONTAINER, 80)
+    assert not reaches(site, CONTAINER, 81)
     assert_only_serves(site)
 
 
@@ -139,7 +140,7 @@ def test_upgraded_node_routes_until_told_otherwise(site):
     start_docker(node)
     assert upgrade(node).returncode == 0
     node.reboot()
-    wait_for("routing", lambda: routes(site) and reaches(site, CONTAINER, 80))
+    wait_for("routing", lambda: routes(site) and reaches(site, CONTAINER, 81))
     wait_for("the warning", lambda: KEPT in node.run("lbctl status"), pause_s=0.5)
 
     node.run(f"rm {KEPT}; dpkg --install lbstate-traffic_*.deb")
@@ -164,7 +165,7 @@ def test_upgrade_of_a_hardened_pair(own_site):
 
     print("The second node may not switch forwarding on, so the guide stops there.")
     n2.write("/etc/default/lbtrafficd", "LBTRAFFICD_OPTIONS=--forwarding=host\n")
-    result = upgrade(n2)
+    result = upgrade(n2, limit_s=15)
     assert result.returncode == 1 and "net.ipv4.ip_forward=1" in result.stderr, result
     site.await_address(VIP)
     n1.shut_down()
@@ -178,7 +179,7 @@ def test_upgrade_of_a_hardened_pair(own_site):
     assert result.returncode == 1 and HARDENING in result.stdout, result
 
 
-def test_saved_ruleset_loads_before_the_bridge_exists(site):
+def test_saved_ruleset_loads_before_the_bridge_exists(site, keep_for_test):
     node = site.first
     allows_missing_interfaces = node.attempt(
         "unshare -n nft 'table inet t { chain c { type filter hook ingress device x priority 0; }; "
@@ -193,6 +194,9 @@ def test_saved_ruleset_loads_before_the_bridge_exists(site):
         node.run(f"lbctl lb create lan {DIRECT} --port tcp:8080 --backend 192.0.2.4 "
                  "traffic.mode=direct 2>&1")
         site.backends[0].run("sh", stdin=node.run(f"lbctl lb setup lan {DIRECT}"))
+        listener = keep_for_test(site.backends[0].make_socket(DIRECT))
+        listener.bind((DIRECT, 8080))
+        listener.listen()
         wait_for("direct return", lambda: reaches(site, DIRECT))
     site.await_address(VIP)
     node.run("""systemctl enable --now nftables nginx
