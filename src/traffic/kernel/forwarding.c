@@ -151,6 +151,8 @@ static void on_tick(uv_timer_t *timer)
     follow_br_netfilter(forwarding);
     if (++forwarding->n_ticks % ALIVE_TICKS == 0) {
         forwarding->needs_keep_alive = true;
+        /* A setting that was undone just after the last job looks like no change. */
+        forwarding->must_configure_interfaces |= forwarding->own_forwarding.n > 0;
         ruleset_queue_retry_refused(&forwarding->queue);
     }
     start_job(forwarding);
