@@ -17,13 +17,15 @@
 /* For a long option getopt_long() returns LONG_BASE plus the enum option_id. */
 #define LONG_BASE 256
 
-/* A release took these for abbreviations, before other options began with the same letters. */
+/* A release took these for abbreviations, before other options began with the same letters. Of equal
+ * names, the first one that the verb has counts. */
 static const struct {
     const char *name;
     enum option_id id;
-} abbreviations[] = {{"f", OPTION_FORMAT},   {"fo", OPTION_FORMAT},  {"for", OPTION_FORMAT},
-                     {"p", OPTION_PROJECT},  {"pr", OPTION_PROJECT}, {"pro", OPTION_PROJECT},
-                     {"re", OPTION_REQUEST}, {"t", OPTION_TIMEOUT}};
+} abbreviations[] = {{"f", OPTION_FORMAT},  {"fo", OPTION_FORMAT},  {"for", OPTION_FORMAT},
+                     {"p", OPTION_PROJECT}, {"pr", OPTION_PROJECT}, {"pro", OPTION_PROJECT},
+                     {"r", OPTION_REMOTE},  {"re", OPTION_REQUEST}, {"re", OPTION_REMOTE},
+                     {"t", OPTION_TIMEOUT}};
 
 #define N_ABBREVIATIONS (sizeof abbreviations / sizeof abbreviations[0])
 
