@@ -179,7 +179,7 @@ def test_upgrade_of_a_hardened_pair(own_site):
     assert result.returncode == 1 and HARDENING in result.stdout, result
 
 
-def test_saved_ruleset_loads_before_the_bridge_exists(site, keep_for_test):
+def test_saved_ruleset_loads_before_the_bridge_exists(site):
     node = site.first
     allows_missing_interfaces = node.attempt(
         "unshare -n nft 'table inet t { chain c { type filter hook ingress device x priority 0; }; "
@@ -190,23 +190,20 @@ def test_saved_ruleset_loads_before_the_bridge_exists(site, keep_for_test):
     node.host.on(site.lab.lan).put_on_bridge()
     serve(site)
     node.run(f"lbctl address create lan {FLOATING}")
-    if allows_missing_interfaces:
-        node.run(f"lbctl lb create lan {DIRECT} --port tcp:8080 --backend 192.0.2.4 "
-                 "traffic.mode=direct 2>&1")
-        site.backends[0].run("sh", stdin=node.run(f"lbctl lb setup lan {DIRECT}"))
-        listener = keep_for_test(site.backends[0].make_socket(DIRECT))
-        listener.bind((DIRECT, 8080))
-        listener.listen()
-        wait_for("direct return", lambda: reaches(site, DIRECT))
     site.await_address(VIP)
     node.run("""systemctl enable --now nftables nginx
         nft add rule inet filter input tcp dport 23 drop""")
     node.run(f"{READY}; (echo flush ruleset; nft list ruleset) >/etc/nftables.conf")
 
     node.reboot()
-    assert "dport 23 drop" in node.run("systemctl is-active nftables; nft list table inet filter")
+    assert "dport 23 drop" in node.run("systemctl status nftables; nft list table inet filter")
     node.host.on(site.lab.lan).put_on_bridge()
     assert_only_serves(site)
     wait_for("the floating address", lambda: reaches(site, FLOATING, 80))
-    if allows_missing_interfaces:
-        wait_for("direct return", lambda: reaches(site, DIRECT))
+
+    print("Direct return can't do without the interface's index, so the status warns.")
+    node.run(f"lbctl lb create lan {DIRECT} --port tcp:80 --backend 192.0.2.4 "
+             "traffic.mode=direct 2>&1")
+    wait_for("its rules", lambda: DIRECT in node.run("nft list table netdev lbstate"), pause_s=0.5)
+    node.run("nft list ruleset >/etc/nftables.conf")
+    wait_for("the warning", lambda: "/etc/nftables.conf" in node.run("lbctl status"), pause_s=0.5)

@@ -442,25 +442,8 @@ static void write_hook(struct buffer *text, const struct entrance *entrance)
                   entrance->name, entrance->is_bridge ? -1010 : 1000);
 }
 
-/* nft lists a value of the type iface_index as a name, and refuses that in a saved ruleset while the
- * interface is missing. `meta length` stands for a plain number. */
-static void write_device_maps(struct buffer *text, const struct rule_family *family,
-                              bool is_adopted)
+void direct_rules_write(const struct entrances *entrances, struct buffer *text)
 {
-    const char *type = is_adopted ? "type ~ . classid : iface_index;"
-                                  : "typeof $ daddr . meta priority : meta length;";
-
-    expand(text, family, "map devices_$ { ");
-    expand(text, family, type);
-    expand(text, family, " }\nmap former_devices_$ { ");
-    expand(text, family, type);
-    expand(text, family, ELEMENT_FORMER_FLAGS " }\n");
-}
-
-void direct_rules_write(const struct entrances *entrances, bool is_adopted, struct buffer *text)
-{
-    write_device_maps(text, &rule_families[0], is_adopted);
-    write_device_maps(text, &rule_families[1], is_adopted);
     write_family(text, &rule_families[0]);
     write_family(text, &rule_families[1]);
     buffer_append_string(text, shared_chains);

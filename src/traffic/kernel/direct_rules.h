@@ -17,8 +17,7 @@
  * sync empties the set. If it fails, the element expires. */
 #define DIRECT_RULES_RESTORING_SET "restoring"
 
-/* Appends the body of the table, with a hook on each of ENTRANCES. IS_ADOPTED: its maps have the types of
- * release 0.4.0. */
-void direct_rules_write(const struct entrances *entrances, bool is_adopted, struct buffer *text);
+/* Appends the body of the table, with a hook on each of ENTRANCES. */
+void direct_rules_write(const struct entrances *entrances, struct buffer *text);
 
 #endif

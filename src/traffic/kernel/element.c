@@ -10,6 +10,9 @@ static_assert(sizeof(struct element) == 2 * sizeof(struct ip) + 12,
 /* A slot has no named type in nft. The modulus is no part of its type. */
 #define SLOT_KEY "typeof $ daddr . meta priority . numgen random mod 1"
 
+/* The connections of a removed target go on for a day. */
+#define FORMER " flags timeout; timeout 1d; size 262144;"
+
 const struct set_layout set_layouts[SET_ID_MAX] = {
     [SET_HELD] = {"held", "type ~;", {FIELD_ADDRESS}, {FIELD_NONE}},
     [SET_CONNECTIONS] = {"connections", "type ~; counter;", {FIELD_ADDRESS}, {FIELD_NONE}},
@@ -165,7 +168,10 @@ const struct set_layout set_layouts[SET_ID_MAX] = {
                           "type ~ . classid : ~;",
                           {FIELD_ADDRESS, FIELD_POOL},
                           {FIELD_TARGET}},
-    [SET_DIRECT_DEVICES] = {"devices", NULL, {FIELD_ADDRESS, FIELD_POOL}, {FIELD_SLOT}},
+    [SET_DIRECT_DEVICES] = {"devices",
+                            "type ~ . classid : iface_index;",
+                            {FIELD_ADDRESS, FIELD_POOL},
+                            {FIELD_SLOT}},
     [SET_DIRECT_RETRIED] = {"retried",
                             "type ~ . inet_service;",
                             {FIELD_ADDRESS, FIELD_PORT},
@@ -174,12 +180,15 @@ const struct set_layout set_layouts[SET_ID_MAX] = {
     [SET_DIRECT_AWAY] = {"away", "type ~ . classid;", {FIELD_ADDRESS, FIELD_POOL}, {FIELD_NONE}},
     [SET_DIRECT_STANDBY] = {"standby", "type ~;", {FIELD_ADDRESS}, {FIELD_NONE}},
     [SET_FORMER_HOSTS] = {"former_hosts",
-                          "type ~ . classid : ~;" ELEMENT_FORMER_FLAGS,
+                          "type ~ . classid : ~;" FORMER,
                           {FIELD_ADDRESS, FIELD_POOL},
                           {FIELD_TARGET}},
-    [SET_FORMER_DEVICES] = {"former_devices", NULL, {FIELD_ADDRESS, FIELD_POOL}, {FIELD_SLOT}},
+    [SET_FORMER_DEVICES] = {"former_devices",
+                            "type ~ . classid : iface_index;" FORMER,
+                            {FIELD_ADDRESS, FIELD_POOL},
+                            {FIELD_SLOT}},
     [SET_FORMER_OWN] = {"former_own",
-                        "type ~ . classid;" ELEMENT_FORMER_FLAGS,
+                        "type ~ . classid;" FORMER,
                         {FIELD_ADDRESS, FIELD_POOL},
                         {FIELD_NONE}},
     /* A client's third SYN comes up to 2 s after its second. */

@@ -111,13 +111,9 @@ enum element_field {
 
 #define SET_FIELDS_MAX 4
 
-/* The connections of a removed target go on for a day. */
-#define ELEMENT_FORMER_FLAGS " flags timeout; timeout 1d; size 262144;"
-
 struct set_layout {
     const char *name;
-    /* In nft's syntax, with the placeholders of rule_text.h. NULL: direct_rules.c has it. */
-    const char *declaration;
+    const char *declaration; /* In nft's syntax, with the placeholders of rule_text.h. */
     enum element_field key[SET_FIELDS_MAX + 1]; /* Both end with FIELD_NONE. */
     enum element_field value[SET_FIELDS_MAX + 1];
 };

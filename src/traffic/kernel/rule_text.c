@@ -38,7 +38,7 @@ void rule_text_sets(struct buffer *text, const struct rule_family *family, bool 
     for (enum set_id set = 0; set < SET_ID_MAX; set++) {
         const struct set_layout *layout = &set_layouts[set];
 
-        if (set_is_direct(set) == is_direct && layout->declaration != NULL) {
+        if (set_is_direct(set) == is_direct) {
             buffer_printf(text, "%s %s_%s { ", layout->value[0] == FIELD_NONE ? "set" : "map",
                           layout->name, family->protocol);
             rule_text_expand(text, family, layout->declaration);

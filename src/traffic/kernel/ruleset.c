@@ -616,8 +616,8 @@ int ruleset_replace(struct ruleset *ruleset, const struct bridges *bridges,
     return run_with_table(ruleset, DELETE_TABLE, bridges, extras, error);
 }
 
-static int run_with_direct(struct ruleset *ruleset, const struct entrances *entrances,
-                           bool replaces, bool is_adopted, struct error *error)
+int ruleset_load_direct(struct ruleset *ruleset, const struct entrances *entrances, bool replaces,
+                        struct error *error)
 {
     struct buffer text = {0};
     int code;
@@ -625,23 +625,10 @@ static int run_with_direct(struct ruleset *ruleset, const struct entrances *entr
     buffer_append_string(&text, replaces ? DELETE_DIRECT : FLUSH_DIRECT);
     buffer_append_string(&text, "table netdev " RULESET_TABLE " {\n");
     transfers_write_rules(&text, ruleset->has_log);
-    direct_rules_write(entrances, is_adopted, &text);
+    direct_rules_write(entrances, &text);
     buffer_append_string(&text, "}\n" READ_ONLY_OWN("netdev"));
     code = run(ruleset, buffer_string(&text), error);
     buffer_close(&text);
-    return code;
-}
-
-/* A map can't change its type, and a new table would lose the flows. */
-int ruleset_load_direct(struct ruleset *ruleset, const struct entrances *entrances, bool replaces,
-                        struct error *error)
-{
-    int code = run_with_direct(ruleset, entrances, replaces, false, error);
-
-    if (code == ERROR_IO && !replaces) {
-        error_clear(error);
-        code = run_with_direct(ruleset, entrances, false, true, error);
-    }
     return code;
 }
 
