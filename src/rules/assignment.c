@@ -253,15 +253,21 @@ static struct assignment_member *find_stand_in(struct assignment_member *members
 }
 
 /* Strands SUBJECT, whose holder leaves, at a member that only lacks a working service. The majority
- * may leave with the holder, and then nobody could assign it when that service recovers. */
-static struct assignment strand_elsewhere(struct assignment_member *members, size_t n_members,
-                                          const struct assignment_subject *subject)
+ * may leave with the holder, and then nobody could assign it when that service recovers.
+ *
+ * Otherwise a HOLDER that shuts down keeps it, because its next boot may find no leader. */
+static struct assignment strand(struct assignment_member *members, size_t n_members,
+                                const struct assignment_member *holder,
+                                const struct assignment_subject *subject)
 {
     for (size_t i = 0; i < n_members; i++) {
         if (!members[i].is_evacuated && takes_subject(&members[i], subject, true)) {
             members[i].n_held += (int64_t)subject->n_addresses;
             return (struct assignment){members[i].id, true};
         }
+    }
+    if (holder->is_shutting_down && !misreads(holder, subject)) {
+        return (struct assignment){holder->id, true};
     }
     return (struct assignment){0};
 }
@@ -366,7 +372,7 @@ struct assignment assignment_decide(struct assignment_member *members, size_t n_
         taker->n_held += n_addresses;
         current = (struct assignment){.member_id = taker->id};
     } else if (holder != NULL && holder->standing == STANDING_LEAVING) {
-        current = strand_elsewhere(members, n_members, subject);
+        current = strand(members, n_members, holder, subject);
     } else if (holder == NULL || misreads(holder, subject)) {
         /* A stranded holder would go on serving. */
         current = (struct assignment){0};

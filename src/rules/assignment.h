@@ -26,7 +26,7 @@ enum standing {
     STANDING_KEEPING, /* It keeps its addresses, but takes no others. */
     STANDING_SERVING,
     STANDING_LOST,    /* It is silent, or can serve no address at all. */
-    STANDING_LEAVING, /* It gives its addresses up, also if no other member takes them. */
+    STANDING_LEAVING, /* It gives its addresses up. Those that nobody takes are stranded. */
 };
 
 enum standing assignment_judge(const struct lease_table *table, const struct lease_slot *slot,
@@ -40,7 +40,8 @@ struct assignment_member {
     bool is_too_old;  /* It is below LEASE_LEVEL_MIN, too. Such a member holds nothing. */
     bool is_steady;   /* Its standing and what it can serve are LEASE_STEADY_MS old. */
     bool is_starting; /* It keeps its addresses, and its last lease says that it will serve soon. */
-    bool is_behind;   /* Its findings may be about older records than the other members'. */
+    bool is_shutting_down; /* It is leaving, and not by `lbtrafficd --cleanup`. */
+    bool is_behind;        /* Its findings may be about older records than the other members'. */
     const struct lease *lease; /* Needed for STANDING_SERVING. Its texts aren't used. */
     int64_t n_held;
     int64_t stand_in_id; /* The member that says that it stands in for this one; 0: none. */

@@ -22,7 +22,7 @@
 #define START_QUIET_MS 15000
 #define LOSS_QUIET_MS  2000
 
-/* Enough for an election and the moves. Without a majority the shutdown is delayed by this time. */
+/* How long a leader that answers may take for the moves. */
 #define HAND_OVER_MS 5000
 
 /* A stop waits so long for the kernel to drop an address that it balanced after a move. */
@@ -119,6 +119,7 @@ static void on_lease_done(void *data, const json_t *metadata)
         session->stop = session->stop == SESSION_STOP_SENT ? SESSION_STOP_WANTED : session->stop;
         return;
     }
+    session->has_lease_failed = metadata == NULL;
     own_copy_note_lease(&session->own_copy, metadata == NULL && session->lease.status != 0);
     if (member_id == 0) {
         return;
@@ -226,15 +227,36 @@ static bool awaits_kernel(const struct session *session)
     return vips_balance_after_move(session->vips) && clock_monotonic_us() < session->leaves_us;
 }
 
+bool session_lacks_leader(const struct session *session)
+{
+    return session->has_lease_failed && !link_is_confirmed(session->vips->link);
+}
+
+/* A stranded address has no taker. */
+static bool awaits_moves(struct vips *vips)
+{
+    for (const struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = vips_next(vips, vip)) {
+        if (vip->is_assigned) {
+            const struct catalog_record *record = catalog_find(&vips->catalog, &vip->address, NULL);
+
+            if (record == NULL || !record->is_stranded) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static void end_leaving(struct session *session, uint64_t now_us)
 {
     size_t n_assigned = session->vips->n_assigned;
 
     if (session->stop == SESSION_LEFT && session->revision >= session->left_revision &&
-        n_assigned == 0 && !awaits_kernel(session)) {
+        !awaits_moves(session->vips) && !awaits_kernel(session)) {
         log_event(LOG_LEVEL_INFO, "traffic", "Gave up all addresses");
         session->has_left = true;
-    } else if (now_us >= session->leaves_us) {
+    } else if (now_us >= session->leaves_us ||
+               (session_lacks_leader(session) && !awaits_kernel(session))) {
         log_event(n_assigned > 0 ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO, "traffic",
                   "No leader has taken the addresses away in time",
                   LOG_INTEGER("addresses", n_assigned));

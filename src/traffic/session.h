@@ -36,6 +36,7 @@ struct session {
     struct caller lease;
     uint64_t lease_due_us;
     bool had_lease;
+    bool has_lease_failed; /* The last one. */
     enum lease_form form;
     bool has_retried; /* The current form was tried again, and nothing suggests an upgrade since. */
     /* A lease confirms the holders until this time, once the watch has this revision. 0: none. */
@@ -63,9 +64,12 @@ MUST_CHECK int session_advance(struct session *session, struct error *error);
 void session_stop(struct session *session);
 
 /* Has the leader give this node's addresses to other members, and serves each until it has moved.
- * That succeeds or fails within about five seconds. Only the first of this function and
+ * That succeeds or fails within about five seconds, and fails at once without a leader. Only the first of this function and
  * session_stop() counts. */
 void session_leave(struct session *session);
+
+/* True: leases fail, and the last confirmation has expired. */
+bool session_lacks_leader(const struct session *session);
 
 bool session_has_stopped(const struct session *session);
 

@@ -277,6 +277,9 @@ def test_a_cluster(cluster, node):
     n2.lbctl("cluster", "remove", "n3", "--force")
     wait_for("the moves", lambda: counts(n2) == {"n2": 300})
     nodes[1].set(phase="leaving")
+    wait_for("stranded addresses", lambda: traffic(n2)["holder"]["stranded"])
+    assert counts(n2) == {"n2": 300}
+    nodes[1].set(routes=[])  # As `lbtrafficd --cleanup`.
     wait_for("no holders", lambda: not holders(n2))
     assert statuses(n1)[0] == "unknown"
     nodes[1].stop()

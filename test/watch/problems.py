@@ -264,7 +264,7 @@ def test_an_evacuated_member_that_serves(keep_for_test):
     wait_for("one address", lambda: places(await_warning(n2, "keeps the address")) == [FIRST])
 
     step("the finding of a holder isn't an error while a stand-in has that address")
-    first.set(phase="leaving")
+    first.set(phase="leaving", routes=[])
     wait_for("the move", lambda: holder(n2) == "n2")
     second.set(answered=1)
     await_verdict(n2, "unserved", "It is broken")
@@ -504,7 +504,7 @@ def test_a_cluster(cluster, node):
         line for member in cluster.members for line in logged(member, "Moved an address")])
     assert [move[key] for key in ("address", "network", "from", "to", "reason")] == [
         FIRST, "lan", "n1", "n2", "It is broken"], move
-    node.set(phase="leaving")
+    node.set(phase="leaving", routes=[])
     end, *_ = wait_for("the sum", lambda: [
         line for member in cluster.members for line in logged(member, "Moved addresses to")])
     assert end["addresses"] + end["stranded"] == N_ADDRESSES - 1 == 200 + end["unnamed"], end

@@ -314,6 +314,9 @@ struct assignment_member *leases_copy(const struct leases *leases, struct arena 
         members[i].stand_in_id = find_stand_in(leases, entry->member_id);
         members[i].is_outdated = entry->has_lease && entry->lease.body.level < LEASE_LEVEL;
         members[i].is_too_old = entry->has_lease && entry->lease.body.level < LEASE_LEVEL_MIN;
+        /* The lease of a cleanup has no routes. */
+        members[i].is_shutting_down =
+            entry->standing == STANDING_LEAVING && entry->lease.body.n_routes > 0;
         /* A member without any working route is lost. */
         if (entry->standing == STANDING_SERVING ||
             (entry->standing == STANDING_LOST && entry->has_lease &&
