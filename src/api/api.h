@@ -102,8 +102,9 @@ struct api {
     void *notice_data;
     uint64_t id_prefix; /* Of request ids; 0: not chosen yet. */
     uint64_t n_ids;
-    bool ready;    /* The store takes requests. */
-    bool stopping; /* Writes are refused. */
+    const char *isolation; /* As in struct cluster_options. */
+    bool ready;            /* The store takes requests. */
+    bool stopping;         /* Writes are refused. */
 };
 
 /* An answer that is being written; see response.h. */

@@ -160,6 +160,7 @@ static void change_leader(struct cluster *c, uint64_t leader_id)
         member->heard_us = 0;
         member->disk_full = member->id == c->options.own_id && c->disk_full;
         member->copy_trouble = COPY_TROUBLE_NONE;
+        member->faults = (struct member_faults){0};
         member->failure[0] = '\0';
         member->unreachable = false;
         member->followed_id = 0;
@@ -194,7 +195,8 @@ static void update_leader(struct cluster *c)
     } else {
         leader_id = leader->first_leader;
     }
-    if (leader_id == c->options.own_id && (c->suspended != NULL || !own_copy_may_lead(c))) {
+    if (c->options.isolation != NULL ||
+        (leader_id == c->options.own_id && (c->suspended != NULL || !own_copy_may_lead(c)))) {
         leader_id = 0;
     }
     leadership_get(c->leadership, &view);
@@ -269,11 +271,16 @@ void cluster_get_status(struct cluster *c, uint64_t member_id, struct cluster_st
         ret_status->in_raft = true;
         ret_status->role = server->role;
     }
+    if (member_id == c->options.own_id) {
+        cluster_get_own_faults(c, &ret_status->faults);
+    }
     if (member == NULL) {
         return;
     }
     if (member_id != c->options.own_id) {
         tunnel_get_status(c->options.tunnel, member_id, &link);
+        ret_status->faults = member->faults;
+        ret_status->port = link.port;
         ret_status->rtt_us = link.rtt_us;
         ret_status->is_cloned = clock_monotonic_us() < link.cloned_until_us;
         snprintf(ret_status->failure, sizeof ret_status->failure, "%s",
@@ -347,12 +354,10 @@ static void on_tick(uv_timer_t *timer)
     tasks_advance(c);
 }
 
-/* A standalone server has work only until its schema is updated. */
 static void on_standalone_tick(uv_timer_t *timer)
 {
-    if (versions_check(timer->data)) {
-        uv_timer_stop(timer);
-    }
+    disk_check(timer->data);
+    versions_check(timer->data);
 }
 
 int cluster_take_part(struct cluster *c, struct error *error)
@@ -520,10 +525,7 @@ int cluster_open(const struct cluster_options *options, struct cluster **ret_clu
     directory = directory_get(options->directory);
     if (directory->n_members > 0) {
         cluster_adopt_directory(c);
-        rv = tunnel_listen(options->tunnel, c->address, NULL, error);
-        if (rv == ERROR_NONE) {
-            rv = cluster_take_part(c, error);
-        }
+        rv = cluster_take_part(c, error);
         if (rv == ERROR_NONE) {
             own_view_update(c); /* Finds the leader before its next heartbeat. */
         }
@@ -534,6 +536,10 @@ int cluster_open(const struct cluster_options *options, struct cluster **ret_clu
     directory_free((struct directory *)directory);
     if (rv != ERROR_NONE) {
         goto err_after_leadership;
+    }
+    if (options->isolation != NULL) {
+        update_leader(c);
+        leadership_limit_waits(c->leadership, clock_monotonic_us());
     }
     *ret_cluster = c;
     return ERROR_NONE;

@@ -17,6 +17,7 @@
 #include "http/peers.h"
 #include "node/node.h"
 #include "node/raft.h"
+#include "rules/member_faults.h"
 #include "store/store.h"
 #include "tunnel/directory.h"
 #include "tunnel/tunnel.h"
@@ -75,6 +76,10 @@ struct cluster_options {
     struct db_replica *replica;   /* node_replica(). NULL: the functions of copies.h aren't used. */
     bool awaits_copy;             /* node_awaited_copy(). */
     const struct cluster_copy_host *copy_host; /* Set with REPLICA. */
+    /* Not NULL: why this node neither leads nor follows. Requests for a leader fail at once with this text. */
+    const char *isolation;
+    /* The program keeps the faults of its listeners here. May be NULL. */
+    const struct member_faults *listener_faults;
     /* Connects this node to its own HTTP server, so that requests to the leader work the same
      * way when this node leads. */
     int (*connect_self)(void *data, int *ret_fd, struct error *error);
@@ -86,9 +91,8 @@ struct cluster_options {
     void *data;
 };
 
-/* If the member directory has members, listens on this member's address and starts the heartbeats.
- * Everything in OPTIONS must outlive the cluster. ERROR_INVALID, ERROR_CONFLICT: this member can't
- * listen on its address. */
+/* If the member directory has members, starts the heartbeats; the caller makes the tunnel listen.
+ * Everything in OPTIONS must outlive the cluster. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int cluster_open(const struct cluster_options *options, struct cluster **ret_cluster,
                             struct error *error);
 
@@ -140,6 +144,10 @@ struct cluster_status {
     enum copy_trouble copy_trouble;
     bool is_cloned;     /* Two servers have lately connected under its key. */
     uint64_t n_lacking; /* Entries of the log that a voter or stand-by hasn't stored. */
+
+    /* Each node knows its own faults, also if it is standalone, and the ports of the others. */
+    struct member_faults faults;
+    enum tunnel_port port;
 };
 void cluster_get_status(struct cluster *cluster, uint64_t member_id,
                         struct cluster_status *ret_status);

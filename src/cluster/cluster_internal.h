@@ -8,6 +8,7 @@
 #include "cluster/own_copy.h"
 #include "cluster/upgrade_age.h"
 #include "cluster/versions.h"
+#include "node/disk_space.h"
 #include "records/members.h"
 
 /* heartbeat.c: the leader's last heartbeat to a member. */
@@ -63,6 +64,7 @@ struct member_state {
     uint64_t heard_us; /* Monotonic; 0: no answer since this node leads. */
     bool engine_runs;
     bool disk_full;
+    struct member_faults faults;
     enum copy_trouble copy_trouble;
     int64_t clock_skew_ms;
     int64_t directory_revision;
@@ -202,9 +204,10 @@ struct raft_config {
 };
 
 /* disk.c */
-struct disk_space {
+struct disk_watch {
     struct file_job job;
-    uint64_t free_size; /* The job's result. */
+    struct disk_space space; /* The job's result. */
+    enum disk_fault fault;
 };
 
 /* traffic_mark.c */
@@ -264,7 +267,7 @@ struct cluster {
     struct versions versions;
     struct upgrade_age upgrade_age;
     struct own_copy own_copy;
-    struct disk_space disk_space;
+    struct disk_watch disk;
     struct traffic_mark traffic_mark;
     struct directory_writer directory_writer;
     struct task_state *key_changer; /* own_key.h: the task that may change the key, or NULL. */
@@ -306,6 +309,8 @@ bool member_is_online(const struct cluster *cluster, const struct member_state *
  * hasn't answered the new leader's first heartbeat. */
 bool member_seems_online(const struct cluster *cluster, const struct member_state *member);
 
+void cluster_get_own_faults(struct cluster *cluster, struct member_faults *ret_faults);
+
 /* Returns a server in Raft's configuration; NULL: there is no such server. */
 const struct raft_server *cluster_find_server(const struct cluster *cluster, uint64_t id);
 
@@ -343,7 +348,7 @@ void quorum_explain(void *data, struct error *error);
 
 /* disk.c */
 
-/* Checks the free space for the state directory. To be called once a second on each member. */
+/* Checks the free space for the state directory. To be called once a second. */
 void disk_check(struct cluster *cluster);
 
 /* own_view.c */

@@ -103,6 +103,7 @@ static int decode_answer(struct member_state *member, const char *body, size_t s
         member->engine_runs = engine_runs != 0;
         member->latency_ms = (unsigned)latency_ms;
         set_disk_full(member, disk_full != 0);
+        member_faults_read(root, &member->faults);
         set_copy_trouble(member,
                          copy_trouble_parse(json_string_value(json_object_get(root, "copy"))));
         copy_text(member->version, sizeof member->version, version);
@@ -262,6 +263,7 @@ static void encode_answer(struct cluster *c, bool disk_full, struct buffer *out)
 {
     const struct directory *directory = directory_get(c->options.directory);
     const enum copy_trouble trouble = cluster_copy_trouble(c);
+    struct member_faults faults;
     struct utsname system = {0};
     struct json_writer w;
 
@@ -281,6 +283,8 @@ static void encode_answer(struct cluster *c, bool disk_full, struct buffer *out)
         json_write_member(&w, "copy", copy_trouble_name(trouble));
     }
     json_write_integer_member(&w, "latency_ms", c->options.latency_ms);
+    cluster_get_own_faults(c, &faults);
+    member_faults_write(&faults, &w);
     json_write_object_end(&w);
     directory_free((struct directory *)directory);
 }
@@ -306,7 +310,7 @@ int cluster_receive_heartbeat(struct cluster *c, uint64_t sender_id, const char 
                        (long long)leader, (unsigned long long)sender_id);
     } else if (directory != NULL) {
         rv = store_directory(c, directory, error);
-        if (rv == ERROR_NO_SPACE) {
+        if (rv == ERROR_NO_SPACE || (rv == ERROR_IO && disk_full)) {
             /* The answer tells the leader why the directory wasn't stored. The leader sends it
              * again. */
             disk_full = true;

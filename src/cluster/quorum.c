@@ -106,6 +106,10 @@ void quorum_explain(void *data, struct error *error)
     struct buffer text = {0};
     const char *message;
 
+    if (c->options.isolation != NULL) {
+        error_set(error, ERROR_UNAVAILABLE, "%s", c->options.isolation);
+        return;
+    }
     if (c->suspended != NULL) {
         error_set(error, ERROR_UNAVAILABLE, "%s", c->suspended);
         return;

@@ -53,6 +53,22 @@ bool member_seems_online(const struct cluster *c, const struct member_state *mem
            (member->heard_us > 0 || member->failure[0] == '\0');
 }
 
+void cluster_get_own_faults(struct cluster *c, struct member_faults *ret_faults)
+{
+    *ret_faults = c->options.listener_faults != NULL ? *c->options.listener_faults
+                                                     : (struct member_faults){0};
+    ret_faults->disk = c->disk.fault;
+    for (struct queue *link = c->members.next; link != &c->members; link = link->next) {
+        const struct member_state *member = queue_object(link, struct member_state, queue);
+        struct tunnel_status status;
+
+        tunnel_get_status(c->options.tunnel, member->id, &status);
+        if (status.is_port_blocked) {
+            ret_faults->blocked_id = (int64_t)member->id;
+        }
+    }
+}
+
 const struct raft_server *cluster_find_server(const struct cluster *c, uint64_t id)
 {
     const struct raft_config *config = &c->raft_config;

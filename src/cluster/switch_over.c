@@ -45,7 +45,8 @@ int switch_over_commit(const struct state_dir *dir, struct error *error)
 
 static int remove_file(const struct state_dir *dir, const char *name, struct error *error)
 {
-    if (unlinkat(dir->fd, name, 0) != 0 && errno != ENOENT) {
+    /* A read-only disk refuses to remove even a missing file. */
+    if (state_dir_has(dir, name) && unlinkat(dir->fd, name, 0) != 0) {
         return error_errno(error, ERROR_IO, errno, "Failed removing %s/%s", dir->path, name);
     }
     if (fsync(dir->fd) != 0) {

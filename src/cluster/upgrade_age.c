@@ -137,7 +137,7 @@ static int run_delete(void *data, struct error *error)
                              dir->path);
 }
 
-bool upgrade_age_drop(struct cluster *c)
+void upgrade_age_drop(struct cluster *c)
 {
     struct upgrade_age *age = &c->upgrade_age;
 
@@ -146,5 +146,4 @@ bool upgrade_age_drop(struct cluster *c)
         age->job = (struct file_job){.data = c, .run = run_delete, .done = log_failure};
         file_job_start(c, &age->job);
     }
-    return !age->has_file;
 }

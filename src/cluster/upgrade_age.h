@@ -46,7 +46,7 @@ void upgrade_age_open(struct cluster *cluster);
  * than the program's. */
 void upgrade_age_keep(struct cluster *cluster);
 
-/* Deletes the file in the background. False: a write is under way, so call it again. */
-bool upgrade_age_drop(struct cluster *cluster);
+/* Deletes the file in the background, unless a write is under way. To be called once a second. */
+void upgrade_age_drop(struct cluster *cluster);
 
 #endif

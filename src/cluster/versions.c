@@ -191,16 +191,16 @@ static void begin_round(struct cluster *c)
     }
 }
 
-bool versions_check(struct cluster *c)
+void versions_check(struct cluster *c)
 {
     if (is_updated(c)) {
-        return upgrade_age_drop(c);
+        upgrade_age_drop(c);
+        return;
     }
     if (store_schema_version(c->options.store) > 0) {
         upgrade_age_keep(c);
     }
     begin_round(c);
-    return false;
 }
 
 /* -- Tasks ------------------------------------------------------------------ */

@@ -33,9 +33,8 @@ struct versions {
     struct update_permit permit; /* What it allows otherwise. */
 };
 
-/* Begins a round if one is needed. To be called once a second. True: the schema is updated, and
- * further calls have no effect. */
-bool versions_check(struct cluster *cluster);
+/* Begins a round if one is needed. To be called once a second. */
+void versions_check(struct cluster *cluster);
 
 /* True: according to the last heartbeat, MEMBER's program is older than the schema. */
 bool versions_is_outdated(struct cluster *cluster, const struct member_state *member);

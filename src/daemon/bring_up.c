@@ -11,13 +11,19 @@
 #include "daemon/removed.h"
 #include "daemon/lost_files.h"
 #include "daemon/own_files.h"
+#include "node/disk_space.h"
+#include "node/engine_log.h"
+#include "node/scratch.h"
 #include "node/set_aside.h"
 #include "node/state_stamp.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#define SCRATCH_SUFFIX ".scratch"
 
 /* -- This member's key -------------------------------------------------------- */
 
@@ -249,38 +255,138 @@ static int renew_stamp(struct bring_up *parts, struct error *error)
     return rv;
 }
 
-/* Applies the setting cluster-address. It may be outdated since this member joined. If it can't
- * be listened on or reached, the address in the member directory is used. */
-static int apply_cluster_address(struct bring_up *parts, const struct daemon_settings *settings,
-                                 struct error *error)
+static bool is_disk_full(const struct bring_up *parts, bool was_full, struct disk_space *space)
+{
+    struct error error;
+
+    /* cluster/disk.c logs a failure. */
+    return disk_space_measure(node_state_dir(parts->node), space, &error) == ERROR_NONE
+               ? disk_space_is_full(space, was_full)
+               : was_full;
+}
+
+/* The scratch directory is beside the socket, and so usually in memory. Without one, the start goes on as
+ * far as the disk allows. */
+static void check_disk(struct bring_up *parts, const struct daemon_settings *settings)
+{
+    const struct state_dir *dir = node_state_dir(parts->node);
+    char path[sizeof settings->socket + sizeof SCRATCH_SUFFIX];
+    struct disk_space space = {0};
+    struct error error;
+
+    snprintf(path, sizeof path, "%s" SCRATCH_SUFFIX, settings->socket);
+    scratch_remove(path);
+    if (!is_disk_full(parts, false, &space)) {
+        return;
+    }
+    /* After a crash, this frees the segments that the engine had allocated in advance. */
+    if (!space.is_read_only &&
+        engine_log_check(dir, ENGINE_FOLDER, ENGINE_LOG_START, &error) == ERROR_NONE &&
+        !is_disk_full(parts, false, &space)) {
+        return;
+    }
+    if (scratch_open(dir, path, &parts->scratch, &error) != ERROR_NONE) {
+        log_event(LOG_LEVEL_WARNING, "daemon",
+                  "Can't serve the records without writing to the disk",
+                  LOG_TEXT("reason", error.message));
+        return;
+    }
+    error_set(&parts->disk_error, ERROR_NO_SPACE, "The disk of %s is %s", dir->path,
+              space.is_read_only ? "read-only" : "full");
+}
+
+static bool has_new_address(const struct daemon_settings *settings,
+                            const struct directory_member *own)
+{
+    return settings->cluster_address[0] != '\0' &&
+           strcmp(settings->cluster_address, own->address) != 0;
+}
+
+/* The setting cluster-address may be outdated since this member joined. If it can't be listened on or
+ * reached, the address in the member directory is used. If that fails, too, the node is isolated. */
+static int listen_as(struct bring_up *parts, const struct daemon_settings *settings,
+                     const struct directory_member *own, struct error *error)
+{
+    const char *address = settings->cluster_address;
+    char numeric[MEMBER_ADDRESS_MAX + 1];
+    struct error of_setting = ERROR_INIT;
+    struct error of_known;
+
+    if (has_new_address(settings, own) && parts->disk_error.code == ERROR_NONE &&
+        tunnel_listen(parts->tunnel, address, numeric, &of_setting) == ERROR_NONE &&
+        member_address_check_resolved(address, numeric, &of_setting) == ERROR_NONE) {
+        return directory_holder_move(parts->directory, own->id, address, NULL, error);
+    }
+    if (tunnel_listen(parts->tunnel, own->address, NULL, &of_known) != ERROR_NONE) {
+        tunnel_unlisten(parts->tunnel);
+        parts->listen_error = of_setting.code != ERROR_NONE ? of_setting : of_known;
+    } else if (of_setting.code != ERROR_NONE) {
+        log_event(
+            LOG_LEVEL_WARNING, "daemon",
+            "Can't use the setting cluster-address: keeping the address that the cluster knows",
+            LOG_TEXT("reason", of_setting.message), LOG_TEXT("address", own->address));
+    }
+    return ERROR_NONE;
+}
+
+static int listen_for_members(struct bring_up *parts, const struct daemon_settings *settings,
+                              struct error *error)
 {
     const struct directory *directory = directory_get(parts->directory);
     const struct directory_member *own = directory_by_id(directory, node_id(parts->node));
-    const char *address = settings->cluster_address;
-    char numeric[MEMBER_ADDRESS_MAX + 1];
     int rv = ERROR_NONE;
 
-    if (own != NULL && address[0] != '\0' && strcmp(address, own->address) != 0) {
-        rv = tunnel_listen(parts->tunnel, address, numeric, error);
-        if (rv == ERROR_NONE) {
-            rv = member_address_check_resolved(address, numeric, error);
-        }
-        if (rv == ERROR_NONE) {
-            rv = directory_holder_move(parts->directory, own->id, address, NULL, error);
-        } else if (tunnel_listen(parts->tunnel, own->address, NULL, &(struct error){0}) ==
-                   ERROR_NONE) {
-            log_event(
-                LOG_LEVEL_WARNING, "daemon",
-                "Can't use the setting cluster-address: keeping the address that the cluster knows",
-                LOG_TEXT("reason", error->message), LOG_TEXT("address", own->address));
-            rv = ERROR_NONE;
-        } else if (rv == ERROR_INVALID) {
-            /* This machine doesn't have the address, perhaps not yet. */
-            error->code = rv = ERROR_UNAVAILABLE;
-        }
+    if (own != NULL) {
+        rv = listen_as(parts, settings, own, error);
+    } else if (directory->n_members > 0) {
+        rv = error_set(error, ERROR_UNAVAILABLE,
+                       "%s/" DIRECTORY_FILE
+                       " doesn't list this member. See doc/how-to/replace-node.md",
+                       settings->state_dir);
     }
     directory_free(directory);
+    atomic_store(&parts->engine_may_connect, rv == ERROR_NONE &&
+                                                 parts->disk_error.code == ERROR_NONE &&
+                                                 parts->listen_error.code == ERROR_NONE);
     return rv;
+}
+
+static bool can_listen(struct tunnel *tunnel, const char *address, bool is_setting)
+{
+    char numeric[MEMBER_ADDRESS_MAX + 1];
+    struct error error;
+
+    if (tunnel_try_listen(tunnel, address, numeric, &error) != ERROR_NONE) {
+        return false;
+    }
+    return !is_setting || member_address_check_resolved(address, numeric, &error) == ERROR_NONE;
+}
+
+bool bring_up_would_improve(const struct bring_up *parts, const struct daemon_settings *settings)
+{
+    const struct directory *directory = directory_get(parts->directory);
+    const struct directory_member *own = directory_by_id(directory, node_id(parts->node));
+    const bool lacks_disk = parts->disk_error.code != ERROR_NONE;
+    struct disk_space space;
+    bool would = lacks_disk && !is_disk_full(parts, true, &space);
+
+    if (!would && parts->listen_error.code != ERROR_NONE && own != NULL) {
+        would = can_listen(parts->tunnel, own->address, false) ||
+                (has_new_address(settings, own) && !lacks_disk &&
+                 can_listen(parts->tunnel, settings->cluster_address, true));
+    }
+    directory_free(directory);
+    return would;
+}
+
+/* Raft sends its answers over connections of its own, too. */
+static int connect_engine(void *data, const char *raft_address, int *ret_fd)
+{
+    struct bring_up *parts = data;
+
+    return atomic_load(&parts->engine_may_connect)
+               ? tunnel_raft_connect(parts->tunnel, raft_address, ret_fd)
+               : ENETDOWN;
 }
 
 static int start_parts(struct bring_up *parts, const struct daemon_settings *settings,
@@ -288,8 +394,10 @@ static int start_parts(struct bring_up *parts, const struct daemon_settings *set
                        struct error *error)
 {
     const struct tunnel_patience patience = {JOIN_TIMEOUT_MS, canceled, data};
-    struct node_options node_options = {
-        .connect = tunnel_raft_connect, .rewrite_files = own_files_rewrite, .rewrite_arg = parts};
+    struct node_options node_options = {.connect = connect_engine,
+                                        .connect_arg = parts,
+                                        .rewrite_files = own_files_rewrite,
+                                        .rewrite_arg = parts};
     char raft_address[IDENTITY_ADDRESS_SIZE];
     int rv = open_node(parts, settings->state_dir, error);
 
@@ -309,20 +417,26 @@ static int start_parts(struct bring_up *parts, const struct daemon_settings *set
     if (rv == ERROR_NONE) {
         rv = choose_identity(parts, settings, &patience, raft_address, &node_options.id, error);
     }
-    if (rv == ERROR_NONE) {
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    check_disk(parts, settings);
+    if (parts->disk_error.code != ERROR_NONE) {
+        parts->latency_ms = NODE_LATENCY_MS_DEFAULT;
+        parts->upgrade_age_s = upgrade_age_load(node_state_dir(parts->node));
+        node_options.scratch = &parts->scratch;
+        node_options.rewrite_files = NULL;
+    } else {
         rv = choose_latency(parts, settings,
                             node_id(parts->node) != 0 ? node_id(parts->node) : node_options.id,
                             error);
-    }
-    if (rv == ERROR_NONE) {
-        rv = renew_stamp(parts, error);
+        rv = rv != ERROR_NONE ? rv : renew_stamp(parts, error);
     }
     if (rv != ERROR_NONE) {
         return rv;
     }
     node_options.latency_ms = parts->latency_ms;
     node_options.raft_address = node_options.id == 0 ? NULL : raft_address;
-    node_options.connect_arg = parts->tunnel;
     rv = node_run(parts->node, &node_options, error);
     if (rv == ERROR_CORRUPT) {
         rv = damaged_start_repair(parts, canceled, data, error);
@@ -337,7 +451,7 @@ static int start_parts(struct bring_up *parts, const struct daemon_settings *set
     lost_files_mark_started(node_state_dir(parts->node));
     parts->former_notifier =
         former_notifier_start(node_state_dir(parts->node), parts->tunnel, &parts->former);
-    return apply_cluster_address(parts, settings, error);
+    return listen_for_members(parts, settings, error);
 }
 
 /* Files get another owner if root restores or repairs them. */
@@ -364,6 +478,9 @@ void bring_down(struct bring_up *parts, unsigned node_stop_ms, bool replaces_cop
     former_notifier_stop(parts->former_notifier);
     if (parts->node_runs) {
         node_halt(parts->node, node_stop_ms);
+    }
+    if (parts->disk_error.code != ERROR_NONE) {
+        scratch_close(&parts->scratch);
     }
     if (replaces_copy && set_aside(node_state_dir(parts->node), error) != ERROR_NONE) {
         error_prefix(error, "Failed setting this member's copy aside: ");

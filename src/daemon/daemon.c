@@ -3,7 +3,6 @@
 #include "api/api.h"
 #include "api/dispatch.h"
 #include "api/https.h"
-#include "api/metrics_listener.h"
 #include "api/read_listener.h"
 #include "api/records/text_cache.h"
 #include "api/relay/answer_cache.h"
@@ -77,7 +76,7 @@ static void on_cluster_closed(void *data)
 
     d->cluster = NULL;
     d->api.cluster = NULL;
-    if (d->restarting && d->enabled == NULL && !d->is_damaged) {
+    if (d->restarting && d->enabled == NULL && !d->is_damaged && !d->degraded.restarts) {
         membership_check_holdings(d);
     } else {
         daemon_close_store(d);
@@ -306,7 +305,7 @@ static void on_ready(struct store *store, const struct error *error, void *data)
         daemon_stop(d);
         return;
     }
-    if (cluster_enabled(d->cluster)) {
+    if (cluster_enabled(d->cluster) || d->api.isolation != NULL) {
         daemon_begin_serving(d);
     } else {
         resume_check_enable(&d->resume);
@@ -392,6 +391,8 @@ static int open_cluster(struct daemon *d, struct error *error)
         .upgrade_age_s = d->parts.upgrade_age_s,
         .awaits_copy = node_awaited_copy(d->parts.node),
         .copy_host = &daemon_copy_host,
+        .isolation = d->api.isolation,
+        .listener_faults = &d->degraded.faults,
         .connect_self = connect_self,
         .before_listen = before_listen,
         .on_removed = membership_on_removed,
@@ -399,43 +400,12 @@ static int open_cluster(struct daemon *d, struct error *error)
     };
     int rv = cluster_open(&options, &d->cluster, error);
 
-    if (rv == ERROR_INVALID) {
-        char reason[ERROR_MESSAGE_SIZE];
-
-        memcpy(reason, error->message, sizeof reason);
-        /* Perhaps this machine doesn't have the address yet. */
-        return error_set(error, ERROR_UNAVAILABLE,
-                         "%.700s. If the address of this member has changed, set the new one with "
-                         "--cluster-address or the setting cluster-address. If this machine is a "
-                         "clone of a member, move its state directory aside instead",
-                         reason);
-    }
-    if (rv == ERROR_NONE) {
+    if (rv == ERROR_NONE && d->api.isolation == NULL) {
         d->announcement = (struct cluster_task){
             .data = d, .deadline_us = UINT64_MAX, .done = on_announcement_ended, .name = ""};
         cluster_announce_address(d->cluster, &d->announcement);
     }
     return rv;
-}
-
-static int serve_metrics(struct daemon *d, const char *address, struct error *error)
-{
-    char numeric[MEMBER_ADDRESS_MAX + 1];
-    int fd;
-    int rv = tunnel_open_listener(d->parts.tunnel, address, &fd, numeric, error);
-
-    if (rv == ERROR_INVALID) {
-        /* This machine doesn't have the address, perhaps not yet. */
-        error->code = rv = ERROR_UNAVAILABLE;
-    }
-    if (rv == ERROR_NONE) {
-        rv = metrics_listener_start(&d->api, fd, &d->metrics, error);
-    }
-    if (rv != ERROR_NONE) {
-        return error_prefix(error, "metrics-address: ");
-    }
-    log_event(LOG_LEVEL_INFO, "daemon", "Serving metrics", LOG_TEXT("address", numeric));
-    return ERROR_NONE;
 }
 
 static int serve_readers(struct daemon *d, const struct daemon_settings *settings,
@@ -510,6 +480,7 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
     if (rv != ERROR_NONE) {
         return rv;
     }
+    degraded_note_isolation(d);
     store_options.engine_address = node_address(d->parts.node);
     store_options.replica = node_replica(d->parts.node);
     store_options.is_restored = d->parts.is_restored;
@@ -544,7 +515,7 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
         rv = serve_readers(d, settings, error);
     }
     if (rv == ERROR_NONE && settings->metrics_address[0] != '\0') {
-        rv = serve_metrics(d, settings->metrics_address, error);
+        degraded_start_metrics(d);
     }
     return rv != ERROR_NONE ? rv : https_open(&d->api, api_handle, error);
 }
@@ -552,7 +523,8 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
 /* RET_AGAIN: the parts have stopped and are to start again. */
 static int run(const struct daemon_settings *settings, bool *ret_again, struct error *error)
 {
-    struct daemon d = {.error = ERROR_INIT, .started_us = clock_monotonic_us()};
+    struct daemon d = {
+        .settings = settings, .error = ERROR_INIT, .started_us = clock_monotonic_us()};
     int rv;
 
     d.observer = observer_new();

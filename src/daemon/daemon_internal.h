@@ -1,4 +1,4 @@
-/* daemon_internal.h - shared by daemon.c, membership.c and copy_host.c. All functions run on the main thread. */
+/* daemon_internal.h - shared by daemon.c, membership.c, copy_host.c and degraded.c. All functions run on the main thread. */
 #ifndef LBSTATE_DAEMON_DAEMON_INTERNAL_H
 #define LBSTATE_DAEMON_DAEMON_INTERNAL_H
 
@@ -11,7 +11,21 @@
 
 #include <uv.h>
 
+/* degraded.c */
+struct degraded {
+    char isolation[ERROR_MESSAGE_SIZE];
+    struct member_faults faults; /* Of the listeners. */
+    bool restarts;               /* The parts start again to end the isolation. */
+    bool is_retrying;            /* WORK runs, and owns the members below. */
+    uv_work_t work;
+    bool would_improve;
+    int metrics_fd; /* -1: see METRICS_ERROR. */
+    char metrics_address[MEMBER_ADDRESS_MAX + 1];
+    struct error metrics_error;
+};
+
 struct daemon {
+    const struct daemon_settings *settings;
     uv_loop_t loop;
     uv_signal_t signals[2];
     size_t n_signals;      /* Initialised signals. */
@@ -37,7 +51,8 @@ struct daemon {
     bool https_has_stopped;
     struct error error; /* Why the daemon stops; no error: because of a signal. */
 
-    uv_timer_t tick; /* For the next three. */
+    uv_timer_t tick; /* For the next four. */
+    struct degraded degraded;
     struct notice_checker *notices;
     struct resume resume;
     struct restored restored;
@@ -88,6 +103,17 @@ void membership_check_holdings(struct daemon *d);
 
 /* Writes the files with which the node starts again as a member. The loop must have ended. */
 void membership_prepare_restart(struct daemon *d);
+
+/* degraded.c */
+
+/* Logs what bring_up() has missed, and sets api.isolation. */
+void degraded_note_isolation(struct daemon *d);
+
+/* Serves metrics now, or as soon as their address is usable. */
+void degraded_start_metrics(struct daemon *d);
+
+/* To be called once a second. */
+void degraded_tick(struct daemon *d);
 
 /* copy_host.c */
 

@@ -87,7 +87,7 @@ static int check_alone(const struct state_dir *dir, struct evidence *evidence, s
                        "Copy the file from another member, give it the owner of the state "
                        "directory, and start again",
                        dir->path);
-    } else if (unlinkat(dir->fd, STARTED_FILE, 0) != 0 && errno != ENOENT) {
+    } else if (state_dir_has(dir, STARTED_FILE) && unlinkat(dir->fd, STARTED_FILE, 0) != 0) {
         rv = error_errno(error, ERROR_IO, errno, "Failed removing %s/" STARTED_FILE, dir->path);
     } else {
         evidence->identity = log.first_member;

@@ -89,6 +89,10 @@ static void on_tick(uv_timer_t *timer)
 {
     struct daemon *d = timer->data;
 
+    degraded_tick(d);
+    if (d->api.isolation != NULL) {
+        return; /* The rest needs the disk and the other members. */
+    }
     copy_host_tick(d);
     if (!d->stopping && cluster_enabled(d->cluster)) {
         notice_checker_tick(d->notices);

@@ -81,6 +81,11 @@ void engine_log_close(struct engine_log *log);
 MUST_CHECK int engine_log_copy(const struct engine_log *log, int state_dir_fd, const char *from,
                                const char *to, struct error *error);
 
+/* The same for the engine's folders of two directories, which may be on different file systems. The links
+ * are symbolic, and the index of the last committed entry is copied, too. */
+MUST_CHECK int engine_log_mirror(const struct engine_log *log, const struct state_dir *from,
+                                 const struct state_dir *to, struct error *error);
+
 /* Makes LOG, the result of engine_log_read() for FOLDER, end before entry INDEX, which it has after
  * its snapshot. No file changes. ERROR_NOT_FOUND, ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int engine_log_cut(struct engine_log *log, int state_dir_fd, const char *folder,

@@ -59,9 +59,17 @@ static int copy_file(int from, const char *name, int to, const char *new_name, u
 }
 
 /* Makes a hard link to a file, or copies it if the file system has no hard links. Only for files
- * that the engine never changes after it has written them. */
-static int link_file(int from, const char *name, int to, struct error *error)
+ * that the engine never changes after it has written them. With FROM_PATH, the path of FROM, the link is symbolic. */
+static int link_file(int from, const char *from_path, const char *name, int to, struct error *error)
 {
+    if (from_path != NULL) {
+        char target[PATH_MAX + NAME_MAX + 1];
+
+        snprintf(target, sizeof target, "%s/%s", from_path, name);
+        return symlinkat(target, to, name) == 0
+                   ? ERROR_NONE
+                   : error_errno(error, ERROR_IO, errno, "Failed linking %s", name);
+    }
     if (linkat(from, name, to, name, 0) == 0) {
         return ERROR_NONE;
     }
@@ -87,7 +95,8 @@ static int append_split(const struct engine_log_file *file, int from, int to, co
     return rv;
 }
 
-static int copy_usable(const struct engine_log_file *file, int from, int to, struct error *error)
+static int copy_usable(const struct engine_log_file *file, int from, const char *from_path, int to,
+                       struct error *error)
 {
     char name[NAME_MAX + 1];
     int rv;
@@ -97,11 +106,11 @@ static int copy_usable(const struct engine_log_file *file, int from, int to, str
     }
     if (file->kind == ENGINE_SNAPSHOT) {
         snprintf(name, sizeof name, "%s" ENGINE_SNAPSHOT_SUFFIX, file->name);
-        rv = link_file(from, file->name, to, error);
-        return rv == ERROR_NONE ? link_file(from, name, to, error) : rv;
+        rv = link_file(from, from_path, file->name, to, error);
+        return rv == ERROR_NONE ? link_file(from, from_path, name, to, error) : rv;
     }
     if (file->kind == ENGINE_CLOSED && file->n_kept == file->numbers[1] - file->numbers[0] + 1) {
-        return link_file(from, file->name, to, error);
+        return link_file(from, from_path, file->name, to, error);
     }
     snprintf(name, sizeof name, "%016" PRIu64 "-%016" PRIu64, file->first,
              file->first + file->n_kept - 1);
@@ -109,8 +118,8 @@ static int copy_usable(const struct engine_log_file *file, int from, int to, str
     return rv == ERROR_NONE && file->n_split > 0 ? append_split(file, from, to, name, error) : rv;
 }
 
-int engine_log_copy(const struct engine_log *log, int state_dir_fd, const char *from,
-                    const char *to, struct error *error)
+static int copy_log(const struct engine_log *log, int state_dir_fd, const char *from,
+                    const char *to, bool is_mirror, struct error *error)
 {
     int from_fd = openat(state_dir_fd, from, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     int to_fd = openat(state_dir_fd, to, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
@@ -119,7 +128,11 @@ int engine_log_copy(const struct engine_log *log, int state_dir_fd, const char *
                  : ERROR_NONE;
 
     for (size_t i = 0; i < log->n_files && rv == ERROR_NONE; i++) {
-        rv = copy_usable(&log->files[i], from_fd, to_fd, error);
+        rv = copy_usable(&log->files[i], from_fd, is_mirror ? from : NULL, to_fd, error);
+    }
+    if (rv == ERROR_NONE && is_mirror && faccessat(from_fd, ENGINE_COMMITTED_FILE, F_OK, 0) == 0) {
+        rv = copy_file(from_fd, ENGINE_COMMITTED_FILE, to_fd, ENGINE_COMMITTED_FILE, UINT64_MAX,
+                       error);
     }
     if (rv == ERROR_NONE) {
         rv = engine_file_write_metadata(log->term > log->last_term ? log->term : log->last_term, 0,
@@ -135,6 +148,21 @@ int engine_log_copy(const struct engine_log *log, int state_dir_fd, const char *
         close(to_fd);
     }
     return rv;
+}
+
+int engine_log_copy(const struct engine_log *log, int state_dir_fd, const char *from,
+                    const char *to, struct error *error)
+{
+    return copy_log(log, state_dir_fd, from, to, false, error);
+}
+
+int engine_log_mirror(const struct engine_log *log, const struct state_dir *from,
+                      const struct state_dir *to, struct error *error)
+{
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof path, "%s/" ENGINE_FOLDER, from->path);
+    return copy_log(log, to->fd, path, ENGINE_FOLDER, true, error);
 }
 
 int engine_log_cut(struct engine_log *log, int state_dir_fd, const char *folder, uint64_t index,

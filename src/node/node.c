@@ -30,7 +30,8 @@
 
 struct node {
     struct state_dir dir;
-    struct identity identity; /* id is 0 if the state directory has no identity yet. */
+    const struct state_dir *engine_dir; /* DIR, or the scratch directory. */
+    struct identity identity;           /* id is 0 if the state directory has no identity yet. */
     char bind_address[IDENTITY_ADDRESS_SIZE];
     unsigned latency_ms;
     bool awaited_copy;
@@ -300,7 +301,7 @@ static bool rewrite(void *data, const struct engine_contents *contents)
 static int make_control(struct node *node, const struct node_options *options, struct error *error)
 {
     const struct engine_follower follower = follower_of(node->replica, options->survives_misfit);
-    int folder_fd = openat(node->dir.fd, ENGINE_FOLDER, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int folder_fd = openat(node->engine_dir->fd, ENGINE_FOLDER, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int rv = ERROR_NONE;
 
     if (folder_fd >= 0) {
@@ -347,7 +348,7 @@ static int start_engine(struct node *node, const struct node_options *options, s
     if (rv != ERROR_NONE) {
         return rv;
     }
-    if (asprintf(&path, "%s/" ENGINE_FOLDER, node->dir.path) < 0) {
+    if (asprintf(&path, "%s/" ENGINE_FOLDER, node->engine_dir->path) < 0) {
         rv = error_no_memory(error);
         goto err_after_control;
     }
@@ -494,7 +495,7 @@ int node_check_files(const struct node *node, bool reads_disk, struct error *err
     int rv = state_dir_check_path(&node->dir, error);
 
     if (rv == ERROR_NONE && (engine_control_files_are_gone(node->control) ||
-                             !engine_control_uses_file(node->control, node->dir.fd,
+                             !engine_control_uses_file(node->control, node->engine_dir->fd,
                                                        ENGINE_FOLDER "/" ENGINE_COMMITTED_FILE))) {
         rv = error_set(error, ERROR_CORRUPT,
                        "files in " ENGINE_FOLDER " were deleted or moved, or have another owner");
@@ -629,7 +630,9 @@ int node_run(struct node *node, const struct node_options *options, struct error
     node->latency_ms = options->latency_ms == 0 ? NODE_LATENCY_MS_DEFAULT : options->latency_ms;
     /* The engine writes to sockets that the other side may have closed. */
     signal(SIGPIPE, SIG_IGN);
-    rv = start_checked(node, options, error);
+    node->engine_dir = options->scratch != NULL ? options->scratch : &node->dir;
+    rv = options->scratch != NULL ? start_engine(node, options, error)
+                                  : start_checked(node, options, error);
     if (rv != ERROR_NONE) {
         return error_prefix(error, "State directory %s: ", node->dir.path);
     }

@@ -37,6 +37,9 @@ struct node_options {
     int (*connect)(void *arg, const char *raft_address, int *ret_fd);
     void *connect_arg;
 
+    /* The engine runs on this directory of scratch.h, which must outlive the node. May be NULL. */
+    const struct state_dir *scratch;
+
     bool survives_misfit; /* See struct engine_follower. */
 
     /* With this function the node stores its files anew if they are gone, and ends the process (see

@@ -10,8 +10,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define LOCK_FILE "lock"
-
 /* Converts an errno value. ERROR_INVALID: the chosen path is unusable. ERROR_IO: the disk
  * failed. */
 static enum error_code code_of(int reason)
@@ -83,9 +81,13 @@ static int lock(int fd, const char *path, int *ret_lock_fd, struct error *error)
     int size;
     int rv;
     int lock_fd = openat(fd, LOCK_FILE, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+    const int reason = lock_fd < 0 ? errno : 0;
 
+    if (reason == EROFS) {
+        lock_fd = openat(fd, LOCK_FILE, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    }
     if (lock_fd < 0) {
-        return error_errno(error, code_of(errno), errno, "Failed opening %s/" LOCK_FILE, path);
+        return error_errno(error, code_of(reason), reason, "Failed opening %s/" LOCK_FILE, path);
     }
     if (flock(lock_fd, LOCK_EX | LOCK_NB) != 0) {
         rv = errno == EWOULDBLOCK
@@ -94,9 +96,11 @@ static int lock(int fd, const char *path, int *ret_lock_fd, struct error *error)
         goto err_after_open;
     }
     /* The process id is only information, for users and for report_holder(). An outdated id does no
-     * harm, because only the kernel's lock excludes other processes. */
+     * harm, because only the kernel's lock excludes other processes. So a full or read-only disk is no error. */
     size = snprintf(holder, sizeof holder, "%ld\n", (long)getpid());
-    if (ftruncate(lock_fd, 0) != 0 || pwrite(lock_fd, holder, (size_t)size, 0) != size) {
+    if (reason != EROFS &&
+        (ftruncate(lock_fd, 0) != 0 || pwrite(lock_fd, holder, (size_t)size, 0) < 0) &&
+        errno != ENOSPC) {
         rv = error_errno(error, ERROR_IO, errno, "Failed writing %s/" LOCK_FILE, path);
         goto err_after_open;
     }

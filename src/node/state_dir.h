@@ -13,7 +13,8 @@
 #define ENGINE_FOLDER  "engine"       /* The engine's log and snapshots. */
 #define IDENTITY_FILE  "node.json"    /* See identity.h. */
 #define DIRECTORY_FILE "cluster.json" /* See tunnel/directory.h. */
-#define MEMBER_MARK    "member"       /* In ENGINE_FOLDER: the node has joined a cluster. */
+#define LOCK_FILE      "lock"
+#define MEMBER_MARK    "member" /* In ENGINE_FOLDER: the node has joined a cluster. */
 
 #define MEMBER_KEY_FILE "member.pem" /* See tunnel/certificate.h. */
 

@@ -60,6 +60,7 @@ const char *finding_topic_name(enum finding_topic topic)
         [FINDING_GATEWAY] = "gateway",
         [FINDING_SELF_TEST] = "self_test",
         [FINDING_NOTIFY] = "notify",
+        [FINDING_METRICS] = "metrics",
         [FINDING_HOLDER] = "holder",
         [FINDING_EVACUATION] = "evacuation",
         [FINDING_START] = "start",

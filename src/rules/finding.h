@@ -28,6 +28,7 @@ enum finding_topic {
     FINDING_GATEWAY,
     FINDING_SELF_TEST,
     FINDING_NOTIFY,
+    FINDING_METRICS,
 
     /* Only lbstated has the following ones. */
     FINDING_HOLDER,

@@ -663,6 +663,9 @@ ROW(ROUTER_MISSES_ADDRESS, "router_misses_address", FINDING_SELF_TEST, SEVERITY_
     "filters and routes. If it only stops the members, set traffic.self_test=false")
 ROW(NOTIFY_FAILED, "notify_failed", FINDING_NOTIFY, SEVERITY_WARNING, 0, "reference/notify.md",
     "The last call of the program of --notify has failed", "The log of lbtrafficd has the reason")
+ROW(LBTRAFFICD_METRICS_DOWN, "lbtrafficd_metrics_down", FINDING_METRICS, SEVERITY_WARNING, 0,
+    "reference/daemons.md#what-may-be-missing-at-a-start", "lbtrafficd serves no metrics. {reason}",
+    "Give the node that address, free the port, or correct --metrics-address")
 
 /* -- Found by lbstated: holders -------------------------------------------- */
 
@@ -890,7 +893,7 @@ ROW(LBTRAFFICD_OUTDATED, "lbtrafficd_outdated", FINDING_MEMBER, SEVERITY_WARNING
     "Upgrade the package lbstate-traffic on {member}")
 ROW(LBSTATED_SILENT, "lbstated_silent", FINDING_MEMBER, SEVERITY_WARNING, 0,
     "how-to/replace-node.md", "lbstated on {member} doesn't answer",
-    "Start it, or repair its network; `lbctl cluster list` has details. If it is lost for good, or "
+    "{advice}; `lbctl cluster list` has details. If it is lost for good, or "
     "has lost its state, see doc/how-to/replace-node.md")
 ROW(MEMBER_CLONED, "member_cloned", FINDING_MEMBER, SEVERITY_WARNING, 0,
     "reference/cluster.md#states", "Two servers run as {member}, which can lose writes",
@@ -902,6 +905,34 @@ ROW(LBSTATED_OUTDATED, "lbstated_outdated", FINDING_MEMBER, SEVERITY_WARNING, 0,
 ROW(MEMBER_BLOCKED, "member_blocked", FINDING_MEMBER, SEVERITY_WARNING, 0,
     "reference/cluster.md#states", "{member} is blocked. {reason}",
     "See `lbctl cluster list`, and `journalctl -u lbstated` on {member}")
+ROW(DISK_LOW, "disk_low", FINDING_MEMBER, SEVERITY_WARNING, 0, "how-to/recovery.md#full-disk",
+    "The disk of the state directory on {member} is nearly full", "Free some space there")
+ROW(DISK_FULL, "disk_full", FINDING_MEMBER, SEVERITY_WARNING, 0, "how-to/recovery.md#full-disk",
+    "The disk of the state directory on {member} is full, so it can't store changes",
+    "Free some space or inodes there")
+ROW(DISK_READ_ONLY, "disk_read_only", FINDING_MEMBER, SEVERITY_WARNING, 0,
+    "reference/daemons.md#what-may-be-missing-at-a-start",
+    "The state directory on {member} is read-only, so it can't store changes",
+    "Check the file system, mount it for writing, and restart lbstated")
+ROW(CLUSTER_LISTENER_DOWN, "cluster_listener_down", FINDING_MEMBER, SEVERITY_WARNING, 0,
+    "reference/daemons.md#what-may-be-missing-at-a-start",
+    "lbstated on {member} takes no part in the cluster. {reason}",
+    "Give the node that address, or free the port; `ss -ltnp` shows who has it. If the address has "
+    "changed, set cluster-address. On a clone of a member, stop both daemons")
+ROW(CLUSTER_PORT_BLOCKED, "cluster_port_blocked", FINDING_MEMBER, SEVERITY_WARNING, 0,
+    "reference/daemons.md#ports",
+    "New connections to the cluster port of {member}, {address}, fail. So the members can't "
+    "reconnect after a restart",
+    "Open TCP port {port_number} for the other members in the firewall of {member}. If it is open, "
+    "run `lbctl status` there")
+ROW(CLUSTER_PORT_TAKEN, "cluster_port_taken", FINDING_MEMBER, SEVERITY_WARNING, 0,
+    "reference/daemons.md#ports",
+    "Another server answers at the cluster port of {member}, {address}",
+    "Give that server another port or address; `ss -ltnp` on {member} names it")
+ROW(LBSTATED_METRICS_DOWN, "lbstated_metrics_down", FINDING_METRICS, SEVERITY_WARNING, 0,
+    "reference/daemons.md#what-may-be-missing-at-a-start",
+    "lbstated on {member} serves no metrics. {reason}",
+    "Give the node that address, free the port, or correct metrics-address")
 ROW(SINGLE_VOTER, "single_voter", FINDING_MEMBER, SEVERITY_WARNING, 0,
     "reference/cluster.md#evacuation",
     "{member} is evacuated and has no vote, so {voter} alone confirms changes. Those that {member} "

@@ -5,6 +5,7 @@
 #ifndef LBSTATE_STATUS_FACTS_H
 #define LBSTATE_STATUS_FACTS_H
 
+#include "rules/member_faults.h"
 #include "rules/target_eligibility.h"
 #include "rules/ties.h"
 #include "rules/traffic_body.h"
@@ -23,6 +24,13 @@
  * others. */
 #define STATUS_EVACUATED_MAX 20
 
+/* A member's cluster port, as the last connection of the member that judges has found it. */
+struct status_port {
+    const char *address; /* "host:port"; NULL: unknown. */
+    bool is_filtered;    /* It neither accepts nor refuses. */
+    bool is_foreign;     /* Another server has it. */
+};
+
 struct status_member {
     /* From the records. */
     int64_t id;
@@ -39,9 +47,11 @@ struct status_member {
     bool is_new; /* It has just started, so its lbtrafficd may not have found it yet. */
     bool votes;  /* Only the leader knows this, and the next three. */
     bool is_cloned;
-    bool is_outdated;         /* It is older than the schema. */
-    const char *stall;        /* Why it stores no changes, in words; NULL: it does. */
-    const char *copy_trouble; /* In words; NULL: its copy has none. */
+    bool is_outdated;            /* It is older than the schema. */
+    const char *stall;           /* Why it stores no changes, in words; NULL: it does. */
+    const char *copy_trouble;    /* In words; NULL: its copy has none. */
+    struct member_faults faults; /* They count only if it is online. */
+    struct status_port port;
 
     /* Of its lbtrafficd. */
     bool never_had_traffic;    /* None is known to have run there. */

@@ -1,8 +1,75 @@
 #include "status/problem_cluster.h"
 
+#include <stdlib.h>
+#include <string.h>
+
 /* Authorities that renew by themselves do so 30 days ahead, so they cause no warning. */
 #define NOTICE_DAYS 14
 #define DAY_S       INT64_C(86400)
+
+static int get_port_number(const struct status_port *port)
+{
+    const char *colon = strrchr(port->address, ':');
+
+    return colon == NULL ? 0 : (int)strtol(colon + 1, NULL, 10);
+}
+
+static bool is_port_blocked(const struct problem_search *search, const struct status_member *member)
+{
+    for (size_t i = 0; i < search->n_nodes; i++) {
+        const struct status_member *other = search->nodes[i].member;
+
+        if (other != member && other->is_online && other->faults.blocked_id == member->id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void check_port(struct problem_search *search, const struct search_node *node)
+{
+    const struct status_member *member = node->member;
+    const struct status_port *port = &member->port;
+
+    if (member->is_online && member->faults.cluster_listener[0] != '\0') {
+        search_add(search, CODE_CLUSTER_LISTENER_DOWN, node,
+                   FIELDS(.member = node->name, .reason = member->faults.cluster_listener));
+    } else if (port->address != NULL && (port->is_foreign || is_port_blocked(search, member))) {
+        search_add(search, port->is_foreign ? CODE_CLUSTER_PORT_TAKEN : CODE_CLUSTER_PORT_BLOCKED,
+                   node,
+                   FIELDS(.member = node->name, .address = port->address,
+                          .port_number = get_port_number(port)));
+    }
+}
+
+static void check_faults(struct problem_search *search, const struct search_node *node)
+{
+    static const enum finding_code disk_codes[] = {[DISK_FAULT_LOW] = CODE_DISK_LOW,
+                                                   [DISK_FAULT_FULL] = CODE_DISK_FULL,
+                                                   [DISK_FAULT_READ_ONLY] = CODE_DISK_READ_ONLY};
+    const struct member_faults *faults = &node->member->faults;
+
+    if (faults->disk != DISK_FAULT_NONE) {
+        search_add(search, disk_codes[faults->disk], node, FIELDS(.member = node->name));
+    }
+    if (faults->metrics_listener[0] != '\0') {
+        search_add(search, CODE_LBSTATED_METRICS_DOWN, node,
+                   FIELDS(.member = node->name, .reason = faults->metrics_listener));
+    }
+}
+
+/* A machine whose lbstated doesn't run refuses connections. One that is switched off looks like a firewall. */
+static const char *advise_on_silence(struct problem_search *search, const struct search_node *node)
+{
+    const struct status_port *port = &node->member->port;
+
+    if (!port->is_filtered || port->address == NULL || node->state == NODE_UNHEARD) {
+        return "Start it, or repair its network";
+    }
+    return search_say(search, "%s open TCP port %d in its firewall, or repair the network to %s",
+                      node_is_heard(node) ? "Its machine runs, so" : "If its machine runs,",
+                      get_port_number(port), port->address);
+}
 
 static void check_members(struct problem_search *search)
 {
@@ -18,8 +85,13 @@ static void check_members(struct problem_search *search)
     for (size_t i = 0; i < search->n_nodes; i++) {
         const struct search_node *node = &search->nodes[i];
 
+        check_port(search, node);
+        if (node->member->is_online) {
+            check_faults(search, node);
+        }
         if (!node->member->is_online) {
-            search_add(search, CODE_LBSTATED_SILENT, node, FIELDS(.member = node->name));
+            search_add(search, CODE_LBSTATED_SILENT, node,
+                       FIELDS(.member = node->name, .advice = advise_on_silence(search, node)));
         } else if (node->member->is_cloned) {
             search_add(search, CODE_MEMBER_CLONED, node, FIELDS(.member = node->name));
         } else if (node->member->is_outdated) {
@@ -27,7 +99,7 @@ static void check_members(struct problem_search *search)
         } else if (node->member->copy_trouble != NULL) {
             search_add(search, CODE_COPY_IN_TROUBLE, node,
                        FIELDS(.reason = node->member->copy_trouble));
-        } else if (node->member->stall != NULL) {
+        } else if (node->member->stall != NULL && node->member->faults.disk < DISK_FAULT_FULL) {
             search_add(search, CODE_MEMBER_BLOCKED, node,
                        FIELDS(.member = node->name, .reason = node->member->stall));
         }

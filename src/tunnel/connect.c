@@ -194,6 +194,7 @@ void connect_begin(struct link *link)
 
     link->state = LINK_RESOLVING;
     link->connect_errno = 0;
+    link->has_met_stranger = false;
     link->addresses.n_items = 0;
     link->n_tried = 0;
     if (!address_split(link->target, host, port)) {

@@ -138,9 +138,10 @@ struct link {
     unsigned timeout_ms;
     /* Not 0: the link only checks whether the member's process lives, with so many more attempts. */
     unsigned n_checks;
-    int connect_errno; /* Why TCP couldn't connect; 0: it could, or hasn't failed yet. */
-    int plain_fd;      /* -1 once PLAIN watches it. */
-    uint64_t look_up;  /* The resolver's, for TARGET. */
+    bool has_met_stranger; /* The server has answered, but not as the member. */
+    int connect_errno;     /* Why TCP couldn't connect; 0: it could, or hasn't failed yet. */
+    int plain_fd;          /* -1 once PLAIN watches it. */
+    uint64_t look_up;      /* The resolver's, for TARGET. */
     struct address_list addresses; /* Of TARGET. */
     size_t n_tried;                /* Of ADDRESSES. */
 
@@ -270,6 +271,8 @@ struct remote {
     unsigned retry_ms;     /* The last back-off. */
     struct link *probe;    /* The link that tries again while FAILING. */
     struct queue waiting;  /* Links. */
+    unsigned n_unchecked_ticks; /* These two are for port_check.c. */
+    unsigned n_suspect_ticks;
     uint64_t next_clone_warning_ms; /* The loop's time. */
 
     /* Written under tunnel->lock; so is member_id. */
@@ -288,6 +291,10 @@ void remote_admit(struct remote *remote, struct link *link);
 /* Connects waiting links if those before them ended without a result. To be called every
  * TUNNEL_TICK_MS. */
 void remote_tick(struct remote *remote);
+/* Makes a link that only completes its handshake, with up to N_ATTEMPTS. It waits for no back-off. */
+void remote_check(struct remote *remote, unsigned n_attempts);
+/* port_check.c. To be called every TUNNEL_TICK_MS. */
+void port_check_tick(struct remote *remote);
 /* To be called when the member has accepted an outgoing link. The waiting links connect, too. */
 void remote_reached(struct remote *remote);
 /* To be called when LINK has opened. Includes remote_reached(). */
@@ -333,8 +340,8 @@ void tls_failure(const struct link *link, char *out, size_t out_size, bool *ret_
 /* Accepts connections from the listening socket FD instead of the previous one. Takes over FD. -1:
  * stops accepting. False: out of memory; the caller still owns FD, and nothing has changed. */
 bool listener_set(struct tunnel *tunnel, int fd);
-/* A member's listener needs tunnel->listen_lock, and is to replace tunnel->listen_fd. */
-enum listener_use { LISTENER_OF_MEMBER, LISTENER_OF_OTHER };
+/* A member's listener needs tunnel->listen_lock, and is to replace tunnel->listen_fd. One on trial gets the same address, and replaces nothing. */
+enum listener_use { LISTENER_OF_MEMBER, LISTENER_ON_TRIAL, LISTENER_OF_OTHER };
 /* Any thread. Like listen_open(), but falls back on the remembered addresses of a name, and waits
  * for its look-up for TUNNEL_LOOK_UP_MS at most. */
 MUST_CHECK int listener_open(struct tunnel *tunnel, const char *address, enum listener_use use,

@@ -235,6 +235,7 @@ static void fail_tls(struct link *link)
         link->tunnel->on_revoked(link->member_id, link->tunnel->data);
     }
     tls_failure(link, why, sizeof why, &refused);
+    link->has_met_stranger = !link->peer_known && BIO_number_read(SSL_get_rbio(link->ssl)) > 0;
     link_fail(link, refused ? ERROR_FORBIDDEN : ERROR_UNAVAILABLE, "%s%s%s", link->target,
               link->outgoing ? ": " : "", why);
 }
@@ -295,6 +296,9 @@ static void finish_outgoing(struct link *link)
     }
     if (link->n_checks > 0) {
         (void)tls_close(link); /* The member only sees another kind of end if this fails. */
+        if (link->remote->failing) {
+            remote_reached(link->remote);
+        }
         link_close(link);
     } else if (reuse_is_possible(link)) {
         link->state = LINK_UNUSED;

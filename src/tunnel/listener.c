@@ -158,7 +158,7 @@ static void order_for_listening(const struct resolution *resolution, enum listen
     }
     ret_list->n_items = 0;
     for (size_t i = 0; i < all.n_items; i++) {
-        if (use == LISTENER_OF_MEMBER && !address_is_loopback(all.items[i])) {
+        if (use != LISTENER_OF_OTHER && !address_is_loopback(all.items[i])) {
             address_list_add(ret_list, all.items[i]);
         }
     }
@@ -209,6 +209,18 @@ int listener_open(struct tunnel *tunnel, const char *address, enum listener_use 
         resolver_get(tunnel->resolver, address, look_up, TUNNEL_LOOK_UP_MS - LOOK_UP_PATIENCE_MS,
                      &resolution);
         rv = open_resolved(tunnel, address, use, &resolution, ret_fd, ret_address, error);
+    }
+    return rv;
+}
+
+int tunnel_try_listen(struct tunnel *tunnel, const char *address,
+                      char ret_address[MEMBER_ADDRESS_MAX + 1], struct error *error)
+{
+    int fd = -1;
+    int rv = listener_open(tunnel, address, LISTENER_ON_TRIAL, &fd, ret_address, error);
+
+    if (rv == ERROR_NONE) {
+        close(fd);
     }
     return rv;
 }

@@ -58,6 +58,8 @@ static void clear_failures(struct remote *remote)
     pthread_mutex_lock(&remote->tunnel->lock);
     remote->status.failure[0] = '\0';
     remote->status.refused = false;
+    remote->status.port = TUNNEL_PORT_OPEN;
+    remote->status.is_port_blocked = false;
     pthread_mutex_unlock(&remote->tunnel->lock);
 }
 
@@ -206,6 +208,18 @@ void remote_opened(struct remote *remote, const struct link *link)
     }
 }
 
+/* The kernel of a frozen member still accepts connections. */
+static enum tunnel_port judge_port(const struct link *failed)
+{
+    if (failed->connect_errno == ECONNREFUSED) {
+        return TUNNEL_PORT_REFUSES;
+    }
+    if (failed->state == LINK_CONNECTING) {
+        return TUNNEL_PORT_FILTERED;
+    }
+    return failed->has_met_stranger ? TUNNEL_PORT_FOREIGN : TUNNEL_PORT_OPEN;
+}
+
 void remote_failed(struct remote *remote, const struct link *link, const char *why, bool refused)
 {
     const struct tunnel *tunnel = remote->tunnel;
@@ -223,6 +237,7 @@ void remote_failed(struct remote *remote, const struct link *link, const char *w
     pthread_mutex_lock(&remote->tunnel->lock);
     snprintf(remote->status.failure, sizeof remote->status.failure, "%s", why);
     remote->status.refused = refused;
+    remote->status.port = judge_port(link);
     pthread_mutex_unlock(&remote->tunnel->lock);
     if (remote->failing && link != remote->probe) {
         /* Another link has failed before, and its back-off is running. */
@@ -270,8 +285,8 @@ void remote_forget(struct remote *remote, const struct link *link)
     }
 }
 
-/* The link doesn't wait for a back-off. Without it, the member's end is noticed only later. */
-static void check(struct remote *remote)
+/* Without the link, a fault is only noticed later. */
+void remote_check(struct remote *remote, unsigned n_attempts)
 {
     struct link *link;
 
@@ -279,7 +294,7 @@ static void check(struct remote *remote)
         link->protocol = TUNNEL_HTTP;
         link->member_id = remote->member_id;
         link->remote = remote;
-        link->n_checks = CHECKS_MAX;
+        link->n_checks = n_attempts;
         snprintf(link->target, sizeof link->target, "%s", address_of(remote));
         link_start(link);
         begin(remote, link);
@@ -292,7 +307,7 @@ void remote_check_all(struct tunnel *tunnel)
         struct remote *remote = &tunnel->remotes[i];
 
         if (remote->needs_check && remote->member_id != 0 && remote->n_raft_links == 0) {
-            check(remote);
+            remote_check(remote, CHECKS_MAX);
         }
         remote->needs_check = false;
     }

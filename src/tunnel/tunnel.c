@@ -163,6 +163,7 @@ static void tick_members(struct tunnel *tunnel)
     directory_free(directory);
     for (size_t i = 0; i < MEMBERS_MAX; i++) {
         remote_tick(&tunnel->remotes[i]);
+        port_check_tick(&tunnel->remotes[i]);
     }
     clones_check(tunnel);
 }

@@ -115,6 +115,10 @@ void tunnel_stop(struct tunnel *tunnel);
 MUST_CHECK int tunnel_listen(struct tunnel *tunnel, const char *address,
                              char ret_address[MEMBER_ADDRESS_MAX + 1], struct error *error);
 
+/* Tells what tunnel_listen() would return, and changes nothing. For a tunnel that doesn't listen. */
+MUST_CHECK int tunnel_try_listen(struct tunnel *tunnel, const char *address,
+                                 char ret_address[MEMBER_ADDRESS_MAX + 1], struct error *error);
+
 /* Opens a socket for another server of this process, like listen_open(). If ADDRESS is
  * options.kept_name and doesn't resolve, the remembered address is used. */
 MUST_CHECK int tunnel_open_listener(struct tunnel *tunnel, const char *address, int *ret_fd,
@@ -182,6 +186,14 @@ void tunnel_recall(struct tunnel *tunnel, const char *address, struct address_li
 /* The engine's connect function. ARG is the tunnel. Doesn't block. Returns 0 or an errno value. */
 int tunnel_raft_connect(void *arg, const char *raft_address, int *ret_fd);
 
+/* What the last attempt to connect has met at a member's port. */
+enum tunnel_port {
+    TUNNEL_PORT_OPEN,     /* Also before any attempt. */
+    TUNNEL_PORT_REFUSES,  /* Nothing listens there, or a firewall pretends so. */
+    TUNNEL_PORT_FILTERED, /* Silence or an ICMP error. */
+    TUNNEL_PORT_FOREIGN,  /* The server there has failed the handshake. */
+};
+
 /* The state of the connections to a member. */
 struct tunnel_status {
     unsigned n_links;         /* Open links, incoming and outgoing. */
@@ -189,6 +201,9 @@ struct tunnel_status {
     char failure[256];        /* Why the last attempt to connect failed; "": it didn't. */
     bool refused;             /* The last attempt failed because the member doesn't know our key. */
     uint64_t cloned_until_us; /* Until then two processes count as using its key; monotonic. */
+    enum tunnel_port port;
+    bool
+        is_port_blocked; /* PORT hasn't been open for some seconds, while other links have lasted. */
 };
 void tunnel_get_status(struct tunnel *tunnel, uint64_t member_id, struct tunnel_status *ret_status);
 

@@ -44,9 +44,10 @@ for ((i = 0; i < 40; i++)); do
 done
 asks 200 '^lbstate_ready 1$' "$at/metrics"
 
-# The port is in use: that may pass.
-daemon_exits 75 other --metrics-address="127.0.0.1:$port"
-logged other "metrics-address: Failed listening on 127.0.0.1:$port: Address already in use"
-grep -q '"message":"Serving"' "$work/other.log" && fail "it says that it serves"
-
+# A daemon whose port is in use serves the rest, and takes the port when it is free.
+serve other --metrics-address="127.0.0.1:$port"
+logged other "Failed listening on 127.0.0.1:$port: Address already in use"
 stop_daemon node
+await_log other 'Serving metrics'
+asks 200 '^lbstate_ready 1$' "$at/metrics"
+stop_daemon other

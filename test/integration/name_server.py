@@ -110,7 +110,8 @@ def test_file_is_damaged_or_missing(zone, nodes):
     node.store.stop()
     path.write_text(path.read_text().replace(":8443", ":8442", 1))
     node.store.start()
-    node.store.reap(75)
+    wait_for("the start", lambda: node.has_logged("Serving only this node"))
+    node.store.stop()
     assert node.has_logged("addresses has a wrong checksum")
     assert node.has_logged(rf'Failed resolving \"{node.host_name}\"')
 

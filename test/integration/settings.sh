@@ -33,9 +33,10 @@ ends 2 "Failed opening $work/none" --state-dir "$work/new" --socket "$work/none/
 
 # It may pass: 75.
 ends 75 "in use by process $pid" --state-dir "$work/node"
-ends 75 'metrics-address: Failed listening on 192.0.2.1:9311' --state-dir "$work/new" \
-    --metrics-address 192.0.2.1:9311 --latency 9
-logged other '"message":"Started the node".*"latency_ms":9'
+
+serve timed --latency 9
+logged timed '"message":"Started the node".*"latency_ms":9'
+stop_daemon timed
 
 # A start that waits for a cluster can be interrupted. The token's only address is that of the metrics.
 port=$(ss -Hltnp | sed -n "s/.* 127.0.0.1:\([0-9]*\) .*pid=$pid,.*/\1/p")

@@ -283,8 +283,7 @@ void world_open(struct world *w, size_t n_members)
     world_open_fixed(w, n_members, 0);
 }
 
-static int open_cluster(struct world *w, size_t n_members, unsigned latency_ms,
-                        const char *unusable)
+static int open_cluster(struct world *w, size_t n_members, unsigned latency_ms)
 {
     struct cluster_options options = {.own_id = 1,
                                       .raft_address = "@lbstate-1",
@@ -297,7 +296,7 @@ static int open_cluster(struct world *w, size_t n_members, unsigned latency_ms,
     int rv;
 
     memset(w, 0, sizeof *w);
-    w->unusable = unusable;
+    snprintf(w->listening, sizeof w->listening, "%s", n_members > 0 ? "127.0.0.1:8443" : "");
     world = w;
     n_timers = n_logged = 0;
     world_members_begin();
@@ -329,14 +328,9 @@ static int open_cluster(struct world *w, size_t n_members, unsigned latency_ms,
     return rv;
 }
 
-int world_open_without_address(struct world *w, size_t n_members)
-{
-    return open_cluster(w, n_members, 0, "127.0.0.1:8443");
-}
-
 void world_open_fixed(struct world *w, size_t n_members, unsigned latency_ms)
 {
-    assert_int_equal(open_cluster(w, n_members, latency_ms, NULL), ERROR_NONE);
+    assert_int_equal(open_cluster(w, n_members, latency_ms), ERROR_NONE);
     if (n_members > 0) {
         world_set_leader(w, 1);
         world_pass(w, 1000);

@@ -125,9 +125,6 @@ void world_open(struct world *w, size_t n_members);
 /* The same with a timing of elections that a setting fixes. */
 void world_open_fixed(struct world *w, size_t n_members, unsigned latency_ms);
 
-/* The own address is in use. Returns the result of cluster_open(). */
-int world_open_without_address(struct world *w, size_t n_members);
-
 /* Fails the test if a handle stays on the loop. */
 void world_close(struct world *w);
 

@@ -264,15 +264,6 @@ static void the_end_waits_for_the_store(void **state)
     assert_int_equal(task.n_done, 1);
 }
 
-static void a_failed_start_leaves_nothing_on_the_loop(void **state)
-{
-    struct world w;
-
-    (void)state;
-    assert_int_equal(world_open_without_address(&w, 3), ERROR_CONFLICT);
-    world_close(&w);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -289,7 +280,6 @@ int main(void)
         cmocka_unit_test(a_majority_of_the_voters_confirms_the_leader),
         cmocka_unit_test(a_new_voter_has_time_to_catch_up),
         cmocka_unit_test(the_end_waits_for_the_store),
-        cmocka_unit_test(a_failed_start_leaves_nothing_on_the_loop),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

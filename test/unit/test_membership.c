@@ -40,6 +40,11 @@ void daemon_stop_serving(struct daemon *d)
     fail();
 }
 
+void degraded_tick(struct daemon *d)
+{
+    (void)d;
+}
+
 void copy_host_tick(struct daemon *daemon)
 {
     (void)daemon;

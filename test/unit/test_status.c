@@ -525,6 +525,24 @@ static void a_blocked_member_causes_a_warning(void **state)
     assert_string_equal(judge(), "warning lbstated_outdated n2 0; warning member_blocked n3 0");
 }
 
+static void faults_of_disks_and_ports_cause_warnings(void **state)
+{
+    (void)state;
+    facts.store = &store;
+    members[N2].faults.disk = DISK_FAULT_LOW;
+    members[N3].faults.disk = DISK_FAULT_READ_ONLY;
+    members[N3].stall = "x";
+    assert_string_equal(judge(), "warning disk_low n2 0; warning disk_read_only n3 0");
+
+    members[N2].faults.disk = DISK_FAULT_NONE;
+    members[N2].port.address = "192.0.2.12:8443";
+    members[N3].faults = (struct member_faults){.blocked_id = members[N2].id};
+    members[N3].stall = NULL;
+    assert_string_equal(judge(), "warning cluster_port_blocked n2 0");
+    members[N3].is_online = false; /* Its last report is old. */
+    assert_string_equal(judge(), "warning lbstated_silent n3 0");
+}
+
 static void a_full_lease_counts_further_addresses(void **state)
 {
     (void)state;
@@ -572,6 +590,7 @@ int main(void)
         TEST(the_store_causes_only_warnings),
         TEST(a_removed_holder_may_have_a_silent_stand_in),
         TEST(a_blocked_member_causes_a_warning),
+        TEST(faults_of_disks_and_ports_cause_warnings),
         TEST(a_full_lease_counts_further_addresses),
     };
 

@@ -12,6 +12,9 @@ int api_check_ready(const struct api *api, struct error *error)
     if (!api->ready || api->stopping) {
         return error_set(error, ERROR_UNAVAILABLE, "Daemon not ready yet");
     }
+    if (api->isolation != NULL) {
+        return error_set(error, ERROR_UNAVAILABLE, "%s", api->isolation);
+    }
     rv = store_check_schema(api->store, error);
     return rv == ERROR_NONE && api_is_clustered(api) ? cluster_check_ready(api->cluster, error)
                                                      : rv;

@@ -89,7 +89,9 @@ static const char *judge(const struct cluster_member *member, const struct clust
         return "Blocked";
     }
     if (status->disk_full) {
-        snprintf(message, size, CLUSTER_DISK_FULL);
+        snprintf(message, size, "%s",
+                 status->faults.disk == DISK_FAULT_READ_ONLY ? "Read-only disk: can't store changes"
+                                                             : CLUSTER_DISK_FULL);
         return "Blocked";
     }
     if (status->stall[0] != '\0') {

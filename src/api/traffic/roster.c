@@ -135,6 +135,10 @@ static void take_local(struct roster_member *member, struct api_call *call)
     member->is_lease_known |= !member->is_new;
     take_entry(member, assigner_own_lease(api), &call->http->arena);
     if (api->cluster != NULL) {
+        struct cluster_status status;
+
+        cluster_get_status(api->cluster, cluster_own_id(api->cluster), &status);
+        member->faults = status.faults;
         member->copy_trouble = cluster_copy_trouble(api->cluster);
         member->never_had_traffic = !cluster_has_traffic_mark(api->cluster);
     }
@@ -160,6 +164,7 @@ void handle_traffic_lease_get(struct api_call *call)
     json_write_object_begin(&response.json);
     json_write_member(&response.json, "copy", copy_trouble_name(own.copy_trouble));
     json_write_bool_member(&response.json, "never_had_traffic", own.never_had_traffic);
+    member_faults_write(&own.faults, &response.json);
     roster_write_lease(&response.json, &own, STATUS_SILENT_MS);
     json_write_object_end(&response.json);
     response_send(&response, call, NULL, 0);
@@ -177,9 +182,21 @@ static size_t index_of(const struct roster *roster, int64_t id)
     return i;
 }
 
-/* ROSTER has no members yet. This member becomes the first. */
-static void list_members(struct roster *roster, struct api *api)
+static struct status_port describe_port(const struct directory_member *member,
+                                        struct api_call *call)
 {
+    struct cluster_status status;
+
+    cluster_get_status(call->api->cluster, member->id, &status);
+    return (struct status_port){.address = arena_strdup(&call->http->arena, member->address),
+                                .is_filtered = status.port == TUNNEL_PORT_FILTERED,
+                                .is_foreign = status.port == TUNNEL_PORT_FOREIGN};
+}
+
+/* ROSTER has no members yet. This member becomes the first. */
+static void list_members(struct roster *roster, struct api_call *call)
+{
+    struct api *api = call->api;
     const struct directory *directory = cluster_directory(api->cluster);
 
     roster->members[0].id = (int64_t)cluster_own_id(api->cluster);
@@ -190,6 +207,7 @@ static void list_members(struct roster *roster, struct api *api)
         if (id != roster->members[0].id) {
             roster->members[roster->n_members++].id = id;
         }
+        roster->members[index_of(roster, id)].port = describe_port(&directory->members[i], call);
     }
     directory_free(directory);
 }
@@ -198,7 +216,7 @@ void roster_take_own(struct roster *roster, struct api_call *call)
 {
     const struct leases *leases = assigner_leases(call->api);
 
-    list_members(roster, call->api);
+    list_members(roster, call);
     roster->is_confirmed = true;
     for (size_t i = 0; i < roster->n_members; i++) {
         struct roster_member *member = &roster->members[i];
@@ -212,6 +230,7 @@ void roster_take_own(struct roster *roster, struct api_call *call)
         member->leads = status.leads;
         member->votes = status.in_raft && status.role == RAFT_VOTER;
         member->copy_trouble = status.copy_trouble;
+        member->faults = status.faults;
         member->is_cloned = status.is_cloned;
         member->is_outdated = status.outdated;
         snprintf(member->stall, sizeof member->stall, "%s",
@@ -248,6 +267,7 @@ static void on_answer(struct peer_request *request)
         json_t *response = json_read(request->response_body, request->response_size, 0, NULL);
         json_t *metadata = json_object_get(response, "metadata");
 
+        member_faults_read(metadata, &member->faults);
         if (!roster->is_confirmed) {
             member->copy_trouble =
                 copy_trouble_parse(json_string_value(json_object_get(metadata, "copy")));
@@ -305,7 +325,7 @@ void roster_complete(struct roster *roster, struct api_call *call, unsigned wait
     struct api *api = call->api;
 
     if (roster->n_members == 0) {
-        list_members(roster, api);
+        list_members(roster, call);
     }
     if (api->leadership != NULL) {
         leadership_get(api->leadership, &view);

@@ -24,6 +24,8 @@ struct roster_member {
     enum copy_trouble copy_trouble;
     bool is_cloned;
     bool is_outdated;
+    struct member_faults faults;
+    struct status_port port;
     char stall[CLUSTER_STALL_SIZE]; /* Why it stores no changes; "": it does. */
     bool is_lease_known;            /* If so, and LEASE is NULL, its lbtrafficd doesn't run. */
     const struct lease *lease;      /* May be NULL. */

@@ -35,6 +35,8 @@ static struct status_member make_member(const struct traffic_member *stored,
         .copy_trouble = seen->copy_trouble == COPY_TROUBLE_NONE
                             ? NULL
                             : copy_trouble_describe(seen->copy_trouble),
+        .faults = seen->faults,
+        .port = seen->port,
         .never_had_traffic = seen->never_had_traffic,
         .is_lease_known = seen->is_lease_known,
         .lease = seen->lease,
