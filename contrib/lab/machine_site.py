@@ -29,7 +29,7 @@ def blocks(document: str, heading: str) -> list[list[str]]:
 
 
 class Client:
-    """Opens one connection after the other to an address, so one at most is opening at a move."""
+    """Opens one connection after the other to an address."""
 
     def __init__(self, host: Host, address: str) -> None:
         self.host = host
@@ -202,7 +202,7 @@ class Site:
 
     @contextlib.contextmanager
     def under_traffic(self, what: str, may_move: bool) -> Iterator[None]:
-        """Only a connection that was opening during the move of its address may fail."""
+        """No new connection may fail, and an open one only if its address moves."""
         before = self.holders()
         clients = [Client(self.client, address) for address in ADDRESSES]
         with contextlib.ExitStack() as stack:
@@ -221,11 +221,10 @@ class Site:
             for address in set(ADDRESSES) - set(moved):
                 exchange(lasting[address])
         for client in clients:
-            assert len(client.failures) <= (client.address in moved), (what, client.address,
-                                                                       client.failures)
+            assert not client.failures, (what, client.address, client.failures)
         step(f"{what}: {len(moved)} of {len(ADDRESSES)} addresses moved; "
              f"{sum(each.n_served for each in clients)} connections were served, "
-             f"{sum(len(each.failures) for each in clients)} failed, and the slowest took "
+             "and the slowest took "
              f"{max(each.longest_s for each in clients):.2f} s")
 
 

@@ -5,12 +5,12 @@
 #include "rules/traffic_body.h"
 #include "traffic/kernel/own_forwarding.h"
 #include "traffic/lock.h"
+#include "traffic/metrics.h"
 #include "traffic/options.h"
 #include "traffic/process.h"
 #include "traffic/program.h"
 #include "traffic/run.h"
 #include "traffic/session.h"
-#include "tunnel/listen.h"
 
 #include <malloc.h>
 #include <signal.h>
@@ -30,7 +30,7 @@
 
 /* One for each user of libuv's pool (doc/development/threads.md). Each has one job at a time, so a load of
  * the rules never waits for a reading of all flows. */
-#define N_POOL_THREADS "14"
+#define N_POOL_THREADS "15"
 
 /* After a crash or END_TEMPORARY the systemd unit starts lbtrafficd again. */
 enum end {
@@ -120,19 +120,6 @@ static int clean_up(const char *socket)
     return rv == ERROR_NONE ? END_DONE : END_REFUSED;
 }
 
-static int listen_for_metrics(const char *address, int *ret_fd, struct error *error)
-{
-    char numeric[MEMBER_ADDRESS_MAX + 1];
-
-    if (listen_open(address, -1, ret_fd, numeric, error) != ERROR_NONE) {
-        /* This machine may get the address later. */
-        error->code = ERROR_UNAVAILABLE;
-        return error_prefix(error, "--metrics-address: ");
-    }
-    log_event(LOG_LEVEL_INFO, "daemon", "Serving metrics", LOG_TEXT("address", numeric));
-    return ERROR_NONE;
-}
-
 /* Each running probe needs a descriptor. */
 static void raise_file_limit(void)
 {
@@ -169,7 +156,8 @@ static int run(const struct traffic_options *options, struct error *error)
     int rv = lock_take(&lock, error);
 
     if (rv == ERROR_NONE && options->metrics_address != NULL) {
-        rv = listen_for_metrics(options->metrics_address, &metrics_fd, error);
+        /* A low port needs the privileges. metrics_start() tries again, and reports a failure. */
+        metrics_fd = metrics_listen(options->metrics_address, &(struct error){0});
     }
     raise_file_limit();
     process_shorten_time_slice();

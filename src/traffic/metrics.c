@@ -1,11 +1,16 @@
 #include "traffic/metrics.h"
 
+#include "base/log.h"
 #include "http/prometheus.h"
 #include "traffic/backend_metrics.h"
 #include "traffic/net/sysctl.h"
+#include "tunnel/listen.h"
 
 #include <netinet/in.h>
 #include <string.h>
+#include <unistd.h>
+
+#define RETRY_MS 1000
 
 /* Few clients scrape metrics. Low limits leave the descriptors to the probes. */
 #define CLIENTS_MAX 8
@@ -165,17 +170,83 @@ static void handle(struct http_request *request, void *data)
     }
 }
 
-int metrics_start(struct metrics *metrics, uv_loop_t *loop, int fd, const struct vips *vips,
-                  const struct session *session, struct counters *counters, struct error *error)
+int metrics_listen(const char *address, struct error *error)
 {
-    struct http_server_options options = {
-        .loop = loop, .limits = HTTP_LIMITS_DEFAULT, .handler = handle, .data = metrics};
+    char numeric[MEMBER_ADDRESS_MAX + 1];
+    int fd;
 
-    *metrics = (struct metrics){.vips = vips, .session = session, .counters = counters};
+    if (listen_open(address, -1, &fd, numeric, error) != ERROR_NONE) {
+        return -1;
+    }
+    log_event(LOG_LEVEL_INFO, "daemon", "Serving metrics", LOG_TEXT("address", numeric));
+    return fd;
+}
+
+static void on_retry(uv_timer_t *timer);
+
+static bool serve_or_retry(struct metrics *metrics)
+{
+    struct http_server_options options = {.loop = metrics->retry.loop,
+                                          .limits = HTTP_LIMITS_DEFAULT,
+                                          .handler = handle,
+                                          .data = metrics};
+
     options.limits.connections = CLIENTS_MAX;
     options.limits.memory_size = MEMORY_MAX;
     options.limits.body_size = 0;
-    return http_server_listen(&options, fd, &metrics->server, error);
+    if (metrics->fd >= 0 && http_server_listen(&options, metrics->fd, &metrics->server,
+                                               &metrics->error) == ERROR_NONE) {
+        return true;
+    }
+    uv_timer_start(&metrics->retry, on_retry, RETRY_MS, 0);
+    return false;
+}
+
+static void listen_again(uv_work_t *work)
+{
+    struct metrics *metrics = work->data;
+
+    metrics->fd = metrics_listen(metrics->address, &metrics->error);
+}
+
+static void on_listened(uv_work_t *work, int status)
+{
+    struct metrics *metrics = work->data;
+    struct findings *findings = &metrics->vips->findings;
+
+    (void)status; /* Always 0, because nothing calls uv_cancel(). */
+    if (!metrics->is_started) {
+        if (metrics->fd >= 0) {
+            close(metrics->fd);
+        }
+    } else if (serve_or_retry(metrics)) {
+        findings_clear(findings, &findings->all, FINDING_METRICS);
+    } else {
+        findings_set(findings, &findings->all, CODE_LBTRAFFICD_METRICS_DOWN,
+                     FIELDS(.reason = metrics->error.message));
+    }
+}
+
+static void on_retry(uv_timer_t *timer)
+{
+    struct metrics *metrics = timer->data;
+
+    uv_queue_work(timer->loop, &metrics->work, listen_again, on_listened);
+}
+
+void metrics_start(struct metrics *metrics, uv_loop_t *loop, const char *address, int fd,
+                   struct vips *vips, const struct session *session, struct counters *counters)
+{
+    *metrics = (struct metrics){.vips = vips,
+                                .session = session,
+                                .counters = counters,
+                                .is_started = true,
+                                .address = address,
+                                .work.data = metrics,
+                                .fd = fd};
+    uv_timer_init(loop, &metrics->retry);
+    metrics->retry.data = metrics;
+    serve_or_retry(metrics);
 }
 
 static void on_stopped(void *data)
@@ -185,6 +256,10 @@ static void on_stopped(void *data)
 
 void metrics_stop(struct metrics *metrics)
 {
+    if (metrics->is_started) {
+        metrics->is_started = false;
+        uv_close((uv_handle_t *)&metrics->retry, NULL);
+    }
     if (metrics->server != NULL) {
         http_server_stop(metrics->server, 0, on_stopped, NULL);
     }

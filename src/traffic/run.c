@@ -22,6 +22,7 @@
 #include "traffic/selftest/router_test.h"
 #include "traffic/selftest/self_test.h"
 #include "traffic/share_watch.h"
+#include "traffic/shutdown.h"
 #include "traffic/sync/sync_peers.h"
 #include "traffic/tenant_watch.h"
 #include "traffic/transfer_check.h"
@@ -39,8 +40,10 @@ struct run {
     uv_timer_t watchdog;
     uv_signal_t signals[N_SIGNALS];
     size_t n_signals; /* Initialised ones. */
+    bool is_ending;
     struct vips vips;
     struct session session;
+    struct shutdown shutdown;
     struct counters counters;
     struct conn_sync *conn_sync;
     struct sync_peers peers;
@@ -100,8 +103,12 @@ static void on_signal(uv_signal_t *signal, int number)
 
     log_event(LOG_LEVEL_INFO, "daemon", "Stopping", LOG_INTEGER("signal", number));
     sd_notify(0, "STOPPING=1");
+    if (run->is_ending) {
+        return; /* The first signal decides. */
+    }
+    run->is_ending = true;
     if (number == SIGUSR1) {
-        session_leave(&run->session);
+        shutdown_begin(&run->shutdown, &run->loop, &run->session, &run->vips);
     } else {
         session_stop(&run->session);
     }
@@ -151,8 +158,10 @@ static int answer_questions(struct run *run, const char *socket, struct error *e
     return rpcs_open(&run->rpcs, &run->loop, socket, &sources, error);
 }
 
-static int start(struct run *run, const char *socket, int metrics_fd, struct error *error)
+static int start(struct run *run, const struct traffic_options *options, int metrics_fd,
+                 struct error *error)
 {
+    const char *socket = options->socket;
     int rv = vips_open(&run->vips, &run->loop, error);
 
     rv = rv != ERROR_NONE ? rv : share_flows(run, socket, error);
@@ -166,9 +175,9 @@ static int start(struct run *run, const char *socket, int metrics_fd, struct err
     rv = rv != ERROR_NONE ? rv : answer_questions(run, socket, error);
     if (metrics_fd >= 0 && rv != ERROR_NONE) {
         close(metrics_fd);
-    } else if (metrics_fd >= 0) {
-        rv = metrics_start(&run->metrics, &run->loop, metrics_fd, &run->vips, &run->session,
-                           &run->counters, error);
+    } else if (options->metrics_address != NULL && rv == ERROR_NONE) {
+        metrics_start(&run->metrics, &run->loop, options->metrics_address, metrics_fd, &run->vips,
+                      &run->session, &run->counters);
     }
     return rv;
 }
@@ -239,6 +248,7 @@ static void serve(struct run *run)
 static void finish(struct run *run)
 {
     stop_limit_begin();
+    shutdown_finish(&run->shutdown);
     floods_close(run->floods);
     reconnect_watch_close(run->reconnect_watch);
     near_targets_stop(&run->near_targets);
@@ -312,7 +322,7 @@ int traffic_run(const struct traffic_options *options, int metrics_fd,
     uv_prepare_init(&run.loop, &run.prepare);
     uv_timer_init(&run.loop, &run.watchdog);
     xalloc_set_end(on_no_memory, &run);
-    run.result = start(&run, options->socket, metrics_fd, error);
+    run.result = start(&run, options, metrics_fd, error);
     if (run.result == ERROR_NONE) {
         run.vips.has_own_forwarding = options->has_own_forwarding;
         start_notifier(&run, options);

@@ -143,8 +143,6 @@ def test_refusals(host, program):
         assert result.returncode == 2 and text in result.stderr, result
     result = host.attempt("setpriv", "--bounding-set=-all", "--inh-caps=-all", *program)
     assert result.returncode == 1 and "CAP_NET_" in result.stderr, result
-    result = host.attempt(*program, "--metrics-address=192.0.2.7:9181")
-    assert result.returncode == 75 and "--metrics-address" in result.stderr, result
 
 
 def take_name(host, user):

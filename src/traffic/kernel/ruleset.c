@@ -16,6 +16,7 @@
 #include "traffic/kernel/sets.h"
 #include "traffic/kernel/slots.h"
 #include "traffic/kernel/source_slots.h"
+#include "traffic/kernel/syn_pause.h"
 #include "traffic/kernel/too_big.h"
 #include "traffic/kernel/trace.h"
 #include "traffic/kernel/transfers.h"
@@ -265,6 +266,7 @@ static const char shared_chains[] =
 
     "chain translate_prerouting {\n"
     "    type nat hook prerouting priority -110; policy accept;\n"
+    "    meta l4proto @paused jump pause\n"
     "    ip daddr @held_ip goto translate_ip\n"
     "    ip6 daddr @held_ip6 goto translate_ip6\n"
     "}\n"
@@ -444,6 +446,7 @@ static void write_table(struct buffer *text, const struct ruleset *ruleset,
     if (extras.has_bgp) {
         too_big_write_rules(text);
     }
+    syn_pause_write_rules(text);
     buffer_append_string(text, shared_chains);
     if (extras.has_source_pools) {
         source_slots_write_rules(text);
