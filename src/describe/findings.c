@@ -11,38 +11,42 @@ static const char introduction[] =
     "\n"
     "Each problem of [the status](status.md#problems) has a `code` and a `topic`, in `lbctl status "
     "--format json` and as labels of [the metric](metrics.md) `lbstate_traffic_problem`. Let "
-    "scripts "
-    "and alerts use these, because the sentences may change. A later release may add codes and "
-    "topics. While a node or the leader runs 0.4.0, a problem's code may be empty or missing.\n"
+    "scripts and alerts use these, because the sentences may change. A later release may add codes "
+    "and topics.\n"
     "\n"
-    "The tables have one topic each, and give the highest severity of each code. A problem is only "
-    "a warning if clients are served despite it, as on a node that gets none. Without a quorum, an "
-    "error may be unknown. *Unfit* is an error for which the VIP moves to a node that is fit. "
-    "The status and the metric call it `error` while clients fail, and `warning` once another node "
-    "serves them. A word in braces stands for a value. Each code links to the page that explains "
-    "it.\n";
+    "`lbctl status` prints each problem's cause and remedy. This page lists the codes of each "
+    "topic by their highest severity, and links each to its explanation. A problem is only a "
+    "warning if clients are served despite it. Without a quorum, an error may be unknown. *Unfit* "
+    "is an error for which the VIP moves to a node that is fit. The status calls it `error` while "
+    "clients fail, and `warning` once another node serves them.\n";
 
-static void print_row(FILE *out, const struct finding_type *type)
+/* Prints an item of a list, or nothing if TOPIC has no code of that severity. */
+static void print_codes(FILE *out, enum finding_topic topic, enum code_severity severity,
+                        const char *label)
 {
-    static const char *const severities[] = {[SEVERITY_WARNING] = "warning",
-                                             [SEVERITY_ERROR] = "error",
-                                             [SEVERITY_UNFIT] = "unfit",
-                                             [SEVERITY_UNKNOWN] = "unknown"};
+    bool is_first = true;
 
-    fprintf(out, "| [`%s`](../%s) | %s | %s. | %s. |\n", type->name, type->page,
-            severities[type->severity], type->cause, type->remedy);
+    for (enum finding_code code = CODE_NONE + 1; code < N_CODES; code++) {
+        const struct finding_type *type = finding_type_of(code);
+
+        if (type->topic == topic && type->severity == severity) {
+            fprintf(out, "%s\n  [`%s`](../%s)", is_first ? label : ",", type->name, type->page);
+            is_first = false;
+        }
+    }
+    if (!is_first) {
+        fputc('\n', out);
+    }
 }
 
 void describe_findings(FILE *out)
 {
     fputs(introduction, out);
     for (enum finding_topic topic = 0; topic < FINDING_ALL_TOPICS; topic++) {
-        fprintf(out, "\n## `%s`\n\n| code | severity | cause | remedy |\n|---|---|---|---|\n",
-                finding_topic_name(topic));
-        for (enum finding_code code = CODE_NONE + 1; code < N_CODES; code++) {
-            if (finding_type_of(code)->topic == topic) {
-                print_row(out, finding_type_of(code));
-            }
-        }
+        fprintf(out, "\n## `%s`\n\n", finding_topic_name(topic));
+        print_codes(out, topic, SEVERITY_UNFIT, "- Unfit:");
+        print_codes(out, topic, SEVERITY_ERROR, "- Error:");
+        print_codes(out, topic, SEVERITY_UNKNOWN, "- Unknown:");
+        print_codes(out, topic, SEVERITY_WARNING, "- Warning:");
     }
 }

@@ -82,6 +82,35 @@ static void print_rule(FILE *out, const struct config_rule *rule)
     buffer_close(&text);
 }
 
+static void print_table(FILE *out, const struct key_group *group)
+{
+    fputs("| key | of | meaning | values | default |\n|---|---|---|---|---|\n", out);
+    for (const struct config_rule *rule = group->rules; rule->key != NULL; rule++) {
+        print_rule(out, rule);
+    }
+}
+
+/* Prints a list with one item for each kind of record that has keys in GROUP. */
+static void print_names(FILE *out, const struct key_group *group)
+{
+    struct buffer names = {0};
+
+    for (unsigned owner = 1; owner != 0; owner <<= 1) {
+        for (const struct config_rule *rule = group->rules; rule->key != NULL; rule++) {
+            if ((rule->owners & owner) != 0) {
+                buffer_printf(&names, "%s`%s`%s", names.size > 0 ? ", " : "", rule->key,
+                              mark_addition(rule->key));
+            }
+        }
+        if (names.size > 0) {
+            fprintf(out, "- **%s:** %s\n", key_owner_name((enum key_owner)owner),
+                    xalloc_string(&names));
+        }
+        buffer_reset(&names);
+    }
+    buffer_close(&names);
+}
+
 void describe_page(FILE *out)
 {
     fputs(introduction, out);
@@ -91,9 +120,10 @@ void describe_page(FILE *out)
             print_escaped(out, group->notes);
             fputs("\n\n", out);
         }
-        fputs("| key | of | meaning | values | default |\n|---|---|---|---|---|\n", out);
-        for (const struct config_rule *rule = group->rules; rule->key != NULL; rule++) {
-            print_rule(out, rule);
+        if (group->is_for_incus) {
+            print_names(out, group);
+        } else {
+            print_table(out, group);
         }
     }
 }

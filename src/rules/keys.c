@@ -31,7 +31,8 @@ const struct key_group key_groups[] = {
     {"Incus' other keys of networks", .rules = keys_of_incus_networks, .is_for_incus = true,
      .notes =
          "lbstate checks and stores the keys from here on for Incus' clients, and for programs "
-         "that apply the records to OVN. These keys have no effect on lbstate's traffic."},
+         "that apply the records to OVN. These keys have no effect on lbstate's traffic. "
+         "/usr/share/lbstate/apply.schema.json has their meanings and values."},
     {"Incus' other keys of projects", .rules = keys_of_incus_projects, .is_for_incus = true},
     {"Incus' other keys of members and the server", .rules = keys_of_incus_cluster,
      .is_for_incus = true},

@@ -196,8 +196,11 @@ RECORDS = {
 
 def check_completeness():
     """Fails if the product has a key that this file lacks, or the other way round."""
+    page = REFERENCE.read_text()
     declared = {(record, key) for key, records in
-                re.findall(r"^\| `(.+?)`[^|]* \| (.+?) \|", REFERENCE.read_text(), re.MULTILINE)
+                re.findall(r"^\| `(.+?)`[^|]* \| (.+?) \|", page, re.MULTILINE)
                 for record in records.split(", ")}
+    declared |= {(record, key) for record, keys in re.findall(r"(?m)^- \*\*(.+?):\*\* (.*)", page)
+                 for key in re.findall("`(.+?)`", keys)}
     differing = declared ^ {(record, key) for record, names in RECORDS.items() for key in names}
     assert not differing, f"backup_keys.py and {REFERENCE.name} differ in {sorted(differing)}"
