@@ -3,7 +3,9 @@
 # The pages keep their paths below docdir, so their links and the paths in messages hold there.
 nobase_dist_doc_DATA = \
 	README.md \
+	doc/CONTRIBUTING.md \
 	doc/README.md \
+	doc/SECURITY.md \
 	doc/architecture.md \
 	doc/development/add-a-field.md \
 	doc/development/add-a-kind.md \
