@@ -12,6 +12,7 @@ from fixture import COMMAND_PAUSE_S, FAMILIES, await_text, blocks, running_site
 from lab import wait_for
 from needs import require
 from peers import UDP, Connections, Server, ask, await_answer, await_outcomes, connect, exchange
+from routing import EXAMPLE_BFD_MS, ROUTER_CONFIG, ROUTER_SESSION
 
 ADDRESS = "192.0.2.80"
 BACKENDS = "how-to/backends"
@@ -163,6 +164,13 @@ def migration(site):
     site.shell(site.node, "\n".join([files, *scripts("how-to/migrate", "Convert"),
                                      *scripts("how-to/migrate", "Prepare")]))
     assert "healthcheck.http_path: /healthz" in site.node.lbctl("lb", "show", "lan", ADDRESS)
+
+
+def test_the_guide_has_the_router_of_the_lab():
+    config, = scripts("how-to/bgp", "Set up the router")
+    expected = (ROUTER_CONFIG.format(id="192.0.2.254", bfd_ms=EXAMPLE_BFD_MS) +
+                ROUTER_SESSION.format(name="n1", family="ipv4", address="192.0.2.11"))
+    assert config.split() == expected.split()
 
 
 def test_the_manual_in_its_order(site):
