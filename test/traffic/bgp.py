@@ -510,15 +510,19 @@ def test_served_clients_excuse_no_dead_way_to_one_node(site):
     """The session of n3 stays, so the router goes on sending it a third of the clients."""
     address = serve_direct(site, site.backends[:1], "ipv4")
 
-    def has_failed():
+    def has_only(severity, verdict):
         served = [outcome(ask, site.client, address, direct_lab.PORT, timeout_s=0.2)
                   for _ in range(6)]
         status = read_status(site.node)
-        return "b1" in served and status["verdict"] == "unserved" and all(
-            problem["severity"] == "error" for problem in status["problems"])
+        return "b1" in served and status["verdict"] == verdict and {severity} == {
+            problem["severity"] for problem in status["problems"]}
 
     with dropping(site, f"ether daddr {site.nodes[2].mac} ip daddr {address}"):
-        wait_for("an error beside served clients", has_failed)
+        wait_for("an error beside served clients", lambda: has_only("error", "unserved"))
+        print("Without a pause, the way works again, and only the members' tries fail.")
+        site.lab.switch.run("nft", "flush chain bridge dropping c; add rule bridge dropping c"
+                            f" ip daddr {address} tcp sport 61000-61063 drop")
+        wait_for("a warning instead", lambda: has_only("warning", "served"))
     await_status(site.node, "served")
 
 

@@ -41,6 +41,11 @@
  * excuse outlasts those clients. */
 #define LASTING_EXCUSES 16
 
+/* A router that spreads the tries over good and bad ways does so with real clients, too. That rules out an excuse
+ * for so many failed series, because the next ones may miss the good ways by chance. A route that changes
+ * during a series looks the same, but only once. */
+#define SPLIT_SERIES 3
+
 /* A member's last answer outlasts a restart of a daemon, but doesn't excuse a later outage. */
 #define LAST_ANSWER_US (30 * 1000 * 1000)
 
@@ -60,9 +65,8 @@ struct answer {
 struct fault {
     bool is_set;
     enum try_excuse excuse; /* Makes it a warning. */
-    bool
-        is_inexcusable; /* The router spreads the tries, and real clients, over good and bad ways. */
-    bool has_detour;    /* See try_tally_has_detour(). */
+    unsigned n_inexcusable; /* What is left of SPLIT_SERIES. */
+    bool has_detour;        /* See try_tally_has_detour(). */
     bool has_wrong_source;
     struct try_way lost_way; /* Whose source gets no answers. The interface 0: there is none. */
     unsigned n_excuses;
@@ -269,7 +273,7 @@ static enum try_excuse find_excuse(const struct fault *fault, const struct vip *
         .has_wrong_source = fault->has_wrong_source,
         .has_detour = passes_routed_clients(fault, vip),
         .was_singled_out = fault->n_excuses == LASTING_EXCUSES && vip != NULL && !vip->was_reached,
-        .hits_clients = fault->is_inexcusable});
+        .hits_clients = fault->n_inexcusable > 0});
 }
 
 /* The PORT 0: the fault is that of the link.
@@ -375,8 +379,11 @@ static void blame_port(struct port_test *port, const struct subject *subject)
     port->fault.has_wrong_source = tally->result.outcome == TRY_WRONG_SOURCE;
     port->fault.lost_way =
         tally->lost_source.family != 0 ? port->series.suspected_way : (struct try_way){0};
-    port->fault.is_inexcusable |=
-        try_series_is_split(&port->series) && admits_this_node(subject->vip->health->service);
+    if (try_series_is_split(&port->series) && admits_this_node(subject->vip->health->service)) {
+        port->fault.n_inexcusable = SPLIT_SERIES;
+    } else if (port->fault.n_inexcusable > 0) {
+        port->fault.n_inexcusable--;
+    }
     ask_for_client_evidence(port->test, &port->fault, subject);
 }
 
