@@ -6,6 +6,7 @@ unusual set-up that works.
 import contextlib
 import dataclasses
 import itertools
+import signal
 import socket
 import struct
 import threading
@@ -15,7 +16,8 @@ import pytest
 
 import direct_lab
 from fixture import backend, running_site
-from holders import gather
+from holders import await_cluster, gather
+from inquiries import await_check
 from peers import Server, connect, start_thread
 from replies import attempt_lbctl, await_errors, await_told, create_floating, filtering, word
 from stalls import Stopwatch
@@ -221,6 +223,26 @@ def test_clients_that_get_no_more_data_fail_the_status(site):
     with traffic(site, cases, has_changed) as await_rounds:
         cases += make_cases(site)  # DSR checks its backends at once, so they must listen.
         site.unless_moved(lambda: site.with_stalls(scenario))
+
+
+def test_a_hang_does_not_pass_the_check_while_the_holders_store_is_down(site):
+    voter = next(node for node in site.nodes if site.node.members()[node.name]["leads"])
+    address = site.create(site.backends[:1], "ipv4", str(PORT), str(PORT))
+    has_changed = threading.Event()
+    with traffic(site, [Case(address, server=hang)], has_changed) as await_rounds:
+        _, other = gather(site, [site.serve(site.backends[:1])], voter)
+        await_rounds(12)
+        has_changed.set()
+        await_errors(other, {address: UNANSWERED})
+        voter.store.stop(signal.SIGKILL)
+        try:
+            await_check(other, address, 4, "ok +connection",
+                        "unknown +holder.*clients of one of its addresses fail", wait_s=1)
+            has_changed.clear()
+            await_check(other, address, 0, "ok +connection", wait_s=1)
+        finally:
+            voter.store.start()
+            await_cluster(site)
 
 
 def test_a_drain_a_restart_and_a_move_are_no_fault(site):

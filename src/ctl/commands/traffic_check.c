@@ -169,6 +169,17 @@ static void add(struct check *check, struct step step)
     xjson_append(check->steps, item);
 }
 
+/* True: some answer has the flag KEY. */
+static bool has_flag(const struct check *check, const char *key)
+{
+    bool has = false;
+
+    for (size_t i = 0; i < check->n_questions; i++) {
+        has |= member_flag(check->questions[i].answer, key);
+    }
+    return has;
+}
+
 static void add_holder(struct check *check)
 {
     const json_t *holder = json_object_get(check->traffic, "holder");
@@ -188,6 +199,10 @@ static void add_holder(struct check *check)
         step.detail = "It stands in for the holder";
     } else if (member_flag(holder, "stranded") && !member_flag(holder_answer(check), "ready")) {
         step.detail = "It doesn't serve the address, and no other member can take it";
+    } else if (holder_answer(check) == NULL && has_flag(check, "holder_fails")) {
+        step.result = "unknown";
+        step.detail = "It says on the link that clients of one of its addresses fail";
+        step.remedy = "Read the log of its lbtrafficd, or start its lbstated and check again";
     } else if (holder_answer(check) == NULL) {
         step.result = "unknown";
         step.detail = "The address is assigned to it, but it doesn't confirm that";
@@ -208,17 +223,6 @@ static void add_holder(struct check *check)
         add(check, (struct step){"rules", step.member, "", "warning",
                                  "It has an older version of the record", "See `lbctl status`"});
     }
-}
-
-static bool has_visitor_reached(const struct check *check)
-{
-    bool has_reached = false;
-
-    /* Behind BGP the holder says that, too. */
-    for (size_t i = 0; i < check->n_questions; i++) {
-        has_reached |= member_flag(check->questions[i].answer, "reached");
-    }
-    return has_reached;
 }
 
 /* True: some answer has the port of STEP, which has a self-test, in its list KEY; for the link, any
@@ -282,7 +286,7 @@ static void add_answer(struct check *check, const struct traffic_question *quest
     /* A member that reaches nothing, while another one does, has a fault of its own. If that lasts, it
      * fails the status, and so it does here. */
     bool is_excused = !is_holder && !member_flag(question->answer, "reached") && !fails_status &&
-                      has_visitor_reached(check);
+                      has_flag(check, "reached");
 
     if (steps == NULL) {
         add(check, (struct step){is_holder ? "holder" : "connection", question->member,
@@ -381,7 +385,9 @@ static const char *judge(struct check *check)
         return "failed";
     }
     if (holder_answer(check) == NULL) {
-        return has_visitor_reached(check) ? "warning" : "unknown";
+        /* A visitor tests only the handshake, which a hanging server completes, too. */
+        return has_flag(check, "reached") && !has_flag(check, "holder_fails") ? "warning"
+                                                                              : "unknown";
     }
     return has_step(check, "warning") ? "warning" : "ok";
 }

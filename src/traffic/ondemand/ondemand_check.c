@@ -69,6 +69,16 @@ static bool fails_self_test(const struct ondemand_check *e)
     return finding != NULL && finding->severity != FINDING_WARNING;
 }
 
+static bool hears_of_failure(const struct ondemand_check *e)
+{
+    const struct vip *vip = vips_find(e->options.vips, &e->options.address);
+    struct silence silence;
+
+    return vip != NULL && vip->monitored.group != NULL &&
+           link_get_silence(e->options.vips->link, vip->monitored.group->pinged, &silence) &&
+           silence.is_private && silence.speaker.is_failing;
+}
+
 static void write_answer(const struct ondemand_check *e)
 {
     const struct uplinks *uplinks = e->options.vips->advertisements.uplinks;
@@ -77,6 +87,7 @@ static void write_answer(const struct ondemand_check *e)
     if (e->options.kind == ONDEMAND_CHECK_VISIT) {
         json_write_bool_member(w, "reached", visit_has_reached(&e->visit));
         json_write_bool_member(w, "stands_in", e->stood_in);
+        json_write_bool_member(w, "holder_fails", hears_of_failure(e));
     } else {
         json_write_integer_member(w, "revision", e->revision);
         json_write_bool_member(w, "ready", e->was_ready);

@@ -6,6 +6,7 @@
  *     revision, ready  of a check. Ready: the node answered for the address when the check began.
  *     reached          of a visit: a try was answered. Behind BGP: the node announces the address.
  *     stands_in        of a visit. lbctl then asks this node in place of a holder that isn't ready.
+ *     holder_fails     of a visit: the holder says on the link that clients of one of its addresses fail.
  *     sessions         behind BGP, as in struct lease_offer_route
  *     self_test_fails  lbctl then doesn't turn this node's failures into warnings.
  *     judges_excuses   true. Release 0.4.0 omits it, and leaves the excuses of tries to lbctl. */
