@@ -67,6 +67,20 @@ static size_t count_disabled(const struct service *service)
     return n;
 }
 
+/* True: all ports have BALANCE_SINGLE, and none is beyond its first choice. IS_CLOSED: nor has it opened. */
+static bool is_at_first_choice(const struct service *service, bool is_closed)
+{
+    for (size_t i = 0; i < service->n_ports; i++) {
+        const struct service_port *port = &service->ports[i];
+
+        if (port->balance != BALANCE_SINGLE || port->generation > 1 ||
+            (is_closed && port->generation == 1 && !port->is_switching)) {
+            return false;
+        }
+    }
+    return service->n_ports > 0;
+}
+
 /* If one change disables a backend and enables another, the general sweeper closes the connections. */
 static enum sweep_need get_closing(const struct address_state *loaded,
                                    const struct address_state *loading)
@@ -74,6 +88,11 @@ static enum sweep_need get_closing(const struct address_state *loaded,
     const struct service *old = shared_service_get(address_state_get_translated(loaded));
     const struct service *new = shared_service_get(address_state_get_translated(loading));
 
+    /* Many new records share one sweep. They can't skip it, because flows outlive a deleted record. */
+    if (old != NULL && new != NULL && is_at_first_choice(old, true) &&
+        is_at_first_choice(new, false)) {
+        return SWEEP_LATER;
+    }
     if (new != NULL &&new->switch_number != 0) {
         return SWEEP_URGENT;
     }
