@@ -441,6 +441,11 @@ ROW(PORT_HAS_SEVERAL_PRIMARIES, "port_has_several_primaries", FINDING_PORT, SEVE
     "Port {protocol}/{port_number} has a second primary: {backend} passes the check of the role, "
     "but all clients stay with {address}",
     "Demote or disable the server that shouldn't be the primary")
+ROW(PORTS_ON_DIFFERENT_HOSTS, "ports_on_different_hosts", FINDING_PORT, SEVERITY_WARNING, 0,
+    "reference/single-target.md#several-ports",
+    "Port {protocol}/{port_number} leads to {backend} and port {port} to {address}, because "
+    "neither host passes the checks of all ports",
+    "Repair or drain one of the two. `lbctl lb info` shows the failed checks")
 
 /* -- Translation, and odd records ------------------------------------------ */
 

@@ -289,6 +289,41 @@ def test_status_warns_of_a_second_primary(site, checks):
     await_target(site.client, address, b2)
 
 
+def test_ports_share_a_host_or_the_status_warns(site):
+    def await_hosts(*hosts):
+        for port, host in zip((9000, 9001), hosts):
+            wait_for(f"{host} at {port}", lambda: outcome(
+                ask, site.client, address, port, timeout_s=0.5) == host.name)
+
+    b1, b2, _ = site.backends
+    with Server(b1, 9000), Server(b2, 9001):
+        with Server(b2, 9000):
+            with Server(b1, 9001):
+                address = site.create([b1, b2], listen_port="9000,9001", target_port="",
+                                      config={**CHECKED, "traffic.balance": "single"})
+                await_hosts(b1, b1)
+            await_hosts(b2, b2)
+        await_hosts(b1, b2)
+        await_text("the status", lambda: " ".join(site.node.lbctl("status").split()),
+                   f"tcp/9000 leads to {b1.ipv4} and port tcp/9001 to {b2.ipv4}")
+        with Server(b1, 9001):
+            await_hosts(b1, b1)
+            wait_for("the warning to end", lambda: "leads to" not in site.node.lbctl("status"))
+
+
+def test_ports_with_roles_keep_their_own_hosts(site):
+    b1, b2, _ = site.backends
+    with Server(b1, 9000), Server(b2, 9001):
+        address = site.create([b1, b2], listen_port="9000,9001", target_port="", config={
+            **CHECKED, "traffic.balance": "single", "healthcheck.type": "tcp",
+            "healthcheck.role": "true", "healthcheck.send": r"?\n", "healthcheck.expect": "900"})
+        await_target(site.client, address, b2, port=9001)
+        with Server(b1, 9001):
+            await_text("the status", lambda: " ".join(site.node.lbctl("status").split()),
+                       f"second primary: {b1.ipv4}")
+            await_target(site.client, address, b2, port=9001)
+
+
 def test_restarts_keep_connections(site, checks):
     def scenario():
         holder = await_recorded(site, [address])

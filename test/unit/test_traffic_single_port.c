@@ -3,6 +3,7 @@
 #include "traffic/decisions/single_target_sync.h"
 #include "traffic/decisions/single_port.h"
 #include "traffic/kernel/nat.h"
+#include "traffic/kernel/sweep_need.h"
 #include "traffic/net/diversion.h"
 
 #include <netinet/in.h>
@@ -13,6 +14,7 @@
 
 static struct target targets[N_TARGETS];
 static struct service_check checks[N_TARGETS];
+static struct check_settings settings;
 static struct service_port port;
 static struct service service;
 static struct single_port single;
@@ -43,6 +45,8 @@ static int set_up(void **state)
                                  .n_targets = N_TARGETS};
     service =
         (struct service){.ports = &port, .n_ports = 1, .checks = checks, .n_checks = N_TARGETS};
+    settings = (struct check_settings){0};
+    service.settings = &settings;
     single = (struct single_port){0};
     facts = (struct single_facts){
         .service = &service, .port = &port, .may_choose = true, .get_probe = get_probe};
@@ -104,7 +108,7 @@ static void test_switch_probes_and_closes_first(void **state)
     assert_int_equal(settle("hhh"), 0);
     assert_int_equal(step("ohh"), SINGLE_PROBE);
     assert_int_equal(step("oph"), SINGLE_NOTHING);
-    assert_int_equal(step("rfh"), SINGLE_SWITCH);
+    assert_int_equal(step("ofh"), SINGLE_SWITCH);
     assert_int_equal(step("hhh"), SINGLE_NOTHING);
     assert_int_equal(single.state, SINGLE_CLOSING);
     single_port_note_closed(&single);
@@ -138,9 +142,44 @@ static void test_former_target_is_probed_after_a_loss_of_all(void **state)
     assert_int_equal(step("hoo"), SINGLE_SWITCH);
 }
 
+static void test_order_of_the_returns_moves_no_client(void **state)
+{
+    (void)state;
+    assert_int_equal(settle("ohh"), 1);
+    assert_int_equal(settle("roo"), 1);
+    assert_int_equal(settle("hrr"), 1);
+    assert_int_equal(settle("hhh"), 1);
+}
+
+/* Returns the sweep that this change of the port needs. */
+static enum sweep_need load(uint32_t generation, bool is_switching)
+{
+    struct service_port old_port = port;
+    struct service old = service;
+
+    old.ports = &old_port;
+    port.generation = generation;
+    port.is_switching = is_switching;
+    service.switch_number = is_switching ? generation : 0;
+    return sweep_need_get(
+        SWEEPER_CLOSING, &(struct address_state){&(struct shared_service){.service = &old}, true},
+        &(struct address_state){&(struct shared_service){.service = &service}, true}, false);
+}
+
+static void test_only_first_choices_share_a_sweep(void **state)
+{
+    (void)state;
+    port.protocol = IPPROTO_UDP;
+    assert_int_equal(load(1, true), SWEEP_LATER);
+    assert_int_equal(load(1, false), SWEEP_LATER);
+    assert_int_equal(load(1, true), SWEEP_URGENT); /* A split link has healed. */
+    assert_int_equal(load(2, true), SWEEP_URGENT);
+}
+
 static void test_promotion_awaits_no_probe_of_the_former_target(void **state)
 {
     (void)state;
+    settings.asks_role = true;
     checks[1].has_other_role = true;
     assert_int_equal(settle("hoo"), 0);
     assert_int_equal(settle("ooo"), 0);
@@ -297,6 +336,8 @@ int main(void)
         cmocka_unit_test_setup(test_switch_probes_and_closes_first, set_up),
         cmocka_unit_test_setup(test_loss_of_all_targets_keeps_the_choice, set_up),
         cmocka_unit_test_setup(test_former_target_is_probed_after_a_loss_of_all, set_up),
+        cmocka_unit_test_setup(test_order_of_the_returns_moves_no_client, set_up),
+        cmocka_unit_test_setup(test_only_first_choices_share_a_sweep, set_up),
         cmocka_unit_test_setup(test_promotion_awaits_no_probe_of_the_former_target, set_up),
         cmocka_unit_test_setup(test_only_the_holders_own_probe_ends_a_choice, set_up),
         cmocka_unit_test_setup(test_preferred_hosts, set_up),

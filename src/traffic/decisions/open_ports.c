@@ -1,8 +1,15 @@
 #include "traffic/decisions/open_ports.h"
 
 #include "rules/closed_ports.h"
+#include "traffic/decisions/single_port.h"
 
 #include <netinet/in.h>
+#include <stdio.h>
+
+static const char *protocol_of(const struct service_port *port)
+{
+    return port->protocol == IPPROTO_UDP ? "udp" : "tcp";
+}
 
 static bool is_closed(const struct service *service, const struct service_port *port,
                       struct closed_port *ret_port)
@@ -70,10 +77,46 @@ static bool warn_of_primaries(struct findings *findings, struct address_findings
         if (second != NULL) {
             ip_format(&service_port_find_chosen(port)->address, chosen);
             findings_set(findings, of, CODE_PORT_HAS_SEVERAL_PRIMARIES,
-                         FIELDS(.protocol = port->protocol == IPPROTO_UDP ? "udp" : "tcp",
-                                .port_number = port->first, .backend = &second->address,
-                                .address = chosen));
+                         FIELDS(.protocol = protocol_of(port), .port_number = port->first,
+                                .backend = &second->address, .address = chosen));
             return true;
+        }
+    }
+    return false;
+}
+
+/* NULL: PORT has no single target of its own, or is about to leave it. */
+static const struct ip *find_single_host(const struct service *service,
+                                         const struct service_port *port)
+{
+    const struct target *chosen = port->continues ? NULL : service_port_find_chosen(port);
+
+    return chosen != NULL && service_target_is_usable(service, chosen) ? &chosen->address : NULL;
+}
+
+/* False: the single ports of SERVICE that belong together have one host. */
+static bool warn_of_hosts(struct findings *findings, struct address_findings *of,
+                          const struct service *service)
+{
+    const struct service_port *const end = service->ports + service->n_ports;
+
+    for (const struct service_port *a = service->ports; a < end; a++) {
+        const struct ip *host = find_single_host(service, a);
+
+        for (const struct service_port *b = a + 1; host != NULL && b < end; b++) {
+            const struct ip *other = find_single_host(service, b);
+            char address[IP_TEXT_SIZE];
+            char port[sizeof "tcp/65535"];
+
+            if (other != NULL && ip_compare(host, other) != 0 &&
+                single_ports_belong_together(service, a, b)) {
+                ip_format(other, address);
+                snprintf(port, sizeof port, "%s/%u", protocol_of(b), b->first);
+                findings_set(findings, of, CODE_PORTS_ON_DIFFERENT_HOSTS,
+                             FIELDS(.protocol = protocol_of(a), .port_number = a->first,
+                                    .backend = host, .port = port, .address = address));
+                return true;
+            }
         }
     }
     return false;
@@ -113,7 +156,8 @@ void open_ports_check(struct findings *findings, struct address_findings *of,
             on_backups = &service->ports[i];
         }
     }
-    if (service != NULL && warn_of_primaries(findings, of, service)) {
+    if (service != NULL &&
+        (warn_of_primaries(findings, of, service) || warn_of_hosts(findings, of, service))) {
         return;
     }
     if (on_backups == NULL) {
@@ -121,6 +165,5 @@ void open_ports_check(struct findings *findings, struct address_findings *of,
         return;
     }
     findings_set(findings, of, CODE_PORT_ON_BACKUPS,
-                 FIELDS(.protocol = on_backups->protocol == IPPROTO_UDP ? "udp" : "tcp",
-                        .port_number = on_backups->first));
+                 FIELDS(.protocol = protocol_of(on_backups), .port_number = on_backups->first));
 }

@@ -89,10 +89,15 @@ static bool have_all_failed(const struct single_facts *facts)
     return true;
 }
 
+static bool asks_role(const struct service *service, const struct service_port *port)
+{
+    return service->settings[service->checks[port->targets[0].check].settings].asks_role;
+}
+
 static enum single_state judge(enum single_state state, const struct target *chosen,
                                const struct single_facts *facts)
 {
-    bool has_failed;
+    enum single_probe probe;
 
     if (!facts->may_choose) {
         return SINGLE_FOLLOWING;
@@ -103,14 +108,18 @@ static enum single_state judge(enum single_state state, const struct target *cho
     if (service_target_is_usable(facts->service, chosen)) {
         return SINGLE_SERVING;
     }
-    has_failed = facts->get_probe(facts->data, chosen) == SINGLE_PROBE_FAILED;
-    if ((has_failed || state == SINGLE_WAITING) && have_all_failed(facts)) {
+    probe = facts->get_probe(facts->data, chosen);
+    if ((probe == SINGLE_PROBE_FAILED || state == SINGLE_WAITING) && have_all_failed(facts)) {
         return SINGLE_WAITING;
     }
-    if (state == SINGLE_WAITING) {
+    /* After a fault of the network, the order in which the targets return is chance. But a former primary
+     * that returns must not hold up its successor. */
+    if (state == SINGLE_WAITING ||
+        (probe == SINGLE_PROBE_PASSED && !asks_role(facts->service, facts->port))) {
         return SINGLE_VERIFYING;
     }
-    return state == SINGLE_SEARCHING || has_failed ? SINGLE_SEARCHING : SINGLE_VERIFYING;
+    return state == SINGLE_SEARCHING || probe == SINGLE_PROBE_FAILED ? SINGLE_SEARCHING
+                                                                     : SINGLE_VERIFYING;
 }
 
 /* True: an edit has changed the ports, but PORT still leads to the host of CHOICE. */
@@ -124,11 +133,23 @@ static bool has_host(const struct service_port *port, const struct single_target
     return false;
 }
 
+static enum single_action switch_to(struct single_port *single, const struct single_facts *facts,
+                                    const struct target *next)
+{
+    struct single_target *choice = &single->choice;
+
+    choice->target = next->address;
+    choice->target_port = facts->service->checks[next->check].first;
+    choice->generation = next_generation(choice->generation);
+    single->state = SINGLE_CLOSING;
+    return SINGLE_SWITCH;
+}
+
 enum single_action single_port_advance(struct single_port *single, const struct single_facts *facts)
 {
     const struct target *chosen = single_port_find_target(single, facts->service, facts->port);
     const enum single_state before = single->state;
-    struct single_target *choice = &single->choice;
+    const struct single_target *choice = &single->choice;
     const struct target *next;
 
     if (before == SINGLE_CLOSING) {
@@ -151,11 +172,46 @@ enum single_action single_port_advance(struct single_port *single, const struct 
     if (next == NULL || !service_target_is_usable(facts->service, next)) {
         return SINGLE_NOTHING;
     }
-    choice->target = next->address;
-    choice->target_port = facts->service->checks[next->check].first;
-    choice->generation = next_generation(choice->generation);
-    single->state = SINGLE_CLOSING;
-    return SINGLE_SWITCH;
+    return switch_to(single, facts, next);
+}
+
+const struct target *single_port_find_at_host(const struct single_facts *facts,
+                                              const struct ip *host)
+{
+    const struct target *target = find_successor(facts, host);
+
+    return target != NULL && ip_compare(&target->address, host) == 0 &&
+                   service_target_is_usable(facts->service, target)
+               ? target
+               : NULL;
+}
+
+enum single_action single_port_join(struct single_port *single, const struct single_facts *facts,
+                                    const struct ip *host)
+{
+    const struct target *next = single_port_find_at_host(facts, host);
+
+    assert(next != NULL);
+    return single->state == SINGLE_SERVING && ip_compare(&single->choice.target, host) != 0
+               ? switch_to(single, facts, next)
+               : SINGLE_NOTHING;
+}
+
+bool single_ports_have_same_hosts(const struct service_port *a, const struct service_port *b)
+{
+    bool is_same = a->n_targets == b->n_targets;
+
+    for (size_t i = 0; is_same && i < a->n_targets; i++) {
+        is_same = ip_compare(&a->targets[i].address, &b->targets[i].address) == 0;
+    }
+    return is_same;
+}
+
+bool single_ports_belong_together(const struct service *service, const struct service_port *a,
+                                  const struct service_port *b)
+{
+    return a->n_targets > 0 && single_ports_have_same_hosts(a, b) && !asks_role(service, a) &&
+           !asks_role(service, b);
 }
 
 enum single_action single_port_learn(struct single_port *single, const struct single_target *other,

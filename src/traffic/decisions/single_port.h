@@ -1,7 +1,7 @@
 /* single_port.h - chooses the one target of a port with traffic.balance=single
  * (doc/reference/single-target.md). Pure functions.
  *
- *     following <--> serving <--> verifying --> searching --> closing --> following
+ *     following <--> serving <--> verifying <-> searching --> closing --> following
  *                                     ^             |
  *                                     +-- waiting <-+
  *
@@ -16,7 +16,8 @@
 enum single_state {
     SINGLE_FOLLOWING, /* Another node chooses. */
     SINGLE_SERVING,   /* The chosen target is usable. */
-    /* It is unusable only by the stored health, or by probes from a time when no target answered. */
+    /* It is unusable only by the stored health, by probes from a time when no target answered, or
+     * by probes before its last one. */
     SINGLE_VERIFYING,
     SINGLE_SEARCHING, /* There is none, or it has failed or is drained. It may still return. */
     SINGLE_WAITING, /* No target answers. The cause may be the network, so all may return at once. */
@@ -52,9 +53,23 @@ enum single_action {
     SINGLE_SWITCH, /* The same, and end the flows of all other targets. */
 };
 
-/* To be called after each change of the facts, and after the next two functions. */
+/* To be called after each change of the facts, and after each other change of SINGLE. */
 enum single_action single_port_advance(struct single_port *single,
                                        const struct single_facts *facts);
+
+/* Returns the target of the port at HOST if it is usable and has passed its last probe, or else NULL. */
+const struct target *single_port_find_at_host(const struct single_facts *facts,
+                                              const struct ip *host);
+
+/* Moves a port in SINGLE_SERVING to HOST, which another port has chosen. The previous function must find it. */
+enum single_action single_port_join(struct single_port *single, const struct single_facts *facts,
+                                    const struct ip *host);
+
+bool single_ports_have_same_hosts(const struct service_port *a, const struct service_port *b);
+
+/* True: these two single ports should lead to one host. With a check of the role, the servers decide. */
+bool single_ports_belong_together(const struct service *service, const struct service_port *a,
+                                  const struct service_port *b);
 
 /* Takes the choice that another node or the store has for the port. The newer one wins, unless this
  * node IS_ESTABLISHED as the holder and its target is usable. Its clients then stay. */

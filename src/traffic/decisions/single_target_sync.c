@@ -328,16 +328,6 @@ static void probe_anew(const struct single_port *single, const struct single_fac
     }
 }
 
-static bool have_same_hosts(const struct service_port *a, const struct service_port *b)
-{
-    bool is_same = a->n_targets == b->n_targets;
-
-    for (size_t i = 0; is_same && i < a->n_targets; i++) {
-        is_same = ip_compare(&a->targets[i].address, &b->targets[i].address) == 0;
-    }
-    return is_same;
-}
-
 /* Returns the host that another port with the same hosts has chosen, or NULL. */
 static const struct ip *find_preferred(const struct vip_single_ports *own,
                                        const struct chosen_port *port)
@@ -350,21 +340,28 @@ static const struct ip *find_preferred(const struct vip_single_ports *own,
         if (other->single.state != SINGLE_SEARCHING && other->single.state != SINGLE_WAITING &&
             choice->generation != 0 &&
             ip_compare(&choice->target, &port->single.choice.target) != 0 &&
-            have_same_hosts(&ports[other->index], &ports[port->index])) {
+            single_ports_have_same_hosts(&ports[other->index], &ports[port->index])) {
             return &choice->target;
         }
     }
     return NULL;
 }
 
-static void advance(struct vip_single_ports *own, struct chosen_port *port)
+static struct single_facts get_facts(const struct vip_single_ports *own,
+                                     const struct chosen_port *port)
 {
     const struct health *health = own->vip->health;
-    struct single_facts facts = {.service = health->service,
+
+    return (struct single_facts){.service = health->service,
                                  .port = &health->service->ports[port->index],
                                  .may_choose = own->established_us != CLOCK_NEVER_US,
                                  .get_probe = get_probe,
                                  .data = health};
+}
+
+static void advance(struct vip_single_ports *own, struct chosen_port *port)
+{
+    struct single_facts facts = get_facts(own, port);
     enum single_action action;
 
     if (port->single.state == SINGLE_SEARCHING) {
@@ -375,6 +372,52 @@ static void advance(struct vip_single_ports *own, struct chosen_port *port)
         probe_anew(&port->single, &facts);
     } else {
         act(own, port, action);
+    }
+}
+
+/* Returns the first host that one of the N PORTS has chosen, and that can serve them all; or NULL. */
+static const struct ip *find_common_host(const struct vip_single_ports *own,
+                                         struct chosen_port *const *ports, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        const struct single_target *choice = &ports[i]->single.choice;
+        bool serves_all = choice->generation != 0;
+
+        for (size_t k = 0; serves_all && k < n; k++) {
+            const struct single_facts facts = get_facts(own, ports[k]);
+
+            serves_all = single_port_find_at_host(&facts, &choice->target) != NULL;
+        }
+        if (serves_all) {
+            return &choice->target;
+        }
+    }
+    return NULL;
+}
+
+/* If FIRST is the first of several ports that belong together, moves them to one host. */
+static void join_ports(struct vip_single_ports *own, const struct chosen_port *first)
+{
+    const struct service *service = own->vip->health->service;
+    struct chosen_port *group[BALANCE_SINGLE_PORTS_MAX];
+    const struct ip *host;
+    size_t n = 0;
+
+    assert(own->n_ports <= BALANCE_SINGLE_PORTS_MAX);
+    for (struct chosen_port *port = own->ports; port < own->ports + own->n_ports; port++) {
+        if (single_ports_belong_together(service, &service->ports[first->index],
+                                         &service->ports[port->index])) {
+            if (port < first) {
+                return;
+            }
+            group[n++] = port;
+        }
+    }
+    host = find_common_host(own, group, n);
+    for (size_t i = 0; host != NULL && i < n; i++) {
+        const struct single_facts facts = get_facts(own, group[i]);
+
+        act(own, group[i], single_port_join(&group[i]->single, &facts, host));
     }
 }
 
@@ -449,6 +492,11 @@ void single_target_sync_update(struct vip *vip, const struct catalog_record *rec
     }
     for (size_t i = 0; i < own->n_ports; i++) {
         advance(own, &own->ports[i]);
+    }
+    for (size_t i = 0; i < own->n_ports; i++) {
+        if (own->established_us != CLOCK_NEVER_US) {
+            join_ports(own, &own->ports[i]);
+        }
         vip->are_rules_stale |= apply(&own->ports[i], service);
     }
     vip->are_rules_stale |= service->switch_number != own->switch_number;
