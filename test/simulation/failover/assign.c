@@ -2,6 +2,7 @@
  * the real rules/assignment.c decides. One page has all addresses. */
 #include "records/traffic_assign.h"
 #include "records/traffic_ties.h"
+#include "test/simulation/failover/leader.h"
 #include "test/simulation/failover/store.h"
 
 #include <stdio.h>
@@ -108,7 +109,7 @@ static void write_holder(struct work *work, const struct assignment_tied *tied, 
     work->is_decided[address->index] = true;
     record->holder = new;
     if (new.member_id == 0 || new.is_stranded) {
-        record->health = NULL;
+        record->health = leader_expire_health(record->health);
     }
 }
 

@@ -1,5 +1,6 @@
 #include "test/simulation/failover/backends.h"
 
+#include "test/simulation/failover/single.h"
 #include "test/simulation/failover/wire.h"
 #include "traffic/checks/probe_attempt.h"
 #include "traffic/kernel/sockets.h"
@@ -59,7 +60,8 @@ static unsigned judge(const struct probe_key *key, struct probe_result *result)
     if (number == HOST_NOBODY || !reaches(node, link)) {
         return probe_connect_ms(key->settings);
     }
-    if (backends.is_down[number - HOST_BACKEND]) {
+    if (backends.is_down[number - HOST_BACKEND] ||
+        (backends.refuses_single && number == HOST_BACKEND && key->target.port == SINGLE_PORT)) {
         *result = probe_result_of_errno(ECONNREFUSED);
         return 2;
     }

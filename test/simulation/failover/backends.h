@@ -10,6 +10,7 @@
 /* Set by faults. */
 struct backends {
     bool is_down[N_BACKENDS];
+    bool refuses_single;                /* The first backend, at SINGLE_PORT. */
     bool is_filtered[NODES_MAX];        /* That node reaches no backend. */
     bool has_failed_service[NODES_MAX]; /* Behind that node's floating addresses. */
 };

@@ -15,6 +15,7 @@ static struct lbtrafficd {
     struct self_test *self_test;
     struct wakeup signal;
     bool is_ending;
+    struct buffer file; /* That of single_target_file.h. It outlasts a boot. */
 } daemons[NODES_MAX];
 
 static struct lbtrafficd *own(void)
@@ -39,9 +40,21 @@ static void advance(struct node *node)
     struct error error;
 
     must(session_advance(&own()->session, &error), &error);
+    if (own()->vips.single_targets.must_save) {
+        own()->vips.single_targets.must_save = false;
+        buffer_reset(&own()->file);
+        single_target_sync_list(&own()->vips.single_targets, &own()->file);
+    }
     if (session_has_stopped(&own()->session)) {
         TRACE("    %s lbtrafficd has ended", node->name);
         finish();
+    }
+}
+
+void lbtrafficd_delete_files(void)
+{
+    for (size_t i = 0; i < NODES_MAX; i++) {
+        buffer_close(&daemons[i].file);
     }
 }
 
@@ -56,6 +69,8 @@ void lbtrafficd_start(struct node *node)
     running->before_wait = advance;
     own()->is_ending = false;
     must(vips_open(&own()->vips, &running->loop, &error), &error);
+    single_target_sync_restore(&own()->vips.single_targets, (const void *)own()->file.data,
+                               own()->file.size / sizeof(struct saved_single_target));
     must(session_open(&own()->session, &running->loop, "", &own()->vips, &error), &error);
     must(client_evidence_open(&own()->client_evidence, &running->loop, "", &own()->vips, &error),
          &error);

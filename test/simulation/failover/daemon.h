@@ -7,6 +7,9 @@
 
 #include <jansson.h>
 
+/* Empties the state directory of each node. */
+void lbtrafficd_delete_files(void);
+
 void lbtrafficd_start(struct node *node);
 
 /* These do nothing unless it runs. After the first two it ends by itself. */

@@ -2,6 +2,7 @@
 
 #include "test/simulation/failover/exports.h"
 #include "test/simulation/failover/routes.h"
+#include "test/simulation/failover/single.h"
 #include "test/simulation/failover/wire.h"
 #include "traffic/kernel/forwarding.h"
 #include "traffic/kernel/mute.h"
@@ -28,8 +29,9 @@ static struct kernel {
 
     /* Of the running lbtrafficd. */
     struct forwarding_options forwarding;
-    bool is_noted[ADDRESSES_MAX];     /* As held, for the next commit, */
-    bool is_committed[ADDRESSES_MAX]; /* and for the one that is under way. */
+    bool is_noted[ADDRESSES_MAX];           /* As held, for the next commit, */
+    bool is_committed[ADDRESSES_MAX];       /* and for the one that is under way. */
+    uint32_t switch_numbers[ADDRESSES_MAX]; /* The next commit ends these switches. */
     uint64_t n_commits;
     bool has_committed;
     struct wakeup commit;
@@ -190,6 +192,7 @@ int forwarding_open(const struct forwarding_options *options, struct forwarding 
     kernel->has_committed = false;
     FOR_ADDRESSES(address) {
         kernel->is_noted[address->index] = false;
+        kernel->switch_numbers[address->index] = 0;
         if (kernel->translates[address->index]) {
             options->on_adopted(options->data, &address->ip,
                                 address->network == NETWORK_BGP ? SERVICE_PARENT_BGP : "");
@@ -204,6 +207,14 @@ void forwarding_close(struct forwarding *forwarding, void (*closed)(void *data),
     (void)forwarding;
     wakeup_cancel(&own()->commit);
     closed(data);
+}
+
+void forwarding_set(struct forwarding *forwarding, const struct service *service, int64_t tag)
+{
+    (void)forwarding;
+    (void)tag;
+    own()->switch_numbers[index_of(&service->address)] = service->switch_number;
+    single_note_rules(service);
 }
 
 void forwarding_hold(struct forwarding *forwarding, const struct ip *address, bool is_held)
@@ -225,6 +236,12 @@ static void on_commit(struct wakeup *wakeup)
     memcpy(kernel->translates, kernel->is_committed, sizeof kernel->translates);
     kernel->has_committed = true;
     kernel->forwarding.on_committed(kernel->forwarding.data, kernel->n_commits, NULL);
+    FOR_ADDRESSES(address) {
+        if (kernel->switch_numbers[address->index] != 0) {
+            kernel->forwarding.on_switched(kernel->forwarding.data, &address->ip,
+                                           kernel->switch_numbers[address->index]);
+        }
+    }
 }
 
 uint64_t forwarding_commit(struct forwarding *forwarding)

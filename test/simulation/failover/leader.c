@@ -187,6 +187,31 @@ static const char *write_health(const struct traffic_health *health)
     return copy;
 }
 
+const char *leader_expire_health(const char *text)
+{
+    struct traffic_health health = {0};
+    struct error error;
+    json_t *json;
+    size_t n = 0;
+
+    if (text == NULL) {
+        return NULL;
+    }
+    json = json_loads(text, 0, NULL);
+    must(json_type_read(&traffic_health_v2_0_json, json, JSON_MODE_STORED, &replicas.texts, &health,
+                        NULL, &error),
+         &error);
+    json_decref(json);
+    for (size_t i = 0; i < health.n_targets; i++) {
+        if (health.targets[i].n_choices > 0) {
+            health.targets[n++] = health.targets[i];
+        }
+    }
+    health.n_targets = n;
+    health.n_drained = 0;
+    return write_health(&health);
+}
+
 void leader_take_health(const struct node *sender, const struct buffer *body)
 {
     struct state state = *store_head();

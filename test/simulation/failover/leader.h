@@ -39,4 +39,7 @@ void leader_take_health(const struct node *sender, const struct buffer *body);
 /* As `lbctl cluster rebalance`. */
 void leader_rebalance(void);
 
+/* Returns what store_health_expire() leaves of the health TEXT. Both may be NULL. */
+const char *leader_expire_health(const char *text);
+
 #endif

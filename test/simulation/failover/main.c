@@ -1,10 +1,13 @@
 /* Runs the simulation of the failover for a range of seeds. See README.md. */
+#include "test/simulation/failover/backends.h"
 #include "test/simulation/failover/bgp.h"
+#include "test/simulation/failover/daemon.h"
 #include "test/simulation/failover/routes.h"
 #include "test/simulation/failover/faults.h"
 #include "test/simulation/failover/leader.h"
 #include "test/simulation/failover/orders.h"
 #include "test/simulation/failover/rules.h"
+#include "test/simulation/failover/single.h"
 #include "test/simulation/failover/status.h"
 #include "test/simulation/failover/store.h"
 #include "test/simulation/failover/verdicts.h"
@@ -155,10 +158,15 @@ static void run_seed(uint64_t seed)
     leader_reset();
     status_reset();
     rules_reset();
+    single_reset();
+    lbtrafficd_delete_files();
     faults_reset();
     run_for(START_MS);
+    /* A node that forgets the first target would choose it again, which no rule could notice. */
+    backends.refuses_single = true;
     orders_create_records();
     run_for(START_MS);
+    backends.refuses_single = false;
     if (random_percent(30)) {
         run_for(12000); /* Then the addresses must stay where they are. */
     }
@@ -187,9 +195,13 @@ static bool parse_number(const char *text, uint64_t *ret_number)
 static bool parse_options(int argc, char **argv, struct options *options)
 {
     static const struct option known[] = {
-        {"seed", required_argument, NULL, 's'}, {"seeds", required_argument, NULL, 'n'},
-        {"trace", no_argument, NULL, 't'},      {"frames", no_argument, NULL, 'f'},
-        {"keep-going", no_argument, NULL, 'k'}, {NULL, 0, NULL, 0},
+        {"seed", required_argument, NULL, 's'},
+        {"seeds", required_argument, NULL, 'n'},
+        {"trace", no_argument, NULL, 't'},
+        {"frames", no_argument, NULL, 'f'},
+        {"keep-going", no_argument, NULL, 'k'},
+        {"single", no_argument, NULL, '1'},
+        {NULL, 0, NULL, 0},
     };
     bool is_valid = true;
     int option;
@@ -201,6 +213,7 @@ static bool parse_options(int argc, char **argv, struct options *options)
         }
         world.is_traced |= option == 't' || option == 'f';
         world.traces_frames |= option == 'f';
+        world.has_single |= option == '1';
         options->keeps_going |= option == 'k';
         is_valid &= option != '?';
     }
@@ -215,7 +228,8 @@ int main(int argc, char **argv)
 
     if (!parse_options(argc, argv, &options)) {
         fprintf(stderr,
-                "Usage: %s [--seed FIRST] [--seeds COUNT] [--trace] [--frames] [--keep-going]\n"
+                "Usage: %s [--seed FIRST] [--seeds COUNT] [--single] [--trace] [--frames] "
+                "[--keep-going]\n"
                 "FIRST and COUNT are numbers from 1.\n",
                 argv[0]);
         return 2;

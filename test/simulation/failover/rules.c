@@ -9,6 +9,7 @@
 #include "test/simulation/failover/backends.h"
 #include "test/simulation/failover/daemon.h"
 #include "test/simulation/failover/kernel.h"
+#include "test/simulation/failover/single.h"
 #include "test/simulation/failover/store.h"
 #include "test/simulation/failover/watch.h"
 #include "test/simulation/failover/wire.h"
@@ -751,5 +752,6 @@ bool rules_check(void)
         check_recorded(address);
     }
     moves_check();
+    judge.holds &= single_check();
     return reports_check(world.now_ms - judge.changed_ms) && judge.holds;
 }

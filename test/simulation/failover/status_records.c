@@ -178,7 +178,7 @@ static void find_closed_port(struct store_tx *tx, const struct address *address,
                              struct traffic_closed_search *search)
 {
     const struct traffic_holding holding = holding_of(address);
-    struct port_verdict verdicts[N_BACKENDS];
+    struct port_verdict verdicts[N_BACKENDS + 1];
     struct network_load_balancer lb = {0};
     struct traffic_health health = {0};
     struct buffer text = {0};

@@ -3,6 +3,7 @@
 #include "test/simulation/failover/backends.h"
 #include "test/simulation/failover/bgp.h"
 #include "test/simulation/failover/kernel.h"
+#include "test/simulation/failover/single.h"
 #include "test/simulation/failover/watch.h"
 #include "test/simulation/failover/wire.h"
 #include "traffic/selftest/tries.h"
@@ -51,7 +52,7 @@ static const struct node *route(unsigned link, const struct address *address, un
 
 static enum try_outcome serve(const struct node *node, const struct address *address, unsigned port)
 {
-    unsigned backend = port - FIRST_PORT;
+    unsigned backend = port == SINGLE_PORT ? backends.is_down[0] : port - FIRST_PORT;
 
     if (node->is_stalled || !kernel_serves(node, address)) {
         return TRY_SILENT;

@@ -3,6 +3,7 @@
 #include "client/collector.h"
 #include "rules/failover.h"
 #include "test/simulation/failover/backends.h"
+#include "test/simulation/failover/single.h"
 #include "test/simulation/failover/store.h"
 #include "traffic/follower.h"
 
@@ -22,6 +23,10 @@
 #define CHECK_KEYS                                                                                 \
     ",\"healthcheck\":\"true\",\"healthcheck.interval\":\"1\",\"healthcheck.timeout\":\"1\","      \
     "\"healthcheck.success_count\":\"2\",\"healthcheck.failure_count\":\"2\""
+
+#define SINGLE_KEY ",\"tcp.82.traffic.balance\":\"single\""
+#define SINGLE_ENTRY                                                                               \
+    ",{\"protocol\":\"tcp\",\"listen_port\":\"82\",\"target_backend\":[\"a\",\"b\"]}"
 
 struct lbstate_watch {
     struct wakeup wakeup; /* First, for step(). */
@@ -93,9 +98,9 @@ void watch_write_record(struct buffer *out, const struct address *address,
 
     buffer_printf(out,
                   "{\"listen_address\":\"%s\",\"revision\":%" PRId64
-                  ",\"config\":{\"traffic.with\":\"%s\"%s%s%s}",
+                  ",\"config\":{\"traffic.with\":\"%s\"%s%s%s%s}",
                   address->text, record->revision, record->with == NULL ? "" : record->with->text,
-                  address->is_checked ? CHECK_KEYS : "",
+                  address->is_checked ? CHECK_KEYS : "", single_is_used(address) ? SINGLE_KEY : "",
                   address->withdraws ? ",\"traffic.withdraw\":\"true\"" : "",
                   address->is_checked && address->is_floating ? ",\"healthcheck.port\":\"80\""
                                                               : "");
@@ -105,10 +110,11 @@ void watch_write_record(struct buffer *out, const struct address *address,
             ",\"backends\":[{\"name\":\"a\",\"target_address\":\"%s\"},{\"name\":\"b\",\"target_"
             "address\":\"%s\"}],"
             "\"ports\":[{\"protocol\":\"tcp\",\"listen_port\":\"80\",\"target_backend\":[\"a\"]},"
-            "{\"protocol\":\"tcp\",\"listen_port\":\"81\",\"target_backend\":[\"b\"]}]",
+            "{\"protocol\":\"tcp\",\"listen_port\":\"81\",\"target_backend\":[\"b\"]}%s]",
             format(link, address->ip.family, HOST_BACKEND, texts[0]),
             format(link, address->ip.family,
-                   record->has_wrong_backend ? HOST_NOBODY : HOST_BACKEND + 1, texts[1]));
+                   record->has_wrong_backend ? HOST_NOBODY : HOST_BACKEND + 1, texts[1]),
+            single_is_used(address) ? SINGLE_ENTRY : "");
     }
     buffer_append_string(out, "}");
 }

@@ -123,6 +123,7 @@ void world_reset(uint64_t seed)
     rng_init(&rng, seed, 0);
     world = (struct world){.seed = seed,
                            .now_ms = START_MS,
+                           .has_single = world.has_single,
                            .is_traced = world.is_traced,
                            .traces_frames = world.traces_frames};
     choose_nodes();

@@ -70,6 +70,7 @@ struct world {
     bool has_failed;
 
     /* Of all runs. */
+    bool has_single; /* See single.h. */
     bool is_traced;
     bool traces_frames;
 };
