@@ -1,4 +1,4 @@
-"""Least connections and slow start, beside random choice and HAProxy: the part shares."""
+"""Least connections and slow start beside HAProxy: the parts shares and reconnects."""
 import asyncio
 import contextlib
 import dataclasses
@@ -33,6 +33,7 @@ RECONNECTS = {"over 5 s": (0, 0.05), "with 5 ms for each login": (0, 0.005),
 N_BALANCERS = 1000
 N_FLOWS = 100000
 FLOW_S = 40
+HEADINGS = ["", "lbstate", "lbstate with `random`", "HAProxy", "goal", "reached"]
 
 T = TypeVar("T")
 
@@ -217,37 +218,44 @@ def latency_row(text: str, sides: Sequence[list[float]], goal: str = "",
     return make_row(f"{text}: 99th percentile", cells, goal, values[0] <= limit_s)
 
 
+def run_case(directory: str, build: str, text: str, case: Callable[[Pool], Coroutine[Any, Any, T]],
+             sides: Sequence[Side]) -> list[T]:
+    print(f"  {text}", file=sys.stderr)
+    with new_lab(directory, build, SUBNET) as lab:
+        site = Site(lab, "ipv4")
+        return site.run([case(site.add_pool(side.system, config=side.config, lines=side.lines))
+                         for side in sides])
+
+
+def measure_reconnects(directory: str, build: str) -> str:
+    """Returns Markdown."""
+    rows = [HEADINGS]
+    for name, pauses in RECONNECTS.items():
+        text = f"a server loses its connections, and the pool reconnects {name}"
+        counts = run_case(directory, build, text, functools.partial(pool_reconnects, *pauses),
+                          SIDES)
+        rows.append(make_row(text, ["/".join(map(str, each)) for each in counts], "85 to 115",
+                             all(85 <= each <= 115 for each in counts[0])))
+    return f"## A pool with least connections\n\n{markdown(rows)}"
+
+
 def measure(directory: str, build: str) -> str:
     """Returns Markdown."""
-    def run(text: str, case: Callable[[Pool], Coroutine[Any, Any, T]],
-            sides: Sequence[Side]) -> list[T]:
-        print(f"  {text}", file=sys.stderr)
-        with new_lab(directory, build, SUBNET) as lab:
-            site = Site(lab, "ipv4")
-            return site.run([case(site.add_pool(side.system, config=side.config, lines=side.lines))
-                             for side in sides])
-
     text = "60 % load, one server three times slower"
-    slow = run(text, one_is_slow, SIDES)
-    rows = [["", "lbstate", "lbstate with `random`", "HAProxy", "goal", "reached"],
+    slow = run_case(directory, build, text, one_is_slow, SIDES)
+    rows = [HEADINGS,
             make_row(f"{text}: failed of {len(slow[0]):,} clients",
                      [each.count(PATIENCE_S) for each in slow], "0", PATIENCE_S not in slow[0]),
             latency_row(text, slow)]
 
-    for name, pauses in RECONNECTS.items():
-        text = f"a server loses its connections, and the pool reconnects {name}"
-        counts = run(text, functools.partial(pool_reconnects, *pauses), SIDES)
-        rows.append(make_row(text, ["/".join(map(str, each)) for each in counts], "85 to 115",
-                             all(85 <= each <= 115 for each in counts[0])))
-
     text = "a server returns cold"
-    plain, *cold = run(text, one_returns_cold, COLD_SIDES)
+    plain, *cold = run_case(directory, build, text, one_returns_cold, COLD_SIDES)
     for name, ours, theirs in zip(("slow start", "slow start and least connections"), cold[::2],
                                   cold[1::2]):
         rows.append(latency_row(f"{text}, with {name}", [ours, plain, theirs], "≤ 2 × HAProxy's",
                                 2 * percentile_99(theirs)))
 
-    busy = run("85 % load", all_are_busy, SIDES)
+    busy = run_case(directory, build, "85 % load", all_are_busy, SIDES)
     rows.append(latency_row("85 % load", busy, "≤ that of `random`", percentile_99(busy[1])))
 
     before, after = measure_costs(directory, build)

@@ -1,11 +1,14 @@
 #include "traffic/share_watch.h"
 
 #include "base/clock.h"
+#include "base/log.h"
 #include "traffic/kernel/nat.h"
+#include "traffic/kernel/pool_events.h"
 #include "traffic/kernel/slots.h"
 #include "traffic/shares/shares.h"
 
 static void begin_round(uv_timer_t *timer);
+static void on_events(uv_poll_t *poll, int status, int events);
 
 static struct target_count count_target(const void *data, const struct service *service,
                                         const struct service_port *port,
@@ -34,22 +37,12 @@ static size_t count_slots(const struct service *service)
     return n;
 }
 
-static void begin_poll(uv_timer_t *timer)
+static void await_burst(struct share_watch *watch, bool awaits)
 {
-    struct share_watch *watch = timer->data;
-
-    counters_read(&watch->totals, &watch->poll);
-}
-
-static void await_round(struct share_watch *watch, bool polls)
-{
-    const uint64_t now_ms = uv_now(watch->timer.loop);
-    const uint64_t left_ms = watch->next_round_ms > now_ms ? watch->next_round_ms - now_ms : 0;
-
-    if (polls && left_ms > SHARE_POLL_MS) {
-        uv_timer_start(&watch->timer, begin_poll, SHARE_POLL_MS, 0);
-    } else {
-        uv_timer_start(&watch->timer, begin_round, left_ms, 0);
+    if (watch->listener != NULL && awaits) {
+        uv_poll_start(&watch->poll, UV_READABLE, on_events);
+    } else if (watch->listener != NULL) {
+        uv_poll_stop(&watch->poll);
     }
 }
 
@@ -59,7 +52,6 @@ static void end_round(struct share_watch *watch, const struct shares_reading *re
     const uint64_t now_ms = clock_monotonic_us() / 1000;
     const uint64_t loop_ms = uv_now(watch->timer.loop);
     struct vips *vips = watch->vips;
-    bool has_idle_pool = false;
     size_t n_slots = 0;
 
     for (struct queue *i = vips->adapted.next; i != &vips->adapted; i = i->next) {
@@ -69,7 +61,6 @@ static void end_round(struct share_watch *watch, const struct shares_reading *re
         if (is_read) {
             shares_observe(vip->shares, reading);
         }
-        has_idle_pool |= shares_have_idle_pool(vip->shares);
         /* Stale rules get their weights in the next vips_settle(), with their other changes. */
         if ((is_read || shares_are_rising(vip->shares)) && !vip->are_rules_stale &&
             shares_set_weights(vip->shares, now_ms)) {
@@ -78,9 +69,9 @@ static void end_round(struct share_watch *watch, const struct shares_reading *re
             vips->needs_commit = true;
         }
     }
-    watch->next_round_ms = loop_ms + share_schedule_end_round(&watch->schedule, n_slots, loop_ms);
-    await_round(watch, has_idle_pool && share_schedule_allows_polls(&watch->schedule,
-                                                                    watch->n_counters, loop_ms));
+    uv_timer_start(&watch->timer, begin_round,
+                   share_schedule_end_round(&watch->schedule, n_slots, loop_ms), 0);
+    await_burst(watch, share_schedule_allows_burst(&watch->schedule, loop_ms));
 }
 
 /* The counters log a failure. The weights then stay until a reading succeeds. */
@@ -93,7 +84,6 @@ static void on_counts(void *data, const struct counts *counts, const char *failu
         return;
     }
     if (failure == NULL) {
-        watch->n_counters = counts->n;
         reading.time_ms = counts->read_ms;
         reading.period_ms = share_schedule_note_reading(&watch->schedule, counts->cost_ms,
                                                         uv_now(watch->timer.loop));
@@ -119,29 +109,64 @@ static bool choose_scope(struct share_watch *watch)
     return is_needed;
 }
 
-static bool has_burst(const struct vips *vips, const struct counts *counts)
+static void open_listener(struct share_watch *watch)
 {
-    const struct shares_reading totals = {.data = counts, .count = count_target};
+    struct error error = ERROR_INIT;
+    int rv = nflog_listen(POOL_EVENTS_GROUP, &watch->listener, &error);
 
-    for (struct queue *i = vips->adapted.next; i != &vips->adapted; i = i->next) {
-        if (shares_detect_burst(queue_object(i, struct vip, in_adapted)->shares, &totals)) {
-            return true;
-        }
+    if (rv == ERROR_NONE &&
+        uv_poll_init(watch->timer.loop, &watch->poll, mnl_socket_get_fd(watch->listener)) != 0) {
+        rv = error_set(&error, ERROR_IO, "The loop can't watch a netlink socket");
     }
-    return false;
+    if (rv != ERROR_NONE) {
+        log_event(LOG_LEVEL_WARNING, "traffic",
+                  "Can't listen to an NFLOG group; least connections reacts later to a pool that "
+                  "reconnects",
+                  LOG_INTEGER("group", POOL_EVENTS_GROUP), LOG_TEXT("error", error.message));
+        nfnetlink_close(watch->listener);
+        watch->listener = NULL;
+    }
+    watch->poll.data = watch;
+    watch->has_listened = true;
 }
 
-static void on_totals(void *data, const struct counts *counts, const char *failure)
+/* The reading may miss what happens meanwhile. Those events wait in the socket, and count for the next one. */
+static void begin_reading(struct share_watch *watch)
+{
+    if (!watch->has_listened) {
+        open_listener(watch);
+    }
+    uv_timer_stop(&watch->timer);
+    await_burst(watch, false);
+    counters_read(&watch->counters, &watch->request);
+}
+
+static void take_event(void *data, const struct nlmsghdr *message)
 {
     struct share_watch *watch = data;
+    struct ip address;
+    uint16_t port;
 
-    if (watch->vips == NULL) {
-        return;
+    if (pool_events_parse(message, &address, &port)) {
+        const struct vip *vip = vips_find(watch->vips, &address);
+
+        watch->has_burst |=
+            vip != NULL && vip->shares != NULL && shares_note_event(vip->shares, port);
     }
-    if (failure == NULL && has_burst(watch->vips, counts) && choose_scope(watch)) {
-        counters_read(&watch->counters, &watch->request);
-    } else {
-        await_round(watch, failure == NULL);
+}
+
+static void on_events(uv_poll_t *poll, int status, int events)
+{
+    struct share_watch *watch = poll->data;
+
+    (void)events;
+    watch->has_burst = false;
+    /* The next reading makes up for lost events. */
+    (void)nflog_receive(watch->listener, take_event, watch);
+    if (watch->has_burst && choose_scope(watch)) {
+        begin_reading(watch);
+    } else if (status < 0) {
+        await_burst(watch, true); /* libuv stops the handle after an overflow. */
     }
 }
 
@@ -151,8 +176,9 @@ static void begin_round(uv_timer_t *timer)
 
     if (queue_empty(&watch->vips->adapted)) {
         watch->is_active = false;
+        await_burst(watch, false);
     } else if (uv_now(timer->loop) >= watch->schedule.next_reading_ms && choose_scope(watch)) {
-        counters_read(&watch->counters, &watch->request);
+        begin_reading(watch);
     } else {
         end_round(watch, NULL);
     }
@@ -160,15 +186,10 @@ static void begin_round(uv_timer_t *timer)
 
 void share_watch_start(struct share_watch *watch, uv_loop_t *loop, struct vips *vips)
 {
-    *watch = (struct share_watch){.vips = vips,
-                                  .request = {.data = watch, .done = on_counts},
-                                  .poll = {.data = watch, .done = on_totals}};
+    *watch = (struct share_watch){.vips = vips, .request = {.data = watch, .done = on_counts}};
     counters_init(&watch->counters, loop);
     watch->counters.scope = &watch->scope;
     watch->counters.skips_half_closed = true; /* A pool may notice that only at the next use. */
-    counters_init(&watch->totals, loop);
-    watch->totals.scope = &watch->scope;
-    watch->totals.skips_flows = true;
     uv_timer_init(loop, &watch->timer);
     watch->timer.data = watch;
 }
@@ -186,11 +207,14 @@ void share_watch_stop(struct share_watch *watch)
     if (watch->vips != NULL) {
         watch->vips = NULL;
         uv_close((uv_handle_t *)&watch->timer, NULL);
+        if (watch->listener != NULL) {
+            uv_close((uv_handle_t *)&watch->poll, NULL);
+        }
     }
 }
 
 void share_watch_free(struct share_watch *watch)
 {
     counters_close(&watch->counters);
-    counters_close(&watch->totals);
+    nfnetlink_close(watch->listener);
 }

@@ -10,16 +10,16 @@
 /* Zeroed, it is stopped. The members are private. */
 struct share_watch {
     struct vips *vips; /* NULL: it is stopped. */
-    bool is_active;    /* The timer, a reading or a poll runs. */
+    bool is_active;    /* The timer or a reading runs. */
     uv_timer_t timer;
     struct share_schedule schedule;
     struct flows_scope scope;
     struct counters counters;
     struct counters_request request;
-    size_t n_counters; /* At the last reading. */
-    uint64_t next_round_ms;
-    struct counters totals; /* For the polls. */
-    struct counters_request poll;
+    bool has_listened;           /* It has tried to open LISTENER. */
+    struct mnl_socket *listener; /* For kernel/pool_events.h. NULL: there is none, and no POLL. */
+    uv_poll_t poll;              /* It runs only while a burst may begin a round. */
+    bool has_burst;
 };
 
 void share_watch_start(struct share_watch *watch, uv_loop_t *loop, struct vips *vips);

@@ -6,7 +6,7 @@
 #include "traffic/decisions/obstacles.h"
 #include "traffic/diagnosis/transfer_history.h"
 #include "traffic/kernel/direct.h"
-#include "traffic/kernel/nfnetlink.h"
+#include "traffic/kernel/nflog.h"
 #include "traffic/kernel/transfers.h"
 
 #include <netinet/in.h>
@@ -143,9 +143,8 @@ static void begin_connection(struct transfer_check *check, const struct followed
                    sizeof connection->key);
 }
 
-static void take_segment(void *data, const struct followed_segment *followed)
+static void take_segment(struct transfer_check *check, const struct followed_segment *followed)
 {
-    struct transfer_check *check = data;
     struct connection *connection = hash_table_object(
         hash_table_find(&check->connections, &followed->key, sizeof followed->key),
         struct connection, entry);
@@ -157,10 +156,19 @@ static void take_segment(void *data, const struct followed_segment *followed)
     }
 }
 
+static void take_message(void *data, const struct nlmsghdr *message)
+{
+    struct followed_segment followed;
+
+    if (transfers_parse(message, &followed)) {
+        take_segment(data, &followed);
+    }
+}
+
 static void receive(struct transfer_check *check)
 {
     check->now_us = clock_monotonic_us();
-    if (!transfers_receive(check->listener, take_segment, check)) {
+    if (!nflog_receive(check->listener, take_message, check)) {
         check->lost_us = check->now_us;
         end_connections(check);
     }

@@ -3,19 +3,23 @@ import collections
 import contextlib
 import re
 import socket
+import time
 
 import pytest
 
-from fixture import CHECKED, COMMAND_PAUSE_S, backend, health, running_site
+from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, backend, health, running_site
 from holders import await_recorded, gather
-from lab import Failure, wait_for
+from lab import LIMIT_S, Failure, wait_for
 from peers import TCP, UDP, Server, ask, await_answer, connect, exchange
+from replies import word
 
 LEAST = {"traffic.balance": "least-connections"}
 SLOW = {"traffic.slow_start": "3600"}
 ALL = (0.9, 1)
 THIRD = (0.33, 0.34)
 LITTLE = (0.001, 0.07)
+ROUND_S = 0.25
+NETLINK_NETFILTER, NFNLGRP_NFTABLES = 12, 7
 
 
 @pytest.fixture(scope="module")
@@ -41,6 +45,19 @@ def await_share(site, address, host, bounds, protocol="tcp"):
             raise Failure(str(collections.Counter(slots)))
         return True
     wait_for(f"a share of {bounds} for {host}", attempt, COMMAND_PAUSE_S)
+
+
+@contextlib.contextmanager
+def awaiting_new_slots(node):
+    """Ends when the kernel reports a changed slot. A listing would take too long."""
+    with node.entered():
+        events = socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, NETLINK_NETFILTER)
+    with events:
+        events.bind((0, 1 << NFNLGRP_NFTABLES - 1))
+        events.settimeout(LIMIT_S)
+        yield
+        while b"tcp_targets" not in events.recv(65536):
+            pass
 
 
 class Pool(contextlib.ExitStack):
@@ -106,6 +123,28 @@ def test_connections_that_the_server_has_closed_do_not_count(site):
     with Server(b1, 9000), Server(b2, 9000), Server(b3, 9000):
         address = site.serve(site.backends, target_port="9000")
     site.unless_moved(scenario)
+
+
+@pytest.mark.parametrize("family", FAMILIES)
+def test_a_pools_loss_is_counted_at_once(site, family):
+    """Without that, two changes of the shares are never closer than a round."""
+    def changes_twice_in_a_round():
+        holder = site.holder(address)
+        with Pool(site, address) as pool:
+            while min(len(pool.clients[host.name]) for host in site.backends) < 30:
+                pool.grow(1)
+            wait_for("an idle pool", lambda: f"{address} . 80" in holder.run(
+                "nft", f"list set inet lbstate idle_pools_{word(address)}"), COMMAND_PAUSE_S)
+            start = time.monotonic()
+            for name in ("b3", "b2"):
+                with awaiting_new_slots(holder):
+                    pool.lose(name)
+            return time.monotonic() - start < 0.8 * ROUND_S
+
+    address = site.serve(site.backends, family, config=LEAST)
+    wait_for("an early count", changes_twice_in_a_round)
+    site.client.run("nft", "--check", "-f", "-",
+                    stdin=site.holder(address).run("nft", "list table inet lbstate"))
 
 
 def test_a_restart_keeps_the_counts(site):

@@ -213,17 +213,16 @@ static void costs_stretch_the_schedule(void **state)
     assert_int_equal(share_schedule_end_round(&schedule, 64000, 2000), 3840);
 }
 
-static void early_readings_and_polls_are_limited(void **state)
+static void early_readings_are_limited(void **state)
 {
     struct share_schedule schedule = {0};
 
     (void)state;
     share_schedule_note_reading(&schedule, 20, 1000);
-    assert_true(share_schedule_allows_polls(&schedule, 300, 1000));
-    assert_false(share_schedule_allows_polls(&schedule, 301, 1000));
+    assert_true(share_schedule_allows_burst(&schedule, 1000));
     share_schedule_note_reading(&schedule, 20, 1040);
     assert_int_equal(schedule.next_reading_ms, 1760);
-    assert_false(share_schedule_allows_polls(&schedule, 3, 1040));
+    assert_false(share_schedule_allows_burst(&schedule, 1040));
 }
 
 static void constant_changes_pause(void **state)
@@ -249,7 +248,7 @@ static void bursts_put_off_a_pause_only_briefly(void **state)
     (void)state;
     for (; now_ms <= 33000; now_ms += 100) {
         share_schedule_end_round(&schedule, 64, now_ms);
-        assert_int_equal(share_schedule_allows_polls(&schedule, 3, now_ms), now_ms < 33000);
+        assert_int_equal(share_schedule_allows_burst(&schedule, now_ms), now_ms < 33000);
     }
 }
 
@@ -268,7 +267,7 @@ int main(void)
         TEST(only_targets_with_new_clients_count),
         TEST(a_slow_start_bounds_the_connections),
         TEST(costs_stretch_the_schedule),
-        TEST(early_readings_and_polls_are_limited),
+        TEST(early_readings_are_limited),
         TEST(constant_changes_pause),
         TEST(bursts_put_off_a_pause_only_briefly),
     };

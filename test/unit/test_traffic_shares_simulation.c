@@ -6,6 +6,7 @@
 #include "traffic/shares/shares.h"
 
 #include <math.h>
+#include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -63,7 +64,8 @@ static struct {
     struct share_schedule schedule;
     uint64_t due_ms;
     bool is_reading;
-    bool polls;
+    bool awaits_burst;
+    unsigned n_events; /* That wait in the socket. */
     struct target_count read[N_TARGETS];
     struct result sums;
 } world;
@@ -93,8 +95,10 @@ static void begin(struct scenario scenario, enum balance balance, unsigned short
     for (uint8_t i = 0; i < N_TARGETS; i++) {
         world.targets[i] = (struct target){.address = {4, {10, 0, 0, i}}, .weight = 1};
     }
-    world.port = (struct service_port){
-        .balance = (uint8_t)balance, .targets = world.targets, .n_targets = N_TARGETS};
+    world.port = (struct service_port){.protocol = IPPROTO_TCP,
+                                       .balance = (uint8_t)balance,
+                                       .targets = world.targets,
+                                       .n_targets = N_TARGETS};
     world.service = (struct service){.ports = &world.port, .n_ports = 1};
     world.shares = shares_follow(NULL, &world.service, true, 0);
     load_slots();
@@ -132,9 +136,16 @@ static void connect_client(double now_s)
 
     server->count.n_total++;
     server->count.n_open++;
+    world.n_events += world.port.is_idle_pool;
     if (end_s / TICK_S < N_TICKS_MAX) {
         server->n_ending[(size_t)(end_s / TICK_S)]++;
     }
+}
+
+static void close_connections(struct server *server, uint32_t n)
+{
+    server->count.n_open -= n;
+    world.n_events += world.port.is_idle_pool ? n : 0;
 }
 
 static struct target_count count_target(const void *data, const struct service *service,
@@ -153,6 +164,16 @@ static void read_counts(void)
     }
 }
 
+static bool has_burst(void)
+{
+    bool has = false;
+
+    for (; world.n_events > 0; world.n_events--) {
+        has |= shares_note_event(world.shares, world.port.first);
+    }
+    return has;
+}
+
 static bool is_due(uint64_t now_ms)
 {
     if (world.is_reading) {
@@ -160,8 +181,7 @@ static bool is_due(uint64_t now_ms)
     }
     read_counts();
     return (now_ms >= world.due_ms && now_ms >= world.schedule.next_reading_ms) ||
-           (world.polls && now_ms % SHARE_POLL_MS == 0 &&
-            shares_detect_burst(world.shares, &(struct shares_reading){.count = count_target}));
+           (world.awaits_burst && has_burst());
 }
 
 /* The counts are those of a reading's start, and the weights change at least a tick later. */
@@ -187,8 +207,7 @@ static void run_controller(uint64_t now_ms)
         n_slots = world.n_slots;
     }
     world.due_ms = now_ms + share_schedule_end_round(&world.schedule, n_slots, now_ms);
-    world.polls = shares_have_idle_pool(world.shares) &&
-                  share_schedule_allows_polls(&world.schedule, N_TARGETS, now_ms);
+    world.awaits_burst = share_schedule_allows_burst(&world.schedule, now_ms);
 }
 
 static double get_squared_imbalance(void)
@@ -237,7 +256,7 @@ static struct result run(struct scenario scenario, enum balance balance)
             next_s += draw_exponential(1 / scenario.rate);
         }
         for (size_t i = 0; i < N_TARGETS; i++) {
-            world.servers[i].count.n_open -= world.servers[i].n_ending[tick];
+            close_connections(&world.servers[i], world.servers[i].n_ending[tick]);
         }
         run_controller((tick + 1) * TICK_MS);
         world.sums.imbalance += get_squared_imbalance() / n_measured;
@@ -373,7 +392,7 @@ static uint64_t reconnect_pool(double rate, unsigned delay_ms, unsigned short se
     for (unsigned now_ms = 0; n_opened < 100; now_ms += step_ms) {
         run_controller(now_ms);
         if (now_ms == loss_ms) {
-            world.servers[N_TARGETS - 1].count.n_open = 0;
+            close_connections(&world.servers[N_TARGETS - 1], 100);
         }
         for (; n_opened < fmin(100, ((double)now_ms - loss_ms - delay_ms) / 1000 * rate);
              n_opened++) {
@@ -403,15 +422,15 @@ static void check_pool(double rate, unsigned delay_ms)
     assert_in_range(least, 85, 100);
 }
 
-/* Without a delay, the connections of the first 20 to 30 ms are spread as before the loss. */
+/* Without a delay, the connections of the first 5 to 10 ms are spread as before the loss. */
 static void a_pool_becomes_even(void **state)
 {
-    static const double pool_rates[] = {1, 20, 50, 100, 200, 300, 500, 1000, 5000};
+    static const double pool_rates[] = {1, 20, 50, 100, 200, 300, 500, 1000, 2000, 5000};
 
     (void)state;
     for (size_t i = 0; i < N_OF(pool_rates); i++) {
         check_pool(pool_rates[i], 2000);
-        if (pool_rates[i] <= 300) {
+        if (pool_rates[i] <= 2000) {
             check_pool(pool_rates[i], 0);
         }
     }

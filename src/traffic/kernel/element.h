@@ -45,6 +45,7 @@ enum set_id {
     SET_PASSED,        /* Addresses with direct return. */
     SET_IDLE_TIMEOUTS, /* For timeouts.h: to the rounded seconds, in POOL. */
     SET_LONG_DNS,      /* The addresses whose UDP on port 53 keeps the host's timeouts. */
+    SET_IDLE_POOLS,    /* For pool_events.h. */
     SET_USABLE_PORTS, /* For reconnects.h: the targets of single TCP ports, with the listen port in SLOT, */
     SET_USABLE_HOSTS, /* and the hosts of ranges and default targets. */
 

@@ -8,6 +8,7 @@
 #include "traffic/kernel/nat.h"
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/kernel/own_forwarding.h"
+#include "traffic/kernel/pool_events.h"
 #include "traffic/kernel/reconnects.h"
 #include "traffic/kernel/replies.h"
 #include "traffic/kernel/port_ranges.h"
@@ -454,6 +455,9 @@ static void write_table(struct buffer *text, const struct ruleset *ruleset,
     if (extras.has_affinity) {
         affinity_rules_write(text);
     }
+    if (extras.has_pool_events && ruleset->has_log) {
+        pool_events_write_rules(text);
+    }
     transit_write_rules(text);
     waiting_targets_write_rules(text, extras.has_source_pools);
     reconnects_write_rules(text);
@@ -658,6 +662,7 @@ static int check(bool is_direct, const struct timeouts *timeouts, struct error *
                                           .has_barriers = true,
                                           .has_source_pools = true,
                                           .has_affinity = true,
+                                          .has_pool_events = true,
                                           .timeouts = timeouts};
     struct ruleset *ruleset = NULL;
     int code = ruleset_open(&ruleset, error);

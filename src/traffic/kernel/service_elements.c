@@ -4,6 +4,7 @@
 #include "traffic/kernel/affinity_rules.h"
 #include "traffic/kernel/direct.h"
 #include "traffic/kernel/nat.h"
+#include "traffic/kernel/pool_events.h"
 #include "traffic/kernel/reconnects.h"
 #include "traffic/kernel/timeouts.h"
 
@@ -15,6 +16,7 @@ void service_elements(const struct service *service, bool is_held, struct elemen
     }
     nat_add_elements(service, is_held, out);
     affinity_rules_add_elements(service, out);
+    pool_events_add_elements(service, out);
     if (service->idle_timeout_s != 0) {
         elements_add(out, &(struct element){.address = service->address,
                                             .set = SET_IDLE_TIMEOUTS,

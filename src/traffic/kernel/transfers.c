@@ -1,14 +1,13 @@
 #include "traffic/kernel/transfers.h"
 
 #include "traffic/kernel/direct.h"
-#include "traffic/kernel/nfnetlink.h"
+#include "traffic/kernel/nflog.h"
 #include "traffic/kernel/rule_text.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/net/ip_packet.h"
 
 #include <arpa/inet.h>
 #include <assert.h>
-#include <errno.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
@@ -19,14 +18,6 @@
 #include <string.h>
 
 #define GROUP 27746 /* "lb" */
-
-#define HEADERS_SIZE 120 /* Of IP and TCP, with their options. */
-
-/* The kernel collects segments for one message, for at most 50 ms. */
-#define DELAY_CS     5
-#define MESSAGE_SIZE 16384
-#define MESSAGES_MAX 64 /* For one call. */
-#define SOCKET_SIZE  (1 << 20)
 
 static_assert(GROUP == 27746 && TRANSFERS_RATE == 200 && TRANSFERS_FOLLOW_MS == 40000 &&
                   TRANSFER_SEGMENTS_MAX < 50,
@@ -97,38 +88,10 @@ void transfers_write_rules(struct buffer *text, bool has_log)
 
 int transfers_listen(struct mnl_socket **ret_socket, struct error *error)
 {
-    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
-    struct nlmsghdr *request =
-        nfnetlink_begin(buffer, NFNL_SUBSYS_ULOG, NFULNL_MSG_CONFIG, AF_UNSPEC, NLM_F_ACK);
-    const struct nfulnl_msg_config_cmd command = {NFULNL_CFG_CMD_BIND};
-    const struct nfulnl_msg_config_mode mode = {.copy_range = htonl(HEADERS_SIZE),
-                                                .copy_mode = NFULNL_COPY_PACKET};
-    const int size = SOCKET_SIZE;
-    struct mnl_socket *socket;
-    int rv = nfnetlink_open(&socket, error);
-
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    /* A smaller buffer only loses segments sooner, which transfers_receive() tells. */
-    if (setsockopt(mnl_socket_get_fd(socket), SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof size) !=
-        0) {
-        (void)setsockopt(mnl_socket_get_fd(socket), SOL_SOCKET, SO_RCVBUF, &size, sizeof size);
-    }
-    ((struct nfgenmsg *)mnl_nlmsg_get_payload(request))->res_id = htons(GROUP);
-    mnl_attr_put(request, NFULA_CFG_CMD, sizeof command, &command);
-    mnl_attr_put(request, NFULA_CFG_MODE, sizeof mode, &mode);
-    mnl_attr_put_u32(request, NFULA_CFG_TIMEOUT, htonl(DELAY_CS));
-    rv = nfnetlink_request(socket, request, NULL, NULL, error);
-    if (rv != ERROR_NONE) {
-        nfnetlink_close(socket);
-        return rv;
-    }
-    *ret_socket = socket;
-    return ERROR_NONE;
+    return nflog_listen(GROUP, ret_socket, error);
 }
 
-static bool parse(const struct nlmsghdr *message, struct followed_segment *ret_followed)
+bool transfers_parse(const struct nlmsghdr *message, struct followed_segment *ret_followed)
 {
     const struct nlattr *payload = nfnetlink_find(message, NFULA_PAYLOAD);
     const struct nlattr *prefix = nfnetlink_find(message, NFULA_PREFIX);
@@ -159,30 +122,6 @@ static bool parse(const struct nlmsghdr *message, struct followed_segment *ret_f
         .is_direct = nfnetlink_get_family(message) == NFPROTO_NETDEV,
         .is_routed = packet.hops != 64 && packet.hops != 128 && packet.hops != 255,
         .segment = segment};
-    return true;
-}
-
-bool transfers_receive(struct mnl_socket *listener,
-                       void (*visit)(void *data, const struct followed_segment *segment),
-                       void *data)
-{
-    alignas(struct nlmsghdr) char buffer[MESSAGE_SIZE];
-
-    for (unsigned i = 0; i < MESSAGES_MAX; i++) {
-        int size = (int)recv(mnl_socket_get_fd(listener), buffer, sizeof buffer, MSG_DONTWAIT);
-        struct followed_segment segment;
-
-        if (size < 0) {
-            return errno == EAGAIN || errno == EINTR;
-        }
-        for (const struct nlmsghdr *message = (const void *)buffer; mnl_nlmsg_ok(message, size);
-             message = mnl_nlmsg_next(message, &size)) {
-            if (message->nlmsg_type == (NFNL_SUBSYS_ULOG << 8 | NFULNL_MSG_PACKET) &&
-                parse(message, &segment)) {
-                visit(data, &segment);
-            }
-        }
-    }
     return true;
 }
 

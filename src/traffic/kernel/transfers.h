@@ -13,6 +13,7 @@
 #include "traffic/net/transfer_segment.h"
 
 struct mnl_socket;
+struct nlmsghdr;
 
 /* The rules follow so many new connections a second, each for so long. */
 #define TRANSFERS_RATE      200
@@ -50,10 +51,8 @@ void transfers_write_rules(struct buffer *text, bool has_log);
 /* Opens the socket that gets the segments. ERROR_FORBIDDEN also means that another program has the group. */
 MUST_CHECK int transfers_listen(struct mnl_socket **ret_socket, struct error *error);
 
-/* Calls VISIT for the segments of a limited number of waiting messages. False: segments were lost. */
-bool transfers_receive(struct mnl_socket *listener,
-                       void (*visit)(void *data, const struct followed_segment *segment),
-                       void *data);
+/* Takes a MESSAGE that nflog_receive() has got from that socket. False: it has no segment. */
+bool transfers_parse(const struct nlmsghdr *message, struct followed_segment *ret_followed);
 
 /* Gets the address to which the kernel translates a connection. ERROR_NOT_FOUND: it has no such flow. */
 MUST_CHECK int transfers_find_backend(struct mnl_socket *socket, uint8_t protocol,

@@ -797,3 +797,13 @@ size_t service_port_count_usable(const struct service *service, const struct ser
     }
     return n;
 }
+
+bool service_has_least_connections(const struct service *service)
+{
+    for (size_t i = 0; i < service->n_ports; i++) {
+        if (service->ports[i].balance == BALANCE_LEAST_CONNECTIONS) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -8,9 +8,6 @@
 /* The CPU time for making and comparing the elements of a slot, and for replacing some of them. */
 #define SLOT_COST_US 2
 
-/* Polling so many counters takes about a fiftieth of a core. */
-#define POLLED_COUNTERS_MAX 300
-
 /* A reading comes at most so much too early. The next one makes up for that. */
 #define EARLY_MAX_MS 500
 
@@ -47,10 +44,9 @@ uint64_t share_schedule_end_round(struct share_schedule *schedule, size_t n_slot
 }
 
 /* A burst may interrupt a pause, which then begins anew. Bursts can't put it off for long. */
-bool share_schedule_allows_polls(const struct share_schedule *schedule, size_t n_counters,
-                                 uint64_t now_ms)
+bool share_schedule_allows_burst(const struct share_schedule *schedule, uint64_t now_ms)
 {
-    return n_counters <= POLLED_COUNTERS_MAX && schedule->load_rest_ms <= SHARE_PERIOD_MS &&
+    return schedule->load_rest_ms <= SHARE_PERIOD_MS &&
            get_busy_ms(schedule, now_ms) < SHARE_BUSY_MS + SHARE_PAUSE_MS &&
            schedule->next_reading_ms <= now_ms + EARLY_MAX_MS;
 }

@@ -3,8 +3,8 @@
  * A round may read the connections, and then loads the changed weights. Readings take at most a twentieth of
  * a core, and loads about a thirtieth.
  *
- * A pool can replace its connections between two rounds. So while one is idle, the counters of new connections
- * are polled, which costs far less than a reading. A burst then begins the next round early. Times are monotonic. */
+ * A pool can replace its connections between two rounds. So a *burst* of opened or closed connections
+ * begins the next round early. Times are monotonic. */
 #ifndef LBSTATE_TRAFFIC_SHARE_SCHEDULE_H
 #define LBSTATE_TRAFFIC_SHARE_SCHEDULE_H
 
@@ -13,7 +13,6 @@
 #include <stdint.h>
 
 #define SHARE_PERIOD_MS 250 /* The shortest time between two rounds, without a burst. */
-#define SHARE_POLL_MS   20
 
 /* nft and iptables begin to read the rules anew after each change of any table. So the changes pause after
  * SHARE_BUSY_MS, or a long listing would never end. */
@@ -38,8 +37,7 @@ uint64_t share_schedule_note_reading(struct share_schedule *schedule, uint64_t c
 /* A round has changed services that have N_SLOTS in all. Returns the time until the next one, in ms. */
 uint64_t share_schedule_end_round(struct share_schedule *schedule, size_t n_slots, uint64_t now_ms);
 
-/* Call it after share_schedule_end_round(). True: the node's N_COUNTERS may be polled until the next round. */
-bool share_schedule_allows_polls(const struct share_schedule *schedule, size_t n_counters,
-                                 uint64_t now_ms);
+/* Call it after share_schedule_end_round(). True: a burst may begin the next round. */
+bool share_schedule_allows_burst(const struct share_schedule *schedule, uint64_t now_ms);
 
 #endif

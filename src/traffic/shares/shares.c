@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <math.h>
+#include <netinet/in.h>
 #include <stdlib.h>
 
 #define ADAPTED_WEIGHT_MAX 1000
@@ -40,6 +41,9 @@
 #define POOL_OPEN_MIN  20
 #define BURST_ARRIVALS 3
 
+/* An idle pool needs a reading when this part of it has opened or closed. Less would hardly change its shares. */
+#define BURST_PART 0.05
+
 /* The time constants with which arrivals are forgotten. */
 #define RATE_MEMORY_MS  1000.0
 #define BURST_MEMORY_MS 120000.0
@@ -72,8 +76,9 @@ struct port_load {
     uint64_t read_ms;
     uint64_t period_ms;
     double arrivals_per_ms;
-    double burst;     /* The most arrivals between two recent readings. */
-    double n_missing; /* The connections that an idle pool has lost, and not replaced yet. */
+    double burst;         /* The most arrivals between two recent readings. */
+    double n_missing;     /* The connections that an idle pool has lost, and not replaced yet. */
+    double n_events_left; /* Until it needs a reading. */
 };
 
 struct port_shares {
@@ -92,14 +97,9 @@ struct shares {
     struct port_shares ports[]; /* As those of SERVICE. Their targets follow. */
 };
 
-static bool has_least_connections(const struct service *service)
+static uint32_t make_key(uint8_t protocol, uint16_t first_port)
 {
-    for (size_t i = 0; i < service->n_ports; i++) {
-        if (service->ports[i].balance == BALANCE_LEAST_CONNECTIONS) {
-            return true;
-        }
-    }
-    return false;
+    return (uint32_t)protocol << 16 | first_port;
 }
 
 static struct shares *new_shares(struct service *service, bool is_held)
@@ -114,13 +114,13 @@ static struct shares *new_shares(struct service *service, bool is_held)
     shares = xcalloc(1, size);
     shares->service = service;
     shares->is_held = is_held;
-    shares->needs_readings = has_least_connections(service);
+    shares->needs_readings = service_has_least_connections(service);
     shares->n_ports = service->n_ports;
     next = (void *)(shares->ports + shares->n_ports);
     for (size_t i = 0; i < service->n_ports; i++) {
         const struct service_port *port = &service->ports[i];
 
-        shares->ports[i] = (struct port_shares){.key = (uint32_t)port->protocol << 16 | port->first,
+        shares->ports[i] = (struct port_shares){.key = make_key(port->protocol, port->first),
                                                 .targets = next,
                                                 .n_targets = port->n_targets};
         for (size_t k = 0; k < port->n_targets; k++) {
@@ -222,7 +222,8 @@ struct shares *shares_follow(struct shares *before, struct service *service, boo
 {
     struct shares *shares = NULL;
 
-    if (!service->is_direct && (service->slow_start_s != 0 || has_least_connections(service))) {
+    if (!service->is_direct &&
+        (service->slow_start_s != 0 || service_has_least_connections(service))) {
         shares = new_shares(service, is_held);
         if (before != NULL) {
             inherit(shares, before);
@@ -292,6 +293,8 @@ static void follow_pool(struct port_load *load, const struct turnover *seen)
 
     load->n_missing = fmax(load->n_missing - n_gained, 0);
     load->is_idle_pool = seen->n_open >= POOL_OPEN_MIN && seen->n_opened < BURST_ARRIVALS;
+    /* A short connection causes two events. */
+    load->n_events_left = fmax(BURST_PART * seen->n_open, 2 * BURST_ARRIVALS);
 }
 
 static double count_opened(struct target_count before, struct target_count after)
@@ -351,32 +354,13 @@ void shares_observe(struct shares *shares, const struct shares_reading *reading)
     }
 }
 
-bool shares_have_idle_pool(const struct shares *shares)
+bool shares_note_event(struct shares *shares, uint16_t listen_port)
 {
     for (size_t i = 0; i < shares->n_ports; i++) {
-        if (shares->ports[i].load.is_idle_pool) {
-            return true;
-        }
-    }
-    return false;
-}
+        struct port_load *load = &shares->ports[i].load;
 
-bool shares_detect_burst(const struct shares *shares, const struct shares_reading *totals)
-{
-    for (size_t i = 0; i < shares->n_ports; i++) {
-        const struct service_port *port = &shares->service->ports[i];
-        const struct port_shares *state = &shares->ports[i];
-        double n_opened = 0;
-
-        for (size_t k = 0; k < port->n_targets && state->load.is_idle_pool; k++) {
-            if (state->targets[k].fair > 0) {
-                n_opened += count_opened(
-                    state->targets[k].count,
-                    totals->count(totals->data, shares->service, port, &port->targets[k]));
-            }
-        }
-        if (n_opened >= BURST_ARRIVALS) {
-            return true;
+        if (shares->ports[i].key == make_key(IPPROTO_TCP, listen_port)) {
+            return load->is_idle_pool && --load->n_events_left <= 0;
         }
     }
     return false;
@@ -530,14 +514,17 @@ bool shares_set_weights(struct shares *shares, uint64_t now_ms)
 
     for (size_t i = 0; i < shares->n_ports; i++) {
         struct port_shares *state = &shares->ports[i];
+        struct service_port *port = &shares->service->ports[i];
         const bool is_lowered = divide_by_weight(shares, i, now_ms);
+        const bool is_idle_pool = state->load.is_idle_pool && port->protocol == IPPROTO_TCP;
 
+        has_changed |= port->is_idle_pool != is_idle_pool;
+        port->is_idle_pool = is_idle_pool;
         if (state->load.is_corrected) {
             correct_shares(state);
         }
         has_changed |=
-            write_weights(state, shares->is_held && (is_lowered || state->load.is_corrected),
-                          &shares->service->ports[i]);
+            write_weights(state, shares->is_held && (is_lowered || state->load.is_corrected), port);
     }
     return has_changed;
 }

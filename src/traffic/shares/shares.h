@@ -50,14 +50,12 @@ bool shares_are_rising(const struct shares *shares);
 /* Takes the connections of a held service. */
 void shares_observe(struct shares *shares, const struct shares_reading *reading);
 
-/* True: at the last reading, a port had many open connections and hardly any new ones. */
-bool shares_have_idle_pool(const struct shares *shares);
+/* An *idle pool* is a port that had many open connections and hardly any new ones at the last reading.
+ * Notes that a TCP connection of one has opened or closed. True: so many have that a reading is due. */
+bool shares_note_event(struct shares *shares, uint16_t listen_port);
 
-/* True: such a port has got several new connections since. TOTALS needs no times and no open connections. */
-bool shares_detect_burst(const struct shares *shares, const struct shares_reading *totals);
-
-/* Sets the adapted weights. True: one has changed. They are 0 if the address isn't held, and for a port
- * without a slow start that has needed no correction yet. */
+/* Sets the adapted weights, and marks the idle pools. True: that has changed the service. The weights are 0 if
+ * the address isn't held, and for a port without a slow start that has needed no correction yet. */
 bool shares_set_weights(struct shares *shares, uint64_t now_ms);
 
 #endif
