@@ -506,23 +506,33 @@ def test_a_route_that_the_router_lacks_fails_the_status(site):
     await_status(site.node, "served")
 
 
+def await_beside_clients(site, address, port, severity):
+    """Waits until clients are served, and all problems have SEVERITY."""
+    def attempt():
+        served = [outcome(ask, site.client, address, port, timeout_s=0.2) for _ in range(6)]
+        status = read_status(site.node)
+        return ("b1" in served and (status["verdict"] == "unserved") == (severity == "error")
+                and {problem["severity"] for problem in status["problems"]} == {severity})
+    wait_for(f"the severity {severity} beside served clients", attempt)
+
+
 def test_served_clients_excuse_no_dead_way_to_one_node(site):
     """The session of n3 stays, so the router goes on sending it a third of the clients."""
     address = serve_direct(site, site.backends[:1], "ipv4")
-
-    def has_only(severity, verdict):
-        served = [outcome(ask, site.client, address, direct_lab.PORT, timeout_s=0.2)
-                  for _ in range(6)]
-        status = read_status(site.node)
-        return "b1" in served and status["verdict"] == verdict and {severity} == {
-            problem["severity"] for problem in status["problems"]}
-
     with dropping(site, f"ether daddr {site.nodes[2].mac} ip daddr {address}"):
-        wait_for("an error beside served clients", lambda: has_only("error", "unserved"))
-        print("Without a pause, the way works again, and only the members' tries fail.")
-        site.lab.switch.run("nft", "flush chain bridge dropping c; add rule bridge dropping c"
-                            f" ip daddr {address} tcp sport 61000-61063 drop")
-        wait_for("a warning instead", lambda: has_only("warning", "served"))
+        await_beside_clients(site, address, direct_lab.PORT, "error")
+    await_status(site.node, "served")
+
+
+def test_served_clients_excuse_tries_once_the_route_is_no_longer_split(site):
+    address = site.serve(site.backends[:1], config=CHECKED)
+    holder = await_holder_preferred(site, address, *site.nodes)
+    tester = next(node for node in site.nodes if node is not holder)
+    tries = f"ether saddr {tester.mac} ip daddr {address} tcp sport 61000-61063"
+    with dropping(site, f"{tries} tcp sport & 1 == 1"):
+        await_beside_clients(site, address, 80, "error")
+        site.lab.switch.run("nft", f"add rule bridge dropping c {tries} drop")
+        await_beside_clients(site, address, 80, "warning")
     await_status(site.node, "served")
 
 
