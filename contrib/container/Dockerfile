@@ -15,11 +15,8 @@ COPY lbctl lbstate lbstate-traffic /usr/local/
 COPY run-node without-lbstated /usr/local/sbin/
 COPY lbstated.conf /etc/lbstate/
 # The umask of the user who has unpacked the files may have closed them to others.
-# A program with capabilities ignores $ORIGIN, so ldconfig must know the shipped libraries.
 RUN find /usr/local /etc/lbstate ! -type l ! -perm -o=r -exec chmod a+rX {} + && \
-    setcap cap_net_admin,cap_net_raw=p /usr/local/sbin/lbtrafficd && \
-    echo /usr/local/lib/lbstate >/etc/ld.so.conf.d/lbstate.conf && \
-    ldconfig
+    setcap cap_net_admin,cap_net_raw=p /usr/local/sbin/lbtrafficd
 
 LABEL org.opencontainers.image.title=lbstate \
       org.opencontainers.image.description="Highly available layer-4 load balancer"

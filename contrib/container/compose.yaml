@@ -27,8 +27,6 @@ services:
     cap_add: [NET_ADMIN, NET_RAW]
     # No process is root, and only lbtrafficd gets the two capabilities, from its file.
     security_opt: ["no-new-privileges=false"]
-    ulimits:
-      nofile: 65536
     logging:
       driver: json-file
       options: {max-size: 20m, max-file: "5"}
