@@ -16,7 +16,7 @@ COPY run-node without-lbstated /usr/local/sbin/
 COPY lbstated.conf /etc/lbstate/
 # The umask of the user who has unpacked the files may have closed them to others.
 RUN find /usr/local /etc/lbstate ! -type l ! -perm -o=r -exec chmod a+rX {} + && \
-    setcap cap_net_admin,cap_net_raw=p /usr/local/sbin/lbtrafficd
+    setcap cap_net_admin,cap_net_raw=ep /usr/local/sbin/lbtrafficd
 
 LABEL org.opencontainers.image.title=lbstate \
       org.opencontainers.image.description="Highly available layer-4 load balancer"

@@ -1,10 +1,11 @@
 """A pair of containers follows doc/how-to/container.md, word for word, with Debian's Docker."""
+import contextlib
 import json
 import re
 
 import pytest
 
-from lab import wait_for
+from lab import Failure, wait_for
 from machine_site import ADDRESSES, blocks
 
 GUIDE = "how-to/container.md"
@@ -47,8 +48,19 @@ def spread(site):
     await_addresses(site)
 
 
+@contextlib.contextmanager
+def logs_after_failure(machines):
+    try:
+        yield
+    except Exception:
+        for machine in machines:
+            with contextlib.suppress(Failure):
+                print(f"-- container of {machine}", machine.run("docker logs -n 40 lbstate 2>&1"))
+        raise
+
+
 @pytest.fixture(scope="module")
-def pair(site):
+def pair(site, keep):
     def set_up(machine):
         # A hardened engine, and a base image in place of the registry's.
         machine.write("/etc/docker/daemon.json", '{"no-new-privileges": true}')
@@ -57,7 +69,7 @@ def pair(site):
         for heading in ("Build the image", "Prepare the host", "Start the nodes"):
             follow(machine, heading)
 
-    site.boot(2)
+    keep(logs_after_failure(site.boot(2)))
     site.on_each(set_up)
     for line in blocks(GUIDE, "Form the pair")[0]:
         site.type_in(line)
@@ -82,6 +94,11 @@ def test_only_lbtrafficd_has_capabilities(pair):
                                  pair[0].run(f"cat /proc/{pid_of(pair[0], program)}/status")))
         assert (status["Uid"], int(status["CapPrm"], 16), int(status["CapBnd"], 16)) == (
             "10443", permitted, NET_ADMIN_AND_RAW)
+
+
+def test_missing_capabilities_are_named(pair):
+    result = pair[0].attempt("docker run --rm localhost/lbstate")
+    assert result.returncode == 1 and "needs the capabilities NET_ADMIN" in result.stderr
 
 
 @pytest.mark.parametrize("daemon, other", [("lbstated", "lbtrafficd"), ("lbtrafficd", "lbstated")])
