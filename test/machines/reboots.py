@@ -2,6 +2,7 @@
 import concurrent.futures
 import contextlib
 import shutil
+import signal
 import subprocess
 import threading
 import time
@@ -134,6 +135,20 @@ def test_shutdown_without_a_leader(pair):
         n1.reboot()
     assert max(durations) < 4
     n2.run("systemctl start lbstated")
+    await_clean(pair)
+
+
+def test_shutdown_during_a_boot_that_hangs(pair):
+    n2 = pair.machines[1]
+    n2.write("/etc/systemd/system/hang.service", "[Service]\nType=oneshot\nExecStart=sleep 600\n")
+    n2.run("systemctl add-wants multi-user.target hang")
+    n2.shut_down()
+    n2.power_on()
+    pair.await_members()
+    n2.write("/etc/systemd/system/hang.service", "[Service]\nExecStart=true\n")
+    began = time.time()
+    n2.reboot()
+    assert f"signal={signal.SIGUSR1.value}" in n2.journal(began)
     await_clean(pair)
 
 
