@@ -236,7 +236,8 @@ def test_boot_with_a_full_or_read_only_disk(own_site):
     machine.run(f"fallocate --length {free - (28 << 20)} /var/filler0")
     await_status(site.first, "on n2 is nearly full")
 
-    boot_all("head -c 300M /dev/zero >filler1; sync -f .; ! dd if=/dev/zero of=filler2 bs=1k count=300k", "is full")
+    boot_all("head -c 300M /dev/zero >filler1; sync -f .; "
+             "! dd if=/dev/zero of=filler2 bs=1k count=300k", "is full")
     site.on_each(lambda machine: machine.run("rm /var/filler*"))
     await_clean(site)
 

@@ -1,4 +1,4 @@
-"""Nodes that boot without their disks, addresses or ports; a cluster port that a firewall closes."""
+"""Nodes that boot without their disks, addresses or ports; a closed cluster port."""
 import contextlib
 import errno
 import os
