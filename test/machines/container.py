@@ -158,6 +158,15 @@ def test_both_hosts_return_after_a_power_cut(site, pair):
     spread(site)
 
 
+def test_one_container_serves_alone_after_both_were_stopped(site, pair):
+    for machine in pair:
+        machine.run(f"{COMPOSE} stop")
+    pair[1].run(f"{COMPOSE} start")
+    await_addresses(site)
+    pair[0].run(f"{COMPOSE} start")
+    spread(site)
+
+
 def test_a_node_that_cannot_serve_is_unhealthy(pair):
     pid = pid_of(pair[1], "lbtrafficd")
     pair[1].run(f"kill -STOP {pid}")
