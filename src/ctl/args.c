@@ -58,7 +58,6 @@ static void add_option(struct getopt_tables *tables, size_t *n, size_t *size, en
  * F_IS_FORMAT. The options of a verb with verbs below it must come before the next verb. */
 static void make_tables(const struct verb *verb, bool f_is_format, struct getopt_tables *tables)
 {
-    uint64_t everywhere = OPTIONS_EVERYWHERE & ~verb->options;
     size_t n = 0;
     size_t size = 0;
 
@@ -69,20 +68,19 @@ static void make_tables(const struct verb *verb, bool f_is_format, struct getopt
     tables->letters[size++] = ':';
     if (f_is_format) {
         add_option(tables, &n, &size, OPTION_FORMAT);
-        everywhere &= ~OPTION_BIT(OPTION_FORMAT);
     }
     for (unsigned i = 0; i < OPTION_MAX; i++) {
-        if ((verb->options & OPTION_BIT(i)) != 0) {
+        if (verb->options[i]) {
             add_option(tables, &n, &size, (enum option_id)i);
         }
     }
     for (unsigned i = 0; i < OPTION_MAX; i++) {
-        if ((everywhere & OPTION_BIT(i)) != 0) {
+        if (options_everywhere[i] && !verb->options[i] && !(f_is_format && i == OPTION_FORMAT)) {
             add_option(tables, &n, &size, (enum option_id)i);
         }
     }
     for (size_t i = 0; i < N_ABBREVIATIONS; i++) {
-        if (((OPTIONS_EVERYWHERE | verb->options) & OPTION_BIT(abbreviations[i].id)) == 0) {
+        if (!options_everywhere[abbreviations[i].id] && !verb->options[abbreviations[i].id]) {
             continue;
         }
         tables->longs[n++] = (struct option){.name = abbreviations[i].name,
@@ -131,7 +129,7 @@ static int unknown_option(const struct arguments *arguments, const char *word,
     for (unsigned i = 0; i < OPTION_MAX; i++) {
         char option[GUESS_SIZE_MAX];
 
-        if (((OPTIONS_EVERYWHERE | arguments->verb->options) & OPTION_BIT(i)) != 0) {
+        if (options_everywhere[i] || arguments->verb->options[i]) {
             snprintf(option, sizeof option, "--%s", option_table[i].name);
             guess_try(&guess, option, strlen(option));
         }
@@ -346,13 +344,15 @@ static int check_words(const struct arguments *arguments, struct lbstate_error *
 /* NULL: only the last value of the option counts. */
 static struct repeated *find_repeated(struct arguments *arguments, enum option_id id)
 {
-    if (id >= OPTION_VIP && id <= OPTION_PREFER) {
-        return &arguments->of_convert[id - OPTION_VIP];
-    }
-    return id == OPTION_CONFIG    ? &arguments->configs
-           : id == OPTION_PORT    ? &arguments->ports
-           : id == OPTION_BACKEND ? &arguments->backends
-                                  : NULL;
+    struct repeated *const lists[OPTION_MAX] = {
+        [OPTION_CONFIG] = &arguments->configs,   [OPTION_PORT] = &arguments->ports,
+        [OPTION_BACKEND] = &arguments->backends, [OPTION_VIP] = &arguments->vips,
+        [OPTION_ACCEPT] = &arguments->accepted,  [OPTION_HOST] = &arguments->hosts,
+        [OPTION_DEFINE] = &arguments->variables, [OPTION_CHECK_PORT] = &arguments->check_ports,
+        [OPTION_PREFER] = &arguments->preferred,
+    };
+
+    return lists[id];
 }
 
 /* True: a word of ARGV has the option -f before the name of a format, as in "-f json", "-fjson"

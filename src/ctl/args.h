@@ -50,7 +50,12 @@ struct arguments {
     struct repeated ports;
     struct repeated backends;
     size_t n_runs; /* A run is values of one of these three, without another of them in between. */
-    struct repeated of_convert[OPTION_PREFER - OPTION_VIP + 1];
+    struct repeated vips;
+    struct repeated accepted;
+    struct repeated hosts;
+    struct repeated variables;
+    struct repeated check_ports;
+    struct repeated preferred;
     unsigned timeout_ms;  /* 0: not given. */
     unsigned connections; /* 0: not given. */
     char **words;         /* All other words; borrowed from argv. */

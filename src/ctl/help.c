@@ -85,7 +85,9 @@ static void print_example(FILE *out, const char *example)
     }
 }
 
-static void print_options(FILE *out, const struct verb *verb, uint64_t options, uint64_t taken)
+/* Leaves out the letters of the options in TAKEN, which may be NULL. */
+static void print_options(FILE *out, const struct verb *verb, const bool *options,
+                          const bool *taken)
 {
     for (unsigned i = 0; i < OPTION_MAX; i++) {
         const struct option_info *info = &option_table[i];
@@ -93,12 +95,11 @@ static void print_options(FILE *out, const struct verb *verb, uint64_t options, 
         char left[64];
         bool shadowed = false;
 
-        if ((options & OPTION_BIT(i)) == 0) {
+        if (!options[i]) {
             continue;
         }
-        for (unsigned j = 0; j < OPTION_MAX; j++) {
-            shadowed = shadowed ||
-                       ((taken & OPTION_BIT(j)) != 0 && option_table[j].letter == info->letter);
+        for (unsigned j = 0; taken != NULL && j < OPTION_MAX; j++) {
+            shadowed = shadowed || (taken[j] && option_table[j].letter == info->letter);
         }
         if (info->letter != '\0' && !shadowed) {
             snprintf(letter, sizeof letter, "-%c, ", info->letter);
@@ -205,12 +206,12 @@ void verb_help(FILE *out, const struct verb *const *verbs, size_t n_verbs)
         print_words(out, "[OPTIONS]", strlen("[OPTIONS]"), column, USAGE_INDENT);
         fputc('\n', out);
     }
-    if (verb->options != 0) {
+    if (memchr(verb->options, true, sizeof verb->options) != NULL) {
         fprintf(out, "\nOptions:\n");
-        print_options(out, verb, verb->options, 0);
+        print_options(out, verb, verb->options, NULL);
     }
     fprintf(out, "\nOptions of every command:\n");
-    print_options(out, verb, OPTIONS_EVERYWHERE, verb->options);
+    print_options(out, verb, options_everywhere, verb->options);
     if (verb->notes != NULL) {
         fputc('\n', out);
         print_notes(out, verb->notes);

@@ -170,8 +170,8 @@ static const char *hint_of_refusal(const struct lbstate_error *error,
                                    const struct arguments *arguments)
 {
     const char *verb = arguments->verb->name;
-    const bool lacks_type = (arguments->verb->options & OPTION_BIT(OPTION_TYPE)) != 0 &&
-                            arguments->values[OPTION_TYPE] == NULL;
+    const bool lacks_type =
+        arguments->verb->options[OPTION_TYPE] && arguments->values[OPTION_TYPE] == NULL;
     const char *of_type =
         error->http_status == 400 ? hint_of_network_type(error->message, lacks_type, false) : NULL;
 
@@ -242,8 +242,8 @@ static const char *hint_of_remote(const struct ctl *ctl, const struct lbstate_er
 /* True: a lack of a majority may be the cause, and the command has a way around that. */
 static bool may_read_locally(const struct arguments *arguments, const struct lbstate_error *error)
 {
-    return (arguments->verb->options & OPTION_BIT(OPTION_LOCAL)) != 0 &&
-           arguments->values[OPTION_LOCAL] == NULL && strcmp(arguments->verb->name, "list") == 0 &&
+    return arguments->verb->options[OPTION_LOCAL] && arguments->values[OPTION_LOCAL] == NULL &&
+           strcmp(arguments->verb->name, "list") == 0 &&
            (error->code == LBSTATE_TIMEOUT || error->http_status == 503);
 }
 

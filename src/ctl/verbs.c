@@ -8,6 +8,11 @@
 #define TEXT_OF(NUMBER)  TEXT_OF_(NUMBER)
 #define TEXT_OF_(NUMBER) #NUMBER
 
+const bool options_everywhere[OPTION_MAX] = {
+    WITH(OPTION_HELP),    WITH(OPTION_SOCKET), WITH(OPTION_REMOTE), WITH(OPTION_PROJECT),
+    WITH(OPTION_TIMEOUT), WITH(OPTION_FORMAT), WITH(OPTION_QUIET),
+};
+
 const struct option_info option_table[OPTION_MAX] = {
     [OPTION_HELP] = {"help", 'h', NULL, "Show help for this command"},
     [OPTION_SOCKET] = {"socket", '\0', "PATH",

@@ -68,7 +68,6 @@ enum option_id {
     OPTION_PROBLEMS,
     OPTION_PERMANENT,
     OPTION_VERSION,
-    /* Those of `convert`. They share one bit, and those up to OPTION_PREFER may be repeated. */
     OPTION_VIP,
     OPTION_ACCEPT,
     OPTION_HOST,
@@ -83,9 +82,8 @@ enum option_id {
     OPTION_MAX
 };
 
-#define OPTION_BIT(id) (UINT64_C(1) << ((id) < OPTION_VIP ? (id) : OPTION_VIP))
-
-_Static_assert(OPTION_VIP < 64, "A verb has its options as the bits of a uint64_t");
+/* A set of options is an array of OPTION_MAX booleans. This adds one to its initializer. */
+#define WITH(id) [id] = true
 
 struct option_info {
     const char *name;
@@ -98,10 +96,7 @@ struct option_info {
 extern const struct option_info option_table[OPTION_MAX];
 
 /* Options of all verbs. */
-#define OPTIONS_EVERYWHERE                                                                         \
-    (OPTION_BIT(OPTION_HELP) | OPTION_BIT(OPTION_SOCKET) | OPTION_BIT(OPTION_REMOTE) |             \
-     OPTION_BIT(OPTION_PROJECT) | OPTION_BIT(OPTION_TIMEOUT) | OPTION_BIT(OPTION_FORMAT) |         \
-     OPTION_BIT(OPTION_QUIET))
+extern const bool options_everywhere[OPTION_MAX];
 
 struct verb {
     const char *name;  /* NULL ends a list. */
@@ -120,10 +115,10 @@ struct verb {
     size_t n_words_max; /* SIZE_MAX: any number. */
     /* Index of the first word that is key=value. 0 without TWO_WORDS: there is none. */
     size_t first_pair;
-    bool two_words;         /* A single pair may also be two words, "key" and "value". */
-    uint64_t options;       /* Of OPTION_BIT(), besides those of all verbs. */
-    bool shares_f;          /* -f is --format before the name of a format, and else --force. */
-    const char *force_help; /* What OPTION_FORCE does in this verb. */
+    bool two_words;           /* A single pair may also be two words, "key" and "value". */
+    bool options[OPTION_MAX]; /* Besides those of all verbs. */
+    bool shares_f;            /* -f is --format before the name of a format, and else --force. */
+    const char *force_help;   /* What OPTION_FORCE does in this verb. */
     /* Paragraphs for --help, which folds them; may be NULL. A line that begins with a blank is
      * printed as it is. */
     const char *notes;

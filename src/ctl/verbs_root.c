@@ -29,7 +29,7 @@ static const struct verb root_verbs[] = {
      .heading = "monitoring",
      .summary = "Show problems, members, holders of addresses and failed backends",
      .run = verb_status_show,
-     .options = OPTION_BIT(OPTION_CHECK) | OPTION_BIT(OPTION_READY) | OPTION_BIT(OPTION_WAIT_READY),
+     .options = {WITH(OPTION_CHECK), WITH(OPTION_READY), WITH(OPTION_WAIT_READY)},
      .no_project = true,
      .words = "",
      .notes = "Long lists are shortened; --format json has up to 100 items of each. If no leader\n"
@@ -39,8 +39,8 @@ static const struct verb root_verbs[] = {
      .summary = "Print each change of the records as it happens",
      .run = verb_watch_follow,
      .words = "",
-     .options = OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_KIND) |
-                OPTION_BIT(OPTION_NETWORK) | OPTION_BIT(OPTION_SINCE) | OPTION_BIT(OPTION_HISTORY),
+     .options = {WITH(OPTION_ALL_PROJECTS), WITH(OPTION_KIND), WITH(OPTION_NETWORK),
+                 WITH(OPTION_SINCE), WITH(OPTION_HISTORY)},
      .notes =
          "Prints the revision, type, kind, name and description of each change, until it is\n"
          "interrupted. --format json prints the lines of /2.0/watch, with whole records.\n"
@@ -55,8 +55,8 @@ static const struct verb root_verbs[] = {
      .no_project = true,
      .words = "[NETWORK] [LISTEN_ADDRESS]",
      .n_words_max = 2,
-     .options = OPTION_BIT(OPTION_KIND) | OPTION_BIT(OPTION_BY) | OPTION_BIT(OPTION_REVISION) |
-                OPTION_BIT(OPTION_LIMIT) | OPTION_BIT(OPTION_LOCAL),
+     .options = {WITH(OPTION_KIND), WITH(OPTION_BY), WITH(OPTION_REVISION), WITH(OPTION_LIMIT),
+                 WITH(OPTION_LOCAL)},
      .notes = "Prints the newest change first, field by field. It shows all projects, unless\n"
               "--project is given. The daemon's own changes are moves of addresses (holder) and\n"
               "results of health checks (health).",
@@ -67,7 +67,7 @@ static const struct verb root_verbs[] = {
      .no_project = true,
      .words = "[PORT]",
      .n_words_max = 1,
-     .options = OPTION_BIT(OPTION_KEEP_TOKEN),
+     .options = {WITH(OPTION_KEEP_TOKEN)},
      .notes = "Prints a link to 127.0.0.1 with a new token, and runs until it is interrupted. The\n"
               "page has your rights. Without PORT, it takes a free one.\n"
               "\n"
@@ -82,8 +82,7 @@ static const struct verb root_verbs[] = {
      .words = "FILE|DIRECTORY|-...",
      .n_words_min = 1,
      .n_words_max = SIZE_MAX,
-     .options = OPTION_BIT(OPTION_DRY_RUN) | OPTION_BIT(OPTION_SET) | OPTION_BIT(OPTION_PRUNE) |
-                OPTION_BIT(OPTION_ADOPT),
+     .options = {WITH(OPTION_DRY_RUN), WITH(OPTION_SET), WITH(OPTION_PRUNE), WITH(OPTION_ADOPT)},
      .notes = NOTES_OF_APPLY,
      .example = "lbctl export --format yaml web.yaml\n"
                 "lbctl apply web.yaml"},
@@ -93,7 +92,7 @@ static const struct verb root_verbs[] = {
      .words = "FILE|DIRECTORY|-...",
      .n_words_min = 1,
      .n_words_max = SIZE_MAX,
-     .options = OPTION_BIT(OPTION_SET) | OPTION_BIT(OPTION_PRUNE) | OPTION_BIT(OPTION_ADOPT),
+     .options = {WITH(OPTION_SET), WITH(OPTION_PRUNE), WITH(OPTION_ADOPT)},
      .notes = NOTES_OF_DIFF,
      .example = "lbctl export --format yaml web.yaml\n"
                 "lbctl diff web.yaml"},
@@ -105,7 +104,10 @@ static const struct verb root_verbs[] = {
      .words = "FILE...|-",
      .n_words_min = 1,
      .n_words_max = SIZE_MAX,
-     .options = OPTION_BIT(OPTION_VIP),
+     .options = {WITH(OPTION_VIP), WITH(OPTION_ACCEPT), WITH(OPTION_HOST), WITH(OPTION_DEFINE),
+                 WITH(OPTION_CHECK_PORT), WITH(OPTION_PREFER), WITH(OPTION_SOURCE),
+                 WITH(OPTION_RESOLVE), WITH(OPTION_KEEP_HAPROXY), WITH(OPTION_CONFIG_ID),
+                 WITH(OPTION_NEW_NETWORK)},
      .notes = "Prints YAML, and names each line that isn't carried over. It needs no daemon, and\n"
               "runs nothing. If a loss is unsafe or a fact is missing, it prints no YAML, names\n"
               "the option to give, and exits with 1.\n"
@@ -119,7 +121,7 @@ static const struct verb root_verbs[] = {
      .no_project = true,
      .words = "[FILE]",
      .n_words_max = 1,
-     .options = OPTION_BIT(OPTION_LOCAL),
+     .options = {WITH(OPTION_LOCAL)},
      .notes = NOTES_OF_EXPORT,
      .example = "lbctl export backup.json"},
     {.name = "import",
@@ -128,8 +130,8 @@ static const struct verb root_verbs[] = {
      .words = "FILE...|-",
      .n_words_min = 1,
      .n_words_max = SIZE_MAX,
-     .options = OPTION_BIT(OPTION_UPDATE) | OPTION_BIT(OPTION_CONNECTIONS) |
-                OPTION_BIT(OPTION_INCUS_DUMP) | OPTION_BIT(OPTION_DRY_RUN),
+     .options = {WITH(OPTION_UPDATE), WITH(OPTION_CONNECTIONS), WITH(OPTION_INCUS_DUMP),
+                 WITH(OPTION_DRY_RUN)},
      .notes = NOTES_OF_IMPORT,
      .example = "lbctl import --dry-run backup.json"},
     {.name = "revert",
@@ -139,7 +141,7 @@ static const struct verb root_verbs[] = {
      .words = "REVISION",
      .n_words_min = 1,
      .n_words_max = 1,
-     .options = OPTION_BIT(OPTION_DRY_RUN) | OPTION_BIT(OPTION_FORCE_REVERT),
+     .options = {WITH(OPTION_DRY_RUN), WITH(OPTION_FORCE_REVERT)},
      .notes =
          "`lbctl history` shows the revisions. The command prints its plan, and carries it out\n"
          "in one transaction. It changes nothing if one of the records has changed since. More\n"
@@ -175,8 +177,8 @@ static const struct verb root_verbs[] = {
      .words = "PATH",
      .n_words_min = 1,
      .n_words_max = 1,
-     .options = OPTION_BIT(OPTION_REQUEST) | OPTION_BIT(OPTION_DATA) |
-                OPTION_BIT(OPTION_DATA_FILE) | OPTION_BIT(OPTION_RAW) | OPTION_BIT(OPTION_WAIT),
+     .options = {WITH(OPTION_REQUEST), WITH(OPTION_DATA), WITH(OPTION_DATA_FILE), WITH(OPTION_RAW),
+                 WITH(OPTION_WAIT)},
      .notes =
          "An example of PATH is /1.0/networks?recursion=1&project=web. With --raw the exit code\n"
          "is 0 also if the answer is an error.",
@@ -210,7 +212,7 @@ const struct verb verb_root = {
     .name = "lbctl",
     .summary = "Manages the load balancers of lbstated",
     .verbs = root_verbs,
-    .options = OPTION_BIT(OPTION_VERSION),
+    .options = {WITH(OPTION_VERSION)},
     .notes = "Everyday tasks:\n"
              "  lbctl lb port ...       add, list, set or remove listen ports\n"
              "  lbctl lb backend ...    add, list, set, drain, enable or remove backends\n"

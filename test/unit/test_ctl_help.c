@@ -23,7 +23,7 @@ static size_t check_help(const struct verb **verbs, size_t n)
     size_t n_verbs = 1;
 
     assert_non_null(out);
-    assert_true((verb->force_help != NULL) == ((verb->options & OPTION_BIT(OPTION_FORCE)) != 0));
+    assert_true((verb->force_help != NULL) == verb->options[OPTION_FORCE]);
     verb_help(out, verbs, n);
     assert_int_equal(fclose(out), 0);
     for (const char *line = text; *line != '\0'; line += strcspn(line, "\n") + 1) {

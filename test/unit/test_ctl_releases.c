@@ -281,12 +281,12 @@ static void f_before_a_format_forces_no_project_away(void **state)
     assert_null(parse("project delete p -f json -f", &error));
 }
 
-static void print_options(uint64_t options)
+static void print_options(const bool *options)
 {
     for (size_t i = 0; i < OPTION_MAX; i++) {
         const struct option_info *info = &option_table[i];
 
-        if ((options & OPTION_BIT(i)) != 0) {
+        if (options[i]) {
             printf(" --%s", info->name);
             if (info->letter != '\0') {
                 printf(",-%c", info->letter);
@@ -325,7 +325,7 @@ int main(int argc, char **argv)
 
     if (argc == 2 && strcmp(argv[1], "--print") == 0) {
         fputs("*:", stdout);
-        print_options(OPTIONS_EVERYWHERE);
+        print_options(options_everywhere);
         print_verbs(verb_root.verbs, "");
         return 0;
     }

@@ -20,7 +20,7 @@ const struct verb verbs_address[] = {
      .n_words_min = 2,
      .n_words_max = SIZE_MAX,
      .first_pair = 2,
-     .options = OPTION_BIT(OPTION_DESCRIPTION),
+     .options = {WITH(OPTION_DESCRIPTION)},
      .notes = NOTES_OF_CREATE,
      .keys = OF_FLOATING,
      .example = "lbctl address create lan 192.0.2.82 healthcheck=true healthcheck.port=443"},
@@ -48,7 +48,7 @@ const struct verb verbs_address[] = {
      .words = "NETWORK LISTEN_ADDRESS KEY",
      .n_words_min = 3,
      .n_words_max = 3,
-     .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_LOCAL),
+     .options = {WITH(OPTION_PROPERTY), WITH(OPTION_LOCAL)},
      .example = "lbctl address get lan 192.0.2.82 healthcheck.port"},
     {.name = "info",
      .summary = "Show the holder, and each member's faults",
@@ -63,8 +63,7 @@ const struct verb verbs_address[] = {
      .run = verb_address_list,
      .words = "[NETWORK]",
      .n_words_max = 1,
-     .options =
-         OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_COLUMNS) | OPTION_BIT(OPTION_LOCAL),
+     .options = {WITH(OPTION_ALL_PROJECTS), WITH(OPTION_COLUMNS), WITH(OPTION_LOCAL)},
      .notes =
          "Columns: l listen address, d description, c health check, w traffic.with, p\n"
          "traffic.prefer; without NETWORK also e project and n network. The default is ldcwp; a\n"
@@ -78,7 +77,7 @@ const struct verb verbs_address[] = {
      .n_words_max = SIZE_MAX,
      .first_pair = 2,
      .two_words = true,
-     .options = OPTION_BIT(OPTION_PROPERTY),
+     .options = {WITH(OPTION_PROPERTY)},
      .notes = NOTES_OF_SET,
      .keys = OF_FLOATING,
      .example = "lbctl address set lan 192.0.2.82 healthcheck.interval=1"},
@@ -88,7 +87,7 @@ const struct verb verbs_address[] = {
      .words = "NETWORK LISTEN_ADDRESS",
      .n_words_min = 2,
      .n_words_max = 2,
-     .options = OPTION_BIT(OPTION_LOCAL),
+     .options = {WITH(OPTION_LOCAL)},
      .example = "lbctl address show lan 192.0.2.82"},
     {.name = "unset",
      .summary = "Remove config keys of a floating address",
@@ -96,7 +95,7 @@ const struct verb verbs_address[] = {
      .words = "NETWORK LISTEN_ADDRESS KEY...",
      .n_words_min = 3,
      .n_words_max = SIZE_MAX,
-     .options = OPTION_BIT(OPTION_PROPERTY),
+     .options = {WITH(OPTION_PROPERTY)},
      .example = "lbctl address unset lan 192.0.2.82 healthcheck.interval"},
     {.name = NULL},
 };

@@ -12,7 +12,7 @@ const struct verb verbs_host[] = {
      .words = "ADDRESS",
      .n_words_min = 1,
      .n_words_max = 1,
-     .options = OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_WAIT_DRAINED),
+     .options = {WITH(OPTION_ALL_PROJECTS), WITH(OPTION_WAIT_DRAINED)},
      .notes = NOTES_OF_HOST,
      .example = "lbctl host disable 192.0.2.4"},
     {.name = "drain",
@@ -21,7 +21,7 @@ const struct verb verbs_host[] = {
      .words = "ADDRESS",
      .n_words_min = 1,
      .n_words_max = 1,
-     .options = OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_WAIT_DRAINED),
+     .options = {WITH(OPTION_ALL_PROJECTS), WITH(OPTION_WAIT_DRAINED)},
      .notes = "Its open connections go on. Disabled backends stay so.\n" NOTES_OF_HOST,
      .example = "lbctl host drain 192.0.2.4 --wait --timeout 600"},
     {.name = "enable",
@@ -31,8 +31,7 @@ const struct verb verbs_host[] = {
      .words = "ADDRESS",
      .n_words_min = 1,
      .n_words_max = 1,
-     .options =
-         OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_ALL) | OPTION_BIT(OPTION_WAIT_ONLINE),
+     .options = {WITH(OPTION_ALL_PROJECTS), WITH(OPTION_ALL), WITH(OPTION_WAIT_ONLINE)},
      .notes = "It ends drains, also those of single backends. It names disabled backends, and\n"
               "leaves them unless --all is given. Offline targets get no connections yet.\n"
               "With --wait it exits with 4 after --timeout, and with 1 if no backend is "
@@ -45,8 +44,7 @@ const struct verb verbs_host[] = {
      .run = verb_host_list,
      .words = "[ADDRESS]",
      .n_words_max = 1,
-     .options =
-         OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_COLUMNS) | OPTION_BIT(OPTION_LOCAL),
+     .options = {WITH(OPTION_ALL_PROJECTS), WITH(OPTION_COLUMNS), WITH(OPTION_LOCAL)},
      .notes =
          "Columns: a address, l load balancers, f forwards, s states of the backends, H their\n"
          "health, o open connections, r new ones a second, which takes a second to measure.\n"
@@ -61,7 +59,7 @@ const struct verb verbs_host[] = {
      .words = "ADDRESS",
      .n_words_min = 1,
      .n_words_max = 1,
-     .options = OPTION_BIT(OPTION_ALL_PROJECTS),
+     .options = {WITH(OPTION_ALL_PROJECTS)},
      .notes =
          "Exits with 4 after --timeout, and with 1 if one of the host's backends is active or\n"
          "all are removed. It doesn't wait for forwards.",

@@ -15,8 +15,8 @@ static const struct verb backend_verbs[] = {
      .words = "NETWORK LISTEN_ADDRESS [NAME] TARGET",
      .n_words_min = 3,
      .n_words_max = 5,
-     .options = OPTION_BIT(OPTION_DESCRIPTION) | OPTION_BIT(OPTION_PORT) |
-                OPTION_BIT(OPTION_WEIGHT) | OPTION_BIT(OPTION_BACKUP) | OPTION_BIT(OPTION_TARGET),
+     .options = {WITH(OPTION_DESCRIPTION), WITH(OPTION_PORT), WITH(OPTION_WEIGHT),
+                 WITH(OPTION_BACKUP), WITH(OPTION_TARGET)},
      .notes = NOTES_OF_TARGET
      "After a NAME, the ports can also be a further word, as in Incus.\n"
      "\n"
@@ -47,7 +47,7 @@ static const struct verb backend_verbs[] = {
      .words = "NETWORK LISTEN_ADDRESS BACKEND",
      .n_words_min = 3,
      .n_words_max = 3,
-     .options = OPTION_BIT(OPTION_WAIT_DRAINED),
+     .options = {WITH(OPTION_WAIT_DRAINED)},
      .notes = "Its open connections go on.\n" NOTES_OF_BACKEND,
      .example = "lbctl lb backend drain lan 192.0.2.80 192.0.2.4"},
     {.name = "enable",
@@ -66,7 +66,7 @@ static const struct verb backend_verbs[] = {
      .words = "NETWORK LISTEN_ADDRESS",
      .n_words_min = 2,
      .n_words_max = 2,
-     .options = OPTION_BIT(OPTION_COLUMNS) | OPTION_BIT(OPTION_LOCAL),
+     .options = {WITH(OPTION_COLUMNS), WITH(OPTION_LOCAL)},
      .notes = "Columns: n name, t target, p ports, s state, w weight, b backup, d description.\n"
               "`lbctl lb info` shows their health and their connections.",
      .example = "lbctl lb backend list lan 192.0.2.80"},
@@ -77,7 +77,7 @@ static const struct verb backend_verbs[] = {
      .words = "NETWORK LISTEN_ADDRESS BACKEND",
      .n_words_min = 3,
      .n_words_max = 3,
-     .options = OPTION_BIT(OPTION_DETACH) | OPTION_BIT(OPTION_TARGET),
+     .options = {WITH(OPTION_DETACH), WITH(OPTION_TARGET)},
      .notes = NOTES_OF_BACKEND,
      .example = "lbctl lb backend remove lan 192.0.2.80 spare --detach"},
     {.name = "set",
@@ -129,8 +129,7 @@ static const struct verb port_verbs[] = {
      .words = "NETWORK LISTEN_ADDRESS PORT BACKEND...",
      .n_words_min = 3,
      .n_words_max = SIZE_MAX,
-     .options =
-         OPTION_BIT(OPTION_DESCRIPTION) | OPTION_BIT(OPTION_BACKEND) | OPTION_BIT(OPTION_TARGET),
+     .options = {WITH(OPTION_DESCRIPTION), WITH(OPTION_BACKEND), WITH(OPTION_TARGET)},
      .notes = NOTES_OF_PORT
      "\n"
      "BACKEND is the name or the target of a backend, or a list of them with commas. A\n"
@@ -143,7 +142,7 @@ static const struct verb port_verbs[] = {
      .words = "NETWORK LISTEN_ADDRESS",
      .n_words_min = 2,
      .n_words_max = 2,
-     .options = OPTION_BIT(OPTION_COLUMNS) | OPTION_BIT(OPTION_LOCAL),
+     .options = {WITH(OPTION_COLUMNS), WITH(OPTION_LOCAL)},
      .notes = "Columns: p port, b backends, d description.",
      .example = "lbctl lb port list lan 192.0.2.80"},
     {.name = "remove",
@@ -153,7 +152,7 @@ static const struct verb port_verbs[] = {
      .words = "NETWORK LISTEN_ADDRESS [PORT]",
      .n_words_min = 2,
      .n_words_max = 4,
-     .options = OPTION_BIT(OPTION_FORCE) | OPTION_BIT(OPTION_TARGET),
+     .options = {WITH(OPTION_FORCE), WITH(OPTION_TARGET)},
      .force_help = FORCE_OF_PORT_REMOVE,
      .notes = NOTES_OF_PORT_REMOVE,
      .example = "lbctl lb port remove lan 192.0.2.80 tcp:80"},
@@ -198,8 +197,8 @@ const struct verb verbs_load_balancer[] = {
      .n_words_min = 2,
      .n_words_max = SIZE_MAX,
      .first_pair = 2,
-     .options = OPTION_BIT(OPTION_DESCRIPTION) | OPTION_BIT(OPTION_PORT) |
-                OPTION_BIT(OPTION_BACKEND) | OPTION_BIT(OPTION_TARGET),
+     .options = {WITH(OPTION_DESCRIPTION), WITH(OPTION_PORT), WITH(OPTION_BACKEND),
+                 WITH(OPTION_TARGET)},
      .notes =
          "Each --port, such as tcp:80 or udp:53,8000-8010, sends to all of --backend, such as\n"
          "192.0.2.4:8080 or [2001:db8::4]:8080. A backend without ports gets the listen ports.\n"
@@ -215,7 +214,7 @@ const struct verb verbs_load_balancer[] = {
      .words = "NETWORK LISTEN_ADDRESS...",
      .n_words_min = 2,
      .n_words_max = SIZE_MAX,
-     .options = OPTION_BIT(OPTION_TARGET),
+     .options = {WITH(OPTION_TARGET)},
      .notes = NOTES_OF_DELETE,
      .example = "lbctl lb delete lan 192.0.2.80"},
     {.name = "edit",
@@ -224,7 +223,7 @@ const struct verb verbs_load_balancer[] = {
      .words = "NETWORK LISTEN_ADDRESS",
      .n_words_min = 2,
      .n_words_max = 2,
-     .options = OPTION_BIT(OPTION_TARGET),
+     .options = {WITH(OPTION_TARGET)},
      .notes = NOTES_OF_EDIT,
      .example = "lbctl lb show lan 192.0.2.80 >lb.yaml\n"
                 "lbctl lb edit lan 192.0.2.80 <lb.yaml"},
@@ -234,7 +233,7 @@ const struct verb verbs_load_balancer[] = {
      .words = "NETWORK LISTEN_ADDRESS KEY",
      .n_words_min = 3,
      .n_words_max = 3,
-     .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET) | OPTION_BIT(OPTION_LOCAL),
+     .options = {WITH(OPTION_PROPERTY), WITH(OPTION_TARGET), WITH(OPTION_LOCAL)},
      .example = "lbctl lb get lan 192.0.2.80 healthcheck"},
     {.name = "info",
      .alias = "stats",
@@ -251,8 +250,8 @@ const struct verb verbs_load_balancer[] = {
      .run = verb_load_balancer_list,
      .words = "[NETWORK]",
      .n_words_max = 1,
-     .options = OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_COLUMNS) |
-                OPTION_BIT(OPTION_LOCAL) | OPTION_BIT(OPTION_PROBLEMS),
+     .options = {WITH(OPTION_ALL_PROJECTS), WITH(OPTION_COLUMNS), WITH(OPTION_LOCAL),
+                 WITH(OPTION_PROBLEMS)},
      .notes = "Columns: l listen address, d description, p number of ports, P listen ports,\n"
               "b backends, L location, h holder, H health of the active backends; without NETWORK\n"
               "also e project and n network. The default is ldp, and in a table ldpPb; a terminal\n"
@@ -270,7 +269,7 @@ const struct verb verbs_load_balancer[] = {
      .n_words_max = SIZE_MAX,
      .first_pair = 2,
      .two_words = true,
-     .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET),
+     .options = {WITH(OPTION_PROPERTY), WITH(OPTION_TARGET)},
      .notes = NOTES_OF_SET,
      .keys = OF_LOAD_BALANCER,
      .example = "lbctl lb set lan 192.0.2.80 healthcheck=true"},
@@ -280,7 +279,7 @@ const struct verb verbs_load_balancer[] = {
      .words = "NETWORK LISTEN_ADDRESS",
      .n_words_min = 2,
      .n_words_max = 2,
-     .options = OPTION_BIT(OPTION_PERMANENT),
+     .options = {WITH(OPTION_PERMANENT)},
      .notes =
          "The output is a shell script for root on a Linux backend. Without --permanent, which\n"
          "needs systemd there, the settings last until a reboot.",
@@ -291,7 +290,7 @@ const struct verb verbs_load_balancer[] = {
      .words = "NETWORK LISTEN_ADDRESS",
      .n_words_min = 2,
      .n_words_max = 2,
-     .options = OPTION_BIT(OPTION_TARGET) | OPTION_BIT(OPTION_LOCAL),
+     .options = {WITH(OPTION_TARGET), WITH(OPTION_LOCAL)},
      .example = "lbctl lb show lan 192.0.2.80"},
     {.name = "unset",
      .summary = "Remove config keys of a load balancer",
@@ -299,7 +298,7 @@ const struct verb verbs_load_balancer[] = {
      .words = "NETWORK LISTEN_ADDRESS KEY...",
      .n_words_min = 3,
      .n_words_max = SIZE_MAX,
-     .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET),
+     .options = {WITH(OPTION_PROPERTY), WITH(OPTION_TARGET)},
      .example = "lbctl lb unset lan 192.0.2.80 healthcheck"},
     {.name = NULL},
 };

@@ -15,8 +15,7 @@ const struct verb verbs_network[] = {
      .n_words_min = 1,
      .n_words_max = SIZE_MAX,
      .first_pair = 1,
-     .options =
-         OPTION_BIT(OPTION_TYPE) | OPTION_BIT(OPTION_DESCRIPTION) | OPTION_BIT(OPTION_TARGET),
+     .options = {WITH(OPTION_TYPE), WITH(OPTION_DESCRIPTION), WITH(OPTION_TARGET)},
      .notes = NOTES_OF_CREATE,
      .keys = OF_NETWORKS,
      .example = "lbctl network create lan --type lan ipv4.routes=192.0.2.80/28\n"
@@ -49,7 +48,7 @@ const struct verb verbs_network[] = {
      .words = "NAME KEY",
      .n_words_min = 2,
      .n_words_max = 2,
-     .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET) | OPTION_BIT(OPTION_LOCAL),
+     .options = {WITH(OPTION_PROPERTY), WITH(OPTION_TARGET), WITH(OPTION_LOCAL)},
      .example = "lbctl network get lan ipv4.routes"},
     {.name = "forward",
      .alias = "fwd",
@@ -62,7 +61,7 @@ const struct verb verbs_network[] = {
      .words = "NAME",
      .n_words_min = 1,
      .n_words_max = 1,
-     .options = OPTION_BIT(OPTION_TARGET),
+     .options = {WITH(OPTION_TARGET)},
      .example = "lbctl network info lan"},
     {.name = "list",
      .alias = "ls",
@@ -70,8 +69,7 @@ const struct verb verbs_network[] = {
      .run = verb_network_list,
      .words = "[FILTER...]",
      .n_words_max = SIZE_MAX,
-     .options =
-         OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_COLUMNS) | OPTION_BIT(OPTION_LOCAL),
+     .options = {WITH(OPTION_ALL_PROJECTS), WITH(OPTION_COLUMNS), WITH(OPTION_LOCAL)},
      .notes = "Columns: n name, t type, m managed, 4 IPv4 address, 6 IPv6 address,\n"
               "d description, u used by, s state, e project. The default is ntm46dus;\n"
               "on a terminal that is too narrow without m and s, and then without d. In a table,\n"
@@ -81,7 +79,7 @@ const struct verb verbs_network[] = {
      .summary = "List the addresses that are in use",
      .run = verb_network_list_allocations,
      .words = "",
-     .options = OPTION_BIT(OPTION_ALL_PROJECTS) | OPTION_BIT(OPTION_COLUMNS),
+     .options = {WITH(OPTION_ALL_PROJECTS), WITH(OPTION_COLUMNS)},
      .notes = "Lists the addresses of networks, load balancers, forwards and floating addresses.\n"
               "Columns: u used by, a address, N network, t type, n NAT, m MAC address.\n"
               "The default is uaNtnm; on a terminal that is too narrow without m, and then\n"
@@ -93,7 +91,7 @@ const struct verb verbs_network[] = {
      .words = "NAME",
      .n_words_min = 1,
      .n_words_max = 1,
-     .options = OPTION_BIT(OPTION_COLUMNS),
+     .options = {WITH(OPTION_COLUMNS)},
      .notes = "Columns: h host name, m MAC address, i IP address, t type, L location.\n"
               "The default is hmit.",
      .example = "lbctl network list-leases web"},
@@ -117,7 +115,7 @@ const struct verb verbs_network[] = {
      .n_words_max = SIZE_MAX,
      .first_pair = 1,
      .two_words = true,
-     .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET),
+     .options = {WITH(OPTION_PROPERTY), WITH(OPTION_TARGET)},
      .notes = NOTES_OF_SET,
      .keys = OF_NETWORKS,
      .example = "lbctl network set lan user.owner=me user.old="},
@@ -127,7 +125,7 @@ const struct verb verbs_network[] = {
      .words = "NAME",
      .n_words_min = 1,
      .n_words_max = 1,
-     .options = OPTION_BIT(OPTION_TARGET) | OPTION_BIT(OPTION_LOCAL),
+     .options = {WITH(OPTION_TARGET), WITH(OPTION_LOCAL)},
      .example = "lbctl network show lan"},
     {.name = "unset",
      .summary = "Remove config keys of a network",
@@ -135,7 +133,7 @@ const struct verb verbs_network[] = {
      .words = "NAME KEY...",
      .n_words_min = 2,
      .n_words_max = SIZE_MAX,
-     .options = OPTION_BIT(OPTION_PROPERTY) | OPTION_BIT(OPTION_TARGET),
+     .options = {WITH(OPTION_PROPERTY), WITH(OPTION_TARGET)},
      .example = "lbctl network unset lan user.owner"},
     {.name = NULL},
 };

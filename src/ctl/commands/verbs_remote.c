@@ -9,7 +9,7 @@ const struct verb verbs_remote[] = {
      .words = "NAME TOKEN|@FILE|-|ADDRESSES",
      .n_words_min = 2,
      .n_words_max = 2,
-     .options = OPTION_BIT(OPTION_TOKEN) | OPTION_BIT(OPTION_FINGERPRINT),
+     .options = {WITH(OPTION_TOKEN), WITH(OPTION_FINGERPRINT)},
      .notes =
          "An administrator gets the token with lbctl trust add. It has the members' addresses\n"
          "and the server's fingerprint. To use other addresses, give them with commas, and\n"
@@ -33,7 +33,7 @@ const struct verb verbs_remote[] = {
      .summary = "List the remotes",
      .run = verb_remote_list,
      .words = "",
-     .options = OPTION_BIT(OPTION_COLUMNS),
+     .options = {WITH(OPTION_COLUMNS)},
      .notes = "Columns: n name, u addresses, p project, f the server's fingerprint.",
      .example = "lbctl remote list"},
     {.name = "remove",

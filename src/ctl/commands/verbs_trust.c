@@ -4,8 +4,8 @@
 #include "ctl/verbs.h"
 
 #define OPTIONS_OF_RIGHTS                                                                          \
-    (OPTION_BIT(OPTION_CLIENT_TYPE) | OPTION_BIT(OPTION_RESTRICTED) |                              \
-     OPTION_BIT(OPTION_PROJECTS) | OPTION_BIT(OPTION_DESCRIPTION))
+    WITH(OPTION_CLIENT_TYPE), WITH(OPTION_RESTRICTED), WITH(OPTION_PROJECTS),                      \
+        WITH(OPTION_DESCRIPTION)
 
 #define NOTES_OF_RIGHTS "Without --restricted and --type the client is an administrator."
 #define NOTES_OF_CLIENT "CLIENT is a name, or at least six digits of a fingerprint."
@@ -17,7 +17,7 @@ const struct verb verbs_trust[] = {
      .words = "NAME",
      .n_words_min = 1,
      .n_words_max = 1,
-     .options = OPTIONS_OF_RIGHTS,
+     .options = {OPTIONS_OF_RIGHTS},
      .notes = "The client runs lbctl remote add or incus remote add with it. A token can be used\n"
               "once and can't be shown again. " NOTES_OF_RIGHTS,
      .example = "lbctl trust add bob --restricted --projects web"},
@@ -27,7 +27,7 @@ const struct verb verbs_trust[] = {
      .words = "FILE|-",
      .n_words_min = 1,
      .n_words_max = 1,
-     .options = OPTIONS_OF_RIGHTS | OPTION_BIT(OPTION_NAME),
+     .options = {OPTIONS_OF_RIGHTS, WITH(OPTION_NAME)},
      .notes = NOTES_OF_RIGHTS,
      .example = "lbctl trust add-certificate prometheus.crt --type metrics"},
     {.name = "edit",
@@ -48,7 +48,7 @@ const struct verb verbs_trust[] = {
      .summary = "List the trusted certificates",
      .run = verb_trust_list,
      .words = "",
-     .options = OPTION_BIT(OPTION_COLUMNS),
+     .options = {WITH(OPTION_COLUMNS)},
      .notes = "Columns: n name, t type, r restricted, p projects, d description, f fingerprint,\n"
               "e expiry date. Tables have all, but leave out e and d if they are too wide.\n"
               "compact and markdown have ntdferp. csv has ntdfe, so ask for r and p to tell a\n"
@@ -58,7 +58,7 @@ const struct verb verbs_trust[] = {
      .summary = "List the unused tokens of clients",
      .run = verb_trust_list_tokens,
      .words = "",
-     .options = OPTION_BIT(OPTION_COLUMNS),
+     .options = {WITH(OPTION_COLUMNS)},
      .notes = "Columns: n name, t type, r restricted, p projects, C creation, E expiry.\n"
               "compact and markdown have nEtrp, and csv has nE.",
      .example = "lbctl trust list-tokens"},

@@ -160,10 +160,8 @@ static int print_result(const struct ctl *ctl, const struct convert_result *resu
     return LBSTATE_OK;
 }
 
-static struct convert_list list_of(const struct arguments *arguments, enum option_id id)
+static struct convert_list list_of(const struct repeated *repeated)
 {
-    const struct repeated *repeated = &arguments->of_convert[id - OPTION_VIP];
-
     return (struct convert_list){repeated->values, repeated->n_values};
 }
 
@@ -172,12 +170,12 @@ int verb_convert_files(struct ctl *ctl, struct lbstate_error *error)
     const struct arguments *arguments = ctl->arguments;
     const struct convert_options options = {
         .files = {(const char *const *)arguments->words, arguments->n_words},
-        .vips = list_of(arguments, OPTION_VIP),
-        .accepted = list_of(arguments, OPTION_ACCEPT),
-        .hosts = list_of(arguments, OPTION_HOST),
-        .variables = list_of(arguments, OPTION_DEFINE),
-        .check_ports = list_of(arguments, OPTION_CHECK_PORT),
-        .preferred = list_of(arguments, OPTION_PREFER),
+        .vips = list_of(&arguments->vips),
+        .accepted = list_of(&arguments->accepted),
+        .hosts = list_of(&arguments->hosts),
+        .variables = list_of(&arguments->variables),
+        .check_ports = list_of(&arguments->check_ports),
+        .preferred = list_of(&arguments->preferred),
         .source = arguments->values[OPTION_SOURCE],
         .network = arguments->values[OPTION_NEW_NETWORK],
         .config_id = arguments->values[OPTION_CONFIG_ID],
