@@ -12,21 +12,13 @@
 #define SECOND_US   UINT64_C(1000000)
 #define TIME_MAX_US (SECOND_US * INT32_MAX)
 
-static void ask_for_variable(struct conversion *c, struct directive *d, const char *dollar)
-{
-    const char *name = dollar + strspn(dollar, "${");
-
-    verdict_give(c, d, CONVERT_ERROR, "A variable has no value. Give --define %.*s=VALUE.",
-                 (int)word_name_size(name), name);
-}
-
 void argument_refuse(struct conversion *c, struct directive *d, const char *word,
                      const char *expected)
 {
     const char *dollar = strchr(word, '$');
 
     if (dollar != NULL) {
-        ask_for_variable(c, d, dollar);
+        verdict_ask_for_variable(c, d, dollar);
     } else {
         verdict_give(c, d, CONVERT_ERROR, "Expected %s, found \"%.100s\".", expected, word);
     }
@@ -274,7 +266,7 @@ void argument_set(struct conversion *c, struct directive *d, struct string_map *
 
     assert(rule != NULL);
     if (variable != NULL) {
-        ask_for_variable(c, d, variable);
+        verdict_ask_for_variable(c, d, variable);
     } else if (value[0] == '\0' || !utf8_valid(value, strlen(value))) {
         verdict_give(c, d, CONVERT_ERROR, "The value for %s is missing, or isn't UTF-8.", key);
     } else if (config_rule_check(rule, value, &error) != ERROR_NONE) {

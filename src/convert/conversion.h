@@ -25,6 +25,7 @@ struct conversion {
     size_t n_vips;
     size_t n_listeners;
     size_t n_targets;
+    size_t n_set_steps;
     unsigned failover_ms; /* 0: the default. */
     bool has_failed;      /* A verdict is CONVERT_ERROR, so the plan may be incomplete. */
 };

@@ -16,13 +16,15 @@
 #define CONVERT_FILES_MAX      1024
 #define CONVERT_STATEMENTS_MAX 100000
 #define CONVERT_VIPS_MAX       1024
-#define CONVERT_LISTENERS_MAX  4096  /* Ports or ranges of all VIPs. */
-#define CONVERT_TARGETS_MAX    65536 /* The servers of all those ports. */
+#define CONVERT_LISTENERS_MAX  4096    /* Ports or ranges of all VIPs. */
+#define CONVERT_TARGETS_MAX    65536   /* The servers of all those ports. */
+#define CONVERT_SET_STEPS_MAX  4000000 /* For all ACLs. An IPv4 address takes about 100. */
 
 #define CONVERT_LINE_MAX  16384 /* Bytes. */
 #define CONVERT_WORDS_MAX 256   /* In a statement. */
 #define CONVERT_BLOCK_MAX 4096  /* Statements in a block or section. */
-#define CONVERT_DEPTH_MAX 16    /* Of blocks, includes, variables and inherited defaults. */
+#define CONVERT_DEPTH_MAX                                                                          \
+    16 /* Of blocks, conditions, includes, variables and inherited defaults. */
 
 struct convert_list {
     const char *const *items;

@@ -25,7 +25,7 @@ struct pool *haproxy_make_pool(struct conversion *c, struct directive *frontend,
 /* haproxy_check.c: sets the checks of the servers that POOL has from BACKEND. */
 void haproxy_set_checks(struct conversion *c, struct pool *pool, struct directive *backend);
 
-/* haproxy_acl.c: sets traffic.allow by the rules of a frontend or a backend. */
-void haproxy_set_allowed(struct conversion *c, struct pool *pool, struct directive *section);
+/* haproxy_acl.c: sets traffic.allow by the rules of the frontend of POOL, and of BACKEND. */
+void haproxy_set_allowed(struct conversion *c, struct pool *pool, const struct directive *backend);
 
 #endif

@@ -1,7 +1,8 @@
-/* The rules `tcp-request`, as far as they admit a list of source addresses and reject the rest. */
+/* The rules `tcp-request`, as far as they only test the source address. A set of clients is NULL if
+ * it depends on anything else. */
 #include "convert/haproxy.h"
 
-#include "base/xalloc.h"
+#include "convert/address_set.h"
 #include "convert/argument.h"
 #include "convert/verdict.h"
 #include "convert/words.h"
@@ -9,159 +10,178 @@
 
 #include <string.h>
 
-struct subnets {
-    struct buffer list; /* With commas. */
-    size_t n_items;
+/* What the rules so far do. */
+struct admission {
+    const struct address_set *accepted; /* These skip the further rules of the same keyword. */
+    const struct address_set *rejected;
+    struct directive *last_rejection;
 };
 
-/* Adds the subnets of the test "src SUBNET...". False: WORDS are another test, or too many. */
-static bool add_test(struct subnets *subnets, const char *const *words, size_t n_words)
+/* WORDS should be "src SUBNET...". */
+static const struct address_set *read_test(struct conversion *c, const char *const *words,
+                                           size_t n_words)
 {
+    const struct address_set *set = &address_set_none;
+
     if (n_words < 2 || strcmp(words[0], "src") != 0) {
-        return false;
+        return NULL;
     }
-    for (size_t i = 1; i < n_words; i++) {
-        char text[IP_TEXT_SIZE];
+    for (size_t i = 1; i < n_words && set != NULL; i++) {
         struct ip_subnet subnet;
 
         if (word_in(words[i], "-i, -n, -m, ip, --") && i + 1 < n_words) {
             continue;
         }
-        if (ip_subnet_parse(words[i], &subnet)) {
-            subnet.address = ip_subnet_first(&subnet);
-            ip_subnet_format(&subnet, text);
-        } else if (ip_parse(words[i], &subnet.address)) {
-            ip_format(&subnet.address, text);
-        } else {
-            return false;
+        if (ip_parse(words[i], &subnet.address)) {
+            subnet.prefix = subnet.address.family == 4 ? 32 : 128;
+        } else if (!ip_subnet_parse(words[i], &subnet)) {
+            return NULL;
         }
-        buffer_printf(&subnets->list, "%s%s", subnets->n_items++ > 0 ? "," : "", text);
+        /* HAProxy maps an IPv4 client into ::/0. */
+        set = subnet.address.family == 6 && subnet.prefix == 0
+                  ? &address_set_all
+                  : address_set_or(c, set, address_set_of(c, &subnet));
     }
-    return subnets->n_items <= ALLOW_SUBNETS_MAX;
+    return set;
 }
 
-static bool add_named(struct subnets *subnets, const struct directive *section, const char *name)
+static const struct address_set *read_named(struct conversion *c, const struct directive *section,
+                                            const char *name)
 {
+    const struct address_set *set = &address_set_none;
     bool is_found = false;
 
     FOR_DIRECTIVES(acl, section, "acl") {
         if (acl->n_args > 0 && strcmp(acl->args[0], name) == 0) {
-            if (!add_test(subnets, acl->args + 1, acl->n_args - 1)) {
-                return false;
-            }
-            verdict_carry(acl);
+            set = address_set_or(c, set, read_test(c, acl->args + 1, acl->n_args - 1));
+            verdict_carry(set != NULL ? acl : NULL);
             is_found = true;
         }
     }
-    return is_found;
+    c->n_set_steps += section->n_children;
+    return is_found ? set : NULL;
 }
 
-/* Adds the term at the argument *AT of RULE, and advances *AT. False: it is no list of subnets, or
- * its sign isn't IS_NEGATED. */
-static bool add_term(struct subnets *subnets, const struct directive *rule, size_t *at,
-                     bool is_negated)
+/* Reads a name or a test in braces at the argument *AT of RULE, with its signs. Advances *AT. */
+static const struct address_set *read_term(struct conversion *c, const struct directive *rule,
+                                           size_t *at)
 {
-    const char *word = directive_arg(rule, (*at)++);
-    size_t first;
+    const struct address_set *set;
+    const char *word = "";
+    bool is_negated = false;
 
-    if ((word[0] == '!') != is_negated) {
-        return false;
-    }
-    word = strcmp(word, "!") == 0 ? directive_arg(rule, (*at)++) : word + is_negated;
-    if (strcmp(word, "{") != 0) {
-        return add_named(subnets, rule->parent, word);
-    }
-    for (first = *at; *at < rule->n_args;) {
-        if (strcmp(rule->args[(*at)++], "}") == 0) {
-            return add_test(subnets, rule->args + first, *at - 1 - first);
+    while (word[0] == '\0' && *at < rule->n_args) {
+        for (word = rule->args[(*at)++]; *word == '!'; word++) {
+            is_negated = !is_negated;
         }
     }
-    return false;
-}
+    if (strcmp(word, "{") == 0) {
+        const size_t first = *at;
 
-/* Adds the clients that RULE accepts, or doesn't reject. Those are a union in "accept if A or B"
- * and in "reject if !A !B", and in their forms with "unless". False: it has another form. */
-static bool add_admitted(struct subnets *subnets, const struct directive *rule, bool accepts)
-{
-    const bool is_negated = word_in(directive_arg(rule, 1), "if") != accepts;
-    size_t at = 2;
-
-    if (!word_in(directive_arg(rule, 1), "if, unless")) {
-        return false;
-    }
-    while (add_term(subnets, rule, &at, is_negated)) {
-        if (at >= rule->n_args) {
-            return true;
+        while (*at < rule->n_args && strcmp(rule->args[*at], "}") != 0) {
+            (*at)++;
         }
-        if (!is_negated && !word_in(rule->args[at++], "or, OR, ||")) {
-            break;
-        }
+        set = *at < rule->n_args ? read_test(c, rule->args + first, *at - first) : NULL;
+        (*at)++;
+    } else {
+        set = read_named(c, rule->parent, word);
     }
-    return false;
+    return is_negated ? address_set_not(c, set) : set;
 }
 
-/* Translates a RULE that rejects, after rules that have ACCEPTED clients. False: it can't. */
-static bool set_rejection(struct conversion *c, struct pool *pool, struct directive *rule,
-                          const struct subnets *accepted)
+/* Returns the clients to which RULE applies. Terms in a row bind more tightly than "or". */
+static const struct address_set *read_condition(struct conversion *c, const struct directive *rule)
 {
-    const char *earlier = string_map_get(&pool->config, "traffic.allow");
-    struct subnets admitted = {.n_items = accepted->n_items};
-    bool is_list;
+    const struct address_set *set = &address_set_none;
 
-    if (accepted->n_items > 0) {
-        buffer_append(&admitted.list, accepted->list.data, accepted->list.size);
+    if (rule->n_args == 1) {
+        return &address_set_all;
     }
-    is_list = rule->n_args == 1 ? accepted->n_items > 0 : add_admitted(&admitted, rule, false);
-    if (is_list && earlier == NULL) {
-        argument_set(c, rule, &pool->config, "traffic.allow", conversion_take(c, &admitted.list));
-        return true;
+    if (rule->n_args < 3 || !word_in(rule->args[1], "if, unless")) {
+        return NULL;
     }
-    is_list = is_list && strcmp(earlier, xalloc_string(&admitted.list)) == 0;
-    buffer_close(&admitted.list);
-    return is_list;
+    for (size_t at = 2; at < rule->n_args && set != NULL; at++) {
+        const struct address_set *row = read_term(c, rule, &at);
+
+        while (at < rule->n_args && row != NULL && !word_in(rule->args[at], "or, OR, ||")) {
+            row = address_set_and(c, row, read_term(c, rule, &at));
+        }
+        set = address_set_or(c, set, row);
+    }
+    return word_in(rule->args[1], "if") ? set : address_set_not(c, set);
 }
 
-/* The rules of one keyword, in their order. */
-struct rule_set {
-    const char *keyword;
-    struct subnets accepted;
-    bool is_understood; /* ACCEPTED has all clients that the rules so far accept. */
-};
+/* False: RULE can't be translated. */
+static bool add_rejection(struct conversion *c, struct admission *admission, struct directive *rule)
+{
+    const struct address_set *set = read_condition(c, rule);
 
-static void read_rules(struct conversion *c, struct pool *pool, const struct directive *section,
-                       struct rule_set *set)
+    set = address_set_and(c, set, address_set_not(c, admission->accepted));
+    set = address_set_or(c, set, admission->rejected);
+    if (set != NULL) {
+        admission->rejected = set;
+        admission->last_rejection = verdict_carry(rule);
+    }
+    return set != NULL;
+}
+
+static void read_rules(struct conversion *c, struct admission *admission,
+                       const struct directive *section, const char *keyword)
 {
     if (section->base != NULL) {
-        read_rules(c, pool, section->base, set);
+        read_rules(c, admission, section->base, keyword);
     }
-    FOR_DIRECTIVES(rule, section, set->keyword) {
+    FOR_DIRECTIVES(rule, section, keyword) {
         const char *action = directive_arg(rule, 0);
 
+        if (word_in(action, "track-sc*, sc-*, set-var*, unset-var*, capture, set-log-level")) {
+            continue;
+        }
         if (word_in(action, "accept")) {
-            set->is_understood = set->is_understood && add_admitted(&set->accepted, rule, true);
-            xalloc_check_buffer(&set->accepted.list);
-            verdict_carry(set->is_understood ? rule : NULL);
-        } else if (word_in(action, "reject, silent-drop") && set->is_understood &&
-                   set_rejection(c, pool, rule, &set->accepted)) {
-            verdict_carry(rule);
-        } else if (!word_in(action,
-                            "track-sc*, sc-*, set-var*, unset-var*, capture, set-log-level")) {
-            verdict_unsafe(c, rule, LOSS_ACL,
-                           "The rule is left out, so it stops no client. Only one list of admitted "
-                           "addresses is converted. Set traffic.allow, or use the firewall.");
+            admission->accepted = address_set_or(c, admission->accepted, read_condition(c, rule));
+            verdict_carry(admission->accepted != NULL ? rule : NULL);
+        } else if (!word_in(action, "reject, silent-drop") || !add_rejection(c, admission, rule)) {
+            verdict_unsafe(
+                c, rule, LOSS_ACL,
+                "The rule is left out, so it stops no client. Only short lists of source "
+                "addresses in this file are converted. Set traffic.allow, or use the firewall.");
         }
     }
 }
 
-void haproxy_set_allowed(struct conversion *c, struct pool *pool, struct directive *section)
+static void read_section(struct conversion *c, struct admission *admission,
+                         const struct directive *section)
 {
     static const char *const keywords[] = {"tcp-request connection", "tcp-request session",
                                            "tcp-request content"};
 
     for (size_t i = 0; i < sizeof keywords / sizeof keywords[0]; i++) {
-        struct rule_set set = {.keyword = keywords[i], .is_understood = true};
+        admission->accepted = &address_set_none;
+        read_rules(c, admission, section, keywords[i]);
+    }
+}
 
-        read_rules(c, pool, section, &set);
-        buffer_close(&set.accepted.list);
+void haproxy_set_allowed(struct conversion *c, struct pool *pool, const struct directive *backend)
+{
+    struct admission admission = {.rejected = &address_set_none};
+    const struct address_set *allowed;
+    const char *list;
+
+    read_section(c, &admission, pool->origin);
+    if (backend != pool->origin) {
+        read_section(c, &admission, backend);
+    }
+    if (admission.rejected == &address_set_none) {
+        return;
+    }
+    allowed = address_set_not(c, admission.rejected);
+    list = allowed == NULL ? NULL : address_set_format(c, allowed, ALLOW_SUBNETS_MAX);
+    if (list != NULL && list[0] != '\0') {
+        argument_set(c, admission.last_rejection, &pool->config, "traffic.allow", list);
+    } else {
+        verdict_unsafe(c, admission.last_rejection, LOSS_ACL,
+                       "The port's rules admit nobody, or more than %d subnets. They are left "
+                       "out, so they stop no client. Use the firewall.",
+                       ALLOW_SUBNETS_MAX);
     }
 }

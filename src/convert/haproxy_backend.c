@@ -184,6 +184,22 @@ static void set_backups(struct conversion *c, struct pool *pool, struct directiv
     }
 }
 
+/* traffic.close_offline does the work of both options. */
+static void name_further_resets(struct conversion *c, const struct pool *pool)
+{
+    for (const struct pool_server *s = pool->servers; s != NULL; s = s->next) {
+        struct directive *down = directive_find(c, s->origin, "on-marked-down");
+        struct directive *up = directive_find(c, s->origin, "on-marked-up");
+
+        if (!s->is_backup && (down == NULL) != (up == NULL) &&
+            (up != NULL || (pool_has_backup(pool) && !pool_is_single(pool)))) {
+            verdict_give(c, up != NULL ? up : down, CONVERT_LOST,
+                         "Connections end both when their server fails, and when a backup is no "
+                         "longer needed. Review traffic.close_offline.");
+        }
+    }
+}
+
 /* In TCP mode, `timeout tunnel` replaces the others. Of those, the shorter one ends a connection. */
 static void set_idle_timeout(struct conversion *c, struct pool *pool, struct directive *backend)
 {
@@ -220,11 +236,9 @@ struct pool *haproxy_make_pool(struct conversion *c, struct directive *frontend,
     set_stickiness(c, pool, backend);
     haproxy_set_checks(c, pool, backend);
     set_backups(c, pool, backend);
+    name_further_resets(c, pool);
     set_idle_timeout(c, pool, backend);
-    haproxy_set_allowed(c, pool, frontend);
-    if (backend != frontend) {
-        haproxy_set_allowed(c, pool, backend);
-    }
+    haproxy_set_allowed(c, pool, backend);
     /* A limit in `defaults` or `global` rather protects HAProxy itself. */
     pool->limit = pool->limit != NULL ? pool->limit : directive_next(frontend->children, "maxconn");
     pool_finish(c, pool);

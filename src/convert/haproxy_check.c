@@ -144,6 +144,22 @@ static void set_request(struct conversion *c, struct probe *probe, struct direct
     }
 }
 
+/* The same for `option httpchk`. */
+static void set_request_of_option(struct conversion *c, struct probe *probe,
+                                  struct directive *option, const char **method)
+{
+    const char *path = directive_arg(option, option->n_args > 1);
+
+    *method = option->n_args > 1 ? option->args[0] : *method;
+    if (path[0] == '/' || path[0] == '$') {
+        argument_set(c, option, &probe->keys, "healthcheck.http_path", path);
+    } else if (path[0] != '\0') {
+        verdict_unsafe(c, option, LOSS_CHECK,
+                       "The URI is no path, so probes ask for /. Set healthcheck.http_path.");
+    }
+    set_headers_of_version(c, probe, option);
+}
+
 /* Returns the section whose RULES hold for BACKEND: its own replace those of the defaults. */
 static const struct directive *find_rules(const struct conversion *c,
                                           const struct directive *backend, const char *rules)
@@ -156,23 +172,27 @@ static const struct directive *find_rules(const struct conversion *c,
 static void set_http(struct conversion *c, struct probe *probe, struct directive *option,
                      const struct directive *backend)
 {
-    const char *method = option->n_args > 1 ? option->args[0] : "OPTIONS";
-    const char *path = directive_arg(option, option->n_args > 1);
-    unsigned n_connects = 0;
-    unsigned n_sends = 0;
+    /* To HAProxy, the request of the option is one of the rules. */
+    const struct directive *section = find_rules(c, backend, "option httpchk, " HTTP_RULES);
+    const struct directive *previous = NULL;
+    const char *method = "OPTIONS";
+    bool has_ended = false;
 
     conversion_set(c, &probe->keys, "healthcheck.type", "http");
-    if (path[0] == '/' || path[0] == '$') {
-        argument_set(c, option, &probe->keys, "healthcheck.http_path", path);
-    } else if (path[0] != '\0') {
-        verdict_unsafe(c, option, LOSS_CHECK,
-                       "The URI is no path, so probes ask for /. Set healthcheck.http_path.");
+    if (option->parent == section) {
+        set_request_of_option(c, probe, option, &method);
+    } else if (option->n_args > 0) {
+        verdict_give(c, option, CONVERT_LOST,
+                     "HAProxy ignores this request for a section with rules `http-check` of its "
+                     "own, and so do the probes. To use it, repeat the line there.");
     }
-    set_headers_of_version(c, probe, option);
-    FOR_DIRECTIVES(rule, find_rules(c, backend, HTTP_RULES), HTTP_RULES) {
-        n_connects += directive_is(verdict_carry(rule), "http-check connect");
-        n_sends += directive_is(rule, "http-check send");
-        if (n_connects > 1 || n_sends > 1) {
+    FOR_DIRECTIVES(rule, section, HTTP_RULES) {
+        /* A probe has the steps of the first request. */
+        has_ended |= directive_is(rule, "http-check connect") && previous != NULL;
+        has_ended |= directive_is(rule, "http-check send") &&
+                     directive_is(previous, "http-check send, http-check expect");
+        previous = verdict_carry(rule);
+        if (has_ended) {
             refuse_step(c, rule);
         } else if (directive_is(rule, "http-check connect")) {
             set_connection(c, probe, rule);
@@ -230,6 +250,7 @@ static void set_dialogue(struct conversion *c, struct probe *probe, struct direc
     struct buffer request = {0};
     bool is_redis = false;
     bool has_ended = false;
+    bool has_quit = false;
 
     FOR_DIRECTIVES(rule, section, TCP_RULES) {
         is_redis |= expects_redis_role(rule);
@@ -237,7 +258,13 @@ static void set_dialogue(struct conversion *c, struct probe *probe, struct direc
     FOR_DIRECTIVES(rule, section, TCP_RULES) {
         has_ended |= (directive_is(rule, "tcp-check connect") && rule != first) ||
                      request.size > CONVERT_LINE_MAX;
-        if (has_ended) {
+        if (!directive_is(rule, "tcp-check expect")) {
+            has_quit = word_in(directive_arg(rule, 0), "QUIT*, quit*");
+        }
+        if (has_ended && has_quit) {
+            verdict_give(c, rule, CONVERT_LOST,
+                         "Probes close without QUIT. If servers mind, add it to healthcheck.send.");
+        } else if (has_ended) {
             refuse_step(c, rule);
         } else if (directive_is(rule, "tcp-check connect")) {
             set_connection(c, probe, verdict_carry(rule));
@@ -401,8 +428,14 @@ static void set_check(struct conversion *c, struct pool *pool, struct pool_serve
     /* `timeout check` begins once the probe has its connection. */
     if (string_map_get(check, "healthcheck.type") != NULL ||
         string_map_get(check, "healthcheck.expect") != NULL) {
-        times.timeout_s =
-            argument_seconds(c, verdict_take(c, d->parent, "timeout check"), times.interval_s);
+        struct directive *timeout = verdict_take(c, d->parent, "timeout check");
+
+        times.timeout_s = argument_seconds(c, timeout, times.interval_s);
+        if (times.timeout_s > times.interval_s) {
+            verdict_give(c, timeout, CONVERT_LOST,
+                         "Probes also wait that long to connect, so a silent server fails later. "
+                         "Consider a shorter healthcheck.timeout.");
+        }
     }
     times.fall = argument_number(c, verdict_take(c, d, "fall"), 3);
     times.rise = argument_number(c, verdict_take(c, d, "rise"), 2);

@@ -38,21 +38,6 @@ static bool is_disabled(const struct conversion *c, const struct directive *sect
     return directive_is(directive_find(c, section, "disabled, enabled"), "disabled");
 }
 
-static bool is_statistics_page(const struct conversion *c, const struct frontend *f)
-{
-    bool has_page = directive_find(c, f->section, "stats") != NULL ||
-                    directive_find(c, f->backend, "stats") != NULL;
-
-    FOR_DIRECTIVES(rule, f->section, "http-request, redirect") {
-        if (directive_is(rule, "redirect") || word_in(directive_arg(rule, 0), "redirect, return")) {
-            return false;
-        }
-        has_page |= directive_arg_after(rule, "prometheus-exporter") != NULL;
-    }
-    return has_page && directive_find(c, f->section, "use_backend") == NULL &&
-           directive_find(c, f->backend, HAPROXY_SERVERS) == NULL;
-}
-
 /* Returns a setting of BLOCK that the table leaves to HAProxy, or NULL. */
 static struct directive *find_proxy_setting(const struct conversion *c,
                                             const struct directive *block, enum dialect dialect)
@@ -72,6 +57,22 @@ static struct directive *find_proxy_setting(const struct conversion *c,
         }
     }
     return found;
+}
+
+static bool is_statistics_page(const struct conversion *c, const struct frontend *f)
+{
+    bool has_page = directive_find(c, f->section, "stats") != NULL ||
+                    directive_find(c, f->backend, "stats") != NULL;
+
+    FOR_DIRECTIVES(rule, f->section, "http-request, redirect") {
+        if (directive_is(rule, "redirect") || word_in(directive_arg(rule, 0), "redirect, return")) {
+            return false;
+        }
+        has_page |= directive_arg_after(rule, "prometheus-exporter") != NULL;
+    }
+    return has_page && find_proxy_setting(c, f->section, DIALECT_HAPROXY) == NULL &&
+           find_proxy_setting(c, f->backend, DIALECT_HAPROXY) == NULL &&
+           directive_find(c, f->backend, HAPROXY_SERVERS) == NULL;
 }
 
 /* True: the address of SERVER is no fixed host, or its port is an offset. */
@@ -158,7 +159,8 @@ static void bind_wildcard(struct conversion *c, struct bindings *all, struct bin
 static void bind_host(struct conversion *c, struct bindings *all, struct binding binding,
                       const char *host)
 {
-    const bool has_vrrp = directive_find(c, c->keepalived, "vrrp_instance") != NULL;
+    const bool are_vips_known =
+        all->n_known_vips > 0 || directive_find(c, c->keepalived, "vrrp_instance") != NULL;
     const char *addresses = argument_addresses(c, binding.bind, host);
     struct ip ip;
 
@@ -168,11 +170,10 @@ static void bind_host(struct conversion *c, struct bindings *all, struct binding
             verdict_give(c, binding.bind, CONVERT_STAYS,
                          "%s can't be a VIP. Keep HAProxy for its clients.", text);
             all->haproxy_stays = true;
-        } else if (has_vrrp && plan_find_vip(c, &ip) == NULL) {
-            verdict_give(
-                c, binding.bind, CONVERT_STAYS,
-                "keepalived doesn't have this address. Keep HAProxy for it, or give --vip %s.",
-                text);
+        } else if (are_vips_known && plan_find_vip(c, &ip) == NULL) {
+            verdict_give(c, binding.bind, CONVERT_STAYS,
+                         "The address isn't known as a VIP. Keep HAProxy for it, or give --vip %s.",
+                         text);
             all->haproxy_stays = true;
         } else {
             add_binding(c, all, binding, &ip);

@@ -1,12 +1,15 @@
-/* The syntax of haproxy.cfg: sections, quotes, escapes, variables, and what inherits from what. */
+/* The syntax of haproxy.cfg: sections, quotes, escapes, variables, conditions and inheritance. */
 #include "convert/haproxy.h"
 
 #include "convert/options.h"
+#include "convert/verdict.h"
 #include "convert/words.h"
 
 #include <string.h>
 
-#define PROXIES "defaults, listen, frontend, backend"
+#define PROXIES    "defaults, listen, frontend, backend"
+#define CONDITIONS ".if, .elif, .else, .endif"
+#define MESSAGES   ".diag, .notice, .warning, .alert"
 
 /* Keywords that go on in a second word. */
 #define PREFIXES "option, timeout, stick, http-check, tcp-check, tcp-request, tcp-response"
@@ -221,9 +224,77 @@ static int add_setting(struct conversion *c, struct directive *section, struct l
     return rv;
 }
 
+/* The open blocks `.if`, from the outermost one. */
+struct conditions {
+    struct condition {
+        struct place place;
+        enum { BRANCH_SOUGHT, BRANCH_TAKEN, BRANCH_PAST } branch;
+    } items[CONVERT_DEPTH_MAX];
+    size_t n_items;
+};
+
+static bool is_skipping(const struct conditions *open)
+{
+    return open->n_items > 0 && open->items[open->n_items - 1].branch != BRANCH_TAKEN;
+}
+
+/* A condition tests the version, the build or the environment of HAProxy, so the user decides it. */
+static int follow_condition(struct conversion *c, struct conditions *open, const char *keyword,
+                            struct place place, struct error *error)
+{
+    const char *name = conversion_printf(c, "%s:%u", place.file, place.line);
+    const char *value =
+        word_in(keyword, ".else") ? "true" : convert_option_named(&c->options->variables, name);
+    struct condition *inner;
+
+    if (word_in(keyword, ".if")) {
+        const struct condition added = {place, is_skipping(open) ? BRANCH_PAST : BRANCH_SOUGHT};
+
+        if (open->n_items == CONVERT_DEPTH_MAX) {
+            return place_error(place, error, "Conditions are nested more than %d deep",
+                               CONVERT_DEPTH_MAX);
+        }
+        open->items[open->n_items++] = added;
+    } else if (open->n_items == 0) {
+        return place_error(place, error, "The %s follows no .if", keyword);
+    }
+    inner = &open->items[open->n_items - 1];
+    if (word_in(keyword, ".endif")) {
+        open->n_items--;
+    } else if (inner->branch != BRANCH_SOUGHT) {
+        inner->branch = BRANCH_PAST;
+    } else if (value == NULL || !word_in(value, "true, false")) {
+        return place_error(
+            place, error,
+            "Say whether the condition holds for your HAProxy. Give --define %s=true, or =false",
+            name);
+    } else if (word_in(value, "true")) {
+        inner->branch = BRANCH_TAKEN;
+    }
+    return ERROR_NONE;
+}
+
+/* Adds a statement for a line that begins with a dot, or that a condition skips. */
+static int add_conditional(struct conversion *c, struct conditions *open, const char *word,
+                           struct place place, struct error *error)
+{
+    const char *keyword = word_in(word, CONDITIONS ", " MESSAGES) ? word : ".if";
+    int rv = directive_add(c, c->haproxy, DIALECT_HAPROXY, place, &keyword, 1, error);
+
+    if (rv == ERROR_NONE && word_in(word, CONDITIONS)) {
+        verdict_carry(c->haproxy->last_child);
+        rv = follow_condition(c, open, word, place, error);
+    } else if (rv == ERROR_NONE) {
+        verdict_give(c, c->haproxy->last_child, CONVERT_NEEDLESS, "%s",
+                     is_skipping(open) ? "A condition skips the line." : "It is only a message.");
+    }
+    return rv;
+}
+
 int haproxy_read(struct conversion *c, struct input_file *file, struct error *error)
 {
     struct directive *section = NULL;
+    struct conditions open = {0};
     struct line_words words;
     int rv = ERROR_NONE;
 
@@ -232,17 +303,18 @@ int haproxy_read(struct conversion *c, struct input_file *file, struct error *er
         if (rv != ERROR_NONE || words.n_items == 0) {
             continue;
         }
-        if (word_in(words.items[0], HAPROXY_SECTIONS)) {
+        if (is_skipping(&open) || word_in(words.items[0], CONDITIONS ", " MESSAGES)) {
+            rv = add_conditional(c, &open, words.items[0], file->place, error);
+        } else if (word_in(words.items[0], HAPROXY_SECTIONS)) {
             rv = add_section(c, &words, file->place, error);
             section = c->haproxy->last_child;
-        } else if (word_in(words.items[0], ".if, .elif, .else, .endif")) {
-            rv = place_error(file->place, error,
-                             "Conditions aren't supported. Keep only the lines that apply");
         } else if (section == NULL) {
             rv = place_error(file->place, error, "The line is outside of any section");
         } else {
             rv = add_setting(c, section, &words, file->place, error);
         }
     }
-    return rv;
+    return rv == ERROR_NONE && open.n_items > 0
+               ? place_error(open.items[open.n_items - 1].place, error, "The .if lacks its .endif")
+               : rv;
 }

@@ -128,6 +128,20 @@ static struct directive *choose_checker(struct conversion *c, const struct direc
     return chosen;
 }
 
+/* keepalived retries sooner than it probes, but lbstate has one interval. With the mean of the pauses
+ * before the FALL probes, it finds a dead server as early. */
+static unsigned find_interval_s(struct conversion *c, const struct directive *block, unsigned fall)
+{
+    const unsigned loop_s = argument_seconds(c, verdict_take(c, block, "delay_loop"), 60);
+    const unsigned default_s = directive_is(block, "DNS_CHECK")           ? loop_s
+                               : directive_is(block, "HTTP_GET, SSL_GET") ? 3
+                                                                          : 1;
+    const uint64_t retry_s =
+        argument_seconds(c, verdict_take(c, block, "delay_before_retry"), default_s);
+
+    return (unsigned)((loop_s + retry_s * (fall - 1)) / fall);
+}
+
 void keepalived_set_check(struct conversion *c, const struct pool *pool, struct pool_server *server)
 {
     struct directive *checker = verdict_carry(choose_checker(c, server->origin));
@@ -151,10 +165,10 @@ void keepalived_set_check(struct conversion *c, const struct pool *pool, struct 
         checker->base = server->origin;
         set_probe(c, pool, checker, &server->check);
     }
-    times.interval_s = argument_seconds(c, verdict_take(c, block, "delay_loop"), 60);
     times.timeout_s = argument_seconds(c, verdict_take(c, block, "connect_timeout"), 5);
     times.fall = 1 + argument_number(c, verdict_take(c, block, retry),
                                      directive_is(checker, "DNS_CHECK") ? 3 : 1);
+    times.interval_s = find_interval_s(c, block, times.fall);
     pool_set_times(c, &server->check, times);
     pool_set_check_port(c, server, port);
     pool_set_check_address(c, server, verdict_take(c, checker, "connect_ip"));

@@ -19,9 +19,16 @@ static bool is_direct(const struct pool *pool)
 static void add_servers(struct conversion *c, struct pool *pool)
 {
     FOR_DIRECTIVES(d, pool->origin, "real_server, sorry_server") {
-        struct pool_server *server =
-            pool_add_server(c, pool, d, directive_arg(d, 0), directive_arg(d, 1));
+        const char *name =
+            conversion_printf(c, "%s %s %s", d->keyword, directive_arg(d, 0), directive_arg(d, 1));
+        struct pool_server *server;
 
+        if (conversion_get(c, pool, name) != NULL) {
+            verdict_give(c, d, CONVERT_NEEDLESS, "keepalived ignores a repeated server.");
+            continue;
+        }
+        conversion_put(c, pool, name, d);
+        server = pool_add_server(c, pool, d, directive_arg(d, 0), directive_arg(d, 1));
         if (server != NULL) {
             d->base = pool->origin;
             server->is_backup = directive_is(d, "sorry_server");
@@ -31,22 +38,45 @@ static void add_servers(struct conversion *c, struct pool *pool)
     }
 }
 
+static struct directive *take_method(struct conversion *c, const struct pool_server *server)
+{
+    struct directive *own =
+        server->is_backup ? verdict_take(c, server->origin, "sorry_server_lvs_method") : NULL;
+
+    return own != NULL ? own : verdict_take(c, server->origin, METHOD);
+}
+
+/* DR and TUN change no port, but the checker still connects to the port of the real server. */
+static void keep_listen_port(struct conversion *c, const struct pool *pool,
+                             struct pool_server *server)
+{
+    const char *port = string_map_get(&server->check, "healthcheck.port");
+
+    port = port != NULL ? port : conversion_printf(c, "%u", server->port);
+    if (strcmp(port, "0") == 0 || strcmp(port, directive_arg(pool->origin, 1)) == 0) {
+        string_map_remove(&server->check, "healthcheck.port");
+    } else if (server->check.n_pairs > 0) {
+        conversion_set(c, &server->check, "healthcheck.port", port);
+    }
+    server->port = 0;
+}
+
 static void set_forwarding(struct conversion *c, struct pool *pool)
 {
-    struct directive *first =
-        verdict_take(c, pool->servers != NULL ? pool->servers->origin : pool->origin, METHOD);
+    struct directive *first = pool->servers != NULL ? take_method(c, pool->servers)
+                                                    : verdict_take(c, pool->origin, METHOD);
     struct directive *cause = first != NULL ? first : pool->origin;
     const char *method = first != NULL ? directive_arg(first, 0) : "NAT";
     const char *source = c->options->source;
     bool is_mixed = false;
 
     for (struct pool_server *s = pool->servers; s != NULL; s = s->next) {
-        const struct directive *own = verdict_take(c, s->origin, METHOD);
+        const struct directive *own = take_method(c, s);
         const char *own_method = own != NULL ? directive_arg(own, 0) : "NAT";
 
         is_mixed |= strcasecmp(own_method, method) != 0;
         if (word_in(own_method, "DR, dr, TUN, tun")) {
-            s->port = 0; /* These methods change no port. */
+            keep_listen_port(c, pool, s);
         }
     }
     if (!is_mixed && strcasecmp(method, "DR") == 0 && strcmp(pool->protocol, "tcp") == 0) {
@@ -98,14 +128,6 @@ static void set_scheduler(struct conversion *c, struct pool *pool)
     }
     if (word_in(name, "sh, mh")) {
         conversion_set(c, &pool->config, "traffic.affinity", "true");
-    } else if (word_in(name, "lc, wlc, sed, nq, twos")) {
-        if (is_direct(pool)) {
-            verdict_give(
-                c, d, CONVERT_LOST,
-                "Direct return balances by weight, not by connections. For those, use NAT.");
-        } else {
-            conversion_set(c, &pool->config, "traffic.balance", "least-connections");
-        }
     } else if (strcmp(name, "fo") == 0 && !is_direct(pool)) {
         sort_by_weight(pool);
         pool_use_first(c, pool, d);
@@ -113,8 +135,21 @@ static void set_scheduler(struct conversion *c, struct pool *pool)
         verdict_unsafe(c, d, LOSS_BALANCE,
                        "All servers will get clients at once, by weight. For one at a time, use "
                        "NAT and traffic.balance=single.");
+    } else if (name[0] == '$') {
+        verdict_ask_for_variable(c, d, name);
     } else if (!word_in(name, "rr, wrr")) {
-        argument_refuse(c, d, name, "a scheduler such as wrr");
+        if (!word_in(name, "lc, wlc, sed, nq, twos")) {
+            verdict_give(
+                c, d, CONVERT_LOST,
+                "The scheduler is unknown, which means wlc to keepalived. Check its spelling.");
+        }
+        if (is_direct(pool)) {
+            verdict_give(
+                c, d, CONVERT_LOST,
+                "Direct return balances by weight, not by connections. For those, use NAT.");
+        } else {
+            conversion_set(c, &pool->config, "traffic.balance", "least-connections");
+        }
     }
 }
 
@@ -242,8 +277,14 @@ static void add_range(struct conversion *c, struct directive *d, const char *add
         return;
     }
     for (struct ip ip = range.first, next; !plan_is_full(c); ip = next) {
+        const bool is_new = plan_find_vip(c, &ip) == NULL;
         struct plan_vip *vip = plan_add_vip(c, d, &ip);
 
+        if (vip != NULL && is_new && directive_find(c, c->keepalived, "vrrp_instance") != NULL) {
+            verdict_unsafe(c, d, LOSS_SERVICE,
+                           "No vrrp_instance has the address, but lbstate will announce it. Delete "
+                           "the block if it is unused, or name the address with --vip.");
+        }
         if (vip != NULL) {
             plan_add_listener(c, vip, d, ports, pool);
         }

@@ -194,6 +194,21 @@ static void add_tracking(struct conversion *c, const struct directive *owner,
     }
 }
 
+static void name_tracked_links(struct conversion *c, const struct directive *instance)
+{
+    const char *own = directive_arg(directive_find(c, instance, "interface"), 0);
+
+    FOR_DIRECTIVES(block, instance, "track_interface") {
+        FOR_DIRECTIVES(entry, block, "*") {
+            if (strcmp(entry->keyword, own) != 0) {
+                verdict_give(c, block, CONVERT_LOST,
+                             "Only the links to clients, backends and the gateway move a VIP. To "
+                             "track another one, tie a VIP on it with traffic.with.");
+            }
+        }
+    }
+}
+
 static void judge_priority(struct conversion *c, const struct directive *instance,
                            const struct vip_list *vips)
 {
@@ -255,6 +270,7 @@ void keepalived_add_failover(struct conversion *c)
         if (group != NULL) {
             add_tracking(c, group, vips);
         }
+        name_tracked_links(c, instance);
         judge_priority(c, instance, vips);
         set_failover_time(c, instance);
     }

@@ -60,6 +60,27 @@ bool plan_is_full(const struct conversion *c)
     return c->n_listeners > CONVERT_LISTENERS_MAX || c->n_targets > CONVERT_TARGETS_MAX;
 }
 
+/* Each VIP chooses its single target itself, and keeps it. Only a role makes them agree. */
+static void check_single(struct conversion *c, struct plan_vip *vip, const struct pool *pool)
+{
+    const struct plan_vip *other;
+    const void *scope; /* Frontends with the same backend share it. */
+
+    if (!pool_is_single(pool) || pool->servers == NULL ||
+        string_map_get(&pool->config, "healthcheck.role") != NULL) {
+        return;
+    }
+    scope = &pool->servers->origin->children;
+    other = conversion_get(c, scope, "vip");
+    if (other == NULL) {
+        conversion_put(c, scope, "vip", vip);
+    } else if (other != vip) {
+        verdict_unsafe(c, pool->origin, LOSS_BALANCE,
+                       "Its servers are behind several VIPs, each of which may choose another one "
+                       "after a failure. For one writer, use one VIP.");
+    }
+}
+
 void plan_add_listener(struct conversion *c, struct plan_vip *vip, struct directive *origin,
                        struct port_range ports, const struct pool *pool)
 {
@@ -74,6 +95,7 @@ void plan_add_listener(struct conversion *c, struct plan_vip *vip, struct direct
         return;
     }
     pool_judge_limit(c, pool, ports.first);
+    check_single(c, vip, pool);
     for (; *end != NULL; end = &(*end)->next) {
         const struct plan_listener *other = *end;
 

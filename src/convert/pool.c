@@ -107,6 +107,16 @@ bool pool_is_single(const struct pool *pool)
     return strcmp(string_map_get_or_empty(&pool->config, "traffic.balance"), "single") == 0;
 }
 
+bool pool_has_backup(const struct pool *pool)
+{
+    const struct pool_server *s = pool->servers;
+
+    while (s != NULL && !s->is_backup) {
+        s = s->next;
+    }
+    return s != NULL;
+}
+
 /* Gives all checks a port or none, so that equal checks have equal keys. */
 static void align_check_ports(struct conversion *c, struct pool *pool)
 {

@@ -54,6 +54,7 @@ void pool_set_check_address(struct conversion *c, const struct pool_server *serv
 void pool_use_first(struct conversion *c, struct pool *pool, struct directive *cause);
 
 bool pool_is_single(const struct pool *pool);
+bool pool_has_backup(const struct pool *pool);
 
 /* Makes one check of those of the servers, and brings the weights into lbstate's range. */
 void pool_finish(struct conversion *c, struct pool *pool);

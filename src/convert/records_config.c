@@ -146,6 +146,31 @@ static void name_other_ports(struct conversion *c, const struct plan_vip *vip)
                  vip->text);
 }
 
+/* Priorities keep keepalived's instances on one node, but lbstate spreads VIPs that aren't tied. */
+static void check_gateway(struct conversion *c, struct plan_vip *vip)
+{
+    const struct plan_vip *first = plan_first_tied(vip);
+    const struct plan_vip *untied = NULL;
+
+    if (!word_in(string_map_get_or_empty(&vip->config, "traffic.source"), "client")) {
+        return;
+    }
+    for (size_t i = 0; i < c->n_vips; i++) {
+        if (c->vips[i]->listeners == NULL && c->vips[i]->ip.family == vip->ip.family) {
+            if (plan_first_tied(c->vips[i]) == first) {
+                return;
+            }
+            untied = c->vips[i];
+        }
+    }
+    if (untied != NULL) {
+        verdict_unsafe(c, vip->origin, LOSS_FORWARDING,
+                       "Another node may hold %s. If that is the servers' gateway, replies get "
+                       "lost. Put both instances into a vrrp_sync_group.",
+                       untied->text);
+    }
+}
+
 static void set_floating_check(struct conversion *c, struct plan_vip *vip)
 {
     const char *port = convert_option_of_vip(&c->options->check_ports, &vip->ip);
@@ -178,5 +203,6 @@ void convert_make_config(struct conversion *c, struct plan_vip *vip)
         set_port_keys(c, vip, l);
     }
     reconcile_affinity(c, vip);
+    check_gateway(c, vip);
     name_other_ports(c, vip);
 }

@@ -57,17 +57,19 @@ const struct convert_setting convert_settings[] = {
     CARRIED("persistence_timeout", "stick on, stick match, stick store-request, stick-table", "",
             "`traffic.affinity_timeout`; `single` for `dst`"),
     CARRIED("", "", "slowstart", "`traffic.slow_start`"),
-    CARRIED("lb_kind, lvs_method", "source", "source",
+    CARRIED("lb_kind, lvs_method, sorry_server_lvs_method", "source", "source",
             "`traffic.source`, or [`traffic.mode=direct`](dsr.md)"),
     CARRIED("lvs_timeouts",
             "timeout client, timeout server, timeout tunnel, clitimeout, srvtimeout", "",
             "`traffic.idle_timeout`"),
     CARRIED("", "acl, tcp-request connection, tcp-request session, tcp-request content", "",
-            "`traffic.allow`, for admitted source addresses"),
+            "`traffic.allow`, for rules about source addresses"),
     CARRIED("TCP_CHECK, connect_port, connect_ip", "", "check, port, addr",
             "`healthcheck`, `.port`; one check for all servers"),
-    CARRIED("delay_loop, interval, connect_timeout, timeout", "timeout check", "inter",
-            "`healthcheck.interval`, `.timeout`"),
+    CARRIED(
+        "delay_loop, delay_before_retry, interval, connect_timeout, timeout", "timeout check",
+        "inter",
+        "`healthcheck.interval` (the mean of the delays until a server has failed), `.timeout`"),
     CARRIED("retry, nb_get_retry, fall, rise, alpha", "", "fall, rise, init-state",
             "`healthcheck.failure_count`, `.success_count`, `.initial`"),
     CARRIED("HTTP_GET, SSL_GET, url, path, status_code, virtualhost, regex",
@@ -103,7 +105,7 @@ const struct convert_setting convert_settings[] = {
            "option external-check, option ldap-check, option spop-check, tcp-check send-*",
            "agent-check, track, check-proto",
            "This test is left out. Let a small server run it, and set `healthcheck.port`."),
-    UNSAFE(LOSS_CHECK, "regex_*, host", "", "",
+    UNSAFE(LOSS_CHECK, "regex_*, digest, host", "", "",
            "A probe asks one address for one fixed text. Review `healthcheck.expect`."),
     UNSAFE(LOSS_ROUTES, "virtual_routes, virtual_rules, static_*", "", "",
            "They vanish with keepalived. Add them to the nodes' network configuration."),
@@ -122,9 +124,9 @@ const struct convert_setting convert_settings[] = {
          "Nobody is notified. Use `lbctl watch`, or the metrics."),
     LOST("lvs_sync_daemon*", "peers", "",
          "A failover forgets connections and affinity. conntrackd can keep connections."),
-    LOST("delay_before_retry", "", "fastinter, downinter",
+    LOST("", "", "fastinter, downinter",
          "Probes have one interval. Adjust `healthcheck.interval`."),
-    LOST("digest, type, min_reply_length, max_reply_length, PING_CHECK",
+    LOST("type, min_reply_length, max_reply_length, PING_CHECK",
          "option ssl-hello-chk, http-check disable-on-404", "",
          "Probes don't test that. Consider `healthcheck.expect`."),
     LOST("SSL", "", "ca-file, crt",
@@ -134,6 +136,8 @@ const struct convert_setting convert_settings[] = {
          "Affinity is by client address, for all backends. Review `traffic.affinity`."),
     LOST("preempt_delay", "", "", "Preemption waits 10 s. To avoid it, omit `--prefer`."),
     LOST("net_namespace*, vrf", "", "", "lbtrafficd serves where it runs. Start it there."),
+    LOST("", "load-server-state-from-file", "",
+         "States and weights that were set at run time aren't read. Set them in the record."),
     LOST("", "option tcplog", "",
          "Connections aren't logged. Use the metrics, or the servers' logs."),
     LOST("", "option tcpka, option clitcpka, option srvtcpka", "",
@@ -151,12 +155,13 @@ const struct convert_setting convert_settings[] = {
         "skip_check_adv_addr, lower_prio_no_advert, higher_prio_send_advert, global_tracking, "
         "sync_group_tracking_weight, vrrp_*, bfd_instance, no_virtual_ipaddress",
         "", "", "The cluster knows its nodes, and needs no VRRP."),
-    NEEDLESS("global_defs, router_id, lvs_*, smtp_*, notification_email_from, "
-             "enable_script_security, enable_snmp*, enable_traps, enable_dbus, script_user, user, "
-             "debug, instance, use_pid_dir, snmp_*, max_auto_priority, checker_*, process_names, "
-             "dynamic_interfaces, nftables*, default_interface, nat_mask, ha_suspend, omega, "
-             "hysteresis, lthreshold, ip_family, sh-fallback, mh-fallback, hashed, sorry_server_*",
-             "", "", "It only concerns keepalived itself."),
+    NEEDLESS(
+        "global_defs, router_id, lvs_*, smtp_*, notification_email_from, "
+        "enable_script_security, enable_snmp*, enable_traps, enable_dbus, script_user, user, "
+        "debug, instance, use_pid_dir, snmp_*, max_auto_priority, checker_*, process_names, "
+        "dynamic_interfaces, nftables*, default_interface, nat_mask, ha_suspend, omega, "
+        "hysteresis, lthreshold, ip_family, sh-fallback, mh-fallback, hashed, sorry_server_inhibit",
+        "", "", "It only concerns keepalived itself."),
     NEEDLESS(
         "warmup, enable_sni, init_fail, log_all_failures, http_protocol, fast_recovery, "
         "tls_compliant, helo_name, delay, fork_delay, terminate_delay, full_command, param_match",
@@ -183,7 +188,7 @@ const struct convert_setting convert_settings[] = {
     NEEDLESS("",
              "global, resolvers, userlist, mailers, cache, ring, crt-store, traces, log, "
              "log-format*, log-tag, error-log-format, option log*, option dontlog*, description, "
-             "id, guid, bind-process, hash-*, load-server-state-from-file, server-state-file-name",
+             "id, guid, bind-process, hash-*, server-state-file-name",
              "id, guid, name, process, thread, shards, nice, v4v6, v6only, resolve*, init-addr, "
              "sni, alpn, npn, crl-file, proxy-v2-options, ciphers*, ssl-*, sslv3, tls*, force-*",
              "It only concerns HAProxy itself."),

@@ -76,11 +76,21 @@ void verdict_unsafe(struct conversion *c, struct directive *d, enum loss loss, c
                  d->dialect == DIALECT_KEEPALIVED ? "" : ", or --keep-haproxy");
 }
 
+void verdict_ask_for_variable(struct conversion *c, struct directive *d, const char *dollar)
+{
+    const char *name = dollar + strspn(dollar, "${");
+
+    verdict_give(c, d, CONVERT_ERROR, "A variable has no value. Give --define %.*s=VALUE.",
+                 (int)word_name_size(name), name);
+}
+
 void verdict_from_table(struct conversion *c, struct directive *d)
 {
     const struct convert_setting *row = d->setting;
 
-    if (row == NULL) {
+    if (row == NULL && d->keyword[0] == '$') { /* It may stand for a check, or for `backup`. */
+        verdict_ask_for_variable(c, d, d->keyword);
+    } else if (row == NULL) {
         verdict_give(c, d, CONVERT_LOST,
                      "The keyword is unknown, and is left out. Check its spelling, and whether you "
                      "need it.");

@@ -24,6 +24,9 @@ void verdict_give(struct conversion *c, struct directive *d, enum convert_verdic
 void verdict_unsafe(struct conversion *c, struct directive *d, enum loss loss, const char *format,
                     ...) __attribute__((format(printf, 4, 5)));
 
+/* Gives CONVERT_ERROR for the variable that begins at DOLLAR. */
+void verdict_ask_for_variable(struct conversion *c, struct directive *d, const char *dollar);
+
 /* Gives the verdict of the table of settings. */
 void verdict_from_table(struct conversion *c, struct directive *d);
 

@@ -5,14 +5,19 @@
 #include "convert/settings.h"
 #include "convert/words.h"
 
-/* Returns the separator for a further list in the same cell. */
-static const char *print_keywords(FILE *out, const char *list, const char *separator)
+/* Leaves out the keywords in PRINTED. Returns the separator for a further list in the same cell. */
+static const char *print_keywords(FILE *out, const char *list, const char *printed,
+                                  const char *separator)
 {
     while (*list != '\0') {
-        const char *keyword = list;
+        const char *start = list;
+        char keyword[64];
 
-        fprintf(out, "%s`%.*s`", separator, (int)words_next(&list), keyword);
-        separator = ", ";
+        snprintf(keyword, sizeof keyword, "%.*s", (int)words_next(&list), start);
+        if (!word_in(keyword, printed)) {
+            fprintf(out, "%s`%s`", separator, keyword);
+            separator = ", ";
+        }
     }
     return separator;
 }
@@ -28,10 +33,11 @@ void describe_settings(FILE *out)
             continue;
         }
         fputs("|", out);
-        print_keywords(out, row->keywords[DIALECT_KEEPALIVED], " ");
+        print_keywords(out, row->keywords[DIALECT_KEEPALIVED], "", " ");
         fputs(" |", out);
-        separator = print_keywords(out, row->keywords[DIALECT_HAPROXY], " ");
-        print_keywords(out, row->keywords[DIALECT_OPTION], separator);
+        separator = print_keywords(out, row->keywords[DIALECT_HAPROXY], "", " ");
+        print_keywords(out, row->keywords[DIALECT_OPTION], row->keywords[DIALECT_HAPROXY],
+                       separator);
         fprintf(out, " | %s%s |\n", row->verdict == CONVERT_UNSAFE ? "**Unsafe.** " : "",
                 row->text);
     }

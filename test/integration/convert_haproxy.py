@@ -108,6 +108,8 @@ def test_a_whole_configuration(convert):
     ("option mysql-check user lbstate", "", keys(
         "healthcheck", send=r"\x29\x00\x00\x01\x01\x82\x00\x00\x00\x00\x00\x01\x21" + r"\x00" * 23
         + r"lbstate\x00\x00\x01\x00\x00\x00\x01", expect=r"\x07\x00\x00\x02\x00")),
+    ("option tcp-check; tcp-check expect string a; tcp-check send QUIT; tcp-check expect string b",
+     "", keys("healthcheck", expect="a")),
     ("option redis-check", "", keys("healthcheck", send=r"PING\r\n", expect="+PONG")),
     ("option smtpchk", "", keys("healthcheck", expect=220)),
     ("", "maxconn 9", {}),
@@ -128,9 +130,30 @@ def test_admitted_clients(convert, rules):
     assert convert(with_rules(rules)).config["traffic.allow"] == "10.0.0.0/8,192.0.2.1"
 
 
+@pytest.mark.parametrize("rules, allowed", (
+    ("reject if { src 64.0.0.0/2 8000::/1 }", "0.0.0.0/2,128.0.0.0/1,::/1"),
+    ("accept if b, reject if { src 128.0.0.0/1 }", "0.0.0.0/1,192.0.2.1,::/0"),
+    ("reject if { src 10.0.0.0/9 }, accept if a, reject if { src ::/0 }", "10.128.0.0/9"),
+    ("reject unless a !{ src 10.0.0.0/9 } || b", "10.128.0.0/9,192.0.2.1"),
+    ("reject unless a or b, reject unless b", "192.0.2.1"),
+    ("accept, reject if a", None),
+))
+def test_rejected_clients(convert, rules, allowed):
+    assert convert(with_rules(rules)).config.get("traffic.allow") == allowed
+
+
+def test_the_limits_of_lists(convert):
+    def admit(n, times=1):
+        return listen("".join(f"acl a src 10.{i // 256}.{i % 256}.1;" for i in range(n))
+                      + "tcp-request connection reject unless" + " a" * times)
+    assert convert(admit(1024)).config["traffic.allow"].count(",") == 1023
+    convert.unsafe("acl", admit(1025))
+    convert.unsafe("acl", admit(1024, times=100))
+
+
 @pytest.mark.parametrize("rules", (
-    "reject if a", "reject unless a b", "reject if !a or !b", "reject unless c", "reject",
-    "accept if c, reject unless a", "reject unless a, reject unless b", "expect-proxy layer4"))
+    "reject unless a b", "reject unless c", "reject", "reject if", "reject if { src 10.0.0.1",
+    "accept if c, reject unless a", "reject if a !", "expect-proxy layer4"))
 def test_other_rules_are_unsafe(convert, rules):
     convert.unsafe("acl", with_rules(rules))
 
@@ -148,6 +171,9 @@ def test_other_rules_are_unsafe(convert, rules):
     ("check", listen("option httpchk; http-check expect ! status 500")),
     ("check", listen("option httpchk; http-check send hdr Authorization s3cret")),
     ("check", listen("option tcp-check; tcp-check expect string a; tcp-check expect string b")),
+    ("check", listen("option httpchk; http-check expect status 200; http-check connect port 9")),
+    ("check", listen("option httpchk; http-check expect status 200; http-check send uri /b")),
+    ("balance", listen("balance first; bind 192.0.2.81:80")),
     ("forwarding", listen("source 192.0.2.3")),
     ("acl", with_rules("reject unless a") + listen(port=81)),
     ("service", listen() + listen("balance source")),
@@ -194,13 +220,14 @@ def test_ports_keep_their_own_checks_and_order(convert):
 @pytest.mark.parametrize("text, message, flag, addresses", (
     (listen(host="*"), "--vip ADDRESS", f"--vip={VIP}", []),
     (listen(host='"${IP}"'), "--define IP=VALUE", f"--define=IP={VIP}", []),
+    (listen("", '"$MORE"'), "--define MORE=VALUE", "--define=MORE=backup", []),
     (listen("server c db.invalid:80"), "--host db.invalid=ADDRESS, or --resolve",
      "--host=db.invalid=", []),
     (listen("server c 127.0.0.1:80"), "--host 127.0.0.1=", "--host=127.0.0.1=10.0.0.1,10.0.0.2",
      ["10.0.0.1", "10.0.0.2"]),
     # The C library resolves this name without asking a server.
     (listen("server c 0xa000001:80"), "--resolve", "--resolve", ["10.0.0.1"]),
-), ids=range(5))
+), ids=range(6))
 def test_a_missing_fact_names_its_flag(convert, text, message, flag, addresses):
     assert message in convert.refusal(text)
     record = convert(text, flag).record
@@ -208,6 +235,49 @@ def test_a_missing_fact_names_its_flag(convert, text, message, flag, addresses):
     assert [backend["target_address"] for backend in record["backends"][:-2]] == addresses
 
 
-def test_an_address_that_keepalived_lacks_is_no_vip(convert):
-    result = convert(INSTANCE % "", listen() + listen(host="192.0.2.11"))
+@pytest.mark.parametrize("vips", (INSTANCE % "", f"--vip={VIP}"), ids=("keepalived", "flag"))
+def test_another_address_is_no_vip(convert, vips):
+    result = convert(vips, listen() + listen(host="192.0.2.11"))
     assert len(result.records) == 1 and result.noted("stays") == ["listen", "bind"]
+
+
+@pytest.mark.parametrize("lines, config", (
+    ("", http(http_path="/a", http_status=201)),
+    ("option httpchk GET /b", http(http_path="/b")),
+    ("http-check expect status 202", http(http_status=202)),
+))
+def test_an_http_check_comes_from_one_section(convert, lines, config):
+    defaults = "defaults\n option httpchk GET /a\n http-check expect status 201\n"
+    assert convert(defaults + listen(lines)).config == CHECKED | config
+
+
+def test_a_later_failure_is_named(convert):
+    assert "timeout check" in convert(listen("timeout check 3s; option httpchk")).noted("lost")
+
+
+def test_further_resets_are_named(convert):
+    text = listen("server z 192.0.2.9:80 check backup", "on-marked-down shutdown-sessions")
+    assert "when a backup is no longer needed" in convert(text).output
+
+
+def test_a_proxy_with_statistics_is_no_mere_page(convert):
+    text = f"listen a\n bind {VIP}:80\n stats enable\n dispatch 192.0.2.4:80"
+    assert convert(text).record["kind"] == "address"
+
+
+@pytest.mark.parametrize("answers, ports", (
+    ("3=true 4=true", "80 81 82"), ("3=true 4=false", "80 82"), ("3=false 8=true", "80 83"),
+    ("3=false 8=false", "80 84")))
+def test_conditions(convert, answers, ports):
+    text = listen(".if a; .if b; bind :81; .endif; bind :82; .elif c; bind :83; .else; bind :84;"
+                  ".notice d; .endif")
+    flags = [f"--define=f0:{answer}" for answer in answers.split()]
+    result = convert(text, f"--vip={VIP}", *flags)
+    assert [port["listen_port"] for port in result.record["ports"]] == ports.split()
+    assert result.noted("needless").count(".if") == 5 - len(ports.split())
+
+
+def test_open_conditions(convert):
+    flag = "--define=f0:3=false"
+    assert "f0:18: The .if lacks its .endif" in convert.refusal(listen(".if a;" * 16), flag)
+    assert "f0:19: Conditions are nested more" in convert.refusal(listen(".if a;" * 17), flag)

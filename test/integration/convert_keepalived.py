@@ -6,8 +6,9 @@ from convert_common import INSTANCE, VIP, Converter, keys, times
 
 NAT = "--source=client"
 SOURCE = {"traffic.source": "client"}
-CHECKED = SOURCE | times(60, 5, 2, 1) | {"traffic.close_offline": "true"}
+CHECKED = SOURCE | times(30, 5, 2, 1) | {"traffic.close_offline": "true"}
 SCRIPT = "vrrp_script up {\n script /bin/up\n interval 3\n fall 2\n}\n"
+GATEWAY = "vrrp_instance B { virtual_ipaddress { 10.0.0.1 } }\n"
 TRACKED = SCRIPT + INSTANCE % "track_script { up }"
 
 
@@ -25,6 +26,8 @@ def virtual(lines="", real="", address=f"{VIP} 80"):
 @pytest.mark.parametrize("lines, real, config", (
     ("", "", SOURCE),
     ("lvs_sched wlc", "", SOURCE | keys("traffic", balance="least-connections")),
+    ("lb_algo novel", "", SOURCE | keys("traffic", balance="least-connections")),
+    ("delay_loop 10", "TCP_CHECK { retry 3; delay_before_retry 2 }", CHECKED | times(4, 5, 4, 1)),
     ("lb_algo sh", "", SOURCE | keys("traffic", affinity="true")),
     ("persistence_timeout", "", SOURCE | keys("traffic", affinity_timeout=360)),
     ("lb_kind DR; lb_algo lc; persistence_timeout 50", "",
@@ -36,11 +39,12 @@ def virtual(lines="", real="", address=f"{VIP} 80"):
      SOURCE | times(3, 1, 1, 1) | keys("healthcheck", port=81, initial="offline")),
     ("virtualhost w", "HTTP_GET { url { path '/a!b' } nb_get_retry 3 }", CHECKED | keys(
         "healthcheck", type="http", http_path="/a!b", http_host="w", http_status="200-299",
-        failure_count=4)),
+        failure_count=4, interval=17)),
     ("", 'SSL_GET { url { status_code 200 301-302; regex "all well" } }',
-     CHECKED | keys("healthcheck", type="https", http_status="200,301-302", expect="all well")),
+     CHECKED | keys("healthcheck", type="https", http_status="200,301-302", expect="all well",
+                    interval=31)),
     ("protocol UDP", "DNS_CHECK { name w.example }",
-     CHECKED | keys("healthcheck", type="dns", dns_name="w.example", failure_count=4)),
+     CHECKED | keys("healthcheck", type="dns", dns_name="w.example", failure_count=4, interval=60)),
     ("protocol UDP", "UDP_CHECK { payload Ab1 2; require_reply ff }",
      CHECKED | keys("healthcheck", send=r"\xab\x01\x02", expect=r"\xff")),
     ("protocol UDP", "TCP_CHECK {}", CHECKED | keys("healthcheck", type="tcp")),
@@ -51,6 +55,7 @@ def test_settings(convert, lines, real, config):
 
 @pytest.mark.parametrize("lines, field, values", (
     ("", "weight", [500, 1000]),
+    ("real_server 192.0.2.4 8080 { weight 0 }", "state", ["drain", None]),
     ("lb_algo rr", "weight", [None, None]),
     ("lb_algo fo", "target_address", ["192.0.2.5", "192.0.2.4"]),
     ("", "target_port", ["8080", "8080"]),
@@ -60,6 +65,24 @@ def test_settings(convert, lines, real, config):
 def test_backends(convert, lines, field, values):
     backends = convert(virtual(lines, "TCP_CHECK {}"), NAT).record["backends"]
     assert [backend.get(field) for backend in backends] == values
+
+
+@pytest.mark.parametrize("line, port", (("", "8080"), ("connect_port 80", None)))
+def test_direct_return_checks_the_port_of_the_real_server(convert, line, port):
+    config = convert(virtual("lb_kind DR", f"TCP_CHECK {{ {line} }}")).config
+    assert config.get("healthcheck.port") == port
+
+
+def test_a_sync_group_ties_the_gateway(convert):
+    result = convert(INSTANCE % "" + GATEWAY + virtual() + "vrrp_sync_group G { group { A B } }",
+                     NAT)
+    assert result.records[1]["config"] == {"traffic.with": VIP}
+
+
+@pytest.mark.parametrize("name, verdict", (("a", "needless"), ("b", "lost")))
+def test_tracked_interfaces(convert, name, verdict):
+    result = convert(INSTANCE % f"interface a\n track_interface {{ {name} }}")
+    assert "track_interface" in result.noted(verdict)
 
 
 def test_groups_ranges_and_all_ports(convert):
@@ -119,6 +142,10 @@ def test_the_other_ports_of_a_vip_are_named(convert):
     ("forwarding", virtual("lb_kind TUN")),
     ("forwarding", virtual("lb_kind DR; protocol UDP")),
     ("forwarding", virtual("lb_kind DR") + virtual(address=f"{VIP} 81")),
+    ("forwarding", virtual("sorry_server 192.0.2.9 80; sorry_server_lvs_method DR")),
+    ("forwarding", INSTANCE % "" + GATEWAY + virtual()),
+    ("service", INSTANCE % "" + virtual() + virtual(address="192.0.2.81 80")),
+    ("check", virtual("", "HTTP_GET { url { digest 0123 } }")),
     ("balance", virtual("lb_kind DR; lb_algo fo")),
     ("check", virtual("", "MISC_CHECK { misc_path /bin/up }")),
     ("check", virtual("", "HTTP_GET { url { path /a } url { path /b } }")),
