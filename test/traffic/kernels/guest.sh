@@ -99,6 +99,10 @@ timeouts)
     # shellcheck source=test/traffic/kernels/timeouts.sh
     . /timeouts.sh
     ;;
+converted)
+    # shellcheck source=test/traffic/kernels/converted.sh
+    . /converted.sh
+    ;;
 connections | dns)
     # shellcheck source=test/traffic/kernels/loads.sh
     . /loads.sh

@@ -1,0 +1,184 @@
+# shellcheck shell=sh
+# The case converted of guest.sh: a pair serves virtual servers with keepalived and IPVS, then with
+# the result of `lbctl convert`, and then with keepalived again. Clients must get the same.
+#
+# The backends of NAT are on a second link, with a VIP as their gateway. Direct return reaches the
+# same backends on the first link. The client is in another subnet.
+
+# shellcheck source=test/traffic/kernels/lan.sh
+. /lan.sh
+
+client=203.0.113.20
+export LBSTATE_SOCKET=/run/n1.socket
+
+# -- The configurations --------------------------------------------------------
+
+# virtual NUMBER OUTCOMES LINE...: OUTCOMES has the backends that serve at first, while b1 lacks its
+# page /up, and after b1's death. "one" means that a client keeps any one backend.
+virtual() {
+    echo "192.0.2.$1,$2" >>/run/outcomes
+    echo "virtual_server 192.0.2.$1 80 {; protocol TCP; lb_kind NAT; delay_loop 3; connect_timeout 2"
+    shift 2
+    printf '%s\n' "$@" '}'
+}
+
+# real ADDRESS WEIGHT [CHECKER]
+real() {
+    tcp='TCP_CHECK {; }'
+    echo "real_server $1 80 {; weight $2; ${3:-$tcp}; }"
+}
+
+virtual_servers() {
+    b1=10.0.1.31 b2=10.0.1.32 b3=10.0.1.33
+    page='HTTP_GET {; url {; path /up; status_code 200; }'
+    http="$page; connect_port 81; }"
+    virtual 129 'b1 b2,b1 b2,b2' 'lb_algo rr' "$(real $b1 1000; real $b2 1; real $b3 0)"
+    virtual 130 'b1 b2,b2,b2' 'lb_algo wlc' "$(real $b1 2 "$http"; real $b2 3 "$http")"
+    virtual 131 'b1,b1,b3' 'lb_algo fo' "$(real $b2 1; real $b1 9; real $b3 5)"
+    virtual 132 'b1,b1,b2' 'lb_algo fo' "$(real $b3 1; real $b2 1; real $b1 1)"
+    virtual 133 'b1,b1,b3' 'lb_algo wrr' "sorry_server $b3 80" "$(real $b1 1)"
+    virtual 134 'one,one,b2' 'lb_algo rr; persistence_timeout 600' "$(real $b1 1; real $b2 1)"
+    virtual 135 'one,one,b2' 'lb_algo sh' "$(real $b1 1; real $b2 1)"
+    # With direct return, the port of a real server only counts for its check.
+    virtual 136 'b1 b2,b2,b2' 'lb_algo wrr; lb_kind DR' \
+        "real_server 192.0.2.31 81 {; $page; }; }" "real_server 192.0.2.32 81 {; $page; }; }"
+}
+
+# write_file NODE PRIORITY
+write_file() {
+    : >/run/outcomes
+    {
+        virtual_servers
+        echo "vrrp_instance A {; interface eth0; virtual_router_id 1; priority $2"
+        echo "virtual_ipaddress {; $(cut -d , -f 1 /run/outcomes); 10.0.1.1 dev eth1; }; }"
+    } | tr ';' '\n' >"/run/$1.conf"
+}
+
+# -- The machines --------------------------------------------------------------
+
+add_hosts() {
+    ip link add switch up type bridge
+    ip link add back up type bridge
+    for pair in n1:11 n2:12 client:20 b1:31 b2:32 b3:33; do
+        name=${pair%:*}
+        ip netns add "$name"
+        plug_in "$name" "${pair#*:}"
+        [ "$name" != client ] || continue
+        ip link add "$name-back" up master back type veth peer name eth1 netns "$name"
+        on "$name" ip address add "10.0.1.${pair#*:}/24" dev eth1
+        on "$name" ip link set eth1 up
+        on "$name" ip route add $client via 192.0.2.20
+        on "$name" sysctl -qw net.ipv4.ip_forward=1
+    done
+    on client ip address add $client dev lo
+    on client ip route add 192.0.2.128/25 dev eth0 src $client
+    for name in b1 b2 b3; do
+        on $name ip rule add from 10.0.1.0/24 to $client table 1
+        on $name ip route add default via 10.0.1.1 table 1
+        mkdir /run/$name
+        echo up >/run/$name/up
+        on $name httpd -p 81 -h /run/$name
+        start_server $name
+    done
+    address=192.0.2.136
+    prepare_backends
+}
+
+# set_cables HOST up|down
+set_cables() {
+    ip link set "$1" "$2"
+    ip link set "$1-back" "$2"
+}
+
+start_keepalived() {
+    for name in n1 n2; do
+        on $name keepalived --dont-fork --log-console --no-syslog --use-file=/run/$name.conf \
+            --pid=/run/$name.pid --vrrp_pid=/run/$name.vrrp --checkers_pid=/run/$name.checkers \
+            >>/tmp/$name-keepalived.log 2>&1 &
+    done
+}
+
+stop_keepalived() {
+    for name in n2 n1; do
+        kill "$(cat /run/$name.pid)"
+        await test ! -e /run/$name.pid
+    done
+}
+
+start_lbstate() {
+    for name in n1 n2; do
+        on $name lbstated --socket /run/$name.socket --state-dir /run/$name \
+            2>/tmp/$name-lbstated.log &
+        await lbctl --socket /run/$name.socket network list
+    done
+    lbctl cluster enable n1 192.0.2.11
+    lbctl --socket /run/n2.socket cluster join "$(lbctl cluster add --quiet n2)" 192.0.2.12
+    for name in n1 n2; do
+        on $name lbtrafficd --socket /run/$name.socket 2>/tmp/$name-lbtrafficd.log &
+    done
+}
+
+# -- The steps -----------------------------------------------------------------
+
+gets() {
+    if [ "$1" = one ]; then reaches b1 || reaches b2; else reaches "$1"; fi
+}
+
+# await_outcomes COLUMN
+await_outcomes() {
+    while IFS=, read -r address outcomes; do
+        say "  $address"
+        await gets "$(echo "$outcomes" | cut -d , -f "$1")"
+    done </run/outcomes
+}
+
+is_on_n1() {
+    reaches b2 && on client ip neighbour show "$address" | grep -q 02:00:00:00:00:11
+}
+
+go_through_faults() {
+    say "$1 serves"
+    await_outcomes 1
+    address=192.0.2.133
+    open_connection
+    check_connection b1
+    on b1 ss -Htn "sport = :80" | grep -q $client || fail "b1 does not see the client"
+    exec 3>&- 4<&-
+    say "b1 loses its page"
+    rm /run/b1/up
+    await_outcomes 2
+    say "b1 dies"
+    kill "$(cat /run/b1.pid)"
+    await_outcomes 3
+    address=192.0.2.129
+    await is_on_n1
+    say "n1 dies"
+    set_cables n1 down
+    await_outcomes 3
+    set_cables n1 up
+    echo up >/run/b1/up
+    start_server b1
+}
+
+modprobe ip_vs
+add_hosts
+write_file n1 200
+write_file n2 100
+lbctl convert --source client --prefer n1,n2 /run/n1.conf /run/n2.conf >/run/lbstate.yaml
+start_keepalived
+go_through_faults keepalived
+
+start_lbstate
+lbctl apply /run/lbstate.yaml
+say "keepalived serves beside lbstate"
+await_outcomes 1
+stop_keepalived
+await lbctl status --check
+go_through_faults lbstate
+
+say "the way back"
+await lbctl status --ready --wait
+await lbctl address delete lan 10.0.1.1
+cut -d , -f 1 /run/outcomes | xargs -n 1 lbctl lb delete lan
+start_keepalived
+await_outcomes 1
