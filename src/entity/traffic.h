@@ -89,6 +89,8 @@ struct traffic_target {
     const char *cause;              //db: omitempty=yes max=32
     struct traffic_choice *choices; //db: omitempty=yes
     size_t n_choices;
+    /* It is online, although its answers miss the default timeout. Never before schema 7. */
+    bool late; //db: omitempty=yes
 };
 
 struct traffic_health {

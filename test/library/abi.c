@@ -65,6 +65,7 @@ SLOT(lbstate_health_target, listen_port, 7);
 SLOT(lbstate_health_target, other_role, 8);
 SLOT(lbstate_health_target, cause, 9);
 SLOT(lbstate_health_target, n_choices, 11);
+SLOT(lbstate_health_target, late, 12);
 SLOT(lbstate_health_choice, generation, 1);
 SLOT(lbstate_health, n_drained, 3);
 SLOT(lbstate_health, revision, 5);

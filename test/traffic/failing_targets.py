@@ -9,7 +9,7 @@ import pytest
 from fixture import CHECKED, COMMAND_PAUSE_S, await_text, backend, dropping, running_site
 from lab import LIMIT_S, wait_for
 from needs import require
-from peers import Server, ask, connect, exchange
+from peers import LateServer, Server, ask, connect, exchange
 from recipe_files import await_roles
 from servers import frozen, running
 from stalls import Stopwatch
@@ -52,14 +52,6 @@ def test_a_full_redis_keeps_its_connections_until_it_hangs(site):
             assert command(b"PING") == b"+PONG\r\n"
             with frozen(redis.pid), pytest.raises(ConnectionResetError):
                 client.recv(1)
-
-
-class LateServer(Server):
-    delay_s = 0
-
-    def answer(self, peer):
-        time.sleep(self.delay_s)
-        return super().answer(peer)
 
 
 def test_silent_targets_are_offline_soon_if_another_one_answers(site):
@@ -110,7 +102,7 @@ def test_a_new_process_tells_a_silent_target_from_a_late_one(site):
     def scenario(stalls):
         for address in silent, hung:
             await_roles(site, address, "online", "online")
-        await_text("the health", lambda: str(site.node.records("health").get(late)), "'late'")
+        await_text("the health", lambda: str(site.node.records("health").get(late)), "'late': True")
         with connect(site.client, late, 80) as client:
             site.node.traffic.stop(signal.SIGKILL)
             servers[0].delay_s = LIMIT_S

@@ -106,6 +106,14 @@ class Server:
                 connection.sendall(self.answer(connection.getpeername()))
 
 
+class LateServer(Server):
+    delay_s = 0
+
+    def answer(self, peer):
+        time.sleep(self.delay_s)
+        return super().answer(peer)
+
+
 def connect(host, address, port, kind=TCP, timeout_s=LIMIT_S, source=None):
     client = host.make_socket(address, kind)
     try:

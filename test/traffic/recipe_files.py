@@ -37,8 +37,7 @@ def await_roles(site, address, *expected):
     """EXPECTED has "online", "other role" or the cause for each target. They are ordered by
     address, protocol and the listen port of their keys."""
     def attempt():
-        seen = ["online" if target["status"] == "online" else
-                "other role" if target.get("other_role") else target.get("cause", "offline")
+        seen = ["other role" if target.get("other_role") else target.get("cause", target["status"])
                 for target in site.node.records("health").get(address, {}).get("targets", [])]
         if seen != list(expected):
             raise Failure(str(seen))

@@ -15,8 +15,8 @@ import pytest
 import direct_lab
 from fixture import FAMILIES, await_text, backend, dropping, running_site
 from lab import LIMIT_S, Failure, wait_for
-from peers import (UDP, Connections, Server, ask, await_outcomes, connect, exchange, knocking,
-                   outcome, send_segment)
+from peers import (UDP, Connections, LateServer, Server, ask, await_outcomes, connect, exchange,
+                   knocking, outcome, send_segment)
 from servers import frozen
 
 HOURLY = {"healthcheck": "true", "healthcheck.interval": "3600"}
@@ -428,14 +428,6 @@ def test_only_the_open_ports_of_a_range_are_hidden(site):
             8080)
 
 
-class LateServer(Server):
-    delay_s = 0
-
-    def answer(self, peer):
-        time.sleep(self.delay_s)
-        return super().answer(peer)
-
-
 def test_the_default_timeout_takes_out_half_and_resets_nothing(site):
     b1, b2, b3 = site.backends
     with contextlib.ExitStack() as stack:
@@ -450,7 +442,7 @@ def test_the_default_timeout_takes_out_half_and_resets_nothing(site):
         wait_for("one slow target", lambda: [
             (each["status"], each.get("cause")) for each in
             site.node.records("health")[address]["targets"]] == [
-                ("offline", "slow"), ("online", "late"), ("online", None)])
+                ("offline", "slow"), ("online", None), ("online", None)])
         site.await_backends(address, b2, b3)
         connections.check()
         site.node.lbctl("lb", "set", "lan", address, "healthcheck.timeout=30")

@@ -5,9 +5,9 @@ import pytest
 
 import takeovers
 from cluster import Release, step
-from fixture import CHECKED, FAMILIES, Site, await_text, running_site
+from fixture import CHECKED, FAMILIES, Site, await_text, backend, running_site
 from lab import Failure, running_lab, wait_for
-from peers import TCP, UDP, Connections
+from peers import TCP, UDP, Connections, LateServer
 from releases import build_release, restart
 from timeouts import gets_timeout, serve as serve_dns
 
@@ -25,7 +25,7 @@ def shared_site(released, keep):
 
 
 def test_a_node_returns_with_both_daemons(keep_for_test, released):
-    """The previous release reads what this lbtrafficd has reported. This test and the next two
+    """The previous release reads what this lbtrafficd has reported. This test and the next three
     come first, so that the shared site doesn't run beside theirs."""
     def install(folder):
         restart(node, folder, lambda: node.member.restart(Release.in_folder(folder)))
@@ -58,6 +58,35 @@ def test_port_53_gets_its_short_timeout_with_the_schema(keep_for_test, released)
     node.member.lbctl("cluster", "update-schema")
     for address in addresses:
         wait_for("the short timeout", lambda: gets_timeout(site, address, 53, UDP, 6), pause_s=0.2)
+
+
+def test_a_late_target_keeps_its_connections(keep_for_test, released):
+    """The health of the previous release doesn't tell it from a quick one."""
+    def await_health(text):
+        await_text("the health", lambda: str(
+            [(each["status"], each.get("late")) for each in
+             node.records("health").get(address, {}).get("targets", [])]), text)
+
+    site = Site(keep_for_test(running_lab(released)), 1)
+    node, (b1, b2, _), current = site.node, site.backends, pathlib.Path.cwd()
+    site.add_network()
+    keep_for_test(LateServer(b1, 8008)).delay_s = 10
+    keep_for_test(LateServer(b2, 8008))
+    address = site.serve([b1])
+    site.write("PATCH", f"networks/lan/load-balancers/{address}", {
+        "config": {"healthcheck": "true", "healthcheck.type": "http", "healthcheck.port": "8008",
+                   "traffic.close_offline": "true"},
+        "backends": [backend(b1), backend(b2, backup=True)],
+        "ports": [{"protocol": "tcp", "listen_port": "80", "target_backend": ["b1", "b2"]}]})
+    await_health("('online', None), ('online', None)")
+    with Connections(site.client, [address], 80, 1) as connections:
+        restart(node, current, lambda: node.member.restart(Release.in_folder(current)))
+        wait_for("an answer of each target", lambda: node.member.lbctl(
+            "lb", "info", "lan", address, "--format", "json").count('"passed"') == 2, pause_s=0.5)
+        connections.check()
+    await_health("('online', None), ('online', None)")
+    node.member.lbctl("cluster", "update-schema")
+    await_health("('online', True), ('online', None)")
 
 
 def test_findings_pass_between_the_releases(keep_for_test, released):

@@ -29,8 +29,7 @@ void on_status(struct probe_subscriber *subscriber, enum check_status status, co
 
     assert_int_not_equal(status, check->status);
     assert_int_equal(reason[0] == '\0', status == CHECK_ONLINE);
-    assert_int_equal(subscriber->cause == CAUSE_NONE || subscriber->cause == CAUSE_LATE,
-                     status == CHECK_ONLINE);
+    assert_int_equal(subscriber->cause == CAUSE_NONE, status == CHECK_ONLINE);
     check->status = status;
     check->n_changes++;
     n_by_status[status]++;

@@ -220,6 +220,25 @@ static void a_target_that_was_never_quick_stays(void **state)
     assert_false(probe_timing_is_overdue(&timing, 9000, &lan));
 }
 
+static void answers_around_the_timeout_change_no_stored_health(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 3; i++) {
+        answer(PROBE_PASSED, 3100);
+        assert_true(probe_timing_is_late(&timing, &lan));
+    }
+    for (int i = 0; i < 10; i++) {
+        answer(PROBE_PASSED, i % 2 == 0 ? 2900 : 3100);
+        assert_true(probe_timing_is_late(&timing, &lan));
+    }
+    answer(PROBE_PASSED, 2900);
+    answer(PROBE_PASSED, 2900);
+    for (int i = 0; i < 10; i++) {
+        answer(PROBE_PASSED, i % 2 == 0 ? 2900 : 3100);
+        assert_false(probe_timing_is_late(&timing, &lan));
+    }
+}
+
 static void tells_the_times_of_a_silence(void **state)
 {
     const struct {
@@ -262,6 +281,7 @@ int main(void)
         TEST(only_the_defaults_hasten_a_return),
         TEST(a_quick_target_is_unresponsive_until_it_passes),
         TEST(a_target_that_was_never_quick_stays),
+        TEST(answers_around_the_timeout_change_no_stored_health),
         TEST(tells_the_times_of_a_silence),
     };
 

@@ -33,7 +33,6 @@ static const struct {
     [CAUSE_ANSWER] = {"answer", ""},
     [CAUSE_ERROR] = {"error", ""},
     [CAUSE_SLOW] = {"slow", ""},
-    [CAUSE_LATE] = {"late", ""},
     [CAUSE_DETOUR] = {"detour", DETOUR_ADVICE},
     [CAUSE_LINK] = {"no_link", "; direct return passes no router: move the backend, or set "
                                "traffic.mode=nat"},

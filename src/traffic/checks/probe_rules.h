@@ -41,7 +41,6 @@ enum probe_cause {
     CAUSE_ANSWER,   /* It answers, but not as expected. */
     CAUSE_ERROR,    /* It answers with an error (error_reply.h). */
     CAUSE_SLOW,     /* It is taken out for missing the default timeout. */
-    CAUSE_LATE,     /* It is online, but its answers miss that timeout. */
 
     /* From here on, each ends the reason with advice. */
     CAUSE_DETOUR, /* The target has one (detours.h). */

@@ -195,7 +195,7 @@ static void count_result(struct probe *probe, const struct probe_result *result)
     bool has_passed = result->decision == PROBE_PASSED;
     enum check_status before = probe->state.count.status;
     const enum probe_timing_state lateness = get_lateness(probe);
-    const bool was_late = probe_state_is_late(&probe->state, settings);
+    const bool was_late = probe_timing_is_late(&probe->state.timing, settings);
     uint32_t gap_ms;
     enum probe_group_effect effect = PROBE_GROUP_NONE;
     bool has_changed;
@@ -225,7 +225,7 @@ static void count_result(struct probe *probe, const struct probe_result *result)
     }
     has_changed = probe_count(&probe->state.count, has_passed, settings) ||
                   get_lateness(probe) != lateness ||
-                  probe_state_is_late(&probe->state, settings) != was_late;
+                  probe_timing_is_late(&probe->state.timing, settings) != was_late;
     if (probe->subject.key.is_direct) {
         struct probe_group *probe_group = &probe->in_probe_group->members->probe_group;
 

@@ -19,12 +19,6 @@ enum probe_timing_state probe_state_get_lateness(const struct probe_state *state
                : PROBE_TIMING_PROMPT;
 }
 
-bool probe_state_is_late(const struct probe_state *state, const struct check_settings *settings)
-{
-    return state->timing.state == PROBE_TIMING_SLOW &&
-           probe_timing_was_late(&state->timing, settings);
-}
-
 void probe_state_tell(const struct probe_state *state, const struct check_settings *settings,
                       struct probe_subscriber *subscriber)
 {
@@ -34,6 +28,7 @@ void probe_state_tell(const struct probe_state *state, const struct check_settin
     struct probe_reason reason = {CAUSE_NONE, ""};
 
     subscriber->is_slow = lateness != PROBE_TIMING_PROMPT;
+    subscriber->is_late = probe_timing_is_late(&state->timing, settings);
     subscriber->is_unresponsive = lateness == PROBE_TIMING_UNRESPONSIVE;
     subscriber->has_given_up &= subscriber->is_unresponsive;
     subscriber->outcome = subscriber->has_given_up ? PROBE_DOWN : state->outcome;
@@ -44,8 +39,6 @@ void probe_state_tell(const struct probe_state *state, const struct check_settin
         reason = state->reason != NULL
                      ? (struct probe_reason){state->cause, state->reason}
                      : (struct probe_reason){CAUSE_OTHER, "Has not passed enough probes yet"};
-    } else if (probe_state_is_late(state, settings)) {
-        reason.cause = CAUSE_LATE;
     }
     subscriber->cause = reason.cause;
     subscriber->awaits_result &= state->is_awaited;
@@ -57,7 +50,7 @@ void probe_state_tell(const struct probe_state *state, const struct check_settin
     if (subscriber->on_outcome != NULL &&
         (state->has_new_reason || (subscriber->is_unresponsive && !subscriber->has_given_up) ||
          subscriber->outcome != before.outcome || subscriber->is_slow != before.is_slow ||
-         subscriber->is_blocked != before.is_blocked || subscriber->cause != before.cause ||
+         subscriber->is_blocked != before.is_blocked || subscriber->is_late != before.is_late ||
          subscriber->awaits_result != before.awaits_result)) {
         subscriber->on_outcome(subscriber, reason.text);
     }

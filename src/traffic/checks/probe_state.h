@@ -34,6 +34,7 @@ struct probe_subscriber {
      * still be unknown. ON_OUTCOME follows each change. */
     bool is_slow;
     bool is_unresponsive; /* The same for that state. ON_OUTCOME follows each failed side probe. */
+    bool is_late;         /* Read-only: see probe_timing_is_late(). ON_OUTCOME follows a change. */
     bool has_given_up;    /* Read-only: see prober_give_up(). */
     bool awaits_result;   /* Read-only: OUTCOME is older than the last prober_renew(). */
     bool is_blocked;      /* Read-only: this node can't send probes. prober_renew() clears it. */
@@ -75,9 +76,6 @@ void probe_state_close(struct probe_state *state);
 /* Returns the state of the timing for the subscribers. That of an offline target doesn't concern them. */
 enum probe_timing_state probe_state_get_lateness(const struct probe_state *state,
                                                  const struct check_settings *settings);
-
-/* True: the target keeps answering, but not within the provisional timeout. */
-bool probe_state_is_late(const struct probe_state *state, const struct check_settings *settings);
 
 /* Brings SUBSCRIBER up to date, and calls its functions for what has changed. */
 void probe_state_tell(const struct probe_state *state, const struct check_settings *settings,

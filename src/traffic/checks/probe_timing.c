@@ -13,13 +13,17 @@
 
 #define SHOWN_MAX_MS (UINT64_C(1) << 53) /* Readers of JSON keep such a number exactly. */
 
+static bool was_ever_quick(const struct probe_timing *timing)
+{
+    return timing->was_quick || timing->was_quick_before;
+}
+
 static void count_miss(struct probe_timing *timing, const struct check_settings *settings)
 {
     if (timing->state != PROBE_TIMING_PROMPT) {
         timing->n_against = 0;
     } else if (++timing->n_against >= settings->n_failures) {
-        timing->state = (timing->was_quick || timing->was_quick_before) &&
-                                !probe_timing_was_late(timing, settings)
+        timing->state = was_ever_quick(timing) && !probe_timing_was_late(timing, settings)
                             ? PROBE_TIMING_UNRESPONSIVE
                             : PROBE_TIMING_SLOW;
         timing->n_against = 0;
@@ -97,6 +101,12 @@ bool probe_timing_count(struct probe_timing *timing, const struct probe_result *
 bool probe_timing_was_late(const struct probe_timing *timing, const struct check_settings *settings)
 {
     return settings->prompt_ms > 0 && timing->answer_ms >= settings->prompt_ms;
+}
+
+bool probe_timing_is_late(const struct probe_timing *timing, const struct check_settings *settings)
+{
+    return timing->state == PROBE_TIMING_SLOW ||
+           (!was_ever_quick(timing) && probe_timing_was_late(timing, settings));
 }
 
 bool probe_timing_is_slow(const struct probe_timing *timing, const struct check_settings *settings)

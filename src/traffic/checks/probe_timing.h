@@ -58,6 +58,10 @@ bool probe_timing_count(struct probe_timing *timing, const struct probe_result *
 bool probe_timing_was_late(const struct probe_timing *timing,
                            const struct check_settings *settings);
 
+/* True: the next holder must not expect answers in time. The stored health has this, so answers that vary
+ * around the timeout change it only with the state. */
+bool probe_timing_is_late(const struct probe_timing *timing, const struct check_settings *settings);
+
 /* True: the target misses the provisional timeout, and not because it has always answered late. */
 bool probe_timing_is_slow(const struct probe_timing *timing, const struct check_settings *settings);
 

@@ -176,6 +176,7 @@ void catalog_record_read_health(struct catalog_record *record, const struct lbst
         cause = cause != CAUSE_NONE ? cause : probe_cause_of_old_reason(target->reason);
         stored->targets[i] = (struct stored_target){.check = read_check(target),
                                                     .cause = (uint8_t)cause,
+                                                    .is_late = target->late,
                                                     .since = target->since,
                                                     .reason = append_text(&next, target->reason)};
         read_choices(stored, &stored->targets[i], target);

@@ -18,6 +18,7 @@ struct stored_target {
     uint8_t cause;              /* An enum probe_cause. */
     uint8_t first_choice;       /* These two name its part of the choices of its health. */
     uint8_t n_choices;
+    bool is_late;
     int64_t since;
     const char *reason;
 };
@@ -58,6 +59,7 @@ struct catalog_record {
     bool is_bgp;                  /* The network has traffic.announce=bgp-routes or bgp. */
     bool withdraws;               /* A load balancer or its network has traffic.withdraw=true. */
     bool has_gateway_failover;    /* By the key of its network. */
+    bool stores_late;             /* The schema lets HEALTH mark the late targets. */
     uint16_t failover_ms;         /* Of its network. */
     struct stored_health *health; /* NULL: none is stored. */
     uint64_t n_reports;           /* Counts the changes of HEALTH. */

@@ -24,6 +24,7 @@ struct health_target {
     bool blames_listen : 1;   /* The same. */
     bool stays_silent : 1;    /* The same. */
     bool is_slow : 1;      /* As its subscriber says, or else as it was before the first result. */
+    bool is_late : 1;      /* The same. */
     bool was_too_slow : 1; /* At the last health_divert(). */
     bool was_quick : 1;    /* As the stored health says. */
     bool is_paused : 1;    /* One of its backends isn't active. */
@@ -65,6 +66,7 @@ static void inherit_check(struct health *health, size_t index, const struct heal
         health->targets[index].was_paused = target->is_paused;
         health->targets[index].n_diverted = target->n_diverted;
         health->targets[index].is_slow = target->is_slow;
+        health->targets[index].is_late = target->is_late;
         health->targets[index].was_too_slow = target->was_too_slow;
         set_reason(health, index, (struct probe_reason){target->cause, get_reason(target)});
     }
@@ -200,7 +202,8 @@ bool health_follow_store(struct health *health, const struct catalog_record *rec
         service->checks[i].status = health->targets[i].stored;
         service->checks[i].has_other_role = false;
         service->checks[i].has_error = false;
-        health->targets[i].is_slow = health->targets[i].was_quick = false;
+        health->targets[i].is_slow = health->targets[i].is_late = health->targets[i].was_quick =
+            false;
     }
     for (size_t i = 0; record->health != NULL && i < record->health->n_targets; i++) {
         const struct stored_target *stored = &record->health->targets[i];
@@ -211,8 +214,10 @@ bool health_follow_store(struct health *health, const struct catalog_record *rec
 
             health->targets[index].since = stored->since;
             health->targets[index].is_slow = stored->check.is_too_slow;
-            health->targets[index].was_quick =
-                stored->check.status == CHECK_ONLINE && stored->cause == CAUSE_NONE;
+            health->targets[index].is_late = stored->is_late;
+            health->targets[index].was_quick = record->stores_late && !stored->is_late &&
+                                               stored->check.status == CHECK_ONLINE &&
+                                               !stored->check.is_too_slow;
             set_reason(health, index,
                        stored->check.is_too_slow
                            ? (struct probe_reason){CAUSE_NONE, ""}
@@ -297,6 +302,13 @@ void health_bar(struct health *health, size_t check, enum probe_cause bar)
     }
 }
 
+bool health_is_late(const struct health *health, size_t check)
+{
+    return health->targets[check].is_late &&
+           health->service->checks[check].status == CHECK_ONLINE &&
+           !health->service->checks[check].is_too_slow;
+}
+
 const char *health_get_reason(const struct health *health, size_t check)
 {
     return get_reason(&health->targets[check]);
@@ -325,8 +337,8 @@ static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
         (subscriber->cause != target->cause || strcmp(reason, get_reason(target)) != 0)) {
         set_status(health, target, CHECK_OFFLINE, (struct probe_reason){subscriber->cause, reason});
     }
-    if (check->status == CHECK_ONLINE && subscriber->outcome != PROBE_UNKNOWN) {
-        target->cause = (uint8_t)subscriber->cause;
+    if (subscriber->outcome != PROBE_UNKNOWN) {
+        target->is_late = subscriber->is_late;
     }
     if (check->has_error != had_error) {
         health->on_changed(health->data);

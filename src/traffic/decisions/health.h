@@ -80,7 +80,10 @@ bool health_awaits_probes(const struct health *health);
 /* True: the target is offline, and only because of the listen address. */
 bool health_lacks_way_back(const struct health *health, size_t check);
 
-/* Returns why the target is offline, until HEALTH changes. An online one may have CAUSE_LATE. */
+/* True: the target is online, but answers late (probe_timing_is_late()). */
+bool health_is_late(const struct health *health, size_t check);
+
+/* Returns why the target is offline, until HEALTH changes. */
 const char *health_get_reason(const struct health *health, size_t check);
 enum probe_cause health_get_cause(const struct health *health, size_t check);
 
