@@ -23,15 +23,6 @@ _Static_assert(sizeof(struct probe_key) == sizeof(struct probe_target) + sizeof(
                                                sizeof(uint32_t) + sizeof(void *),
                "A key has no padding");
 
-/* A listen address as a source. It has its own UDP sockets, because a flow has only one source. */
-struct probe_sender {
-    struct hash_entry entry;
-    struct probe_source source;
-    struct udp_prober *udp;
-    size_t n_users;
-    uint64_t since_ms;
-};
-
 /* What a subject has only for UDP that needs no answer. */
 struct probe_datagrams {
     struct udp_probe *probe;
@@ -100,20 +91,11 @@ static bool has_detour(const struct probe_subject *subject)
            is_found;
 }
 
-/* False: the kernel can't be asked now. The next call tries again. */
-static bool open_route_lookup(struct probe_tools *tools)
-{
-    struct error error;
-
-    return tools->route_lookup != NULL ||
-           route_lookup_open(&tools->route_lookup, &error) == ERROR_NONE;
-}
-
 static bool is_published(struct probe_subject *subject)
 {
     struct probe_tools *tools = subject->tools;
 
-    if (subject->n_skipped_lookups == 0 && open_route_lookup(tools) &&
+    if (subject->n_skipped_lookups == 0 && probe_tools_open_route_lookup(tools) &&
         route_lookup_find(tools->route_lookup, &subject->key.target.address).kind == HOP_LOCAL) {
         return has_detour(subject);
     }
@@ -404,7 +386,7 @@ static void on_neighbour_look(uv_timer_t *timer)
     end_ms = connection_end_ms(attempt);
     if (probe_connection_is_established(attempt->connection) ||
         now_ms + NEIGHBOUR_LOOK_MS >= end_ms || now_ms > attempt->due_ms + LATENESS_MAX_MS ||
-        !open_route_lookup(tools)) {
+        !probe_tools_open_route_lookup(tools)) {
         set_timer(attempt, on_connection_timeout, end_ms > now_ms ? end_ms - now_ms : 0);
         return;
     }
@@ -589,39 +571,6 @@ bool probe_attempt_start(struct probe_subject *subject, bool explains)
     return true;
 }
 
-/* NULL: out of memory. */
-static struct probe_sender *take_sender(struct probe_tools *tools, const struct ip *address)
-{
-    struct probe_sender *sender = hash_table_object(
-        hash_table_find(&tools->senders, address, sizeof *address), struct probe_sender, entry);
-
-    if (sender == NULL) {
-        sender = calloc(1, sizeof *sender);
-        if (sender == NULL) {
-            return NULL;
-        }
-        sender->source = (struct probe_source){*address, &tools->translator};
-        sender->since_ms = uv_now(tools->loop);
-        sender->udp = udp_prober_new(tools->loop, sender->source);
-        if (sender->udp == NULL) {
-            free(sender);
-            return NULL;
-        }
-        hash_table_add(&tools->senders, &sender->entry, &sender->source.address, sizeof *address);
-    }
-    sender->n_users++;
-    return sender;
-}
-
-static void release_sender(struct probe_tools *tools, struct probe_sender *sender)
-{
-    if (sender != NULL && --sender->n_users == 0) {
-        hash_table_remove(&tools->senders, &sender->entry);
-        udp_prober_free(sender->udp);
-        free(sender);
-    }
-}
-
 uint64_t probe_subject_source_age_ms(const struct probe_subject *subject)
 {
     return uv_now(subject->tools->loop) - subject->sender->since_ms;
@@ -680,7 +629,7 @@ bool probe_subject_init(struct probe_subject *subject, struct probe_tools *tools
     if (subject->key.is_direct) {
         streams_take(&tools->streams);
     }
-    subject->sender = has_source ? take_sender(tools, &subject->key.listen) : NULL;
+    subject->sender = has_source ? probe_tools_take_sender(tools, &subject->key.listen) : NULL;
     if ((has_source && subject->sender == NULL) ||
         (!probe_subject_connects(subject) && !add_datagrams(subject))) {
         probe_subject_close(subject);
@@ -706,35 +655,6 @@ void probe_subject_close(struct probe_subject *subject)
         streams_release(&subject->tools->streams);
     }
     tls_ticket_close(&subject->ticket);
-    release_sender(subject->tools, subject->sender);
+    probe_tools_release_sender(subject->tools, subject->sender);
     probe_settings_release(&subject->tools->settings, subject->key.settings);
-}
-
-bool probe_tools_init(struct probe_tools *tools, uv_loop_t *loop)
-{
-    *tools =
-        (struct probe_tools){.loop = loop, .hosts = probe_hosts_new(loop), .streams.loop = loop};
-    response_drain_init(&tools->response_drain, loop);
-    tools->udp =
-        tools->hosts == NULL
-            ? NULL
-            : udp_prober_new(loop, (struct probe_source){.translator = &tools->translator});
-    if (tools->udp == NULL) {
-        probe_hosts_free(tools->hosts);
-    }
-    return tools->udp != NULL;
-}
-
-void probe_tools_close(struct probe_tools *tools)
-{
-    assert(tools->senders.n_entries == 0);
-    response_drain_close(&tools->response_drain);
-    hash_table_close(&tools->senders);
-    tls_thread_stop(tools->tls_thread);
-    probe_settings_close(&tools->settings);
-    udp_prober_free(tools->udp);
-    probe_hosts_free(tools->hosts);
-    route_lookup_close(tools->route_lookup);
-    probe_translator_close(&tools->translator);
-    detours_close(&tools->detours);
 }

@@ -13,34 +13,8 @@
 #ifndef LBSTATE_TRAFFIC_PROBE_ATTEMPT_H
 #define LBSTATE_TRAFFIC_PROBE_ATTEMPT_H
 
-#include "base/hash_table.h"
-#include "traffic/checks/response_drain.h"
-#include "traffic/checks/probe_queues.h"
-#include "traffic/checks/probe_source.h"
-#include "traffic/checks/probe_settings.h"
-#include "traffic/checks/streams.h"
+#include "traffic/checks/probe_tools.h"
 #include "traffic/checks/quick_probe.h"
-#include "traffic/kernel/detours.h"
-
-#include <uv.h>
-
-/* What all attempts share. */
-struct probe_tools {
-    uv_loop_t *loop;
-    struct hash_table senders; /* Read-only: one entry for each listen address that is a source. */
-    struct udp_prober *udp;    /* For probes from the node's address. */
-    struct probe_settings settings;
-    struct probe_queues queues; /* The owner initialises and closes them. */
-
-    /* Private. */
-    struct tls_thread *tls_thread;     /* NULL until it is needed. */
-    struct route_lookup *route_lookup; /* The same. */
-    struct probe_translator translator;
-    struct detours detours;
-    struct probe_hosts *hosts;
-    struct streams streams;
-    struct response_drain response_drain;
-};
 
 /* What is probed, and how. It has no padding, so it can be the key of a table. */
 struct probe_key {
@@ -75,12 +49,6 @@ struct probe_subject {
     struct probe_datagrams *datagrams;
     struct tls_ticket ticket;
 };
-
-/* False: out of memory; TOOLS needn't be closed then. */
-bool probe_tools_init(struct probe_tools *tools, uv_loop_t *loop);
-
-/* There must be no subject. The loop frees the memory. */
-void probe_tools_close(struct probe_tools *tools);
 
 /* The other members of SUBJECT are zero. It takes over the settings of the key, also if it fails.
  * False: out of memory; it needn't be closed then. */

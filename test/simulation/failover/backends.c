@@ -17,10 +17,6 @@ struct probe_attempt {
     struct probe_result result;
 };
 
-struct probe_sender {
-    uint64_t since_ms;
-};
-
 struct backends backends;
 
 static const struct host *host_of(unsigned link)

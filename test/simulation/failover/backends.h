@@ -1,4 +1,4 @@
-/* backends.h - the servers behind the addresses. It takes the place of checks/probe_attempt.c, so the
+/* backends.h - the servers behind the addresses. It takes the place of checks/probe_{attempt,tools}.c, so the
  * real prober decides when they are probed, and what the results mean. */
 #ifndef LBSTATE_TEST_FAILOVER_BACKENDS_H
 #define LBSTATE_TEST_FAILOVER_BACKENDS_H
