@@ -4,6 +4,7 @@ import signal
 import pytest
 
 from fixture import CHECKED, await_text, running_site
+from holders import await_move, await_only
 from lab import has_bridge_netfilter, wait_for
 from peers import UDP, Connections, Server, ask, await_answer, outcome
 
@@ -162,3 +163,27 @@ def test_survivor_of_a_pair_is_ready(keep_for_test):
     site.nodes[1].store.stop(signal.SIGKILL)
     await_text("the reason", lambda: ready(site, "--wait", "--timeout", "1")[1], "No leader")
     wait_for("a ready node", lambda: ready(site) == (0, ""))
+
+
+def test_former_holder_passes_on_what_still_reaches_it(keep_for_test):
+    site = keep_for_test(running_site(2))
+    client, b1 = site.client, site.backends[0]
+    for node in site.nodes:
+        node.traffic.stop()
+        node.set_forwarding(False)
+        node.traffic.start(OWN)
+    site.add_network()
+    site.lab.await_serving()
+    server = keep_for_test(Server(b1, 8081))
+    address = site.serve([b1], target_port="8081", config={"traffic.source": "node"})
+    with Connections(client, [address], 80, 1) as connections:
+        old = site.holder(address)
+        old.member.lbctl("cluster", "evacuate", old.name)
+        await_move(site, address, old)
+        await_only(site, [address], site.nodes)
+        server.push()
+        connections.check_pushed()
+
+    print("A router that is slow to learn keeps sending to it.")
+    client.ip(f"neighbour replace {address} lladdr {old.mac} dev eth0 nud permanent")
+    await_answer(client, address, 80)

@@ -80,6 +80,7 @@ static void a_plain_service_has_few_elements(void **state)
     const uint32_t listen_port = htonl(80 << 16); /* As the first two bytes. */
     const struct element expected[] = {
         {own, .set = SET_HELD},
+        {own, .set = SET_FORWARDED},
         {own, .set = SET_CONNECTIONS},
         {own, .set = SET_REFUSED},
         {own, .set = SET_SECOND_TRIES},
@@ -101,7 +102,7 @@ static void a_plain_service_has_few_elements(void **state)
     assert_int_equal(elements.buffer.size, sizeof(expected));
     assert_memory_equal(elements.buffer.data, expected, sizeof(expected));
     service_elements(&service, false, &elements);
-    assert_int_equal(elements_count(&elements), 11);
+    assert_int_equal(elements_count(&elements), 12);
     service_elements(NULL, true, &elements);
     assert_int_equal(elements_count(&elements), 0);
 }

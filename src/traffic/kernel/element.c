@@ -15,6 +15,7 @@ static_assert(sizeof(struct element) == 2 * sizeof(struct ip) + 12,
 
 const struct set_layout set_layouts[SET_ID_MAX] = {
     [SET_HELD] = {"held", "type ~;", {FIELD_ADDRESS}, {FIELD_NONE}},
+    [SET_FORWARDED] = {"forwarded", "type ~;", {FIELD_ADDRESS}, {FIELD_NONE}},
     [SET_CONNECTIONS] = {"connections", "type ~; counter;", {FIELD_ADDRESS}, {FIELD_NONE}},
     [SET_REFUSED] = {"refused", "type ~; counter;", {FIELD_ADDRESS}, {FIELD_NONE}},
     [SET_PORTS] = {"ports",

@@ -293,6 +293,7 @@ static bool can_wait(enum set_id set, bool is_new_direct)
     case SET_DIRECT_SENT_PORTS:
     case SET_DIRECT_SENT_HOSTS:
         return true;
+    case SET_FORWARDED:
     case SET_CONNECTIONS:
     case SET_REFUSED:
     case SET_PORTS:

@@ -355,6 +355,9 @@ void nat_add_elements(const struct service *service, bool is_held, struct elemen
         add_floating(service, out);
         return;
     }
+    if (service->address.family == 4) {
+        add_address(service, SET_FORWARDED, NULL, out);
+    }
     add_address(service, SET_CONNECTIONS, NULL, out);
     add_address(service, SET_REFUSED, NULL, out);
     add_counters(service, out);

@@ -46,6 +46,8 @@ bool own_forwarding_plan(struct own_forwarding *list, const struct interface *in
     return !interface->forwards_ipv4;
 }
 
+/* A former holder still delivers the answers of its flows. It also passes on the clients of a router that
+ * is slow to learn of the move. */
 void own_forwarding_write_rules(const struct own_forwarding *list, struct buffer *text)
 {
     if (list->n == 0) {
@@ -54,7 +56,8 @@ void own_forwarding_write_rules(const struct own_forwarding *list, struct buffer
     buffer_append_string(text, "chain own_forwarding {\n"
                                "    type filter hook forward priority -10; policy accept;\n"
                                "    meta nfproto ipv6 accept\n"
-                               "    ct status dnat ct original ip daddr @held_ip accept\n");
+                               "    ct status dnat ct original ip daddr @forwarded_ip accept\n"
+                               "    ip daddr @forwarded_ip accept\n");
     for (size_t i = 0; i < list->n; i++) {
         buffer_printf(text, "    iifname \"%s\"", list->all[i].name);
         if (list->all[i].is_bridge) {
