@@ -4,7 +4,7 @@ import signal
 import pytest
 
 from fixture import CHECKED, await_text, running_site
-from holders import await_move, await_only
+from holders import await_move, await_only, events
 from lab import has_bridge_netfilter, wait_for
 from peers import UDP, Connections, Server, ask, await_answer, outcome
 
@@ -54,6 +54,7 @@ def test_forwards_only_its_own_connections(site):
                  for source in ("node", "client")] + [site.serve([b1])]
     assert ask(site.client, addresses[1], 80, UDP).source == site.client.ipv4
     assert settings(site) == "011" and not routes(site)
+    assert events(node, "forwarding_off") == []
 
     print("Another program's translation stays without effect.")
     node.run("nft", "table ip other { chain c { type nat hook prerouting priority 0;"

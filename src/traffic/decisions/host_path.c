@@ -280,7 +280,8 @@ static struct obstacle_scene get_scene(const struct host_path *host_path,
                                    get_service(entry),
                                    front == NULL ? "" : front->name,
                                    floating != NULL && own_service_is_failing(&floating->service),
-                                   port_learning_is_guess_unused(entry)};
+                                   port_learning_is_guess_unused(entry),
+                                   entry->vip->vips->has_own_forwarding};
 }
 
 static void examine(struct host_path *host_path, struct host_path_vip *entry)

@@ -276,6 +276,10 @@ static bool foresee_path(const struct path *path, struct obstacle *obstacle)
             return blame_firewall(path, &verdict, is_answer, obstacle);
         }
     }
+    /* The interface is switched on with the first rules, which may not be loaded yet. */
+    if (path->scene->has_own_forwarding && !path->back.host_forwards) {
+        return false;
+    }
     return !path->way.may_answer_at_front && path->way.protocol == IPPROTO_TCP &&
            blame_forwarding(path, obstacle);
 }

@@ -20,6 +20,7 @@ struct obstacle_scene {
     const char *front;     /* The interface on which the node answers for the address. "": none. */
     bool has_failed_probe; /* The service of a floating address has, and isn't offline yet. */
     bool is_port_unused; /* See host_path_is_port_unused(). A closed port is then only a warning. */
+    bool has_own_forwarding; /* As in options.h. */
 };
 
 struct obstacle {

@@ -162,6 +162,7 @@ static struct hop describe(struct route_lookup *route_lookup, uint32_t index)
     hop.lacks_loose_mode = filter > 0 && lacks_ipv4(index);
     hop.has_strict_filter = filter == 1 || hop.lacks_loose_mode;
     hop.refuses_forwarding = sysctl_read("ipv4/conf/%s/forwarding", hop.interface.name) == 0;
+    hop.host_forwards = sysctl_read("ipv4/ip_forward") != 0;
     *cached = hop;
     return hop;
 }

@@ -32,6 +32,7 @@ struct hop {
         gateway; /* Towards the address; for IPv4 it may be IPv6. The family 0: it needs none. */
     struct ip source; /* Of this host's own packets. The family 0: it has none. */
     bool refuses_forwarding;
+    bool host_forwards;     /* net.ipv4.ip_forward. */
     bool has_strict_filter; /* rp_filter is 1, or has that effect. */
     bool lacks_loose_mode;  /* rp_filter is on. Without an IPv4 address, Linux takes 2 for 1. */
 };
