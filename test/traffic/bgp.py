@@ -100,10 +100,12 @@ def test_wait_covers_a_standby_until_the_holder_changes(site):
     b1, b2, _ = site.backends
     address = site.create([b1])
     wait = ("lb", "backend", "wait", "lan", address, "b1")
+    kept = site.lab.cleanup.enter_context(contextlib.ExitStack())
 
     def open_on_standby():
         """Returns a connection that holds up a drain. A late move of the address ends it."""
-        site.router.host.ip(f"route flush {address} metric 1")  # That of a void run.
+        kept.close()  # The connection and the route of a void run.
+        site.router.host.ip(f"route flush {address} metric 1")
         site.set_backends(address, backend(b1))
         holder = await_holder_preferred(site, address, *site.nodes)
         standby = next(node for node in site.nodes if node is not holder)
@@ -122,7 +124,7 @@ def test_wait_covers_a_standby_until_the_holder_changes(site):
             result = site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket,
                                        "host", "wait", b1.ipv4, "--timeout", "1")
             assert "1 connection is still open" in result.stderr, result
-            site.lab.cleanup.enter_context(stack.pop_all())
+            kept.enter_context(stack.pop_all())
         return holder, standby
     holder, standby = site.unless_moved(open_on_standby)
 
