@@ -152,6 +152,16 @@ def test_shutdown_during_a_boot_that_hangs(pair):
     await_clean(pair)
 
 
+def test_a_restart_does_not_wait_for_the_network_again(pair):
+    """The service that waits has failed at the boot, so each start of the target repeats it."""
+    n2 = pair.machines[1]
+    n2.write("/etc/systemd/system/wait-online.service", WAIT_ONLINE)
+    n2.run("systemctl enable wait-online; systemctl restart lbstated")
+    assert "status=0" in n2.run("systemctl show --property=ExecStartPre lbstated")
+    n2.run("systemctl disable --now wait-online")
+    await_clean(pair)
+
+
 def test_nginx_wins_the_cluster_port(pair):
     n1, n2 = pair.machines
     n2.write("/etc/nginx/conf.d/port.conf", "server { listen 8443; }\n")
