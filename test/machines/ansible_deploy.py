@@ -38,6 +38,12 @@ def test_preview_of_fresh_machines(site, control):
     site.on_each(lambda machine: machine.run("test ! -e /usr/bin/lbctl"))
 
 
+def test_a_node_with_the_tarball(site, control):
+    site.first.run("touch /usr/local/sbin/lbstated")
+    assert "would hide the packages" in control.run(f"{PREVIEW} --limit n1", 2)
+    site.first.run("rm /usr/local/sbin/lbstated")
+
+
 def test_first_run(site, control):
     output = control.run(f"ANSIBLE_LOG_PATH=log {DEPLOY} -vvv --diff")
     Client(site.client, ADDRESSES[0]).connect().close()

@@ -76,3 +76,19 @@ def test_stop_at_a_node_that_cannot_serve(site, control):
         n2.run("lbctl status --ready --wait --timeout 100")
         assert counted(control.run(UPGRADE), "changed") == ["n3"]
     assert upgraded(site) == ["n1", "n2", "n3"]
+
+
+def test_no_restart_that_would_cost_the_quorum(site, control):
+    """Both faulty nodes are online and serve."""
+    _, n2, n3 = site.machines
+    n3.run("""systemctl stop lbstated; cp -a /var/lib/lbstate /root/state
+        mount -t tmpfs -o size=64m disk /var/lib/lbstate; cp -aT /root/state /var/lib/lbstate
+        systemctl start lbstated; lbctl status --ready --wait --timeout 100
+        ! head -c 64M /dev/zero >/var/lib/lbstate/filler""")
+    n2.run("nft -f -", stdin="table inet closed { chain input { type filter hook input priority 0; "
+                             "tcp dport 8443 tcp flags syn / syn,ack reject; }; }")
+    for words in "on n3 is full", "cluster port of n2":
+        wait_for(words, lambda: words in n2.run("lbctl status"))
+    control.offer("/packages/previous")
+    output = control.run(f"{UPGRADE} --check --limit n2 -e lbstate_timeout=1", 2)
+    assert "Out of service: n2, n3." in output

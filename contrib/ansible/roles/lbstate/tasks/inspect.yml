@@ -2,6 +2,10 @@
 # Prints YAML. The file of a package is the name that contrib/package gives to the installed version.
 - name: Read the installed packages
   ansible.builtin.shell: |
+    if [ -e /usr/local/sbin/lbstated ]; then
+        echo "The lbstate below /usr/local would hide the packages. Remove it first; its records stay." >&2
+        exit 1
+    fi
     format={{ lbstate_package_format | quote }}
     if [ "$format" = auto ]; then
         if command -v apt-get >/dev/null; then format=deb; else format=rpm; fi

@@ -18,7 +18,7 @@
     - name: Wait until all other nodes are in service
       ansible.builtin.command: lbctl status --format json
       register: lbstate_before
-      until: lbstate_before.rc == 3 or (lbstate_before.rc == 0 and lbstate_others_out | length == 0)
+      until: lbstate_before.rc == 3 or (lbstate_before.rc == 0 and lbstate_out_of_service | length == 0)
       retries: "{{ lbstate_timeout | int // 2 + 1 }}"
       delay: 2
       failed_when: false  # It fails only when the retries are used up.
@@ -31,7 +31,7 @@
     - name: Stop while another node is out of service
       ansible.builtin.fail:
         msg: >-
-          {{ 'Out of service: ' ~ lbstate_others_out | join(', ') if lbstate_before.rc == 0 else lbstate_before.stderr }}.
+          {{ 'Out of service: ' ~ lbstate_out_of_service | join(', ') if lbstate_before.rc == 0 else lbstate_before.stderr }}.
           See `lbctl status`.
       when: lbstate_before is failed
 

@@ -58,9 +58,12 @@ lbstate_failing: >-
      + lbstate_with_lease | rejectattr('lease.phase', 'eq', 'serving') | list
      + lbstate_with_lease | selectattr('lease.failure', 'defined') | selectattr('lease.failure') | list }}
 # The problems of 0.4.0 have no codes.
+lbstate_problems: "{{ lbstate_report.problems | selectattr('code', 'defined') | list }}"
 lbstate_stopped: >-
-  {{ lbstate_report.problems | selectattr('code', 'defined') | selectattr('code', 'in', ['lbtrafficd_stopped', 'member_blocked'])
+  {{ lbstate_problems | selectattr('code', 'in', ['lbtrafficd_stopped', 'member_blocked', 'disk_full', 'disk_read_only'])
      | map(attribute='members') | flatten }}
-lbstate_others_out: >-
-  {{ lbstate_failing | map(attribute='name') | list | union(lbstate_stopped) | difference([lbstate_report.member]) | sort
-     if lbstate_report.members | length > 1 else [] }}
+# A restart needs new connections in both directions, so this node's own port counts, too.
+lbstate_closed: "{{ lbstate_problems | selectattr('code', 'eq', 'cluster_port_blocked') | map(attribute='members') | flatten }}"
+lbstate_out_of_service: >-
+  {{ lbstate_failing | map(attribute='name') | list | union(lbstate_stopped) | difference([lbstate_report.member])
+     | union(lbstate_closed) | sort if lbstate_report.members | length > 1 else [] }}
