@@ -111,6 +111,7 @@ static const struct {
      "error persists, look for a client that sends requests without pause"},
     {503, NULL, "This certificate has its limit",
      "Nothing was changed. Other programs use this certificate, too: stop some, or try again"},
+    {503, NULL, "only serves its own copy", "Nothing was changed"},
     {503, NULL, "files are damaged", "Nothing was changed"},
     {503, NULL, "cluster update-schema", "Nothing was changed"},
     {503, NULL, "newer schema",

@@ -639,10 +639,13 @@ static struct judged_member judge_member(const struct problem_search *search,
                                          const struct search_node *node)
 {
     bool has_one_stand_in = node_is_covered(node) && node->n_at_stand_in >= node->n_covered;
+    bool answers_all = !would_end_stranding(search, node) && node_is_running(node) &&
+                       node->n_covered == 0 && node->body->answered >= node->n_assigned;
 
     return (struct judged_member){.stand_in =
                                       has_one_stand_in ? node->stand_in->member->name : NULL,
                                   .is_idle = node_is_idle(node),
+                                  .answers_all = answers_all,
                                   .lacks_health = lacks_health(search, node)};
 }
 

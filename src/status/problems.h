@@ -9,6 +9,7 @@ struct judged_member {
     /* The name of the one member that answers for all addresses that this one doesn't serve, or NULL. */
     const char *stand_in;
     bool is_idle;      /* Stand-ins have all its addresses on links. */
+    bool answers_all;  /* Also for stranded addresses, which only a leader could change. */
     bool lacks_health; /* It is unknown what its checks find now. */
 };
 

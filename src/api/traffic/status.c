@@ -105,6 +105,21 @@ static void write_stand_in(struct json_writer *w, const struct problems_request 
     }
 }
 
+/* The last node to shut down leaves its addresses stranded in the store, and serves them after its boot. */
+static bool is_stranded(const struct problems_request *found,
+                        const struct traffic_listed_address *address)
+{
+    const struct traffic_members *members = &found->summary.summary.members;
+
+    for (size_t i = 0; i < members->n && !address->is_routed; i++) {
+        if (found->result.members[i].answers_all &&
+            strcmp(members->all[i].name, address->member) == 0) {
+            return false;
+        }
+    }
+    return address->is_stranded;
+}
+
 static void write_addresses(struct json_writer *w, const struct problems_request *found)
 {
     const struct traffic_summary *summary = &found->summary.summary;
@@ -118,7 +133,7 @@ static void write_addresses(struct json_writer *w, const struct problems_request
         write_place(w, &address->place);
         json_write_member(w, "member", address->member);
         json_write_integer_member(w, "since", address->since);
-        json_write_bool_member(w, "stranded", address->is_stranded);
+        json_write_bool_member(w, "stranded", is_stranded(found, address));
         if (address->is_floating) {
             json_write_bool_member(w, "floating", true);
         }
