@@ -2,14 +2,16 @@
 import contextlib
 import errno
 import os
+import shutil
 import signal
 import socket
 import subprocess
+import time
 
 import pytest
 
 from fixture import Site, await_text
-from lab import Failure, check_call, libc, running_lab, wait_for
+from lab import Failure, Node, check_call, libc, running_lab, wait_for
 from peers import start_thread
 from processes import stop_together
 
@@ -151,6 +153,10 @@ def test_a_single_server_with_a_full_disk(keep_for_test):
         fill(node)
         before = read_log(node)
     site.await_backends(address, *site.backends)
+    await_status(node, f"{address}: this server since")
+    refusal = node.attempt(site.lab.build / "lbctl", "--socket", node.socket,
+                           "project", "create", "refused")
+    assert refusal.stderr.endswith("see `lbctl status`. Nothing was changed\n")
 
     print("A second start finds the scratch directory of the first.")
     node.store.stop(signal.SIGKILL)
@@ -212,3 +218,25 @@ def test_a_firewall_closes_the_cluster_port(site):
     for node in site.nodes:
         node.run("nft", "delete table inet host")
     await_clean(site)
+
+
+def test_a_clone_of_the_holder_leaves_its_address_alone(site):
+    """A clone lacks the member's cluster address, and its records say that it is the holder."""
+    def count_yields():
+        return clone.traffic.log.read_text().count("Yielding an address")
+
+    address = site.serve(site.backends)
+    holder = site.holder(address)
+    clone = Node(site.lab, "clone", 30, *site.lab.links)
+    holder.store.stop()
+    shutil.copytree(holder.member.state, clone.member.state, dirs_exist_ok=True)
+    holder.store.start()
+    await_clean(site)
+    clone.store.start()
+    clone.traffic.start()
+    wait_for("the clone to meet the holder", count_yields)
+    time.sleep(3)
+    await_status(clone, "On a clone of a member, stop both daemons")
+    stop_together([clone.traffic, clone.store])
+    assert count_yields() < 10  # Each stall of the holder causes another one.
+    site.await_backends(address, *site.backends)

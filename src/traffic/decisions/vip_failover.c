@@ -99,8 +99,9 @@ void vip_failover_follow(struct vip *vip, const struct catalog_record *record, b
         vip->is_adopted = false;
         stands_in = vip_is_answered(vip) && !is_assigned && holder != 0;
     }
-    /* A machine without a known id may be the holder. */
-    if (s->successor == holder || (!is_assigned && !liveness_is_member(s->successor))) {
+    /* A machine without a known id may be the holder. One with this node's id is its clone or original. */
+    if ((s->successor == holder && holder != vip->vips->member_id) ||
+        (!is_assigned && !liveness_is_member(s->successor))) {
         s->successor = 0;
     }
     s->is_pulled &= stands_in;
