@@ -282,6 +282,29 @@ static void an_editor_changes_a_record(void **state)
     stop(&incus);
 }
 
+static void a_system_without_editor_uses_vi(void **state)
+{
+    struct fake_incus incus = {0};
+    const char *path = getenv("PATH");
+    char saved_path[8192];
+    char vi[sizeof folder + sizeof "/vi"];
+    char *err;
+
+    (void)state;
+    start(&incus);
+    snprintf(saved_path, sizeof saved_path, "%s", path != NULL ? path : "");
+    snprintf(vi, sizeof vi, "%s/vi", folder);
+    assert_int_equal(symlink("/bin/true", vi), 0);
+    unsetenv("EDITOR");
+    setenv("PATH", folder, 1);
+    assert_int_equal(run_on_terminal(fake_daemon_socket(incus.daemon), "", &err), 0);
+    setenv("PATH", saved_path, 1);
+    assert_int_equal(unlink(vi), 0);
+    assert_string_equal(err, "Nothing was changed\n");
+    free(err);
+    stop(&incus);
+}
+
 /* The first round makes a mistake, the second one cures it. */
 static void a_mistake_goes_back_to_the_editor(void **state)
 {
@@ -438,6 +461,7 @@ int main(void)
         cmocka_unit_test(nothing_is_no_record),
         cmocka_unit_test(a_byte_order_mark_is_skipped),
         cmocka_unit_test(an_editor_changes_a_record),
+        cmocka_unit_test(a_system_without_editor_uses_vi),
         cmocka_unit_test(a_mistake_goes_back_to_the_editor),
         cmocka_unit_test(what_was_written_is_kept_if_it_fails),
         cmocka_unit_test(a_refusal_that_can_be_cured_goes_back_to_the_editor),

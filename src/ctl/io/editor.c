@@ -11,6 +11,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+/* Only Debian and its relatives have editor(1). */
+#define DEFAULT_COMMAND "\"$(command -v editor || echo vi)\""
+
 static const char *variable(const char *name)
 {
     const char *value = getenv(name);
@@ -68,7 +71,7 @@ static int wait_for(pid_t pid, int *ret_status)
     return ended == pid ? 0 : -1;
 }
 
-/* $EDITOR may be a command with options and quotes, which the shell splits. */
+/* $EDITOR may be a command with options and quotes, which the shell splits. NULL: the default. */
 static int run(const char *editor, const char *path, struct lbstate_error *error)
 {
     struct buffer script = {0};
@@ -76,7 +79,7 @@ static int run(const char *editor, const char *path, struct lbstate_error *error
     int rv = ENOMEM;
     pid_t pid;
 
-    buffer_printf(&script, "%s \"$@\"", editor);
+    buffer_printf(&script, "%s \"$@\"", editor != NULL ? editor : DEFAULT_COMMAND);
     if (buffer_string(&script) != NULL) {
         const char *const argv[] = {"sh", "-c", script.data, "sh", path, NULL};
 
@@ -91,7 +94,7 @@ static int run(const char *editor, const char *path, struct lbstate_error *error
             error, LBSTATE_INVALID,
             "The editor (%s) failed, and nothing was changed. To use another editor, "
             "set $VISUAL or $EDITOR",
-            editor);
+            editor != NULL ? editor : "editor or vi");
     }
     return LBSTATE_OK;
 }
@@ -122,7 +125,7 @@ int editor_run(const char *path, const char *original, bool *ret_is_changed,
     if (editor == NULL) {
         editor = variable("EDITOR");
     }
-    rv = run(editor != NULL ? editor : "editor", path, error);
+    rv = run(editor, path, error);
     if (rv == LBSTATE_OK) {
         *ret_is_changed = !has_text(path, original);
     }

@@ -11,7 +11,7 @@
 int editor_file(const char *text, size_t size, char path[EDITOR_PATH_SIZE],
                 struct lbstate_error *error);
 
-/* Runs $VISUAL, $EDITOR, or editor(1) on the file, in this process's terminal, and waits for its
+/* Runs $VISUAL, $EDITOR, editor(1) or vi(1) on the file, in this process's terminal, and waits for its
  * end. RET_IS_CHANGED: the file no longer has ORIGINAL, or can't be read. */
 int editor_run(const char *path, const char *original, bool *ret_is_changed,
                struct lbstate_error *error);
