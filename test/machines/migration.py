@@ -42,7 +42,7 @@ def commands(heading, page="how-to/migrate.md"):
 
 @contextlib.contextmanager
 def under_traffic(site, what, n_moves):
-    """Only the one connection that is open at a move may fail."""
+    """A move may break the open connection. The next one may time out while nobody has the VIP."""
     client = Client(site.client, VIP)
     with concurrent.futures.ThreadPoolExecutor() as pool:
         pool.submit(client.run)
@@ -54,7 +54,7 @@ def under_traffic(site, what, n_moves):
             client.must_stop.set()
     step(f"{what}: {client.n_served} connections were served, {len(client.failures)} failed, "
          f"and the slowest took {client.longest_s:.1f} s")
-    assert len(client.failures) <= n_moves, client.failures
+    assert len(client.failures) <= 2 * n_moves, client.failures
 
 
 @pytest.fixture(scope="module")

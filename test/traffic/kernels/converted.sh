@@ -35,7 +35,9 @@ virtual_servers() {
     virtual 129 'b1 b2,b1 b2,b2' 'lb_algo rr' "$(real $b1 1000; real $b2 1; real $b3 0)"
     virtual 130 'b1 b2,b2,b2' 'lb_algo wlc' "$(real $b1 2 "$http"; real $b2 3 "$http")"
     virtual 131 'b1,b1,b3' 'lb_algo fo' "$(real $b2 1; real $b1 9; real $b3 5)"
-    virtual 132 'b1,b1,b2' 'lb_algo fo' "$(real $b3 1; real $b2 1; real $b1 1)"
+    # Without inhibit_on_failure, the order of equal weights depends on earlier failures.
+    in_order='lb_algo fo; inhibit_on_failure'
+    virtual 132 'b1,b1,b2' "$in_order" "$(real $b3 1; real $b2 1; real $b1 1)"
     virtual 133 'b1,b1,b3' 'lb_algo wrr' "sorry_server $b3 80" "$(real $b1 1)"
     virtual 134 'one,one,b2' 'lb_algo rr; persistence_timeout 600' "$(real $b1 1; real $b2 1)"
     virtual 135 'one,one,b2' 'lb_algo sh' "$(real $b1 1; real $b2 1)"
