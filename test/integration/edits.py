@@ -148,6 +148,21 @@ def test_bad_input_changes_nothing(lb):
     assert stored(lb) == record
 
 
+def test_a_forgotten_word_deletes_nothing(member, lb):
+    lb("create", WEB)
+    lb("backend set", f"{B} name=web")
+    for words in A, f"{B}:8080", "web", "tcp:80", "tcp/80", "tcp 80", f"192.0.2.89 {A}":
+        lb("remove", words, f"a part of {VIP}. To remove only that part, use `lbctl lb", code=1)
+    check(member, f"forward create lan 192.0.2.82 target_address={A}", 0)
+    check(member, f"forward remove lan 192.0.2.82 {A}", 1, "Nothing was deleted")
+    assert "deleted" in check(member, f"forward remove lan 192.0.2.82 {B}", 1, "not found")
+    # A record is deleted also if a backend has its name.
+    lb("backend set", "web name=192.0.2.82")
+    check(member, "lb create lan 192.0.2.82", 0)
+    assert lb("remove", "192.0.2.82").count("deleted") == 2
+    lb("create")
+
+
 def test_the_ports_of_a_forward(member):
     forward = "lan 192.0.2.81"
     check(member, f"forward create {forward} target_address={B}", 0)

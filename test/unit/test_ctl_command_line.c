@@ -231,7 +231,7 @@ static void one_that_fails_does_not_keep_the_others(void **state)
  * tried. */
 static void the_worst_of_several_is_told(void **state)
 {
-    struct fake_incus incus = {.vanish_after = 2};
+    struct fake_incus incus = {.vanish_after = 5}; /* Three reads come first. */
     const char *socket;
 
     (void)state;
@@ -245,7 +245,7 @@ static void the_worst_of_several_is_told(void **state)
     assert_non_null(strstr(ctl_printed.err, "Error: 192.0.2.2: Can't reach lbstated on "));
     assert_non_null(strstr(ctl_printed.err, "Error: 192.0.2.3: Not attempted"));
     assert_string_equal(ctl_printed.out, "");
-    assert_int_equal(fake_daemon_n_requests(incus.daemon), 2);
+    assert_int_equal(fake_daemon_n_requests(incus.daemon), 5);
     stop(&incus);
 }
 

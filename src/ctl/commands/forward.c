@@ -1,5 +1,6 @@
 /* The verbs for network forwards and their ports. */
 #include "ctl/commands/create.h"
+#include "ctl/commands/delete_guard.h"
 #include "ctl/commands/edit.h"
 #include "ctl/commands/list.h"
 #include "ctl/commands/ports.h"
@@ -130,7 +131,9 @@ static int path_of(struct ctl *ctl, const char *address, char **ret_path,
 
 int verb_forward_delete(struct ctl *ctl, struct lbstate_error *error)
 {
-    return record_delete_each(ctl, 1, path_of, "Network forward ", error);
+    int rv = delete_guard_check(ctl, path_of, "`lbctl forward port remove`", error);
+
+    return rv != LBSTATE_OK ? rv : record_delete_each(ctl, 1, path_of, "Network forward ", error);
 }
 
 static int add_port(struct ctl *ctl, json_t *forward, struct lbstate_error *error)

@@ -3,6 +3,7 @@
 #include "ctl/commands/backend_state.h"
 #include "ctl/commands/create.h"
 #include "ctl/commands/crossed_ports.h"
+#include "ctl/commands/delete_guard.h"
 #include "ctl/commands/edit.h"
 #include "ctl/commands/list.h"
 #include "ctl/commands/list_traffic.h"
@@ -153,5 +154,9 @@ static int path_of(struct ctl *ctl, const char *address, char **ret_path,
 
 int verb_load_balancer_delete(struct ctl *ctl, struct lbstate_error *error)
 {
-    return record_delete_each(ctl, 1, path_of, "Network load balancer ", error);
+    int rv = delete_guard_check(ctl, path_of, "`lbctl lb backend remove` or `lbctl lb port remove`",
+                                error);
+
+    return rv != LBSTATE_OK ? rv
+                            : record_delete_each(ctl, 1, path_of, "Network load balancer ", error);
 }
