@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define N_PORT_NUMBERS  65536
-#define NAMED_SPANS_MAX 8
+#define N_PORT_NUMBERS 65536
+#define NAMED_MAX      8
 
 /* Where the target port of a connection comes from. The user has named it only with TARGET_OWN. */
 enum target_form {
@@ -184,7 +184,7 @@ static bool add_idle_ports(json_t *warnings, const struct layout *before, const 
                        "Give one the state active");
 }
 
-/* -- Removed ports --------------------------------------------------------- */
+/* -- Removed parts --------------------------------------------------------- */
 
 static void mark_ports(const json_t *ports, const char *protocol, bool mark,
                        bool marks[N_PORT_NUMBERS])
@@ -215,7 +215,7 @@ static void append_removed(struct buffer *text, const struct layout *before,
         while (*end) {
             end++;
         }
-        if (++*n_spans > NAMED_SPANS_MAX) {
+        if (++*n_spans > NAMED_MAX) {
             continue;
         }
         buffer_printf(text, "%s %s:%td", *n_spans == 1 ? "The change removes" : ",", protocol,
@@ -238,8 +238,8 @@ static bool add_removed_ports(json_t *warnings, const struct layout *before,
     }
     append_removed(&text, before, now, "tcp", &n_spans);
     append_removed(&text, before, now, "udp", &n_spans);
-    if (n_spans > NAMED_SPANS_MAX) {
-        buffer_printf(&text, " and %zu more", n_spans - NAMED_SPANS_MAX);
+    if (n_spans > NAMED_MAX) {
+        buffer_printf(&text, " and %zu more", n_spans - NAMED_MAX);
     }
     if (n_spans > 0 && fallback[0] != '\0') {
         buffer_printf(&text, ". Those clients now go to the default target %s", fallback);
@@ -247,6 +247,29 @@ static bool add_removed_ports(json_t *warnings, const struct layout *before,
         buffer_append_string(&text, json_array_size(now->ports) == 0
                                         ? ". No port is left, so all clients are now refused"
                                         : ". Clients are now refused there");
+    }
+    return warning_add_text(warnings, &text);
+}
+
+/* An address stands for all its backends, so one word can remove several. */
+static bool add_removed_backends(json_t *warnings, const struct layout *before,
+                                 const struct layout *now, enum advice_source source)
+{
+    struct buffer text = {0};
+    size_t n_removed = 0;
+
+    if (source != ADVICE_OF_COMMAND || before->n_uses < now->n_uses + 2) {
+        return true;
+    }
+    for (size_t i = 0; i < before->n_uses; i++) {
+        if (find_use(now, before->uses[i].name) == NULL && ++n_removed <= NAMED_MAX) {
+            buffer_printf(&text, "%s \"%s\"",
+                          n_removed == 1 ? "The change removes the backends" : ",",
+                          before->uses[i].name);
+        }
+    }
+    if (n_removed > NAMED_MAX) {
+        buffer_printf(&text, " and %zu more", n_removed - NAMED_MAX);
     }
     return warning_add_text(warnings, &text);
 }
@@ -396,6 +419,7 @@ bool advice_add_ports(json_t *warnings, const json_t *before, const json_t *reco
     struct layout now = {0};
     const bool ok = layout_init(&former, before) && layout_init(&now, record) &&
                     add_removed_ports(warnings, &former, &now) &&
+                    add_removed_backends(warnings, &former, &now, source) &&
                     add_idle_backends(warnings, &former, &now, source) &&
                     add_idle_ports(warnings, &former, &now, source) &&
                     add_unnamed_targets(warnings, &former, &now, source);

@@ -97,6 +97,9 @@ static const struct {
     {400, "remove", "Invalid target backend name",
      "Ports use this backend. To take it out of them, too, add --detach. To list them, run `lbctl "
      "load-balancer port list @% ...`"},
+    {400, "add", "target port(s) count for backend",
+     "A target has no port, one, or as many as there are listen ports. Separate ports need a "
+     "backend each: `lbctl lb backend add @% LISTEN_ADDRESS ADDRESS:PORT --port PORT`"},
     {400, NULL, "Mismatch of listen port(s)",
      "A target has no port, one, or as many as there are listen ports. `port set` can change "
      "listen_port and target_port together"},

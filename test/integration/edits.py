@@ -137,6 +137,8 @@ def test_bad_input_changes_nothing(lb):
             ("backend set", f"{B} {A}", 1, "Duplicate name"),
             ("backend set", f"{B} target_port=1,2", 1, "as many as there are listen ports"),
             ("backend set", f"{B} weight=1001", 2, "1 to 1000"),
+            ("backend set", f"{B} weight=0", 2, "`lbctl lb backend drain`"),
+            ("backend weight", f"{B} 0", 2, "`lbctl lb backend drain`"),
             ("backend set", f"{B} weight 2", 2, "key=value"),
             ("backend set", f"{B} backup=maybe", 2, "true or false"),
             ("set", "healthcheck.interval=500ms", 1, "takes whole seconds"),
@@ -161,6 +163,22 @@ def test_a_forgotten_word_deletes_nothing(member, lb):
     check(member, "lb create lan 192.0.2.82", 0)
     assert lb("remove", "192.0.2.82").count("deleted") == 2
     lb("create")
+
+
+def test_a_host_behind_separate_ports(member, lb):
+    lb("create", WEB)
+    for port in "tcp:443", "udp:443":
+        lb("port add", f"{port} {A}:8443 {B}:8443")
+    for ports in "9080,9443", "8080,8443,9000":
+        lb("backend add", f"{C}:{ports}", "ADDRESS:PORT --port PORT", code=1)
+    lb("backend add", f"{C}:8080,8443,70000", "65535", code=1)
+    lb("backend add", f"{C}:8443,8080 --weight 2")
+    lb("backend set", f"{A} target_port=9090", f"Name it: {A}:8080, {A}:8443", code=1)
+    check(member, re.search(f"lb backend set {LB}.*", lb("backend set", "--help"))[0], 0)
+    lb("backend remove", f"{B} --detach", f'removes the backends "{B}:8080", "{B}:8443"')
+    assert sorted(rows(lb, "backend", "tpw")) == [
+        f"{A}:8443,tcp:443 udp:443,1", f"{A}:9090,tcp:80,1",
+        f"{C}:8080,tcp:80,2", f"{C}:8443,tcp:443 udp:443,2"]
 
 
 def test_the_ports_of_a_forward(member):

@@ -47,6 +47,7 @@ make_room() {
         ;;
     *'lbctl convert'*) printf 'listen web\n bind :80\n server a 192.0.2.4\n' >haproxy.cfg ;;
     *'address create'*) lbctl address delete lan 192.0.2.82 ;;
+    *'lb backend set'*) lbctl lb backend set lan 192.0.2.80 b1 target_port=8080 ;;
     *'lb setup'*)
         lbctl lb delete lan 192.0.2.80
         lbctl lb create lan 192.0.2.80 traffic.mode=direct

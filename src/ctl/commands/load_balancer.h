@@ -4,10 +4,6 @@
 
 #include "ctl/commands/record.h"
 
-/* The message for a word that must name one backend. */
-#define SEVERAL_BACKENDS                                                                           \
-    "Several backends have the target %s. Name one of them: see `lbctl lb backend list`"
-
 /* A record_path for the load balancer that the first two words name. */
 int load_balancer_path(struct ctl *ctl, char **ret_path, struct lbstate_error *error);
 

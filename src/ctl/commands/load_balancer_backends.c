@@ -5,6 +5,7 @@
 
 #include "ctl/commands/closed_ports.h"
 #include "ctl/commands/endpoint.h"
+#include "ctl/commands/port_list.h"
 #include "ctl/commands/record_parts.h"
 #include "ctl/io/xjson.h"
 
@@ -54,6 +55,19 @@ int load_balancer_add_options(struct ctl *ctl, json_t *lb, struct lbstate_error 
     return rv;
 }
 
+/* NAME is that of the argument. In HAProxy and IPVS, the weight 0 drains a server. */
+static int parse_weight(const char *name, const char *text, unsigned *ret_weight,
+                        struct lbstate_error *error)
+{
+    if (strcmp(text, "0") == 0) {
+        return client_fail(error, LBSTATE_INVALID,
+                           "%s must be from 1 to %d. To send a backend no new connections, use "
+                           "`lbctl lb backend drain`",
+                           name, WEIGHT_MAX);
+    }
+    return arguments_number(name, text, WEIGHT_MAX, ret_weight, error);
+}
+
 /* -- add ------------------------------------------------------------------- */
 
 static bool has_name_word(const struct arguments *arguments)
@@ -71,7 +85,7 @@ static int new_backend(struct ctl *ctl, json_t **ret_backend, struct lbstate_err
     int rv = LBSTATE_OK;
 
     if (weight_text != NULL) {
-        rv = arguments_number("--weight", weight_text, WEIGHT_MAX, &weight, error);
+        rv = parse_weight("--weight", weight_text, &weight, error);
     }
     if (rv == LBSTATE_OK && has_name_word(arguments)) {
         backend =
@@ -126,25 +140,118 @@ static int check_port_exists(const json_t *ports, const char *text, struct lbsta
     return (int)error->code;
 }
 
+/* Returns the port in LIST; 0: it has none or several. */
+static long only_port(const char *list)
+{
+    struct port_span span;
+
+    return strpbrk(list, ",-") == NULL && port_list_take(&list, &span) ? span.first : 0;
+}
+
+/* Returns the target port in LIST at which backends of LB get the only listen port of PORT. 0: there
+ * is none, or there are several. */
+static long find_usual_target(const json_t *lb, const json_t *port, const char *list)
+{
+    const json_t *backends = json_object_get(lb, "backends");
+    const long listen = only_port(member_text(port, "listen_port"));
+    long usual = 0;
+
+    for (size_t i = 0; listen != 0 && i < json_array_size(backends); i++) {
+        const json_t *backend = json_array_get(backends, i);
+        const char *own = member_text(backend, "target_port");
+        const long target = own[0] == '\0' ? listen : only_port(own);
+
+        if (target != usual && port_list_contains(list, target) &&
+            record_part_has_backend(port, backend)) {
+            if (usual != 0) {
+                return 0;
+            }
+            usual = target;
+        }
+    }
+    return usual;
+}
+
+/* 0: LIST is empty or invalid. */
+static size_t count_ports(const char *list)
+{
+    struct port_span span;
+    size_t n = 0;
+
+    while (*list != '\0') {
+        if (!port_list_take(&list, &span)) {
+            return 0;
+        }
+        n += (size_t)(span.last - span.first + 1);
+    }
+    return n;
+}
+
+/* Separate ports can't share a BACKEND with several target ports, so this adds a copy for each target
+ * port. The present backends show which port leads where; the order of the ports would be a guess.
+ * False: they don't show it, and LB is unchanged. */
+static bool add_for_each_port(const struct arguments *arguments, json_t *lb, const json_t *backend)
+{
+    const char *list = member_text(backend, "target_port");
+    json_t *ports = xalloc_check(json_deep_copy(record_part_list(lb, "ports")));
+    json_t *copies = xalloc_check(json_array());
+    bool is_clear = true;
+
+    for (size_t i = 0; is_clear && i < json_array_size(ports); i++) {
+        json_t *port = json_array_get(ports, i);
+
+        if (joins_port(arguments, port)) {
+            const long target = find_usual_target(lb, port, list);
+            json_t *copy = xalloc_check(json_deep_copy(backend));
+
+            is_clear = target != 0;
+            xjson_set(copy, "target_port", json_sprintf("%ld", target));
+            xjson_set(copy, "name", endpoint_new_name(copy));
+            add_to_port(port, copy);
+            if (!list_has(copies, copy)) {
+                xjson_append(copies, json_incref(copy));
+            }
+            json_decref(copy);
+        }
+    }
+    is_clear = is_clear && json_array_size(copies) == count_ports(list);
+    if (is_clear) {
+        xjson_set(lb, "ports", json_incref(ports));
+        for (size_t i = 0; i < json_array_size(copies); i++) {
+            add_part(lb, "backends", json_incref(json_array_get(copies, i)));
+        }
+    }
+    json_decref(copies);
+    json_decref(ports);
+    return is_clear;
+}
+
 static int add_backend(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
 {
     const struct arguments *arguments = ctl->arguments;
-    json_t *ports = json_object_get(lb, "ports");
-    json_t *backend;
-    int rv = new_backend(ctl, &backend, error);
+    json_t *ports = record_part_list(lb, "ports");
+    json_t *backend = NULL;
+    int rv = LBSTATE_OK;
 
-    if (rv == LBSTATE_OK) {
-        add_part(lb, "backends", backend);
-    }
     for (size_t i = 0; rv == LBSTATE_OK && i < arguments->ports.n_values; i++) {
         rv = check_port_exists(ports, arguments->ports.values[i], error);
     }
-    for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(ports); i++) {
+    rv = rv != LBSTATE_OK ? rv : new_backend(ctl, &backend, error);
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    if (!has_name_word(arguments) && count_ports(member_text(backend, "target_port")) > 1 &&
+        add_for_each_port(arguments, lb, backend)) {
+        json_decref(backend);
+        return LBSTATE_OK;
+    }
+    add_part(lb, "backends", backend);
+    for (size_t i = 0; i < json_array_size(ports); i++) {
         if (joins_port(arguments, json_array_get(ports, i))) {
             add_to_port(json_array_get(ports, i), backend);
         }
     }
-    return rv;
+    return LBSTATE_OK;
 }
 
 /* Checks the command line before the first request. */
@@ -245,7 +352,7 @@ static int read_fields(const struct ctl *ctl, json_t *fields, struct lbstate_err
     int rv = record_part_read_fields(ctl->arguments, 3, BACKEND_KEYS, set_short, fields, error);
 
     if (rv == LBSTATE_OK && json_object_get(fields, "weight") != NULL) {
-        rv = arguments_number("weight", member_text(fields, "weight"), WEIGHT_MAX, &weight, error);
+        rv = parse_weight("weight", member_text(fields, "weight"), &weight, error);
         xjson_set(fields, "weight", json_integer(weight));
     }
     if (rv == LBSTATE_OK && json_object_get(fields, "backup") != NULL) {
@@ -265,7 +372,7 @@ static int set_fields(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
     /* These two fields tell the backends of a host apart. */
     if (json_array_size(found) > 1 && (json_object_get(fields, "target_port") != NULL ||
                                        json_object_get(fields, "name") != NULL)) {
-        rv = client_fail(error, LBSTATE_REFUSED, SEVERAL_BACKENDS, ctl->arguments->words[2]);
+        rv = record_part_refuse_several(ctl->arguments->words[2], found, error);
     }
     for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(found); i++) {
         record_part_update_backend(lb, json_array_get(found, i), fields);
@@ -301,7 +408,7 @@ static int set_member(struct ctl *ctl, json_t *lb, const char *key, json_t *valu
 
 static int read_weight(struct ctl *ctl, unsigned *ret_weight, struct lbstate_error *error)
 {
-    return arguments_number("WEIGHT", ctl->arguments->words[3], WEIGHT_MAX, ret_weight, error);
+    return parse_weight("WEIGHT", ctl->arguments->words[3], ret_weight, error);
 }
 
 static int set_weight(struct ctl *ctl, json_t *lb, struct lbstate_error *error)

@@ -39,13 +39,14 @@ static json_t *split_names(const char *text)
 static int join_backend(json_t *lb, json_t *port, const char *word, struct lbstate_error *error)
 {
     json_t *found = record_part_match_backends(lb, word);
-    const size_t n_found = json_array_size(found);
+    const int rv =
+        json_array_size(found) > 1 ? record_part_refuse_several(word, found, error) : LBSTATE_OK;
     json_t *backend = json_array_get(found, 0);
     struct lbstate_error no_target;
 
     json_decref(found);
-    if (n_found > 1) {
-        return client_fail(error, LBSTATE_REFUSED, SEVERAL_BACKENDS, word);
+    if (rv != LBSTATE_OK) {
+        return rv;
     }
     if (backend == NULL && endpoint_new_backend(word, &backend, &no_target) == LBSTATE_OK) {
         xjson_append(record_part_list(lb, "backends"), backend);

@@ -1,6 +1,7 @@
 #include "ctl/commands/record_parts.h"
 
 #include "ctl/commands/endpoint.h"
+#include "ctl/commands/mention.h"
 #include "ctl/io/xjson.h"
 #include "rules/keys.h"
 #include "rules/text.h"
@@ -140,4 +141,23 @@ int record_part_find_backends(struct ctl *ctl, const json_t *lb, json_t **ret_ba
     }
     *ret_backends = found;
     return LBSTATE_OK;
+}
+
+int record_part_refuse_several(const char *word, const json_t *found, struct lbstate_error *error)
+{
+    struct mention names = {0};
+    struct buffer text = {0};
+
+    for (size_t i = 0; i < json_array_size(found); i++) {
+        if (mention_add(&names)) {
+            buffer_append_string(&names.text, member_text(json_array_get(found, i), "name"));
+        }
+    }
+    mention_append(&text, &names);
+    client_fail(error, LBSTATE_REFUSED,
+                "Several backends have the target %s, and this change is for one. Name it: %s",
+                word, xalloc_string(&text));
+    buffer_close(&text);
+    buffer_close(&names.text);
+    return LBSTATE_REFUSED;
 }

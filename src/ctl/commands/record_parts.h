@@ -34,4 +34,7 @@ json_t *record_part_match_backends(const json_t *lb, const char *word);
 int record_part_find_backends(struct ctl *ctl, const json_t *lb, json_t **ret_backends,
                               struct lbstate_error *error);
 
+/* Returns LBSTATE_REFUSED for a WORD that must name one backend, but matches the array FOUND. */
+int record_part_refuse_several(const char *word, const json_t *found, struct lbstate_error *error);
+
 #endif

@@ -87,7 +87,7 @@ static const struct verb backend_verbs[] = {
      .n_words_min = 4,
      .n_words_max = ARGS_PAIRS_MAX,
      .notes = NOTES_OF_BACKEND
-     "\n"
+     " For target_port and name, it must match only one.\n"
      "A new target, such as 192.0.2.4:9090, can replace the first pair. A name that was\n"
      "made of the target changes with it.\n"
      "\n"
@@ -98,7 +98,7 @@ static const struct verb backend_verbs[] = {
      "  backup          true or false\n"
      "  name            a word\n"
      "  description     any text",
-     .example = "lbctl lb backend set lan 192.0.2.80 192.0.2.4 target_port=9090"},
+     .example = "lbctl lb backend set lan 192.0.2.80 192.0.2.4:8080 target_port=9090"},
     {.name = "wait",
      .summary = "Wait until a drained backend has no connection left",
      .run = verb_backend_wait,
