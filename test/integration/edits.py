@@ -181,6 +181,18 @@ def test_a_host_behind_separate_ports(member, lb):
         f"{C}:8080,tcp:80,2", f"{C}:8443,tcp:443 udp:443,2"]
 
 
+def test_edit_names_the_state_that_a_new_name_loses(lb):
+    def rename(address, name, *warnings):
+        text = lb("show", "-f json").replace(f"{address}:8080", name)
+        lb("edit", "", *warnings, records=json.loads(text))
+
+    lb("create", WEB)
+    lb("backend set", f"{A} weight=3")
+    lb("backend disable", A)
+    rename(B, "b")
+    rename(A, "a", f'unlike the former "{A}:8080" (disabled, weight 3)')
+
+
 def test_the_ports_of_a_forward(member):
     forward = "lan 192.0.2.81"
     check(member, f"forward create {forward} target_address={B}", 0)

@@ -2,9 +2,12 @@
 
 #include "base/xalloc.h"
 #include "ctl/advice.h"
+#include "ctl/commands/backend_state.h"
+#include "ctl/commands/mention.h"
 #include "ctl/commands/record_input.h"
 #include "ctl/io/editor.h"
 #include "ctl/io/text.h"
+#include "ctl/io/xjson.h"
 #include "ctl/io/yaml.h"
 
 #include <arpa/inet.h>
@@ -37,21 +40,76 @@ static void warn_of_other_name(struct ctl *ctl, const struct input *input,
     }
 }
 
+/* Returns the backends of LB whose names OTHER lacks, by name, for json_decref(). */
+static json_t *new_backends_only_in(const json_t *lb, const json_t *other)
+{
+    const json_t *backends = json_object_get(lb, "backends");
+    const json_t *others = json_object_get(other, "backends");
+    json_t *only = xalloc_check(json_object());
+
+    for (size_t i = 0; i < json_array_size(backends); i++) {
+        json_t *backend = json_array_get(backends, i);
+
+        xjson_set(only, member_text(backend, "name"), json_incref(backend));
+    }
+    for (size_t i = 0; i < json_array_size(others); i++) {
+        json_object_del(only, member_text(json_array_get(others, i), "name"));
+    }
+    return only;
+}
+
+/* The text has no weights and states, and the daemon keeps them by name. Adds the backends to LOST
+ * that have some, and whose names RECORD replaces. */
+static int find_lost_states(struct ctl *ctl, const json_t *before, const json_t *record,
+                            struct mention *lost, struct lbstate_error *error)
+{
+    json_t *removed = new_backends_only_in(before, record);
+    json_t *added = new_backends_only_in(record, before);
+    json_t *marked = NULL;
+    int rv = json_object_size(removed) > 0 && json_object_size(added) > 0
+                 ? backend_state_of_load_balancer(ctl, &marked, error)
+                 : LBSTATE_OK;
+
+    for (void *i = json_object_iter(marked); i != NULL; i = json_object_iter_next(marked, i)) {
+        if (json_object_get(removed, json_object_iter_key(i)) != NULL && mention_add(lost)) {
+            buffer_printf(&lost->text, "\"%s\"", json_object_iter_key(i));
+            backend_state_append(&lost->text, " (", json_object_iter_value(i), ")");
+        }
+    }
+    json_decref(marked);
+    json_decref(added);
+    json_decref(removed);
+    return rv;
+}
+
 /* Sends RECORD, which was made of INPUT. Without BEFORE, it first gets that for the warnings. */
 static int replace(struct ctl *ctl, const char *path, const struct file_kind *kind,
                    const struct input *input, const json_t *before, json_t *record,
                    const char *etag, struct lbstate_error *error)
 {
+    const bool compares = kind->is_in_network && advice_is_wanted(ctl);
+    struct mention lost = {0};
     json_t *stored = NULL;
-    int rv = before == NULL && kind->is_in_network && advice_is_wanted(ctl)
-                 ? record_get(ctl, path, &stored, NULL, error)
-                 : LBSTATE_OK;
+    int rv = LBSTATE_OK;
 
+    if (compares && before == NULL) {
+        rv = record_get(ctl, path, &stored, NULL, error);
+        before = stored;
+    }
+    if (compares && rv == LBSTATE_OK) {
+        rv = find_lost_states(ctl, before, record, &lost, error);
+    }
     /* The PUT reports a refusal in its own words. */
     if (rv == LBSTATE_OK || rv == LBSTATE_REFUSED) {
-        rv = record_input_send(ctl, input, kind, "PUT", path, before != NULL ? before : stored,
-                               record, etag, error);
+        rv = record_input_send(ctl, input, kind, "PUT", path, before, record, etag, error);
     }
+    if (rv == LBSTATE_OK) {
+        mention_warn(ctl, &lost,
+                     "A backend with a new name is active, has the weight 1 and is no backup, "
+                     "unlike the former ",
+                     ". `lbctl lb backend set` renames a backend without that loss");
+    }
+    buffer_close(&lost.text);
     json_decref(stored);
     return rv;
 }
