@@ -1,6 +1,7 @@
 #include "ctl/advice.h"
 
 #include "base/guess.h"
+#include "ctl/commands/record.h"
 #include "ctl/io/format.h"
 #include "ctl/io/text.h"
 #include "ctl/warning.h"
@@ -8,6 +9,7 @@
 #include "rules/text.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define CHECK_KEY "healthcheck"
@@ -221,13 +223,37 @@ json_t *advice_new(const json_t *before, const json_t *record, enum advice_sourc
     return warnings;
 }
 
+bool advice_may_be_lan(struct ctl *ctl, const char *project, const char *network)
+{
+    struct lbstate_request request = {.method = "GET", .project = project};
+    struct lbstate_error error;
+    json_t *record = NULL;
+    bool may_be_lan;
+    char *path;
+
+    if (network == NULL ||
+        lbstate_path(&path, &error, "1.0", "networks", network, NULL) != LBSTATE_OK) {
+        return true;
+    }
+    request.path = path;
+    may_be_lan = record_call(ctl, &request, &record, &error) != LBSTATE_OK ||
+                 member_is(record, "type", "lan");
+    json_decref(record);
+    free(path);
+    return may_be_lan;
+}
+
 bool advice_is_wanted(const struct ctl *ctl)
 {
     return ctl->arguments->values[OPTION_QUIET] == NULL;
 }
 
-void advice_print(const struct ctl *ctl, const json_t *warnings)
+void advice_print(struct ctl *ctl, json_t *warnings)
 {
+    if (advice_is_wanted(ctl) && advice_assumes_lan(warnings) &&
+        !advice_may_be_lan(ctl, NULL, arguments_word(ctl->arguments, 0))) {
+        advice_drop_lan(warnings);
+    }
     for (size_t i = 0; advice_is_wanted(ctl) && i < json_array_size(warnings); i++) {
         fprintf(ctl->err, "Warning: %s\n", json_string_value(json_array_get(warnings, i)));
     }

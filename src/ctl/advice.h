@@ -18,6 +18,14 @@ enum advice_source {
  * needn't be valid. A pure function. */
 json_t *advice_new(const json_t *before, const json_t *record, enum advice_source source);
 
+/* True: one of WARNINGS holds only on a lan network. A record doesn't tell the type of its network. */
+bool advice_assumes_lan(const json_t *warnings);
+void advice_drop_lan(json_t *warnings);
+
+/* Asks the daemon. PROJECT is NULL for that of the command line. Without an answer it returns true,
+ * because the warning names its condition. */
+bool advice_may_be_lan(struct ctl *ctl, const char *project, const char *network);
+
 /* Its parts in advice_ports.c and advice_times.c. False: no memory. */
 bool advice_add_ports(json_t *warnings, const json_t *before, const json_t *record,
                       enum advice_source source);
@@ -26,8 +34,9 @@ bool advice_add_times(json_t *warnings, const json_t *before, const json_t *reco
 /* False with --quiet, which keeps a script silent. The next two functions then print nothing. */
 bool advice_is_wanted(const struct ctl *ctl);
 
-/* Prints WARNINGS, an array of advice_new(), to ctl->err. */
-void advice_print(const struct ctl *ctl, const json_t *warnings);
+/* Prints WARNINGS, an array of advice_new(), to ctl->err. First it drops what doesn't hold on the
+ * network that the first word names. */
+void advice_print(struct ctl *ctl, json_t *warnings);
 
 /* Warns if CONFIG lacks KEY, but has a similar key. The keys user.* are often alike on purpose. */
 void advice_warn_of_absent_key(const struct ctl *ctl, json_t *config, const char *key);

@@ -16,6 +16,8 @@
 /* A longer time is probably meant as milliseconds, which HAProxy counts. */
 #define USUAL_TIME_MAX_S 120
 
+#define LAN_PREFIX "On a lan network, this also changes"
+
 static bool add_long_time(json_t *warnings, const json_t *former, json_t *config)
 {
     struct buffer text = {0};
@@ -88,8 +90,7 @@ static struct times read_times(json_t *config, const struct check_config *checks
 static void append_time(struct buffer *text, const char *name, uint32_t before_ms, uint32_t now_ms)
 {
     if (before_ms != now_ms) {
-        buffer_printf(text, "%s the %s from %g s to %g s",
-                      text->size == 0 ? "On a lan network, this also changes" : ",", name,
+        buffer_printf(text, "%s the %s from %g s to %g s", text->size == 0 ? LAN_PREFIX : ",", name,
                       before_ms / 1000.0, now_ms / 1000.0);
     }
 }
@@ -102,7 +103,7 @@ static void write_changes(struct buffer *text, struct times before, struct times
     }
     if (now.is_on && before.is_on && !before.has_timeout && !now.has_timeout) {
         append_time(text, "timeout for connecting", before.connect_ms, now.connect_ms);
-        append_time(text, "timeout for the answer", before.answer_ms, now.answer_ms);
+        append_time(text, "provisional timeout", before.answer_ms, now.answer_ms);
     }
     if (text->size > 0) {
         buffer_printf(text, ". To choose the times, set %s%s%s",
@@ -139,4 +140,26 @@ bool advice_add_times(json_t *warnings, const json_t *before, const json_t *reco
     return add_long_time(warnings, former, config) &&
            add_changed_times(warnings, former, config,
                              before == NULL || port_list_has_same_entries(before, record));
+}
+
+/* Returns the size of WARNINGS if none is about default times. */
+static size_t find_lan_warning(const json_t *warnings)
+{
+    size_t i = 0;
+
+    while (i < json_array_size(warnings) && strncmp(json_string_value(json_array_get(warnings, i)),
+                                                    LAN_PREFIX, strlen(LAN_PREFIX)) != 0) {
+        i++;
+    }
+    return i;
+}
+
+bool advice_assumes_lan(const json_t *warnings)
+{
+    return find_lan_warning(warnings) < json_array_size(warnings);
+}
+
+void advice_drop_lan(json_t *warnings)
+{
+    json_array_remove(warnings, find_lan_warning(warnings)); /* Fails without one, which is fine. */
 }

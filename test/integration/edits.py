@@ -8,7 +8,7 @@ import pytest
 import yaml
 
 from cluster import CURRENT, running_cluster
-from first_mistakes import balancer, check
+from first_mistakes import balancer, check, network
 
 VIP = "192.0.2.80"
 LB = f"lan {VIP}"
@@ -206,7 +206,7 @@ def test_times(member, lb):
     lb("create", f"{WEB} healthcheck=true")
     for key in "healthcheck.failure_count", "tcp.80.healthcheck.success_count":
         lb("set", f"{key}=2", "the interval of the checks from 2 s to 10 s")
-        lb("unset", key, "the timeout for the answer from 30 s to 3 s")
+        lb("unset", key, "the provisional timeout from 30 s to 3 s")
     lb("set", "healthcheck.interval=1", "the timeout for connecting from 10 s to 0.9 s. To choose")
     lb("set", "healthcheck.interval=2000 healthcheck.timeout=2", "2000 means 33 minutes")
     lb("set", "healthcheck.interval=2000ms tcp.80.healthcheck.timeout=2m user.a=2s")
@@ -219,6 +219,22 @@ def test_times(member, lb):
     assert stored(lb)["config"] == {"traffic.idle_timeout": "3600"}
     check(member, "network set lan traffic.failover_ms=2s", 0)
     assert check(member, "network get lan traffic.failover_ms", 0) == "2000\n"
+
+
+def test_ovn_has_fixed_default_times(member, tmp_path):
+    counted = {"healthcheck": "true", "healthcheck.failure_count": "2"}
+    path = tmp_path / "ovn.yaml"
+    path.write_text(yaml.safe_dump_all([
+        network("up", {"parent": "eth9", "ipv4.routes": "198.51.100.0/24",
+                       "ipv4.gateway": "203.0.113.1/24",
+                       "ipv4.ovn.ranges": "203.0.113.10-203.0.113.20"}, type="physical"),
+        network("ovn0", {"network": "up", "ipv4.address": "10.0.0.1/24", "ipv4.nat": "true",
+                         "ipv6.address": "none"}, type="ovn"),
+        balancer("198.51.100.1", network="ovn0", config=counted)]))
+    check(member, f"apply {path}", 0)
+    check(member, "lb unset ovn0 198.51.100.1 healthcheck.failure_count", 0)
+    check(member, f"diff {path}", 5)
+    check(member, "diff -", 5, "from 2 s to 10 s", records=balancer(VIP, config=counted))
 
 
 def test_an_export_as_yaml_is_a_backup_that_apply_reads(member, lb, tmp_path):

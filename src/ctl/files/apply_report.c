@@ -117,7 +117,45 @@ int apply_note_advice(struct step *step, struct lbstate_error *error)
     return LBSTATE_OK;
 }
 
-static int advise(struct apply *apply, struct step *step, struct lbstate_error *error)
+/* The last answer of may_be_in_lan(). The records of a network usually follow each other. */
+struct known_network {
+    const struct step *step; /* One of its records; NULL: none was asked for. */
+    bool may_be_lan;
+};
+
+static bool is_in_network(const struct step *step, const char *project, const char *network)
+{
+    return strcmp(step->project, project) == 0 && strcmp(step->network, network) == 0;
+}
+
+/* The network of STEP may be a part of the plan, and not exist yet. */
+static bool may_be_in_lan(const struct apply *apply, const struct step *step)
+{
+    for (const struct step *other = apply->steps; other < step; other++) {
+        if (other->kind == FILE_KIND_NETWORK && other->after != NULL &&
+            is_in_network(step, other->project, other->name)) {
+            return member_is(other->after, "type", "lan");
+        }
+    }
+    return advice_may_be_lan(apply->ctl, step->project, step->network);
+}
+
+static void fit_to_network(const struct apply *apply, const struct step *step,
+                           struct known_network *known, json_t *advice)
+{
+    if (step->network == NULL || !advice_assumes_lan(advice)) {
+        return;
+    }
+    if (known->step == NULL || !is_in_network(step, known->step->project, known->step->network)) {
+        *known = (struct known_network){step, may_be_in_lan(apply, step)};
+    }
+    if (!known->may_be_lan) {
+        advice_drop_lan(advice);
+    }
+}
+
+static int advise(struct apply *apply, struct step *step, struct known_network *known,
+                  struct lbstate_error *error)
 {
     /* With --quiet, only the report for programs has the advice. */
     const char *prefix = advice_is_wanted(apply->ctl) ? "Warning" : NULL;
@@ -133,6 +171,7 @@ static int advise(struct apply *apply, struct step *step, struct lbstate_error *
     if (advice == NULL) {
         return client_no_memory(error);
     }
+    fit_to_network(apply, step, known, advice);
     apply->n_advised += json_array_size(advice) > 0;
     if (apply->n_advised <= APPLY_ADVICE_MAX) {
         rv = tell_warnings(apply, prefix, step, advice, error);
@@ -144,22 +183,24 @@ static int advise(struct apply *apply, struct step *step, struct lbstate_error *
     return rv;
 }
 
-static int warn_of_step(struct apply *apply, struct step *step, struct lbstate_error *error)
+static int warn_of_step(struct apply *apply, struct step *step, struct known_network *known,
+                        struct lbstate_error *error)
 {
     int rv = tell_warnings(apply, "Warning", step, step->warnings, error);
 
     return rv == LBSTATE_OK && (step->may_get_advice || step->action == STEP_UPDATES) &&
                    apply->n_advised <= APPLY_ADVICE_MAX
-               ? advise(apply, step, error)
+               ? advise(apply, step, known, error)
                : rv;
 }
 
 int apply_warn(struct apply *apply, struct lbstate_error *error)
 {
+    struct known_network known = {0};
     int rv = LBSTATE_OK;
 
     for (size_t i = 0; rv == LBSTATE_OK && i < apply->n_steps; i++) {
-        rv = warn_of_step(apply, &apply->steps[i], error);
+        rv = warn_of_step(apply, &apply->steps[i], &known, error);
     }
     if (rv == LBSTATE_OK && apply->outsiders.size > 0) {
         rv = tell(apply, "Warning", &apply->outsiders, apply->warnings, error);
