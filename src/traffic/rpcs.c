@@ -148,6 +148,8 @@ static void write_check(struct json_writer *w, const struct prober *prober,
     json_write_key(w, "second_try");
     json_write_bool(w, settings.has_second_try);
     json_write_integer_member(w, "probe_timeout_ms", limits.timeout_ms);
+    json_write_integer_member(w, "connect_timeout_ms",
+                              protocol == IPPROTO_TCP ? probe_connect_ms(&settings) : 0);
     json_write_integer_member(w, "offline_within_ms", (int64_t)limits.offline_ms);
     json_write_integer_member(w, "replaced_within_ms", (int64_t)limits.give_up_ms);
     json_write_object_end(w);

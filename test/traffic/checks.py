@@ -265,19 +265,20 @@ def test_info_has_the_settings_in_effect(site):
         {"protocol": "tcp", "listen_port": "443", "type": "tcp", "port": 0, "interval_ms": 2000,
          "timeout_ms": 3000, "failure_count": 3, "success_count": 3, "role": False,
          "second_try": True, "probe_timeout_ms": 10000, "offline_within_ms": 32000,
-         "replaced_within_ms": 10000},
+         "replaced_within_ms": 10000, "connect_timeout_ms": 10000},
         {"protocol": "tcp", "listen_port": "5432", "type": "http", "port": 8008,
          "interval_ms": 10000, "timeout_ms": 30000, "failure_count": 2, "success_count": 3,
          "role": True, "second_try": False, "probe_timeout_ms": 30000, "offline_within_ms": 70000,
-         "replaced_within_ms": 0}]
+         "replaced_within_ms": 0, "connect_timeout_ms": 9000}]
     wait_for("the checks", lambda: json.loads(
         site.node.lbctl(*info, "-f", "json")).get("checks") == expected)
     wait_for("their lines", lambda: (
         "Check of tcp/443: tcp every 2 s, timeout 10 s, failure count 3, success count 3\n"
         "  A target that falls silent is taken out within 32 s, "
         "or within 10 s if another one answers\n"
-        "Check of tcp/5432: http on port 8008 every 10 s, timeout 30 s, failure count 2, "
-        "success count 3, asks for a role, no second try\n") in site.node.lbctl(*info))
+        "Check of tcp/5432: http on port 8008 every 10 s, timeout 30 s (9 s for connecting), "
+        "failure count 2, success count 3, asks for a role, no second try\n"
+    ) in site.node.lbctl(*info))
 
 
 def test_roles(site):

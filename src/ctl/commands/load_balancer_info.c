@@ -110,6 +110,7 @@ static void append_check(struct buffer *out, const json_t *check)
     /* A holder of release 0.4.0 tells only the provisional timeout. */
     const char *timeout =
         json_object_get(check, "probe_timeout_ms") != NULL ? "probe_timeout_ms" : "timeout_ms";
+    const double connect_s = get_seconds(check, "connect_timeout_ms");
 
     buffer_append_string(out, "Check of ");
     traffic_text_member(out, check, "protocol");
@@ -120,11 +121,14 @@ static void append_check(struct buffer *out, const json_t *check)
     if (member_integer(check, "port") != 0) {
         buffer_printf(out, " on port %" JSON_INTEGER_FORMAT, member_integer(check, "port"));
     }
+    buffer_printf(out, " every %" JSON_INTEGER_FORMAT " s, timeout %.10g s",
+                  member_integer(check, "interval_ms") / 1000, get_seconds(check, timeout));
+    if (connect_s > 0 && connect_s < get_seconds(check, timeout)) {
+        buffer_printf(out, " (%.10g s for connecting)", connect_s);
+    }
     buffer_printf(out,
-                  " every %" JSON_INTEGER_FORMAT
-                  " s, timeout %.10g s, failure count %" JSON_INTEGER_FORMAT
-                  ", success count %" JSON_INTEGER_FORMAT "%s%s\n",
-                  member_integer(check, "interval_ms") / 1000, get_seconds(check, timeout),
+                  ", failure count %" JSON_INTEGER_FORMAT ", success count %" JSON_INTEGER_FORMAT
+                  "%s%s\n",
                   member_integer(check, "failure_count"), member_integer(check, "success_count"),
                   member_flag(check, "role") ? ", asks for a role" : "",
                   member_flag(check, "second_try") ? "" : ", no second try");
