@@ -65,6 +65,9 @@ def test_port_needs_a_usable_backend(site):
         "ports": [{"protocol": "tcp", "listen_port": "80", "target_backend": ["b1"]},
                   {"protocol": "udp", "listen_port": "53"}]})
     await_verdict(site.node, "unserved", "udp/53 has no usable backend: it has none")
+    site.write("PATCH", f"networks/lan/load-balancers/{address}", {
+        "ports": [{"protocol": "tcp", "listen_port": str(port)} for port in range(10, 30, 2)]})
+    await_verdict(site.node, "unserved", "tcp/10 has no", "one: tcp/12, tcp/14", "tcp/26 and more")
 
     site.set_backends(address, backend(b1, "ipv6"))
     await_verdict(site.node, "served")
@@ -93,7 +96,8 @@ def test_wrong_port_is_one_problem(site):
                  if finding["severity"] == "unfit"]
         found = [(each["cause"], each["addresses"]) for each in status["problems"]]
         if len(unfit) != len(site.nodes) * len(addresses) or found != [
-                ("Port tcp/80 has no usable backend: all are offline", len(addresses))]:
+                ("Port tcp/80 has no usable backend: all are offline. Other ports without one: "
+                 "udp/80", len(addresses))]:
             raise Failure(str(status))
         return True
     wait_for("one problem, although each node is unfit for each address", attempt, COMMAND_PAUSE_S)

@@ -1,10 +1,13 @@
 #include "traffic/decisions/open_ports.h"
 
+#include "base/xalloc.h"
 #include "rules/closed_ports.h"
 #include "traffic/decisions/single_port.h"
 
 #include <netinet/in.h>
 #include <stdio.h>
+
+#define OTHER_PORTS_MAX 8
 
 static const char *protocol_of(const struct service_port *port)
 {
@@ -26,6 +29,35 @@ static bool is_closed(const struct service *service, const struct service_port *
     }
     *ret_port = closed;
     return true;
+}
+
+/* Port FIRST of SERVICE is CLOSED. An address has one finding of a topic, so that names the later
+ * closed ports, too. */
+static void report_closed(struct findings *findings, struct address_findings *of,
+                          const struct service *service, size_t first,
+                          const struct closed_port *closed)
+{
+    struct finding_fields fields;
+    struct finding_text text;
+    struct buffer cause = {0};
+    size_t n_others = 0;
+
+    finding_describe(closed_port_describe(closed, &fields), &fields, &text);
+    buffer_append_string(&cause, text.cause);
+    for (size_t i = first + 1; i < service->n_ports && n_others <= OTHER_PORTS_MAX; i++) {
+        const struct service_port *port = &service->ports[i];
+        struct closed_port other;
+
+        if (is_closed(service, port, &other) && ++n_others <= OTHER_PORTS_MAX) {
+            buffer_printf(&cause, "%s %s/%u", n_others == 1 ? ". Other ports without one:" : ",",
+                          protocol_of(port), port->first);
+        }
+    }
+    /* A count would change the finding with each further port. */
+    buffer_append_string(&cause, n_others > OTHER_PORTS_MAX ? " and more" : "");
+    snprintf(text.cause, sizeof text.cause, "%s", xalloc_string(&cause));
+    buffer_close(&cause);
+    findings_put(findings, of, &text);
 }
 
 /* PORT has a usable target. True: only backups are usable, and PORT has another target
@@ -147,9 +179,7 @@ void open_ports_check(struct findings *findings, struct address_findings *of,
         struct closed_port port;
 
         if (is_closed(service, &service->ports[i], &port)) {
-            struct finding_fields fields;
-
-            findings_set(findings, of, closed_port_describe(&port, &fields), &fields);
+            report_closed(findings, of, service, i, &port);
             return;
         }
         if (on_backups == NULL && has_fallen_back(service, &service->ports[i])) {
