@@ -568,7 +568,7 @@ def test_service_with_one_address(site):
         first.close()
         await_only(site, [address], [n2])
         await_status(n1, "exit=0", f"listens at {n2.ipv4} port 81, but not at the floating address")
-        await_check(n1, address, "exit=0", "refuses the port", "as far as could be tested")
+        await_check(n1, address, "exit=0", "refuses the port", "The test connections failed")
 
 
 def test_replaces_a_load_balancer(site):

@@ -328,6 +328,23 @@ def test_other_members_connect_as_clients(site):
         node.run("nft", "delete table inet wall")
 
 
+def test_unanswered_connections_prove_nothing(site):
+    grow(site)
+    b1 = site.backends[0]
+    address = site.create([b1], config=CHECKED | {"traffic.source": "client"})
+    assert "are served" not in await_check(site.node, address, 4,
+                                           "warning +connection .* answer it directly")
+
+    def serve_a_client():
+        b1.ip(f"route replace {site.client.ipv4} via {site.holder(address).ipv4}")
+        ask(site.client, address, 80, timeout_s=1)
+        return site.node.lbctl("lb", "check", "lan", address)
+    try:
+        await_text("the check", serve_a_client, "Clients are served")
+    finally:
+        b1.ip(f"route delete {site.client.ipv4}")
+
+
 def test_one_members_own_fault_is_a_warning(site):
     grow(site)
 

@@ -368,6 +368,27 @@ static bool has_connected(const struct check *check)
     return has;
 }
 
+/* True: no test connection has passed, one has failed, and no real client was served at the ports that
+ * failed. */
+static bool lacks_evidence(const struct check *check)
+{
+    bool has_failed = false;
+
+    for (size_t i = 0; i < json_array_size(check->steps); i++) {
+        const json_t *item = json_array_get(check->steps, i);
+        const struct step step = {.name = "connection", .subject = member_text(item, "subject")};
+
+        if (member_is(item, "step", step.name) && has_result(item, "warning") &&
+            step.subject[0] != '\0') {
+            if (lists_port(check, "served", &step)) {
+                return false;
+            }
+            has_failed = true;
+        }
+    }
+    return has_failed && !has_connected(check);
+}
+
 /* Makes the steps, and returns the result of all. */
 static const char *judge(struct check *check)
 {
@@ -388,6 +409,10 @@ static const char *judge(struct check *check)
         /* A visitor tests only the handshake, which a hanging server completes, too. */
         return has_flag(check, "reached") && !has_flag(check, "holder_fails") ? "warning"
                                                                               : "unknown";
+    }
+    /* The holder's probes don't test the way back to a client's address. */
+    if (member_flag(holder_answer(check), "keeps_source") && lacks_evidence(check)) {
+        return "unknown";
     }
     return has_step(check, "warning") ? "warning" : "ok";
 }
@@ -428,7 +453,10 @@ static int print_text(const struct check *check, const char *result, struct lbst
     for (size_t i = 0; i < json_array_size(check->steps); i++) {
         append_step(&text, json_array_get(check->steps, i));
     }
-    if (strcmp(result, "ok") == 0 || strcmp(result, "warning") == 0) {
+    if (strcmp(result, "warning") == 0 && lacks_evidence(check)) {
+        buffer_append_string(
+            &text, "\nThe test connections failed. Real clients may differ, so try one.\n");
+    } else if (strcmp(result, "ok") == 0 || strcmp(result, "warning") == 0) {
         bool is_proven = has_connected(check) && !has_step(check, "unknown");
 
         buffer_printf(&text, "\nClients are served%s.\n",
