@@ -93,7 +93,7 @@ static int end_forwarding(void)
          waited_ms += RESTART_POLL_MS) {
         if (waited_ms < RESTART_WAIT_MS) {
             uv_sleep(RESTART_POLL_MS);
-        } else if (own_forwarding_restore(NULL, &error) == ERROR_NONE) {
+        } else if (own_forwarding_end(&error) == ERROR_NONE) {
             break;
         } else {
             fprintf(stderr, "lbtrafficd: %s\n", error.message);

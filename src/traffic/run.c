@@ -331,7 +331,7 @@ int traffic_run(const struct traffic_options *options, int metrics_fd,
     xalloc_set_end(NULL, NULL);
     finish(&run);
     if (run.result == ERROR_NONE && run.vips.is_leaving) {
-        return own_forwarding_restore(NULL, error);
+        return own_forwarding_end(error);
     }
     return run.result;
 }

@@ -107,6 +107,24 @@ def test_restores_only_what_it_has_changed(site, end):
     assert node.run("sysctl", "-n", "net.ipv4.conf.eth0.tag") == "0\n"
 
 
+@pytest.mark.parametrize("how", [signal.SIGUSR1, signal.SIGTERM], ids=["leave", "stop"])
+def test_host_can_route_after_the_end(site, how):
+    node = site.node
+    node.traffic.start(OWN)
+    site.serve(site.backends[:1])
+    node.traffic.send(how)
+    node.traffic.reap()
+    node.run(site.lab.build / "lbtrafficd", "--end-forwarding")
+    assert settings(site) == "000"
+    node.sysctl("net.ipv4.ip_forward", 1)
+    wait_for("routing", lambda: routes(site))
+
+    node.sysctl("net.ipv4.ip_forward", 0)
+    node.traffic.start(OWN)
+    site.serve(site.backends[:1])
+    assert not routes(site)
+
+
 def test_new_bridge_still_switches_frames(site):
     node = site.node
     node.traffic.start(OWN)

@@ -1,5 +1,7 @@
 #include "traffic/kernel/own_forwarding.h"
 
+#include "traffic/kernel/nfnetlink.h"
+#include "traffic/kernel/ruleset.h"
 #include "traffic/net/inventory.h"
 #include "traffic/net/rtnetlink.h"
 
@@ -7,10 +9,15 @@
 #include <linux/ethtool.h>
 #include <linux/if.h>
 #include <linux/ip.h>
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
 #include <linux/sockios.h>
+#include <stdalign.h>
 #include <string.h>
 #include <sys/ioctl.h>
 
+#define CHAIN      "own_forwarding"
 #define READ_TRIES 10
 
 static bool is_tagged(const struct interface *interface)
@@ -53,7 +60,7 @@ void own_forwarding_write_rules(const struct own_forwarding *list, struct buffer
     if (list->n == 0) {
         return;
     }
-    buffer_append_string(text, "chain own_forwarding {\n"
+    buffer_append_string(text, "chain " CHAIN " {\n"
                                "    type filter hook forward priority -10; policy accept;\n"
                                "    meta nfproto ipv6 accept\n"
                                "    ct status dnat ct original ip daddr @forwarded_ip accept\n"
@@ -161,6 +168,39 @@ int own_forwarding_restore(const struct own_forwarding *kept, struct error *erro
         }
     }
     inventory_close(&inventory);
+    return code;
+}
+
+static int delete_filter(struct mnl_socket *socket, struct error *error)
+{
+    alignas(struct nlmsghdr) char batch[NFNETLINK_REQUEST_SIZE] = {0};
+    size_t size = nfnetlink_begin(batch, NFNL_SUBSYS_NONE, NFNL_MSG_BATCH_BEGIN, NFPROTO_UNSPEC, 0)
+                      ->nlmsg_len;
+    struct nlmsghdr *message =
+        nfnetlink_begin(batch + size, NFNL_SUBSYS_NFTABLES, NFT_MSG_DELCHAIN, NFPROTO_INET, 0);
+    int code;
+
+    mnl_attr_put_strz(message, NFTA_CHAIN_TABLE, RULESET_TABLE);
+    mnl_attr_put_strz(message, NFTA_CHAIN_NAME, CHAIN);
+    size += message->nlmsg_len;
+    size += nfnetlink_begin(batch + size, NFNL_SUBSYS_NONE, NFNL_MSG_BATCH_END, NFPROTO_UNSPEC, 0)
+                ->nlmsg_len;
+    code = nfnetlink_send_batch(socket, batch, size, error);
+    if (code == ERROR_NOT_FOUND) {
+        error_clear(error);
+        return ERROR_NONE;
+    }
+    return code;
+}
+
+int own_forwarding_end(struct error *error)
+{
+    struct mnl_socket *socket = NULL;
+    int code = own_forwarding_restore(NULL, error);
+
+    code = code != ERROR_NONE ? code : nfnetlink_open(&socket, error);
+    code = code != ERROR_NONE ? code : delete_filter(socket, error);
+    nfnetlink_close(socket);
     return code;
 }
 

@@ -45,6 +45,10 @@ MUST_CHECK int own_forwarding_switch_on(const struct own_forwarding *list, struc
 /* Gives the tagged interfaces the host's setting again, except those of KEPT, which may be NULL. */
 MUST_CHECK int own_forwarding_restore(const struct own_forwarding *kept, struct error *error);
 
+/* Restores all interfaces, and deletes the filter, which would block a host that routes later. Also
+ * ERROR_FORBIDDEN. */
+MUST_CHECK int own_forwarding_end(struct error *error);
+
 /* True: an interface has the tag, or the interfaces can't be read. */
 bool own_forwarding_is_on(void);
 
