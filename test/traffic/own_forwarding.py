@@ -184,15 +184,21 @@ def test_survivor_of_a_pair_is_ready(keep_for_test):
     wait_for("a ready node", lambda: ready(site) == (0, ""))
 
 
-def test_former_holder_passes_on_what_still_reaches_it(keep_for_test):
+@pytest.fixture
+def own_pair(keep_for_test):
     site = keep_for_test(running_site(2))
-    client, b1 = site.client, site.backends[0]
     for node in site.nodes:
         node.traffic.stop()
         node.set_forwarding(False)
         node.traffic.start(OWN)
     site.add_network()
     site.lab.await_serving()
+    return site
+
+
+def test_former_holder_passes_on_what_still_reaches_it(own_pair, keep_for_test):
+    site = own_pair
+    client, b1 = site.client, site.backends[0]
     server = keep_for_test(Server(b1, 8081))
     address = site.serve([b1], target_port="8081", config={"traffic.source": "node"})
     with Connections(client, [address], 80, 1) as connections:
@@ -206,3 +212,26 @@ def test_former_holder_passes_on_what_still_reaches_it(keep_for_test):
     print("A router that is slow to learn keeps sending to it.")
     client.ip(f"neighbour replace {address} lladdr {old.mac} dev eth0 nud permanent")
     await_answer(client, address, 80)
+
+
+@pytest.mark.parametrize("kind", ["floating", "source_pool"])
+def test_standby_passes_on_other_addresses(own_pair, keep_for_test, kind):
+    """The sender still has the MAC address of the node that doesn't hold the address."""
+    site, b1 = own_pair, own_pair.backends[0]
+    other = site.free_address()
+    if kind == "floating":
+        site.serve([b1])
+        site.write("POST", "networks/lan/addresses", {"listen_address": other})
+        for node in site.nodes:
+            keep_for_test(Server(node, 80))
+        sender, address = site.client, other
+    else:
+        sender, address = b1, site.serve([b1], config={"traffic.source_pool": other})
+
+    def is_used():
+        await_answer(site.client, address, 80)
+        return kind == "floating" or ask(site.client, address, 80).source == other
+    wait_for("the address", is_used)
+    standby, = (node for node in site.nodes if node is not site.holder(address))
+    sender.ip(f"neighbour replace {other} lladdr {standby.mac} dev eth0 nud permanent")
+    wait_for("the way through the standby", is_used)

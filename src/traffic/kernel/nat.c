@@ -335,6 +335,15 @@ static void add_floating(const struct service *service, struct elements *out)
     }
 }
 
+static void add_forwarded(const struct service *service, struct elements *out)
+{
+    add_address(service, SET_FORWARDED, NULL, out);
+    for (size_t i = 0; i < service->source_pool.n; i++) {
+        elements_add(out, &(struct element){.address = service->source_pool.addresses[i],
+                                            .set = SET_FORWARDED});
+    }
+}
+
 size_t nat_slots_per_target(const struct service *service)
 {
     size_t n_targets = 0;
@@ -350,13 +359,13 @@ void nat_add_elements(const struct service *service, bool is_held, struct elemen
 {
     size_t slots_per_target;
 
+    if (service->address.family == 4) {
+        add_forwarded(service, out);
+    }
     if (service->is_floating) {
         assert(!is_held);
         add_floating(service, out);
         return;
-    }
-    if (service->address.family == 4) {
-        add_address(service, SET_FORWARDED, NULL, out);
     }
     add_address(service, SET_CONNECTIONS, NULL, out);
     add_address(service, SET_REFUSED, NULL, out);
