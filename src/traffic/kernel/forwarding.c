@@ -11,6 +11,7 @@
 #include "traffic/kernel/mute.h"
 #include "traffic/kernel/own_forwarding.h"
 #include "traffic/kernel/ruleset.h"
+#include "traffic/kernel/ruleset_job.h"
 #include "traffic/kernel/ruleset_queue.h"
 #include "traffic/kernel/sweep_need.h"
 #include "traffic/kernel/sweeper.h"
@@ -28,25 +29,6 @@
 /* A restart of a firewall deletes the rules twice. So many further rebuilds in a tick don't wait for the
  * next one. */
 #define SPARE_REBUILDS 3
-
-/* While it runs, the thread owns it. */
-struct job {
-    uv_work_t work;
-    uint64_t number;
-    bool rebuilds;
-    bool keeps_alive;
-    bool sets_clamp;
-    bool clamps;
-    bool configures_interfaces;
-    struct own_forwarding own_forwarding;
-    struct bridges bridges;
-    struct entrances entrances;
-    struct timeouts timeouts;
-    struct ruleset_extras extras;
-    struct load_change *changes;
-    size_t n_changes;
-    struct error error;
-};
 
 struct forwarding {
     struct forwarding_options options;
@@ -90,7 +72,7 @@ struct forwarding {
     bool has_failed;
     bool was_flushed; /* Since forwarding_take_flush(). */
     bool is_running;
-    struct job job;
+    struct ruleset_job job;
     struct barriers barriers;       /* While a job runs, the thread owns them. */
     enum barriers_gap barriers_gap; /* After the last job, as is the next. */
     bool needs_plain_marks;
@@ -517,53 +499,11 @@ uint64_t forwarding_commit(struct forwarding *forwarding)
     return forwarding->last_number;
 }
 
-/* The order of the steps leaves no interface switched on without the filter. */
-static int load(struct loader *loader, struct job *job)
-{
-    struct error error = ERROR_INIT;
-    int code;
-
-    if (job->configures_interfaces &&
-        own_forwarding_restore(&job->own_forwarding, &job->error) != ERROR_NONE) {
-        return (int)job->error.code;
-    }
-    code = job->rebuilds ? loader_rebuild(loader, &job->bridges, job->extras, job->changes,
-                                          job->n_changes, &job->error)
-                         : loader_change(loader, job->changes, job->n_changes, &job->error);
-    if (code == ERROR_NONE && job->configures_interfaces) {
-        return own_forwarding_switch_on(&job->own_forwarding, &job->error);
-    }
-    if (code != ERROR_NONE && job->rebuilds && job->own_forwarding.n > 0 &&
-        own_forwarding_restore(NULL, &error) != ERROR_NONE) {
-        log_event(LOG_LEVEL_ERROR, "forwarding", "The node may route for its neighbours",
-                  LOG_TEXT("error", error.message));
-    }
-    return code;
-}
-
 static void run_job(uv_work_t *work)
 {
     struct forwarding *forwarding = work->data;
-    struct job *job = &forwarding->job;
-    int code;
 
-    if (job->changes == NULL) {
-        error_no_memory(&job->error);
-        return;
-    }
-    loader_set_entrances(forwarding->loader, &job->entrances);
-    code = load(forwarding->loader, job);
-    if (code == ERROR_NONE && job->keeps_alive) {
-        code = loader_keep_alive(forwarding->loader, &job->error);
-    }
-    if (code == ERROR_NONE && job->sets_clamp) {
-        code = loader_clamp(forwarding->loader, job->clamps, &job->error);
-    }
-    if (code == ERROR_NONE) {
-        barriers_follow(&forwarding->barriers, job->changes, job->n_changes, &job->entrances,
-                        job->extras.has_barriers, job->rebuilds || job->keeps_alive);
-    }
-    assert(code == (int)job->error.code);
+    ruleset_job_run(&forwarding->job, forwarding->loader, &forwarding->barriers);
 }
 
 static int finish_change(struct forwarding *forwarding, const struct load_change *change,
@@ -644,7 +584,7 @@ static void note_barriers(struct forwarding *forwarding)
 static void finish_job(uv_work_t *work, int status)
 {
     struct forwarding *forwarding = work->data;
-    struct job *job = &forwarding->job;
+    struct ruleset_job *job = &forwarding->job;
     bool has_failed = job->error.code != ERROR_NONE;
     bool is_news;
 
@@ -712,7 +652,7 @@ static void finish_job(uv_work_t *work, int status)
 
 static void add_change(struct forwarding *forwarding, struct frontend *frontend)
 {
-    struct job *job = &forwarding->job;
+    struct ruleset_job *job = &forwarding->job;
 
     queue_remove(&frontend->committed_link);
     ruleset_queue_assign(&frontend->loading, frontend->committed);
@@ -746,7 +686,7 @@ static bool needs_change(const struct forwarding *forwarding)
 
 static void start_job(struct forwarding *forwarding)
 {
-    struct job *job = &forwarding->job;
+    struct ruleset_job *job = &forwarding->job;
     struct frontend *frontend = NULL;
     size_t n = 0;
     bool rebuilds;
@@ -768,7 +708,7 @@ static void start_job(struct forwarding *forwarding)
          link != &forwarding->queue.committed; link = link->next) {
         n++;
     }
-    *job = (struct job){
+    *job = (struct ruleset_job){
         .work.data = forwarding,
         .number = forwarding->last_number,
         .rebuilds = rebuilds,

@@ -1,0 +1,35 @@
+/* ruleset_job.h - the steps that take one commit of forwarding.h to the kernel, in libuv's thread pool. */
+#ifndef LBSTATE_TRAFFIC_RULESET_JOB_H
+#define LBSTATE_TRAFFIC_RULESET_JOB_H
+
+#include "traffic/kernel/barriers.h"
+#include "traffic/kernel/entrances.h"
+#include "traffic/kernel/loader.h"
+#include "traffic/kernel/own_forwarding.h"
+#include "traffic/kernel/timeouts.h"
+
+#include <uv.h>
+
+/* While it runs, the thread owns it. */
+struct ruleset_job {
+    uv_work_t work;
+    uint64_t number;
+    bool rebuilds;
+    bool keeps_alive;
+    bool sets_clamp;
+    bool clamps;
+    bool configures_interfaces;
+    struct own_forwarding own_forwarding;
+    struct bridges bridges;
+    struct entrances entrances;
+    struct timeouts timeouts;
+    struct ruleset_extras extras;
+    struct load_change *changes; /* The caller frees them. NULL: there was no memory. */
+    size_t n_changes;
+    struct error error;
+};
+
+/* Blocks. The result is the ERROR of JOB, with the codes of loader.h and own_forwarding.h. */
+void ruleset_job_run(struct ruleset_job *job, struct loader *loader, struct barriers *barriers);
+
+#endif
