@@ -173,6 +173,17 @@ def test_ready_judges_the_node_and_not_its_backends(site):
     await_text("the reason", lambda: ready(site)[1], "This node can't serve", "inet wall c")
 
 
+@pytest.mark.parametrize("config", [{}, {"parent": "eth7"}], ids=["subnet", "parent"])
+def test_ready_without_one_network(site, config):
+    site.node.traffic.start(OWN)
+    site.write("POST", "networks", {"name": "far", "type": "lan",
+                                    "config": {"ipv4.routes": "198.18.7.0/28", **config}})
+    site.create(site.backends[:1], address="198.18.7.1", network="far")
+    await_text("a node that serves nothing", lambda: ready(site)[1], "can't serve 198.18.7.1")
+    site.serve(site.backends[:1])
+    wait_for("a ready node", lambda: ready(site) == (0, ""))
+
+
 def test_survivor_of_a_pair_is_ready(keep_for_test):
     site = keep_for_test(running_site(2))
     site.add_network()

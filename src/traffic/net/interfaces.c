@@ -1,5 +1,6 @@
 #include "traffic/net/interfaces.h"
 
+#include "rules/missing_network.h"
 #include "traffic/net/inventory.h"
 
 #include <linux/rtnetlink.h>
@@ -200,13 +201,12 @@ int interfaces_check(const struct interfaces *interfaces, const struct ip_subnet
                          parent);
     }
     if (interface == NULL && parent[0] != '\0') {
-        return error_set(error, ERROR_UNAVAILABLE, "There is no interface %s", parent);
+        return error_set(error, ERROR_UNAVAILABLE, MISSING_NETWORK_PARENT "%s", parent);
     }
     if (interface == NULL) {
         ip_subnet_format(subnet, text);
         return error_set(error, ERROR_UNAVAILABLE,
-                         "No Ethernet interface is in a subnet that contains %s: add an address, "
-                         "or set the network's parent",
+                         MISSING_NETWORK_SUBNET "%s: add an address, or set the network's parent",
                          text);
     }
     fault = fault_of(interface, family);
