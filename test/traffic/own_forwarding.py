@@ -91,6 +91,22 @@ def test_follows_the_hosts_setting(site):
     wait_for("a ready node", lambda: ready(site, "--check") == (0, ""))
 
 
+def test_host_routes_on_single_interfaces(site):
+    """As systemd-networkd does, the host configures eth1 late, but before it is up."""
+    node = site.node
+    node.sysctl("net.ipv4.conf.eth0.forwarding", 1)
+    node.ip("link set eth1 down")
+    node.ip("link add other up type bridge")
+    node.traffic.start(OWN)
+    address = site.create(site.backends[:1])
+    await_text("the filter", lambda: node.run("nft", "list ruleset"), 'iifname "other"')
+    assert 'iifname "eth1" drop' not in node.run("nft", "list ruleset")
+    node.sysctl("net.ipv4.conf.eth1.forwarding", 1)
+    node.ip("link set eth1 up")
+    site.await_backends(address, site.backends[0])
+    wait_for("routing", lambda: routes(site))
+
+
 @pytest.mark.parametrize("end", ["leave", "cleanup", "option"])
 def test_restores_only_what_it_has_changed(site, end):
     node = site.node

@@ -25,11 +25,14 @@ static bool is_tagged(const struct interface *interface)
     return interface->tag == INTERFACE_OWN_TAG;
 }
 
+/* The kernel doesn't report a write of the same value. So a new interface is left alone until it is up:
+ * systemd-networkd applies IPv4Forwarding= before that. */
 static bool is_eligible(const struct interface *interface)
 {
     return !interface->host_forwards_ipv4 && !interface->is_loopback && !interface->is_port &&
            interface_has_plain_name(interface) &&
-           (is_tagged(interface) || (interface->tag == 0 && !interface->forwards_ipv4));
+           (is_tagged(interface) ||
+            (interface->is_up && interface->tag == 0 && !interface->forwards_ipv4));
 }
 
 static bool is_listed(const struct own_forwarding *list, const struct interface *interface)

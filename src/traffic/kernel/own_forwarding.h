@@ -5,7 +5,7 @@
  * interface has INTERFACE_OWN_TAG in its sysctl `tag`, so any later process knows who switched it on.
  *
  *     ip_forward  forwarding  tag    the interface is
- *     0           0           0/own  filtered, and then switched on and tagged
+ *     0           0           0/own  filtered, and then switched on and tagged, once it is up
  *     0           1           own    filtered
  *     0           1           0      the administrator's, and left alone, as with any other tag
  *     1           any         any    the host's: it loses the tag and the filter
