@@ -6,6 +6,7 @@
 #include "traffic/kernel/own_forwarding.h"
 #include "traffic/lock.h"
 #include "traffic/metrics.h"
+#include "traffic/net/sysctl.h"
 #include "traffic/options.h"
 #include "traffic/process.h"
 #include "traffic/program.h"
@@ -52,13 +53,22 @@ static unsigned check_notify(struct buffer *report, const char *path)
     return 1;
 }
 
+/* Many hosts balance only IPv4, so IPv6 forwarding that is off counts as no lack. */
+static const char *describe_success(void)
+{
+    return sysctl_read("ipv6/conf/all/forwarding") == 0
+               ? "This host lacks nothing for IPv4. IPv6 NAT needs "
+                 "net.ipv6.conf.all.forwarding=1.\n"
+               : "This host lacks nothing.\n";
+}
+
 static int check_host(const struct traffic_options *options)
 {
     struct buffer report = {0};
     unsigned n_of_host = forwarding_check_host(options->has_own_forwarding, &report);
     unsigned n_lacks = n_of_host + check_notify(&report, options->notify);
     const char *text =
-        n_lacks == 0 && report.size == 0 ? "This host lacks nothing.\n" : buffer_string(&report);
+        n_lacks == 0 && report.size == 0 ? describe_success() : buffer_string(&report);
 
     fputs(text != NULL ? text : "Out of memory.\n", stdout);
     buffer_close(&report);

@@ -83,7 +83,7 @@ def pair(site, keep):
 
 def test_the_guide_leaves_no_problem(pair):
     for machine in pair:
-        assert machine.run("docker exec lbstate lbtrafficd --check") == "This host lacks nothing.\n"
+        assert "This host lacks nothing" in machine.run("docker exec lbstate lbtrafficd --check")
         assert "-P FORWARD DROP" in machine.run("iptables -S FORWARD")
     wait_for("a clean status", lambda: "Problems" not in pair[0].run("lbctl status --check"))
 

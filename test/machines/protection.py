@@ -83,7 +83,7 @@ def test_plain_node_routes_for_nobody(site):
     node = site.first
     serve(site)
     assert_only_serves(site)
-    assert node.run("lbtrafficd --check") == "This host lacks nothing.\n"
+    assert "This host lacks nothing for IPv4" in node.run("lbtrafficd --check")
     node.reboot()
     assert_only_serves(site)
     for command in ("restart nftables", "stop nftables", "restart lbtrafficd"):
