@@ -293,6 +293,30 @@ static void expect_of_iptables(const char *program, const char *label)
 }
 
 /* Each call changes the family. */
+static void a_published_port_of_a_floating_address_meets_no_input_chain(void **state)
+{
+    static const struct example examples[] = {
+        {"! -i docker0 -p tcp --dport 80", PASSES, PASSES},
+        {"-d 192.0.2.80 -p tcp --dport 80", PASSES, PASSES},
+        {"-d 127.0.0.1 -p tcp --dport 80", BLOCKS, BLOCKS},
+        {"-p tcp --dport 81", BLOCKS, BLOCKS},
+    };
+
+    (void)state;
+    way.is_local = way.is_floating = true;
+    assert_true(lan_run(NODE, "iptables-nft -P INPUT DROP && iptables-nft -P OUTPUT DROP && "
+                              "iptables-nft -t nat -N DOCKER && "
+                              "iptables-nft -t nat -A DOCKER -i docker0 -j RETURN && "
+                              "iptables-nft -t nat -A DOCKER"));
+    for (size_t i = 0; i < N_OF(examples); i++) {
+        char command[200];
+
+        snprintf(command, sizeof(command),
+                 "iptables-nft -t nat -R DOCKER 2 %s -j DNAT --to 172.17.0.2", examples[i].rules);
+        expect(command, &examples[i]);
+    }
+}
+
 static void rules_of_iptables_are_followed(void **state)
 {
     (void)state;
@@ -314,6 +338,7 @@ int main(void)
         cmocka_unit_test_setup(a_subnet_without_clients_admits_none, set_up),
         cmocka_unit_test_setup(answers_may_have_two_ways, set_up),
         cmocka_unit_test_setup(a_jump_beyond_the_limit_is_not_understood, set_up),
+        cmocka_unit_test_setup(a_published_port_of_a_floating_address_meets_no_input_chain, set_up),
         cmocka_unit_test_setup(rules_of_iptables_are_followed, set_up),
     };
 

@@ -426,11 +426,32 @@ static enum firewall_manager find_manager(const struct firewall *firewall,
     return MANAGER_UNKNOWN;
 }
 
+/* True: Docker forwards the clients of WAY to a container. */
+static bool is_published(const struct firewall *firewall, const struct firewall_way *way)
+{
+    for (size_t i = 0; i < firewall_count(firewall, chains, firewall_chain); i++) {
+        const struct firewall_chain *chain = firewall_at(firewall, chains, firewall_chain, i);
+
+        if (chain->has_published_ports &&
+            chain->family == (way->family == 4 ? NFPROTO_IPV4 : NFPROTO_IPV6)) {
+            struct walk walk = {.firewall = firewall,
+                                .way = way,
+                                .seeks_nat = true,
+                                .client_at = locate_address(way->family, true)};
+
+            describe(&walk, chain, false, &way->front);
+            return walk_chain(&walk, i, 0).drops == REACH_ANY;
+        }
+    }
+    return false;
+}
+
 static void judge_arrival(const struct firewall *firewall, const struct firewall_way *way,
                           bool is_answer, const struct hop_interface *in,
                           struct firewall_verdict *ret_verdict)
 {
     size_t n_chains = firewall_count(firewall, chains, firewall_chain);
+    bool is_for_container = way->is_floating && is_published(firewall, way);
     struct walk walk;
 
     walk.firewall = firewall;
@@ -443,7 +464,9 @@ static void judge_arrival(const struct firewall *firewall, const struct firewall
         struct outcome outcome;
         enum firewall_effect effect;
 
-        if (chain->is_nat || !meets(chain, way, is_answer, in)) {
+        if (chain->is_nat || !meets(chain, way, is_answer, in) ||
+            (is_for_container &&
+             (chain->hook == NF_INET_LOCAL_IN || chain->hook == NF_INET_LOCAL_OUT))) {
             continue;
         }
         describe(&walk, chain, is_answer, in);

@@ -589,8 +589,8 @@ static bool is_for_ip(const struct firewall_chain *chain)
 }
 
 /* DEVICE may be NULL. A chain for ingress then meets no packet. */
-static void add_base_chain(struct reader *reader, struct firewall_chain chain,
-                           const struct nlattr *device)
+static void append_chain(struct reader *reader, struct firewall_chain chain,
+                         const struct nlattr *device)
 {
     snprintf(chain.device, sizeof(chain.device), "%s", get_text(device));
     if ((chain.hook != NF_INET_INGRESS || device != NULL) &&
@@ -618,6 +618,12 @@ static void on_chain(void *data, const struct nlmsghdr *message)
              get_text(nfnetlink_find(message, NFTA_CHAIN_TABLE)));
     snprintf(chain.name, sizeof(chain.name), "%s",
              get_text(nfnetlink_find(message, NFTA_CHAIN_NAME)));
+    if (hook == NULL && strcmp(chain.table, "nat") == 0 && strcmp(chain.name, "DOCKER") == 0) {
+        chain.is_base = false;
+        chain.has_published_ports = true;
+        chain.hook = NF_INET_PRE_ROUTING;
+        append_chain(reader, chain, NULL);
+    }
     if (hook == NULL || !is_for_ip(&chain) || strcmp(chain.table, RULESET_TABLE) == 0 ||
         reader->error.code != ERROR_NONE ||
         ask(reader->inner, NFT_MSG_GETTABLE, &chain, NULL, on_table, &is_dormant, &reader->error) !=
@@ -638,10 +644,10 @@ static void on_chain(void *data, const struct nlmsghdr *message)
         chain.hook = NF_INET_INGRESS;
     }
     if (devices == NULL) {
-        add_base_chain(reader, chain, nfnetlink_find_nested(hook, NFTA_HOOK_DEV));
+        append_chain(reader, chain, nfnetlink_find_nested(hook, NFTA_HOOK_DEV));
     }
     while ((device = nfnetlink_next(devices, device)) != NULL) {
-        add_base_chain(reader, chain, device);
+        append_chain(reader, chain, device);
     }
 }
 

@@ -96,7 +96,8 @@ struct firewall_chain {
     char device[IF_NAMESIZE]; /* Of the hook ingress. A chain with several has an entry for each. */
     bool drops;
     bool is_base;
-    bool is_nat; /* A base chain of that type, which may come before lbstate's. */
+    bool is_nat;              /* A base chain of that type, which may come before lbstate's. */
+    bool has_published_ports; /* Docker's chain, which gets the packets for all local addresses. */
     bool is_legacy;
     uint8_t family; /* An NFPROTO_ constant. */
     char table[FIREWALL_NAME_SIZE];

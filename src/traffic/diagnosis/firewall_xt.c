@@ -171,6 +171,9 @@ enum firewall_action firewall_get_xt_action(const char *name, const void *info, 
     if (strcmp(name, "NOTRACK") == 0) {
         return ACTION_UNTRACK;
     }
+    if (strcmp(name, "DNAT") == 0) {
+        return ACTION_TRANSLATE;
+    }
     if (strcmp(name, "REJECT") == 0) {
         return ACTION_DROP;
     }
