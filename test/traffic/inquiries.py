@@ -332,7 +332,7 @@ def test_unanswered_connections_prove_nothing(site):
     grow(site)
     b1 = site.backends[0]
     address = site.create([b1], config=CHECKED | {"traffic.source": "client"})
-    assert "are served" not in await_check(site.node, address, 4,
+    assert "are served" not in await_check(site.node, address, 0,
                                            "warning +connection .* answer it directly")
 
     def serve_a_client():

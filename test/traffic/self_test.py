@@ -590,7 +590,7 @@ def test_set_ups_in_which_a_member_is_no_ordinary_client(site):
                     assert "self_test" not in str(node.request("GET", "/internal/traffic/lease"))
                 return min(read().values()) >= 5
             wait_for("five rounds", has_seen_rounds, COMMAND_PAUSE_S)
-        await_check(site.node, kept[0], 4, "warning +connection .* answer it directly")
+        await_check(site.node, kept[0], 0, "warning +connection .* answer it directly")
 
 
 def test_silence_fails_once_a_backend_has_answered_the_tester_directly(site):

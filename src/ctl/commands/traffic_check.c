@@ -410,10 +410,6 @@ static const char *judge(struct check *check)
         return has_flag(check, "reached") && !has_flag(check, "holder_fails") ? "warning"
                                                                               : "unknown";
     }
-    /* The holder's probes don't test the way back to a client's address. */
-    if (member_flag(holder_answer(check), "keeps_source") && lacks_evidence(check)) {
-        return "unknown";
-    }
     return has_step(check, "warning") ? "warning" : "ok";
 }
 

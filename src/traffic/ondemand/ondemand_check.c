@@ -91,8 +91,6 @@ static void write_answer(const struct ondemand_check *e)
     } else {
         json_write_integer_member(w, "revision", e->revision);
         json_write_bool_member(w, "ready", e->was_ready);
-        json_write_bool_member(w, "keeps_source",
-                               !e->probes.is_direct && e->probes.source == SOURCE_CLIENT);
     }
     if (e->is_routed) {
         json_write_bool_member(w, "reached", e->announced);

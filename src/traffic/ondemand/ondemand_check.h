@@ -4,7 +4,6 @@
  * Beside the members of client_evidence_write(), the answer has:
  *     steps            see steps.h
  *     revision, ready  of a check. Ready: the node answered for the address when the check began.
- *     keeps_source     of a check: NAT leaves the client's address as it is.
  *     reached          of a visit: a try was answered. Behind BGP: the node announces the address.
  *     stands_in        of a visit. lbctl then asks this node in place of a holder that isn't ready.
  *     holder_fails     of a visit: the holder says on the link that clients of one of its addresses fail.
