@@ -9,7 +9,8 @@ services:
     pull_policy: never
     container_name: lbstate
     network_mode: host
-    restart: unless-stopped
+    # Not unless-stopped, because the host stops the container at a shutdown.
+    restart: always
     # The daemons usually stop within seconds, and have limits of their own.
     stop_grace_period: 75s
     environment:

@@ -2,6 +2,7 @@
 import contextlib
 import json
 import re
+import time
 
 import pytest
 
@@ -63,7 +64,8 @@ def logs_after_failure(machines):
 def pair(site, keep):
     def set_up(machine):
         # A hardened engine, and a base image in place of the registry's.
-        machine.write("/etc/docker/daemon.json", '{"no-new-privileges": true}')
+        machine.write("/etc/docker/daemon.json", json.dumps(
+            {"no-new-privileges": True, "live-restore": machine is not site.first}))
         machine.run("systemctl enable --now docker; "
                     "docker import /usr/share/base-image.tar debian:13-slim")
         for heading in ("Build the image", "Prepare the host", "Start the nodes"):
@@ -145,9 +147,19 @@ def test_a_new_image_keeps_the_records_and_the_clients(site, pair):
 def test_each_host_reboots(site, pair):
     for machine in pair:
         spread(site)
+        began = time.time()
         with site.under_traffic(f"the reboot of {machine}", may_move=True):
             machine.reboot()
             await_health(machine, "healthy")
+        assert "Gave up all addresses" in machine.run(f"docker logs --since {began} lbstate 2>&1")
+
+
+def test_docker_restarts(site, pair):
+    spread(site)
+    with site.under_traffic("the restart of Docker", may_move=True):
+        pair[0].run("systemctl restart docker")
+        await_health(pair[0], "healthy")
+    assert pair[0].run("iptables -S DOCKER-USER").count("--ctorigdst") == 1
 
 
 def test_both_hosts_return_after_a_power_cut(site, pair):
