@@ -83,6 +83,17 @@ disable 192.0.2.129 192.0.2.31 "ESTABLISHED .* dst=192.0.2.129 "
 remember 2001:db8::102 2001:db8::31 2001:db8::32
 remember 192.0.2.132 192.0.2.31 192.0.2.32
 
+address=192.0.2.133
+for method in least-connections single; do
+    say "traffic.balance=$method"
+    lbctl -q lb create lan "$address" --port tcp:80 --backend 192.0.2.31 --backend 192.0.2.32 \
+        healthcheck=true "traffic.balance=$method"
+    if [ "$method" = single ]; then await reaches b1; else await reaches "b1 b2"; fi
+    lbctl -q lb backend drain lan "$address" 192.0.2.31
+    await reaches b2
+    lbctl -q lb delete lan "$address"
+done
+
 say "an idle timeout"
 address=192.0.2.130
 lbctl -q lb create lan "$address" --port tcp:80 --backend 192.0.2.31 traffic.idle_timeout=180
