@@ -308,9 +308,12 @@ static void a_udp_socket_follows_the_changes(void **state)
     fixture_await_sweep();
     assert_int_not_equal(lan_exchange(fd).target, first);
 
+    /* The closing sweeper deletes this flow, and may end after the general one. */
     web.service.n_ports = 1;
     fixture_serve(&web.service);
-    fixture_await_sweep();
+    while (lan_exchange(fd).error == 0) {
+        fixture_await_sweep();
+    }
     assert_int_equal(lan_exchange(fd).error, ECONNREFUSED);
 
     web_serve(&web);
