@@ -46,7 +46,10 @@ struct loader {
     uint32_t generation;    /* Of all tables, before this loader's current transaction. */
     atomic_bool is_uncertain;
     struct ruleset_extras extras; /* Of the last rebuild. */
-    struct buffer postponed;      /* Of struct postponed. */
+
+    size_t n_keeping_source; /* Of the loaded services. */
+    bool screens_targets;    /* One of them was loaded since the last flush of its targets. */
+    struct buffer postponed; /* Of struct postponed. */
     struct error bridges_error;
     struct error timeouts_error;
     struct error arp_error;
@@ -74,6 +77,11 @@ struct load {
 static bool is_direct(const struct service *service)
 {
     return service != NULL && service->is_direct;
+}
+
+static bool keeps_source(const struct service *service)
+{
+    return service != NULL && !service->is_direct && service->source == SOURCE_CLIENT;
 }
 
 /* NULL: there is none, or it is refused. */
@@ -570,6 +578,28 @@ static int finish_direct(struct loader *loader, const struct load_change *change
                : end_transaction(loader, ruleset_delete_direct(loader->socket, error));
 }
 
+/* The rules drop the invalid segments of targets that have seen a client's address. That ends with the
+ * last such service, because all answers to IPVS are invalid, and keepalived may take over. */
+static int finish_screening(struct loader *loader, const struct load_change *changes,
+                            size_t n_changes, struct error *error)
+{
+    int code;
+
+    for (size_t i = 0; i < n_changes; i++) {
+        loader->n_keeping_source += keeps_source(get_accepted(&changes[i]));
+    }
+    loader->screens_targets |= loader->n_keeping_source > 0;
+    if (loader->n_keeping_source > 0 || !loader->screens_targets) {
+        return ERROR_NONE;
+    }
+    code = begin_transaction(loader, error);
+    if (code == ERROR_NONE) {
+        code = end_transaction(loader, sets_flush_screened_targets(loader->socket, error));
+    }
+    loader->screens_targets = code != ERROR_NONE;
+    return code;
+}
+
 /* True: there are changes, and they only hold or release addresses, which concerns no counter. */
 static bool only_holds(const struct load_change *changes, size_t n_changes)
 {
@@ -594,7 +624,9 @@ int loader_change(struct loader *loader, struct load_change *changes, size_t n_c
     load_close(&load);
     for (size_t i = 0; code == ERROR_NONE && i < n_changes; i++) {
         loader->n_direct -= is_direct(changes[i].old_service);
+        loader->n_keeping_source -= keeps_source(changes[i].old_service);
     }
+    code = code != ERROR_NONE ? code : finish_screening(loader, changes, n_changes, error);
     return code != ERROR_NONE ? code : finish_direct(loader, changes, n_changes, had_direct, error);
 }
 
@@ -730,6 +762,7 @@ int loader_rebuild(struct loader *loader, const struct bridges *bridges,
     loader->extras = extras;
     buffer_close(&loader->postponed);
     loader->n_direct = 0;
+    loader->n_keeping_source = 0;
     loader->has_direct_rules = false;
     code = load_rules(loader, bridges, error);
     try_arp(loader);
@@ -744,6 +777,7 @@ int loader_rebuild(struct loader *loader, const struct bridges *bridges,
     if (code == ERROR_NONE) {
         code = apply(&load, changes, n_changes, error);
     }
+    code = code != ERROR_NONE ? code : finish_screening(loader, changes, n_changes, error);
     if (code == ERROR_NONE) {
         code = finish_direct(loader, changes, n_changes, sets_have_direct_table(loader->socket),
                              error);

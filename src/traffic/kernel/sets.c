@@ -243,6 +243,27 @@ int sets_change(struct mnl_socket *socket, const struct elements *deleted,
     return batch_send(&batch, socket, error);
 }
 
+/* A deletion without a list concerns all elements. */
+static void batch_put_flush(struct batch *batch, const char *set)
+{
+    batch_begin_message(batch, NFT_MSG_DELSETELEM, NFPROTO_INET, set);
+    if (batch->message != NULL) {
+        mnl_attr_nest_cancel(batch->message, batch->list);
+        batch->buffer.size += batch->message->nlmsg_len;
+        batch->message = NULL;
+    }
+}
+
+int sets_flush_screened_targets(struct mnl_socket *socket, struct error *error)
+{
+    struct batch batch = {0};
+
+    batch_put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
+    batch_put_flush(&batch, "direct_ip");
+    batch_put_flush(&batch, "direct_ip6");
+    return batch_send(&batch, socket, error);
+}
+
 static int compare_places(const void *left, const void *right)
 {
     const struct element *a = left;

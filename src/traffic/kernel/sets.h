@@ -12,6 +12,9 @@
 MUST_CHECK int sets_change(struct mnl_socket *socket, const struct elements *deleted,
                            const struct elements *added, struct error *error);
 
+/* Empties the sets of the targets whose invalid segments the rules drop, in one transaction. */
+MUST_CHECK int sets_flush_screened_targets(struct mnl_socket *socket, struct error *error);
+
 /* Adds elements to the sets of set_is_former(), or replaces them, in one transaction. */
 MUST_CHECK int sets_renew(struct mnl_socket *socket, const struct elements *former,
                           struct error *error);

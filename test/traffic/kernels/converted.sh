@@ -183,4 +183,6 @@ await lbctl status --ready --wait
 await lbctl address delete lan 10.0.1.1
 cut -d , -f 1 /run/outcomes | xargs -n 1 lbctl lb delete lan
 start_keepalived
+# The rules outlast their records for a moment.
+await eval 'on n1 ip address | grep -q 192.0.2.129'
 await_outcomes 1
