@@ -62,6 +62,8 @@ def test_the_examples_of_the_manual(validator):
         assert n_found == len(re.findall(KIND_LINE, page)), f"{path}: an example wasn't found"
         for example in examples:
             for document in yaml.safe_load_all(example):
+                if path.name == "ansible.md":  # An inventory contains the records.
+                    document = document["lbstate"]["vars"]["lbstate_records"]
                 assert not faults(validator, document), f"{path}:\n{example}"
         n_records += n_found
     assert n_records >= 10
