@@ -254,8 +254,9 @@ static void a_key_names_one_port_entry(void **state)
 static void each_check_of_a_port_has_its_health(void **state)
 {
     struct traffic_target targets[] = {
-        {"10.0.0.1", "tcp", 5432, 5432, HEALTH_ONLINE, "", 0, 0, false, "", NULL, 0},
-        {"10.0.0.1", "tcp", 5432, 5432, HEALTH_OFFLINE, "", 0, 5001, true, "answer", NULL, 0},
+        {"10.0.0.1", "tcp", 5432, 5432, HEALTH_ONLINE, "", 0, 0, false, "", NULL, 0, false},
+        {"10.0.0.1", "tcp", 5432, 5432, HEALTH_OFFLINE, "", 0, 5001, true, "answer", NULL, 0,
+         false},
     };
     const struct traffic_health health = {.targets = targets, .n_targets = 2};
     struct error error = ERROR_INIT;
