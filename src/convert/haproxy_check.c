@@ -328,6 +328,7 @@ static struct probe make_probe(struct conversion *c, const struct directive *bac
 {
     struct directive *option = verdict_take(c, backend, CHECK_OPTIONS);
     const struct directive *redispatch = verdict_take(c, backend, "option redispatch");
+    struct directive *rule = option == NULL ? directive_find(c, backend, TCP_RULES) : NULL;
     struct probe probe = {0};
 
     if (directive_is(option, "option httpchk")) {
@@ -344,9 +345,9 @@ static struct probe make_probe(struct conversion *c, const struct directive *bac
         verdict_give(c, option, CONVERT_LOST, "Probes expect the greeting, but send no HELO.");
     } else if (option != NULL) {
         verdict_from_table(c, option);
-    } else if ((option = directive_find(c, backend, TCP_RULES)) != NULL) {
+    } else if (rule != NULL) {
         verdict_unsafe(
-            c, option, LOSS_CHECK,
+            c, rule, LOSS_CHECK,
             "The rules tcp-check are left out. If they should count, add `option tcp-check`.");
     }
     if (argument_number(c, verdict_take(c, backend, "retries"), 3) == 0 ||

@@ -65,9 +65,9 @@ bool keys_next(struct key_cursor *at)
     return false;
 }
 
-const struct config_rule *keys_find(enum key_owner owner, const char *key)
+const struct config_rule *keys_find(unsigned owners, const char *key)
 {
-    struct key_cursor at = {.owners = owner};
+    struct key_cursor at = {.owners = owners};
 
     while (keys_next(&at)) {
         if (strcmp(at.rule->key, key) == 0 && !key_has_name_part(at.rule)) {

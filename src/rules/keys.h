@@ -97,8 +97,8 @@ struct key_cursor {
 bool keys_next(struct key_cursor *at);
 
 /* Returns the row of KEY, or NULL. KEY is compared as it is, and never matches a row with
- * KEY_NAME_PART. */
-const struct config_rule *keys_find(enum key_owner owner, const char *key);
+ * KEY_NAME_PART. OWNERS has bits of enum key_owner. */
+const struct config_rule *keys_find(unsigned owners, const char *key);
 
 /* Returns the row with KEY_NAME_PART that has the beginning and the last part of KEY, or NULL. */
 const struct config_rule *keys_find_named(enum key_owner owner, const char *key);

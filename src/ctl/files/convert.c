@@ -21,14 +21,15 @@ static int read_file(void *data, const char *path, struct buffer *bytes, struct 
                      struct error *error)
 {
     const struct ctl *ctl = data;
-    FILE *file = strcmp(path, "-") == 0 ? ctl->in : fopen(path, "re");
+    const bool is_input = strcmp(path, "-") == 0;
+    FILE *file = is_input ? ctl->in : fopen(path, "re");
     struct stat status;
     int rv = ERROR_NONE;
 
     if (file == NULL) {
         return error_set(error, ERROR_IO, "%s", strerror(errno));
     }
-    if (file == ctl->in) {
+    if (is_input) {
         ctl_warn_if_waiting(ctl);
     }
     if (fstat(fileno(file), &status) == 0) {
@@ -36,15 +37,16 @@ static int read_file(void *data, const char *path, struct buffer *bytes, struct 
     } else {
         buffer_append_string(identity, path);
     }
-    while (rv == ERROR_NONE && !feof(file) && bytes->size <= CONVERT_SIZE_MAX) {
+    while (!feof(file) && bytes->size <= CONVERT_SIZE_MAX) {
         char *room = xalloc_check(buffer_reserve(bytes, BUFSIZ));
 
         bytes->size += fread(room, 1, BUFSIZ, file);
         if (ferror(file)) {
             rv = error_set(error, ERROR_IO, "%s", strerror(errno));
+            break;
         }
     }
-    if (file != ctl->in) {
+    if (!is_input) {
         fclose(file);
     }
     return rv;
