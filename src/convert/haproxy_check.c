@@ -328,7 +328,7 @@ static struct probe make_probe(struct conversion *c, const struct directive *bac
 {
     struct directive *option = verdict_take(c, backend, CHECK_OPTIONS);
     const struct directive *redispatch = verdict_take(c, backend, "option redispatch");
-    struct directive *rule = option == NULL ? directive_find(c, backend, TCP_RULES) : NULL;
+    struct directive *rule = directive_find(c, backend, TCP_RULES);
     struct probe probe = {0};
 
     if (directive_is(option, "option httpchk")) {
