@@ -178,6 +178,8 @@ def test_refusals_at_many_ports_leave_other_targets_their_figures(site):
     """Only the clients are refused. Their packets have passed a router, unlike the probes."""
     def send_syn(address, port):
         with site.client.make_socket(address) as client:
+            # A source port that returns after 1.5 s counts as a third SYN, and gets its refusal.
+            client.bind(("", port + 10000))
             client.setblocking(False)
             client.connect_ex((address, port))
 
