@@ -17,6 +17,7 @@ nat='192.0.2.129 2001:db8::101'
 direct='192.0.2.130 2001:db8::102'
 floating='192.0.2.131 2001:db8::103'
 members=192.0.2 # The subnet in which they talk.
+isolated=       # A node that has a carrier, but reaches nobody.
 
 case $layout in
 vlan) device=eth0.10 vlan=10 members=198.51.100 ;;
@@ -189,9 +190,10 @@ add_records() {
 
 # -- The judges ----------------------------------------------------------------
 
-# Prints the nodes that have the address $1, by the calls of their programs.
+# Prints the nodes on the clients' link that have the address $1, by the calls of their programs.
 list_holders() {
-    awk -v address="$1" '{ for (i = 3; i <= NF; i++) if ($i == address) has[$1] = $2 != "lost" }
+    awk -v address="$1" -v isolated="$isolated" '
+        $1 != isolated { for (i = 3; i <= NF; i++) if ($i == address) has[$1] = $2 != "lost" }
         END { for (node in has) if (has[node]) print node }' /tmp/calls.log
 }
 
@@ -306,14 +308,17 @@ check_takeover() {
     check_connection "$backend"
 }
 
-# fail_over HOLDER OTHER: in the case bridged-vlan, the guest keeps the carrier of br0 up.
+# fail_over HOLDER OTHER: in the case bridged-vlan, the guest keeps the carrier of br0 up. HOLDER
+# then can't tell its own fault from that of the others, and keeps its addresses until it returns.
 fail_over() {
     say "$1 loses all links"
     set_cables "$1" down
+    [ "$layout" != bridged-vlan ] || isolated=$1
     sleep 2
     check_takeover "$2"
     say "$1 returns"
     set_cables "$1" up
+    isolated=
     await lbctl status --check
     # The returning node keeps each address that is confirmed before it hears of the stand-in.
     await has_all 'n[12]'
