@@ -3,6 +3,7 @@
 #include "test/lib/cmocka_all.h"
 #include "test/unit/tunnel_fixture.h"
 
+#include <errno.h>
 #include <openssl/ssl.h>
 #include <poll.h>
 #include <stdatomic.h>
@@ -48,21 +49,23 @@ static void relay_close(const struct relay *relay)
 
 static bool is_readable(int fd, int timeout_ms)
 {
-    return poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, timeout_ms) == 1;
+    struct pollfd polled = {.fd = fd, .events = POLLIN};
+
+    return TEMP_FAILURE_RETRY(poll(&polled, 1, timeout_ms)) == 1;
 }
 
 static void await_bytes(int fd)
 {
     char byte;
 
-    assert_int_equal(recv(fd, &byte, 1, MSG_PEEK), 1);
+    assert_int_equal(TEMP_FAILURE_RETRY(recv(fd, &byte, 1, MSG_PEEK)), 1);
 }
 
 /* OpenSSL sends a flight with one write. */
 static void pass_flight(int from, int to)
 {
     char data[16384];
-    ssize_t size = recv(from, data, sizeof data, 0);
+    ssize_t size = TEMP_FAILURE_RETRY(recv(from, data, sizeof data, 0));
 
     assert_true(size > 0);
     assert_int_equal(send(to, data, (size_t)size, MSG_NOSIGNAL), size);
