@@ -69,6 +69,10 @@ def tenants(member):
     return [Remote(member, add_tenant(member, project)) for project in ("p1", "p2")]
 
 
+def count_listeners(port):
+    return len(subprocess.check_output(["ss", "-Hltn", "sport", str(port)]).splitlines())
+
+
 def test_wildcards_open_their_families(member):
     def reaches(host):
         client = Remote(member, admin)
@@ -88,6 +92,8 @@ def test_wildcards_open_their_families(member):
                            ("0.0.0.0:8444", [v4]), ("[2001:db8:0::1]:8444", [v6])):
         set_address(member, setting)
         wait_for(setting, lambda: member.get("/1.0")["environment"]["addresses"] == named)
+        # The new socket opens first, so that clients of both addresses see no gap.
+        wait_for("the old socket to close", lambda: count_listeners(8444) == 1)
         equal([reaches("192.0.2.1"), reaches("2001:db8::1")], [v4 in named, v6 in named])
         token = member.call("POST", "/1.0/certificates",
                             {"name": "x", "type": "client", "token": True})
