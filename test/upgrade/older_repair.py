@@ -1,8 +1,10 @@
 """A member gets damaged entries from a leader of release 0.3.0."""
 from cluster import CURRENT, running_cluster, wait_for
-from damage import LOCAL, RIGHT, await_verdicts, create_records, set_aside, target
+from damage import LOCAL, RIGHT, await_verdicts, create_records, metric, set_aside, target
 from memory import FLIPPED, TEXT, change_text, find_places
 from programs import LAST_0_3_0, build_release
+
+FAILURES = "lbstate_link_connect_failures_total"
 
 
 def test_a_repair_that_doesnt_help_stops():
@@ -24,6 +26,9 @@ def test_a_repair_that_doesnt_help_stops():
         create_records(n1)
         await_verdicts(n2, "equal", "equal", "silent")
         change_text(n1, list(find_places(n1)), TEXT, FLIPPED)
+        # A link that waits for n3 may hold the entry from before the damage. A failure closes it.
+        n_failures = metric(n1, FAILURES)
+        wait_for("a failed link to n3", lambda: metric(n1, FAILURES) > n_failures)
         n3.start(CURRENT, ready=False)
         await_under_n1("n3 to suspect n1", lambda: '"suspect":"n1"' in n3.log.read_text())
         assert len(set_aside(n3)) == 1
