@@ -39,7 +39,7 @@ LOG_COMPILER = $(srcdir)/test/limit $(TEST_LIMIT) $(SANITIZERS)
 SH_LOG_COMPILER = $(LOG_COMPILER)
 PYTEST = pytest-3
 PY_LOG_COMPILER = $(LOG_COMPILER) env PYTHONDONTWRITEBYTECODE=1 PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 $(PYTEST)
-EXTRA_DIST = autogen.sh LICENSE .clang-format .clang-tidy .eslintrc.json
+EXTRA_DIST = autogen.sh LICENSE .clang-format .clang-tidy .eslintrc.json $(source_readmes)
 
 # One fragment a folder, from the ones that depend on nothing to the ones that
 # depend on most (doc/architecture.md, "Folders"). The library of src/FOLDER is

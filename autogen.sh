@@ -13,11 +13,13 @@ list() {
     echo
 }
 
-# Prints those tests among $@ that the local.mk of their folder doesn't name. One that it names isn't
+# Prints those tests among $@ that no local.mk of their folders names. One that it names isn't
 # always run.
 unnamed() {
     for test in "$@"; do
-        grep -qsE "${test%.c}( |\$)" "${test%/*}/local.mk" || echo "${test%.c}"
+        folder=${test#test/}
+        grep -qsE "${test%.c}( |\$)" "${test%/*}/local.mk" "test/${folder%%/*}/local.mk" ||
+            echo "${test%.c}"
     done
 }
 
@@ -25,12 +27,11 @@ LC_ALL=C
 export LC_ALL
 {
     echo '# Made by autogen.sh: the files of each folder.'
-    for folder in cluster convert daemon db generate http mapper node records rules status store tunnel; do
-        list "${folder}_sources" src/$folder/*.[ch]
+    for folder in api cluster convert ctl daemon db generate http mapper node records rules status store \
+        traffic tunnel; do
+        list "${folder}_sources" $(find src/$folder -name '*.[ch]' | sort)
     done
-    list api_sources src/api/*.[ch] src/api/*/*.[ch]
-    list traffic_sources src/traffic/*.[ch] src/traffic/*/*.[ch]
-    list ctl_sources src/ctl/*.[ch] src/ctl/*/*.[ch]
+    list source_readmes $(find src -name README.md | sort)
     list base_sources $(ls src/base/*.[ch] | grep -v /llhttp_)
     list client_sources $(ls src/client/*.[ch] | grep -v '\.mapper\.c$')
     list entity_headers $(ls src/entity/*.h | grep -v '\.mapper\.h$')
@@ -39,7 +40,7 @@ export LC_ALL
     list schema_files src/schema/checksums src/schema/released/*.sql src/schema/schema.sql \
         src/schema/update-*.sql
     list failover_sources test/simulation/failover/*.[ch]
-    list unit_tests $(unnamed test/unit/test_*.c)
+    list unit_tests $(unnamed $(find test/unit -name 'test_*.c' | sort))
     list integration_tests $(unnamed test/integration/test_*.c)
     list promise_patches test/promises/*.patch
     list shell_files $(find test -name '*.sh' -o -name '*.bash' | sort)

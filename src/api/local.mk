@@ -2,9 +2,6 @@
 noinst_LIBRARIES += libapi.a
 api_libraries = libapi.a libstatus.a $(cluster_libraries)
 libapi_a_SOURCES = $(api_sources)
-EXTRA_DIST += src/api/README.md src/api/cluster/README.md src/api/records/README.md \
-	src/api/relay/README.md src/api/traffic/README.md src/api/watch/README.md
-
 $(libapi_a_OBJECTS): $(entity_mappers)
 
 # The description of /2.0. It is installed, and compiled into the daemon.

@@ -2,8 +2,6 @@
 noinst_LIBRARIES += libbase.a
 base_libraries = libbase.a $(JANSSON_LIBS) $(SYSTEMD_LIBS) -lm
 libbase_a_SOURCES = $(base_sources)
-EXTRA_DIST += src/base/README.md
-
 # For those who speak HTTP, besides libbase: $(llhttp_libraries). Where llhttp comes as C
 # sources instead of a library, they are compiled here. They aren't ours, hence without warnings.
 llhttp_libraries = $(LLHTTP_LIBS)

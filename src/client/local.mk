@@ -28,6 +28,5 @@ libclient_a_CPPFLAGS = $(liblbstate_la_CPPFLAGS)
 libclient_a_SOURCES = $(client_sources)
 nodist_libclient_a_SOURCES = $(client_tables)
 $(liblbstate_la_OBJECTS) $(libclient_a_OBJECTS): $(client_header)
-EXTRA_DIST += src/client/README.md
 pkgconfigdir = $(libdir)/pkgconfig
 pkgconfig_DATA = src/client/lbstate.pc

@@ -2,6 +2,4 @@
 noinst_LIBRARIES += libcluster.a
 cluster_libraries = libcluster.a $(http_libraries) $(records_libraries)
 libcluster_a_SOURCES = $(cluster_sources)
-EXTRA_DIST += src/cluster/README.md
-
 $(libcluster_a_OBJECTS): $(entity_mappers)

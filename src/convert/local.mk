@@ -1,4 +1,3 @@
 # Included by the Makefile.am at the top.
 noinst_LIBRARIES += libconvert.a
 libconvert_a_SOURCES = $(convert_sources)
-EXTRA_DIST += src/convert/README.md

@@ -10,5 +10,3 @@ $(libctl_a_OBJECTS): $(client_header) $(entity_kinds)
 bin_PROGRAMS += lbctl
 lbctl_SOURCES = src/ctl/main.c
 lbctl_LDADD = $(ctl_libraries)
-EXTRA_DIST += src/ctl/README.md src/ctl/commands/README.md src/ctl/files/README.md \
-	src/ctl/io/README.md

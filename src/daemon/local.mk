@@ -3,4 +3,3 @@ sbin_PROGRAMS += lbstated
 lbstated_LDADD = $(api_libraries)
 lbstated_SOURCES = $(daemon_sources)
 $(lbstated_OBJECTS): $(entity_mappers)
-EXTRA_DIST += src/daemon/README.md

@@ -2,4 +2,3 @@
 noinst_LIBRARIES += libdb.a
 db_libraries = libdb.a $(JANSSON_LIBS) $(SQLITE_LIBS) $(base_libraries)
 libdb_a_SOURCES = $(db_sources)
-EXTRA_DIST += src/db/README.md

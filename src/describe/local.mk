@@ -5,8 +5,6 @@ src_describe_describe_SOURCES = src/describe/describe.h src/describe/main.c src/
 	src/describe/field_rules.c src/describe/settings.c
 src_describe_describe_LDADD = $(ctl_libraries)
 $(src_describe_describe_OBJECTS): $(client_header) $(entity_kinds) $(entity_mappers)
-EXTRA_DIST += src/describe/README.md
-
 apply_schema = src/describe/apply.schema.json
 applyschemadir = $(pkgdatadir)
 applyschema_DATA = $(apply_schema)

@@ -82,9 +82,6 @@ libengine-open.a: $(engine_parts)
 	$(engine_link) $@ $(engine_wrapped) "" libcorrections.a $(ENGINE_ARCHIVES)
 CLEANFILES += libengine.a libengine-open.a
 EXTRA_DIST += \
-	src/engine/README.md \
-	src/engine/extensions/README.md \
-	src/engine/fixes/README.md \
 	src/engine/link.sh \
 	src/engine/versions \
 	src/engine/wrapped-cowsql \

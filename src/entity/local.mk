@@ -45,4 +45,3 @@ $(libentity_a_OBJECTS): $(entity_mappers)
 
 BUILT_SOURCES += $(entity_mappers) $(client_header) $(client_tables)
 CLEANFILES += $(entity_mappers) $(client_header) $(client_tables) $(entity_stamp) query-report.txt
-EXTRA_DIST += src/entity/README.md

@@ -7,4 +7,3 @@ src_generate_generate_database_SOURCES = src/generate/main.c
 noinst_LIBRARIES += libgenerate.a
 generate_libraries = libgenerate.a libbase.a $(JANSSON_LIBS) $(SQLITE_LIBS)
 libgenerate_a_SOURCES = $(generate_sources)
-EXTRA_DIST += src/generate/README.md

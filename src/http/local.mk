@@ -2,4 +2,3 @@
 noinst_LIBRARIES += libhttp.a
 http_libraries = libhttp.a $(WSLAY_LIBS) $(llhttp_libraries) $(UV_LIBS) $(CRYPTO_LIBS) $(base_libraries)
 libhttp_a_SOURCES = $(http_sources)
-EXTRA_DIST += src/http/README.md

@@ -2,4 +2,3 @@
 noinst_LIBRARIES += libmapper.a
 mapper_libraries = libmapper.a $(JANSSON_LIBS) $(db_libraries)
 libmapper_a_SOURCES = $(mapper_sources)
-EXTRA_DIST += src/mapper/README.md

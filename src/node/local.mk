@@ -2,4 +2,3 @@
 noinst_LIBRARIES += libnode.a
 node_libraries = libnode.a $(engine_libraries) $(db_libraries)
 libnode_a_SOURCES = $(node_sources)
-EXTRA_DIST += src/node/README.md

@@ -2,6 +2,4 @@
 noinst_LIBRARIES += librecords.a
 records_libraries = librecords.a $(store_libraries)
 librecords_a_SOURCES = $(records_sources)
-EXTRA_DIST += src/records/README.md
-
 $(librecords_a_OBJECTS): $(entity_mappers)

@@ -3,4 +3,3 @@ noinst_LIBRARIES += librules.a
 rules_libraries = librules.a $(CRYPTO_LIBS) $(entity_libraries)
 librules_a_SOURCES = $(rules_sources)
 $(librules_a_OBJECTS): $(entity_mappers)
-EXTRA_DIST += src/rules/README.md

@@ -1,2 +1,2 @@
 # Included by the Makefile.am at the top. autogen.sh lists schema_files.
-EXTRA_DIST += src/schema/README.md $(schema_files)
+EXTRA_DIST += $(schema_files)

@@ -2,4 +2,3 @@
 noinst_LIBRARIES += libstatus.a
 libstatus_a_SOURCES = $(status_sources)
 $(libstatus_a_OBJECTS): $(entity_mappers)
-EXTRA_DIST += src/status/README.md

@@ -3,7 +3,7 @@ noinst_LIBRARIES += libstore.a
 store_libraries = libstore.a $(UV_LIBS) $(rules_libraries) $(entity_libraries) $(tunnel_libraries)
 libstore_a_SOURCES = $(store_sources)
 nodist_libstore_a_SOURCES = src/schema/schema_sql.c
-EXTRA_DIST += src/store/README.md src/store/embed_schema.sh
+EXTRA_DIST += src/store/embed_schema.sh
 
 $(libstore_a_OBJECTS): $(entity_mappers)
 

@@ -8,5 +8,4 @@ $(libtraffic_a_OBJECTS): $(client_header)
 sbin_PROGRAMS += lbtrafficd
 lbtrafficd_SOURCES = src/traffic/main.c
 lbtrafficd_LDADD = $(traffic_libraries)
-EXTRA_DIST += src/traffic/README.md
 $(lbtrafficd_OBJECTS): $(client_header)

@@ -2,4 +2,3 @@
 noinst_LIBRARIES += libtunnel.a
 tunnel_libraries = libtunnel.a $(SSL_LIBS) $(node_libraries)
 libtunnel_a_SOURCES = $(tunnel_sources)
-EXTRA_DIST += src/tunnel/README.md

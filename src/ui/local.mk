@@ -25,7 +25,7 @@ ui_files = \
 	src/ui/watch.js \
 	src/ui/words.js
 nodist_libapi_a_SOURCES += src/api/ui_files.c
-EXTRA_DIST += $(ui_files) src/ui/README.md
+EXTRA_DIST += $(ui_files)
 CLEANFILES += src/api/ui_files.c src/api/ui_files.c.new
 
 src/api/ui_files.c: $(ui_files)
