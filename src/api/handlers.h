@@ -89,7 +89,7 @@ void handle_traffic_load_balancer_get(struct api_call *call);
 void handle_traffic_forward_get(struct api_call *call);
 void handle_traffic_address_get(struct api_call *call);
 
-/* traffic/rpcs.c */
+/* traffic/output/rpcs.c */
 void handle_traffic_inquiries_post(struct api_call *call);
 void handle_traffic_answers_post(struct api_call *call);
 void handle_traffic_members_get(struct api_call *call);

@@ -57,7 +57,8 @@ struct check_settings {
     uint16_t prompt_ms; /* A provisional timeout before TIMEOUT_MS; 0: there is none. */
     bool is_floating;   /* It checks the service of a floating address. */
     uint8_t unused;
-    uint64_t tenant; /* In whose share its probes run (traffic/net/usage_counts.h); 0: in none. */
+    uint64_t
+        tenant; /* In whose share its probes run (traffic/tenants/usage_counts.h); 0: in none. */
     /* Borrowed, and as the keys have them (check_value.h). NULL: the key isn't set. */
     const char *texts[N_CHECK_TEXTS];
 };

@@ -3,15 +3,15 @@
 #include "base/stop_limit.h"
 #include "lbstate/lbstate.h"
 #include "rules/traffic_body.h"
-#include "traffic/kernel/own_forwarding.h"
+#include "traffic/host/own_forwarding.h"
 #include "traffic/lock.h"
-#include "traffic/metrics.h"
 #include "traffic/net/sysctl.h"
 #include "traffic/options.h"
+#include "traffic/output/metrics.h"
+#include "traffic/output/program.h"
 #include "traffic/process.h"
-#include "traffic/program.h"
 #include "traffic/run.h"
-#include "traffic/session.h"
+#include "traffic/session/session.h"
 
 #include <malloc.h>
 #include <signal.h>

@@ -21,7 +21,7 @@ struct traffic_options {
     const char *metrics_address; /* NULL: none. */
     const char *notify;          /* The same. */
     unsigned notify_repeat_s;    /* 0: never. */
-    bool has_own_forwarding;     /* See kernel/own_forwarding.h. */
+    bool has_own_forwarding;     /* See host/own_forwarding.h. */
     enum log_level log_level;
     enum log_target log_target;
     enum log_format log_format;

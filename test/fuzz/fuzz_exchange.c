@@ -1,7 +1,7 @@
 /* Reads the input as the response of a target to each type of check. A decision must stay when more
  * bytes follow, must come at the end, and its reason must be printable. The input is also the value of
  * the keys whose parsers are ours. */
-#include "traffic/checks/exchange.h"
+#include "traffic/probes/exchange.h"
 
 #include <stdio.h>
 #include <stdlib.h>

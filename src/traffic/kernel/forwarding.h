@@ -7,10 +7,10 @@
 #define LBSTATE_TRAFFIC_FORWARDING_H
 
 #include "base/buffer.h"
-#include "traffic/kernel/barriers.h"
-#include "traffic/kernel/bridges.h"
-#include "traffic/kernel/entrances.h"
-#include "traffic/net/service.h"
+#include "traffic/catalog/service.h"
+#include "traffic/direct/barriers.h"
+#include "traffic/direct/entrances.h"
+#include "traffic/host/bridges.h"
 
 #include <uv.h>
 

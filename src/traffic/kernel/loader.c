@@ -1,12 +1,12 @@
 #include "traffic/kernel/loader.h"
 
 #include "base/log.h"
-#include "traffic/kernel/direct.h"
+#include "traffic/direct/direct.h"
 #include "traffic/kernel/service_elements.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/sets.h"
-#include "traffic/kernel/too_big.h"
-#include "traffic/net/diversion.h"
+#include "traffic/direct/too_big.h"
+#include "traffic/health/diversion.h"
 
 #include <linux/netfilter.h>
 #include <net/if.h>

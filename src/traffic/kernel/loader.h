@@ -3,12 +3,12 @@
 #ifndef LBSTATE_TRAFFIC_LOADER_H
 #define LBSTATE_TRAFFIC_LOADER_H
 
-#include "traffic/kernel/bridges.h"
+#include "traffic/catalog/service.h"
+#include "traffic/host/bridges.h"
 #include "traffic/kernel/element.h"
 #include "traffic/kernel/optional_rules.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/transactions.h"
-#include "traffic/net/service.h"
 
 struct loader;
 struct mnl_socket;

@@ -1,10 +1,10 @@
 #include "traffic/kernel/nat.h"
 
-#include "traffic/kernel/affinity_groups.h"
-#include "traffic/kernel/slots.h"
-#include "traffic/kernel/source_slots.h"
-#include "traffic/net/diversion.h"
-#include "traffic/net/export_routes.h"
+#include "traffic/balance/affinity_groups.h"
+#include "traffic/balance/slots.h"
+#include "traffic/bgp/export_routes.h"
+#include "traffic/health/diversion.h"
+#include "traffic/sources/source_slots.h"
 
 #include <assert.h>
 #include <netinet/in.h>

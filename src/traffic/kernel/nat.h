@@ -7,8 +7,8 @@
 #ifndef LBSTATE_TRAFFIC_NAT_H
 #define LBSTATE_TRAFFIC_NAT_H
 
+#include "traffic/catalog/service.h"
 #include "traffic/kernel/element.h"
-#include "traffic/net/service.h"
 
 /* Slots of one service, without those for repeated SYNs. Beyond this, weights become less exact. */
 #define NAT_SLOTS_MAX (4 * SERVICE_TARGETS_MAX)

@@ -3,7 +3,7 @@
 #ifndef LBSTATE_TRAFFIC_OPTIONAL_RULES_H
 #define LBSTATE_TRAFFIC_OPTIONAL_RULES_H
 
-#include "traffic/kernel/bridges.h"
+#include "traffic/host/bridges.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/transactions.h"
 

@@ -1,8 +1,8 @@
 #include "traffic/kernel/rule_text.h"
 
+#include "traffic/balance/slots.h"
 #include "traffic/kernel/element.h"
 #include "traffic/kernel/nat.h"
-#include "traffic/kernel/slots.h"
 #include "traffic/net/try_mark.h"
 
 #define IS_TRY TRY_MARK_TEXT " th sport " TRY_PORTS_TEXT

@@ -8,9 +8,9 @@
 #define LBSTATE_TRAFFIC_RULESET_H
 
 #include "base/error.h"
-#include "traffic/kernel/bridges.h"
-#include "traffic/kernel/entrances.h"
-#include "traffic/kernel/timeouts.h"
+#include "traffic/direct/entrances.h"
+#include "traffic/flows/timeouts.h"
+#include "traffic/host/bridges.h"
 #include "traffic/net/socket_marks.h"
 
 /* Its family is inet. The table for direct return has the same name, and the family netdev. So has the one

@@ -2,11 +2,11 @@
 #ifndef LBSTATE_TRAFFIC_RULESET_JOB_H
 #define LBSTATE_TRAFFIC_RULESET_JOB_H
 
-#include "traffic/kernel/barriers.h"
-#include "traffic/kernel/entrances.h"
+#include "traffic/direct/barriers.h"
+#include "traffic/direct/entrances.h"
+#include "traffic/flows/timeouts.h"
+#include "traffic/host/own_forwarding.h"
 #include "traffic/kernel/loader.h"
-#include "traffic/kernel/own_forwarding.h"
-#include "traffic/kernel/timeouts.h"
 
 #include <uv.h>
 

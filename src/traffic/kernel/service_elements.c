@@ -1,12 +1,12 @@
 #include "traffic/kernel/service_elements.h"
 
 #include "rules/idle_timeout.h"
-#include "traffic/kernel/affinity_rules.h"
-#include "traffic/kernel/direct.h"
+#include "traffic/balance/affinity_rules.h"
+#include "traffic/balance/pool_events.h"
+#include "traffic/direct/direct.h"
+#include "traffic/flows/reconnects.h"
+#include "traffic/flows/timeouts.h"
 #include "traffic/kernel/nat.h"
-#include "traffic/kernel/pool_events.h"
-#include "traffic/kernel/reconnects.h"
-#include "traffic/kernel/timeouts.h"
 
 void service_elements(const struct service *service, bool is_held, struct elements *out)
 {

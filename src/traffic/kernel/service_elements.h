@@ -2,8 +2,8 @@
 #ifndef LBSTATE_TRAFFIC_SERVICE_ELEMENTS_H
 #define LBSTATE_TRAFFIC_SERVICE_ELEMENTS_H
 
+#include "traffic/catalog/service.h"
 #include "traffic/kernel/element.h"
-#include "traffic/net/service.h"
 
 /* Replaces OUT by the sorted elements. SERVICE may be NULL, which has none. Check
  * elements_failed(). */

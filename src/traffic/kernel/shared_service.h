@@ -2,7 +2,7 @@
 #ifndef LBSTATE_TRAFFIC_SHARED_SERVICE_H
 #define LBSTATE_TRAFFIC_SHARED_SERVICE_H
 
-#include "traffic/net/service.h"
+#include "traffic/catalog/service.h"
 
 struct shared_service {
     struct service *service;

@@ -4,7 +4,7 @@
 #define LBSTATE_TRAFFIC_FRAME_H
 
 #include "rules/ip.h"
-#include "traffic/net/single_target.h"
+#include "traffic/balance/single_target.h"
 #include "traffic/net/mac.h"
 
 #define FRAME_SIZE_MAX 101 /* Of the frames that frame_write() makes. */

@@ -11,7 +11,7 @@
 #define RULESET_UNSET_APART 0xfffc0003U
 #define RULESET_QUESTION    0xfffd0000U
 
-#define RULESET_PAUSE 0xfffc0004U /* See kernel/syn_pause.h. */
+#define RULESET_PAUSE 0xfffc0004U /* See failover/syn_pause.h. */
 
 /* A backend that lacks the listen address may route a probe of direct return back to a node, which must
  * not pass it to another backend. A probe begins with this TTL, which is far from those of all common

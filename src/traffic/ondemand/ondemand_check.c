@@ -1,9 +1,9 @@
 #include "traffic/ondemand/ondemand_check.h"
 
 #include "base/clock.h"
-#include "traffic/checks/probe_once.h"
-#include "traffic/decisions/host_path.h"
+#include "traffic/host/host_path.h"
 #include "traffic/ondemand/steps.h"
+#include "traffic/probes/probe_once.h"
 
 #include <stdlib.h>
 

@@ -2,8 +2,8 @@
 #ifndef LBSTATE_TRAFFIC_ONDEMAND_PROBES_H
 #define LBSTATE_TRAFFIC_ONDEMAND_PROBES_H
 
-#include "traffic/checks/prober.h"
-#include "traffic/decisions/catalog.h"
+#include "traffic/catalog/catalog.h"
+#include "traffic/probes/prober.h"
 
 #define ONDEMAND_PROBES_MAX 256
 

@@ -1,7 +1,7 @@
 #include "traffic/ondemand/steps.h"
 
 #include "base/traffic_rpc.h"
-#include "traffic/decisions/host_path.h"
+#include "traffic/host/host_path.h"
 #include "traffic/selftest/failure_level.h"
 #include "traffic/selftest/try_excuse.h"
 

@@ -8,7 +8,7 @@
 #ifndef LBSTATE_TRAFFIC_STEPS_H
 #define LBSTATE_TRAFFIC_STEPS_H
 
-#include "traffic/decisions/vips.h"
+#include "traffic/core/vips.h"
 #include "traffic/ondemand/ondemand_probes.h"
 #include "traffic/ondemand/visit.h"
 

@@ -1,7 +1,7 @@
 #include "traffic/ondemand/visit.h"
 
 #include "base/clock.h"
-#include "traffic/decisions/own_service.h"
+#include "traffic/floating/own_service.h"
 #include "traffic/selftest/failure_level.h"
 
 #include <sys/param.h>

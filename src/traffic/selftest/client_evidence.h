@@ -3,9 +3,9 @@
 #ifndef LBSTATE_TRAFFIC_CLIENT_EVIDENCE_H
 #define LBSTATE_TRAFFIC_CLIENT_EVIDENCE_H
 
-#include "traffic/decisions/vips.h"
-#include "traffic/kernel/served.h"
-#include "traffic/net/caller.h"
+#include "traffic/clients/served.h"
+#include "traffic/core/vips.h"
+#include "traffic/session/caller.h"
 
 /* Belongs to the asker, who sets the members up to DONE. */
 struct client_evidence_question {

@@ -6,7 +6,7 @@
 #ifndef LBSTATE_TRAFFIC_ROUTER_REPORTS_H
 #define LBSTATE_TRAFFIC_ROUTER_REPORTS_H
 
-#include "traffic/decisions/vips.h"
+#include "traffic/core/vips.h"
 
 #define ROUTER_REPORT_MINUTES (24 * 60)
 

@@ -7,7 +7,7 @@
 #ifndef LBSTATE_TRAFFIC_ROUTER_TEST_H
 #define LBSTATE_TRAFFIC_ROUTER_TEST_H
 
-#include "traffic/decisions/vips.h"
+#include "traffic/core/vips.h"
 #include "traffic/selftest/tries.h"
 
 /* Private. */

@@ -2,8 +2,8 @@
 
 #include "base/random.h"
 #include "base/xalloc.h"
-#include "traffic/checks/exchange.h"
 #include "traffic/net/try_mark.h"
+#include "traffic/probes/exchange.h"
 #include "traffic/selftest/try_socket.h"
 
 #include <assert.h>

@@ -3,7 +3,7 @@
 #ifndef LBSTATE_TRAFFIC_TRY_EXCUSE_H
 #define LBSTATE_TRAFFIC_TRY_EXCUSE_H
 
-#include "traffic/kernel/served.h"
+#include "traffic/clients/served.h"
 
 enum try_excuse {
     EXCUSE_NONE,    /* Clients fail. */

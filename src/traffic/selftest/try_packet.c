@@ -1,7 +1,7 @@
 #include "traffic/selftest/try_packet.h"
 
-#include "traffic/checks/tcp_segment.h"
 #include "traffic/net/try_mark.h"
+#include "traffic/probes/tcp_segment.h"
 
 #include <assert.h>
 #include <netinet/icmp6.h>

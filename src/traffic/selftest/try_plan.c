@@ -1,7 +1,7 @@
 #include "traffic/selftest/try_plan.h"
 
-#include "traffic/checks/exchange.h"
-#include "traffic/decisions/own_service.h"
+#include "traffic/floating/own_service.h"
+#include "traffic/probes/exchange.h"
 
 #include <stdio.h>
 

@@ -3,7 +3,7 @@
 #ifndef LBSTATE_TRAFFIC_TRY_PLAN_H
 #define LBSTATE_TRAFFIC_TRY_PLAN_H
 
-#include "traffic/decisions/catalog.h"
+#include "traffic/catalog/catalog.h"
 #include "traffic/selftest/try_packet.h"
 
 #define TRY_PLAN_PORTS_MAX 16

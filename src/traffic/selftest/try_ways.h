@@ -2,7 +2,7 @@
 #ifndef LBSTATE_TRAFFIC_TRY_WAYS_H
 #define LBSTATE_TRAFFIC_TRY_WAYS_H
 
-#include "traffic/decisions/vips.h"
+#include "traffic/core/vips.h"
 #include "traffic/selftest/tries.h"
 
 enum try_obstacle {

@@ -2,8 +2,8 @@
 
 #include "test/simulation/failover/single.h"
 #include "test/simulation/failover/wire.h"
-#include "traffic/checks/probe_attempt.h"
-#include "traffic/kernel/sockets.h"
+#include "traffic/net/sockets.h"
+#include "traffic/probes/probe_attempt.h"
 
 #include <errno.h>
 #include <netinet/in.h>

@@ -2,9 +2,9 @@
 
 #include "test/simulation/failover/exports.h"
 #include "test/simulation/failover/kernel.h"
-#include "traffic/reports.h"
 #include "traffic/selftest/self_test.h"
-#include "traffic/session.h"
+#include "traffic/session/reports.h"
+#include "traffic/session/session.h"
 
 #include <assert.h>
 

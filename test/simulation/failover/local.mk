@@ -38,8 +38,8 @@ test_simulation_failover_with_empty_server_SOURCES = $(failover_sources)
 nodist_test_simulation_failover_with_empty_server_SOURCES = test/simulation/failover/empty-server.c
 test_simulation_failover_with_empty_server_LDADD = $(failover_libraries)
 $(test_simulation_failover_with_empty_server_OBJECTS): $(client_header)
-test/simulation/failover/empty-server.c: src/traffic/decisions/vips.c test/simulation/failover/put-back.sh
-	$(failover_put_back) empty-server $(srcdir)/src/traffic/decisions/vips.c >$@.new && mv $@.new $@
+test/simulation/failover/empty-server.c: src/traffic/core/vips.c test/simulation/failover/put-back.sh
+	$(failover_put_back) empty-server $(srcdir)/src/traffic/core/vips.c >$@.new && mv $@.new $@
 CLEANFILES += test/simulation/failover/empty-server.c
 
 test_tools += test/simulation/failover/with-parting-offers

@@ -5,7 +5,7 @@
 #include "test/simulation/failover/backends.h"
 #include "test/simulation/failover/single.h"
 #include "test/simulation/failover/store.h"
-#include "traffic/follower.h"
+#include "traffic/session/follower.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,0 +1,185 @@
+#include "traffic/balance/affinity_groups.h"
+
+#include "base/fnv.h"
+#include "traffic/health/diversion.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#define INTERVAL_SIZE 256
+
+/* The rest of an id's 24 bits is room for targets with equal hashes. */
+#define N_HASHES ((1U << AFFINITY_GROUP_SHIFT) - SERVICE_TARGETS_MAX)
+
+uint32_t affinity_translation_size(const struct service_port *port, const struct target *target,
+                                   uint32_t first)
+{
+    const bool is_interval = first % INTERVAL_SIZE == 0 && first + INTERVAL_SIZE - 1 <= port->last;
+
+    return is_interval && target->port == 0 ? INTERVAL_SIZE : 1;
+}
+
+/* Stops counting soon after the limit. */
+static size_t count_translations(const struct service_port *port)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < port->n_targets && n <= AFFINITY_TRANSLATIONS_MAX; i++) {
+        for (uint32_t first = port->first; first <= port->last; n++) {
+            first += affinity_translation_size(port, &port->targets[i], first);
+        }
+    }
+    return n;
+}
+
+static bool have_same_hosts(const struct service_port *a, const struct service_port *b)
+{
+    bool is_same = a->n_targets == b->n_targets;
+
+    for (size_t i = 0; is_same && i < a->n_targets; i++) {
+        is_same = ip_compare(&a->targets[i].address, &b->targets[i].address) == 0;
+    }
+    return is_same;
+}
+
+static int compare_numbers(const void *left, const void *right)
+{
+    const uint64_t *a = left;
+    const uint64_t *b = right;
+
+    return (*a > *b) - (*a < *b);
+}
+
+/* PORT is the first of its GROUP. A target whose hash is taken gets the next free number. The entries
+ * outlast the daemon, so a later release must give the same ids. False: out of memory. */
+static bool assign_ids(const struct service_port *port, uint32_t group, struct affinity_target *out)
+{
+    uint64_t *order =
+        calloc(port->n_targets, sizeof *order); /* The hash, and below it the index. */
+    uint32_t next = 0;
+
+    if (order == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < port->n_targets; i++) {
+        const struct target *target = &port->targets[i];
+        uint64_t hash = fnv_add(FNV_START, target->address.bytes, sizeof target->address.bytes);
+
+        hash = fnv_add(hash, &target->port, sizeof target->port);
+        order[i] = (uint64_t)(fnv_fold(hash) % N_HASHES) << 32 | i;
+    }
+    qsort(order, port->n_targets, sizeof *order, compare_numbers);
+    for (size_t i = 0; i < port->n_targets; i++) {
+        const uint32_t hash = (uint32_t)(order[i] >> 32);
+
+        next = hash > next ? hash : next;
+        out[(uint32_t)order[i]].id = group << AFFINITY_GROUP_SHIFT | next++;
+    }
+    free(order);
+    return true;
+}
+
+static void mark_active(const struct service *service, const struct service_port *port,
+                        struct affinity_target *targets)
+{
+    const struct service_port in_use = service_port_in_use(service, port);
+
+    for (size_t i = 0; i < port->n_targets; i++) {
+        targets[i].is_active |= port->targets[i].state == TARGET_ACTIVE &&
+                                !service_target_has_error(service, &port->targets[i]) &&
+                                (!port->targets[i].is_backup || service_port_has_backups(&in_use));
+    }
+}
+
+/* False: out of memory. */
+static bool form_groups(struct affinity_groups *groups, const struct service *service)
+{
+    size_t first_ports[AFFINITY_GROUPS_MAX];
+    uint32_t n_groups = 0;
+    size_t n_translations = 0;
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        const struct service_port *port = &service->ports[i];
+        uint32_t group = 0;
+
+        if (port->n_targets == 0 || !affinity_is_remembered(service, port)) {
+            continue;
+        }
+        while (group < n_groups && !have_same_hosts(&service->ports[first_ports[group]], port)) {
+            group++;
+        }
+        n_translations += count_translations(port);
+        if (group == AFFINITY_GROUPS_MAX || n_translations > AFFINITY_TRANSLATIONS_MAX) {
+            break;
+        }
+        if (group == n_groups) {
+            first_ports[n_groups++] = i;
+            groups->of_port[i] = groups->targets + groups->n_targets;
+            groups->n_targets += port->n_targets;
+            if (!assign_ids(port, group, groups->of_port[i])) {
+                return false;
+            }
+        }
+        groups->of_port[i] = groups->of_port[first_ports[group]];
+        mark_active(service, port, groups->of_port[i]);
+    }
+    return true;
+}
+
+bool affinity_groups_init(struct affinity_groups *groups, const struct service *service)
+{
+    size_t n_targets = 0;
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        n_targets += service->ports[i].n_targets;
+    }
+    *groups = (struct affinity_groups){
+        .targets = calloc(n_targets + 1, sizeof(struct affinity_target)),
+        .of_port = calloc(service->n_ports + 1, sizeof(struct affinity_target *))};
+    if (groups->targets == NULL || groups->of_port == NULL || !form_groups(groups, service)) {
+        affinity_groups_close(groups);
+        return false;
+    }
+    return true;
+}
+
+void affinity_groups_close(struct affinity_groups *groups)
+{
+    free(groups->targets);
+    free(groups->of_port);
+    *groups = (struct affinity_groups){0};
+}
+
+/* A target that is slow, or has just fallen silent, may only pause. One that refuses has lost its server.
+ * But another port's refusal says nothing about a range: FTP's sessions outlive their listener. */
+static bool has_stopped(const struct service *service, const struct service_port *port,
+                        const struct target *target)
+{
+    const struct service_check *check = service_check_of(service, target);
+
+    if (check != NULL && check->stays_silent) {
+        return target->is_diverted || diversion_leaves(service, port, target);
+    }
+    return target->is_diverted && check != NULL && check->symptom == SYMPTOM_REFUSING &&
+           (check->first == check->last || !check->is_elsewhere);
+}
+
+bool affinity_groups_keep_clients(const struct affinity_groups *groups,
+                                  const struct service *service, const struct service_port *port,
+                                  size_t index)
+{
+    const struct affinity_target *of_port = groups->of_port[port - service->ports];
+    const struct target *target = &port->targets[index];
+    const bool has_error = service_target_has_error(service, target);
+
+    assert(of_port != NULL && index < port->n_targets);
+    if (target->state == TARGET_OFF || (service_target_has_failed(service, target) && !has_error) ||
+        has_stopped(service, port, target)) {
+        return false;
+    }
+    if (target->state == TARGET_DRAIN || has_error) {
+        /* New clients would otherwise come through another port, and the drain would never end. */
+        return !of_port[index].is_active;
+    }
+    return of_port[index].is_active || !service->closes_offline;
+}

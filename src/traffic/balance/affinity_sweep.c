@@ -1,0 +1,398 @@
+#include "traffic/balance/affinity_sweep.h"
+
+#include "traffic/balance/affinity_groups.h"
+#include "traffic/balance/affinity_rules.h"
+#include "traffic/direct/direct.h"
+#include "traffic/tenants/usage_counts.h"
+
+#include <assert.h>
+#include <netinet/in.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+/* The shares are enforced so often. */
+#define PERIOD_MAX_MS 10000U
+
+/* An entry is renewed in the second half of its time, which has two sweeps. */
+#define SWEEPS_PER_TIMEOUT 4
+
+/* A part of an array. */
+struct entries {
+    struct affinity_entry *all;
+    size_t n;
+};
+
+struct address {
+    struct ip ip;
+    uint32_t key;
+    const struct service *service;
+    struct affinity_groups groups;
+    bool *busy_backends;
+    bool is_skipped;
+    struct entries entries; /* These two are set by the decision. */
+    struct entries flows;
+};
+
+/* What the entries of one family take. */
+struct usage {
+    size_t n_entries;
+    size_t n_of_largest; /* Of the owner that has the most. */
+    struct usage_counts by_owner;
+};
+
+/* A target that isn't active. */
+struct leaving {
+    uint32_t id; /* First, for compare_ids(). */
+    bool has_entry;
+};
+
+static size_t count_addresses(const struct affinity_sweep *sweep)
+{
+    return sweep->addresses.size / sizeof(struct address);
+}
+
+static struct address *address_at(const struct affinity_sweep *sweep, size_t number)
+{
+    assert(number < count_addresses(sweep));
+    return (struct address *)(void *)sweep->addresses.data + number;
+}
+
+void affinity_sweep_close(struct affinity_sweep *sweep)
+{
+    for (size_t i = 0; i < count_addresses(sweep); i++) {
+        affinity_groups_close(&address_at(sweep, i)->groups);
+    }
+    buffer_close(&sweep->addresses);
+    buffer_close(&sweep->entries);
+    buffer_close(&sweep->flows);
+    buffer_close(&sweep->full);
+}
+
+static uint32_t get_timeout_ms(const struct service *service)
+{
+    return affinity_rules_timeout_s(service) * 1000;
+}
+
+uint32_t affinity_sweep_period_ms(const struct service *service)
+{
+    return MIN(get_timeout_ms(service) / SWEEPS_PER_TIMEOUT, PERIOD_MAX_MS);
+}
+
+void affinity_sweep_add_address(struct affinity_sweep *sweep, const struct ip *address,
+                                const struct service *service, bool *busy_backends)
+{
+    struct address added = {.ip = *address, .key = direct_key_address(address)};
+
+    added.busy_backends = busy_backends;
+    if (get_timeout_ms(service) != 0) {
+        added.service = service;
+        sweep->has_failed |= !affinity_groups_init(&added.groups, service);
+    }
+    buffer_append(&sweep->addresses, &added, sizeof added);
+    if (buffer_failed(&sweep->addresses)) {
+        affinity_groups_close(&added.groups);
+        sweep->has_failed = true;
+    }
+}
+
+/* Returns the target at which FLOW keeps its client, or NULL. Flows of UDP overlap for as long as their
+ * client works, so they would never let a drain end. */
+static const struct affinity_target *find_target(const struct address *address,
+                                                 const struct flow *flow)
+{
+    const struct service *service = address->service;
+    const struct service_port *port = service == NULL ? NULL : nat_find_port(service, flow);
+    const struct affinity_target *targets =
+        port == NULL ? NULL : address->groups.of_port[port - service->ports];
+
+    for (size_t i = 0; targets != NULL && i < port->n_targets; i++) {
+        if (nat_flow_goes_to(flow, &port->targets[i]) &&
+            (targets[i].is_active || flow->protocol == IPPROTO_TCP) &&
+            affinity_groups_keep_clients(&address->groups, service, port, i)) {
+            return &targets[i];
+        }
+    }
+    return NULL;
+}
+
+/* A flow is noted as the entry that it needs. One that isn't assured may be forged, and adds none. */
+void affinity_sweep_add_flow(struct affinity_sweep *sweep, size_t number, const struct flow *flow)
+{
+    const struct affinity_target *target =
+        !sweep->has_failed && flow->is_translated && flow->is_open
+            ? find_target(address_at(sweep, number), flow)
+            : NULL;
+
+    if (target != NULL) {
+        const struct address *address = address_at(sweep, number);
+        const struct affinity_entry entry = {
+            .family = address->ip.family,
+            .key = {target->id >> AFFINITY_GROUP_SHIFT << AFFINITY_GROUP_SHIFT, address->key,
+                    direct_key_address(&flow->client)},
+            .target = target->id,
+            .left_ms = get_timeout_ms(address->service),
+            .action = flow->is_assured ? AFFINITY_ADD : AFFINITY_KEEP};
+
+        buffer_append(&sweep->flows, &entry, sizeof entry);
+    }
+}
+
+void affinity_sweep_skip(struct affinity_sweep *sweep, size_t number)
+{
+    if (!sweep->has_failed) {
+        address_at(sweep, number)->is_skipped = true;
+    }
+}
+
+static int compare_ids(const void *left, const void *right)
+{
+    const uint32_t *a = left;
+    const uint32_t *b = right;
+
+    return (*a > *b) - (*a < *b);
+}
+
+static int compare_addresses(const struct affinity_entry *a, const struct affinity_entry *b)
+{
+    return a->family != b->family ? a->family - b->family
+                                  : compare_ids(&a->key.address, &b->key.address);
+}
+
+static int compare_keys(const void *left, const void *right)
+{
+    const struct affinity_entry *a = left;
+    const struct affinity_entry *b = right;
+    const int order = compare_addresses(a, b);
+
+    return order != 0 ? order : memcmp(&a->key, &b->key, sizeof a->key);
+}
+
+static int compare_newest_first(const void *left, const void *right)
+{
+    const struct affinity_entry *a = left;
+    const struct affinity_entry *b = right;
+
+    return compare_ids(&b->left_ms, &a->left_ms);
+}
+
+static struct entries sort_by_key(struct buffer *buffer)
+{
+    const struct entries entries = {(void *)buffer->data, buffer->size / sizeof *entries.all};
+
+    if (entries.n > 0) {
+        qsort(entries.all, entries.n, sizeof *entries.all, compare_keys);
+    }
+    return entries;
+}
+
+static struct entries sort_unique(struct buffer *buffer)
+{
+    const struct entries sorted = sort_by_key(buffer);
+    size_t n = 0;
+
+    for (size_t i = 0; i < sorted.n; i++) {
+        if (n == 0 || compare_keys(&sorted.all[n - 1], &sorted.all[i]) != 0) {
+            sorted.all[n++] = sorted.all[i];
+        }
+    }
+    buffer->size = n * sizeof *sorted.all;
+    return (struct entries){sorted.all, n};
+}
+
+static struct entries select_address(struct entries sorted, const struct address *address)
+{
+    const struct affinity_entry wanted = {.family = address->ip.family,
+                                          .key.address = address->key};
+    size_t low = 0;
+    size_t high = sorted.n;
+
+    while (low < high) {
+        const size_t middle = low + (high - low) / 2;
+
+        if (compare_addresses(&sorted.all[middle], &wanted) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    while (high < sorted.n && compare_addresses(&sorted.all[high], &wanted) == 0) {
+        high++;
+    }
+    return (struct entries){high == low ? NULL : sorted.all + low, high - low};
+}
+
+/* Leaves AFFINITY_ADD to one flow of each client without an entry. */
+static void match_flows(const struct address *address)
+{
+    const struct entries entries = address->entries;
+    const struct affinity_entry *last_added = NULL;
+
+    for (size_t i = 0; i < address->flows.n; i++) {
+        struct affinity_entry *flow = &address->flows.all[i];
+        struct affinity_entry *entry =
+            entries.n == 0 ? NULL
+                           : bsearch(flow, entries.all, entries.n, sizeof *entry, compare_keys);
+
+        if (entry != NULL) {
+            entry->has_flow |= entry->target == flow->target;
+        }
+        if (entry != NULL || (last_added != NULL && compare_keys(last_added, flow) == 0)) {
+            flow->action = AFFINITY_KEEP;
+        } else if (flow->action == AFFINITY_ADD) {
+            last_added = flow;
+        }
+    }
+}
+
+static void mark_busy(const struct address *address, const struct leaving *leaving, size_t n)
+{
+    for (size_t i = 0; i < address->service->n_ports; i++) {
+        const struct service_port *port = &address->service->ports[i];
+        const struct affinity_target *targets = address->groups.of_port[i];
+
+        for (size_t j = 0; targets != NULL && j < port->n_targets; j++) {
+            const struct leaving *found =
+                bsearch(&targets[j].id, leaving, n, sizeof *leaving, compare_ids);
+
+            if (found != NULL && found->has_entry && port->targets[j].state == TARGET_DRAIN) {
+                address->busy_backends[port->targets[j].backend] = true;
+            }
+        }
+    }
+}
+
+/* False: out of memory. */
+static bool judge_entries(const struct address *address)
+{
+    const uint32_t timeout_ms = get_timeout_ms(address->service);
+    struct leaving *leaving = calloc(address->groups.n_targets + 1, sizeof *leaving);
+    size_t n = 0;
+
+    if (leaving == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < address->groups.n_targets; i++) {
+        if (!address->groups.targets[i].is_active) {
+            leaving[n++].id = address->groups.targets[i].id;
+        }
+    }
+    qsort(leaving, n, sizeof *leaving, compare_ids);
+    for (size_t i = 0; i < address->entries.n; i++) {
+        struct affinity_entry *entry = &address->entries.all[i];
+        struct leaving *found = bsearch(&entry->target, leaving, n, sizeof *leaving, compare_ids);
+
+        if (found != NULL) {
+            found->has_entry = true;
+        }
+        if (address->service == NULL || (found != NULL && !entry->has_flow)) {
+            entry->action = AFFINITY_DELETE;
+        } else if (entry->left_ms > timeout_ms || /* The timeout was lowered. */
+                   (entry->has_flow && entry->left_ms < timeout_ms / 2)) {
+            entry->action = AFFINITY_RENEW;
+            entry->left_ms = timeout_ms;
+        }
+    }
+    if (address->service != NULL) {
+        mark_busy(address, leaving, n);
+    }
+    free(leaving);
+    return true;
+}
+
+static uint64_t get_owner(const struct address *address)
+{
+    return address->service->tenant != 0 ? address->service->tenant : address->key;
+}
+
+/* The owner has filled the table between two sweeps. Its newest entries are those beyond its share. */
+static void delete_newest_half(struct entries entries)
+{
+    if (entries.n > 0) {
+        qsort(entries.all, entries.n, sizeof *entries.all, compare_newest_first);
+    }
+    for (size_t i = 0; i < entries.n / 2; i++) {
+        entries.all[i].action = AFFINITY_DELETE;
+    }
+}
+
+/* Appends the missing entries that fit the share of ADDRESS to ADDED. */
+static void apply_share(struct affinity_sweep *sweep, const struct address *address,
+                        struct usage *usage, struct buffer *added)
+{
+    const size_t size = sweep->table_size;
+    const uint64_t owner = get_owner(address);
+    const size_t n_owned = usage_counts_get(&usage->by_owner, owner);
+    size_t n_added = 0;
+
+    if (n_owned >= usage_counts_bound(size, usage->n_entries)) {
+        buffer_append(&sweep->full, &address->ip, sizeof address->ip);
+        if (usage->n_entries > size - size / USAGE_COUNTS_SHARES &&
+            n_owned == usage->n_of_largest) {
+            delete_newest_half(address->entries);
+        }
+        return;
+    }
+    for (size_t i = 0; i < address->flows.n && !address->is_skipped; i++) {
+        if (address->flows.all[i].action == AFFINITY_ADD && usage->n_entries < size &&
+            n_owned + n_added < usage_counts_bound(size, usage->n_entries)) {
+            buffer_append(added, &address->flows.all[i], sizeof *address->flows.all);
+            usage->n_entries++;
+            n_added++;
+        }
+    }
+    usage_counts_add(&usage->by_owner, owner, n_added);
+}
+
+static void apply_shares(struct affinity_sweep *sweep, struct entries entries, int family,
+                         struct buffer *added)
+{
+    struct usage usage = {0};
+
+    for (size_t i = 0; i < entries.n; i++) {
+        usage.n_entries += entries.all[i].family == family;
+    }
+    for (size_t i = 0; i < count_addresses(sweep); i++) {
+        const struct address *address = address_at(sweep, i);
+
+        if (address->service != NULL && address->ip.family == family) {
+            usage_counts_add(&usage.by_owner, get_owner(address), address->entries.n);
+            usage.n_of_largest =
+                MAX(usage.n_of_largest, usage_counts_get(&usage.by_owner, get_owner(address)));
+        }
+    }
+    for (size_t i = 0; i < count_addresses(sweep); i++) {
+        const struct address *address = address_at(sweep, i);
+
+        if (address->service != NULL && address->ip.family == family) {
+            apply_share(sweep, address, &usage, added);
+        }
+    }
+    usage_counts_close(&usage.by_owner);
+}
+
+int affinity_sweep_decide(struct affinity_sweep *sweep, struct error *error)
+{
+    const struct entries entries = sort_unique(&sweep->entries);
+    const struct entries flows = sort_by_key(&sweep->flows);
+    struct buffer added = {0};
+    bool has_failed = sweep->has_failed || buffer_failed(&sweep->flows);
+
+    for (size_t i = 0; i < count_addresses(sweep) && !has_failed; i++) {
+        struct address *address = address_at(sweep, i);
+
+        address->entries = select_address(entries, address);
+        address->flows = select_address(flows, address);
+        if (!address->is_skipped) {
+            match_flows(address);
+            has_failed = !judge_entries(address);
+        }
+    }
+    apply_shares(sweep, entries, 4, &added);
+    apply_shares(sweep, entries, 6, &added);
+    buffer_append(&sweep->entries, added.data, added.size);
+    has_failed = has_failed || buffer_failed(&added) || buffer_failed(&sweep->entries) ||
+                 buffer_failed(&sweep->full);
+    buffer_close(&added);
+    return has_failed ? error_no_memory(error) : ERROR_NONE;
+}

@@ -1,0 +1,127 @@
+#include "traffic/balance/affinity_table.h"
+
+#include "traffic/balance/affinity_rules.h"
+#include "traffic/kernel/sets.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* A transaction holds up changes of the rules, and fails as a whole. */
+#define PART_ENTRIES 512
+
+struct writer {
+    struct loader *loader;
+    struct mnl_socket *socket;
+};
+
+static void read_entry(void *data, const struct raw_element *element)
+{
+    struct affinity_entry entry = {.family = element->family,
+                                   .left_ms = (uint32_t)element->left_ms};
+
+    if (element->key_size == sizeof entry.key && element->value_size == sizeof entry.target) {
+        memcpy(&entry.key, element->key, sizeof entry.key);
+        memcpy(&entry.target, element->value, sizeof entry.target);
+        buffer_append(data, &entry, sizeof entry);
+    }
+}
+
+int affinity_table_read(struct affinity_sweep *sweep, struct error *error)
+{
+    struct mnl_socket *socket = NULL;
+    int code = nfnetlink_open(&socket, error);
+
+    if (code == ERROR_NONE) {
+        code = sets_read_raw(socket, false, AFFINITY_TABLE_MAP, read_entry, &sweep->entries, error);
+    }
+    nfnetlink_close(socket);
+    return code;
+}
+
+static int send_change(struct writer *writer, const char *name, enum raw_change change,
+                       const struct raw_element *elements, size_t n, struct error *error)
+{
+    struct buffer batch = sets_make_raw_batch(name, change, elements, n);
+    int code = loader_send(writer->loader, writer->socket, &batch, error);
+
+    buffer_close(&batch);
+    if (code == ERROR_CONFLICT || code == ERROR_NOT_FOUND) {
+        error_clear(error);
+        return ERROR_NONE;
+    }
+    return code;
+}
+
+static int write_entries(struct writer *writer, const struct affinity_sweep *sweep,
+                         enum affinity_action action, enum raw_change change, struct error *error)
+{
+    const struct affinity_entry *entries = (const void *)sweep->entries.data;
+    const size_t n_entries = sweep->entries.size / sizeof *entries;
+    struct raw_element part[PART_ENTRIES];
+    size_t n = 0;
+    int code = ERROR_NONE;
+
+    for (size_t i = 0; i < n_entries && code == ERROR_NONE; i++) {
+        const struct affinity_entry *entry = &entries[i];
+
+        if (entry->action == action) {
+            part[n++] = (struct raw_element){.family = entry->family,
+                                             .key = (const void *)&entry->key,
+                                             .key_size = sizeof entry->key,
+                                             .value = (const void *)&entry->target,
+                                             .value_size = sizeof entry->target,
+                                             .left_ms = change == RAW_DELETE ? 0 : entry->left_ms};
+        }
+        if (n == PART_ENTRIES || (n > 0 && i + 1 == n_entries)) {
+            code = send_change(writer, AFFINITY_TABLE_MAP, change, part, n, error);
+            n = 0;
+        }
+    }
+    return code;
+}
+
+static void note_element(void *data, const struct raw_element *element)
+{
+    (void)element;
+    *(bool *)data = true;
+}
+
+static int write_full(struct writer *writer, const struct affinity_sweep *sweep,
+                      struct error *error)
+{
+    const struct ip *addresses = (const void *)sweep->full.data;
+    const size_t n = sweep->full.size / sizeof *addresses;
+    struct raw_element *elements = calloc(n + 1, sizeof *elements);
+    bool has_any = n > 0;
+    int code;
+
+    if (elements == NULL) {
+        return error_no_memory(error);
+    }
+    for (size_t i = 0; i < n; i++) {
+        elements[i] = (struct raw_element){.family = addresses[i].family,
+                                           .key = addresses[i].bytes,
+                                           .key_size = addresses[i].family == 4 ? 4 : 16};
+    }
+    code = sets_read_raw(writer->socket, false, AFFINITY_FULL_SET, note_element, &has_any, error);
+    if (code == ERROR_NONE && has_any) {
+        code = send_change(writer, AFFINITY_FULL_SET, RAW_REFILL, elements, n, error);
+    }
+    free(elements);
+    return code;
+}
+
+int affinity_table_write(const struct affinity_sweep *sweep, struct loader *loader,
+                         struct error *error)
+{
+    struct writer writer = {.loader = loader};
+    const bool is_done =
+        nfnetlink_open(&writer.socket, error) == ERROR_NONE &&
+        write_full(&writer, sweep, error) == ERROR_NONE &&
+        write_entries(&writer, sweep, AFFINITY_DELETE, RAW_DELETE, error) == ERROR_NONE &&
+        write_entries(&writer, sweep, AFFINITY_RENEW, RAW_RENEW, error) == ERROR_NONE &&
+        write_entries(&writer, sweep, AFFINITY_ADD, RAW_ADD, error) == ERROR_NONE;
+
+    nfnetlink_close(writer.socket);
+    return is_done ? ERROR_NONE : (int)error->code;
+}

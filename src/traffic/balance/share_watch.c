@@ -1,0 +1,220 @@
+#include "traffic/balance/share_watch.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "traffic/balance/pool_events.h"
+#include "traffic/balance/shares.h"
+#include "traffic/balance/slots.h"
+#include "traffic/kernel/nat.h"
+
+static void begin_round(uv_timer_t *timer);
+static void on_events(uv_poll_t *poll, int status, int events);
+
+static struct target_count count_target(const void *data, const struct service *service,
+                                        const struct service_port *port,
+                                        const struct target *target)
+{
+    const struct element key = nat_counter(service, port, target);
+    const struct count *count = counts_find(data, &key);
+
+    return count == NULL
+               ? (struct target_count){0}
+               : (struct target_count){.n_open = count->n_open, .n_total = count->n_total};
+}
+
+static size_t count_slots(const struct service *service)
+{
+    const size_t slots_per_target = nat_slots_per_target(service);
+    size_t n = 0;
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        const struct service_port in_use = service_port_in_use(service, &service->ports[i]);
+        const unsigned picker =
+            slots_choose_picker(service, &in_use, slots_per_target * in_use.n_targets);
+
+        n += picker == PICKER_NONE ? 0 : picker_get(picker).n_slots;
+    }
+    return n;
+}
+
+static void await_burst(struct share_watch *watch, bool awaits)
+{
+    if (watch->listener != NULL && awaits) {
+        uv_poll_start(&watch->poll, UV_READABLE, on_events);
+    } else if (watch->listener != NULL) {
+        uv_poll_stop(&watch->poll);
+    }
+}
+
+/* READING may be NULL. */
+static void end_round(struct share_watch *watch, const struct shares_reading *reading)
+{
+    const uint64_t now_ms = clock_monotonic_us() / 1000;
+    const uint64_t loop_ms = uv_now(watch->timer.loop);
+    struct vips *vips = watch->vips;
+    size_t n_slots = 0;
+
+    for (struct queue *i = vips->adapted.next; i != &vips->adapted; i = i->next) {
+        const struct vip *vip = queue_object(i, struct vip, in_adapted);
+        const bool is_read = reading != NULL && shares_need_readings(vip->shares);
+
+        if (is_read) {
+            shares_observe(vip->shares, reading);
+        }
+        /* Stale rules get their weights in the next vips_settle(), with their other changes. */
+        if ((is_read || shares_are_rising(vip->shares)) && !vip->are_rules_stale &&
+            shares_set_weights(vip->shares, now_ms)) {
+            forwarding_set_weights(vips->forwarding, vip->health->service);
+            n_slots += count_slots(vip->health->service);
+            vips->needs_commit = true;
+        }
+    }
+    uv_timer_start(&watch->timer, begin_round,
+                   share_schedule_end_round(&watch->schedule, n_slots, loop_ms), 0);
+    await_burst(watch, share_schedule_allows_burst(&watch->schedule, loop_ms));
+}
+
+/* The counters log a failure. The weights then stay until a reading succeeds. */
+static void on_counts(void *data, const struct counts *counts, const char *failure)
+{
+    struct share_watch *watch = data;
+    struct shares_reading reading = {.data = counts, .count = count_target};
+
+    if (watch->vips == NULL) {
+        return;
+    }
+    if (failure == NULL) {
+        reading.time_ms = counts->read_ms;
+        reading.period_ms = share_schedule_note_reading(&watch->schedule, counts->cost_ms,
+                                                        uv_now(watch->timer.loop));
+    }
+    end_round(watch, failure == NULL ? &reading : NULL);
+}
+
+/* False: no address needs a reading. */
+static bool choose_scope(struct share_watch *watch)
+{
+    const struct queue *adapted = &watch->vips->adapted;
+    bool is_needed = false;
+
+    watch->scope = (struct flows_scope){0};
+    for (struct queue *i = adapted->next; i != adapted; i = i->next) {
+        const struct vip *vip = queue_object(i, struct vip, in_adapted);
+
+        if (shares_need_readings(vip->shares)) {
+            flows_scope_add(&watch->scope, &vip->address);
+            is_needed = true;
+        }
+    }
+    return is_needed;
+}
+
+static void open_listener(struct share_watch *watch)
+{
+    struct error error = ERROR_INIT;
+    int rv = nflog_listen(POOL_EVENTS_GROUP, &watch->listener, &error);
+
+    if (rv == ERROR_NONE &&
+        uv_poll_init(watch->timer.loop, &watch->poll, mnl_socket_get_fd(watch->listener)) != 0) {
+        rv = error_set(&error, ERROR_IO, "The loop can't watch a netlink socket");
+    }
+    if (rv != ERROR_NONE) {
+        log_event(LOG_LEVEL_WARNING, "traffic",
+                  "Can't listen to an NFLOG group; least connections reacts later to a pool that "
+                  "reconnects",
+                  LOG_INTEGER("group", POOL_EVENTS_GROUP), LOG_TEXT("error", error.message));
+        nfnetlink_close(watch->listener);
+        watch->listener = NULL;
+    }
+    watch->poll.data = watch;
+    watch->has_listened = true;
+}
+
+/* The reading may miss what happens meanwhile. Those events wait in the socket, and count for the next one. */
+static void begin_reading(struct share_watch *watch)
+{
+    if (!watch->has_listened) {
+        open_listener(watch);
+    }
+    uv_timer_stop(&watch->timer);
+    await_burst(watch, false);
+    counters_read(&watch->counters, &watch->request);
+}
+
+static void take_event(void *data, const struct nlmsghdr *message)
+{
+    struct share_watch *watch = data;
+    struct ip address;
+    uint16_t port;
+
+    if (pool_events_parse(message, &address, &port)) {
+        const struct vip *vip = vips_find(watch->vips, &address);
+
+        watch->has_burst |=
+            vip != NULL && vip->shares != NULL && shares_note_event(vip->shares, port);
+    }
+}
+
+static void on_events(uv_poll_t *poll, int status, int events)
+{
+    struct share_watch *watch = poll->data;
+
+    (void)events;
+    watch->has_burst = false;
+    /* The next reading makes up for lost events. */
+    (void)nflog_receive(watch->listener, take_event, watch);
+    if (watch->has_burst && choose_scope(watch)) {
+        begin_reading(watch);
+    } else if (status < 0) {
+        await_burst(watch, true); /* libuv stops the handle after an overflow. */
+    }
+}
+
+static void begin_round(uv_timer_t *timer)
+{
+    struct share_watch *watch = timer->data;
+
+    if (queue_empty(&watch->vips->adapted)) {
+        watch->is_active = false;
+        await_burst(watch, false);
+    } else if (uv_now(timer->loop) >= watch->schedule.next_reading_ms && choose_scope(watch)) {
+        begin_reading(watch);
+    } else {
+        end_round(watch, NULL);
+    }
+}
+
+void share_watch_start(struct share_watch *watch, uv_loop_t *loop, struct vips *vips)
+{
+    *watch = (struct share_watch){.vips = vips, .request = {.data = watch, .done = on_counts}};
+    counters_init(&watch->counters, loop);
+    watch->counters.scope = &watch->scope;
+    watch->counters.skips_half_closed = true; /* A pool may notice that only at the next use. */
+    uv_timer_init(loop, &watch->timer);
+    watch->timer.data = watch;
+}
+
+void share_watch_advance(struct share_watch *watch)
+{
+    if (!watch->is_active && !queue_empty(&watch->vips->adapted)) {
+        watch->is_active = true;
+        uv_timer_start(&watch->timer, begin_round, SHARE_PERIOD_MS, 0);
+    }
+}
+
+void share_watch_stop(struct share_watch *watch)
+{
+    if (watch->vips != NULL) {
+        watch->vips = NULL;
+        uv_close((uv_handle_t *)&watch->timer, NULL);
+        if (watch->listener != NULL) {
+            uv_close((uv_handle_t *)&watch->poll, NULL);
+        }
+    }
+}
+
+void share_watch_free(struct share_watch *watch)
+{
+    counters_close(&watch->counters);
+    nfnetlink_close(watch->listener);
+}

@@ -1,0 +1,244 @@
+#include "traffic/balance/single_port.h"
+
+#include <assert.h>
+
+static uint32_t next_generation(uint32_t generation)
+{
+    return generation == UINT32_MAX ? 1 : generation + 1;
+}
+
+static int compare_targets(const struct single_target *a, const struct single_target *b)
+{
+    const int order = ip_compare(&a->target, &b->target);
+
+    return order != 0 ? order : a->target_port - b->target_port;
+}
+
+/* The two sides of a split link may use the same generation. */
+static bool is_newer(const struct single_target *a, const struct single_target *b)
+{
+    if (a->generation == 0 || b->generation == 0) {
+        return a->generation != 0;
+    }
+    return a->generation == b->generation ? compare_targets(a, b) < 0
+                                          : a->generation - b->generation <= INT32_MAX;
+}
+
+/* Several backends may have the same target. The one that allows most counts. */
+const struct target *single_port_find_target(const struct single_port *single,
+                                             const struct service *service,
+                                             const struct service_port *port)
+{
+    const struct target *found = NULL;
+
+    for (size_t i = 0; i < port->n_targets && single->choice.generation != 0; i++) {
+        const struct target *target = &port->targets[i];
+
+        if (ip_compare(&target->address, &single->choice.target) == 0 &&
+            service->checks[target->check].first == single->choice.target_port &&
+            (found == NULL || target->state < found->state)) {
+            found = target;
+        }
+    }
+    return found;
+}
+
+/* The lowest rank comes first. */
+static uint64_t rank_of(const struct target *target, const struct ip *preferred)
+{
+    const bool is_other = preferred == NULL || ip_compare(&target->address, preferred) != 0;
+
+    return (uint64_t)is_other << 33 | (uint64_t)target->is_backup << 32 | target->backend;
+}
+
+/* NULL: there is none, or the probe of the first candidate is pending. Without that wait, the fastest
+ * answer would decide instead of the order. */
+static const struct target *find_successor(const struct single_facts *facts,
+                                           const struct ip *preferred)
+{
+    const struct target *first = NULL;
+
+    for (size_t i = 0; i < facts->port->n_targets; i++) {
+        const struct target *target = &facts->port->targets[i];
+
+        if (target->state == TARGET_ACTIVE && !service_target_is_offline(facts->service, target) &&
+            facts->get_probe(facts->data, target) != SINGLE_PROBE_FAILED &&
+            (first == NULL || rank_of(target, preferred) < rank_of(first, preferred))) {
+            first = target;
+        }
+    }
+    return first != NULL && facts->get_probe(facts->data, first) == SINGLE_PROBE_PASSED ? first
+                                                                                        : NULL;
+}
+
+/* True: no active target passes its probe, has another role, or is a candidate whose probe is pending. */
+static bool have_all_failed(const struct single_facts *facts)
+{
+    for (size_t i = 0; i < facts->port->n_targets; i++) {
+        const struct target *target = &facts->port->targets[i];
+        const enum single_probe probe = facts->get_probe(facts->data, target);
+
+        if (target->state == TARGET_ACTIVE &&
+            (probe == SINGLE_PROBE_PASSED ||
+             service_target_has_other_role(facts->service, target) ||
+             (probe == SINGLE_PROBE_PENDING &&
+              !service_target_is_offline(facts->service, target)))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool asks_role(const struct service *service, const struct service_port *port)
+{
+    return service->settings[service->checks[port->targets[0].check].settings].asks_role;
+}
+
+static enum single_state judge(enum single_state state, const struct target *chosen,
+                               const struct single_facts *facts)
+{
+    enum single_probe probe;
+
+    if (!facts->may_choose) {
+        return SINGLE_FOLLOWING;
+    }
+    if (chosen == NULL || chosen->state != TARGET_ACTIVE) {
+        return SINGLE_SEARCHING;
+    }
+    if (service_target_is_usable(facts->service, chosen)) {
+        return SINGLE_SERVING;
+    }
+    probe = facts->get_probe(facts->data, chosen);
+    if ((probe == SINGLE_PROBE_FAILED || state == SINGLE_WAITING) && have_all_failed(facts)) {
+        return SINGLE_WAITING;
+    }
+    /* After a fault of the network, the order in which the targets return is chance. But a former primary
+     * that returns must not hold up its successor. */
+    if (state == SINGLE_WAITING ||
+        (probe == SINGLE_PROBE_PASSED && !asks_role(facts->service, facts->port))) {
+        return SINGLE_VERIFYING;
+    }
+    return state == SINGLE_SEARCHING || probe == SINGLE_PROBE_FAILED ? SINGLE_SEARCHING
+                                                                     : SINGLE_VERIFYING;
+}
+
+/* True: an edit has changed the ports, but PORT still leads to the host of CHOICE. */
+static bool has_host(const struct service_port *port, const struct single_target *choice)
+{
+    for (size_t i = 0; i < port->n_targets; i++) {
+        if (ip_compare(&port->targets[i].address, &choice->target) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum single_action switch_to(struct single_port *single, const struct single_facts *facts,
+                                    const struct target *next)
+{
+    struct single_target *choice = &single->choice;
+
+    choice->target = next->address;
+    choice->target_port = facts->service->checks[next->check].first;
+    choice->generation = next_generation(choice->generation);
+    single->state = SINGLE_CLOSING;
+    return SINGLE_SWITCH;
+}
+
+enum single_action single_port_advance(struct single_port *single, const struct single_facts *facts)
+{
+    const struct target *chosen = single_port_find_target(single, facts->service, facts->port);
+    const enum single_state before = single->state;
+    const struct single_target *choice = &single->choice;
+    const struct target *next;
+
+    if (before == SINGLE_CLOSING) {
+        return SINGLE_NOTHING;
+    }
+    single->state = judge(before, chosen, facts);
+    if (single->state == SINGLE_FOLLOWING || single->state == SINGLE_SERVING ||
+        single->state == SINGLE_WAITING) {
+        return SINGLE_NOTHING;
+    }
+    if (single->state != before) {
+        return SINGLE_PROBE;
+    }
+    if (single->state == SINGLE_VERIFYING) {
+        return SINGLE_NOTHING;
+    }
+    next =
+        find_successor(facts, chosen == NULL && has_host(facts->port, choice) ? &choice->target
+                                                                              : facts->preferred);
+    if (next == NULL || !service_target_is_usable(facts->service, next)) {
+        return SINGLE_NOTHING;
+    }
+    return switch_to(single, facts, next);
+}
+
+const struct target *single_port_find_at_host(const struct single_facts *facts,
+                                              const struct ip *host)
+{
+    const struct target *target = find_successor(facts, host);
+
+    return target != NULL && ip_compare(&target->address, host) == 0 &&
+                   service_target_is_usable(facts->service, target)
+               ? target
+               : NULL;
+}
+
+enum single_action single_port_join(struct single_port *single, const struct single_facts *facts,
+                                    const struct ip *host)
+{
+    const struct target *next = single_port_find_at_host(facts, host);
+
+    assert(next != NULL);
+    return single->state == SINGLE_SERVING && ip_compare(&single->choice.target, host) != 0
+               ? switch_to(single, facts, next)
+               : SINGLE_NOTHING;
+}
+
+bool single_ports_have_same_hosts(const struct service_port *a, const struct service_port *b)
+{
+    bool is_same = a->n_targets == b->n_targets;
+
+    for (size_t i = 0; is_same && i < a->n_targets; i++) {
+        is_same = ip_compare(&a->targets[i].address, &b->targets[i].address) == 0;
+    }
+    return is_same;
+}
+
+bool single_ports_belong_together(const struct service *service, const struct service_port *a,
+                                  const struct service_port *b)
+{
+    return a->n_targets > 0 && single_ports_have_same_hosts(a, b) && !asks_role(service, a) &&
+           !asks_role(service, b);
+}
+
+enum single_action single_port_learn(struct single_port *single, const struct single_target *other,
+                                     bool is_established)
+{
+    struct single_target *own = &single->choice;
+
+    assert(other->protocol == own->protocol && other->listen_port == own->listen_port);
+    if (!is_newer(other, own)) {
+        return is_newer(own, other) ? SINGLE_TELL : SINGLE_NOTHING;
+    }
+    if (own->generation != 0 && compare_targets(own, other) == 0) {
+        own->generation = other->generation;
+        return SINGLE_SAVE;
+    }
+    if (is_established && single->state == SINGLE_SERVING) {
+        own->generation = next_generation(other->generation);
+        return SINGLE_SAVE;
+    }
+    *own = *other;
+    single->state = SINGLE_CLOSING;
+    return SINGLE_SWITCH;
+}
+
+void single_port_note_closed(struct single_port *single)
+{
+    if (single->state == SINGLE_CLOSING) {
+        single->state = SINGLE_FOLLOWING;
+    }
+}

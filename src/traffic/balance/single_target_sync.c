@@ -1,0 +1,543 @@
+#include "traffic/balance/single_target_sync.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/xalloc.h"
+#include "traffic/balance/single_port.h"
+#include "traffic/core/vips.h"
+
+#include <assert.h>
+#include <netinet/in.h>
+#include <stdlib.h>
+
+/* By then a node that has got an address has heard the choices that it has missed. */
+#define ESTABLISHED_US UINT64_C(3000000)
+
+#define BURST_FRAMES 128
+#define BURST_US     UINT64_C(100000)
+#define REPEAT_US    UINT64_C(200000) /* Between repeated frames, which make up for lost ones. */
+
+struct chosen_port {
+    struct single_port single;
+    size_t index; /* In the service's ports. Those that continue its range share the choice. */
+};
+
+struct vip_single_ports {
+    struct vip *vip;
+    struct queue in_all;
+    struct queue in_news;
+    int64_t version;         /* Of the record. */
+    int interface;           /* The index of that for the frames. 0: none. */
+    uint32_t switch_number;  /* Of the switch that awaits the kernel. 0: none does. */
+    uint64_t established_us; /* CLOCK_NEVER_US: this node doesn't choose. */
+    size_t n_ports;
+    struct chosen_port ports[];
+};
+
+void single_target_sync_init(struct single_target_sync *choices)
+{
+    *choices = (struct single_target_sync){0};
+    queue_init(&choices->all);
+    queue_init(&choices->news);
+}
+
+void single_target_sync_close(struct single_target_sync *choices)
+{
+    buffer_close(&choices->restored);
+}
+
+static int compare_ports(const struct single_target *a, const struct single_target *b)
+{
+    return a->protocol != b->protocol ? a->protocol - b->protocol : a->listen_port - b->listen_port;
+}
+
+static int compare_saved(const void *left, const void *right)
+{
+    const struct saved_single_target *a = left;
+    const struct saved_single_target *b = right;
+    const int order = ip_compare(&a->address, &b->address);
+
+    return order != 0 ? order : compare_ports(&a->choice, &b->choice);
+}
+
+void single_target_sync_restore(struct single_target_sync *choices,
+                                const struct saved_single_target *saved, size_t n)
+{
+    assert(choices->restored.size == 0);
+    if (n > 0) {
+        buffer_append(&choices->restored, saved, n * sizeof *saved);
+        xalloc_check_buffer(&choices->restored);
+        qsort(choices->restored.data, n, sizeof *saved, compare_saved);
+    }
+}
+
+void single_target_sync_list(const struct single_target_sync *choices, struct buffer *out)
+{
+    for (struct queue *at = choices->all.next; at != &choices->all; at = at->next) {
+        const struct vip_single_ports *own = queue_object(at, struct vip_single_ports, in_all);
+
+        for (size_t i = 0; i < own->n_ports; i++) {
+            const struct saved_single_target saved = {own->vip->address,
+                                                      own->ports[i].single.choice};
+
+            if (saved.choice.generation != 0) {
+                buffer_append(out, &saved, sizeof saved);
+            }
+        }
+    }
+}
+
+static bool has_choice(const struct service_port *port)
+{
+    return port->balance == BALANCE_SINGLE && !port->continues;
+}
+
+static size_t count_ports(const struct service *service)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        n += has_choice(&service->ports[i]);
+    }
+    return n;
+}
+
+const char *single_target_sync_find_refusal(const struct service *service)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        const struct service_port *port = &service->ports[i];
+
+        if (!has_choice(port)) {
+            continue;
+        }
+        if (service->is_bgp || service->is_direct) {
+            return BALANCE_KEY "=single works neither behind BGP nor with DSR";
+        }
+        if (port->n_targets > 0 && !service_port_is_checked(service, port)) {
+            return BALANCE_KEY "=single needs a health check";
+        }
+        if (++n > BALANCE_SINGLE_PORTS_MAX) {
+            return "It has too many ports with " BALANCE_KEY "=single";
+        }
+    }
+    return NULL;
+}
+
+/* OWN may be NULL. */
+static struct chosen_port *find_port(struct vip_single_ports *own, const struct single_target *key)
+{
+    for (size_t i = 0; own != NULL && i < own->n_ports; i++) {
+        if (compare_ports(&own->ports[i].single.choice, key) == 0) {
+            return &own->ports[i];
+        }
+    }
+    return NULL;
+}
+
+void single_target_sync_forget(struct vip *vip)
+{
+    if (vip->single_ports != NULL) {
+        queue_remove(&vip->single_ports->in_all);
+        queue_remove(&vip->single_ports->in_news);
+        free(vip->single_ports);
+        vip->single_ports = NULL;
+        vip->vips->single_targets.must_save = true;
+    }
+}
+
+static void tell_soon(struct vip_single_ports *own)
+{
+    if (queue_empty(&own->in_news)) {
+        queue_push(&own->vip->vips->single_targets.news, &own->in_news);
+    }
+}
+
+/* Returns what the former version of the record, or else the last run, had for PORT. */
+static struct single_port recall(const struct vip *vip, const struct service_port *port)
+{
+    const struct saved_single_target key = {
+        vip->address, {.protocol = port->protocol, .listen_port = port->first}};
+    const struct buffer *restored = &vip->vips->single_targets.restored;
+    const struct chosen_port *former = find_port(vip->single_ports, &key.choice);
+    const struct saved_single_target *saved = NULL;
+
+    if (former != NULL) {
+        return former->single;
+    }
+    if (restored->size > 0) {
+        saved =
+            bsearch(&key, restored->data, restored->size / sizeof key, sizeof key, compare_saved);
+    }
+    return (struct single_port){.choice = saved != NULL ? saved->choice : key.choice};
+}
+
+/* A port that an edit puts in the place of another one prefers the host of that. */
+static void inherit_hosts(struct vip_single_ports *own, struct vip_single_ports *former)
+{
+    size_t k = 0;
+
+    for (size_t i = 0; i < own->n_ports; i++) {
+        struct single_target *choice = &own->ports[i].single.choice;
+
+        while (k < former->n_ports && find_port(own, &former->ports[k].single.choice) != NULL) {
+            k++;
+        }
+        if (k < former->n_ports && choice->generation == 0 && find_port(former, choice) == NULL) {
+            choice->target = former->ports[k++].single.choice.target;
+        }
+    }
+}
+
+static void follow_record(struct vip *vip)
+{
+    const struct service *service = vip->health->service;
+    const size_t n = count_ports(service);
+    struct vip_single_ports *own;
+
+    if (n == 0) {
+        single_target_sync_forget(vip);
+        return;
+    }
+    own = xcalloc(1, sizeof *own + n * sizeof *own->ports);
+    own->vip = vip;
+    own->version = vip->health->version;
+    own->established_us = CLOCK_NEVER_US;
+    for (size_t i = 0; i < service->n_ports; i++) {
+        if (has_choice(&service->ports[i])) {
+            own->ports[own->n_ports++] = (struct chosen_port){recall(vip, &service->ports[i]), i};
+        }
+    }
+    if (vip->single_ports != NULL) {
+        own->switch_number = vip->single_ports->switch_number;
+        own->established_us = vip->single_ports->established_us;
+        inherit_hosts(own, vip->single_ports);
+        single_target_sync_forget(vip);
+    }
+    queue_init(&own->in_news);
+    queue_push(&vip->vips->single_targets.all, &own->in_all);
+    vip->single_ports = own;
+}
+
+static void log_choice(const struct vip *vip, const struct single_target *choice)
+{
+    char address[IP_TEXT_SIZE];
+    char target[IP_TEXT_SIZE];
+
+    ip_format(&vip->address, address);
+    ip_format(&choice->target, target);
+    log_event(vip->is_held ? LOG_LEVEL_INFO : LOG_LEVEL_DEBUG, "traffic",
+              "All clients of a port go to one target", LOG_TEXT("address", address),
+              LOG_TEXT("protocol", choice->protocol == IPPROTO_TCP ? "tcp" : "udp"),
+              LOG_INTEGER("listen_port", choice->listen_port), LOG_TEXT("target", target),
+              LOG_INTEGER("port", choice->target_port));
+}
+
+static void act(struct vip_single_ports *own, const struct chosen_port *port,
+                enum single_action action)
+{
+    struct single_target_sync *choices = &own->vip->vips->single_targets;
+
+    assert(action != SINGLE_PROBE);
+    if (action >= SINGLE_TELL) {
+        tell_soon(own);
+    }
+    choices->must_save |= action >= SINGLE_SAVE;
+    if (action == SINGLE_SWITCH) {
+        choices->last_switch = choices->last_switch % UINT32_MAX + 1;
+        own->switch_number = choices->last_switch;
+        log_choice(own->vip, &port->single.choice);
+    }
+}
+
+/* Acts if the result is LEAST or more. True: the choice has changed. */
+static bool learn(struct vip_single_ports *own, const struct single_target *other,
+                  enum single_action least)
+{
+    struct chosen_port *port = find_port(own, other);
+    enum single_action action;
+
+    if (port == NULL) {
+        return false;
+    }
+    action = single_port_learn(&port->single, other,
+                               own->vip->state >= VIP_HOLDER &&
+                                   clock_monotonic_us() >= own->established_us);
+    if (action >= least) {
+        act(own, port, action);
+    }
+    return action >= SINGLE_SAVE;
+}
+
+void single_target_sync_hear(struct vip *vip, const struct frame *frame)
+{
+    if (vip->single_ports != NULL && frame->speaker.history == vip->vips->catalog.history &&
+        learn(vip->single_ports, &frame->choice, SINGLE_TELL)) {
+        vips_mark(vip);
+    }
+}
+
+static void end_switch(struct vip_single_ports *own)
+{
+    own->switch_number = 0;
+    for (size_t i = 0; i < own->n_ports; i++) {
+        single_port_note_closed(&own->ports[i].single);
+    }
+}
+
+void single_target_sync_note_switched(struct vip *vip, uint32_t number)
+{
+    if (vip->single_ports != NULL && vip->single_ports->switch_number == number) {
+        end_switch(vip->single_ports);
+        vips_mark(vip);
+    }
+}
+
+/* Nobody waits for the result of a target that has missed the default timeout, or can't be probed. */
+static enum single_probe get_probe(const void *data, const struct target *target)
+{
+    const struct health *health = data;
+    const struct probe_subscriber *probe = health_get_subscriber(health, target->check);
+
+    if (probe->is_blocked) {
+        return service_target_has_failed(health->service, target) ? SINGLE_PROBE_FAILED
+                                                                  : SINGLE_PROBE_PASSED;
+    }
+    if (probe->awaits_result || probe->outcome == PROBE_UNKNOWN) {
+        return probe->is_slow ? SINGLE_PROBE_FAILED : SINGLE_PROBE_PENDING;
+    }
+    return probe->outcome == PROBE_ANSWERED || probe->outcome == PROBE_SILENT ? SINGLE_PROBE_PASSED
+                                                                              : SINGLE_PROBE_FAILED;
+}
+
+/* A target that is offline must pass further probes in any case. */
+static void probe_anew(const struct single_port *single, const struct single_facts *facts)
+{
+    const struct target *chosen = single_port_find_target(single, facts->service, facts->port);
+
+    for (size_t i = 0; i < facts->port->n_targets; i++) {
+        const struct target *target = &facts->port->targets[i];
+
+        if (single->state == SINGLE_VERIFYING
+                ? target == chosen
+                : !service_target_is_offline(facts->service, target) &&
+                      get_probe(facts->data, target) != SINGLE_PROBE_FAILED) {
+            prober_renew(health_get_subscriber(facts->data, target->check));
+        }
+    }
+}
+
+/* Returns the host that another port with the same hosts has chosen, or NULL. */
+static const struct ip *find_preferred(const struct vip_single_ports *own,
+                                       const struct chosen_port *port)
+{
+    const struct service_port *ports = own->vip->health->service->ports;
+
+    for (const struct chosen_port *other = own->ports; other < own->ports + own->n_ports; other++) {
+        const struct single_target *choice = &other->single.choice;
+
+        if (other->single.state != SINGLE_SEARCHING && other->single.state != SINGLE_WAITING &&
+            choice->generation != 0 &&
+            ip_compare(&choice->target, &port->single.choice.target) != 0 &&
+            single_ports_have_same_hosts(&ports[other->index], &ports[port->index])) {
+            return &choice->target;
+        }
+    }
+    return NULL;
+}
+
+static struct single_facts get_facts(const struct vip_single_ports *own,
+                                     const struct chosen_port *port)
+{
+    const struct health *health = own->vip->health;
+
+    return (struct single_facts){.service = health->service,
+                                 .port = &health->service->ports[port->index],
+                                 .may_choose = own->established_us != CLOCK_NEVER_US,
+                                 .get_probe = get_probe,
+                                 .data = health};
+}
+
+static void advance(struct vip_single_ports *own, struct chosen_port *port)
+{
+    struct single_facts facts = get_facts(own, port);
+    enum single_action action;
+
+    if (port->single.state == SINGLE_SEARCHING) {
+        facts.preferred = find_preferred(own, port);
+    }
+    action = single_port_advance(&port->single, &facts);
+    if (action == SINGLE_PROBE) {
+        probe_anew(&port->single, &facts);
+    } else {
+        act(own, port, action);
+    }
+}
+
+/* Returns the first host that one of the N PORTS has chosen, and that can serve them all; or NULL. */
+static const struct ip *find_common_host(const struct vip_single_ports *own,
+                                         struct chosen_port *const *ports, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        const struct single_target *choice = &ports[i]->single.choice;
+        bool serves_all = choice->generation != 0;
+
+        for (size_t k = 0; serves_all && k < n; k++) {
+            const struct single_facts facts = get_facts(own, ports[k]);
+
+            serves_all = single_port_find_at_host(&facts, &choice->target) != NULL;
+        }
+        if (serves_all) {
+            return &choice->target;
+        }
+    }
+    return NULL;
+}
+
+/* If FIRST is the first of several ports that belong together, moves them to one host. */
+static void join_ports(struct vip_single_ports *own, const struct chosen_port *first)
+{
+    const struct service *service = own->vip->health->service;
+    struct chosen_port *group[BALANCE_SINGLE_PORTS_MAX];
+    const struct ip *host;
+    size_t n = 0;
+
+    assert(own->n_ports <= BALANCE_SINGLE_PORTS_MAX);
+    for (struct chosen_port *port = own->ports; port < own->ports + own->n_ports; port++) {
+        if (single_ports_belong_together(service, &service->ports[first->index],
+                                         &service->ports[port->index])) {
+            if (port < first) {
+                return;
+            }
+            group[n++] = port;
+        }
+    }
+    host = find_common_host(own, group, n);
+    for (size_t i = 0; host != NULL && i < n; i++) {
+        const struct single_facts facts = get_facts(own, group[i]);
+
+        act(own, group[i], single_port_join(&group[i]->single, &facts, host));
+    }
+}
+
+/* True: the rules of SERVICE change. */
+static bool apply(const struct chosen_port *chosen, struct service *service)
+{
+    struct service_port *port = &service->ports[chosen->index];
+    const struct target *target = single_port_find_target(&chosen->single, service, port);
+    const bool is_switching = chosen->single.state == SINGLE_CLOSING;
+    bool has_changed = false;
+
+    port->generation = chosen->single.choice.generation;
+    if (target != NULL) {
+        service->checks[target->check].is_chosen = true;
+    }
+    do {
+        has_changed |= port->is_switching != is_switching;
+        port->is_switching = is_switching;
+        for (size_t i = 0; i < port->n_targets; i++) {
+            const bool is_chosen = target != NULL && port->targets[i].backend == target->backend;
+
+            has_changed |= port->targets[i].is_chosen != is_chosen;
+            port->targets[i].is_chosen = is_chosen;
+        }
+    } while (++port < service->ports + service->n_ports && port->continues);
+    return has_changed;
+}
+
+/* A node that joins the link tells its choices, so that the others correct the outdated ones. */
+static void follow_address(struct vip_single_ports *own, const char *parent)
+{
+    const struct vip *vip = own->vip;
+    const struct interface *interface =
+        parent == NULL ? NULL : link_find_place(vip->vips->link, &vip->address, parent);
+    const int index = interface == NULL ? 0 : interface->index;
+
+    if (index != own->interface) {
+        own->interface = index;
+        tell_soon(own);
+    }
+    if (vip->state < VIP_HOLDER || vip->health->prober == NULL) {
+        own->established_us = CLOCK_NEVER_US;
+    } else if (own->established_us == CLOCK_NEVER_US) {
+        own->established_us = clock_monotonic_us() + ESTABLISHED_US;
+        tell_soon(own);
+    }
+}
+
+void single_target_sync_update(struct vip *vip, const struct catalog_record *record,
+                               const char *parent)
+{
+    struct service *service = vip->health->service;
+    const bool is_new = vip->single_ports == NULL;
+    struct vip_single_ports *own;
+
+    if (is_new || vip->single_ports->version != vip->health->version) {
+        follow_record(vip);
+    }
+    own = vip->single_ports;
+    if (own == NULL) {
+        return;
+    }
+    follow_address(own, parent);
+    for (size_t i = 0; record->health != NULL && i < record->health->n_choices; i++) {
+        learn(own, &record->health->choices[i], SINGLE_SAVE);
+    }
+    if (is_new && !vip->vips->has_committed) {
+        end_switch(own); /* A restart refuses no client. */
+    }
+    for (size_t i = 0; i < service->n_checks; i++) {
+        service->checks[i].is_chosen = false;
+    }
+    for (size_t i = 0; i < own->n_ports; i++) {
+        advance(own, &own->ports[i]);
+    }
+    for (size_t i = 0; i < own->n_ports; i++) {
+        if (own->established_us != CLOCK_NEVER_US) {
+            join_ports(own, &own->ports[i]);
+        }
+        vip->are_rules_stale |= apply(&own->ports[i], service);
+    }
+    vip->are_rules_stale |= service->switch_number != own->switch_number;
+    service->switch_number = own->switch_number;
+}
+
+/* Returns the number of frames. */
+static size_t tell(const struct vip_single_ports *own)
+{
+    for (size_t i = 0; i < own->n_ports; i++) {
+        link_send_single_target(own->vip->vips->link, &own->vip->address, own->interface,
+                                &own->ports[i].single.choice);
+    }
+    return own->n_ports;
+}
+
+void single_target_sync_settle(struct vips *vips)
+{
+    struct single_target_sync *choices = &vips->single_targets;
+    uint64_t now_us;
+
+    /* The file may have choices of records that are gone. */
+    choices->must_save |= choices->restored.size > 0;
+    buffer_close(&choices->restored);
+    if (queue_empty(&choices->all)) {
+        return;
+    }
+    now_us = clock_monotonic_us();
+    if (now_us >= choices->next_burst_us) {
+        choices->next_burst_us = now_us + BURST_US;
+        choices->n_sent = 0;
+    }
+    while (choices->n_sent < BURST_FRAMES && !queue_empty(&choices->news)) {
+        choices->n_sent +=
+            tell(queue_object(queue_pop(&choices->news), struct vip_single_ports, in_news));
+    }
+    if (now_us >= choices->next_repeat_us) {
+        struct queue *link = queue_pop(&choices->all);
+
+        queue_push(&choices->all, link);
+        choices->next_repeat_us =
+            now_us + REPEAT_US * tell(queue_object(link, struct vip_single_ports, in_all));
+    }
+}

@@ -1,0 +1,159 @@
+#include "traffic/balance/slots.h"
+
+#include "traffic/balance/affinity.h"
+
+#include <assert.h>
+#include <sys/param.h>
+
+/* Random pickers have 1 to 32 slots, or a power of two from 64. Those by client have a power of two
+ * from 8. */
+enum { EXACT_MAX = 32, FIRST_BY_CLIENT = 42 };
+
+/* A weight that doesn't fit exactly is off by less than a slot. So many slots for a target of
+ * average weight keep that error at about 3%. */
+#define SLOTS_PER_TARGET 32
+
+/* The controller of adapted weights makes up for that error, and each slot costs it time. */
+#define SLOTS_PER_ADAPTED_TARGET 16
+
+struct usable {
+    uint32_t n_targets;
+    uint32_t weight;     /* The sum of the present weights, */
+    uint32_t configured; /* and that of the record's. */
+    uint32_t divisor;    /* The greatest that the latter have in common. */
+};
+
+struct picker picker_get(unsigned number)
+{
+    assert(number != PICKER_NONE && number <= PICKER_LAST);
+    if (number <= EXACT_MAX) {
+        return (struct picker){.n_slots = number};
+    }
+    if (number < FIRST_BY_CLIENT) {
+        return (struct picker){.n_slots = (uint32_t)EXACT_MAX << (number - EXACT_MAX)};
+    }
+    return (struct picker){.n_slots = 8U << (number - FIRST_BY_CLIENT), .is_by_client = true};
+}
+
+static uint32_t common_divisor(uint32_t a, uint32_t b)
+{
+    while (b != 0) {
+        uint32_t rest = a % b;
+
+        a = b;
+        b = rest;
+    }
+    return a;
+}
+
+static struct usable sum_usable(const struct service *service, const struct service_port *port)
+{
+    struct usable usable = {0};
+
+    for (size_t i = 0; i < port->n_targets; i++) {
+        if (service_target_gets_clients(service, &port->targets[i])) {
+            usable.n_targets++;
+            usable.weight += service_target_weight(&port->targets[i]);
+            usable.configured += port->targets[i].weight;
+            usable.divisor = common_divisor(usable.divisor, port->targets[i].weight);
+        }
+    }
+    return usable;
+}
+
+/* Returns the smallest picker from FIRST to LAST with N_WANTED slots, or else the largest that is
+ * allowed. */
+static unsigned find_picker(unsigned first, unsigned last, size_t n_wanted, size_t max_slots)
+{
+    unsigned number = first;
+
+    while (number < last && picker_get(number).n_slots < n_wanted &&
+           picker_get(number + 1).n_slots <= max_slots) {
+        number++;
+    }
+    return number;
+}
+
+unsigned picker_find_random(uint32_t n_slots)
+{
+    unsigned number = find_picker(1, FIRST_BY_CLIENT - 1, n_slots, SLOTS_MAX);
+
+    assert(picker_get(number).n_slots == n_slots);
+    return number;
+}
+
+unsigned slots_choose_picker(const struct service *service, const struct service_port *port,
+                             size_t max_slots)
+{
+    struct usable usable = sum_usable(service, port);
+    size_t n_wanted;
+
+    assert(max_slots >= 4 * port->n_targets);
+    if (usable.n_targets <= 1) {
+        return usable.n_targets;
+    }
+    if (service->has_affinity) {
+        return find_picker(FIRST_BY_CLIENT, PICKER_LAST, affinity_count_slots(port), max_slots);
+    }
+    n_wanted = usable.configured / usable.divisor;
+    if (n_wanted > EXACT_MAX && (n_wanted & (n_wanted - 1)) != 0 &&
+        n_wanted < (size_t)usable.n_targets * SLOTS_PER_TARGET) {
+        n_wanted = (size_t)usable.n_targets * SLOTS_PER_TARGET;
+    }
+    /* The picker doesn't depend on the adapted weights, so their changes replace only a few slots. */
+    if (port->targets[0].adapted_weight != 0) {
+        n_wanted = MAX(n_wanted, (size_t)usable.n_targets * SLOTS_PER_ADAPTED_TARGET);
+    }
+    return find_picker(1, FIRST_BY_CLIENT - 1, n_wanted, max_slots);
+}
+
+/* A light target, whose share is below a slot, gets one. Each other target takes its share of the
+ * remaining slots, and leaves one for each later target. */
+static void fill_by_share(const struct service *service, const struct service_port *port,
+                          uint32_t n_slots, uint32_t *out_targets)
+{
+    struct usable left = sum_usable(service, port);
+    uint32_t light_below = (left.weight + n_slots - 1) / n_slots;
+    uint32_t slot = 0;
+
+    assert(left.n_targets > 0 && left.n_targets <= n_slots);
+    for (uint32_t i = 0; i < port->n_targets; i++) {
+        const struct target *target = &port->targets[i];
+        const uint32_t weight = service_target_weight(target);
+
+        if (service_target_gets_clients(service, target) && weight < light_below) {
+            out_targets[slot++] = i;
+            left.weight -= weight;
+            left.n_targets--;
+        }
+    }
+    for (uint32_t i = 0; left.weight > 0; i++) {
+        const struct target *target = &port->targets[i];
+        const uint32_t weight = service_target_weight(target);
+        uint32_t n_free = n_slots - slot;
+        uint32_t n;
+
+        if (!service_target_gets_clients(service, target) || weight < light_below) {
+            continue;
+        }
+        n = (n_free * weight + left.weight / 2) / left.weight;
+        left.weight -= weight;
+        left.n_targets--;
+        n = n == 0 ? 1 : n;
+        n = n > n_free - left.n_targets ? n_free - left.n_targets : n;
+        while (n-- > 0) {
+            out_targets[slot++] = i;
+        }
+    }
+    assert(slot == n_slots);
+}
+
+void slots_fill(const struct service *service, const struct service_port *port,
+                struct picker picker, uint32_t *out_targets)
+{
+    if (picker.is_by_client) {
+        affinity_fill(service, port, picker.n_slots, out_targets);
+    } else {
+        fill_by_share(service, port, picker.n_slots, out_targets);
+    }
+}

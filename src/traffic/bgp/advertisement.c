@@ -1,0 +1,710 @@
+#include "traffic/bgp/advertisement.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "rules/offer.h"
+#include "traffic/core/vips.h"
+#include "traffic/health/open_ports.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+/* Longer than an election, and than a restart of lbstated. */
+#define STALE_AFTER_US UINT64_C(10000000)
+
+/* A holder's report follows another node's result within the interval of the check, and this time. */
+#define REPORT_MS    1000
+#define GRACE_MAX_MS 11000
+
+enum fitness {
+    FITNESS_DOWN, /* No backend is reached, although the store or another node has some. */
+    FITNESS_NONE,
+    FITNESS_PARTIAL, /* Some ports work. */
+    FITNESS_FULL,    /* As far as it is known, no node is better. */
+};
+
+/* Why the node offers an address as it does. choose_state() takes the first that applies. */
+enum offer_state {
+    OFFER_STATE_REFUSED,     /* The node can't serve the address, or its network has no BGP. */
+    OFFER_STATE_PENDING,     /* The first offer waits for the lease, the rules or the flows. */
+    OFFER_STATE_ADOPTED,     /* The offer of the last run stays until the node knows better. */
+    OFFER_STATE_WITHHELD,    /* Clients would fail here, or the node is to get none. */
+    OFFER_STATE_LAST_RESORT, /* A standby, because another node may serve better. */
+    OFFER_STATE_USUAL,
+};
+
+static bool is_stale(const struct vips *vips)
+{
+    return vips->advertisements.records != RECORDS_CURRENT;
+}
+
+static bool is_withdrawn(const struct vip *vip)
+{
+    return vip->advertisement.withdrawal == WITHDRAWAL_DONE;
+}
+
+static bool is_willing(const struct vips *vips)
+{
+    return !vips->is_evacuated && !vips->is_leaving;
+}
+
+static enum offer_rank get_usual_rank(const struct vip *vip, const struct catalog_record *record)
+{
+    return offer_usual_rank(
+        (struct offer_facts){.is_holder = vip->is_assigned,
+                             .is_direct = record->service != NULL && record->service->is_direct,
+                             .is_willing = is_willing(vip->vips),
+                             .is_stale = is_stale(vip->vips)});
+}
+
+/* The topic `backends` is left out. Its findings compare the node with the holder, and are meant
+ * for the leader. */
+static bool is_unfit(const struct address_findings *of)
+{
+    for (size_t i = 0; i < FINDING_TOPICS; i++) {
+        if (i != FINDING_BACKENDS && of->topics[i] != NULL &&
+            of->topics[i]->severity == FINDING_UNFIT) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_online_target(const struct service *service)
+{
+    for (size_t i = 0; i < service->n_checks; i++) {
+        if (service->checks[i].status == CHECK_ONLINE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns a check that fails only here while a port is down, or NULL. A port that is down everywhere is
+ * no reason to turn clients to another node. A confirmed holder is about to report its own ports that
+ * are down, and the leader then moves the address if a move helps. */
+static const struct service_check *find_own_failure(const struct vip *vip,
+                                                    const struct catalog_record *record)
+{
+    const struct finding *port = vip->findings.topics[FINDING_PORT];
+
+    return port == NULL || port->severity == FINDING_WARNING ||
+                   (vip->is_assigned && link_is_confirmed(vip->vips->link))
+               ? NULL
+               : health_find_dissent(vip->health, record, CHECK_OFFLINE);
+}
+
+/* True: a lower rank would make the router spread connections of NAT anew, and so reset them. */
+static bool shares_rank_with_nat(const struct vip *vip, const struct catalog_record *record)
+{
+    const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
+
+    return record != NULL && record->is_whole &&
+           (vip->is_routed_nat || (aggregate != NULL && aggregate->n_nat > 0));
+}
+
+static struct vip *get_vip_in_grace_period(const struct queue *link)
+{
+    return queue_object(link, struct vip, advertisement.in_grace_periods);
+}
+
+/* The holder may just not have noticed the same death yet. RECORD is NULL unless the node serves it. */
+static void update_grace_period(struct vip *vip, const struct catalog_record *record)
+{
+    struct advertisement *own = &vip->advertisement;
+    struct vips *vips = vip->vips;
+    struct queue *all = &vips->advertisements.grace_periods;
+    const struct service_check *check =
+        record != NULL && record->is_whole ? find_own_failure(vip, record) : NULL;
+
+    if (check == NULL) {
+        own->grace_end_us = 0;
+        queue_remove(&own->in_grace_periods);
+    } else if (own->grace_end_us == 0 &&
+               (own->rank != get_usual_rank(vip, record) || !shares_rank_with_nat(vip, record))) {
+        own->grace_end_us = clock_monotonic_us();
+    } else if (own->grace_end_us == 0) {
+        uint32_t interval_ms =
+            prober_get_interval_ms(vips->prober, &vip->health->service->settings[check->settings]);
+        struct queue *later = all;
+
+        own->grace_end_us =
+            clock_monotonic_us() + MIN(interval_ms + REPORT_MS, GRACE_MAX_MS) * UINT64_C(1000);
+        while (later->previous != all &&
+               get_vip_in_grace_period(later->previous)->advertisement.grace_end_us >
+                   own->grace_end_us) {
+            later = later->previous;
+        }
+        queue_push(later, &own->in_grace_periods);
+    }
+}
+
+static bool lacks_port(const struct vip *vip, const struct catalog_record *record)
+{
+    return find_own_failure(vip, record) != NULL &&
+           queue_empty(&vip->advertisement.in_grace_periods);
+}
+
+/* Returns how much later another node may notice the death of the same backends. */
+static uint64_t get_outage_wait_ms(const struct vip *vip)
+{
+    const struct service *service = vip->health->service;
+    uint64_t wait_ms = GRACE_MAX_MS;
+
+    for (size_t i = 0; i < service->n_checks; i++) {
+        const struct check_settings *settings = &service->settings[service->checks[i].settings];
+        uint64_t interval_ms = prober_get_interval_ms(vip->vips->prober, settings);
+        uint32_t timeout_ms = settings->prompt_ms > 0 ? settings->prompt_ms : settings->timeout_ms;
+
+        wait_ms = MAX(wait_ms, interval_ms + timeout_ms + REPORT_MS);
+    }
+    return wait_ms;
+}
+
+/* RECORD is NULL unless the node serves it. */
+static void update_outage(struct vip *vip, const struct catalog_record *record)
+{
+    struct outage *outage = &vip->advertisement.outage;
+
+    if (record == NULL || record->service->n_checks == 0 ||
+        !open_ports_are_none(vip->health->service)) {
+        queue_remove(&outage->link);
+        outage->better_us = 0;
+        outage->gives_way = false;
+        return;
+    }
+    outage->revision = (uint64_t)record->revision;
+    outage->wait_ms = get_outage_wait_ms(vip);
+    if (queue_empty(&outage->link)) {
+        queue_push(&vip->vips->advertisements.outages, &outage->link);
+    }
+}
+
+/* The leader can't give an address to a node that it doesn't hear, so only hellos show that one
+ * reaches the backends. That node may just not have noticed the same death yet. */
+static void review_outages(struct vips *vips)
+{
+    struct advertisements *all = &vips->advertisements;
+    bool has_any = !queue_empty(&all->outages);
+    uint64_t before = all->serving_revision;
+    uint64_t now_us = clock_monotonic_us();
+
+    vips->routes.hellos_changed |= vips->routes.needs_hellos != has_any;
+    vips->routes.needs_hellos = has_any;
+    all->serving_revision =
+        has_any
+            ? segments_survey(link_get_segments(vips->link), vips->catalog.history).serving_revision
+            : 0;
+    if (before == 0 && all->serving_revision == 0) {
+        return;
+    }
+    for (struct queue *i = all->outages.next; i != &all->outages; i = i->next) {
+        struct vip *vip = queue_object(i, struct vip, advertisement.outage.link);
+        struct outage *outage = &vip->advertisement.outage;
+        bool gives_way;
+
+        if (all->serving_revision < MAX(outage->revision, 1)) {
+            outage->better_us = 0;
+        } else if (outage->better_us == 0) {
+            outage->better_us = now_us;
+        }
+        gives_way = outage->better_us != 0 && now_us >= outage->better_us + outage->wait_ms * 1000;
+        if (gives_way != outage->gives_way) {
+            outage->gives_way = gives_way;
+            vips_mark(vip);
+        }
+    }
+}
+
+bool advertisement_has_backends(const struct vips *vips)
+{
+    const struct advertisements *all = &vips->advertisements;
+
+    return vips->catalog.is_loaded && all->n_offered > 0 && queue_empty(&all->outages) &&
+           all->n_unserved == 0 && all->uplinks != NULL && !uplinks_lack_peering(all->uplinks);
+}
+
+/* A finding for all addresses is a fault of connection tracking, which direct return doesn't need. */
+static enum fitness judge(const struct vip *vip, const struct catalog_record *record)
+{
+    const struct vips *vips = vip->vips;
+
+    /* As a standby, a holder that no leader replaces would keep a share of the clients for good. */
+    if ((vip->reach.is_cut_from_all && is_stale(vips)) || vip->advertisement.outage.gives_way) {
+        return FITNESS_DOWN;
+    }
+    if (is_unfit(&vip->findings) ||
+        (is_unfit(&vips->findings.all) && !record->service->is_direct) || vip->reach.is_cut) {
+        return FITNESS_NONE;
+    }
+    if (!lacks_port(vip, record)) {
+        return FITNESS_FULL;
+    }
+    return has_online_target(vip->health->service) ? FITNESS_PARTIAL : FITNESS_DOWN;
+}
+
+/* FRR prefers the route of the loopback interface to that of a bridge, and FRR 8 confuses both. */
+static bool is_hidden(const struct vip *vip, const struct catalog_record *record)
+{
+    const struct vips *vips = vip->vips;
+
+    return record != NULL && !record->is_whole && vips->advertisements.uplinks != NULL &&
+           uplinks_have_frr(vips->advertisements.uplinks) &&
+           link_is_on_loopback(vips->link, &vip->address);
+}
+
+/* The result lasts until the node is confirmed: its clients stop failing once they go elsewhere. */
+static void update_cut_off(struct vip *vip)
+{
+    const struct advertisements *all = &vip->vips->advertisements;
+
+    if (!is_stale(vip->vips)) {
+        vip->advertisement.is_cut_off = false;
+    } else if (!vip->advertisement.is_cut_off && all->n_dead_links > 0) {
+        vip->advertisement.is_cut_off =
+            target_routes_cross_dead_link(vip->vips->target_routes, &vip->reach.service_routes);
+    }
+}
+
+/* An unfit holder still offers, because the other nodes may have the same fault. RECORD is NULL unless
+ * the node serves it. */
+static enum offer_state choose_state(const struct vip *vip, const struct catalog_record *record)
+{
+    bool has_lease = vip->vips->member_id != 0;
+    bool wants = is_willing(vip->vips);
+    enum fitness fitness;
+
+    if (record == NULL) {
+        return OFFER_STATE_REFUSED;
+    }
+    if (vip->advertisement.rank == OFFER_NONE &&
+        (!has_lease || vip->commit != 0 || vip->awaits_flows)) {
+        return OFFER_STATE_PENDING;
+    }
+    if (!has_lease) {
+        return OFFER_STATE_ADOPTED;
+    }
+    fitness = judge(vip, record);
+    if (fitness == FITNESS_DOWN || is_withdrawn(vip) || is_hidden(vip, record) ||
+        (!vip->is_assigned && (!wants || fitness == FITNESS_NONE))) {
+        return OFFER_STATE_WITHHELD;
+    }
+    /* Without checks, a stale holder has no other way to leave backends that it has lost. */
+    if (fitness != FITNESS_FULL || (!wants && record->service->is_direct) ||
+        (vip->is_assigned && record->service->n_checks == 0 && vip->advertisement.is_cut_off)) {
+        return OFFER_STATE_LAST_RESORT;
+    }
+    return OFFER_STATE_USUAL;
+}
+
+/* Another node must not give way to this one for an address that can't be served here. RECORD may be
+ * NULL. */
+static void count_unserved(struct vip *vip, const struct catalog_record *record,
+                           enum offer_state state)
+{
+    struct advertisements *all = &vip->vips->advertisements;
+
+    all->n_unserved -= vip->advertisement.is_unserved;
+    vip->advertisement.is_unserved =
+        record != NULL && record->service != NULL && record->service->n_checks > 0 &&
+        (state == OFFER_STATE_REFUSED || state == OFFER_STATE_WITHHELD ||
+         (state == OFFER_STATE_LAST_RESORT && judge(vip, record) == FITNESS_NONE));
+    all->n_unserved += vip->advertisement.is_unserved;
+}
+
+static enum offer_rank get_rank_in(enum offer_state state, const struct vip *vip,
+                                   const struct catalog_record *record)
+{
+    return state == OFFER_STATE_USUAL         ? get_usual_rank(vip, record)
+           : state == OFFER_STATE_LAST_RESORT ? OFFER_STANDBY
+           : state == OFFER_STATE_ADOPTED     ? vip->advertisement.rank
+                                              : OFFER_NONE;
+}
+
+/* Returns RANK, or a lower one while another node reaches more backends. RECORD may be NULL. */
+static enum offer_rank give_way(struct vip *vip, const struct catalog_record *record,
+                                enum offer_rank rank)
+{
+    missing_backends_update(vip,
+                            record != NULL && record->service != NULL && !is_withdrawn(vip) &&
+                                (!is_willing(vip->vips) || is_stale(vip->vips) ||
+                                 rank != get_usual_rank(vip, record) || lacks_port(vip, record)));
+    return vip->advertisement.missing_backends.is_behind && !shares_rank_with_nat(vip, record)
+               ? MIN(rank, OFFER_STANDBY)
+               : rank;
+}
+
+static bool report_missing_backends(struct vip *vip)
+{
+    if (!vip->advertisement.missing_backends.is_behind ||
+        vip->advertisement.rank != OFFER_STANDBY) {
+        return false;
+    }
+    findings_set(&vip->vips->findings, &vip->findings, CODE_OFFER_STANDBY_FOR_BACKENDS, NULL);
+    return true;
+}
+
+/* Connections that pass other nodes go on, because each node ends them only in its own rules. A node
+ * that waits for the holder's result ends none: it is about to give way, and they then survive. */
+bool advertisement_closes_missed(const struct vip *vip, const struct catalog_record *record)
+{
+    return vip->advertisement.missing_backends.is_behind &&
+           vip->advertisement.rank == OFFER_PREFERRED &&
+           queue_empty(&vip->advertisement.in_grace_periods) && shares_rank_with_nat(vip, record);
+}
+
+static bool report_kept_share(struct vip *vip, const struct catalog_record *record)
+{
+    if (!advertisement_closes_missed(vip, record)) {
+        return false;
+    }
+    findings_set(&vip->vips->findings, &vip->findings, CODE_OFFER_RESETS_CONNECTIONS, NULL);
+    return true;
+}
+
+/* The store has only the holder's results. */
+static bool report_dissent(struct vip *vip, const struct catalog_record *record)
+{
+    const struct service_check *check =
+        record == NULL || record->health == NULL || vip->is_assigned || vip->health == NULL
+            ? NULL
+            : health_find_dissent(vip->health, record, CHECK_OFFLINE);
+
+    if (check == NULL || check->has_other_role) {
+        return false;
+    }
+    findings_set(&vip->vips->findings, &vip->findings, CODE_BACKEND_FAILS_ONLY_HERE,
+                 FIELDS(.backend = &check->address, .port_number = check->first));
+    return true;
+}
+
+/* Whose connections a withdrawal of an address without a usable backend may end. */
+enum drain {
+    DRAIN_NONE,
+    DRAIN_ELSEWHERE, /* Any node that leaves a whole route makes the router spread all of them anew. */
+    DRAIN_HERE,
+};
+
+/* A node that makes no offer has no connections, so the holder's finding is enough for it. Only with
+ * direct return does a node see those of the others. */
+static enum drain find_drain(const struct vip *vip, const struct catalog_record *record)
+{
+    const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
+    const struct service *service = vip->health->service;
+    bool trusts_store = vip->advertisement.rank == OFFER_NONE;
+    bool is_draining = false;
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t k = 0; k < service->ports[i].n_targets; k++) {
+            const struct target *target = &service->ports[i].targets[k];
+
+            if (target->state != TARGET_DRAIN || service_target_is_offline(service, target)) {
+                continue;
+            }
+            if (!health_is_drained(vip->health, record, target->backend, trusts_store)) {
+                return DRAIN_HERE;
+            }
+            is_draining = true;
+        }
+    }
+    return is_draining && record->is_whole && !service->is_direct && !trusts_store &&
+                   (aggregate == NULL || !aggregate->is_unneeded)
+               ? DRAIN_ELSEWHERE
+               : DRAIN_NONE;
+}
+
+/* After each change of the record, a drained backend counts as draining for a moment. That must not
+ * attract the clients of another site. RECORD is NULL unless the node serves it. */
+static void update_withdrawal(struct vip *vip, const struct catalog_record *record)
+{
+    struct advertisement *own = &vip->advertisement;
+    bool is_idle = record != NULL && record->withdraws && open_ports_are_none(vip->health->service);
+    enum drain drain = is_idle && !is_withdrawn(vip) ? find_drain(vip, record) : DRAIN_NONE;
+
+    own->withdrawal = drain == DRAIN_ELSEWHERE         ? WITHDRAWAL_AWAITS_OTHERS
+                      : is_idle && drain == DRAIN_NONE ? WITHDRAWAL_DONE
+                                                       : WITHDRAWAL_NONE;
+}
+
+static bool report_withdrawal(struct vip *vip, const struct catalog_record *record)
+{
+    if (!is_withdrawn(vip)) {
+        return false;
+    }
+    findings_set(&vip->vips->findings, &vip->findings,
+                 record->is_whole ? CODE_ROUTE_WITHDRAWN : CODE_OFFER_WITHDRAWN, NULL);
+    return true;
+}
+
+/* Returns a target of SERVICE in ROUTE that is no listen address itself, or NULL. */
+static const struct ip *find_covered_target(const struct vips *vips, const struct service *service,
+                                            const struct ip_subnet *route)
+{
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t k = 0; k < service->ports[i].n_targets; k++) {
+            const struct ip *target = &service->ports[i].targets[k].address;
+
+            if (ip_subnet_contains(route, target) && vips_find(vips, target) == NULL) {
+                return target;
+            }
+        }
+    }
+    return service->has_default && ip_subnet_contains(route, &service->default_target) &&
+                   vips_find(vips, &service->default_target) == NULL
+               ? &service->default_target
+               : NULL;
+}
+
+/* A narrower route may still lead to the backend. A refusal would let one record end a whole route. */
+static bool report_covered_target(struct vip *vip, const struct catalog_record *record,
+                                  const struct route *route)
+{
+    const struct ip *target = record == NULL || !record->is_whole || record->service == NULL ||
+                                      route == NULL || !vip->is_assigned
+                                  ? NULL
+                                  : find_covered_target(vip->vips, record->service, &route->subnet);
+
+    if (target == NULL) {
+        return false;
+    }
+    findings_set(&vip->vips->findings, &vip->findings, CODE_BACKEND_IN_WHOLE_ROUTE,
+                 FIELDS(.backend = target));
+    return true;
+}
+
+static bool report_subnet(struct vip *vip, const struct catalog_record *record)
+{
+    if (record == NULL || !vip->is_assigned ||
+        link_find_place(vip->vips->link, &vip->address, "") == NULL) {
+        return false;
+    }
+    findings_set(&vip->vips->findings, &vip->findings, CODE_OFFER_IN_OWN_SUBNET, NULL);
+    return true;
+}
+
+/* The router has turned to the new holder, which resets the connections of NAT. Their flows here
+ * would hold up each drain for days. */
+static void note_holder(struct vip *vip, const struct catalog_record *record)
+{
+    struct advertisement *advertisement = &vip->advertisement;
+    uint64_t holder = record == NULL ? 0 : record->holder;
+
+    if (advertisement->knows_holder && holder != advertisement->holder && holder != 0 &&
+        vip->is_held && !vip->is_assigned && !record->is_whole && !record->service->is_direct) {
+        forwarding_note_loss(vip->vips->forwarding, &vip->address);
+        vip->vips->needs_commit = true;
+    }
+    advertisement->holder = holder;
+    advertisement->knows_holder = record != NULL;
+}
+
+/* Marks the VIP that offers the route of AGGREGATE, unless that VIP is UPDATED. AGGREGATE may be
+ * NULL. */
+static void mark_anchor(const struct aggregate *aggregate, const struct vip *updated)
+{
+    struct aggregate_member *anchor = aggregate_get_anchor(aggregate);
+
+    if (anchor != NULL && anchor != &updated->advertisement.in_aggregate) {
+        vips_mark(queue_object(anchor, struct vip, advertisement.in_aggregate));
+    }
+}
+
+/* Stale records alone lower no share: each change of a route's rank moves connections of NAT. */
+static enum aggregate_share judge_share(const struct vip *vip, const struct catalog_record *record,
+                                        enum offer_state state)
+{
+    enum offer_rank rank = vip->advertisement.rank;
+
+    if (state == OFFER_STATE_PENDING) {
+        return SHARE_PENDING;
+    }
+    /* Backends that fail only here do speak against this node. */
+    if (is_withdrawn(vip)) {
+        return lacks_port(vip, record) || vip->advertisement.outage.gives_way ? SHARE_NONE
+                                                                              : SHARE_WITHDRAWN;
+    }
+    if (rank == OFFER_NONE) {
+        return SHARE_NONE;
+    }
+    /* With NAT, the usual rank of a standby is also that of one that lacks a port. */
+    return is_willing(vip->vips) && rank == get_usual_rank(vip, record) &&
+                   !lacks_port(vip, record) &&
+                   vip->vips->advertisements.records != RECORDS_OUTDATED &&
+                   !vip->advertisement.is_cut_off
+               ? SHARE_FULL
+               : SHARE_WEAK;
+}
+
+/* A record that no node can serve doesn't count. */
+static void update_offer(struct vip *vip, const struct catalog_record *record,
+                         const struct route *route, enum offer_state state)
+{
+    struct advertisements *all = &vip->vips->advertisements;
+    struct aggregate_member *member = &vip->advertisement.in_aggregate;
+    bool counts = record != NULL && record->is_whole && record->service != NULL && route != NULL;
+    struct exported_address wanted = {{vip->address, vip->address.family == 4 ? 32 : 128},
+                                      vip->advertisement.rank};
+
+    if (member->aggregate != NULL &&
+        (!counts || memcmp(&member->aggregate->route, &route->subnet, sizeof route->subnet) != 0)) {
+        mark_anchor(aggregates_leave(&all->aggregates, member), vip);
+    }
+    if (counts) {
+        aggregates_join(&all->aggregates, member, &route->subnet, judge_share(vip, record, state));
+        aggregate_describe(member, !record->service->is_direct,
+                           vip->advertisement.rank != OFFER_NONE &&
+                               vip->advertisement.withdrawal != WITHDRAWAL_AWAITS_OTHERS);
+    }
+    mark_anchor(member->aggregate, vip);
+    if (counts) {
+        wanted.rank = aggregate_get_anchor(member->aggregate) == member ? member->aggregate->rank
+                                                                        : OFFER_NONE;
+        wanted.subnet.prefix = route->subnet.prefix;
+    }
+    return offers_set(all->offers, &wanted);
+}
+
+void advertisement_update(struct vip *vip, const struct catalog_record *record,
+                          const struct route *route, bool can_serve, bool has_interface)
+{
+    struct advertisement *advertisement = &vip->advertisement;
+    struct vips *vips = vip->vips;
+    struct advertisements *all = &vips->advertisements;
+    const struct catalog_record *served = can_serve ? record : NULL;
+    enum offer_state state;
+    enum offer_rank rank;
+    bool is_exception;
+
+    if (record == NULL && !advertisement->is_routed) {
+        return;
+    }
+    update_withdrawal(vip, served);
+    update_grace_period(vip, served);
+    update_outage(vip, served);
+    update_cut_off(vip);
+    state = choose_state(vip, served);
+    count_unserved(vip, record, state);
+    rank = give_way(vip, record, get_rank_in(state, vip, record));
+    is_exception = record != NULL && (!record->is_whole || record->service == NULL) &&
+                   has_interface && rank != get_usual_rank(vip, record);
+    if (is_exception == queue_empty(&advertisement->in_exceptions)) {
+        vips->has_news = true;
+        queue_remove(&advertisement->in_exceptions);
+        if (is_exception) {
+            queue_push(&all->exceptions, &advertisement->in_exceptions);
+        }
+    }
+    all->n_offered -= advertisement->rank != OFFER_NONE;
+    all->n_offered += rank != OFFER_NONE;
+    advertisement->is_routed = record != NULL;
+    advertisement->rank = rank;
+    if (is_hidden(vip, record)) {
+        findings_set(&vips->findings, &vip->findings, CODE_OFFER_HIDDEN_BY_LO, NULL);
+    } else if (!report_kept_share(vip, record) && !report_dissent(vip, record) &&
+               !report_missing_backends(vip) && !report_withdrawal(vip, record) &&
+               !report_covered_target(vip, record, route) && !report_subnet(vip, record)) {
+        findings_clear(&vips->findings, &vip->findings, FINDING_OFFER);
+    }
+    note_holder(vip, record);
+    update_offer(vip, record, route, state);
+}
+
+void advertisement_forget(struct vip *vip)
+{
+    aggregates_leave(&vip->vips->advertisements.aggregates, &vip->advertisement.in_aggregate);
+    queue_remove(&vip->advertisement.in_exceptions);
+    queue_remove(&vip->advertisement.in_grace_periods);
+    queue_remove(&vip->advertisement.outage.link);
+    count_unserved(vip, NULL, OFFER_STATE_REFUSED);
+    missing_backends_forget(vip);
+}
+
+/* The leader can't tell a stale node that its link to backends without checks is dead. */
+static size_t count_dead_links(struct vips *vips, const struct link_survey *survey)
+{
+    return survey->n_isolated > 0 && (survey->has_confirmed ||
+                                      findings_leave_unserved(&vips->findings, FINDING_PASSAGE))
+               ? survey->n_isolated
+               : 0;
+}
+
+static bool judge_records(struct vips *vips)
+{
+    struct advertisements *all = &vips->advertisements;
+    uint64_t now_us = clock_monotonic_us();
+    enum records_state before = all->records;
+    size_t n_dead_before = all->n_dead_links;
+    struct link_survey survey = {0};
+
+    if (now_us < MAX(all->started_us, link_get_confirmed_until_us(vips->link)) + STALE_AFTER_US) {
+        all->records = RECORDS_CURRENT;
+    } else {
+        survey = segments_survey(link_get_segments(vips->link), vips->catalog.history);
+        all->records = before == RECORDS_OUTDATED || !vips->catalog.is_loaded ||
+                               survey.whole_revision > (uint64_t)vips->catalog.revision
+                           ? RECORDS_OUTDATED
+                           : RECORDS_STALE;
+    }
+    all->n_dead_links = count_dead_links(vips, &survey);
+    return all->records != before || all->n_dead_links > n_dead_before;
+}
+
+/* The node has no health checks, and can't tell whether its rules lack a record. */
+void advertisement_review_adopted(struct vips *vips)
+{
+    if (vips->advertisements.n_offered > 0 && judge_records(vips) &&
+        vips->advertisements.records == RECORDS_OUTDATED) {
+        offers_lower_routes(vips->advertisements.offers);
+    }
+}
+
+bool advertisement_review(struct vips *vips)
+{
+    struct advertisements *all = &vips->advertisements;
+    bool has_changed = aggregates_review(&all->aggregates, clock_monotonic_us());
+
+    while (!queue_empty(&all->grace_periods) &&
+           get_vip_in_grace_period(all->grace_periods.next)->advertisement.grace_end_us <=
+               clock_monotonic_us()) {
+        vips_mark(get_vip_in_grace_period(queue_pop(&all->grace_periods)));
+    }
+    review_outages(vips);
+    if (all->n_offered != all->n_logged) {
+        log_event(LOG_LEVEL_INFO, "traffic", "Offering addresses",
+                  LOG_INTEGER("addresses", all->n_offered), LOG_INTEGER("before", all->n_logged));
+        all->n_logged = all->n_offered;
+    }
+    return (all->uplinks != NULL && judge_records(vips)) || has_changed;
+}
+
+void advertisement_check_uplinks(struct vips *vips)
+{
+    const struct uplinks *uplinks = vips->advertisements.uplinks;
+    const char *lost = uplinks == NULL ? NULL : uplinks_find_lost(uplinks);
+
+    if (lost == NULL) {
+        findings_clear(&vips->findings, &vips->host_findings, FINDING_OFFER);
+        return;
+    }
+    findings_set(&vips->findings, &vips->host_findings, CODE_UPLINK_LOST_SESSIONS,
+                 FIELDS(.interface = lost));
+}
+
+enum offer_rank advertisement_get_rank(const struct vip *vip)
+{
+    const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
+
+    return aggregate != NULL ? aggregate->rank : vip->advertisement.rank;
+}
+
+void advertisement_follow_holder(struct vip *vip, const struct catalog_record *record)
+{
+    struct health *health = vip->health;
+
+    if (vip->advertisement.n_reports != record->n_reports && health->version == record->version &&
+        (health_find_dissent(health, record, CHECK_ONLINE) != NULL ||
+         health_find_dissent(health, record, CHECK_OFFLINE) != NULL)) {
+        health_recheck_all(health);
+    }
+    vip->advertisement.n_reports = record->n_reports;
+}

@@ -1,0 +1,170 @@
+#include "traffic/bgp/aggregates.h"
+
+#include "base/xalloc.h"
+
+#include <stdlib.h>
+
+/* As long as a drain of direct return waits for a silent member. */
+#define NEEDED_US UINT64_C(5000000)
+
+void aggregates_close(struct aggregates *aggregates)
+{
+    hash_table_close(&aggregates->table);
+}
+
+static struct aggregate *find(const struct aggregates *aggregates, const struct ip_subnet *route)
+{
+    return hash_table_object(hash_table_find(&aggregates->table, route, sizeof *route),
+                             struct aggregate, entry);
+}
+
+const struct aggregate *aggregates_find(const struct aggregates *aggregates,
+                                        const struct ip_subnet *route)
+{
+    return find(aggregates, route);
+}
+
+/* A pending address keeps an offer from beginning, but a new record must not end an offer. */
+static void choose_rank(struct aggregate *aggregate)
+{
+    if (aggregate->counts[SHARE_WEAK] + aggregate->counts[SHARE_FULL] == 0 ||
+        (aggregate->rank == OFFER_NONE && aggregate->counts[SHARE_PENDING] > 0)) {
+        aggregate->rank = OFFER_NONE;
+    } else {
+        aggregate->rank = aggregate->counts[SHARE_NONE] + aggregate->counts[SHARE_WEAK] == 0
+                              ? OFFER_PREFERRED
+                              : OFFER_STANDBY;
+    }
+}
+
+void aggregates_join(struct aggregates *aggregates, struct aggregate_member *member,
+                     const struct ip_subnet *route, enum aggregate_share share)
+{
+    struct aggregate *aggregate =
+        member->aggregate != NULL ? member->aggregate : find(aggregates, route);
+
+    if (aggregate == NULL) {
+        aggregate = xcalloc(1, sizeof *aggregate);
+        aggregate->route = *route;
+        queue_init(&aggregate->served);
+        hash_table_add(&aggregates->table, &aggregate->entry, &aggregate->route, sizeof *route);
+    }
+    if (member->aggregate == NULL) {
+        member->aggregate = aggregate;
+        queue_init(&member->in_served);
+        /* A member that never was pending is from an earlier run, whose offer goes on. */
+        aggregate->rank = share >= SHARE_WEAK ? OFFER_STANDBY : aggregate->rank;
+    } else {
+        aggregate->counts[member->share]--;
+    }
+    member->share = share;
+    aggregate->counts[share]++;
+    if (share < SHARE_WITHDRAWN) {
+        queue_remove(&member->in_served);
+    } else if (queue_empty(&member->in_served)) {
+        queue_push(&aggregate->served, &member->in_served);
+    }
+    choose_rank(aggregate);
+}
+
+void aggregate_describe(struct aggregate_member *member, bool is_nat, bool is_needing)
+{
+    struct aggregate *aggregate = member->aggregate;
+
+    aggregate->n_nat -= member->is_nat;
+    aggregate->n_needing -= member->is_needing;
+    member->is_nat = is_nat;
+    member->is_needing = is_needing;
+    aggregate->n_nat += is_nat;
+    aggregate->n_needing += is_needing;
+}
+
+struct aggregate *aggregates_leave(struct aggregates *aggregates, struct aggregate_member *member)
+{
+    struct aggregate *aggregate = member->aggregate;
+
+    if (aggregate == NULL) {
+        return NULL;
+    }
+    aggregate_describe(member, false, false);
+    member->aggregate = NULL;
+    queue_remove(&member->in_served);
+    aggregate->counts[member->share]--;
+    if (queue_empty(&aggregate->served) &&
+        aggregate->counts[SHARE_PENDING] + aggregate->counts[SHARE_NONE] == 0) {
+        hash_table_remove(&aggregates->table, &aggregate->entry);
+        free(aggregate);
+        return NULL;
+    }
+    choose_rank(aggregate);
+    return aggregate;
+}
+
+struct aggregate_member *aggregate_get_anchor(const struct aggregate *aggregate)
+{
+    return aggregate == NULL || queue_empty(&aggregate->served)
+               ? NULL
+               : queue_object(aggregate->served.next, struct aggregate_member, in_served);
+}
+
+static struct aggregate *next(const struct aggregates *aggregates,
+                              const struct aggregate *aggregate)
+{
+    return hash_table_object(
+        hash_table_next(&aggregates->table, aggregate == NULL ? NULL : &aggregate->entry),
+        struct aggregate, entry);
+}
+
+void aggregates_write(const struct aggregates *aggregates, struct json_writer *w)
+{
+    char text[IP_TEXT_SIZE];
+
+    if (next(aggregates, NULL) == NULL) {
+        return;
+    }
+    json_write_key(w, "needed_routes");
+    json_write_array_begin(w);
+    for (const struct aggregate *i = next(aggregates, NULL); i != NULL; i = next(aggregates, i)) {
+        if (i->n_needing > 0) {
+            ip_subnet_format(&i->route, text);
+            json_write_string(w, text);
+        }
+    }
+    json_write_array_end(w);
+}
+
+void aggregates_hear(struct aggregates *aggregates, const json_t *answer, uint64_t now_us)
+{
+    const json_t *told = json_object_get(answer, "needed_routes");
+
+    if (answer == NULL) {
+        for (struct aggregate *i = next(aggregates, NULL); i != NULL; i = next(aggregates, i)) {
+            i->needed_us = now_us;
+        }
+    }
+    for (size_t i = 0; i < json_array_size(told); i++) {
+        const char *text = json_string_value(json_array_get(told, i));
+        struct ip_subnet route = {0};
+        struct aggregate *aggregate =
+            text != NULL && ip_subnet_parse(text, &route) ? find(aggregates, &route) : NULL;
+
+        if (aggregate != NULL) {
+            aggregate->needed_us = now_us;
+        }
+    }
+}
+
+bool aggregates_review(struct aggregates *aggregates, uint64_t now_us)
+{
+    bool has_changed = false;
+
+    for (struct aggregate *i = next(aggregates, NULL); i != NULL; i = next(aggregates, i)) {
+        bool was_unneeded = i->is_unneeded;
+
+        i->needed_us = i->needed_us != 0 ? i->needed_us : now_us;
+        i->is_unneeded = now_us >= i->needed_us + NEEDED_US;
+        has_changed |= i->is_unneeded != was_unneeded || i->had_nat != (i->n_nat > 0);
+        i->had_nat = i->n_nat > 0;
+    }
+    return has_changed;
+}

@@ -1,0 +1,251 @@
+/* The routes for single addresses are in the table `local`, which routing daemons ignore. */
+#include "traffic/bgp/export_routes.h"
+
+#include "traffic/net/rtnetlink.h"
+
+#include <errno.h>
+#include <string.h>
+
+/* Above that of the local route which a backend of direct return has, and below that of an offer. */
+#define METRIC 27746
+
+/* It outlasts the offer, also while the daemon restarts. */
+#define LIFETIME_S 8
+
+const struct ip export_routes_source = {4, {169, 254, 76, 1}};
+
+struct request {
+    struct mnl_socket **socket;
+    uint32_t index;
+    union rtnetlink_buffer buffer;
+};
+
+static unsigned count_bits(const struct ip *ip)
+{
+    return ip->family == 4 ? 32 : 128;
+}
+
+/* Returns the first address of SUBNET, or with IS_LAST the last one. */
+static struct ip get_end(const struct ip_subnet *subnet, bool is_last)
+{
+    struct ip end = subnet->address;
+
+    for (unsigned i = (unsigned)subnet->prefix; i < count_bits(&end); i++) {
+        unsigned bit = 0x80U >> i % 8;
+
+        end.bytes[i / 8] = (uint8_t)(is_last ? end.bytes[i / 8] | bit : end.bytes[i / 8] & ~bit);
+    }
+    return end;
+}
+
+static void put_address(struct request *request, uint16_t type, const struct ip *ip)
+{
+    mnl_attr_put(&request->buffer.header, type, count_bits(ip) / 8, ip->bytes);
+}
+
+/* The kernel refuses a route that it has already, and tells nobody of that. */
+static struct rtmsg *begin(struct request *request, uint16_t type, const struct ip_subnet *to)
+{
+    uint16_t flags = type == RTM_NEWROUTE ? NLM_F_CREATE | NLM_F_APPEND : 0;
+    struct rtmsg *route = rtnetlink_begin(&request->buffer, type, NLM_F_ACK | flags, sizeof *route);
+    const struct ip first = get_end(to, false);
+
+    route->rtm_family = first.family == 4 ? AF_INET : AF_INET6;
+    route->rtm_dst_len = (uint8_t)to->prefix;
+    route->rtm_table = RT_TABLE_LOCAL;
+    route->rtm_protocol = RTPROT_STATIC;
+    put_address(request, RTA_DST, &first);
+    mnl_attr_put_u32(&request->buffer.header, RTA_OIF, request->index);
+    return route;
+}
+
+/* True: the kernel has done it, or had the route already. */
+static bool finish(struct request *request)
+{
+    int errno_value = rtnetlink_ask(request->socket, &request->buffer, NULL, NULL);
+
+    return errno_value == 0 || errno_value == EEXIST;
+}
+
+static bool delete_kernel_route(struct request *request, struct ip address)
+{
+    const struct ip_subnet host = {address, count_bits(&address)};
+    struct rtmsg *route = begin(request, RTM_DELROUTE, &host);
+
+    route->rtm_protocol = RTPROT_KERNEL;
+    route->rtm_scope = RT_SCOPE_NOWHERE;
+    return finish(request);
+}
+
+/* This route goes with the bridge's last IPv4 address. While a host has a local route of its own making, the
+ * kernel also judges the sources of packets by its routes, and not by its addresses. */
+static bool add_source(struct request *request)
+{
+    const struct ip_subnet host = {export_routes_source, 32};
+    struct rtmsg *route = begin(request, RTM_NEWROUTE, &host);
+
+    route->rtm_type = RTN_LOCAL;
+    route->rtm_scope = RT_SCOPE_HOST;
+    mnl_attr_put_u32(&request->buffer.header, RTA_PRIORITY, METRIC);
+    return finish(request);
+}
+
+/* The route that gives the node's own clients their SOURCE, which is NULL for a deletion. IPv6 chooses an
+ * offered address as the source only if that is the destination. Its route expires, and each addition
+ * renews it.
+ *
+ * An IPv4 route covers the whole route, and goes with the bridge's last IPv4 address. It is in the table
+ * `main`, because with any `ip rule` the table `local` overrides narrower routes. Routing daemons take
+ * it for the kernel's route of the offered address, and import neither from the table. */
+static void begin_own_route(struct request *request, const struct ip_subnet *offered,
+                            const struct ip *source)
+{
+    const struct ip_subnet host = {offered->address, 128};
+    bool is_ipv4 = offered->address.family == 4;
+    struct rtmsg *route =
+        begin(request, source != NULL ? RTM_NEWROUTE : RTM_DELROUTE, is_ipv4 ? offered : &host);
+
+    route->rtm_type = RTN_UNICAST;
+    if (is_ipv4) {
+        route->rtm_table = RT_TABLE_MAIN;
+        route->rtm_protocol = RTPROT_KERNEL;
+        route->rtm_scope = RT_SCOPE_LINK;
+    }
+    mnl_attr_put_u32(&request->buffer.header, RTA_PRIORITY, METRIC);
+    if (source != NULL) {
+        put_address(request, RTA_PREFSRC, source);
+    }
+    if (source != NULL && !is_ipv4) {
+        mnl_attr_put_u32(&request->buffer.header, RTA_EXPIRES, LIFETIME_S);
+    }
+}
+
+static bool add_own_route(struct request *request, const struct ip_subnet *offered,
+                          const struct ip *source)
+{
+    begin_own_route(request, offered, source);
+    return finish(request);
+}
+
+static void delete_own_route(struct request *request, const struct ip_subnet *offered)
+{
+    begin_own_route(request, offered, NULL);
+    (void)finish(request);
+}
+
+/* The kernel's answer for a packet of the node. */
+struct way {
+    struct ip source; /* The family 0: there is none. */
+    bool is_local;
+};
+
+static int read_way(const struct nlmsghdr *message, void *data)
+{
+    const char *end = mnl_nlmsg_get_payload_tail(message);
+    const struct rtmsg *route = mnl_nlmsg_get_payload(message);
+    struct way *way = data;
+    struct ip *source = &way->source;
+
+    way->is_local = route->rtm_type == RTN_LOCAL;
+    for (const struct nlattr *at = mnl_nlmsg_get_payload_offset(message, sizeof(struct rtmsg));
+         mnl_attr_ok(at, (int)(end - (const char *)at)); at = mnl_attr_next(at)) {
+        if (mnl_attr_get_type(at) == RTA_PREFSRC &&
+            mnl_attr_get_payload_len(at) == sizeof source->bytes) {
+            source->family = 6;
+            memcpy(source->bytes, mnl_attr_get_payload(at), sizeof source->bytes);
+        }
+    }
+    return MNL_CB_OK;
+}
+
+/* TO is an IPv6 address. */
+static struct way find_way(struct request *request, const struct ip *to)
+{
+    struct rtmsg *route = rtnetlink_begin(&request->buffer, RTM_GETROUTE, NLM_F_ACK, sizeof *route);
+    struct way way = {0};
+
+    route->rtm_family = AF_INET6;
+    route->rtm_dst_len = 128;
+    put_address(request, RTA_DST, to);
+    (void)rtnetlink_ask(request->socket, &request->buffer, read_way, &way);
+    return way;
+}
+
+/* That of the default route is the one that the node's clients have without the offer. The kernel
+ * chooses one only for a destination with a route, so a node without a default route gets one for an
+ * address of RFC 6666's discard prefix. That route goes with the bridge. */
+static struct ip choose_source(struct request *request)
+{
+    static const struct ip far = {6, {0x20, 0}};
+    static const struct ip_subnet discard = {{6, {0x01, 0}}, 128};
+    struct ip source = find_way(request, &far).source;
+
+    if (source.family == 0) {
+        begin(request, RTM_NEWROUTE, &discard)->rtm_type = RTN_UNICAST;
+        source = finish(request) ? find_way(request, &discard.address).source : source;
+    }
+    return source;
+}
+
+/* An addition doesn't change the source of an existing route, so that is replaced after the node's
+ * addresses have changed. On a backend of direct return the address stays local. */
+static bool disown_ipv6(struct request *request, const struct ip_subnet *offered)
+{
+    const struct ip wanted = choose_source(request);
+    struct way found;
+    bool was_local;
+
+    if (wanted.family == 0 || !add_own_route(request, offered, &wanted)) {
+        return false;
+    }
+    was_local = delete_kernel_route(request, offered->address);
+    found = find_way(request, &offered->address);
+    if (!found.is_local && ip_compare(&found.source, &wanted) != 0) {
+        delete_own_route(request, offered);
+        (void)add_own_route(request, offered, &wanted);
+    }
+    return was_local;
+}
+
+static bool is_peer(const struct ip_subnet *offered)
+{
+    return offered->address.family == 4 && offered->prefix == 32;
+}
+
+bool export_routes_disown(struct mnl_socket **socket, uint32_t index,
+                          const struct ip_subnet *offered)
+{
+    struct request request;
+    bool was_local;
+
+    if (is_peer(offered)) {
+        return false;
+    }
+    request.socket = socket;
+    request.index = index;
+    if (offered->address.family == 6) {
+        was_local = disown_ipv6(&request, offered);
+    } else {
+        was_local = add_source(&request) &&
+                    add_own_route(&request, offered, &export_routes_source) &&
+                    delete_kernel_route(&request, offered->address);
+    }
+    /* The ends of a whole route are its addresses for anycast and broadcast. */
+    if (offered->prefix < count_bits(&offered->address)) {
+        (void)delete_kernel_route(&request, get_end(offered, false));
+        (void)delete_kernel_route(&request, get_end(offered, true));
+    }
+    return was_local;
+}
+
+void export_routes_forget(struct mnl_socket **socket, uint32_t index,
+                          const struct ip_subnet *offered)
+{
+    struct request request;
+
+    request.socket = socket;
+    request.index = index;
+    if (!is_peer(offered)) {
+        delete_own_route(&request, offered);
+    }
+}

@@ -1,0 +1,225 @@
+#include "traffic/bgp/missing_backends.h"
+
+#include "traffic/core/vips.h"
+
+#include <sys/param.h>
+
+/* In one answer. A node with more tells nothing. */
+#define ADDRESSES_MAX   1024
+#define WEAK_ROUTES_MAX 16
+
+/* Stands for the count of an address or a whole route to which the router shouldn't turn. */
+#define WEAK (-1)
+
+/* Another node notices a death up to an interval later, and its result needs this time to come. */
+#define DELAY_MS 1000
+
+/* After this time without a better node, the wait begins anew, */
+#define GAP_US UINT64_C(1500000)
+
+/* and after this one a node is no longer behind. One lost probe of the better node is shorter. */
+#define HOLD_US UINT64_C(6000000)
+
+static void count_target(struct vip *vip, const struct target *target)
+{
+    struct missing_backends *missing_backends = &vip->advertisement.missing_backends;
+    const struct health *health = vip->health;
+    const struct service_check *check = service_check_of(health->service, target);
+    const struct check_settings *settings = &health->service->settings[check->settings];
+    enum probe_outcome outcome = health_get_outcome(health, target->check);
+
+    missing_backends->n_uncertain += check->status != CHECK_ONLINE || outcome != PROBE_ANSWERED;
+    missing_backends->n_offline += check->status == CHECK_OFFLINE;
+    if (check->status == CHECK_OFFLINE && outcome != PROBE_ANSWERED) {
+        missing_backends->n_failing++;
+        missing_backends->confirm_ms =
+            MAX(missing_backends->confirm_ms,
+                prober_get_interval_ms(vip->vips->prober, settings) + DELAY_MS);
+    }
+}
+
+static void count_targets(struct vip *vip)
+{
+    const struct service *service = vip->health->service;
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t k = 0; k < service->ports[i].n_targets; k++) {
+            const struct target *target = &service->ports[i].targets[k];
+
+            if (target->state != TARGET_OFF && service_check_of(service, target) != NULL) {
+                count_target(vip, target);
+            }
+        }
+    }
+}
+
+void missing_backends_update(struct vip *vip, bool is_weak)
+{
+    struct missing_backends *missing_backends = &vip->advertisement.missing_backends;
+    const struct health *health = vip->health;
+
+    missing_backends->is_weak = is_weak;
+    missing_backends->n_uncertain = 0;
+    missing_backends->n_offline = 0;
+    missing_backends->n_failing = 0;
+    missing_backends->confirm_ms = 0;
+    if (health != NULL && health->service->is_bgp && health->service->is_direct) {
+        count_targets(vip);
+    }
+    if (missing_backends->n_offline == 0) {
+        missing_backends->is_behind = false;
+        missing_backends->first_us = 0;
+    }
+    queue_remove(&missing_backends->link);
+    if (is_weak || missing_backends->n_uncertain > 0) {
+        queue_push(&vip->vips->advertisements.missing_backends, &missing_backends->link);
+    }
+}
+
+void missing_backends_forget(struct vip *vip)
+{
+    queue_remove(&vip->advertisement.missing_backends.link);
+}
+
+static struct vip *vip_of(const struct queue *link)
+{
+    return queue_object(link, struct vip, advertisement.missing_backends.link);
+}
+
+/* One weak address makes the node a standby for its whole route. */
+static const struct aggregate *get_weak_route(const struct vip *vip)
+{
+    return vip->advertisement.missing_backends.is_weak ? vip->advertisement.in_aggregate.aggregate
+                                                       : NULL;
+}
+
+static bool is_told_singly(const struct vip *vip)
+{
+    return vip->is_direct && get_weak_route(vip) == NULL;
+}
+
+struct census {
+    size_t n_addresses;
+    size_t n_routes;
+    const struct aggregate *routes[WEAK_ROUTES_MAX];
+};
+
+/* False: an answer has no room for VIP. */
+static bool add_to_census(struct census *census, const struct vip *vip)
+{
+    const struct aggregate *route = get_weak_route(vip);
+
+    if (route == NULL) {
+        census->n_addresses += is_told_singly(vip);
+        return census->n_addresses <= ADDRESSES_MAX;
+    }
+    for (size_t i = 0; i < census->n_routes; i++) {
+        if (census->routes[i] == route) {
+            return true;
+        }
+    }
+    if (census->n_routes == WEAK_ROUTES_MAX) {
+        return false;
+    }
+    census->routes[census->n_routes++] = route;
+    return true;
+}
+
+void missing_backends_write(const struct vips *vips, struct json_writer *w)
+{
+    const struct advertisements *all = &vips->advertisements;
+    struct census census = {0};
+    char text[IP_TEXT_SIZE];
+
+    if (vips->n_direct == 0 || all->n_offered == 0 || all->uplinks == NULL ||
+        uplinks_lack_peering(all->uplinks)) {
+        return;
+    }
+    for (const struct queue *i = all->missing_backends.next; i != &all->missing_backends;
+         i = i->next) {
+        if (!add_to_census(&census, vip_of(i))) {
+            return;
+        }
+    }
+    json_write_key(w, "shortfalls");
+    json_write_object_begin(w);
+    for (size_t i = 0; i < census.n_routes; i++) {
+        ip_subnet_format(&census.routes[i]->route, text);
+        json_write_integer_member(w, text, WEAK);
+    }
+    for (const struct queue *i = all->missing_backends.next; i != &all->missing_backends;
+         i = i->next) {
+        const struct vip *vip = vip_of(i);
+        const struct missing_backends *missing_backends = &vip->advertisement.missing_backends;
+
+        if (is_told_singly(vip)) {
+            ip_format(&vip->address, text);
+            json_write_integer_member(
+                w, text, missing_backends->is_weak ? WEAK : (int64_t)missing_backends->n_uncertain);
+        }
+    }
+    json_write_object_end(w);
+}
+
+/* Each doubt counts against the other node, and only a sure failure against this one. So nodes that
+ * notice a death or a recovery one after the other seldom differ. A node that is behind stays so until
+ * its targets are online. */
+static bool is_better(const json_t *told, const struct vip *vip)
+{
+    const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
+    const struct missing_backends *own = &vip->advertisement.missing_backends;
+    char text[IP_TEXT_SIZE];
+    json_int_t n;
+
+    if (!json_is_object(told)) {
+        return false;
+    }
+    if (aggregate != NULL) {
+        ip_subnet_format(&aggregate->route, text);
+        if (json_object_get(told, text) != NULL) {
+            return false;
+        }
+    }
+    ip_format(&vip->address, text);
+    n = json_integer_value(json_object_get(told, text));
+    return n >= 0 && n < (own->is_behind ? own->n_offline : own->n_failing);
+}
+
+/* In a route with NAT, a preferred node that is behind resets connections. So the wait begins only
+ * when the node is preferred again, and its other targets have that time to recover, too. */
+static bool awaits_return(const struct vip *vip)
+{
+    const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
+
+    return aggregate != NULL && aggregate->n_nat > 0 &&
+           MIN(aggregate->rank, vip->advertisement.rank) != OFFER_PREFERRED;
+}
+
+static void compare(struct vip *vip, const json_t *told, uint64_t now_us)
+{
+    struct missing_backends *own = &vip->advertisement.missing_backends;
+    bool was_behind = own->is_behind;
+
+    if (!awaits_return(vip) && is_better(told, vip)) {
+        own->first_us = own->first_us != 0 ? own->first_us : now_us;
+        own->last_us = now_us;
+        own->is_behind |= now_us - own->first_us >= own->confirm_ms * UINT64_C(1000);
+    } else if (awaits_return(vip) || now_us - own->last_us >= (own->is_behind ? HOLD_US : GAP_US)) {
+        own->first_us = 0;
+        own->is_behind = false;
+    }
+    if (own->is_behind != was_behind) {
+        vips_mark(vip);
+    }
+}
+
+void missing_backends_compare(struct vips *vips, const json_t *told, uint64_t now_us)
+{
+    const struct queue *all = &vips->advertisements.missing_backends;
+
+    for (const struct queue *i = all->next; i != all; i = i->next) {
+        if (vip_of(i)->advertisement.missing_backends.n_offline > 0) {
+            compare(vip_of(i), told, now_us);
+        }
+    }
+}

@@ -1,0 +1,570 @@
+#include "traffic/catalog/service_builder.h"
+
+#include "base/buffer.h"
+#include "base/xalloc.h"
+#include "rules/config_key.h"
+#include "rules/idle_timeout.h"
+#include "rules/mode.h"
+#include "rules/port.h"
+#include "rules/text.h"
+
+#include <netinet/in.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+struct port_list {
+    struct port_range *ranges;
+    size_t n_ranges;
+    size_t n_ports;
+};
+
+/* A backend of one port specification. */
+struct destination {
+    struct target target; /* Without its port and check. */
+    struct port_list ports;
+    size_t range;    /* The range of PORTS for the next listen port, */
+    unsigned offset; /* and the position in it. */
+};
+
+/* A service while it is made. Its arrays still move, so the ports don't point to their targets. */
+struct builder {
+    struct source_pool source_pool;
+    struct service service;
+    /* What the checks of the port entry that is added have in common. NULL: it has none. */
+    const struct service_check *check;
+    enum balance balance; /* Of that port entry. */
+    struct arena arena;
+    struct buffer ports;   /* Of struct service_port. */
+    struct buffer targets; /* Of struct target, port by port. */
+    struct buffer checks;  /* Of struct service_check: one for each checked target. */
+    size_t n_targets;
+};
+
+static int compare_numbers(size_t a, size_t b)
+{
+    return (a > b) - (a < b);
+}
+
+static int compare_ports(const void *left, const void *right)
+{
+    const struct service_port *a = left;
+    const struct service_port *b = right;
+    int order = compare_numbers(a->protocol, b->protocol);
+
+    return order != 0 ? order : compare_numbers(a->first, b->first);
+}
+
+static int compare_endpoints(const struct target *a, const struct target *b)
+{
+    int order = ip_compare(&a->address, &b->address);
+
+    return order != 0 ? order : compare_numbers(a->port, b->port);
+}
+
+static int compare_targets(const void *left, const void *right)
+{
+    const struct target *a = left;
+    const struct target *b = right;
+    int order = compare_endpoints(a, b);
+
+    order = order != 0 ? order : compare_numbers(a->state, b->state);
+    order = order != 0 ? order : compare_numbers(a->weight, b->weight);
+    return order != 0 ? order : compare_numbers(a->backend, b->backend);
+}
+
+static int compare_backups_last(const void *left, const void *right)
+{
+    int order = compare_numbers(((const struct target *)left)->is_backup,
+                                ((const struct target *)right)->is_backup);
+
+    return order != 0 ? order : compare_targets(left, right);
+}
+
+static const char *or_empty(const char *text)
+{
+    return text == NULL ? "" : text;
+}
+
+static int parse_ports(struct arena *arena, const char *text, struct port_list *ret_list,
+                       struct error *error)
+{
+    struct port_list list = {0};
+    struct text_list elements;
+    const char *element;
+    int rv = ERROR_NONE;
+
+    if (*text == '\0') {
+        *ret_list = list;
+        return ERROR_NONE;
+    }
+    /* Each range but the last takes a digit and a comma. */
+    list.ranges = xalloc_check(arena_calloc(arena, strlen(text) / 2 + 1, sizeof *list.ranges));
+    if (!text_list_init(&elements, text)) {
+        xalloc_die();
+    }
+    while (rv == ERROR_NONE && (element = text_list_next(&elements)) != NULL) {
+        struct port_range range;
+
+        rv = port_range_parse(element, &range, error);
+        if (rv == ERROR_NONE) {
+            list.ranges[list.n_ranges++] = range;
+            list.n_ports += port_range_size(&range);
+        }
+    }
+    text_list_close(&elements);
+    *ret_list = list;
+    return rv;
+}
+
+static int parse_target(const struct builder *b, const char *text, struct ip *ret_address,
+                        struct error *error)
+{
+    if (!ip_parse(text, ret_address) || ret_address->family != b->service.address.family) {
+        return error_set(error, ERROR_INVALID, "The target %s isn't an IPv%d address",
+                         TEXT_QUOTED(text), b->service.address.family);
+    }
+    return ERROR_NONE;
+}
+
+/* Returns for how many listen ports from PORT on, at most N, all targets stay the same. */
+static unsigned measure_run(const struct destination *destinations, size_t n_destinations,
+                            unsigned port, unsigned n)
+{
+    for (size_t i = 0; i < n_destinations; i++) {
+        const struct destination *d = &destinations[i];
+
+        if (d->ports.n_ports > 1) {
+            const struct port_range *range = &d->ports.ranges[d->range];
+
+            n = range->first + d->offset == port ? MIN(n, range->last - port + 1) : 1;
+        }
+    }
+    return n;
+}
+
+/* Adds the target of D for RUN, which is a part of the range LISTEN, and advances D. */
+static void add_target(struct builder *b, struct destination *d, const struct service_port *run,
+                       const struct port_range *listen)
+{
+    const struct port_range *range = d->ports.n_ports == 0 ? listen : &d->ports.ranges[d->range];
+    struct target target = d->target;
+
+    if (d->ports.n_ports == 1) {
+        target.port = range->first;
+    } else if (d->ports.n_ports > 1) {
+        uint16_t port = (uint16_t)(range->first + d->offset);
+
+        target.port = port == run->first ? 0 : port;
+        d->offset += (unsigned)(run->last - run->first) + 1;
+        if (d->offset == port_range_size(range)) {
+            d->range++;
+            d->offset = 0;
+        }
+    }
+    target.check = SERVICE_NO_CHECK;
+    if (b->check != NULL) {
+        uint16_t port = b->service.settings[b->check->settings].port;
+        struct service_check check = *b->check;
+
+        check.address = target.address;
+        check.first = range->first;
+        check.last = range->last;
+        check.is_elsewhere |= port != 0 && (port < range->first || port > range->last);
+        b->service.has_blind_port |= check.is_elsewhere || !check.has_second_try ||
+                                     check.first != check.last || listen->first != listen->last;
+        target.check = (uint32_t)(b->checks.size / sizeof check);
+        buffer_append(&b->checks, &check, sizeof check);
+    }
+    b->service.has_blind_port |= b->check == NULL;
+    buffer_append(&b->targets, &target, sizeof target);
+    b->n_targets++;
+}
+
+/* Adds a port specification. As in Incus, a backend without target ports gets the listen port, one
+ * with a single port gets that, and otherwise the n-th listen port leads to the n-th target port. */
+static int add_ports(struct builder *b, const char *protocol, const char *listen_port,
+                     struct destination *destinations, size_t n_destinations, struct error *error)
+{
+    struct service_port run = {.balance = (uint8_t)b->balance, .n_targets = n_destinations};
+    struct port_list listen = {0};
+    int rv;
+
+    if (strcmp(protocol, "tcp") != 0 && strcmp(protocol, "udp") != 0) {
+        return error_set(error, ERROR_INVALID, "Unknown protocol %s", TEXT_QUOTED(protocol));
+    }
+    run.protocol = strcmp(protocol, "tcp") == 0 ? IPPROTO_TCP : IPPROTO_UDP;
+    rv = parse_ports(&b->arena, listen_port, &listen, error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    for (size_t i = 0; i < n_destinations; i++) {
+        size_t n = destinations[i].ports.n_ports;
+
+        if (n > 1 && n != listen.n_ports) {
+            return error_set(error, ERROR_INVALID, "%zu listen ports lead to %zu target ports",
+                             listen.n_ports, n);
+        }
+    }
+    for (size_t r = 0; r < listen.n_ranges; r++) {
+        const struct port_range *range = &listen.ranges[r];
+
+        for (unsigned port = range->first; port <= range->last; port = run.last + 1U) {
+            unsigned n = measure_run(destinations, n_destinations, port, range->last - port + 1);
+
+            if (b->service.n_ports + 1 + b->n_targets + n_destinations > SERVICE_TARGETS_MAX) {
+                return error_set(error, ERROR_TOO_LARGE,
+                                 "It has more than %d ports and targets; a range counts once "
+                                 "unless it leads to a range of other ports",
+                                 SERVICE_TARGETS_MAX);
+            }
+            run.continues = port != range->first;
+            run.is_first = r == 0 && !run.continues;
+            run.first = (uint16_t)port;
+            run.last = (uint16_t)(port + n - 1);
+            buffer_append(&b->ports, &run, sizeof run);
+            b->service.n_ports++;
+            for (size_t i = 0; i < n_destinations; i++) {
+                add_target(b, &destinations[i], &run, range);
+            }
+        }
+    }
+    return ERROR_NONE;
+}
+
+/* Gives the service each check once, and each target the index of its check. */
+static void index_checks(struct builder *b, struct target *targets)
+{
+    const struct service_check *of_target = (void *)b->checks.data;
+    size_t n = b->checks.size / sizeof *of_target;
+    struct service *service = &b->service;
+
+    service->checks = xalloc_check(arena_memdup(&b->arena, of_target, b->checks.size));
+    qsort(service->checks, n, sizeof *service->checks, service_compare_checks);
+    service->n_checks = 1;
+    for (size_t i = 1; i < n; i++) {
+        if (service_compare_checks(&service->checks[i], &service->checks[service->n_checks - 1]) !=
+            0) {
+            service->checks[service->n_checks++] = service->checks[i];
+        }
+    }
+    for (size_t i = 0; i < b->n_targets; i++) {
+        if (targets[i].check != SERVICE_NO_CHECK) {
+            targets[i].check =
+                (uint32_t)(service_find_check(service, &of_target[targets[i].check]) -
+                           service->checks);
+        }
+    }
+}
+
+/* The connections of two backends with the same address and port can't be told apart. So they are
+ * ended only if both are off. */
+static void order_targets(struct target *targets, size_t n_targets)
+{
+    bool has_backup = false;
+
+    qsort(targets, n_targets, sizeof *targets, compare_targets);
+    for (size_t i = 1; i < n_targets; i++) {
+        has_backup |= targets[i - 1].is_backup;
+        if (targets[i].state == TARGET_OFF && targets[i - 1].state != TARGET_OFF &&
+            compare_endpoints(&targets[i], &targets[i - 1]) == 0) {
+            targets[i].state = TARGET_DRAIN;
+        }
+    }
+    if (has_backup) {
+        qsort(targets, n_targets, sizeof *targets, compare_backups_last);
+    }
+}
+
+/* Only SQL can store a record that fails here. */
+static int check_direct(const struct service_port *port, struct error *error)
+{
+    if (port->protocol != IPPROTO_TCP) {
+        return error_set(error, ERROR_INVALID, "Direct return can't serve its UDP port %u",
+                         port->first);
+    }
+    for (size_t i = 0; i < port->n_targets; i++) {
+        uint16_t target = port->targets[i].port;
+
+        if (target != 0 && (target != port->first || target != port->last)) {
+            return error_set(error, ERROR_INVALID, "Direct return can't change a port to %u",
+                             target);
+        }
+    }
+    return ERROR_NONE;
+}
+
+static int finish(struct builder *b, struct service **ret_service, struct error *error)
+{
+    struct target *targets = (void *)b->targets.data;
+    struct service *service = &b->service;
+
+    xalloc_check_buffer(&b->ports);
+    xalloc_check_buffer(&b->targets);
+    xalloc_check_buffer(&b->checks);
+    if (b->checks.size > 0) {
+        index_checks(b, targets);
+    }
+    service->ports = (void *)b->ports.data;
+    for (size_t i = 0; i < service->n_ports; i++) {
+        struct service_port *port = &service->ports[i];
+
+        if (port->n_targets > 0) {
+            port->targets = targets;
+            order_targets(targets, port->n_targets);
+            targets += port->n_targets;
+        }
+        if (service->is_direct && check_direct(port, error) != ERROR_NONE) {
+            return (int)error->code;
+        }
+    }
+    if (service->n_ports > 1) {
+        qsort(service->ports, service->n_ports, sizeof *service->ports, compare_ports);
+    }
+    for (size_t i = 1; i < service->n_ports; i++) {
+        const struct service_port *port = &service->ports[i];
+
+        if (port->protocol == port[-1].protocol && port->first <= port[-1].last) {
+            return error_set(error, ERROR_INVALID, "It has the listen port %u twice", port->first);
+        }
+    }
+    *ret_service = service_copy(service);
+    return ERROR_NONE;
+}
+
+/* Only SQL can store an invalid value. Such a value counts as unset. */
+static uint32_t read_seconds(const char *text, uint32_t max_s)
+{
+    int64_t time_s;
+
+    return config_parse_int(text, &time_s) && time_s > 0 && time_s <= max_s ? (uint32_t)time_s : 0;
+}
+
+static int builder_init(struct builder *b, const char *address, const struct lbstate_pair *config,
+                        size_t n_config, struct error *error)
+{
+    const char *idle_timeout = service_config_get(config, n_config, IDLE_TIMEOUT_KEY);
+
+    *b = (struct builder){0};
+    b->service.source_keys = source_read(service_config_get(config, n_config, SOURCE_KEY),
+                                         service_config_get(config, n_config, SOURCE_PRESERVE_KEY));
+    b->service.source = source_resolve(b->service.source_keys, SOURCE_LISTEN);
+    b->service.idle_timeout_s = read_seconds(idle_timeout, IDLE_TIMEOUT_MAX_S);
+    b->service.has_long_dns = strcmp(idle_timeout, IDLE_TIMEOUT_OFF) == 0;
+    if (!ip_parse(address, &b->service.address)) {
+        return error_set(error, ERROR_INVALID, "Invalid listen address %s", TEXT_QUOTED(address));
+    }
+    if (allow_parse(service_config_get(config, n_config, ALLOW_KEY), b->service.address.family,
+                    &b->arena, &b->service.allowed, error) == ERROR_NONE &&
+        source_pool_parse(service_config_get(config, n_config, SOURCE_POOL_KEY),
+                          &b->service.address, &b->source_pool, error) == ERROR_NONE) {
+        return ERROR_NONE;
+    }
+    if (error->code == ERROR_NO_MEMORY) {
+        xalloc_die();
+    }
+    return (int)error->code;
+}
+
+static void builder_close(struct builder *b)
+{
+    buffer_close(&b->checks);
+    buffer_close(&b->targets);
+    buffer_close(&b->ports);
+    arena_close(&b->arena);
+}
+
+static void read_config(struct builder *b, const struct lbstate_load_balancer *record)
+{
+    b->service.slow_start_s = read_seconds(
+        service_config_get(record->config, record->n_config, SLOW_START_KEY), SLOW_START_MAX_S);
+    b->service.affinity_timeout_s =
+        read_seconds(service_config_get(record->config, record->n_config, AFFINITY_TIMEOUT_KEY),
+                     AFFINITY_TIMEOUT_MAX_S);
+    b->service.has_affinity =
+        b->service.affinity_timeout_s > 0 ||
+        config_is_true(service_config_get(record->config, record->n_config, AFFINITY_KEY));
+    b->service.closes_offline = config_is_true(
+        service_config_get(record->config, record->n_config, "traffic.close_offline"));
+    if (mode_is_direct(service_config_get(record->config, record->n_config, MODE_KEY))) {
+        b->service.is_direct = true;
+        b->service.source = SOURCE_CLIENT;
+        b->service.source_keys = (struct source_keys){.is_set = true, .source = SOURCE_CLIENT};
+    }
+    /* A pool asks for SNAT, whatever the network's default is. */
+    if (b->source_pool.n > 0 && b->service.source != SOURCE_CLIENT) {
+        b->service.source_keys.hides_client = true;
+        b->service.source_pool = (struct service_source_pool){.addresses = b->source_pool.addresses,
+                                                              .n = (uint8_t)b->source_pool.n};
+    }
+}
+
+/* The service has room for the settings of the general keys, and for those of each port in CONFIG.
+ * Makes those of PORT, and returns what its checks have in common in *CHECK. NULL: it has none. */
+static const struct service_check *read_check(struct service *service,
+                                              const struct check_config *config,
+                                              const struct lbstate_load_balancer_port *port,
+                                              struct service_check *check)
+{
+    const struct check_keys *own =
+        check_config_find(config, port->protocol, port->listen_port, NULL);
+    uint8_t protocol = strcmp(port->protocol, "tcp") == 0 ? IPPROTO_TCP : IPPROTO_UDP;
+    uint8_t index = own == NULL ? 0 : (uint8_t)(own - config->ports + 1);
+    struct check_settings settings;
+
+    if (!check_config_is_on(config, own)) {
+        return NULL;
+    }
+    settings = check_config_read(config, own);
+    service->settings[index] = settings;
+    service->n_settings = (uint8_t)(config->n_ports + 1);
+    *check = (struct service_check){
+        .protocol = protocol,
+        .listen_port = own == NULL ? 0 : own->listen_port,
+        .settings = index,
+        .starts_offline = settings.starts_offline,
+        .has_second_try = settings.has_second_try,
+        .is_elsewhere = check_settings_resolve(&settings, protocol) != protocol,
+    };
+    return check;
+}
+
+static int read_backends(struct builder *b, const struct lbstate_load_balancer *record,
+                         struct destination *backends, struct error *error)
+{
+    int rv = ERROR_NONE;
+
+    for (size_t i = 0; i < record->n_backends && rv == ERROR_NONE; i++) {
+        const struct lbstate_backend *backend = &record->backends[i];
+
+        backends[i].target = (struct target){
+            .weight = service_backend_weight(backend),
+            .state = service_backend_state(backend),
+            .is_backup = backend->backup,
+            .backend = (uint32_t)i,
+        };
+        rv = parse_target(b, backend->target_address, &backends[i].target.address, error);
+        if (rv == ERROR_NONE) {
+            rv = parse_ports(&b->arena, or_empty(backend->target_port), &backends[i].ports, error);
+        }
+    }
+    return rv;
+}
+
+/* Copies the BACKENDS that PORT names to CHOSEN. One that is named twice counts once. */
+static int choose_backends(const struct lbstate_load_balancer *record,
+                           const struct lbstate_load_balancer_port *port,
+                           const struct destination *backends, struct destination *chosen,
+                           size_t *ret_n_chosen, struct error *error)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < port->n_target_backend; i++) {
+        const char *name = port->target_backend[i];
+        size_t backend = 0;
+        size_t at = 0;
+
+        while (backend < record->n_backends && strcmp(record->backends[backend].name, name) != 0) {
+            backend++;
+        }
+        if (backend == record->n_backends) {
+            return error_set(error, ERROR_INVALID, "It has no backend %s", TEXT_QUOTED(name));
+        }
+        while (at < n && chosen[at].target.backend != backend) {
+            at++;
+        }
+        if (at == n) {
+            chosen[n++] = backends[backend];
+        }
+    }
+    *ret_n_chosen = n;
+    return ERROR_NONE;
+}
+
+static int add_load_balancer(struct builder *b, const struct lbstate_load_balancer *record,
+                             struct error *error)
+{
+    struct destination *backends = arena_calloc(&b->arena, record->n_backends, sizeof *backends);
+    struct destination *chosen = arena_calloc(&b->arena, record->n_backends, sizeof *chosen);
+    struct balance_config balance;
+    struct check_config checks;
+    struct service_check check;
+    int rv;
+
+    balance_config_init(&balance);
+    check_config_init(&checks);
+    for (size_t i = 0; i < record->n_config; i++) {
+        balance_config_add(&balance, record->config[i].key, record->config[i].value);
+        check_config_add(&checks, record->config[i].key, record->config[i].value);
+    }
+    b->service.settings = arena_calloc(&b->arena, checks.n_ports + 1, sizeof *b->service.settings);
+    if (backends == NULL || chosen == NULL || b->service.settings == NULL) {
+        xalloc_die();
+    }
+    read_config(b, record);
+    rv = check_config_check_limits(&checks, error);
+    rv = rv != ERROR_NONE ? rv : read_backends(b, record, backends, error);
+    for (size_t i = 0; i < record->n_ports && rv == ERROR_NONE; i++) {
+        const struct lbstate_load_balancer_port *port = &record->ports[i];
+        size_t n_chosen = 0;
+
+        rv = choose_backends(record, port, backends, chosen, &n_chosen, error);
+        if (rv == ERROR_NONE) {
+            b->balance = balance_config_find(&balance, port->protocol, port->listen_port)->method;
+            b->check = read_check(&b->service, &checks, port, &check);
+            rv = add_ports(b, port->protocol, port->listen_port, chosen, n_chosen, error);
+        }
+    }
+    b->check = NULL;
+    return rv;
+}
+
+/* A port's snat asks for the listen address as the source, which is the default here. */
+static int add_forward(struct builder *b, const struct lbstate_forward *record, struct error *error)
+{
+    const char *target = service_config_get(record->config, record->n_config, "target_address");
+    int rv = ERROR_NONE;
+
+    if (*target != '\0') {
+        b->service.has_default = true;
+        rv = parse_target(b, target, &b->service.default_target, error);
+    }
+    for (size_t i = 0; i < record->n_ports && rv == ERROR_NONE; i++) {
+        const struct lbstate_forward_port *port = &record->ports[i];
+        struct destination d = {
+            .target = {.weight = 1, .state = TARGET_ACTIVE, .backend = (uint32_t)i}};
+
+        rv = parse_target(b, port->target_address, &d.target.address, error);
+        if (rv == ERROR_NONE) {
+            rv = parse_ports(&b->arena, or_empty(port->target_port), &d.ports, error);
+        }
+        if (rv == ERROR_NONE) {
+            rv = add_ports(b, port->protocol, port->listen_port, &d, 1, error);
+        }
+    }
+    return rv;
+}
+
+int service_from_load_balancer(const struct lbstate_load_balancer *record,
+                               struct service **ret_service, struct error *error)
+{
+    struct builder b;
+    int rv = builder_init(&b, record->listen_address, record->config, record->n_config, error);
+
+    rv = rv != ERROR_NONE ? rv : add_load_balancer(&b, record, error);
+    rv = rv != ERROR_NONE ? rv : finish(&b, ret_service, error);
+    builder_close(&b);
+    return rv;
+}
+
+int service_from_forward(const struct lbstate_forward *record, struct service **ret_service,
+                         struct error *error)
+{
+    struct builder b;
+    int rv = builder_init(&b, record->listen_address, record->config, record->n_config, error);
+
+    rv = rv != ERROR_NONE ? rv : add_forward(&b, record, error);
+    rv = rv != ERROR_NONE ? rv : finish(&b, ret_service, error);
+    builder_close(&b);
+    return rv;
+}

@@ -1,0 +1,33 @@
+/* backend_reply_check.h - the part of reply_check.h that finds a backend whose clients fail, while the
+ * other backends of its port serve. All functions run on the loop. */
+#ifndef LBSTATE_TRAFFIC_BACKEND_REPLY_CHECK_H
+#define LBSTATE_TRAFFIC_BACKEND_REPLY_CHECK_H
+
+#include "traffic/clients/answered_ports.h"
+#include "traffic/clients/replies.h"
+#include "traffic/core/vips.h"
+
+struct backend_reply_check;
+
+/* VIPS and ANSWERED_PORTS are borrowed. */
+struct backend_reply_check *backend_reply_check_new(struct vips *vips,
+                                                    const struct answered_ports *answered_ports);
+void backend_reply_check_free(struct backend_reply_check *check);
+
+/* Takes an open attempt of the reading at NOW_US. It makes no request, so a dump may call it. */
+void backend_reply_check_take(struct backend_reply_check *check, const struct open_attempt *attempt,
+                              uint64_t now_us);
+
+/* Ends that reading, and sets or clears the findings. It replaces no other error of the topic `replies`.
+ * Errors of nfnetlink.h. */
+MUST_CHECK int backend_reply_check_judge(struct backend_reply_check *check,
+                                         struct mnl_socket *socket, uint64_t now_us,
+                                         struct error *error);
+
+/* True: it needs no reading while the node gets no clients. */
+bool backend_reply_check_is_idle(const struct backend_reply_check *check);
+
+/* True: VIP has a finding of this file. */
+bool backend_reply_check_has_finding(const struct vip *vip);
+
+#endif

@@ -1,0 +1,257 @@
+#include "traffic/clients/transfer_progress.h"
+
+#include <netinet/tcp.h>
+
+/* A side that ends the connection sooner hasn't waited for the other one. */
+#define PAUSE_US UINT64_C(500000)
+
+/* So long after the handshake, a large reply has usually followed a small greeting or header. */
+#define SETTLED_US UINT64_C(2000000)
+
+/* Any path of IPv6, and any usual one of IPv4, carries so many bytes in one packet. */
+#define SMALL_SIZE 1200
+
+#define USUAL_MTU 1500
+
+/* -- One side's data ------------------------------------------------------- */
+
+/* A number before the start, as in a probe or a repeated SYN-ACK, gives 0. */
+static uint32_t get_offset(const struct transfer_stream *stream, uint32_t number)
+{
+    return number - stream->start < UINT32_C(1) << 30 ? number - stream->start : 0;
+}
+
+static bool is_pending(const struct transfer_stream *stream)
+{
+    return stream->n_sent > stream->n_acknowledged && !stream->is_paused;
+}
+
+static bool has_stalled(const struct transfer_stream *stream, uint64_t for_us, uint64_t now_us)
+{
+    return is_pending(stream) && now_us - stream->progress_us >= for_us;
+}
+
+/* Returns true if the stream has grown. Segments after a FIN count that as a byte. */
+static bool note_sent(struct transfer_stream *stream, uint32_t end, uint64_t now_us)
+{
+    if (stream->has_ended || get_offset(stream, end) <= stream->n_sent) {
+        return false;
+    }
+    stream->progress_us = is_pending(stream) ? stream->progress_us : now_us;
+    stream->n_sent = get_offset(stream, end);
+    return true;
+}
+
+static void note_acknowledged(struct transfer_stream *stream,
+                              const struct transfer_segment *segment, uint64_t now_us)
+{
+    uint32_t n_acknowledged = get_offset(stream, segment->acknowledgement);
+
+    if (n_acknowledged > stream->n_acknowledged || stream->is_paused) {
+        stream->progress_us = now_us;
+    }
+    if (n_acknowledged > stream->n_acknowledged) {
+        stream->n_acknowledged = n_acknowledged;
+    }
+    if ((segment->flags & TH_RST) == 0) {
+        stream->is_paused = segment->window == 0;
+    }
+}
+
+/* -- Outcomes -------------------------------------------------------------- */
+
+/* Without the server's segments, one acknowledged byte may be its FIN. */
+static bool is_answered(const struct transfer_progress *transfer)
+{
+    return transfer->sees_server ? transfer->reply.n_sent > 0 && transfer->reply.n_acknowledged > 0
+                                 : transfer->reply.n_acknowledged > 1;
+}
+
+/* TRANSFER_OPEN: no data has waited FOR_US. */
+static enum transfer_outcome find_loss(const struct transfer_progress *transfer, uint64_t for_us,
+                                       uint64_t now_us)
+{
+    const struct transfer_stream *reply = &transfer->reply;
+
+    if (has_stalled(reply, for_us, now_us)) {
+        return reply->n_sent - reply->n_acknowledged > SMALL_SIZE ? TRANSFER_LARGE_REPLY_LOST
+                                                                  : TRANSFER_REPLY_LOST;
+    }
+    return transfer->sees_server && has_stalled(&transfer->request, for_us, now_us)
+               ? TRANSFER_REQUEST_LOST
+               : TRANSFER_OPEN;
+}
+
+/* HAS_GAP: the client has sent data that hasn't come by. A FIN right after the request may only end the
+ * client's half. */
+static enum transfer_outcome judge_client_end(const struct transfer_progress *transfer,
+                                              bool is_reset, bool has_gap, uint64_t now_us)
+{
+    enum transfer_outcome loss = find_loss(transfer, PAUSE_US, now_us);
+    bool has_asked = transfer->request.n_sent > 0;
+
+    if (loss != TRANSFER_OPEN) {
+        return loss;
+    }
+    if (is_answered(transfer)) {
+        return TRANSFER_SERVED;
+    }
+    if (transfer->request.has_ended) {
+        return is_reset ? TRANSFER_UNCLEAR : TRANSFER_OPEN;
+    }
+    if (now_us - transfer->asked_us >= PAUSE_US) {
+        return has_gap     ? TRANSFER_REQUEST_LOST
+               : has_asked ? TRANSFER_ABANDONED
+                           : TRANSFER_LEFT_SILENT;
+    }
+    return !has_asked ? TRANSFER_UNCLEAR : is_reset ? TRANSFER_RESET : TRANSFER_OPEN;
+}
+
+/* A reset right after the data leaves the client no time for an acknowledgement. A server may end a
+ * connection that has been idle, or that the client has ended. */
+static enum transfer_outcome judge_server_end(const struct transfer_progress *transfer,
+                                              bool is_reset, uint64_t now_us)
+{
+    if (transfer->reply.n_sent > 0) {
+        enum transfer_outcome loss = find_loss(transfer, PAUSE_US, now_us);
+
+        return !is_reset ? TRANSFER_OPEN : loss != TRANSFER_OPEN ? loss : TRANSFER_SERVED;
+    }
+    return transfer->request.has_ended ||
+                   (transfer->request.n_sent == 0 && now_us - transfer->begun_us >= PAUSE_US)
+               ? TRANSFER_UNCLEAR
+               : TRANSFER_CLOSED;
+}
+
+/* The data has taken another way, as through a flowtable, which shows only the handshake and the end. */
+static bool acknowledges_unseen_data(const struct transfer_progress *transfer,
+                                     const struct transfer_segment *segment)
+{
+    const struct transfer_stream *other =
+        segment->is_from_client ? &transfer->reply : &transfer->request;
+
+    return transfer->sees_server && (segment->flags & (TH_SYN | TH_ACK)) == TH_ACK &&
+           get_offset(other, segment->acknowledgement) > other->n_seen + 1;
+}
+
+static enum transfer_outcome add_from_client(struct transfer_progress *transfer,
+                                             const struct transfer_segment *segment,
+                                             uint64_t now_us)
+{
+    struct transfer_stream *request = &transfer->request;
+    bool has_gap = get_offset(request, segment->sequence) > request->n_sent;
+    enum transfer_outcome outcome;
+
+    if ((segment->flags & TH_SYN) != 0) { /* The client uses its port again. */
+        return is_answered(transfer) ? TRANSFER_SERVED : TRANSFER_UNCLEAR;
+    }
+    if ((segment->flags & TH_ACK) != 0) {
+        note_acknowledged(&transfer->reply, segment, now_us);
+        if (segment->sack_end != segment->acknowledgement) {
+            transfer->has_sack = true;
+            note_sent(&transfer->reply, segment->sack_end, now_us);
+        }
+    }
+    transfer->is_server_first |= request->n_sent == 0 && is_answered(transfer);
+    if (note_sent(request, segment->sequence + segment->size, now_us) && segment->size > 0) {
+        transfer->asked_us = now_us;
+    }
+    if ((segment->flags & (TH_FIN | TH_RST)) == 0) {
+        return TRANSFER_OPEN;
+    }
+    if (!transfer->sees_server && transfer->reply.n_acknowledged == 1) {
+        return judge_server_end(transfer, false, now_us);
+    }
+    outcome = judge_client_end(transfer, (segment->flags & TH_RST) != 0, has_gap, now_us);
+    request->has_ended = true;
+    return outcome;
+}
+
+static enum transfer_outcome add_from_server(struct transfer_progress *transfer,
+                                             const struct transfer_segment *segment,
+                                             uint64_t now_us)
+{
+    if ((segment->flags & TH_ACK) != 0) {
+        note_acknowledged(&transfer->request, segment, now_us);
+    }
+    if ((segment->flags & TH_RST) == 0) {
+        note_sent(&transfer->reply, segment->sequence + segment->size, now_us);
+    }
+    if ((segment->flags & (TH_FIN | TH_RST)) == 0) {
+        return TRANSFER_OPEN;
+    }
+    transfer->reply.has_ended = true;
+    return judge_server_end(transfer, (segment->flags & TH_RST) != 0, now_us);
+}
+
+void transfer_progress_begin(struct transfer_progress *transfer,
+                             const struct transfer_segment *first, bool sees_server,
+                             uint64_t now_us)
+{
+    *transfer = (struct transfer_progress){.begun_us = now_us,
+                                           .sees_server = sees_server,
+                                           .asked_us = now_us,
+                                           .request.start = first->sequence,
+                                           .reply.start = first->acknowledgement};
+    transfer_progress_add(transfer, first, now_us);
+}
+
+void transfer_progress_add(struct transfer_progress *transfer,
+                           const struct transfer_segment *segment, uint64_t now_us)
+{
+    if (transfer->outcome != TRANSFER_OPEN) {
+        return;
+    }
+    if (acknowledges_unseen_data(transfer, segment)) {
+        transfer->outcome = TRANSFER_UNCLEAR;
+        return;
+    }
+    (segment->is_from_client ? &transfer->request : &transfer->reply)->n_seen += segment->size;
+    transfer->outcome = segment->is_from_client ? add_from_client(transfer, segment, now_us)
+                                                : add_from_server(transfer, segment, now_us);
+    if (transfer->outcome == TRANSFER_OPEN && ++transfer->n_segments == TRANSFER_SEGMENTS_MAX) {
+        transfer->outcome = is_answered(transfer) ? TRANSFER_SERVED : TRANSFER_UNCLEAR;
+    }
+}
+
+enum transfer_outcome transfer_progress_judge(const struct transfer_progress *transfer,
+                                              uint64_t now_us)
+{
+    enum transfer_outcome loss = find_loss(transfer, TRANSFER_LOSS_US, now_us);
+    uint64_t age_us = now_us - transfer->begun_us;
+
+    if (transfer->outcome != TRANSFER_OPEN) {
+        return transfer->outcome;
+    }
+    if (loss != TRANSFER_OPEN) {
+        return loss;
+    }
+    /* A download always has data on its way, so only its progress tells. */
+    if (is_answered(transfer)) {
+        bool is_moving = !is_pending(&transfer->reply) ||
+                         transfer->reply.progress_us - transfer->begun_us >= SETTLED_US;
+
+        return age_us >= SETTLED_US && is_moving &&
+                       find_loss(transfer, PAUSE_US, now_us) == TRANSFER_OPEN
+                   ? TRANSFER_SERVED
+                   : TRANSFER_OPEN;
+    }
+    if (!transfer->sees_server && transfer->reply.n_acknowledged == 1) {
+        return age_us >= SETTLED_US ? TRANSFER_UNCLEAR : TRANSFER_OPEN;
+    }
+    /* An upload may take any time. */
+    if (now_us - transfer->asked_us < TRANSFER_WAIT_US) {
+        return TRANSFER_OPEN;
+    }
+    return transfer->request.n_sent > 0 ? TRANSFER_WAITING : TRANSFER_SILENT;
+}
+
+bool transfer_progress_has_large_reply(const struct transfer_progress *transfer)
+{
+    return transfer->reply.n_acknowledged > USUAL_MTU;
+}
+
+bool transfer_progress_has_live_client(const struct transfer_progress *transfer)
+{
+    return transfer->has_sack || transfer->request.has_ended;
+}

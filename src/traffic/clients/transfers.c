@@ -1,0 +1,223 @@
+#include "traffic/clients/transfers.h"
+
+#include "traffic/direct/direct.h"
+#include "traffic/kernel/nflog.h"
+#include "traffic/kernel/rule_text.h"
+#include "traffic/kernel/ruleset.h"
+#include "traffic/net/ip_packet.h"
+
+#include <arpa/inet.h>
+#include <assert.h>
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <linux/netfilter/nfnetlink_conntrack.h>
+#include <linux/netfilter/nfnetlink_log.h>
+#include <stdalign.h>
+#include <stdio.h>
+#include <string.h>
+
+#define GROUP 27746 /* "lb" */
+
+static_assert(GROUP == 27746 && TRANSFERS_RATE == 200 && TRANSFERS_FOLLOW_MS == 40000 &&
+                  TRANSFER_SEGMENTS_MAX < 50,
+              "the rules have these numbers");
+
+#define PORT   "$ daddr . tcp dport"
+#define CLIENT PORT " . $ saddr"
+#define FLOW   CLIENT " . tcp sport"
+
+// clang-format off
+
+/* A lookup in `transfers` fails once the element's limit is used up. */
+static const char sets[] =
+    "set transfers_$ { type ~ . inet_service . ~ . inet_service; flags dynamic, timeout;"
+    " timeout 40s; gc-interval 5s; size 16384; }\n"
+    "set transfer_clients_$ { type ~ . inet_service . ~; flags dynamic, timeout; timeout 300ms;"
+    " size 1024; }\n"
+    "set transfer_ports_$ { type ~ . inet_service; flags dynamic, timeout; timeout 2s;"
+    " size 4096; }\n";
+
+static const char chains[] =
+    "chain transfers_begin {\n}\n"
+    "chain transfers_request {\n}\n"
+    "chain transfers_reply {\n}\n";
+
+/* One busy client mustn't use up the share of its port, nor one port that of the node. */
+static const char begin_rules[] =
+    "chain transfers_begin {\n"
+    "    " CLIENT " != @transfer_clients_$ " FLOW " != @transfers_$"
+    " update @transfer_ports_$ { " PORT " limit rate 10/second burst 10 packets }"
+    " goto transfers_choose\n"
+    "}\n"
+
+    "chain transfers_follow {\n"
+    "    add @transfer_clients_$ { " CLIENT " }"
+    " add @transfers_$ { " FLOW " limit rate 1/hour burst 50 packets }"
+    " log prefix \"first\" group 27746\n"
+    "}\n";
+
+static const char log_rules[] =
+    "chain transfers_choose {\n"
+    "    limit rate 200/second burst 200 packets goto transfers_follow\n"
+    "}\n"
+
+    "chain transfers_request {\n"
+    "    log prefix \"request\" group 27746\n"
+    "}\n"
+
+    "chain transfers_reply {\n"
+    "    log prefix \"reply\" group 27746\n"
+    "}\n";
+
+// clang-format on
+
+void transfers_write_rules(struct buffer *text, bool has_log)
+{
+    rule_text_expand(text, &rule_families[0], sets);
+    rule_text_expand(text, &rule_families[1], sets);
+    buffer_append_string(text, chains);
+    if (has_log) {
+        rule_text_expand(text, &rule_families[0], begin_rules);
+        rule_text_expand(text, &rule_families[1], begin_rules);
+        buffer_append_string(text, log_rules);
+    }
+}
+
+/* -- Segments -------------------------------------------------------------- */
+
+int transfers_listen(struct mnl_socket **ret_socket, struct error *error)
+{
+    return nflog_listen(GROUP, ret_socket, error);
+}
+
+bool transfers_parse(const struct nlmsghdr *message, struct followed_segment *ret_followed)
+{
+    const struct nlattr *payload = nfnetlink_find(message, NFULA_PAYLOAD);
+    const struct nlattr *prefix = nfnetlink_find(message, NFULA_PREFIX);
+    bool is_reply = nfnetlink_is_text(prefix, "reply");
+    const uint8_t *data = payload == NULL ? NULL : mnl_attr_get_payload(payload);
+    struct transfer_segment segment;
+    struct ip_packet packet;
+    size_t header_size, whole_size;
+
+    if (data == NULL || !ip_packet_parse(data, mnl_attr_get_payload_len(payload), &packet) ||
+        packet.protocol != IPPROTO_TCP) {
+        return false;
+    }
+    header_size = (size_t)(packet.payload - data);
+    whole_size = packet.from.family == 4 ? ip_packet_get_16(data + 2)
+                                         : ip_packet_get_16(data + 4) + header_size;
+    if (whole_size < header_size ||
+        !transfer_segment_parse(packet.payload, packet.size, whole_size - header_size, &segment)) {
+        return false;
+    }
+    segment.is_from_client = !is_reply;
+    *ret_followed = (struct followed_segment){
+        .key = {.address = is_reply ? packet.from : packet.to,
+                .client = is_reply ? packet.to : packet.from,
+                .port = (uint16_t)ip_packet_get_16(packet.payload + (is_reply ? 0 : 2)),
+                .client_port = (uint16_t)ip_packet_get_16(packet.payload + (is_reply ? 2 : 0))},
+        .is_first = nfnetlink_is_text(prefix, "first"),
+        .is_direct = nfnetlink_get_family(message) == NFPROTO_NETDEV,
+        .is_routed = packet.hops != 64 && packet.hops != 128 && packet.hops != 255,
+        .segment = segment};
+    return true;
+}
+
+/* -- Backends -------------------------------------------------------------- */
+
+static void read_backend(void *data, const struct nlmsghdr *message)
+{
+    struct ip *backend = data;
+    bool is_ipv4 = nfnetlink_get_family(message) == AF_INET;
+    const struct nlattr *source = nfnetlink_find_nested(
+        nfnetlink_find_nested(nfnetlink_find(message, CTA_TUPLE_REPLY), CTA_TUPLE_IP),
+        is_ipv4 ? CTA_IP_V4_SRC : CTA_IP_V6_SRC);
+
+    if (source != NULL && mnl_attr_get_payload_len(source) == (is_ipv4 ? 4 : 16)) {
+        backend->family = is_ipv4 ? 4 : 6;
+        memcpy(backend->bytes, mnl_attr_get_payload(source), mnl_attr_get_payload_len(source));
+    }
+}
+
+int transfers_find_backend(struct mnl_socket *socket, uint8_t protocol,
+                           const struct transfer_key *key, struct ip *ret_backend,
+                           struct error *error)
+{
+    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
+    bool is_ipv4 = key->address.family == 4;
+    struct nlmsghdr *request = nfnetlink_begin(buffer, NFNL_SUBSYS_CTNETLINK, IPCTNL_MSG_CT_GET,
+                                               is_ipv4 ? AF_INET : AF_INET6, NLM_F_ACK);
+    struct nlattr *tuple = mnl_attr_nest_start(request, CTA_TUPLE_ORIG);
+    struct nlattr *part = mnl_attr_nest_start(request, CTA_TUPLE_IP);
+    size_t size = is_ipv4 ? 4 : 16;
+
+    mnl_attr_put(request, is_ipv4 ? CTA_IP_V4_SRC : CTA_IP_V6_SRC, size, key->client.bytes);
+    mnl_attr_put(request, is_ipv4 ? CTA_IP_V4_DST : CTA_IP_V6_DST, size, key->address.bytes);
+    mnl_attr_nest_end(request, part);
+    part = mnl_attr_nest_start(request, CTA_TUPLE_PROTO);
+    mnl_attr_put_u8(request, CTA_PROTO_NUM, protocol);
+    mnl_attr_put_u16(request, CTA_PROTO_SRC_PORT, htons(key->client_port));
+    mnl_attr_put_u16(request, CTA_PROTO_DST_PORT, htons(key->port));
+    mnl_attr_nest_end(request, part);
+    mnl_attr_nest_end(request, tuple);
+    return nfnetlink_request(socket, request, read_backend, ret_backend, error);
+}
+
+static void read_target_id(void *data, const struct nlmsghdr *message)
+{
+    const struct nlattr *item =
+        nfnetlink_next(nfnetlink_find(message, NFTA_SET_ELEM_LIST_ELEMENTS), NULL);
+    const struct nlattr *value =
+        nfnetlink_find_nested(nfnetlink_find_nested(item, NFTA_SET_ELEM_DATA), NFTA_DATA_VALUE);
+
+    if (value != NULL && mnl_attr_get_payload_len(value) == sizeof(uint32_t)) {
+        *(uint32_t *)data = mnl_attr_get_u32(value);
+    }
+}
+
+/* MAP is one of the maps of flows in direct_rules.c. */
+static int find_in_map(struct mnl_socket *socket, const char *map, const struct transfer_key *key,
+                       uint32_t *ret_id, struct error *error)
+{
+    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
+    struct nlmsghdr *request = nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETSETELEM,
+                                               NFPROTO_NETDEV, NLM_F_ACK);
+    const uint32_t flow[] = {direct_key_address(&key->client),
+                             htonl((uint32_t)key->client_port << 16),
+                             direct_key_address(&key->address), htonl((uint32_t)key->port << 16)};
+    struct nlattr *nests[3];
+    char name[32];
+
+    snprintf(name, sizeof name, "%s_%s", map, rule_families[key->address.family == 6].protocol);
+    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
+    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_SET, name);
+    nests[0] = mnl_attr_nest_start(request, NFTA_SET_ELEM_LIST_ELEMENTS);
+    nests[1] = mnl_attr_nest_start(request, NFTA_LIST_ELEM);
+    nests[2] = mnl_attr_nest_start(request, NFTA_SET_ELEM_KEY);
+    mnl_attr_put(request, NFTA_DATA_VALUE, sizeof flow, flow);
+    for (size_t i = 3; i-- > 0;) {
+        mnl_attr_nest_end(request, nests[i]);
+    }
+    return nfnetlink_request(socket, request, read_target_id, ret_id, error);
+}
+
+/* An entry moves from the first map to the second. */
+int transfers_find_target_id(struct mnl_socket *socket, const struct transfer_key *key,
+                             uint32_t *ret_id, struct error *error)
+{
+    int rv = find_in_map(socket, "flows", key, ret_id, error);
+
+    if (rv != ERROR_NOT_FOUND) {
+        return rv;
+    }
+    error_clear(error);
+    return find_in_map(socket, "closing", key, ret_id, error);
+}
+
+int transfers_find_opening_id(struct mnl_socket *socket, const struct transfer_key *key,
+                              uint32_t *ret_id, struct error *error)
+{
+    return find_in_map(socket, "opening", key, ret_id, error);
+}

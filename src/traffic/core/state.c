@@ -1,0 +1,116 @@
+#include "traffic/core/state.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "traffic/core/vips.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+
+#define LOGGED_MAX    200 /* Warnings in LOG_PERIOD_US. Further lines have the level debug. */
+#define LOG_PERIOD_US UINT64_C(10000000)
+
+#define TO(STATE) (1U << VIP_##STATE)
+#define TO_ANSWER (TO(UNVERIFIED) | TO(HOLDER) | TO(STAND_IN))
+
+/* The store can lead from any state to VIP_IDLE and VIP_BACKUP. */
+#define BY_STORE (TO(IDLE) | TO(BACKUP))
+
+static const struct {
+    const char *name;
+    unsigned next; /* A bit for each state that may follow. */
+} states[VIP_STATES] = {
+    [VIP_IDLE] = {"idle", BY_STORE | TO(PROBING)},
+    [VIP_BACKUP] = {"backup", BY_STORE | TO(PROBING)},
+    [VIP_YIELDED] = {"yielded", BY_STORE | TO(PROBING)},
+    [VIP_FAULT] = {"fault", BY_STORE | TO(YIELDED) | TO(PROBING)},
+    [VIP_PROBING] = {"probing", BY_STORE | TO(YIELDED) | TO(FAULT) | TO_ANSWER},
+    /* The metrics and the logs keep the released name. */
+    [VIP_UNVERIFIED] = {"in_doubt", BY_STORE | TO(YIELDED) | TO(FAULT) | TO(PROBING) | TO_ANSWER},
+    [VIP_HOLDER] = {"holder", BY_STORE | TO(YIELDED) | TO(FAULT) | TO(PROBING) | TO_ANSWER},
+    [VIP_STAND_IN] = {"stand_in", BY_STORE | TO(FAULT) | TO(PROBING) | TO_ANSWER},
+};
+
+const char *vip_state_name(enum vip_state state)
+{
+    return states[state].name;
+}
+
+/* One fault can move thousands of addresses. */
+static enum log_level choose_level(struct vip_states *all)
+{
+    uint64_t now_us = clock_monotonic_us();
+
+    if (all->n_logged == 0 || now_us - all->log_period_us >= LOG_PERIOD_US) {
+        all->log_period_us = now_us;
+        all->n_logged = 0;
+    }
+    return ++all->n_logged <= LOGGED_MAX ? LOG_LEVEL_WARNING : LOG_LEVEL_DEBUG;
+}
+
+#define PEER_TEXT_SIZE 32
+
+static const char *name_peer(const struct catalog *catalog, uint64_t id, char out[PEER_TEXT_SIZE])
+{
+    const char *name = catalog_find_member(catalog, id);
+    struct mac mac;
+
+    if (liveness_is_member(id)) {
+        snprintf(out, PEER_TEXT_SIZE, "member %" PRIu64, id);
+        return name != NULL ? name : out;
+    }
+    for (size_t i = 0; i < MAC_SIZE; i++) {
+        mac.bytes[i] = (uint8_t)(id >> 8 * (MAC_SIZE - 1 - i));
+    }
+    mac_format(&mac, out);
+    return out;
+}
+
+static void log_change(const struct vip *vip, enum vip_state state, const struct vip_cause *cause)
+{
+    bool is_move = cause->warning != NULL;
+    enum log_level level = is_move ? choose_level(&vip->vips->states) : LOG_LEVEL_DEBUG;
+    char address[IP_TEXT_SIZE];
+    char peer[PEER_TEXT_SIZE];
+
+    if (!log_enabled(level)) {
+        return;
+    }
+    ip_format(&vip->address, address);
+    log_event(level, "traffic", is_move ? cause->warning : "An address has another state",
+              LOG_TEXT("address", address), LOG_TEXT("before", states[vip->state].name),
+              LOG_TEXT("state", states[state].name), LOG_TEXT("reason", cause->reason),
+              LOG_TEXT(cause->peer_key,
+                       is_move ? name_peer(&vip->vips->catalog, cause->peer_id, peer) : NULL));
+}
+
+void vip_enter(struct vip *vip, enum vip_state state, struct vip_cause cause)
+{
+    struct vips *vips = vip->vips;
+    bool was_answered = vip_is_answered(vip);
+
+    if (state == vip->state) {
+        return;
+    }
+    assert((states[vip->state].next & 1U << state) != 0);
+    log_change(vip, state, &cause);
+    vips->states.counts[vip->state] -= vip->state != VIP_IDLE;
+    vips->states.counts[state] += state != VIP_IDLE;
+    vip->state = state;
+    queue_remove(&vip->in_yielded);
+    if (state == VIP_YIELDED) {
+        queue_push(&vips->yielded, &vip->in_yielded);
+    }
+    if (was_answered && !vip_is_answered(vip)) {
+        link_release(vips->link, &vip->address);
+        floats_release(vip);
+        source_pools_release(vip);
+    }
+    if (state >= VIP_HOLDER) {
+        floats_on_gained(vip);
+    }
+    if (state != VIP_UNVERIFIED && vips->states.on_has != NULL) {
+        vips->states.on_has(vips->states.data, &vip->address, state >= VIP_HOLDER);
+    }
+}

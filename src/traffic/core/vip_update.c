@@ -1,0 +1,763 @@
+#include "traffic/core/vip_update.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/xalloc.h"
+#include "rules/mode.h"
+#include "traffic/direct/dsr_backends.h"
+#include "traffic/health/health_report.h"
+#include "traffic/core/record_warnings.h"
+#include "traffic/health/open_ports.h"
+#include "traffic/direct/target_places.h"
+#include "traffic/direct/barriers.h"
+#include "traffic/balance/shares.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Longer than the next holder needs to load its rules, and to announce the address. */
+#define BALANCE_AFTER_MOVE_US UINT64_C(3000000)
+
+/* What is known of an address. */
+struct facts {
+    const struct catalog_record *record; /* NULL: the address isn't served. */
+    const struct route *route;
+    bool is_assigned; /* To this node. */
+    /* The network has BGP: every node balances the address, and none answers for it. */
+    bool is_routed;
+    /* The address is assigned and not yielded, or the node stands in for its holder. */
+    bool is_mine;
+    bool has_rules;   /* The kernel should have rules for the address. */
+    bool is_floating; /* The address has no rules, and goes on the interface instead. */
+    bool is_valid;    /* HAS_RULES or IS_FLOATING is set. */
+    bool has_interface;
+    const char *refusal; /* NULL: this node can serve the address. */
+};
+
+/* Puts LINK into QUEUE if IS_WANTED, and else takes it out. A queued LINK keeps its place. */
+static void enqueue(struct queue *queue, struct queue *link, bool is_wanted)
+{
+    if (!is_wanted) {
+        queue_remove(link);
+    } else if (queue_empty(link)) {
+        queue_push(queue, link);
+    }
+}
+
+static void on_vip_changed(void *data)
+{
+    vips_mark(data);
+}
+
+static void on_health_changed(void *data)
+{
+    struct vip *vip = data;
+
+    vip->are_rules_stale = true;
+    vips_mark(vip);
+}
+
+struct vip *vip_add(struct vips *vips, const struct ip *address)
+{
+    struct vip *vip = xcalloc(1, sizeof *vip);
+
+    vip->address = *address;
+    vip->findings.address = *address;
+    vip->vips = vips;
+    vip->reach.service_routes.data = vip;
+    vip->reach.service_routes.on_changed = on_vip_changed;
+    queue_init(&vip->in_marked);
+    queue_init(&vip->in_commit);
+    queue_init(&vip->in_yielded);
+    queue_init(&vip->in_refused);
+    queue_init(&vip->in_reports);
+    queue_init(&vip->in_waiting);
+    queue_init(&vip->in_after_move);
+    queue_init(&vip->in_adapted);
+    queue_init(&vip->handover.link);
+    queue_init(&vip->advertisement.in_exceptions);
+    queue_init(&vip->advertisement.in_grace_periods);
+    queue_init(&vip->advertisement.outage.link);
+    queue_init(&vip->advertisement.missing_backends.link);
+    hash_table_add(&vips->table, &vip->entry, &vip->address, sizeof *address);
+    return vip;
+}
+
+static void forget_shares(struct vip *vip)
+{
+    queue_remove(&vip->in_adapted);
+    shares_free(vip->shares);
+    vip->shares = NULL;
+}
+
+void vip_remove(struct vip *vip)
+{
+    queue_remove(&vip->in_commit);
+    queue_remove(&vip->in_yielded);
+    queue_remove(&vip->in_refused);
+    queue_remove(&vip->in_reports);
+    queue_remove(&vip->in_waiting);
+    queue_remove(&vip->in_after_move);
+    forget_shares(vip);
+    handover_forget(vip);
+    reach_stop(&vip->reach);
+    gateway_reach_forget(vip);
+    liveness_remove(&vip->vips->liveness, &vip->monitored);
+    host_path_forget(vip);
+    second_try_forget(vip);
+    single_target_sync_forget(vip);
+    floats_forget(vip);
+    source_pools_forget(vip);
+    findings_forget(&vip->vips->findings, &vip->findings);
+    advertisement_forget(vip);
+    queue_remove(&vip->in_marked); /* Last, because the end of a finding may mark VIP. */
+    hash_table_remove(&vip->vips->table, &vip->entry);
+    health_free(vip->health);
+    free(vip->traced);
+    free(vip->kernel_refusal);
+    free(vip->refusal);
+    free(vip);
+}
+
+/* Replaces *TEXT by a copy of VALUE; either may be NULL. Returns true if they differed. */
+static bool set_text(char **text, const char *value)
+{
+    if (*text == NULL || value == NULL ? *text == value : strcmp(*text, value) == 0) {
+        return false;
+    }
+    free(*text);
+    *text = value == NULL ? NULL : xstrdup(value);
+    return true;
+}
+
+static void log_vip(enum log_level level, const char *message, const struct vip *vip,
+                    const char *reason)
+{
+    char address[IP_TEXT_SIZE];
+
+    if (log_enabled(level)) {
+        ip_format(&vip->address, address);
+        log_event(level, "traffic", message, LOG_TEXT("address", address),
+                  LOG_TEXT(reason == NULL ? NULL : "reason", reason));
+    }
+}
+
+void vip_set_kernel_refusal(struct vip *vip, const char *reason)
+{
+    if (set_text(&vip->kernel_refusal, reason)) {
+        vips_mark(vip);
+    }
+}
+
+static void enter_answering(struct vip *vip, bool is_unverified)
+{
+    if (is_unverified) {
+        vip_enter(vip, VIP_UNVERIFIED, (struct vip_cause){.reason = "Another node may have it"});
+    } else if (vip->is_assigned) {
+        vip_enter(vip, VIP_HOLDER, (struct vip_cause){.reason = "The store names this node"});
+    } else {
+        vip_enter(vip, VIP_STAND_IN, (struct vip_cause){.reason = "No other node has it"});
+    }
+}
+
+void vip_follow_link(struct vip *vip, bool is_unverified)
+{
+    if (vip_is_answered(vip)) {
+        enter_answering(vip, is_unverified);
+    }
+    if (vip->single_ports != NULL) {
+        vips_mark(vip); /* An unverified node doesn't choose. */
+    }
+}
+
+static bool is_direct(const struct catalog_record *record)
+{
+    return record != NULL && record->service != NULL && record->service->is_direct;
+}
+
+/* The first and the last record of a kind change what a route needs. */
+static void count(struct vips *vips, size_t *n, bool *is_counted, bool counts)
+{
+    bool had_none = *n == 0;
+
+    *n = *n - *is_counted + counts;
+    *is_counted = counts;
+    vips->catalog.routes_changed |= had_none != (*n == 0);
+}
+
+static void count_kinds(struct vip *vip, const struct catalog_record *record)
+{
+    struct vips *vips = vip->vips;
+    bool is_floating = record != NULL && record->is_floating;
+    bool is_nat = record != NULL && !is_floating && !is_direct(record);
+
+    count(vips, &vips->n_direct, &vip->is_direct, is_direct(record));
+    count(vips, &vips->n_floating, &vip->counts_as_floating, is_floating);
+    count(vips, &vips->n_ipv4_nat, &vip->is_ipv4_nat, is_nat && vip->address.family == 4);
+}
+
+static void count_routed_nat(struct vip *vip, const struct facts *facts)
+{
+    vip->vips->n_routed_nat -= vip->is_routed_nat;
+    vip->is_routed_nat = facts->is_routed && facts->has_rules && !vip->is_direct;
+    vip->vips->n_routed_nat += vip->is_routed_nat;
+}
+
+/* Returns why ADDRESS, of RECORD, is that of a machine which this node needs. NULL: it isn't. */
+static const char *find_owner(const struct vips *vips, const struct ip *address,
+                              const struct catalog_record *record)
+{
+    const struct ip_subnet host = {*address, address->family == 4 ? 32 : 128};
+    const struct uplinks *uplinks = vips->advertisements.uplinks;
+
+    /* A node that is a backend of direct return has the address on its loopback, as any other
+     * backend does. */
+    if (link_is_own_address(vips->link, address) &&
+        !(is_direct(record) && link_is_on_loopback(vips->link, address))) {
+        return "It is an address of this node";
+    }
+    if (protected_addresses_find_member(vips->protected_addresses, &host) != NULL) {
+        return "It is the address of a member";
+    }
+    /* A floating address may be a gateway or a route reflector, also for the other nodes. */
+    if (record->is_floating) {
+        return NULL;
+    }
+    if (uplinks != NULL && uplinks_find_neighbour(uplinks, &host) != NULL) {
+        return "It is the address of a BGP neighbour";
+    }
+    return protected_addresses_find_gateway(vips->protected_addresses, &host) != NULL
+               ? "It is the address of this node's gateway"
+               : NULL;
+}
+
+/* Returns why a tenant's record would reach a node or a whole link through an address that
+ * traffic.targets contains. NULL: it wouldn't. Only the nodes know their subnets. */
+static const char *find_trespass(const struct vips *vips, const struct catalog_record *record)
+{
+    const struct interfaces *interfaces = link_get_interfaces(vips->link);
+    const struct service *service = record->service;
+    bool is_shared;
+
+    if (service == NULL || !record->has_bounded_targets) {
+        return NULL;
+    }
+    is_shared =
+        service->has_default && interfaces_share_address(interfaces, &service->default_target);
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t k = 0; !is_shared && k < service->ports[i].n_targets; k++) {
+            is_shared = interfaces_share_address(interfaces, &service->ports[i].targets[k].address);
+        }
+    }
+    return is_shared ? "A target is the broadcast or anycast address of a subnet of this node"
+                     : NULL;
+}
+
+static struct facts gather(const struct vips *vips, const struct vip *vip)
+{
+    struct facts facts = {0};
+    const char *fault;
+    const char *ban;
+
+    facts.record = catalog_find(&vips->catalog, &vip->address, &facts.route);
+    if (facts.record == NULL) {
+        return facts;
+    }
+    fault = facts.route == NULL ? NULL : routes_fault(&vips->routes, facts.route);
+    if (facts.route == NULL || (facts.route->is_stray && fault != NULL)) {
+        fault = "It isn't in a route of its network";
+    }
+    facts.route = facts.route == NULL ? NULL : routes_resolve(&vips->routes, facts.route);
+    if (fault == NULL && vip_needs_host_forwarding(vip, facts.record)) {
+        fault = link_find_excused_fault(vips->link, &vip->address, facts.route->parent);
+    }
+    facts.is_routed = facts.record->is_bgp;
+    ban = find_owner(vips, &vip->address, facts.record);
+    ban = ban != NULL ? ban : find_trespass(vips, facts.record);
+    if (ban == NULL && facts.record->service != NULL) {
+        ban = single_target_sync_find_refusal(facts.record->service);
+    }
+    facts.is_assigned =
+        vips->member_id == 0 ? vip->is_adopted : facts.record->holder == vips->member_id;
+    facts.has_rules = facts.record->service != NULL && ban == NULL;
+    facts.is_floating =
+        facts.record->is_floating && facts.record->fault == NULL && ban == NULL && !facts.is_routed;
+    facts.is_valid = facts.has_rules || facts.is_floating;
+    facts.has_interface = fault == NULL;
+    if (facts.record->is_floating && facts.is_routed) {
+        facts.refusal = ANNOUNCE_NO_FLOATING;
+    } else if (!facts.is_valid) {
+        facts.refusal = ban != NULL ? ban : facts.record->fault;
+    } else {
+        facts.refusal = fault != NULL ? fault : vip->kernel_refusal;
+    }
+    return facts;
+}
+
+/* Follows the version of the record, and probes if IS_PROBED. */
+static void update_health(struct vip *vip, const struct catalog_record *record, bool is_probed)
+{
+    struct health *before = vip->health;
+    bool was_probed = before != NULL && before->prober != NULL;
+
+    if (before == NULL || before->version != record->version) {
+        struct health *health = health_new(record, before);
+
+        health->data = vip;
+        health->on_changed = on_health_changed;
+        health->on_outcome = on_vip_changed;
+        vip->health = health;
+        vip->are_rules_stale = true;
+    }
+    if (was_probed && record->is_bgp && !vip->is_assigned) {
+        advertisement_follow_holder(vip, record);
+    }
+    if (!is_probed || !was_probed) {
+        health_stop_probes(vip->health);
+        vip->are_rules_stale |= health_follow_store(vip->health, record);
+    }
+    if (is_probed && !was_probed && vip->vips->rechecks_health) {
+        health_recheck_all(vip->health);
+    }
+    if (is_probed && vip->health->prober == NULL) {
+        health_start_probes(vip->health, vip->vips->prober);
+    }
+    /* Last, so that the prober keeps the targets that both versions have. */
+    if (vip->health != before) {
+        health_free(before);
+    }
+}
+
+static void remove_rules(struct vip *vip)
+{
+    vip->is_held = false;
+    vip->is_balanced = false;
+    queue_remove(&vip->in_commit);
+    queue_remove(&vip->in_after_move);
+    if (vip->health == NULL) {
+        return;
+    }
+    forget_shares(vip);
+    second_try_forget(vip);
+    single_target_sync_forget(vip);
+    findings_clear(&vip->vips->findings, &vip->findings, FINDING_CONNECTIONS);
+    health_free(vip->health);
+    vip->health = NULL;
+    set_text(&vip->kernel_refusal, NULL);
+    vip->vips->needs_commit = true;
+    forwarding_remove(vip->vips->forwarding, &vip->address);
+}
+
+/* Behind BGP, each node probes an address in one of its subnets. The probes outlast the carrier, and so
+ * their result does. A whole route takes its addresses in any case. */
+static void update_routed_conflict_check(struct vip *vip, const struct facts *facts)
+{
+    static const struct route by_subnet;
+    const struct ip_subnet host = {vip->address, vip->address.family == 4 ? 32 : 128};
+    struct conflict_check *check = &vip->conflict_check;
+    struct vips *vips = vip->vips;
+    bool is_wanted =
+        facts->is_valid && !facts->record->is_whole && link_locate(vips->link, &host, "") != NULL;
+
+    if (!is_wanted) {
+        check->usage = USAGE_UNKNOWN;
+    } else if (!check->has_acd) {
+        check->usage = vip_attracts(vip) ? USAGE_SERVED : USAGE_BLOCKED;
+    }
+    conflict_check_update(check, vips->link, is_wanted ? &by_subnet : NULL, &vips->findings,
+                          &vip->findings);
+}
+
+static void update_conflict_check(struct vip *vip, const struct facts *facts)
+{
+    bool is_wanted = facts->is_mine && facts->is_valid && facts->has_interface;
+
+    if (facts->is_routed) {
+        update_routed_conflict_check(vip, facts);
+        return;
+    }
+    if (!facts->is_assigned) {
+        conflict_check_follow(&vip->conflict_check, facts->record);
+    }
+    conflict_check_update(&vip->conflict_check, vip->vips->link, is_wanted ? facts->route : NULL,
+                          &vip->vips->findings, &vip->findings);
+}
+
+/* Behind BGP. No neighbour can be reached on an interface that doesn't work. */
+static bool may_be_neighbour(const struct vip *vip)
+{
+    return vip->conflict_check.usage == USAGE_BLOCKED &&
+           link_find_place(vip->vips->link, &vip->address, "") != NULL;
+}
+
+/* Only the nodes have sources in a whole route, and release 0.3.0 gave their IPv4 clients one of its
+ * addresses. True: SERVICE has changed. */
+static bool note_allowed_route(struct service *service, const struct route *route)
+{
+    bool allowed = service->allows_route;
+
+    service->allows_route = false;
+    for (size_t i = 0;
+         route->is_whole && service->address.family == 4 && i < service->allowed.n_subnets; i++) {
+        service->allows_route |= ip_subnet_overlaps(&service->allowed.subnets[i], &route->subnet);
+    }
+    return service->allows_route != allowed;
+}
+
+/* Clients come to this node until the next holder has announced the address. If the node has the
+ * address as a backend of direct return, it would reset the other backends' connections meanwhile. So
+ * it goes on balancing for a moment. */
+static void update_after_move(struct vip *vip, const struct facts *facts, bool is_held)
+{
+    struct service *service = vip->health->service;
+    bool balances_after_move;
+
+    if (vip->is_held && !is_held && !facts->is_routed && barriers_are_needed(service)) {
+        vip->balances_until_us = clock_monotonic_us() + BALANCE_AFTER_MOVE_US;
+        queue_push(&vip->vips->after_move, &vip->in_after_move);
+    } else if (is_held) {
+        queue_remove(&vip->in_after_move);
+    }
+    balances_after_move = !queue_empty(&vip->in_after_move);
+    vip->are_rules_stale |= service->balances_after_move != balances_after_move;
+    service->balances_after_move = balances_after_move;
+}
+
+static void update_shares(struct vip *vip, bool is_held)
+{
+    if (vip->are_rules_stale || is_held != vip->is_held) {
+        const uint64_t now_ms = clock_monotonic_us() / 1000;
+
+        vip->shares = shares_follow(vip->shares, vip->health->service, is_held, now_ms);
+        vip->are_rules_stale |= vip->shares != NULL && shares_set_weights(vip->shares, now_ms);
+        enqueue(&vip->vips->adapted, &vip->in_adapted, vip->shares != NULL);
+    }
+}
+
+/* An interface that is down doesn't end the translation, so that the flows survive its restart.
+ * Such an interface ends the probes, which would blame the targets. The probes also wait until
+ * neighbours get answers. */
+static void update_rules(struct vip *vip, const struct facts *facts)
+{
+    struct vips *vips = vip->vips;
+    bool is_held = facts->is_routed ? facts->route != NULL && !may_be_neighbour(vip)
+                                    : facts->is_mine && vip->conflict_check.usage == USAGE_SERVED;
+    bool is_probed =
+        is_held && facts->has_interface &&
+        (vip_is_answered(vip) || facts->is_routed || facts->record->service->n_checks == 0);
+
+    update_health(vip, facts->record, is_probed);
+    if (vip->health->service->closes_missed != advertisement_closes_missed(vip, facts->record)) {
+        vip->health->service->closes_missed = !vip->health->service->closes_missed;
+        vip->are_rules_stale = true;
+    }
+    if (facts->route != NULL) {
+        vip->are_rules_stale |= service_set_parent(vip->health->service, facts->route->parent);
+        vip->are_rules_stale |= note_allowed_route(vip->health->service, facts->route);
+    }
+    vips->catalog.routes_changed |=
+        target_places_note(vip->health->service, vips->link, vips->target_routes,
+                           &vip->reach.service_routes, &vips->bridges, &vip->are_rules_stale);
+    dsr_backends_update(vip);
+    single_target_sync_update(vip, facts->record,
+                              facts->has_interface ? facts->route->parent : NULL);
+    second_try_follow(vip);
+    tenants_follow(vip, is_held);
+    update_after_move(vip, facts, is_held);
+    health_give_up_unresponsive(vip->health);
+    if (vip->are_rules_stale) {
+        health_divert(vip->health);
+    }
+    update_shares(vip, is_held);
+    if (vip->are_rules_stale) {
+        vip->are_rules_stale = false;
+        vips->needs_commit = true;
+        forwarding_set(vips->forwarding, vip->health->service, vip->health->version);
+    }
+    if (is_held != vip->is_held) {
+        /* A VIP that attracts clients already was adopted: the kernel still has the earlier
+         * rules. */
+        bool must_wait = is_held && !vip_attracts(vip);
+
+        vip->is_held = is_held;
+        vip->commit = must_wait ? UINT64_MAX : 0;
+        enqueue(&vips->uncommitted, &vip->in_commit, must_wait);
+        vips->needs_commit = true;
+    }
+    if (vip->is_balanced != (is_held || vip->health->service->balances_after_move)) {
+        vip->is_balanced = !vip->is_balanced;
+        vips->needs_commit = true;
+        forwarding_hold(vips->forwarding, &vip->address, vip->is_balanced);
+    }
+}
+
+/* Has the kernel trace the clients of a floating address. Must follow the update of the rules,
+ * because the address may have had rules until now, or have them from now on. */
+static void update_traced(struct vip *vip, const struct facts *facts)
+{
+    const struct catalog_record *record = facts->record;
+    struct vips *vips = vip->vips;
+    int64_t version = facts->is_floating ? record->version : 0;
+    struct client_ports ports;
+
+    if (version == vip->traced_version) {
+        return;
+    }
+    vip->traced_version = version;
+    free(vip->traced);
+    vip->traced = NULL;
+    vips->needs_commit = true;
+    if (version == 0) {
+        set_text(&vip->kernel_refusal, NULL);
+        if (!facts->has_rules) {
+            forwarding_remove(vips->forwarding, &vip->address);
+        }
+        return;
+    }
+    ports = own_service_list_ports(record);
+    vip->traced =
+        service_from_floating(&vip->address, &ports, record->client_ports == NULL && ports.n > 0);
+    forwarding_set(vips->forwarding, vip->traced, version);
+}
+
+static void answer(struct vip *vip, const struct route *route)
+{
+    struct vips *vips = vip->vips;
+    struct claim_terms terms = {.is_stand_in = !vip->is_assigned,
+                                .is_announced = !vips->catalog.is_loaded,
+                                .is_urgent = vip->failover.is_urgent,
+                                .is_pulled = vip->failover.is_pulled};
+
+    if (vip->failover.is_handed_over) {
+        terms.predecessor = vip->handover.requester;
+    }
+    link_hold(vips->link, &vip->address, route_parent(route), terms);
+    enter_answering(vip, link_is_unverified(vips->link, &vip->address));
+}
+
+static bool is_ready(const struct vip *vip, const struct facts *facts)
+{
+    if (facts->is_floating) {
+        return vip->conflict_check.usage == USAGE_SERVED && floats_is_ready(vip);
+    }
+    return vip->is_held && vip->commit == 0 && (vip_is_answered(vip) || !vip->awaits_flows);
+}
+
+/* Chooses among the states in which the node should have the address. */
+static void update_wanted(struct vip *vip, const struct facts *facts)
+{
+    const char *failure = vip->vips->failure;
+
+    if (facts->refusal != NULL || failure[0] != '\0') {
+        vip_enter(vip, VIP_FAULT,
+                  (struct vip_cause){.reason = facts->refusal != NULL ? facts->refusal : failure});
+        return;
+    }
+    if (vip->state == VIP_FAULT || !is_ready(vip, facts)) {
+        vip_enter(vip, VIP_PROBING, (struct vip_cause){.reason = "This node can serve it"});
+    }
+    if (is_ready(vip, facts)) {
+        answer(vip, facts->route);
+    }
+}
+
+static void update_refusal(struct vip *vip, const struct facts *facts)
+{
+    struct vips *vips = vip->vips;
+
+    vips->n_refused -= vip->refusal != NULL && !vip->is_refused_by_check;
+    vip->is_refused_by_check = facts->refusal != NULL && facts->is_floating &&
+                               facts->has_interface && !vip->floating->is_refused;
+    if (set_text(&vip->refusal, facts->refusal)) {
+        vips->has_news = true;
+        /* The fault of a route is logged once for all its addresses. A failed check is logged as a
+         * finding. */
+        if (facts->refusal != NULL && (!facts->is_floating || vip->floating->is_refused) &&
+            (facts->has_interface || !facts->is_valid || facts->route == NULL)) {
+            log_vip(LOG_LEVEL_WARNING, "Can't serve an address", vip, facts->refusal);
+        }
+    }
+    vips->n_refused += vip->refusal != NULL && !vip->is_refused_by_check;
+    enqueue(&vips->refused, &vip->in_refused, vip->refusal != NULL);
+}
+
+static void update_failover(struct vip *vip, struct facts *facts)
+{
+    struct vips *vips = vip->vips;
+    bool can_serve = facts->is_valid && facts->refusal == NULL && vips->failure[0] == '\0';
+
+    ties_set(vip, facts->record == NULL ? NULL : &facts->record->with);
+    vip_failover_follow(vip, facts->is_routed ? NULL : facts->record,
+                        facts->is_assigned && !facts->is_routed, can_serve);
+    vips->n_assigned -= vip->is_assigned;
+    vips->n_assigned += facts->is_assigned;
+    vip->is_assigned = facts->is_assigned;
+    facts->is_mine = facts->is_routed ? facts->is_assigned : vip_is_wanted(vip);
+    vip->findings.is_yielded = vip->state == VIP_YIELDED;
+    vip->findings.stands_in = vip_stands_in(vip);
+}
+
+static void update_reach(struct vip *vip, const struct facts *facts)
+{
+    struct vips *vips = vip->vips;
+    const struct reach_facts known = {
+        .record = facts->record,
+        .health = vip->health,
+        .parent = facts->has_interface ? facts->route->parent : "",
+        .is_held = vip->is_held && facts->is_mine,
+        .is_confirmed = link_is_confirmed(vips->link),
+        .stands_in = vip_stands_in(vip),
+        .handover = vip->handover.state,
+        .now_us = clock_monotonic_us(),
+        .target_routes = vips->target_routes,
+        .prober = vips->prober,
+    };
+
+    reach_update(&vip->reach, facts->has_rules && facts->has_interface ? &known : NULL,
+                 &vips->findings, &vip->findings);
+    enqueue(&vips->waiting, &vip->in_waiting, vip->reach.is_waiting);
+}
+
+static void update_record_warnings(struct vip *vip, const struct facts *facts)
+{
+    const struct record_facts known = {
+        .service = vip->is_held && facts->is_mine ? vip->health->service : NULL,
+        .own_check = vip->floating != NULL ? &vip->floating->service.check : NULL,
+        .is_stray = facts->route != NULL && facts->route->is_stray,
+        .ways = vip->reach.service_routes.ways,
+        .members = vip->vips->protected_addresses,
+    };
+
+    record_warnings_check(&vip->vips->findings, &vip->findings, &known);
+}
+
+static void update_floating(struct vip *vip, struct facts *facts)
+{
+    if (!facts->is_floating) {
+        floats_forget(vip);
+        return;
+    }
+    floats_follow(vip, facts->record, facts->has_interface ? facts->route : NULL);
+    if (facts->has_interface) {
+        facts->refusal = floats_get_refusal(vip, facts->record->holder != 0 && !facts->is_assigned);
+    }
+}
+
+/* The finding about the gateway is a reason for a hand-over. */
+static void update_handover(struct vip *vip, const struct facts *facts)
+{
+    const struct interface *interface =
+        facts->is_valid && facts->has_interface && !facts->is_routed
+            ? link_find_place(vip->vips->link, &vip->address, facts->route->parent)
+            : NULL;
+    enum handover_need need;
+
+    gateway_reach_update(vip, facts->record, facts->route, interface);
+    need = vip_failover_get_need(vip);
+    handover_want(vip, interface == NULL || need == NEED_NONE ? 0 : interface->index,
+                  need == NEED_GATEWAY);
+}
+
+static void update_awaited_flows(struct vip *vip, const struct facts *facts)
+{
+    bool is_direct = facts->has_rules && facts->record->service->is_direct;
+
+    if (is_direct && vip->was_cut_off && facts->has_interface) {
+        vips_resync_flows(vip->vips);
+    }
+    vip->was_cut_off = is_direct && !facts->has_interface;
+    vip->awaits_flows = is_direct && vip->vips->lacks_flows;
+}
+
+static void update_source_pool(struct vip *vip, const struct facts *facts)
+{
+    const struct service *service = vip->health == NULL ? NULL : vip->health->service;
+    struct source_pool_facts known = {.route = facts->route};
+
+    for (size_t i = 0; service != NULL && i < service->source_pool.n; i++) {
+        known.bans[i] = find_owner(vip->vips, &service->source_pool.addresses[i], facts->record);
+    }
+    source_pools_update(vip, &known);
+}
+
+void vip_update(struct vip *vip)
+{
+    struct vips *vips = vip->vips;
+    struct facts facts = gather(vips, vip);
+    bool was_answered = vip_is_answered(vip);
+    bool had_rules = vip->health != NULL;
+    const struct service *held;
+
+    update_floating(vip, &facts);
+    count_kinds(vip, facts.record);
+    count_routed_nat(vip, &facts);
+    update_failover(vip, &facts);
+    update_conflict_check(vip, &facts);
+    if (facts.has_rules) {
+        update_rules(vip, &facts);
+    } else {
+        remove_rules(vip);
+    }
+    update_traced(vip, &facts);
+    update_awaited_flows(vip, &facts);
+    if (vip_is_wanted(vip)) {
+        update_wanted(vip, &facts);
+    }
+    vip_failover_watch(vip, facts.record,
+                       facts.is_valid && facts.has_interface && !facts.is_routed ? facts.route
+                                                                                 : NULL);
+    /* A floating address has its own finding of the topic `backends`. */
+    if (!facts.is_floating || had_rules) {
+        update_reach(vip, &facts);
+    }
+    update_record_warnings(vip, &facts);
+    update_refusal(vip, &facts);
+    if (facts.is_floating) {
+        floats_update(vip, facts.is_mine && facts.has_interface ? facts.route : NULL);
+    }
+    update_handover(vip, &facts);
+    assert(!vip->is_held || vip->health != NULL);
+    held = vip->is_held ? vip->health->service : NULL;
+    open_ports_check(&vips->findings, &vip->findings, held,
+                     facts.record != NULL && facts.record->needs_ports);
+    findings_assign(&vips->findings, &vip->findings, facts.is_mine);
+    advertisement_update(vip, facts.is_routed ? facts.record : NULL, facts.route,
+                         vip->is_held && facts.refusal == NULL && vips->failure[0] == '\0',
+                         facts.has_interface);
+    update_source_pool(vip, &facts);
+    if ((facts.has_rules || vip->traced != NULL) && facts.has_interface) {
+        host_path_follow(vips->host_path, vip, facts.route->parent);
+    } else {
+        host_path_forget(vip);
+    }
+    /* VIP may be in a batch of reports that was written before this change. */
+    queue_remove(&vip->in_reports);
+    enqueue(&vips->reports, &vip->in_reports,
+            vips->member_id != 0 && facts.is_assigned && vip->health != NULL &&
+                vip->health->prober != NULL && health_report_differs(vip->health, facts.record));
+    if (facts.record == NULL) {
+        source_pools_give_up(vips, &vip->address);
+        vip_remove(vip);
+    } else if (vip_is_answered(vip) != was_answered && held != NULL && held->n_checks > 0) {
+        vips_mark(vip); /* To start or stop its probes. */
+    } else if (held != NULL &&
+               held->closes_missed != advertisement_closes_missed(vip, facts.record)) {
+        vips_mark(vip); /* Its rank has changed after its rules. */
+    }
+}
+
+void vip_resume(struct vip *vip)
+{
+    struct vips *vips = vip->vips;
+    struct route route = {0};
+
+    memcpy(route.parent, vip->parent, sizeof route.parent);
+    vip->is_assigned = true;
+    vips->n_assigned++;
+    vip_enter(vip, VIP_PROBING, (struct vip_cause){.reason = "An earlier run has held it"});
+    conflict_check_update(&vip->conflict_check, vips->link, &route, &vips->findings,
+                          &vip->findings);
+    answer(vip, &route);
+    source_pools_resume(vip, &route);
+}

@@ -1,0 +1,370 @@
+#include "traffic/direct/barriers.h"
+
+#include "base/log.h"
+#include "base/xalloc.h"
+#include "traffic/direct/direct_rules.h"
+#include "traffic/direct/entrances.h"
+#include "traffic/kernel/loader.h"
+#include "traffic/kernel/rule_text.h"
+#include "traffic/net/rtnetlink.h"
+#include "traffic/net/sysctl.h"
+
+#include <errno.h>
+#include <linux/xfrm.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* It tells a barrier from the policies of other programs. */
+#define PRIORITY 27746 /* "lb" */
+
+#define MARK      0x08000000U
+#define MARK_TEXT "0x08000000"
+
+/* The errno of a kernel without XFRM. Each further try would run modprobe. */
+#define UNSUPPORTED EPROTONOSUPPORT
+
+struct barrier {
+    struct hash_entry entry;
+    struct ip address;
+    bool is_chosen;
+};
+
+/* The kernel's inbound policies. */
+struct policies {
+    struct buffer barriers; /* Of struct ip. */
+    bool read_mark;         /* That of another program depends on the bit. */
+};
+
+/* The hook comes last, so that neither firewalls nor policy routing see the bit. */
+static const char chains[] = "chain pass_barrier {\n"
+                             "    meta mark set meta mark | " MARK_TEXT "\n"
+                             "}\n"
+
+                             "chain barriers_input {\n"
+                             "    type filter hook input priority 2000000000; policy accept;\n"
+                             "    meta priority " DIRECT_RULES_LOCAL " goto pass_barrier\n"
+                             "}\n";
+
+/* The address alone isn't enough: a packet may have passed the other hooks just before the rules came
+ * back. A policy judges a translated packet by its former destination. */
+static const char family_rules[] =
+    "chain barriers_input {\n"
+    "    $ daddr @passed_$ iiftype loopback goto pass_barrier\n"
+    "    meta nfproto ipv# ct status dnat ct original $ daddr @passed_$ goto pass_barrier\n"
+    "    meta nfproto ipv# ct direction reply ct reply $ daddr @passed_$ goto pass_barrier\n"
+    "}\n";
+
+void barriers_write_rules(struct buffer *text)
+{
+    buffer_append_string(text, chains);
+    rule_text_expand(text, &rule_families[0], family_rules);
+    rule_text_expand(text, &rule_families[1], family_rules);
+}
+
+/* Returns 0, or an errno, as do the next functions. *SOCKET is as for rtnetlink_ask(). */
+static int ask(struct mnl_socket **socket, union rtnetlink_buffer *buffer, mnl_cb_t take,
+               void *data)
+{
+    if (*socket == NULL) {
+        *socket = mnl_socket_open2(NETLINK_XFRM, SOCK_CLOEXEC);
+    }
+    return *socket == NULL ? errno : rtnetlink_ask(socket, buffer, take, data);
+}
+
+static void close_socket(struct mnl_socket *socket)
+{
+    if (socket != NULL) {
+        mnl_socket_close(socket);
+    }
+}
+
+/* Completes a request about the barrier of ADDRESS. SELECTOR is in BUFFER. */
+static int ask_about(struct mnl_socket **socket, union rtnetlink_buffer *buffer,
+                     struct xfrm_selector *selector, const struct ip *address)
+{
+    const struct xfrm_mark unmarked = {.v = 0, .m = MARK};
+
+    selector->family = address->family == 4 ? AF_INET : AF_INET6;
+    selector->prefixlen_d = address->family == 4 ? 32 : 128;
+    memcpy(&selector->daddr, address->bytes, selector->prefixlen_d / 8U);
+    mnl_attr_put(&buffer->header, XFRMA_MARK, sizeof unmarked, &unmarked);
+    return ask(socket, buffer, NULL, NULL);
+}
+
+static int put(struct mnl_socket **socket, const struct ip *address)
+{
+    union rtnetlink_buffer buffer;
+    struct xfrm_userpolicy_info *policy =
+        rtnetlink_begin(&buffer, XFRM_MSG_UPDPOLICY, NLM_F_ACK, sizeof *policy);
+
+    policy->dir = XFRM_POLICY_IN;
+    policy->action = XFRM_POLICY_BLOCK;
+    policy->priority = PRIORITY;
+    policy->lft.hard_add_expires_seconds = RULESET_ALIVE_S;
+    return ask_about(socket, &buffer, &policy->sel, address);
+}
+
+static int lift(struct mnl_socket **socket, const struct ip *address)
+{
+    union rtnetlink_buffer buffer;
+    struct xfrm_userpolicy_id *id =
+        rtnetlink_begin(&buffer, XFRM_MSG_DELPOLICY, NLM_F_ACK, sizeof *id);
+    int errno_value;
+
+    id->dir = XFRM_POLICY_IN;
+    errno_value = ask_about(socket, &buffer, &id->sel, address);
+    return errno_value == ENOENT ? 0 : errno_value;
+}
+
+static struct barrier *find(const struct barriers *barriers, const struct ip *address)
+{
+    return hash_table_object(hash_table_find(&barriers->wanted, address, sizeof *address),
+                             struct barrier, entry);
+}
+
+static struct barrier *next(const struct barriers *barriers, const struct barrier *barrier)
+{
+    return hash_table_object(
+        hash_table_next(&barriers->wanted, barrier == NULL ? NULL : &barrier->entry),
+        struct barrier, entry);
+}
+
+static void forget(struct barriers *barriers, struct barrier *barrier)
+{
+    barriers->n_chosen -= barrier->is_chosen;
+    barriers->has_strays |= barrier->is_chosen;
+    hash_table_remove(&barriers->wanted, &barrier->entry);
+    free(barrier);
+}
+
+static bool reads_mark(const struct nlmsghdr *message)
+{
+    const char *end = mnl_nlmsg_get_payload_tail(message);
+    struct xfrm_mark mark = {0};
+
+    for (const struct nlattr *attribute =
+             mnl_nlmsg_get_payload_offset(message, sizeof(struct xfrm_userpolicy_info));
+         mnl_attr_ok(attribute, (int)(end - (const char *)attribute));
+         attribute = mnl_attr_next(attribute)) {
+        if (mnl_attr_get_type(attribute) == XFRMA_MARK &&
+            mnl_attr_get_payload_len(attribute) == sizeof mark) {
+            memcpy(&mark, mnl_attr_get_payload(attribute), sizeof mark);
+        }
+    }
+    return (mark.m & MARK) != 0;
+}
+
+static int collect(const struct nlmsghdr *message, void *data)
+{
+    struct xfrm_userpolicy_info policy; /* The messages of a dump aren't aligned for it. */
+    struct policies *policies = data;
+
+    if (mnl_nlmsg_get_payload_len(message) < sizeof policy) {
+        return MNL_CB_OK;
+    }
+    memcpy(&policy, mnl_nlmsg_get_payload(message), sizeof policy);
+    if (policy.dir != XFRM_POLICY_IN) {
+        return MNL_CB_OK;
+    }
+    if (policy.action == XFRM_POLICY_BLOCK && policy.priority == PRIORITY) {
+        struct ip address = {.family = policy.sel.family == AF_INET ? 4 : 6};
+
+        memcpy(address.bytes, &policy.sel.daddr, address.family == 4 ? 4 : 16);
+        buffer_append(&policies->barriers, &address, sizeof address);
+    } else {
+        policies->read_mark |= reads_mark(message);
+    }
+    return MNL_CB_OK;
+}
+
+/* The answers would get the bit, and miss a rule such as `fwmark 1 lookup 100`. */
+static bool answers_inherit_marks(void)
+{
+    return sysctl_read("ipv4/tcp_fwmark_accept") > 0 || sysctl_read("ipv4/fwmark_reflect") > 0 ||
+           sysctl_read("ipv6/fwmark_reflect") > 0;
+}
+
+/* For IPv6 the kernel asks the interface that has the address. */
+static bool skips_policies(int family, const struct entrances *entrances)
+{
+    bool skips = sysctl_read("ipv%d/conf/all/disable_policy", family) > 0;
+
+    for (size_t i = 0; family == 4 && i < entrances->n; i++) {
+        skips |= sysctl_read("ipv4/conf/%s/disable_policy", entrances->all[i].name) > 0;
+    }
+    return skips || (family == 6 && sysctl_read("ipv6/conf/lo/disable_policy") > 0);
+}
+
+/* Reads the kernel's policies, and removes the barriers that it must not have. */
+static int review(struct mnl_socket **socket, struct barriers *barriers)
+{
+    union rtnetlink_buffer buffer;
+    struct policies found = {0};
+    const struct ip *addresses;
+    int errno_value;
+
+    rtnetlink_begin(&buffer, XFRM_MSG_GETPOLICY, NLM_F_DUMP, 0);
+    errno_value = ask(socket, &buffer, collect, &found);
+    if (errno_value == 0 && buffer_failed(&found.barriers)) {
+        errno_value = ENOMEM;
+    }
+    if (errno_value == 0 && barriers->n_chosen > 0) {
+        barriers->needs_plain_marks = found.read_mark || answers_inherit_marks();
+    }
+    addresses = (const void *)found.barriers.data;
+    for (size_t i = 0; errno_value == 0 && i < found.barriers.size / sizeof *addresses; i++) {
+        const struct barrier *barrier = find(barriers, &addresses[i]);
+
+        if (barrier == NULL || !barrier->is_chosen || barriers->needs_plain_marks) {
+            errno_value = lift(socket, &addresses[i]);
+        }
+    }
+    buffer_close(&found.barriers);
+    return errno_value;
+}
+
+static void update_kernel(struct barriers *barriers, bool has_rules, bool renews)
+{
+    struct mnl_socket *socket = NULL;
+    struct error error = ERROR_INIT;
+    int errno_value;
+
+    if (barriers->failure == UNSUPPORTED || (!barriers->has_strays && !renews)) {
+        return;
+    }
+    errno_value = review(&socket, barriers);
+    barriers->has_strays = errno_value != 0;
+    if (renews && has_rules && !barriers->needs_plain_marks) {
+        for (const struct barrier *i = next(barriers, NULL); errno_value == 0 && i != NULL;
+             i = next(barriers, i)) {
+            errno_value = i->is_chosen ? put(&socket, &i->address) : 0;
+        }
+    }
+    close_socket(socket);
+    if (errno_value != 0 && errno_value != barriers->failure) {
+        error_errno(&error, ERROR_IO, errno_value, "Can't change the policies of XFRM");
+        log_event(LOG_LEVEL_WARNING, "forwarding",
+                  "If this node is a backend of direct return, a flush of nftables resets clients",
+                  LOG_TEXT("error", error.message));
+    }
+    barriers->failure = errno_value;
+}
+
+/* Behind BGP a backend has the address as a route, which IS_LOCAL doesn't show. */
+bool barriers_are_needed(const struct service *service)
+{
+    return service->is_direct && (service->has_own_target || service->is_local);
+}
+
+/* A node that is no target any more keeps the barrier, because it may still have the address. */
+static void take_change(struct barriers *barriers, const struct load_change *change)
+{
+    const struct service *service = change->refusal == NULL ? change->new_service : NULL;
+    bool is_direct = service != NULL && service->is_direct;
+    struct barrier *barrier = find(barriers, &change->address);
+
+    /* An earlier run may have left some. Other nodes needn't load the kernel's module. */
+    if (is_direct && !barriers->has_seen_direct) {
+        barriers->has_seen_direct = barriers->has_strays = true;
+    }
+    if (!is_direct || !change->is_held) {
+        if (barrier != NULL) {
+            forget(barriers, barrier);
+        }
+    } else if (barriers_are_needed(service) && barrier == NULL) {
+        barrier = xcalloc(1, sizeof *barrier);
+        barrier->address = change->address;
+        hash_table_add(&barriers->wanted, &barrier->entry, &barrier->address,
+                       sizeof barrier->address);
+    }
+}
+
+/* True: a further address gets a barrier. */
+static bool choose(struct barriers *barriers)
+{
+    size_t n_before = barriers->n_chosen;
+    struct barrier *barrier = NULL;
+
+    while (barriers->n_chosen < BARRIERS_MAX && (barrier = next(barriers, barrier)) != NULL) {
+        barriers->n_chosen += !barrier->is_chosen;
+        barrier->is_chosen = true;
+    }
+    return barriers->n_chosen > n_before;
+}
+
+static bool is_any_bypassed(const struct barriers *barriers, const struct entrances *entrances)
+{
+    bool has_family[2] = {false, false};
+
+    for (const struct barrier *i = next(barriers, NULL); i != NULL; i = next(barriers, i)) {
+        has_family[i->address.family == 6] = true;
+    }
+    return (has_family[0] && skips_policies(4, entrances)) ||
+           (has_family[1] && skips_policies(6, entrances));
+}
+
+void barriers_follow(struct barriers *barriers, const struct load_change *changes, size_t n_changes,
+                     const struct entrances *entrances, bool has_rules, bool renews)
+{
+    for (size_t i = 0; i < n_changes; i++) {
+        take_change(barriers, &changes[i]);
+    }
+    renews |= choose(barriers);
+    if (renews) {
+        barriers->are_bypassed = is_any_bypassed(barriers, entrances);
+    }
+    update_kernel(barriers, has_rules, renews && barriers->n_chosen > 0);
+}
+
+void barriers_prepare(struct barriers *barriers)
+{
+    /* Once there are barriers, they must be lifted before their rules go. */
+    if (barriers->n_chosen == 0 && answers_inherit_marks()) {
+        barriers->needs_plain_marks = true;
+    }
+}
+
+bool barriers_need_plain_marks(const struct barriers *barriers)
+{
+    return barriers->needs_plain_marks;
+}
+
+enum barriers_gap barriers_get_gap(const struct barriers *barriers)
+{
+    if (barriers->n_chosen == 0) {
+        return BARRIERS_COMPLETE;
+    }
+    if (barriers->failure != 0) {
+        return BARRIERS_REFUSED;
+    }
+    if (barriers->needs_plain_marks) {
+        return BARRIERS_UNMARKED;
+    }
+    if (barriers->are_bypassed) {
+        return BARRIERS_BYPASSED;
+    }
+    return barriers->wanted.n_entries > barriers->n_chosen ? BARRIERS_TOO_MANY : BARRIERS_COMPLETE;
+}
+
+void barriers_close(struct barriers *barriers)
+{
+    struct barrier *following;
+
+    for (struct barrier *i = next(barriers, NULL); i != NULL; i = following) {
+        following = next(barriers, i);
+        forget(barriers, i);
+    }
+    hash_table_close(&barriers->wanted);
+    update_kernel(barriers, false, false);
+}
+
+int barriers_clean_up(struct error *error)
+{
+    struct mnl_socket *socket = NULL;
+    int errno_value = review(&socket, &(struct barriers){0});
+
+    close_socket(socket);
+    return errno_value == 0 || errno_value == UNSUPPORTED
+               ? ERROR_NONE
+               : error_errno(error, ERROR_IO, errno_value, "Can't remove the policies of XFRM");
+}

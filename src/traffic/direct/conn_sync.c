@@ -1,0 +1,567 @@
+#include "traffic/direct/conn_sync.h"
+
+#include "base/log.h"
+#include "traffic/direct/direct.h"
+#include "traffic/kernel/nat.h"
+#include "traffic/direct/removed_targets.h"
+#include "traffic/direct/mtu_relay.h"
+#include "traffic/direct/round.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+/* The pause between two readings. Searches take at most a tenth of a CPU, unless they take seconds. */
+#define PAUSE_MS     400
+#define PAUSE_FACTOR 9
+#define PAUSE_MAX_MS 10000
+#define HURRY_FACTOR 10 /* While the kernel has more news than one reading takes. */
+
+/* A table that another program has removed is back sooner. */
+#define QUIET_FAILURES 8
+
+struct version {
+    struct audited audited;
+    struct ip address;
+    struct hash_entry entry;
+    struct queue in_retired;
+    bool is_busy[];
+};
+
+struct conn_sync {
+    struct vips *vips; /* NULL: it closes. */
+    struct forwarding *forwarding;
+    uv_timer_t timer;
+    struct hash_table versions;
+    struct queue retired; /* Versions that the round may still have. */
+    bool has_new_services;
+    bool must_read;
+    bool is_restoring; /* The rules wait for a round that lacks no connection. */
+    bool must_restore; /* No round has begun since they were loaded. */
+    struct buffer received;
+    struct removed_targets removed_targets;
+    struct queue questions;
+    struct buffer counts; /* Of struct count. */
+    int64_t horizon;
+    int64_t newest_revision;
+    int64_t last_revision; /* Of the records when the last reading began. */
+    unsigned n_failures;   /* In a row. */
+    struct mnl_socket *relay_socket;
+    bool has_relay_failed;
+
+    /* While a round runs, its thread owns these. */
+    bool is_running;
+    uv_work_t work;
+    struct round round;
+    struct queue answered;
+    size_t n_taken; /* Of the received notes. */
+    int64_t round_horizon;
+    int64_t round_revision;
+    int64_t read_revision; /* The sync table has this node's connections of older rules. */
+    bool is_current;
+    struct error error;
+};
+
+static void advance(struct conn_sync *conn_sync);
+
+bool conn_sync_is_active(const struct conn_sync *conn_sync)
+{
+    return conn_sync->versions.n_entries > 0;
+}
+
+static struct version *find_version(const struct conn_sync *conn_sync, const struct ip *address)
+{
+    return hash_table_object(hash_table_find(&conn_sync->versions, address, sizeof *address),
+                             struct version, entry);
+}
+
+static struct version *next_version(const struct conn_sync *conn_sync,
+                                    const struct version *version)
+{
+    return hash_table_object(
+        hash_table_next(&conn_sync->versions, version == NULL ? NULL : &version->entry),
+        struct version, entry);
+}
+
+static void retire(struct conn_sync *conn_sync, struct version *version)
+{
+    hash_table_remove(&conn_sync->versions, &version->entry);
+    queue_push(&conn_sync->retired, &version->in_retired);
+    conn_sync->has_new_services = true;
+}
+
+static void free_retired(struct conn_sync *conn_sync)
+{
+    struct queue *retired = &conn_sync->retired;
+
+    for (struct queue *i = retired->next, *next = i->next; i != retired; i = next, next = i->next) {
+        struct version *version = queue_object(i, struct version, in_retired);
+
+        shared_service_unref(version->audited.shared);
+        free(version);
+    }
+    queue_init(retired);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct conn_sync *conn_sync = timer->data;
+
+    conn_sync->must_read = true;
+    advance(conn_sync);
+}
+
+static void on_loading(void *data, const struct ip *address)
+{
+    struct version *version = find_version(data, address);
+
+    if (version != NULL) {
+        atomic_store(&version->audited.is_outdated, true);
+    }
+}
+
+static int on_loaded(void *data, const struct ip *address, struct shared_service *shared,
+                     bool is_held, struct error *error)
+{
+    struct conn_sync *conn_sync = data;
+    struct version *version = find_version(conn_sync, address);
+    uint32_t key_address;
+    size_t n_backends;
+
+    if (version != NULL) {
+        retire(conn_sync, version);
+    }
+    if (shared == NULL || !shared->service->is_direct) {
+        return ERROR_NONE;
+    }
+    if (version != NULL && version->audited.shared->tag != shared->tag &&
+        !removed_targets_note_change(&conn_sync->removed_targets, version->audited.shared->service,
+                                     shared->service, note_clock_s())) {
+        return error_no_memory(error);
+    }
+    n_backends = nat_count_backends(shared->service);
+    version = calloc(1, sizeof *version + n_backends * sizeof(bool));
+    if (version == NULL) {
+        return error_no_memory(error);
+    }
+    version->address = *address;
+    version->audited.shared = shared_service_ref(shared);
+    version->audited.family = (uint8_t)address->family;
+    key_address = direct_key_address(address);
+    memcpy(version->audited.address, &key_address, sizeof key_address);
+    version->audited.is_held = is_held;
+    version->audited.n_backends = n_backends;
+    version->audited.is_busy = version->is_busy;
+    hash_table_add(&conn_sync->versions, &version->entry, &version->address, sizeof *address);
+    conn_sync->has_new_services = true;
+    if (!uv_is_active((uv_handle_t *)&conn_sync->timer) && !conn_sync->is_running) {
+        uv_timer_start(&conn_sync->timer, on_timer, 0, 0);
+    }
+    return ERROR_NONE;
+}
+
+static void on_direct_rules(void *data)
+{
+    struct conn_sync *conn_sync = data;
+
+    if (conn_sync->vips != NULL) {
+        conn_sync->is_restoring = true;
+        conn_sync->must_restore = true;
+        removed_targets_mark_due(&conn_sync->removed_targets);
+        advance(conn_sync);
+    }
+}
+
+/* -- In the thread --------------------------------------------------------- */
+
+static void write_answer(const struct conn_sync *conn_sync, struct conn_sync_question *question)
+{
+    struct json_writer *w = question->writer;
+    int64_t cursor = question->cursor;
+    struct buffer text = {0};
+    bool has_more =
+        sync_table_write_page(&conn_sync->round.sync_table, &cursor, note_clock_s(), &text);
+    const char *flows = buffer_string(&text);
+
+    question->has_notes = text.size > 0;
+    if (flows == NULL) {
+        json_write_member(w, "unanswered", "Its lbtrafficd is out of memory");
+    } else {
+        json_write_member(w, "flows", flows);
+        json_write_integer_member(w, "cursor", cursor);
+        json_write_bool_member(w, "more", has_more);
+        json_write_integer_member(w, "revision", conn_sync->read_revision);
+        json_write_bool_member(w, "current", conn_sync->is_current);
+    }
+    buffer_close(&text);
+}
+
+static bool has_read_all(const struct round *round)
+{
+    return round->reads && !round->has_more && !round->is_flooded;
+}
+
+static void run(uv_work_t *work)
+{
+    struct conn_sync *conn_sync = work->data;
+
+    if (round_run(&conn_sync->round, &conn_sync->error) == ERROR_NONE &&
+        has_read_all(&conn_sync->round)) {
+        conn_sync->read_revision = conn_sync->round_revision;
+    }
+    for (struct queue *i = conn_sync->answered.next; i != &conn_sync->answered; i = i->next) {
+        write_answer(conn_sync, queue_object(i, struct conn_sync_question, link));
+    }
+}
+
+/* -- On the loop ----------------------------------------------------------- */
+
+static void write_too_big(struct conn_sync *conn_sync, struct json_writer *w)
+{
+    struct error error = ERROR_INIT;
+    bool has_failed;
+
+    json_write_key(w, "too_big");
+    has_failed = mtu_relay_write(&conn_sync->relay_socket, w, &error) != ERROR_NONE;
+    if (has_failed && !conn_sync->has_relay_failed) {
+        log_event(LOG_LEVEL_WARNING, "sharing", "Can't tell other members the errors about the MTU",
+                  LOG_TEXT("error", error.message));
+    }
+    conn_sync->has_relay_failed = has_failed;
+}
+
+static void finish_questions(struct conn_sync *conn_sync, struct queue *questions)
+{
+    while (!queue_empty(questions)) {
+        const struct conn_sync_question *question =
+            queue_object(queue_pop(questions), struct conn_sync_question, link);
+
+        if (question->has_notes) {
+            json_write_key(question->writer, "removed");
+            removed_targets_write(&conn_sync->removed_targets, question->writer);
+        }
+        if (conn_sync->vips != NULL &&
+            shared_ports_are_needed(host_path_get_ports(conn_sync->vips->host_path))) {
+            json_write_key(question->writer, "ports");
+            shared_ports_write(host_path_get_ports(conn_sync->vips->host_path), question->writer);
+        }
+        if (conn_sync->vips != NULL && mtu_relay_is_needed(conn_sync->vips)) {
+            write_too_big(conn_sync, question->writer);
+        }
+        if (conn_sync->vips != NULL) {
+            missing_backends_write(conn_sync->vips, question->writer);
+            aggregates_write(&conn_sync->vips->advertisements.aggregates, question->writer);
+        }
+        question->done(question->data);
+    }
+}
+
+static void report_drained(const struct conn_sync *conn_sync, const struct version *version)
+{
+    const struct catalog_record *record =
+        catalog_find(&conn_sync->vips->catalog, &version->address, NULL);
+    struct vip *vip = vips_find(conn_sync->vips, &version->address);
+
+    if (record == NULL ||
+        record->revision > MIN(conn_sync->round_horizon, conn_sync->read_revision) || vip == NULL ||
+        vip->health == NULL || vip->health->version != version->audited.shared->tag) {
+        return;
+    }
+    for (size_t i = 0; i < MIN(version->audited.n_backends, vip->health->n_backends); i++) {
+        if (!version->is_busy[i] && vip->health->is_swept[i] && !vip->health->is_drained[i]) {
+            health_set_drained(vip->health, i);
+            vips_mark(vip);
+        }
+    }
+}
+
+static void log_failure(struct conn_sync *conn_sync)
+{
+    bool has_failed = conn_sync->error.code != ERROR_NONE;
+
+    if (has_failed && ++conn_sync->n_failures == QUIET_FAILURES) {
+        log_event(LOG_LEVEL_WARNING, "sharing", "Can't follow the direct connections; trying again",
+                  LOG_TEXT("error", conn_sync->error.message));
+    } else if (!has_failed && conn_sync->round.reads) {
+        conn_sync->n_failures = 0;
+    }
+}
+
+static void report_room(const struct conn_sync *conn_sync)
+{
+    struct findings *findings = &conn_sync->vips->findings;
+
+    if (conn_sync->round.is_flooded || conn_sync->round.audit.was_over_limit) {
+        findings_set(findings, &findings->all, CODE_DSR_TABLE_FULL, NULL);
+    } else {
+        findings_clear(findings, &findings->all, FINDING_CONNECTIONS);
+    }
+}
+
+/* The sync table drops silent connections from AUDIT_TIGHT on. */
+static void judge_tenants(const struct conn_sync *conn_sync)
+{
+    const struct round *round = &conn_sync->round;
+    struct usage_counts counts = {0};
+    size_t n_open = 0;
+
+    for (size_t i = 0; i < round->n_services; i++) {
+        const struct audited *audited = round->services[i];
+
+        n_open += audited->n_open;
+        if (audited->shared->service->tenant != 0) {
+            usage_counts_add(&counts, audited->shared->service->tenant, audited->n_open);
+        }
+    }
+    tenants_judge(conn_sync->vips, BOUND_DIRECT, &counts, AUDIT_TIGHT, n_open);
+    usage_counts_close(&counts);
+}
+
+static void take_results(struct conn_sync *conn_sync)
+{
+    struct round *round = &conn_sync->round;
+    uint64_t pause_ms = MIN(MAX(PAUSE_FACTOR * round->search_us / 1000, PAUSE_MS), PAUSE_MAX_MS);
+
+    conn_sync->is_restoring |= round->ends_restoring && conn_sync->error.code != ERROR_NONE;
+    log_failure(conn_sync);
+    report_room(conn_sync);
+    if (round->has_audited) {
+        buffer_close(&conn_sync->counts);
+        conn_sync->counts = round->audit.counts;
+        round->audit.counts = (struct buffer){0};
+        removed_targets_note_use(&conn_sync->removed_targets, &round->audit.orphans,
+                                 note_clock_s());
+        judge_tenants(conn_sync);
+    }
+    for (size_t i = 0; i < round->n_services && has_read_all(round); i++) {
+        const struct version *version = (const struct version *)round->services[i];
+
+        if (version->audited.n_backends > 0 && version->audited.is_held &&
+            conn_sync->error.code == ERROR_NONE && !atomic_load(&version->audited.is_outdated)) {
+            report_drained(conn_sync, version);
+        }
+    }
+    if (round->reads || !uv_is_active((uv_handle_t *)&conn_sync->timer)) {
+        uv_timer_start(&conn_sync->timer, on_timer,
+                       round->has_more ? pause_ms / HURRY_FACTOR : pause_ms, 0);
+    }
+}
+
+static void forget_all(struct conn_sync *conn_sync)
+{
+    free_retired(conn_sync);
+    free((void *)conn_sync->round.services);
+    conn_sync->round.services = NULL;
+    conn_sync->round.n_services = 0;
+    round_clear(&conn_sync->round);
+    removed_targets_close(&conn_sync->removed_targets);
+    buffer_close(&conn_sync->received);
+    buffer_close(&conn_sync->counts);
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    struct conn_sync *conn_sync = handle->data;
+    struct version *next;
+
+    finish_questions(conn_sync, &conn_sync->questions);
+    for (struct version *version = next_version(conn_sync, NULL); version != NULL; version = next) {
+        next = next_version(conn_sync, version);
+        retire(conn_sync, version);
+    }
+    hash_table_close(&conn_sync->versions);
+    forget_all(conn_sync);
+    nfnetlink_close(conn_sync->relay_socket);
+    forwarding_unobserve(conn_sync->forwarding);
+    free(conn_sync);
+}
+
+static void finish(uv_work_t *work, int status)
+{
+    struct conn_sync *conn_sync = work->data;
+
+    assert(status == 0);
+    if (conn_sync->vips != NULL) {
+        take_results(conn_sync);
+    }
+    finish_questions(conn_sync, &conn_sync->answered);
+    conn_sync->is_running = false;
+    conn_sync->n_taken = 0;
+    if (conn_sync->vips != NULL) {
+        advance(conn_sync);
+    } else {
+        uv_close((uv_handle_t *)&conn_sync->timer, on_closed);
+    }
+}
+
+/* False: out of memory. */
+static bool list_services(struct conn_sync *conn_sync)
+{
+    struct round *round = &conn_sync->round;
+    struct audited **services = (void *)calloc(conn_sync->versions.n_entries, sizeof *services);
+    struct version *version = NULL;
+
+    if (services == NULL) {
+        return false;
+    }
+    free((void *)round->services);
+    round->services = services;
+    round->n_services = 0;
+    while ((version = next_version(conn_sync, version)) != NULL) {
+        services[round->n_services++] = &version->audited;
+    }
+    qsort((void *)services, round->n_services, sizeof *services, audited_compare);
+    free_retired(conn_sync);
+    round->has_new_services = true;
+    conn_sync->has_new_services = false;
+    return true;
+}
+
+/* A node without direct services has no connections, whatever its records say. */
+static void rest(struct conn_sync *conn_sync)
+{
+    uv_timer_stop(&conn_sync->timer);
+    forget_all(conn_sync);
+    report_room(conn_sync);
+    judge_tenants(conn_sync);
+    conn_sync->read_revision = conn_sync->last_revision;
+    conn_sync->last_revision =
+        conn_sync->vips->has_committed ? conn_sync->vips->catalog.revision : 0;
+    conn_sync->is_current = false;
+    for (struct queue *i = conn_sync->questions.next; i != &conn_sync->questions; i = i->next) {
+        write_answer(conn_sync, queue_object(i, struct conn_sync_question, link));
+    }
+    finish_questions(conn_sync, &conn_sync->questions);
+}
+
+static void advance(struct conn_sync *conn_sync)
+{
+    struct round *round = &conn_sync->round;
+
+    if (conn_sync->is_running) {
+        return;
+    }
+    if (!conn_sync_is_active(conn_sync)) {
+        rest(conn_sync);
+        return;
+    }
+    if (!conn_sync->must_read && !conn_sync->must_restore &&
+        conn_sync_count_waiting(conn_sync) == 0 && queue_empty(&conn_sync->questions)) {
+        return;
+    }
+    round->reads =
+        conn_sync->must_read && (!conn_sync->has_new_services || list_services(conn_sync));
+    conn_sync->must_read = false;
+    if (round->reads && !round->has_more) {
+        /* One pause lets the rules reach the kernel, and the handshakes of the old ones end. */
+        conn_sync->round_revision = conn_sync->last_revision;
+        conn_sync->last_revision = conn_sync->vips->catalog.revision;
+    }
+    round->is_complete = conn_sync->round_revision >= conn_sync->newest_revision &&
+                         round->n_services == conn_sync->vips->n_direct;
+    conn_sync->round_horizon = conn_sync->horizon;
+    conn_sync->is_current = !conn_sync->vips->lacks_flows;
+    round->restores = conn_sync->is_restoring;
+    round->ends_restoring = conn_sync->is_restoring && conn_sync->is_current;
+    conn_sync->is_restoring &= !round->ends_restoring;
+    conn_sync->must_restore = false;
+    conn_sync->n_taken = conn_sync_count_waiting(conn_sync);
+    removed_targets_take_due(&conn_sync->removed_targets, conn_sync->vips->link, note_clock_s(),
+                             &round->removed_targets);
+    round->received = conn_sync->received;
+    conn_sync->received = (struct buffer){0};
+    queue_move(&conn_sync->answered, &conn_sync->questions);
+    error_clear(&conn_sync->error);
+    conn_sync->is_running = true;
+    uv_queue_work(conn_sync->timer.loop, &conn_sync->work, run, finish);
+}
+
+int conn_sync_open(uv_loop_t *loop, struct vips *vips, struct conn_sync **ret_conn_sync,
+                   struct error *error)
+{
+    struct conn_sync *conn_sync = calloc(1, sizeof *conn_sync);
+    const struct forwarding_observer observer = {conn_sync, on_loading, on_loaded, on_direct_rules};
+
+    if (conn_sync == NULL) {
+        return error_no_memory(error);
+    }
+    if (round_init(&conn_sync->round, forwarding_observe(vips->forwarding, &observer), error) !=
+        ERROR_NONE) {
+        forwarding_unobserve(vips->forwarding);
+        free(conn_sync);
+        return (int)error->code;
+    }
+    conn_sync->vips = vips;
+    conn_sync->forwarding = vips->forwarding;
+    conn_sync->work.data = conn_sync;
+    queue_init(&conn_sync->retired);
+    queue_init(&conn_sync->questions);
+    queue_init(&conn_sync->answered);
+    uv_timer_init(loop, &conn_sync->timer);
+    conn_sync->timer.data = conn_sync;
+    *ret_conn_sync = conn_sync;
+    return ERROR_NONE;
+}
+
+void conn_sync_close(struct conn_sync *conn_sync)
+{
+    if (conn_sync == NULL) {
+        return;
+    }
+    conn_sync->vips = NULL;
+    uv_timer_stop(&conn_sync->timer);
+    if (!conn_sync->is_running) {
+        uv_close((uv_handle_t *)&conn_sync->timer, on_closed);
+    }
+}
+
+void conn_sync_ask(struct conn_sync *conn_sync, struct conn_sync_question *question)
+{
+    queue_push(&conn_sync->questions, &question->link);
+    advance(conn_sync);
+}
+
+int conn_sync_receive(struct conn_sync *conn_sync, const json_t *answer, struct error *error)
+{
+    const json_t *flows = json_object_get(answer, "flows");
+    int64_t now_s = note_clock_s();
+    int rv = removed_targets_read(&conn_sync->removed_targets, json_object_get(answer, "removed"),
+                                  now_s, error);
+
+    if (rv == ERROR_NONE) {
+        rv = notes_read(json_string_value(flows), json_string_length(flows), now_s,
+                        &conn_sync->received, error);
+    }
+    advance(conn_sync);
+    return rv;
+}
+
+size_t conn_sync_count_waiting(const struct conn_sync *conn_sync)
+{
+    return notes_count(&conn_sync->received) + conn_sync->removed_targets.n_new +
+           conn_sync->n_taken;
+}
+
+void conn_sync_set_horizon(struct conn_sync *conn_sync, int64_t revision)
+{
+    conn_sync->horizon = revision;
+}
+
+void conn_sync_set_newest(struct conn_sync *conn_sync, int64_t revision)
+{
+    conn_sync->newest_revision = revision;
+}
+
+void conn_sync_add_open(const struct conn_sync *conn_sync, struct counts *counts)
+{
+    const struct count *open = (const void *)conn_sync->counts.data;
+
+    for (size_t i = 0; i < conn_sync->counts.size / sizeof *open; i++) {
+        const struct vip *vip = vips_find(conn_sync->vips, &open[i].key.address);
+
+        if (vip != NULL && (vip->is_assigned || vip_is_answered(vip))) {
+            counts_add_open(counts, &open[i]);
+        }
+    }
+}

@@ -1,0 +1,314 @@
+#include "traffic/direct/direct.h"
+
+#include "base/fnv.h"
+#include "traffic/balance/slots.h"
+#include "traffic/health/diversion.h"
+#include "traffic/kernel/nat.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum level { LEVEL_FIRST = 1, LEVEL_SPARE };
+
+struct host {
+    uint32_t id;
+    const struct target *target;
+};
+
+/* The id stays in the priority of a forwarded packet, whose low four bits choose a queue. */
+uint32_t direct_target_id(const struct ip *address)
+{
+    size_t n_high = address->family == 4 ? 1 : 13;
+    const uint8_t *low = address->bytes + n_high;
+    uint32_t sum = fnv_fold(fnv_add(FNV_START, address->bytes, n_high)) % (14U << 24);
+
+    return (1 + sum + ((uint32_t)low[0] << 16 | (uint32_t)low[1] << 8 | low[2])) << 4;
+}
+
+static uint32_t rotate(uint32_t x, unsigned n)
+{
+    return x << n | x >> (32 - n);
+}
+
+/* Bob Jenkins's lookup3 of 16 bytes with the seed 1, scaled to the modulus as the rules do. */
+static uint32_t hash_address(const uint8_t bytes[16])
+{
+    static const unsigned mixing[] = {4, 6, 8, 16, 19, 4};
+    static const unsigned ending[] = {14, 11, 25, 16, 4, 14, 24};
+    uint32_t v[3];
+
+    memcpy(v, bytes, sizeof v);
+    for (size_t i = 0; i < 3; i++) {
+        v[i] += 0xdeadbeefU + 16 + 1;
+    }
+    for (size_t i = 0; i < sizeof mixing / sizeof mixing[0]; i++) {
+        uint32_t *before = &v[(i + 2) % 3];
+
+        v[i % 3] = (v[i % 3] - *before) ^ rotate(*before, mixing[i]);
+        *before += v[(i + 1) % 3];
+    }
+    for (unsigned i = 0; i < 4; i++) {
+        v[0] += (uint32_t)bytes[12 + i] << 8 * i;
+    }
+    for (size_t i = 0; i < sizeof ending / sizeof ending[0]; i++) {
+        uint32_t before = v[(i + 1) % 3];
+
+        v[(i + 2) % 3] = (v[(i + 2) % 3] ^ before) - rotate(before, ending[i]);
+    }
+    return (uint32_t)((uint64_t)v[2] * UINT32_MAX >> 32);
+}
+
+uint32_t direct_key_address(const struct ip *address)
+{
+    uint32_t bytes;
+
+    if (address->family == 6) {
+        return hash_address(address->bytes);
+    }
+    memcpy(&bytes, address->bytes, sizeof bytes);
+    return bytes;
+}
+
+static void add(const struct service *service, struct element element, struct elements *out)
+{
+    element.address = service->address;
+    elements_add(out, &element);
+}
+
+static struct ip as_number(uint32_t number)
+{
+    struct ip field = {0};
+
+    memcpy(field.bytes, &number, sizeof number);
+    return field;
+}
+
+static uint32_t make_pool(unsigned picker, const struct service_port *port, enum level level)
+{
+    return picker << NAT_PICKER_SHIFT | (uint32_t)port->first << 8 | level;
+}
+
+/* Fills the slots as for PORT, and returns the pool. TARGETS are those of PORT with their true states:
+ * the slots of those that aren't usable stay empty. */
+static uint32_t add_pool(const struct service *service, const struct service_port *port,
+                         const struct target *targets, size_t max_slots, enum level level,
+                         struct elements *out)
+{
+    unsigned number = slots_choose_picker(service, port, max_slots);
+    uint32_t pool = make_pool(number, port, level);
+    uint32_t owners[SLOTS_MAX];
+    struct picker picker;
+
+    if (number == PICKER_NONE) {
+        return pool;
+    }
+    picker = picker_get(number);
+    slots_fill(service, port, picker, owners);
+    for (uint32_t slot = 0; slot < picker.n_slots; slot++) {
+        const struct target *target = &targets[owners[slot]];
+
+        if (service_target_gets_clients(service, target)) {
+            add(service,
+                (struct element){.set = SET_DIRECT_SLOTS,
+                                 .pool = pool,
+                                 .slot = slot,
+                                 .target = as_number(direct_target_id(&target->address))},
+                out);
+        }
+    }
+    return pool;
+}
+
+/* Returns the first pool. PORT is a result of service_port_in_use(). SCRATCH has room for its
+ * targets. The slots by client need no spare pool, because affinity.h keeps them stable. */
+static uint32_t add_pools(const struct service *service, const struct service_port *port,
+                          size_t max_slots, struct target *scratch, struct elements *out)
+{
+    struct service_port all_active = *port;
+    size_t n_usable = 0;
+    uint32_t first;
+    uint32_t spare;
+
+    for (size_t i = 0; i < port->n_targets; i++) {
+        n_usable += service_target_gets_clients(service, &port->targets[i]);
+        scratch[i] = port->targets[i];
+        scratch[i].state = TARGET_ACTIVE;
+        scratch[i].is_diverted = false;
+        scratch[i].check = SERVICE_NO_CHECK;
+    }
+    if (service->has_affinity || n_usable <= 1 || n_usable == port->n_targets) {
+        return add_pool(service, port, port->targets, max_slots, LEVEL_FIRST, out);
+    }
+    all_active.targets = scratch;
+    first = add_pool(service, &all_active, port->targets, max_slots, LEVEL_FIRST, out);
+    spare = add_pool(service, port, port->targets, max_slots, LEVEL_SPARE, out);
+    add(service,
+        (struct element){.set = SET_DIRECT_SPARES, .pool = first, .target = as_number(spare)}, out);
+    return first;
+}
+
+static int compare_hosts(const void *left, const void *right)
+{
+    const struct host *a = left;
+    const struct host *b = right;
+
+    return a->id != b->id ? (a->id > b->id) - (a->id < b->id)
+                          : ip_compare(&a->target->address, &b->target->address);
+}
+
+static void add_host(const struct service *service, const struct host *host, struct elements *out)
+{
+    const struct target *target = host->target;
+
+    if (target->is_own || target->interface == 0) {
+        add(service,
+            (struct element){.set = target->is_own ? SET_DIRECT_OWN : SET_DIRECT_AWAY,
+                             .pool = host->id},
+            out);
+        return;
+    }
+    add(service,
+        (struct element){.set = SET_DIRECT_HOSTS, .pool = host->id, .target = target->address},
+        out);
+    add(service,
+        (struct element){.set = SET_DIRECT_DEVICES, .pool = host->id, .slot = target->interface},
+        out);
+}
+
+/* HOSTS has room for all targets. Those that get no new connections may have old ones. */
+static void add_hosts(const struct service *service, struct host *hosts, struct elements *out)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t j = 0; j < service->ports[i].n_targets; j++) {
+            const struct target *target = &service->ports[i].targets[j];
+            const struct element translated = nat_counter(service, &service->ports[i], target);
+
+            add(service, direct_counter(&translated), out);
+            hosts[n++] = (struct host){direct_target_id(&target->address), target};
+        }
+    }
+    qsort(hosts, n, sizeof *hosts, compare_hosts);
+    for (size_t i = 0; i < n; i++) {
+        if (i == 0 || hosts[i].id != hosts[i - 1].id) {
+            add_host(service, &hosts[i], out);
+        }
+    }
+}
+
+static uint32_t get_flags(const struct service *service)
+{
+    return (service->allowed.n_subnets > 0 ? DIRECT_GUARDED : 0) |
+           (service->is_over_flow_limit ? DIRECT_OVER_LIMIT : 0) |
+           (service->has_own_target ? DIRECT_HAS_OWN : 0) |
+           (service->has_own_target && (service->is_bgp || service->balances_after_move)
+                ? DIRECT_HAS_PEERS
+                : 0);
+}
+
+void direct_add_hold_elements(const struct service *service, bool is_held, struct elements *out)
+{
+    if (is_held) {
+        add(service, (struct element){.set = SET_DIRECT_HELD, .pool = get_flags(service)}, out);
+    } else if (service->has_own_target || service->is_local) {
+        add(service, (struct element){.set = SET_DIRECT_STANDBY}, out);
+    }
+}
+
+void direct_add_elements(const struct service *service, bool is_held, struct elements *out)
+{
+    size_t n_targets = 0;
+    struct target *scratch;
+    struct host *hosts;
+
+    add(service, (struct element){.set = SET_DIRECT_CONNECTIONS}, out);
+    add(service, (struct element){.set = SET_DIRECT_REFUSED}, out);
+    direct_add_hold_elements(service, is_held, out);
+    if (service->allowed.n_subnets > 0) {
+        add(service, (struct element){.set = SET_DIRECT_DENIED}, out);
+        nat_add_allowed(service, SET_DIRECT_ALLOWED, out);
+    }
+    for (size_t i = 0; i < service->n_ports; i++) {
+        n_targets += service->ports[i].n_targets;
+    }
+    scratch = calloc(n_targets + 1, sizeof *scratch);
+    hosts = calloc(n_targets + 1, sizeof *hosts);
+    if (scratch == NULL || hosts == NULL) {
+        elements_fail(out);
+    } else {
+        size_t slots_per_target = (size_t)NAT_SLOTS_MAX / (n_targets == 0 ? 1 : n_targets);
+
+        add_hosts(service, hosts, out);
+        for (size_t i = 0; i < service->n_ports; i++) {
+            const struct service_port port = service_port_in_use(service, &service->ports[i]);
+            uint32_t pool =
+                add_pools(service, &port, slots_per_target * port.n_targets, scratch, out);
+
+            nat_add_range(service, &port, pool, true, out);
+            if (diversion_helps(service, &port)) {
+                add(service, (struct element){.set = SET_DIRECT_RETRIED, .port = port.first}, out);
+            }
+        }
+    }
+    free(scratch);
+    free(hosts);
+}
+
+struct element direct_counter(const struct element *counter)
+{
+    struct element element = {.address = counter->address, .port = counter->port};
+
+    switch (counter->set) {
+    case SET_CONNECTIONS:
+        element.set = SET_DIRECT_CONNECTIONS;
+        break;
+    case SET_REFUSED:
+        element.set = SET_DIRECT_REFUSED;
+        break;
+    case SET_DENIED:
+        element.set = SET_DIRECT_DENIED;
+        break;
+    default:
+        assert(counter->set == SET_SENT_PORTS || counter->set == SET_SENT_HOSTS);
+        element.set =
+            counter->set == SET_SENT_PORTS ? SET_DIRECT_SENT_PORTS : SET_DIRECT_SENT_HOSTS;
+        element.pool = direct_target_id(&counter->target);
+    }
+    return element;
+}
+
+/* True: ELEMENTS have the target with ID, wherever it is. */
+static bool has_target(const struct elements *elements, uint32_t id)
+{
+    for (size_t i = 0; i < elements_count(elements); i++) {
+        const struct element *element = elements_at(elements, i);
+
+        if (element->pool == id &&
+            (element->set == SET_DIRECT_HOSTS || element->set == SET_DIRECT_OWN ||
+             element->set == SET_DIRECT_AWAY)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void direct_add_former(const struct elements *deleted, size_t first, const struct elements *staying,
+                       struct elements *out)
+{
+    for (size_t i = first; i < elements_count(deleted); i++) {
+        struct element element = *elements_at(deleted, i);
+
+        if (element.set == SET_DIRECT_HOSTS) {
+            element.set = SET_FORMER_HOSTS;
+        } else if (element.set == SET_DIRECT_DEVICES) {
+            element.set = SET_FORMER_DEVICES;
+        } else if (element.set == SET_DIRECT_OWN) {
+            element.set = SET_FORMER_OWN;
+        }
+        if (set_is_former(element.set) && !has_target(staying, element.pool)) {
+            elements_add(out, &element);
+        }
+    }
+}

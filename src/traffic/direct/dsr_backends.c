@@ -1,0 +1,72 @@
+#include "traffic/direct/dsr_backends.h"
+
+/* Only so many targets of a record are looked at. Ranges of ports repeat the targets. */
+#define TARGETS_MAX 1024
+
+/* Returns the address of a target that has one of the N MACS. The family 0: no target has. */
+static struct ip find_target(const struct vip *vip, const struct service *service,
+                             const struct mac *macs, size_t n)
+{
+    size_t n_seen = 0;
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t k = 0; k < service->ports[i].n_targets && n_seen++ < TARGETS_MAX; k++) {
+            const struct ip *target = &service->ports[i].targets[k].address;
+
+            if (target_routes_has_mac(vip->vips->target_routes, target, macs, n)) {
+                return *target;
+            }
+        }
+    }
+    return (struct ip){0};
+}
+
+bool dsr_backends_have_mac(const struct vip *vip, const struct mac *mac)
+{
+    return vip != NULL && vip->health != NULL && vip->health->service->is_direct &&
+           find_target(vip, vip->health->service, mac, 1).family != 0;
+}
+
+/* MACS are those of N ARP backends. */
+static void bar_targets(const struct vip *vip, const struct mac *macs, size_t n)
+{
+    const struct service *service = vip->health->service;
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t k = 0; k < service->ports[i].n_targets; k++) {
+            const struct target *target = &service->ports[i].targets[k];
+            enum probe_cause bar = CAUSE_NONE;
+
+            if (service_check_of(service, target) == NULL) {
+                continue;
+            }
+            if (service_target_is_away(service, target)) {
+                bar = CAUSE_LINK;
+            } else if (n > 0 && target->check < TARGETS_MAX &&
+                       target_routes_has_mac(vip->vips->target_routes, &target->address, macs, n)) {
+                bar = CAUSE_ARP;
+            }
+            health_bar(vip->health, target->check, bar);
+        }
+    }
+}
+
+void dsr_backends_update(struct vip *vip)
+{
+    struct health *health = vip->health;
+    const struct service *service = health->service;
+    /* Behind BGP no client asks for the address on the link. */
+    bool has_acd = service->is_direct && !service->is_bgp && vip->conflict_check.has_acd;
+    struct mac macs[ARP_BACKENDS_MAX];
+    size_t n = has_acd ? link_get_arp_backends(vip->vips->link, &vip->address, macs) : 0;
+
+    /* The record may have a new backend, and a new holder knows of no ARP backend. */
+    if (has_acd && vip->probed_version != health->version) {
+        link_probe_soon(vip->vips->link, &vip->address);
+    }
+    vip->probed_version = has_acd ? health->version : 0;
+    vip->reach.arp_backend = n == 0 ? (struct ip){0} : find_target(vip, service, macs, n);
+    if (service->is_direct && health->prober != NULL) {
+        bar_targets(vip, macs, n);
+    }
+}

@@ -1,0 +1,172 @@
+#include "traffic/direct/gateway_check.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/xalloc.h"
+#include "traffic/direct/transit.h"
+#include "traffic/kernel/nfnetlink.h"
+#include "traffic/net/route_lookup.h"
+#include "traffic/net/sysctl.h"
+
+#define PAUSE_MS 1000
+
+/* A cause explains only the answers that were lost after it was seen. A backend repeats its SYN-ACK, so
+ * a fault that lasts has such ones. One that was just on its way, or whose cause is mended, has none. */
+struct dropped {
+    struct ip address;
+    enum finding_code cause;
+    uint64_t since_us;
+};
+
+struct reading {
+    const struct gateway_check *check;
+    struct route_lookup *routes; /* NULL: no answer has needed it yet. */
+    uint64_t now_us;
+    struct buffer losses;
+    struct error error;
+};
+
+static const struct dropped *find_loss(const struct buffer *losses, const struct ip *address)
+{
+    const struct dropped *all = (const void *)losses->data;
+
+    for (size_t i = 0; i < losses->size / sizeof *all; i++) {
+        if (ip_compare(&all[i].address, address) == 0) {
+            return &all[i];
+        }
+    }
+    return NULL;
+}
+
+/* Anybody can send a SYN-ACK from the listen address to another interface. */
+static bool leads_to_targets(const struct service *service, uint32_t index)
+{
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t j = 0; j < service->ports[i].n_targets; j++) {
+            if (service->ports[i].targets[j].interface == index) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static enum finding_code find_cause(struct route_lookup *routes, const struct ip *address,
+                                    const struct interface *interface)
+{
+    struct hop back;
+
+    if (address->family == 6) {
+        return sysctl_read("ipv6/conf/all/forwarding") == 0 ? CODE_DSR_GATEWAY_FORWARDING_OFF
+                                                            : CODE_DSR_GATEWAY_DROPS;
+    }
+    if (sysctl_read("ipv4/conf/%s/forwarding", interface->name) == 0 ||
+        interface->tag == INTERFACE_OWN_TAG) {
+        return CODE_DSR_GATEWAY_FORWARDING_OFF;
+    }
+    back = route_lookup_find(routes, address);
+    if (back.kind == HOP_LOCAL && sysctl_read_ipv4(interface->name, "accept_local") <= 0) {
+        return CODE_DSR_GATEWAY_HAS_ADDRESS;
+    }
+    return sysctl_read_ipv4(interface->name, "rp_filter") == 1 &&
+                   back.interface.index != (uint32_t)interface->index
+               ? CODE_DSR_GATEWAY_RP_FILTER
+               : CODE_DSR_GATEWAY_DROPS;
+}
+
+static void take_answer(void *data, const struct lost_answer *lost)
+{
+    struct reading *reading = data;
+    struct vips *vips = reading->check->vips;
+    struct vip *vip = vips_find(vips, &lost->address);
+    const struct interface *interface = link_get_interface(vips->link, (int)lost->interface);
+    const struct dropped *before = find_loss(&reading->check->losses, &lost->address);
+    struct dropped loss = {.address = lost->address, .since_us = reading->now_us};
+
+    if (vip == NULL || !vip->is_direct || vip->health == NULL || interface == NULL ||
+        !leads_to_targets(vip->health->service, lost->interface)) {
+        return;
+    }
+    if (reading->routes == NULL &&
+        route_lookup_open(&reading->routes, &reading->error) != ERROR_NONE) {
+        return;
+    }
+    loss.cause = find_cause(reading->routes, &lost->address, interface);
+    if (before != NULL && before->cause == loss.cause) {
+        loss.since_us = before->since_us;
+    }
+    buffer_append(&reading->losses, &loss, sizeof loss);
+    /* The margin is for the kernel's coarse clock. */
+    if (reading->now_us - loss.since_us > (lost->age_ms + UINT64_C(50)) * 1000) {
+        findings_set(
+            &vips->findings, &vip->findings, loss.cause,
+            FIELDS(.interface = interface->name, .family = vip->address.family,
+                   .setting = vip->address.family == 4 && interface->tag != INTERFACE_OWN_TAG
+                                  ? interface->name
+                                  : "all"));
+    } else {
+        findings_clear(&vips->findings, &vip->findings, FINDING_GATEWAY);
+    }
+}
+
+static void end_findings(const struct gateway_check *check, const struct buffer *staying)
+{
+    const struct dropped *all = (const void *)check->losses.data;
+
+    for (size_t i = 0; i < check->losses.size / sizeof *all; i++) {
+        struct vip *vip = vips_find(check->vips, &all[i].address);
+
+        if (vip != NULL && find_loss(staying, &all[i].address) == NULL) {
+            findings_clear(&check->vips->findings, &vip->findings, FINDING_GATEWAY);
+        }
+    }
+}
+
+static int read_losses(struct gateway_check *check, struct reading *reading)
+{
+    int rv = check->socket != NULL ? ERROR_NONE : nfnetlink_open(&check->socket, &reading->error);
+
+    rv = rv != ERROR_NONE ? rv : transit_read(check->socket, take_answer, reading, &reading->error);
+    if (rv != ERROR_NONE) {
+        nfnetlink_close(check->socket); /* It may have the rest of a dump. */
+        check->socket = NULL;
+    }
+    route_lookup_close(reading->routes);
+    return (int)reading->error.code;
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct gateway_check *check = timer->data;
+    struct reading reading = {.check = check, .now_us = clock_monotonic_us()};
+    bool has_failed = check->vips->n_direct > 0 && read_losses(check, &reading) != ERROR_NONE;
+
+    if (has_failed && !check->has_failed) {
+        log_event(LOG_LEVEL_WARNING, "traffic",
+                  "Can't find out whether the host passes direct answers",
+                  LOG_TEXT("error", reading.error.message));
+    }
+    check->has_failed = has_failed;
+    xalloc_check_buffer(&reading.losses);
+    end_findings(check, &reading.losses);
+    buffer_close(&check->losses);
+    check->losses = reading.losses;
+}
+
+void gateway_check_start(struct gateway_check *check, uv_loop_t *loop, struct vips *vips)
+{
+    *check = (struct gateway_check){.vips = vips};
+    uv_timer_init(loop, &check->timer);
+    check->timer.data = check;
+    uv_timer_start(&check->timer, on_timer, PAUSE_MS, PAUSE_MS);
+}
+
+void gateway_check_stop(struct gateway_check *check)
+{
+    if (check->vips != NULL) {
+        check->vips = NULL;
+        uv_close((uv_handle_t *)&check->timer, NULL);
+        nfnetlink_close(check->socket);
+        buffer_close(&check->losses);
+    }
+}

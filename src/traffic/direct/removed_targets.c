@@ -1,0 +1,237 @@
+#include "traffic/direct/removed_targets.h"
+
+#include "traffic/direct/direct.h"
+
+#include <stdlib.h>
+
+/* Its connections reach the sync table well within this time. */
+#define UNUSED_S 60
+
+/* That also follows a new interface. */
+#define RENEW_S 60
+
+struct removed_target {
+    struct orphan name;
+    struct hash_entry entry;
+    struct ip target;
+    bool is_used;
+    bool is_new;
+    int64_t used_s;
+    int64_t renew_s;
+};
+
+static struct removed_target *next_target(const struct removed_targets *removed_targets,
+                                          const struct removed_target *removed)
+{
+    return hash_table_object(
+        hash_table_next(&removed_targets->table, removed == NULL ? NULL : &removed->entry),
+        struct removed_target, entry);
+}
+
+static struct removed_target *find(const struct removed_targets *removed_targets,
+                                   const struct orphan *name)
+{
+    return hash_table_object(hash_table_find(&removed_targets->table, name, sizeof *name),
+                             struct removed_target, entry);
+}
+
+static void forget_target(struct removed_targets *removed_targets, struct removed_target *removed)
+{
+    removed_targets->n_new -= removed->is_new;
+    hash_table_remove(&removed_targets->table, &removed->entry);
+    free(removed);
+}
+
+void removed_targets_close(struct removed_targets *removed_targets)
+{
+    struct removed_target *next;
+
+    for (struct removed_target *removed = next_target(removed_targets, NULL); removed != NULL;
+         removed = next) {
+        next = next_target(removed_targets, removed);
+        forget_target(removed_targets, removed);
+    }
+    hash_table_close(&removed_targets->table);
+}
+
+/* False: out of memory. */
+static bool add(struct removed_targets *removed_targets, const struct ip *address,
+                const struct ip *target, bool is_new, int64_t now_s)
+{
+    const struct orphan name = {*address, direct_target_id(target)};
+    struct removed_target *removed = find(removed_targets, &name);
+
+    if (removed == NULL) {
+        removed = malloc(sizeof *removed);
+        if (removed == NULL) {
+            return false;
+        }
+        *removed = (struct removed_target){
+            .name = name, .target = *target, .is_new = is_new, .renew_s = now_s + RENEW_S};
+        removed_targets->n_new += is_new;
+        hash_table_add(&removed_targets->table, &removed->entry, &removed->name,
+                       sizeof removed->name);
+    }
+    removed->used_s = now_s;
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the table has it. */
+    return true;
+}
+
+static int compare_addresses(const void *a, const void *b)
+{
+    return ip_compare(a, b);
+}
+
+/* The loader has given the kernel their elements. */
+bool removed_targets_note_change(struct removed_targets *removed_targets,
+                                 const struct service *before, const struct service *after,
+                                 int64_t now_s)
+{
+    struct buffer staying = {0};
+    size_t n;
+    bool ok;
+
+    for (size_t i = 0; i < after->n_ports; i++) {
+        for (size_t j = 0; j < after->ports[i].n_targets; j++) {
+            buffer_append(&staying, &after->ports[i].targets[j].address, sizeof(struct ip));
+        }
+    }
+    ok = !buffer_failed(&staying);
+    n = staying.size / sizeof(struct ip);
+    if (n > 0) {
+        qsort(staying.data, n, sizeof(struct ip), compare_addresses);
+    }
+    for (size_t i = 0; i < before->n_ports; i++) {
+        for (size_t j = 0; j < before->ports[i].n_targets && ok; j++) {
+            const struct ip *target = &before->ports[i].targets[j].address;
+
+            if (n == 0 ||
+                bsearch(target, staying.data, n, sizeof *target, compare_addresses) == NULL) {
+                ok = add(removed_targets, &before->address, target, false, now_s);
+            }
+        }
+    }
+    buffer_close(&staying);
+    return ok;
+}
+
+void removed_targets_note_use(struct removed_targets *removed_targets, const struct buffer *orphans,
+                              int64_t now_s)
+{
+    struct removed_target *next;
+
+    for (size_t i = 0; i < orphans->size / sizeof(struct orphan); i++) {
+        struct removed_target *removed =
+            find(removed_targets, (const struct orphan *)(void *)orphans->data + i);
+
+        if (removed != NULL) {
+            removed->used_s = now_s;
+            removed->is_used = true;
+        }
+    }
+    for (struct removed_target *removed = next_target(removed_targets, NULL); removed != NULL;
+         removed = next) {
+        next = next_target(removed_targets, removed);
+        removed->is_used &= removed->used_s == now_s;
+        if (now_s - removed->used_s >= UNUSED_S) {
+            forget_target(removed_targets, removed);
+        }
+    }
+}
+
+void removed_targets_write(const struct removed_targets *removed_targets, struct json_writer *w)
+{
+    const struct removed_target *removed = NULL;
+    size_t n = 0;
+
+    json_write_array_begin(w);
+    while (n < REMOVED_TARGETS_MAX && (removed = next_target(removed_targets, removed)) != NULL) {
+        char address[IP_TEXT_SIZE];
+        char target[IP_TEXT_SIZE];
+
+        if (removed->is_used) {
+            ip_format(&removed->name.address, address);
+            ip_format(&removed->target, target);
+            json_write_strings(w, (const char *const[]){address, target}, 2);
+            n++;
+        }
+    }
+    json_write_array_end(w);
+}
+
+static bool read_address(const json_t *pair, size_t i, struct ip *ret_ip)
+{
+    const char *text = json_string_value(json_array_get(pair, i));
+
+    return text != NULL && ip_parse(text, ret_ip);
+}
+
+int removed_targets_read(struct removed_targets *removed_targets, const json_t *list, int64_t now_s,
+                         struct error *error)
+{
+    if ((list != NULL && !json_is_array(list)) || json_array_size(list) > REMOVED_TARGETS_MAX) {
+        return error_set(error, ERROR_INVALID, "The removed targets must be a list of at most %d",
+                         REMOVED_TARGETS_MAX);
+    }
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *pair = json_array_get(list, i);
+        struct ip address;
+        struct ip target;
+
+        if (!read_address(pair, 0, &address) || !read_address(pair, 1, &target) ||
+            address.family != target.family) {
+            return error_set(error, ERROR_INVALID, "Removed target %zu is malformed", i + 1);
+        }
+        if (!add(removed_targets, &address, &target, true, now_s)) {
+            return error_no_memory(error);
+        }
+    }
+    return ERROR_NONE;
+}
+
+static void add_elements(const struct removed_target *removed, const struct link *link,
+                         struct elements *out)
+{
+    const struct ip_subnet host = {removed->target, removed->target.family == 4 ? 32 : 128};
+    const struct interface *interface = link_locate(link, &host, "");
+    const struct element key = {.address = removed->name.address, .pool = removed->name.target};
+    struct element element = key;
+
+    if (link_is_own_address(link, &removed->target)) {
+        element.set = SET_FORMER_OWN;
+        elements_add(out, &element);
+    } else if (interface != NULL) {
+        element.set = SET_FORMER_HOSTS;
+        element.target = removed->target;
+        elements_add(out, &element);
+        element = key;
+        element.set = SET_FORMER_DEVICES;
+        element.slot = (uint32_t)interface->index;
+        elements_add(out, &element);
+    }
+}
+
+void removed_targets_mark_due(struct removed_targets *removed_targets)
+{
+    struct removed_target *removed = NULL;
+
+    while ((removed = next_target(removed_targets, removed)) != NULL) {
+        removed->is_new = true;
+    }
+    removed_targets->n_new = removed_targets->table.n_entries;
+}
+
+void removed_targets_take_due(struct removed_targets *removed_targets, const struct link *link,
+                              int64_t now_s, struct elements *out)
+{
+    struct removed_target *removed = NULL;
+
+    while ((removed = next_target(removed_targets, removed)) != NULL) {
+        if (removed->is_new || (removed->is_used && now_s >= removed->renew_s)) {
+            removed->is_new = false;
+            removed->renew_s = now_s + RENEW_S;
+            add_elements(removed, link, out);
+        }
+    }
+    removed_targets->n_new = 0;
+}

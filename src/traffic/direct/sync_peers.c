@@ -1,0 +1,448 @@
+#include "traffic/direct/sync_peers.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/traffic_rpc.h"
+#include "traffic/direct/mtu_relay.h"
+#include "traffic/direct/note.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#define TICK_MS      100
+#define SLOW_TICK_MS 1000
+
+#define ASK_US  (400 * 1000)
+#define LIST_US (5 * 1000 * 1000)
+
+/* For a member that has been silent for SILENT_US, such as one without lbtrafficd. */
+#define ASK_SILENT_US (1000 * 1000)
+
+/* For a node that needs only the open ports. */
+#define ASK_PORTS_US (2000 * 1000)
+
+/* For one that needs only the answered ports. */
+#define ASK_ANSWERED_US (4000 * 1000)
+
+/* Then a drain no longer waits for its connections. */
+#define SILENT_US (5 * 1000 * 1000)
+
+/* Longer than the pause between two answers of a member without lbtrafficd. */
+#define UNRELAYED_US (3 * 1000 * 1000)
+
+/* A node that lacks flows waits for a member until a question fails that it has sent after this time.
+ * Earlier ones may have met a link that wasn't up yet. */
+#define ANSWER_TIMEOUT_US (2500 * 1000)
+
+/* The other members' questions need room, too. */
+#define ASKED_MAX (FLOW_RPCS_MAX / 4)
+
+/* No member is asked while so many notes wait for the kernel. */
+#define WAITING_MAX (8 * NOTES_PAGE_MAX)
+
+#define PATH_SIZE 96
+
+/* One that has left the cluster stays, because its caller must live until the loop has ended. */
+struct sync_peer {
+    struct sync_peers *peers;
+    struct queue link;
+    int64_t id;
+    bool is_member;
+    struct caller caller;
+    char path[PATH_SIZE];
+    uint64_t due_us;
+    int64_t cursor;
+    int64_t revision;          /* The connection sync has its connections of older rules. */
+    int64_t newest_revision;   /* That of its last page, even if more follow. */
+    uint64_t failing_since_us; /* 0: the last question was answered. */
+    uint64_t relayed_us; /* Until then this node has lacked none of its errors about the MTU. */
+    bool has_logged;
+    bool has_relay_failed;
+
+    /* Since the last resync began. */
+    bool is_done;    /* It has told all, or is given up. */
+    bool is_current; /* It has told all, and lacks no flows itself. */
+};
+
+static struct sync_peer *next_peer(const struct sync_peers *peers, const struct sync_peer *peer)
+{
+    struct queue *next = peer == NULL ? peers->all.next : peer->link.next;
+
+    return next == &peers->all ? NULL : queue_object(next, struct sync_peer, link);
+}
+
+static bool is_silent(const struct sync_peer *peer)
+{
+    return peer->failing_since_us != 0 &&
+           clock_monotonic_us() - peer->failing_since_us >= SILENT_US;
+}
+
+/* False: there are no flows in METADATA. */
+static bool take_page(struct sync_peer *peer, const json_t *metadata)
+{
+    struct error error;
+
+    if (!json_is_string(json_object_get(metadata, "flows"))) {
+        return false;
+    }
+    if (conn_sync_receive(peer->peers->conn_sync, metadata, &error) != ERROR_NONE) {
+        if (!peer->has_logged) {
+            log_event(LOG_LEVEL_WARNING, "sharing", "Can't take the connections of a member",
+                      LOG_INTEGER("member_id", peer->id), LOG_TEXT("error", error.message));
+        }
+        peer->has_logged = true;
+        return false;
+    }
+    peer->has_logged = false;
+    peer->cursor = MAX(json_integer_value(json_object_get(metadata, "cursor")), 0);
+    peer->newest_revision = json_integer_value(json_object_get(metadata, "revision"));
+    return true;
+}
+
+static void take_too_big(struct sync_peer *peer, const json_t *metadata)
+{
+    const char *cause = json_string_value(json_object_get(metadata, "unanswered"));
+    const json_t *told = json_object_get(metadata, "too_big");
+    struct error error = ERROR_INIT;
+    bool has_failed = mtu_relay_read(peer->peers->vips, told, &error) != ERROR_NONE;
+
+    if (has_failed && !peer->has_relay_failed) {
+        log_event(LOG_LEVEL_WARNING, "sharing", "Can't pass on a member's errors about the MTU",
+                  LOG_INTEGER("member_id", peer->id), LOG_TEXT("error", error.message));
+    }
+    peer->has_relay_failed = has_failed;
+    if ((json_is_array(told) && !has_failed) ||
+        (cause != NULL && strcmp(cause, RPC_NO_DAEMON) == 0)) {
+        peer->relayed_us = clock_monotonic_us();
+    }
+}
+
+/* A member that is cut off may go on offering addresses, and then gets errors for this node's flows. */
+static bool lacks_errors(struct sync_peers *peers, uint64_t now_us)
+{
+    bool lacks = false;
+
+    for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
+         peer = next_peer(peers, peer)) {
+        if (!peer->is_member || !mtu_relay_is_needed(peers->vips)) {
+            peer->relayed_us = now_us;
+        }
+        lacks |= now_us - peer->relayed_us >= UNRELAYED_US;
+    }
+    return lacks;
+}
+
+static void on_page(void *data, const json_t *metadata)
+{
+    struct sync_peer *peer = data;
+    struct sync_peers *peers = peer->peers;
+    uint64_t sent_us = peer->caller.sent_us;
+
+    peers->n_asked--;
+    shared_ports_read(host_path_get_ports(peers->vips->host_path),
+                      json_object_get(metadata, "ports"));
+    answered_ports_read(peers->answered_ports, json_object_get(metadata, "answered"),
+                        clock_monotonic_us());
+    udp_clients_read(&peers->answered_ports->heard_udp, json_object_get(metadata, "udp_clients"),
+                     clock_monotonic_us());
+    take_too_big(peer, metadata);
+    missing_backends_compare(peers->vips, json_object_get(metadata, "shortfalls"),
+                             clock_monotonic_us());
+    aggregates_hear(&peers->vips->advertisements.aggregates, metadata, clock_monotonic_us());
+    if (!conn_sync_is_active(peers->conn_sync)) {
+        peer->due_us = clock_monotonic_us() + (mtu_relay_is_needed(peers->vips) ? ASK_US
+                                               : peers->asks_often              ? ASK_PORTS_US
+                                                                                : ASK_ANSWERED_US);
+        return;
+    }
+    if (!take_page(peer, metadata)) {
+        if (peer->failing_since_us == 0) {
+            peer->failing_since_us = clock_monotonic_us();
+        }
+        peer->is_done |= sent_us >= peers->resync_us + ANSWER_TIMEOUT_US;
+        peer->due_us = clock_monotonic_us() + (is_silent(peer) ? ASK_SILENT_US : ASK_US);
+        return;
+    }
+    peer->failing_since_us = 0;
+    if (json_is_true(json_object_get(metadata, "more"))) {
+        return;
+    }
+    peer->revision = peer->newest_revision;
+    if (sent_us >= peers->resync_us) {
+        peer->is_done = true;
+        peer->is_current |= json_is_true(json_object_get(metadata, "current"));
+        peer->due_us = sent_us + ASK_US;
+    }
+}
+
+/* NULL: out of memory. */
+static struct sync_peer *get_peer(struct sync_peers *peers, int64_t id)
+{
+    struct sync_peer *added;
+    struct caller_options options = {.loop = peers->timer.loop,
+                                     .socket = peers->socket,
+                                     .method = "GET",
+                                     .timeout_ms = RPC_ANSWER_MS,
+                                     .quiet_until_us = CLOCK_NEVER_US,
+                                     .done = on_page};
+    struct error error;
+
+    for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
+         peer = next_peer(peers, peer)) {
+        if (peer->id == id) {
+            return peer;
+        }
+    }
+    added = calloc(1, sizeof *added);
+    if (added == NULL) {
+        return NULL;
+    }
+    options.path = added->path;
+    options.data = added;
+    if (caller_open(&added->caller, &options, &error) != ERROR_NONE) {
+        free(added);
+        return NULL;
+    }
+    added->peers = peers;
+    added->id = id;
+    added->relayed_us = clock_monotonic_us();
+    queue_push(&peers->all, &added->link);
+    return added;
+}
+
+static void on_list(void *data, const json_t *metadata)
+{
+    struct sync_peers *peers = data;
+
+    /* There may be no member to ask. */
+    missing_backends_compare(peers->vips, NULL, clock_monotonic_us());
+    peers->has_list = json_is_array(metadata);
+    for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
+         peer = next_peer(peers, peer)) {
+        peer->is_member &= !peers->has_list;
+    }
+    for (size_t i = 0; i < json_array_size(metadata); i++) {
+        struct sync_peer *peer = get_peer(peers, json_integer_value(json_array_get(metadata, i)));
+
+        if (peer != NULL) {
+            peer->is_member = true;
+        }
+        peers->has_list &= peer != NULL;
+    }
+    peers->has_lost_list =
+        !peers->has_list && peers->lister.sent_us >= peers->resync_us + ANSWER_TIMEOUT_US;
+    peers->list_due_us = clock_monotonic_us() + (peers->has_list ? LIST_US : ASK_US);
+}
+
+/* The member that has waited longest goes first, so silent ones can't use up all questions. */
+static void ask_due(struct sync_peers *peers, uint64_t now_us)
+{
+    struct error error;
+
+    if (!peers->lister.is_busy && now_us >= peers->list_due_us &&
+        caller_send(&peers->lister, &error) != ERROR_NONE) {
+        peers->has_list = false;
+    }
+    while (peers->n_asked < ASKED_MAX && conn_sync_count_waiting(peers->conn_sync) < WAITING_MAX) {
+        struct sync_peer *first = NULL;
+
+        for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
+             peer = next_peer(peers, peer)) {
+            if (peer->is_member && !peer->caller.is_busy && peer->due_us <= now_us &&
+                (first == NULL || peer->due_us < first->due_us)) {
+                first = peer;
+            }
+        }
+        if (first == NULL) {
+            return;
+        }
+        snprintf(first->path, sizeof first->path,
+                 "/internal/traffic/partners/%" PRId64 "/flows/%" PRId64, first->id, first->cursor);
+        if (caller_send(&first->caller, &error) != ERROR_NONE) {
+            return;
+        }
+        peers->n_asked++;
+    }
+}
+
+/* Each member passes on what it has heard, so one that lacks nothing is enough. */
+static bool has_heard_all(const struct sync_peers *peers)
+{
+    bool are_all_done = peers->has_list;
+
+    for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
+         peer = next_peer(peers, peer)) {
+        if (peer->is_member && peer->is_current) {
+            return true;
+        }
+        are_all_done &= !peer->is_member || peer->is_done;
+    }
+    return are_all_done || peers->has_lost_list;
+}
+
+static int64_t get_horizon(const struct sync_peers *peers)
+{
+    int64_t horizon = peers->has_list ? INT64_MAX : 0;
+
+    for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
+         peer = next_peer(peers, peer)) {
+        if (peer->is_member && !is_silent(peer)) {
+            horizon = MIN(horizon, peer->revision);
+        }
+    }
+    return horizon;
+}
+
+/* Without the list of members, any of them may be ahead. */
+static int64_t get_newest(const struct sync_peers *peers)
+{
+    int64_t newest = peers->has_list ? 0 : INT64_MAX;
+
+    for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
+         peer = next_peer(peers, peer)) {
+        if (peer->is_member) {
+            newest = MAX(newest, peer->newest_revision);
+        }
+    }
+    return newest;
+}
+
+static void begin_resync(struct sync_peers *peers, uint64_t now_us)
+{
+    peers->n_resyncs = peers->vips->n_flow_resyncs;
+    peers->resync_us = now_us;
+    peers->has_lost_list = false;
+    for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
+         peer = next_peer(peers, peer)) {
+        peer->is_done = false;
+        peer->is_current = false;
+        peer->due_us = 0;
+    }
+}
+
+/* The connection sync forgets all without a direct service. */
+static void rest(struct sync_peers *peers)
+{
+    peers->asks_flows = false;
+    conn_sync_set_horizon(peers->conn_sync, 0);
+    for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
+         peer = next_peer(peers, peer)) {
+        peer->cursor = 0;
+    }
+}
+
+/* It only wakes the loop. */
+static void on_tick(uv_timer_t *timer)
+{
+    (void)timer;
+}
+
+/* A new need doesn't wait for the end of a long pause. */
+static void set_pace(struct sync_peers *peers, bool asks_often)
+{
+    const uint64_t tick_ms = asks_often ? TICK_MS : SLOW_TICK_MS;
+
+    if (asks_often && !peers->asks_often) {
+        peers->list_due_us = 0;
+        peers->has_list = false;
+        for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
+             peer = next_peer(peers, peer)) {
+            peer->due_us = 0;
+        }
+    }
+    if (asks_often != peers->asks_often || !uv_is_active((uv_handle_t *)&peers->timer)) {
+        uv_timer_start(&peers->timer, on_tick, tick_ms, tick_ms);
+    }
+    peers->asks_often = asks_often;
+}
+
+void sync_peers_advance(struct sync_peers *peers)
+{
+    struct vips *vips = peers->vips;
+    bool has_direct = conn_sync_is_active(peers->conn_sync);
+    uint64_t now_us = clock_monotonic_us();
+
+    forwarding_clamp(vips->forwarding, lacks_errors(peers, now_us));
+    if (!has_direct) {
+        rest(peers);
+        if (vips->lacks_flows && vips->has_committed) {
+            vips_note_flows(vips);
+        }
+    }
+    set_pace(peers, has_direct || mtu_relay_is_needed(vips) ||
+                        shared_ports_are_needed(host_path_get_ports(vips->host_path)));
+    if (!peers->asks_often && vips->table.n_entries == 0) {
+        return;
+    }
+    if (!has_direct) {
+        ask_due(peers, now_us);
+        return;
+    }
+    conn_sync_set_newest(peers->conn_sync, get_newest(peers));
+    if (!peers->asks_flows || peers->n_resyncs != vips->n_flow_resyncs) {
+        peers->asks_flows = true;
+        begin_resync(peers, now_us);
+    }
+    if (vips->lacks_flows && has_heard_all(peers)) {
+        /* No further question is sent, so this ends even while connections change all the time. */
+        if (conn_sync_count_waiting(peers->conn_sync) > 0) {
+            return;
+        }
+        vips_note_flows(vips);
+    }
+    conn_sync_set_horizon(peers->conn_sync, get_horizon(peers));
+    ask_due(peers, now_us);
+}
+
+int sync_peers_open(struct sync_peers *peers, uv_loop_t *loop, const char *socket,
+                    struct vips *vips, struct conn_sync *conn_sync,
+                    struct answered_ports *answered_ports, struct error *error)
+{
+    /* The lease already logs that lbstated is away. */
+    const struct caller_options lister = {.loop = loop,
+                                          .socket = socket,
+                                          .method = "GET",
+                                          .path = "/internal/traffic/partners",
+                                          .timeout_ms = RPC_ANSWER_MS,
+                                          .quiet_until_us = CLOCK_NEVER_US,
+                                          .data = peers,
+                                          .done = on_list};
+
+    *peers = (struct sync_peers){
+        .vips = vips, .conn_sync = conn_sync, .answered_ports = answered_ports, .socket = socket};
+    queue_init(&peers->all);
+    uv_timer_init(loop, &peers->timer);
+    vips->shares_flows = true;
+    vips_resync_flows(vips);
+    return caller_open(&peers->lister, &lister, error);
+}
+
+void sync_peers_close(struct sync_peers *peers)
+{
+    if (peers->vips == NULL) {
+        return;
+    }
+    peers->vips = NULL;
+    for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
+         peer = next_peer(peers, peer)) {
+        caller_close(&peer->caller);
+    }
+    caller_close(&peers->lister);
+    uv_close((uv_handle_t *)&peers->timer, NULL);
+}
+
+void sync_peers_free(struct sync_peers *peers)
+{
+    struct sync_peer *next;
+
+    if (peers->conn_sync == NULL) {
+        return;
+    }
+    for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL; peer = next) {
+        next = next_peer(peers, peer);
+        free(peer);
+    }
+}

@@ -1,0 +1,15 @@
+/* bonds.h - the warning of a dead link in a bond. The bond goes on with its other links, so nothing else
+ * shows that the next loss cuts the node off. On the loop. */
+#ifndef LBSTATE_TRAFFIC_BONDS_H
+#define LBSTATE_TRAFFIC_BONDS_H
+
+#include "traffic/core/findings.h"
+#include "traffic/direct/entrances.h"
+#include "traffic/link/link.h"
+
+/* Sets or clears the finding of OF. It names the first dead link of a bond that is one of PARENTS, or lies
+ * below one through VLANs and a bridge. */
+void bonds_check(struct findings *findings, struct address_findings *of, const struct link *link,
+                 const struct entrances *parents);
+
+#endif

@@ -1,0 +1,194 @@
+#include "traffic/failover/gateway_reach.h"
+
+#include "base/log.h"
+#include "rules/failover.h"
+#include "traffic/clients/served.h"
+#include "traffic/core/vips.h"
+#include "traffic/kernel/sets.h"
+#include "traffic/net/route_lookup.h"
+
+#include <netinet/in.h>
+#include <string.h>
+
+struct default_route gateway_reach_find_route(void *data, const struct interface *interface,
+                                              int family)
+{
+    const struct vips *vips = data;
+    struct route_lookup *routes = host_path_get_routes(vips->host_path);
+    struct hop hop = route_lookup_find_default(routes, family);
+    struct default_route route = {.exists = hop.kind != HOP_NONE};
+
+    if (interface != NULL && hop.interface.index != (uint32_t)interface->index) {
+        const struct ip own = interfaces_find_own(link_get_interfaces(vips->link), interface,
+                                                  &(struct ip){.family = family});
+        const struct hop chosen = route_lookup_find_default_from(routes, &own);
+
+        route.is_backup =
+            hop.kind == HOP_INTERFACE && chosen.interface.index != (uint32_t)interface->index;
+        hop = route_lookup_find_default_through(routes, (uint32_t)interface->index, &own);
+        route.exists |= hop.gateway.family != 0;
+    }
+    /* A listen address has its own failover, and its holder can't ask for it. */
+    if (hop.gateway.family != 0 && vips_find(vips, &hop.gateway) == NULL) {
+        route.interface = (int)hop.interface.index;
+        route.gateway = hop.gateway;
+    }
+    return route;
+}
+
+struct client_search {
+    const struct vips *vips;
+    const struct gateway *gateway;
+    unsigned age_ms;
+    bool is_found;
+};
+
+/* The key is an address, a protocol and a port. For UDP the set also has the clients on the link. */
+static void note_port(void *data, const struct raw_element *element)
+{
+    struct client_search *search = data;
+    size_t size = element->family == 4 ? 4 : 16;
+    struct ip address = {.family = element->family};
+    const struct vip *vip;
+
+    if (element->key_size == size + 8 && element->key[size] == IPPROTO_TCP &&
+        element->left_ms + search->age_ms >= SERVED_MEMORY_MS) {
+        memcpy(address.bytes, element->key, size);
+        vip = vips_find(search->vips, &address);
+        search->is_found |= vip != NULL && vip->gateway == search->gateway;
+    }
+}
+
+bool gateway_reach_has_served(void *data, const struct gateway *gateway, unsigned age_ms)
+{
+    struct vips *vips = data;
+    struct client_search search = {vips, gateway, age_ms, false};
+    struct error error;
+    int rv =
+        vips->clients_socket != NULL ? ERROR_NONE : nfnetlink_open(&vips->clients_socket, &error);
+
+    for (int is_direct = 0; is_direct < 2 && rv == ERROR_NONE && !search.is_found; is_direct++) {
+        rv = sets_read_raw(vips->clients_socket, is_direct, "served_routed", note_port, &search,
+                           &error);
+    }
+    if (rv != ERROR_NONE) {
+        log_event(LOG_LEVEL_DEBUG, "traffic", "Can't find out whether clients are served",
+                  LOG_TEXT("error", error.message));
+    }
+    return search.is_found;
+}
+
+void gateway_reach_close(struct vips *vips)
+{
+    gateways_close(&vips->gateways);
+    nfnetlink_close(vips->clients_socket);
+}
+
+/* A node that has never had a default route may have all clients on the link. The program of --notify may
+ * take the route from a standby, and add it again with the address. */
+static bool may_be_harmless(const struct vip *vip)
+{
+    const struct gateway *gateway = vip->gateway;
+
+    if (gateway->state == GATEWAY_UNROUTED) {
+        return !gateway->has_worked || (vip->vips->has_notify && !vip->was_wanted_with_route);
+    }
+    return gateway->is_backup || gateway->has_clients;
+}
+
+/* A gateway that has never answered any node may have no clients behind it. The replies of direct return
+ * pass no node, so only the way of the requests counts for it. */
+static bool loses_clients(const struct gateway *gateway, bool is_direct)
+{
+    if (is_direct) {
+        return gateway->has_answered;
+    }
+    return gateway->has_worked ||
+           (gateway->state == GATEWAY_SILENT && gateway->peers != PEERS_NO_BETTER);
+}
+
+/* The other nodes are unfit before the one that has the address, so that it goes to none of them. */
+static enum finding_severity judge(const struct vip *vip, const struct catalog_record *record)
+{
+    enum gateway_peers needed = vip_is_wanted(vip) ? PEERS_BETTER_FOR_LONG : PEERS_BETTER;
+
+    if (may_be_harmless(vip)) {
+        return FINDING_WARNING;
+    }
+    if (record->has_gateway_failover && vip->gateway->peers >= needed) {
+        return FINDING_UNFIT;
+    }
+    return loses_clients(vip->gateway, vip->is_direct) ? FINDING_UNSERVED : FINDING_WARNING;
+}
+
+/* A rule may route the replies without a default route. So unless another node has one, only the clients
+ * can show a fault (host_path.h). */
+static bool has_fault(const struct gateway *gateway, bool is_direct)
+{
+    return gateway->state == GATEWAY_SILENT ||
+           (gateway->state == GATEWAY_UNROUTED && gateway->peers != PEERS_NO_BETTER && !is_direct);
+}
+
+/* Before schema 7, the records read as if the key were false. */
+static const char *advise_on_key(const struct gateway *gateway, const struct catalog_record *record)
+{
+    if (!record->has_gateway_failover) {
+        return ". No address moves for this while its network has " GATEWAY_FAILOVER_KEY
+               "=false, or before schema 7";
+    }
+    return gateway->state == GATEWAY_SILENT ? ""
+                                            : ". If the node needs none, set " GATEWAY_FAILOVER_KEY
+                                              "=false on the network";
+}
+
+void gateway_reach_update(struct vip *vip, const struct catalog_record *record,
+                          const struct route *route, const struct interface *interface)
+{
+    struct vips *vips = vip->vips;
+    struct finding_text finding;
+
+    vip->gateway = gateways_use(&vips->gateways, vip->gateway,
+                                interface == NULL ? 0 : interface->index, vip->address.family);
+    if (vip->gateway == NULL || vip->gateway->state != GATEWAY_UNROUTED) {
+        vip->was_wanted_with_route = vip_is_wanted(vip);
+    }
+    if (interface == NULL || vip->gateway == NULL || !has_fault(vip->gateway, vip->is_direct)) {
+        findings_clear(&vips->findings, &vip->findings, FINDING_ROUTER);
+        return;
+    }
+    finding_describe(vip->gateway->state == GATEWAY_SILENT ? CODE_GATEWAY_SILENT
+                                                           : CODE_GATEWAY_ROUTE_MISSING,
+                     FIELDS(.gateway = &vip->gateway->address, .interface = interface->name,
+                            .family = vip->address.family,
+                            .further_advice = advise_on_key(vip->gateway, record)),
+                     &finding);
+    finding.severity = judge(vip, record);
+    vip->findings.route = route->subnet;
+    findings_put(&vips->findings, &vip->findings, &finding);
+}
+
+void gateway_reach_forget(struct vip *vip)
+{
+    vip->gateway = gateways_use(&vip->vips->gateways, vip->gateway, 0, vip->address.family);
+}
+
+bool gateway_reach_is_worse(const struct vip *vip)
+{
+    const struct finding *finding = vip->findings.topics[FINDING_ROUTER];
+
+    return finding != NULL && finding->severity == FINDING_UNFIT;
+}
+
+void gateway_reach_check_host(struct vips *vips)
+{
+    for (const struct gateway *i = vips->gateways.all; i != NULL; i = i->next) {
+        const struct interface *interface = link_get_interface(vips->link, i->interface);
+
+        if (i->state == GATEWAY_SILENT && i->n_users == 0 && interface != NULL) {
+            findings_set(&vips->findings, &vips->host_findings, CODE_HOST_GATEWAY_SILENT,
+                         FIELDS(.gateway = &i->address, .interface = interface->name));
+            return;
+        }
+    }
+    findings_clear(&vips->findings, &vips->host_findings, FINDING_ROUTER);
+}

@@ -1,0 +1,31 @@
+/* shutdown.h - lets short connections finish before this node gives its addresses up. On the loop. */
+#ifndef LBSTATE_TRAFFIC_SHUTDOWN_H
+#define LBSTATE_TRAFFIC_SHUTDOWN_H
+
+#include "traffic/failover/syn_relay.h"
+#include "traffic/session/session.h"
+
+enum shutdown_drain { DRAIN_NONE, DRAIN_BEFORE_LEAVING, DRAIN_WHILE_SILENT };
+
+/* Zeroed at first. It must live until the loop has ended. */
+struct shutdown {
+    /* Private. */
+    enum shutdown_drain drain;
+    uv_timer_t timer; /* Only with DRAIN_BEFORE_LEAVING. */
+    struct paused_address *addresses;
+    size_t n_addresses;
+    struct syn_relay *relay; /* May be NULL. */
+};
+
+/* Calls session_leave(), now or after the drain. To be called at most once. */
+void shutdown_begin(struct shutdown *shutdown, uv_loop_t *loop, struct session *session,
+                    const struct vips *vips);
+
+/* To be called after the session has stopped, and before the floating addresses are removed. Without a
+ * leader, it blocks for the drain. */
+void shutdown_finish_drain(struct shutdown *shutdown);
+
+/* Blocks until the next holders have the waiting clients, or until the pause has ended. */
+void shutdown_close(struct shutdown *shutdown);
+
+#endif

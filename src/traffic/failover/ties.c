@@ -1,0 +1,81 @@
+#include "traffic/failover/ties.h"
+
+#include "traffic/core/vips.h"
+
+#include <sys/param.h>
+
+void ties_set(struct vip *vip, const struct ip *with)
+{
+    vip->vips->n_tied -= vip->tie.with.family != 0;
+    vip->tie.with = with == NULL ? (struct ip){0} : *with;
+    vip->vips->n_tied += vip->tie.with.family != 0;
+}
+
+/* Halves the path, so that a long chain of keys is walked once. */
+static struct vip_tie *find_root(struct vip_tie *tie)
+{
+    while (tie->parent != tie) {
+        tie->parent = tie->parent->parent;
+        tie = tie->parent;
+    }
+    return tie;
+}
+
+/* Addresses that name the same missing record are a group, as for the leader. MISSING has the first
+ * tie for each such record. NULL: TIE has no partner so far. */
+static struct vip_tie *find_partner(struct vips *vips, struct hash_table *missing,
+                                    struct vip_tie *tie)
+{
+    struct vip *other = vips_find(vips, &tie->with);
+    struct vip_tie *first;
+
+    if (other != NULL) {
+        return &other->tie;
+    }
+    first = hash_table_object(hash_table_find(missing, &tie->with, sizeof tie->with),
+                              struct vip_tie, by_with);
+    if (first == NULL) {
+        hash_table_add(missing, &tie->by_with, &tie->with, sizeof tie->with);
+    }
+    return first;
+}
+
+void ties_gather(struct vips *vips, struct tie_facts (*describe)(const struct vip *vip))
+{
+    struct hash_table missing = {0};
+
+    for (struct vip *i = vips_next(vips, NULL); i != NULL; i = vips_next(vips, i)) {
+        i->tie.parent = &i->tie;
+        i->tie.facts = describe(i);
+    }
+    for (struct vip *i = vips_next(vips, NULL); i != NULL; i = vips_next(vips, i)) {
+        struct vip_tie *other =
+            i->tie.with.family == 0 ? NULL : find_partner(vips, &missing, &i->tie);
+
+        if (other != NULL) {
+            struct vip_tie *root = find_root(other);
+            struct vip_tie *joined = find_root(&i->tie);
+
+            joined->parent = root;
+            root->facts.is_tied = true;
+            root->facts.is_refused |= joined->facts.is_refused;
+            root->facts.is_unfit |= joined->facts.is_unfit;
+            root->facts.is_taken |= joined->facts.is_taken;
+            root->facts.pulls |= joined->facts.pulls;
+            root->facts.would_stay |= joined->facts.would_stay;
+            root->facts.lacks_gateway |= joined->facts.lacks_gateway;
+            root->facts.offer = MAX(root->facts.offer, joined->facts.offer);
+            root->facts.fails |= joined->facts.fails;
+            root->facts.loses_clients |= joined->facts.loses_clients;
+            root->facts.is_apart |= joined->facts.is_apart;
+            root->facts.is_with_holder |= joined->facts.is_with_holder;
+            root->facts.has_lower |= joined->facts.has_lower;
+        }
+    }
+    hash_table_close(&missing);
+}
+
+struct tie_facts ties_get(struct vip *vip)
+{
+    return find_root(&vip->tie)->facts;
+}

@@ -1,0 +1,613 @@
+#include "traffic/failover/vip_failover.h"
+
+#include "rules/failover.h"
+#include "traffic/core/vips.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/param.h>
+
+/* A confirmed holder waits this long for the leader to give the next address to its stand-in. */
+#define HAND_OVER_US UINT64_C(3000000)
+
+/* The first request for a hand-over finds this much silence for each address on the dead link. */
+#define FALLING_SILENT_MS (FAILOVER_HANDOVER_GAP_MS - 2 * PINGS_INTERVAL_MS)
+
+enum takeover vip_failover_judge(const struct silence *silence, unsigned failover_ms, bool is_unfit)
+{
+    const struct line *line = &silence->line;
+    uint64_t wait_ms =
+        FAILOVER_TURN_MS * (uint64_t)(line->n_before + (is_unfit ? line->n_others : 0));
+    /* A public answer doesn't say that a daemon stops. A daemon that this node hasn't heard may
+     * have said so. */
+    bool may_restart = !silence->is_private || silence->speaker.is_stopping;
+    unsigned daemon_ms = may_restart ? FAILOVER_STOPPING_MS : FAILOVER_SILENT_MS;
+
+    if (silence->asks_kernel &&
+        MIN(silence->voice_ms, silence->kernel_ms) >= failover_ms + wait_ms) {
+        return TAKEOVER_MACHINE_SILENT;
+    }
+    return silence->daemon_ms >= MAX(daemon_ms, failover_ms) + wait_ms ? TAKEOVER_DAEMON_SILENT
+                                                                       : TAKEOVER_NONE;
+}
+
+/* Changes the state, and forgets how the node came to the former state. */
+static void restart(struct vip *vip, enum vip_state state, struct vip_cause cause)
+{
+    vip->failover = (struct vip_failover){.holder = vip->failover.holder,
+                                          .was_pulled_in_vain = vip->failover.was_pulled_in_vain};
+    vip_enter(vip, state, cause);
+}
+
+/* The node wants the address that the machine with PEER_ID has had. */
+static void take_from(struct vip *vip, uint64_t peer_id, const char *reason)
+{
+    restart(vip, VIP_PROBING,
+            (struct vip_cause){reason,
+                               vip->is_assigned ? "Taking a yielded address back"
+                                                : "Standing in for an address",
+                               "from", peer_id});
+    vip->vips->has_news = true;
+    vips_mark(vip);
+}
+
+static void note_successor(struct vip *vip, uint64_t successor)
+{
+    if (vip->handover.state == HANDOVER_ASKED) {
+        handover_forget(vip); /* The requests came from the machine that has lost the address. */
+    }
+    vip->failover = (struct vip_failover){.was_pulled_in_vain = vip->failover.was_pulled_in_vain,
+                                          .holder = vip->failover.holder,
+                                          .successor = successor,
+                                          .has_spoken = true};
+}
+
+/* The sender of FRAME has the address now. */
+static void yield(struct vip *vip, const struct frame *frame, const char *reason)
+{
+    vip_enter(vip, vip->is_assigned ? VIP_YIELDED : VIP_BACKUP,
+              (struct vip_cause){reason, "Yielding an address to another machine", "to",
+                                 liveness_id_of(frame)});
+    note_successor(vip, liveness_id_of(frame));
+}
+
+static void stop_standing_in(struct vip *vip, const char *reason)
+{
+    restart(vip, VIP_BACKUP,
+            (struct vip_cause){reason, "No longer standing in for an address", "holder",
+                               vip->failover.holder});
+}
+
+void vip_failover_follow(struct vip *vip, const struct catalog_record *record, bool is_assigned,
+                         bool can_serve)
+{
+    struct vip_failover *s = &vip->failover;
+    uint64_t holder = record == NULL ? 0 : record->holder;
+    bool stands_in = vip_stands_in(vip) && !is_assigned && holder != 0;
+
+    /* An address that was yielded before the records came stays yielded. */
+    if (holder != s->holder && s->holder != 0) {
+        if (stands_in) {
+            stop_standing_in(vip, "The leader has given it to another member");
+        }
+        stands_in = false;
+        *s = (struct vip_failover){0};
+    }
+    s->holder = holder;
+    /* An earlier run may have stood in. If it hasn't, the holder meets this node's challenges. */
+    if (vip->is_adopted && vip->vips->member_id != 0) {
+        vip->is_adopted = false;
+        stands_in = vip_is_answered(vip) && !is_assigned && holder != 0;
+    }
+    /* A machine without a known id may be the holder. One with this node's id is its clone or original. */
+    if ((s->successor == holder && holder != vip->vips->member_id) ||
+        (!is_assigned && !liveness_is_member(s->successor))) {
+        s->successor = 0;
+    }
+    s->is_pulled &= stands_in;
+    s->is_urgent &= !vip_is_answered(vip);
+    if (stands_in) {
+        if (!can_serve) {
+            stop_standing_in(vip, "This node can't serve it any more");
+        }
+    } else if (!is_assigned) {
+        vip_enter(vip, holder != 0 ? VIP_BACKUP : VIP_IDLE,
+                  (struct vip_cause){.reason = "The store doesn't name this node"});
+    } else if (!vip_is_wanted(vip) && (vip->state != VIP_YIELDED || s->successor == 0)) {
+        restart(vip, VIP_PROBING, (struct vip_cause){.reason = "The store names this node"});
+    }
+}
+
+void vip_failover_watch(struct vip *vip, const struct catalog_record *record,
+                        const struct route *route)
+{
+    struct vips *vips = vip->vips;
+    struct vip_failover *s = &vip->failover;
+    bool has_spoken = s->has_spoken;
+    const struct interface *interface;
+    struct liveness_facts facts;
+
+    s->has_spoken = false;
+    if (route == NULL || (vip->is_assigned ? vip->state != VIP_YIELDED
+                                           : vip->state == VIP_IDLE || vips->member_id == 0)) {
+        s->offer = NEED_NONE;
+        liveness_remove(&vips->liveness, &vip->monitored);
+        return;
+    }
+    interface = link_find_place(vips->link, &vip->address, route->parent);
+    facts = (struct liveness_facts){
+        .key = {.holder_id = s->holder,
+                .member_id = s->successor != 0 ? s->successor : s->holder,
+                .interface = interface == NULL ? 0 : interface->index,
+                .is_stranded = (record->is_stranded || s->is_handed_over) && s->successor == 0},
+        .route = *route,
+        .is_quick = record->failover_ms < FAILOVER_SILENT_MS,
+        .is_floating = record->is_floating,
+        .is_taken = vip_stands_in(vip),
+        .is_served = vip_stands_in(vip) && vip_is_answered(vip),
+    };
+    facts.route.subnet.address = vip->address;
+    liveness_set(&vips->liveness, &vip->monitored, &facts, has_spoken);
+}
+
+static const char *explain_defeat(const struct frame *frame)
+{
+    if (!frame->is_private) {
+        return "That one announces it, and the store doesn't confirm this node";
+    }
+    switch (frame->priority) {
+    case PRIORITY_CONFIRMED:
+        return "The store confirms that one";
+    case PRIORITY_PULLED:
+        return "That one stands in for an address to which this one is tied";
+    case PRIORITY_UNVERIFIED_STAND_IN:
+    case PRIORITY_ISOLATED_STAND_IN:
+    case PRIORITY_STAND_IN:
+        return "That one has stood in while this node was away";
+    default:
+        return "That one is the holder by its records, and is connected no worse";
+    }
+}
+
+void vip_failover_on_yielded(struct vip *vip, const struct frame *frame)
+{
+    yield(vip, frame, explain_defeat(frame));
+}
+
+bool vip_failover_on_usage(struct vip *vip, const struct frame *frame)
+{
+    const struct vip_failover *s = &vip->failover;
+    uint64_t id = liveness_id_of(frame);
+    bool is_stand_in =
+        frame->is_private && frame->kind == FRAME_CLAIM &&
+        (frame->priority == PRIORITY_ISOLATED_STAND_IN || frame->priority == PRIORITY_STAND_IN);
+
+    if (vip_is_answered(vip) || s->holder == 0) {
+        return false;
+    }
+    /* The holder answers pings for an address while this node loads the rules to take it. */
+    if ((s->is_pulled || s->is_handed_over) && frame->is_private &&
+        frame->priority < PRIORITY_PULLED) {
+        return false;
+    }
+    /* A holder that is about to answer gives way only to a stand-in that has met its probe. */
+    if (vip_is_wanted(vip)) {
+        if (vip->is_assigned && !(is_stand_in && !vip->is_held)) {
+            return false;
+        }
+        vip_failover_on_yielded(vip, frame);
+        return true;
+    }
+    if (!liveness_is_member(id) || id == vip->vips->member_id ||
+        id == (s->successor != 0 ? s->successor : s->holder)) {
+        return false;
+    }
+    note_successor(vip, id);
+    return true;
+}
+
+static bool is_unfit(const struct address_findings *of)
+{
+    for (size_t i = 0; i < FINDING_TOPICS; i++) {
+        if (i != FINDING_ROUTER && of->topics[i] != NULL &&
+            of->topics[i]->severity == FINDING_UNFIT) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* False: the silence of GROUP allows no judgement now. */
+static bool get_silence(const struct vips *vips, const struct liveness_group *group,
+                        struct silence *ret_silence)
+{
+    return !group->restarts && link_get_silence(vips->link, group->pinged, ret_silence);
+}
+
+static bool passes(const struct vip *vip)
+{
+    return vip->floating != NULL ? floats_passes(vip) : vip->reach.reaches_all;
+}
+
+static bool fails(const struct vip *vip)
+{
+    if (vip->floating != NULL) {
+        return vip_is_wanted(vip) && floats_fails(vip) && vip->conflict_check.usage == USAGE_SERVED;
+    }
+    return vip_is_answered(vip) && vip->reach.lacks_port;
+}
+
+/* A pulled load balancer would be pulled again after its hand-over, unless the whole group leaves. */
+enum handover_need vip_failover_get_need(const struct vip *vip)
+{
+    enum handover_need need = vip_is_answered(vip) && !vip->is_assigned && vip->vips->n_tied > 0
+                                  ? vip->failover.group_need
+                                  : NEED_NONE;
+
+    if (vip->failover.is_pulled && vip->floating == NULL) {
+        return need;
+    }
+    if (fails(vip)) {
+        return NEED_ANY;
+    }
+    return vip_is_answered(vip) && gateway_reach_is_worse(vip) ? MAX(need, NEED_GATEWAY) : need;
+}
+
+static bool is_asked_and_passes(const struct vip *vip)
+{
+    return vip->handover.state == HANDOVER_ASKED && passes(vip);
+}
+
+static struct tie_facts describe(const struct vip *vip)
+{
+    const struct liveness_group *group = vip->monitored.group;
+    struct tie_facts facts = {
+        .is_tied = vip->tie.with.family != 0,
+        .is_refused = vip->refusal != NULL,
+        .is_unfit = is_unfit(&vip->findings) || is_unfit(&vip->vips->findings.all),
+        .is_taken = vip_stands_in(vip) && !vip->failover.is_pulled,
+        .lacks_gateway = gateway_reach_is_worse(vip),
+        .offer = vip->failover.offer,
+        .fails = fails(vip),
+        .loses_clients = vip_is_answered(vip) && gateway_reach_is_worse(vip),
+    };
+    struct silence silence;
+
+    if (vip->vips->n_tied == 0 || group == NULL) {
+        return facts;
+    }
+    if (vip_is_wanted(vip)) {
+        facts.pulls = facts.is_taken && vip->state == VIP_STAND_IN &&
+                      link_get_silence(vip->vips->link, group->pinged, &silence) &&
+                      silence.daemon_ms >= FAILOVER_PULL_MS && !silence.line.is_isolated;
+    } else if (vip->failover.successor != 0) {
+        /* Nobody pulls from a stand-in, so the stand-in must hand each address over. */
+        facts.would_stay = !is_asked_and_passes(vip);
+        facts.is_apart =
+            get_silence(vip->vips, group, &silence) && silence.daemon_ms < FAILOVER_SILENT_MS;
+        facts.has_lower = facts.is_apart && vip->failover.successor < vip->vips->member_id;
+    } else if (get_silence(vip->vips, group, &silence)) {
+        facts.would_stay = silence.daemon_ms >= FALLING_SILENT_MS;
+        facts.is_with_holder = !facts.would_stay;
+    }
+    return facts;
+}
+
+/* Only the first node in line announces without a challenge, and only if it has heard the other
+ * machine fall silent. */
+static void take(struct vip *vip, const struct silence *silence, enum takeover takeover)
+{
+    bool is_machine = takeover == TAKEOVER_MACHINE_SILENT;
+    char reason[80];
+
+    snprintf(reason, sizeof reason,
+             is_machine ? "That machine has been silent for %" PRIu64 " ms"
+                        : "Its lbtrafficd hasn't answered for %" PRIu64 " ms",
+             is_machine ? MIN(silence->voice_ms, silence->kernel_ms) : silence->daemon_ms);
+    take_from(vip, vip->monitored.group->key.member_id, reason);
+    vip->failover.is_urgent = silence->is_private && silence->line.n_before == 0 &&
+                              (is_machine || silence->voice_ms >= FAILOVER_SILENT_MS);
+}
+
+void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
+{
+    struct vips *vips = vip->vips;
+    struct vip_failover *s = &vip->failover;
+
+    /* Only a node that doesn't have the address watches it. */
+    if (vip->monitored.group == NULL || vip_is_wanted(vip) || !vips_is_willing(vips) ||
+        frame->speaker.revision > (uint64_t)vips->catalog.revision) {
+        return;
+    }
+    /* A sender that is cut off may not know that a third node has the address by now. */
+    if (liveness_id_of(frame) != vip->monitored.group->key.member_id) {
+        return;
+    }
+    handover_note_request(vip, frame);
+    if (passes(vip)) {
+        s->offer = frame->needs_gateway ? NEED_GATEWAY : NEED_ANY;
+        vips->failovers.has_offers = true;
+    }
+}
+
+/* All requested addresses of a group are taken at once, or the sender would keep the rest. */
+static bool takes_over(const struct vip *vip, struct tie_facts facts)
+{
+    if (facts.offer == NEED_NONE || facts.is_refused || !is_asked_and_passes(vip) ||
+        (facts.offer == NEED_GATEWAY && facts.lacks_gateway)) {
+        return false;
+    }
+    /* A floating address whose service fails goes to any that passes, and pulls its group from a holder. */
+    return (vip->floating != NULL && vip->failover.successor == 0 && facts.offer == NEED_ANY) ||
+           (!facts.is_unfit && !facts.would_stay);
+}
+
+static const char *explain_grant(const struct vip *vip, struct tie_facts facts)
+{
+    if (facts.is_tied && vip->failover.successor != 0) {
+        return "That stand-in gives up the group of tied addresses";
+    }
+    if (facts.offer == NEED_GATEWAY) {
+        return "That node doesn't reach its gateway";
+    }
+    return vip->floating != NULL ? "Its service fails the health check"
+                                 : "That node reaches no backend of a port";
+}
+
+/* If several nodes take the address, their contest leaves one of them. */
+static void grant(struct vip *vip, struct tie_facts facts)
+{
+    take_from(vip, vip->monitored.group->key.member_id, explain_grant(vip, facts));
+    vip->failover.is_urgent = true;
+    vip->failover.is_handed_over = !vip->is_assigned;
+    vip->conflict_check.usage = USAGE_SERVED;
+}
+
+/* Requests come in bursts, for which the groups are gathered once. A grant must not wait for a
+ * timer: takers that decide together meet in a contest, whose winner is the same for each address. */
+void vip_failover_grant(struct vips *vips)
+{
+    if (!vips->failovers.has_offers) {
+        return;
+    }
+    vips->failovers.has_offers = false;
+    if (vips->n_tied > 0) {
+        ties_gather(vips, describe);
+    }
+    for (const struct liveness_group *i = vips->liveness.groups; i != NULL; i = i->next) {
+        for (struct queue *k = i->addresses.next; k != &i->addresses; k = k->next) {
+            struct vip *vip = queue_object(k, struct vip, monitored.in_group);
+            struct tie_facts facts = vips->n_tied > 0 ? ties_get(vip) : describe(vip);
+
+            if (!vip_is_wanted(vip) && takes_over(vip, facts)) {
+                grant(vip, facts);
+            }
+            vip->failover.offer = NEED_NONE;
+        }
+    }
+}
+
+void vip_failover_on_handover_taken(struct vip *vip, const struct frame *frame)
+{
+    const char *reason = vip->floating != NULL ? "The service of this node fails the health check"
+                                               : "This node reaches no backend of a port";
+
+    if (!fails(vip)) {
+        reason = gateway_reach_is_worse(vip) ? "This node doesn't reach its gateway"
+                                             : "This node gives up the group of tied addresses";
+    }
+    yield(vip, frame, reason);
+}
+
+/* An evacuated node is the last resort. That node's own service may be stopped for the
+ * maintenance. */
+static bool may_stand_in(const struct vip *vip, const struct line *line)
+{
+    return vips_is_willing(vip->vips) || (vips_can_stand_in(vip->vips) && line->n_others == 0 &&
+                                          (vip->floating == NULL || floats_passes(vip)));
+}
+
+/* On a split link the leader knows that both sides live, and the clients may reach both. Old
+ * records may have an address that is deleted, so the daemon with newer records decides. */
+static void consider(struct vips *vips, const struct liveness_group *group,
+                     const struct silence *silence)
+{
+    const struct line *line = &silence->line;
+    bool is_outdated = line->is_behind && !link_is_confirmed(vips->link);
+    bool may_take = !line->is_split && !is_outdated;
+
+    for (struct queue *i = group->addresses.next; i != &group->addresses; i = i->next) {
+        struct vip *vip = queue_object(i, struct vip, monitored.in_group);
+        struct tie_facts facts = vips->n_tied > 0 ? ties_get(vip) : describe(vip);
+
+        if (vip_stands_in(vip)) {
+            if (line->is_split) {
+                stop_standing_in(vip, "The link is split, and this side is connected no better");
+                vips_mark(vip);
+            }
+        } else if (may_take && (vip->is_assigned ? vip->refusal == NULL
+                                                 : !facts.is_refused && may_stand_in(vip, line))) {
+            const struct catalog_record *record = catalog_find(&vips->catalog, &vip->address, NULL);
+            enum takeover takeover = vip_failover_judge(silence, record->failover_ms,
+                                                        facts.is_unfit || facts.lacks_gateway);
+
+            if (takeover != TAKEOVER_NONE) {
+                take(vip, silence, takeover);
+            }
+        }
+    }
+}
+
+/* Nobody pulls from a stand-in, so it must hand over all that it has of a group. Two takers may have
+ * split a group. It then goes to the lower member's id, unless that member couldn't serve all of it. */
+static enum handover_need find_group_need(const struct vips *vips, struct tie_facts facts)
+{
+    if (facts.fails ||
+        (facts.is_apart && (facts.is_refused || facts.is_unfit || !vips_is_willing(vips)))) {
+        return NEED_ANY;
+    }
+    return facts.loses_clients || facts.has_lower || (facts.is_apart && facts.lacks_gateway)
+               ? NEED_GATEWAY
+               : NEED_NONE;
+}
+
+/* True: the holder has won other addresses on the link of VIP back. So it isn't silent there, and this
+ * stand-in would never pull the rest of the group. */
+static bool misses_pull(const struct vip *vip, struct tie_facts facts,
+                        const struct silence *silence)
+{
+    return facts.is_with_holder && !facts.pulls && !vip->failover.is_handed_over &&
+           !vip->failover.is_pulled && silence->is_private &&
+           silence->daemon_ms < FALLING_SILENT_MS;
+}
+
+/* The holder may still answer for a tied address on another link. If the holder has a leader, the
+ * leader moves both addresses. */
+static void follow_ties(const struct liveness_group *group, const struct silence *silence)
+{
+    bool may_pull = group->key.member_id == group->key.holder_id && silence->is_private &&
+                    !silence->speaker.is_confirmed && !silence->line.is_split;
+
+    for (struct queue *i = group->addresses.next; i != &group->addresses; i = i->next) {
+        struct vip *vip = queue_object(i, struct vip, monitored.in_group);
+        struct vip_failover *s = &vip->failover;
+        struct tie_facts facts = ties_get(vip);
+        enum handover_need need = NEED_NONE;
+
+        if (vip_stands_in(vip)) {
+            need = find_group_need(vip->vips, facts);
+            need = need == NEED_NONE && misses_pull(vip, facts, silence) ? NEED_GATEWAY : need;
+        }
+        if (need != s->group_need) {
+            s->group_need = need;
+            vips_mark(vip);
+        }
+        /* The holder has taken such an address back at this node's request, and would do so again. */
+        s->was_pulled_in_vain = facts.fails && (s->is_pulled || s->was_pulled_in_vain);
+        if (s->is_pulled && !facts.is_taken) {
+            stop_standing_in(vip, "The address to which it is tied has left");
+            vips_mark(vip);
+        } else if (!vip_is_wanted(vip) && may_pull && facts.pulls && !facts.is_refused &&
+                   !s->was_pulled_in_vain) {
+            take_from(vip, s->holder, "This node stands in for an address to which it is tied");
+            s->is_urgent = s->is_pulled = true;
+        }
+    }
+}
+
+static void report_lacking_kernel(struct vips *vips, const struct liveness_group *group)
+{
+    const char *name =
+        group == NULL ? NULL : catalog_find_member(&vips->catalog, group->key.member_id);
+
+    if (group == NULL) {
+        findings_clear(&vips->findings, &vips->findings.all, FINDING_LINK);
+        return;
+    }
+    findings_set(&vips->findings, &vips->findings.all, CODE_ECHO_UNANSWERED,
+                 FIELDS(.member = name != NULL ? name : "a stand-in"));
+}
+
+static bool needs_look(const struct liveness_group *group, const struct silence *silence)
+{
+    return (group->n_taken > 0 && silence->line.is_split) ||
+           (group->n_taken < group->n_addresses &&
+            vip_failover_judge(silence, FAILOVER_MIN_MS, false) != TAKEOVER_NONE);
+}
+
+void vip_failover_take(struct vips *vips)
+{
+    const struct liveness_group *lacking = NULL;
+    bool has_work = false;
+    struct silence silence;
+
+    if (!vips->failovers.has_silence) {
+        return;
+    }
+    vips->failovers.has_silence = false;
+    for (struct liveness_group *i = vips->liveness.groups; i != NULL; i = i->next) {
+        if (get_silence(vips, i, &silence)) {
+            liveness_regroup(&vips->liveness, i, &silence);
+            lacking = silence.lacks_kernel ? i : lacking;
+            has_work |= i->n_taken > 0 || needs_look(i, &silence);
+        }
+    }
+    report_lacking_kernel(vips, lacking);
+    if (has_work && vips->n_tied > 0) {
+        ties_gather(vips, describe);
+    }
+    for (const struct liveness_group *i = vips->liveness.groups; i != NULL && has_work;
+         i = i->next) {
+        if (!get_silence(vips, i, &silence)) {
+            continue;
+        }
+        if (needs_look(i, &silence)) {
+            consider(vips, i, &silence);
+        }
+        if (vips->n_tied > 0) {
+            follow_ties(i, &silence);
+        }
+    }
+}
+
+/* A move back to this node would reset the connections again. */
+bool vip_failover_hands_over(const struct vip *vip)
+{
+    const struct vips *vips = vip->vips;
+    const struct liveness_group *group = vip->monitored.group;
+    struct silence silence;
+
+    return link_is_confirmed(vips->link) && group != NULL &&
+           link_get_silence(vips->link, group->pinged, &silence) && silence.is_private &&
+           silence.speaker.is_confirmed && silence.speaker.is_willing &&
+           silence.daemon_ms < FAILOVER_SILENT_MS;
+}
+
+/* True: the successor of VIP has said that it is evacuated or leaving. The leader won't choose that
+ * successor. */
+static bool has_unwilling_successor(const struct vip *vip)
+{
+    struct silence silence;
+
+    return vip->monitored.group != NULL && get_silence(vip->vips, vip->monitored.group, &silence) &&
+           silence.is_private && silence.speaker.is_confirmed && !silence.speaker.is_willing &&
+           !silence.speaker.is_stopping;
+}
+
+/* True: the successor of VIP answers, and this node's own service, its way to the backends or its
+ * gateway fails. */
+static bool is_better_off(const struct vip *vip)
+{
+    bool has_fault =
+        vip->floating != NULL ? !floats_passes(vip) : vip->reach.is_cut || vip->reach.has_failed;
+    struct silence silence;
+
+    return (has_fault || gateway_reach_is_worse(vip)) && vip->monitored.group != NULL &&
+           get_silence(vip->vips, vip->monitored.group, &silence) &&
+           silence.daemon_ms < FAILOVER_SILENT_MS;
+}
+
+/* A lease has room for only a few hundred refusals, so the wait for the leader lasts while
+ * addresses move. */
+void vip_failover_confirm(struct vips *vips, uint64_t until_us, bool was_confirmed)
+{
+    struct vip_failovers *all = &vips->failovers;
+    size_t n_yielded = vips->states.counts[VIP_YIELDED];
+    struct queue *following;
+
+    if (!was_confirmed || n_yielded != all->n_yielded) {
+        all->takes_back_us = until_us + HAND_OVER_US;
+    }
+    all->n_yielded = n_yielded;
+    for (struct queue *i = vips->yielded.next; i != &vips->yielded; i = following) {
+        struct vip *vip = queue_object(i, struct vip, in_yielded);
+        uint64_t successor = vip->failover.successor;
+
+        following = i->next;
+        if (!liveness_is_member(successor) ||
+            ((has_unwilling_successor(vip) || until_us >= all->takes_back_us) &&
+             !is_better_off(vip))) {
+            take_from(vip, successor, "The store confirms this node");
+        }
+    }
+}

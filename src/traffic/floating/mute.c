@@ -1,0 +1,114 @@
+#include "traffic/floating/mute.h"
+
+#include <arpa/inet.h>
+#include <assert.h>
+#include <errno.h>
+#include <linux/if_packet.h>
+#include <netinet/if_ether.h>
+#include <string.h>
+#include <unistd.h>
+
+/* The high bits of a packet's priority, beside those of socket_marks.h, direct_rules.h and bridges.c. The
+ * low ones have the seconds. Only a process with capabilities can set such a priority. */
+#define VOUCH 0xfffaU
+
+#define LOOPBACK_INDEX 1
+#define DISCARD_PORT   9
+
+static const struct {
+    const char *type;
+    const char *vouched; /* Where the daemon's packet has the address. */
+    const char *source;  /* The same for the kernel's. */
+    const char *hooks;
+} families[2] = {
+    {"ipv4_addr", "arp daddr ip", "arp saddr ip",
+     "chain mute_input {\n"
+     "    type filter hook input priority -310; policy accept;\n"
+     "    iiftype loopback meta priority & ffff:0 == fffa:0 goto vouch\n"
+     "}\n"
+     "chain mute_output {\n"
+     "    type filter hook output priority -310; policy accept;\n"
+     "    goto mute\n"
+     "}\n"},
+    /* The source of the kernel's advertisement is its target. */
+    {"ipv6_addr", "ip6 daddr", "ip6 saddr",
+     "chain mute_output {\n"
+     "    type filter hook output priority -310; policy accept;\n"
+     "    meta priority & ffff:0 == fffa:0 goto vouch\n"
+     "    icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } goto mute\n"
+     "}\n"},
+};
+
+void mute_write_rules(struct buffer *text, int family)
+{
+    const char *type = families[family == 6].type;
+    const char *vouched = families[family == 6].vouched;
+    const char *source = families[family == 6].source;
+
+    buffer_printf(text, "set placed { type %s; flags dynamic, timeout; size 65536; }\n", type);
+    buffer_printf(text, "set vouched { type %s; flags dynamic, timeout; size 65536; }\n", type);
+    buffer_printf(text, "chain mute {\n    %s @placed %s != @vouched drop\n}\n", source, source);
+    buffer_printf(text, "chain vouch {\n    meta priority %x:0 delete @placed { %s }\n", VOUCH,
+                  vouched);
+    /* A rule can't take a timeout from the packet. */
+    for (unsigned s = MUTE_VOUCH_MIN_S; s <= MUTE_VOUCH_MAX_S; s++) {
+        buffer_printf(text,
+                      "    meta priority %x:%x update @vouched { %s timeout %us }"
+                      " update @placed { %s timeout %us }\n",
+                      VOUCH, s, vouched, s, vouched, s + MUTE_S);
+    }
+    buffer_append_string(text, "    drop\n}\n");
+    buffer_append_string(text, families[family == 6].hooks);
+}
+
+/* The message has no operation, so a kernel without the rules ignores it. */
+static bool send_ipv4(int fd, const struct ip *address)
+{
+    const struct sockaddr_ll to = {.sll_family = AF_PACKET,
+                                   .sll_protocol = htons(ETH_P_ARP),
+                                   .sll_ifindex = LOOPBACK_INDEX,
+                                   .sll_halen = ETH_ALEN};
+    struct ether_arp message = {.ea_hdr = {.ar_hrd = htons(ARPHRD_ETHER),
+                                           .ar_pro = htons(ETH_P_IP),
+                                           .ar_hln = ETH_ALEN,
+                                           .ar_pln = sizeof message.arp_tpa}};
+
+    memcpy(message.arp_tpa, address->bytes, sizeof message.arp_tpa);
+    return sendto(fd, &message, sizeof message, 0, (const struct sockaddr *)&to, sizeof to) >= 0;
+}
+
+/* The rules drop the datagram, which its sender sees as EPERM. */
+static bool send_ipv6(int fd, const struct ip *address)
+{
+    struct sockaddr_in6 to = {.sin6_family = AF_INET6, .sin6_port = htons(DISCARD_PORT)};
+
+    memcpy(&to.sin6_addr, address->bytes, sizeof to.sin6_addr);
+    return sendto(fd, "", 0, 0, (const struct sockaddr *)&to, sizeof to) < 0 && errno == EPERM;
+}
+
+/* The sockets stay open, because closing a packet socket takes milliseconds. */
+bool mute_vouch(struct mute *mute, const struct ip *address, unsigned vouch_s)
+{
+    const uint32_t priority = VOUCH << 16 | vouch_s;
+    bool is_ipv6 = address->family == 6;
+    int *fd = &mute->fds[is_ipv6];
+
+    assert(vouch_s == 0 || (vouch_s >= MUTE_VOUCH_MIN_S && vouch_s <= MUTE_VOUCH_MAX_S));
+    if (!mute->is_open[is_ipv6]) {
+        *fd = socket(is_ipv6 ? AF_INET6 : AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+        mute->is_open[is_ipv6] = *fd >= 0;
+    }
+    return mute->is_open[is_ipv6] &&
+           setsockopt(*fd, SOL_SOCKET, SO_PRIORITY, &priority, sizeof priority) == 0 &&
+           (is_ipv6 ? send_ipv6 : send_ipv4)(*fd, address);
+}
+
+void mute_close(struct mute *mute)
+{
+    for (size_t i = 0; i < 2; i++) {
+        if (mute->is_open[i]) {
+            close(mute->fds[i]);
+        }
+    }
+    *mute = (struct mute){0};
+}

@@ -1,0 +1,234 @@
+#include "traffic/floating/own_service.h"
+
+#include "base/clock.h"
+#include "traffic/host/host_readings.h"
+#include "traffic/net/sockets.h"
+#include "traffic/probes/exchange.h"
+
+#include <stdio.h>
+#include <sys/param.h>
+
+/* Some services open a socket for each address, soon after the address appears. */
+#define DEAF_AFTER_US UINT64_C(2000000)
+
+static bool is_probed(const struct own_service *service)
+{
+    return service->check.address.family != 0;
+}
+
+/* After an error, *RET_AT_OWN and *RET_AT_FLOATING are undefined. */
+static int find_sockets(const struct own_service *service, bool *ret_at_own, bool *ret_at_floating,
+                        struct error *error)
+{
+    const struct service_check *check = &service->check;
+    const struct probe_target floating = {service->floating, service->own.port};
+    int rv = sockets_find_server(check->protocol, &service->own, ret_at_own, error);
+
+    return rv != ERROR_NONE
+               ? rv
+               : sockets_find_server(check->protocol, &floating, ret_at_floating, error);
+}
+
+static bool has_new_rules(const struct own_service *service)
+{
+    return service->firewall_epoch != service->readings->firewall_epoch;
+}
+
+/* Only rules that were read after a socket has appeared show whether it is Docker's. */
+static bool may_be_proxy(const struct own_service *service)
+{
+    return service->readings->firewall.has_docker &&
+           (service->readings->taken_us < service->opened_us || has_new_rules(service));
+}
+
+/* No probe reaches a service that is bound to the floating address alone. But a probe that only
+ * connects would pass if, and only if, that socket listens. */
+int own_service_look(struct own_service *service, bool has_address, struct error *error)
+{
+    uint64_t now_us = clock_monotonic_us();
+    bool had_socket = service->has_socket;
+    bool was_deaf = service->is_deaf;
+    bool at_own = false;
+    bool at_floating = false;
+    int rv;
+
+    if (!is_probed(service)) {
+        return ERROR_NONE;
+    }
+    rv = find_sockets(service, &at_own, &at_floating, error);
+    if (rv != ERROR_NONE) {
+        at_own = at_floating = false;
+    }
+    service->opened_us = at_floating ? MIN(service->opened_us, now_us) : UINT64_MAX;
+    if (service->trusts_socket && at_floating && !at_own &&
+        (had_socket || !may_be_proxy(service))) {
+        service->listens_us = now_us + service->time_to_fail_us + 1;
+    }
+    service->has_socket = now_us < service->listens_us;
+    if (!has_address || !at_own || at_floating) {
+        service->deaf_since_us = 0;
+    } else if (service->deaf_since_us == 0) {
+        service->deaf_since_us = now_us;
+    }
+    service->is_deaf =
+        service->deaf_since_us != 0 && now_us - service->deaf_since_us >= DEAF_AFTER_US;
+    if (service->has_socket != had_socket || service->is_deaf != was_deaf ||
+        has_new_rules(service)) {
+        service->on_changed(service->data);
+    }
+    return rv;
+}
+
+static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
+{
+    struct own_service *service = subscriber->data;
+
+    if (subscriber->outcome == PROBE_DOWN && reason[0] != '\0') {
+        service->cause = subscriber->cause;
+        snprintf(service->reason, sizeof service->reason, "%s", reason);
+    }
+    service->on_changed(service->data);
+}
+
+static void on_status(struct probe_subscriber *subscriber, enum check_status status,
+                      const char *reason)
+{
+    struct own_service *service = subscriber->data;
+
+    service->check.status = status;
+    service->cause = subscriber->cause;
+    snprintf(service->reason, sizeof service->reason, "%s", reason);
+    service->on_changed(service->data);
+}
+
+static uint8_t resolve(struct check_settings *settings)
+{
+    return check_settings_resolve(settings,
+                                  settings->type == CHECK_DNS ? IPPROTO_UDP : IPPROTO_TCP);
+}
+
+uint8_t own_service_protocol(const struct catalog_record *record)
+{
+    struct check_settings settings = *record->own_check;
+
+    return resolve(&settings);
+}
+
+struct client_ports own_service_list_ports(const struct catalog_record *record)
+{
+    if (record->client_ports != NULL) {
+        return *record->client_ports;
+    }
+    if (record->own_check == NULL) {
+        return (struct client_ports){.n = 0};
+    }
+    return (struct client_ports){{{own_service_protocol(record), record->own_check->port}}, 1};
+}
+
+static bool find_container(const struct own_service *service, uint8_t protocol,
+                           struct probe_target *ret_container)
+{
+    const struct firewall *firewall = &service->readings->firewall;
+    const struct probe_target floating = {service->floating, service->own.port};
+
+    return firewall_find_container(firewall, protocol, &floating, ret_container) ||
+           firewall_find_container(firewall, protocol, &service->own, ret_container);
+}
+
+void own_service_follow(struct own_service *service, struct prober *prober,
+                        const struct host_readings *readings, const struct catalog_record *record,
+                        const struct ip *own)
+{
+    struct probe_subscriber *next = &service->subscribers[!service->current];
+    struct service_check check = {.status = service->check.status};
+    const bool is_same =
+        service->version == record->version && ip_compare(&service->own.address, own) == 0;
+    struct check_settings settings;
+    struct probe_target target;
+    bool is_container;
+
+    if (record->own_check == NULL) {
+        own_service_stop(service);
+        return;
+    }
+    if (is_same && !has_new_rules(service)) {
+        return;
+    }
+    settings = *record->own_check;
+    check.protocol = resolve(&settings);
+    service->own = (struct probe_target){*own, settings.port};
+    service->readings = readings;
+    service->firewall_epoch = readings->firewall_epoch;
+    target = service->own;
+    is_container =
+        !exchange_needs_response(&settings) && find_container(service, check.protocol, &target);
+    check.address = target.address;
+    check.first = check.last = (uint16_t)target.port;
+    if (is_same && check.first == service->check.first &&
+        ip_compare(&check.address, &service->check.address) == 0) {
+        return;
+    }
+    if (is_container && service->has_socket) { /* The probes so far couldn't reach the service. */
+        check.status = CHECK_UNKNOWN;
+        service->listens_us = 0;
+    }
+    settings.port = 0; /* Reasons would begin with the port. */
+    *next = (struct probe_subscriber){
+        .data = service, .on_status = on_status, .on_outcome = on_outcome};
+    prober_add(prober, next, &check, &settings);
+    if (is_probed(service)) {
+        prober_remove(prober, &service->subscribers[service->current]);
+    }
+    service->current = !service->current;
+    service->check = check;
+    service->prober = prober;
+    service->version = record->version;
+    service->asks_role = settings.asks_role;
+    service->trusts_socket = !is_container && settings.type == CHECK_TCP &&
+                             settings.texts[CHECK_SEND] == NULL &&
+                             settings.texts[CHECK_EXPECT] == NULL;
+    /* At most a day, so that the time can't overflow. */
+    service->time_to_fail_us =
+        1000 * MIN((uint64_t)(settings.n_failures - 1) * settings.interval_ms, UINT64_C(86400000));
+}
+
+void own_service_stop(struct own_service *service)
+{
+    if (is_probed(service)) {
+        prober_remove(service->prober, &service->subscribers[service->current]);
+    }
+    *service = (struct own_service){
+        .floating = service->floating, .data = service->data, .on_changed = service->on_changed};
+}
+
+enum check_status own_service_status(const struct own_service *service)
+{
+    return !is_probed(service) || service->has_socket ? CHECK_ONLINE : service->check.status;
+}
+
+void own_service_hurry(struct own_service *service)
+{
+    if (is_probed(service)) {
+        prober_hurry_one(&service->subscribers[service->current]);
+    }
+}
+
+bool own_service_is_failing(const struct own_service *service)
+{
+    return is_probed(service) && own_service_status(service) != CHECK_OFFLINE &&
+           service->subscribers[service->current].outcome == PROBE_DOWN;
+}
+
+bool own_service_has_other_role(const struct own_service *service)
+{
+    return own_service_status(service) == CHECK_OFFLINE && service->asks_role &&
+           service->cause == CAUSE_ANSWER;
+}
+
+enum finding_code own_service_code(const struct own_service *service, enum probe_cause cause)
+{
+    if (service->asks_role && cause == CAUSE_ANSWER) {
+        return CODE_SERVICE_HAS_OTHER_ROLE;
+    }
+    return cause == CAUSE_REFUSED ? CODE_SERVICE_REFUSES_CHECK : CODE_SERVICE_FAILS_CHECK;
+}

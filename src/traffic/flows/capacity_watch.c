@@ -1,0 +1,378 @@
+#include "traffic/flows/capacity_watch.h"
+
+#include "base/clock.h"
+#include "base/xalloc.h"
+#include "traffic/net/sysctl.h"
+
+#include <netinet/in.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#define TICK_MS 1000
+
+/* Below so many flows no source ports can be short. */
+#define FEW_FLOWS (SOURCE_PORTS / 16)
+
+/* The totals take at most a fiftieth of a core, and the counts a thirtieth. */
+#define SAMPLE_PAUSE_MS     1500 /* So each second tick reads them. */
+#define SAMPLE_PAUSE_FACTOR 50
+#define COUNT_PAUSE_FACTOR  30
+
+#define WARNED_COUNT_PERIOD_MS 10000
+
+/* The address of a target, with the connections of all its ports and listen addresses. A counter may
+ * vanish with its record, so a total may shrink. */
+struct watched_target {
+    struct hash_entry entry;
+    struct ip address;
+    bool is_listed; /* By the present reading, */
+    int64_t total;  /* with so many connections. */
+    int64_t sampled_total;
+    uint64_t rate;
+    int64_t counted_total;
+    uint64_t n_used; /* Of its fullest port, at the last count. */
+};
+
+struct watched_port {
+    struct hash_entry entry;
+    struct port_use use;
+    bool is_listed; /* By the present count. */
+    struct capacity capacity;
+};
+
+static uint64_t get_now_ms(void)
+{
+    return clock_monotonic_us() / 1000;
+}
+
+static uint64_t get_increase(int64_t before, int64_t after)
+{
+    return after > before ? (uint64_t)(after - before) : 0;
+}
+
+static struct watched_target *find_target(const struct capacity_watch *watch, const struct ip *ip)
+{
+    return hash_table_object(hash_table_find(&watch->targets, ip, sizeof *ip),
+                             struct watched_target, entry);
+}
+
+static struct watched_target *next_target(const struct capacity_watch *watch,
+                                          const struct watched_target *target)
+{
+    return hash_table_object(
+        hash_table_next(&watch->targets, target == NULL ? NULL : &target->entry),
+        struct watched_target, entry);
+}
+
+static struct watched_port *next_port(const struct capacity_watch *watch,
+                                      const struct watched_port *port)
+{
+    return hash_table_object(hash_table_next(&watch->ports, port == NULL ? NULL : &port->entry),
+                             struct watched_port, entry);
+}
+
+static void add_total(struct capacity_watch *watch, const struct ip *ip, int64_t n)
+{
+    struct watched_target *target = find_target(watch, ip);
+
+    if (target == NULL) {
+        target = xcalloc(1, sizeof *target);
+        target->address = *ip;
+        hash_table_add(&watch->targets, &target->entry, &target->address, sizeof *ip);
+    }
+    target->is_listed = true;
+    target->total += n;
+}
+
+/* A default target has no counter. It has got what the other targets of its address haven't. */
+static void add_count(struct capacity_watch *watch, const struct count *count)
+{
+    const bool is_target = count->key.set == SET_SENT_PORTS || count->key.set == SET_SENT_HOSTS;
+    const struct vip *vip = vips_find(watch->vips, &count->key.address);
+    const int64_t n = (int64_t)count->n_total;
+
+    if (is_target) {
+        add_total(watch, &count->key.target, n);
+    }
+    if ((is_target || count->key.set == SET_CONNECTIONS) && vip != NULL && vip->health != NULL &&
+        vip->health->service->has_default) {
+        add_total(watch, &vip->health->service->default_target, is_target ? -n : n);
+    }
+}
+
+/* Gives each target its total in COUNTS, and forgets the others. */
+static void take_totals(struct capacity_watch *watch, const struct counts *counts)
+{
+    struct watched_target *next;
+
+    for (struct watched_target *i = next_target(watch, NULL); i != NULL;
+         i = next_target(watch, i)) {
+        i->is_listed = false;
+        i->total = 0;
+    }
+    for (size_t i = 0; i < counts->n; i++) {
+        add_count(watch, &counts->all[i]);
+    }
+    for (struct watched_target *i = next_target(watch, NULL); i != NULL; i = next) {
+        next = next_target(watch, i);
+        i->counted_total = MIN(i->counted_total, i->total);
+        if (!i->is_listed) {
+            hash_table_remove(&watch->targets, &i->entry);
+            free(i);
+        }
+    }
+}
+
+static void take_port(struct capacity_watch *watch, const struct port_use *use, uint64_t now_ms)
+{
+    struct watched_port *port = hash_table_object(
+        hash_table_find(&watch->ports, &use->key, sizeof use->key), struct watched_port, entry);
+    struct watched_target *target = find_target(watch, &use->key.target);
+    struct capacity_sample sample = {.limit = SOURCE_PORTS, .n_used = use->n_used};
+
+    if (port == NULL) {
+        port = xcalloc(1, sizeof *port);
+        port->use.key = use->key;
+        hash_table_add(&watch->ports, &port->entry, &port->use.key, sizeof use->key);
+    }
+    if (target != NULL) {
+        target->n_used = MAX(target->n_used, use->n_used);
+        sample.rate = target->rate;
+    }
+    if (target != NULL && watch->counted_ms != 0) {
+        sample.growth = capacity_estimate_growth(port->use.n_lasting, use->n_lasting,
+                                                 get_increase(target->counted_total, target->total),
+                                                 target->rate);
+    }
+    port->use = *use;
+    port->is_listed = true;
+    capacity_add_sample(&port->capacity, &sample, now_ms);
+}
+
+/* A port without flows stays until its warning has ended. */
+static void take_ports(struct capacity_watch *watch, const struct counts *counts, uint64_t now_ms)
+{
+    struct watched_port *next;
+
+    for (size_t i = 0; i < counts->n_ports; i++) {
+        take_port(watch, &counts->ports[i], now_ms);
+    }
+    for (struct watched_port *port = next_port(watch, NULL); port != NULL; port = next) {
+        next = next_port(watch, port);
+        if (!port->is_listed) {
+            port->use.n_lasting = 0;
+            capacity_add_sample(&port->capacity, &(struct capacity_sample){0}, now_ms);
+        }
+        if (!port->is_listed && !port->capacity.warns) {
+            hash_table_remove(&watch->ports, &port->entry);
+            free(port);
+        } else {
+            port->is_listed = false;
+        }
+    }
+}
+
+static bool has_address(const struct buffer *addresses, const struct ip *address)
+{
+    for (size_t i = 0; i < addresses->size / sizeof *address; i++) {
+        if (ip_compare((const struct ip *)(const void *)addresses->data + i, address) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void warn_of_port(struct vip *vip, const struct watched_port *port)
+{
+    const struct port_use *use = &port->use;
+
+    findings_set(&vip->vips->findings, &vip->findings, CODE_SOURCE_PORTS_RUNNING_OUT,
+                 FIELDS(.backend = &use->key.target,
+                        .protocol = use->key.protocol == IPPROTO_TCP ? "TCP" : "UDP",
+                        .port_number = use->target_port, .count = (int64_t)port->capacity.n_used,
+                        .limit = SOURCE_PORTS, .rate = (int64_t)port->capacity.rate,
+                        .details = vip->health->service->source == SOURCE_NODE
+                                       ? ". With traffic.source=node, all VIPs share these ports"
+                                       : ""));
+}
+
+/* An address has one finding, for the first of its ports. */
+static void report_ports(struct capacity_watch *watch)
+{
+    const struct ip *before = (const void *)watch->warned.data;
+    struct buffer warned = {0};
+
+    for (struct watched_port *i = next_port(watch, NULL); i != NULL; i = next_port(watch, i)) {
+        struct vip *vip = i->capacity.warns ? vips_find(watch->vips, &i->use.address) : NULL;
+
+        if (vip != NULL && vip->is_held && !has_address(&warned, &vip->address)) {
+            warn_of_port(vip, i);
+            buffer_append(&warned, &vip->address, sizeof vip->address);
+        }
+    }
+    xalloc_check_buffer(&warned);
+    for (size_t i = 0; i < watch->warned.size / sizeof *before; i++) {
+        struct vip *vip = vips_find(watch->vips, &before[i]);
+
+        if (vip != NULL && !has_address(&warned, &before[i])) {
+            findings_clear(&watch->vips->findings, &vip->findings, FINDING_CAPACITY);
+        }
+    }
+    buffer_close(&watch->warned);
+    watch->warned = warned;
+}
+
+/* The counters log a failure, and may answer with a reading that is known already. */
+static void on_counted(void *data, const struct counts *counts, const char *failure)
+{
+    struct capacity_watch *watch = data;
+
+    watch->is_counting = false;
+    if (watch->vips == NULL || failure != NULL || counts->read_ms == watch->counted_ms) {
+        return;
+    }
+    take_totals(watch, counts);
+    for (struct watched_target *i = next_target(watch, NULL); i != NULL;
+         i = next_target(watch, i)) {
+        i->n_used = 0;
+    }
+    take_ports(watch, counts, get_now_ms());
+    for (struct watched_target *i = next_target(watch, NULL); i != NULL;
+         i = next_target(watch, i)) {
+        i->counted_total = i->total;
+    }
+    watch->counted_ms = counts->read_ms;
+    watch->next_count_ms = counts->read_ms + COUNT_PAUSE_FACTOR * counts->cost_ms;
+    report_ports(watch);
+}
+
+static bool needs_count(const struct capacity_watch *watch, uint64_t now_ms)
+{
+    for (struct watched_target *i = next_target(watch, NULL); i != NULL;
+         i = next_target(watch, i)) {
+        if (capacity_needs_count(SOURCE_PORTS, i->n_used,
+                                 get_increase(i->counted_total, i->total))) {
+            return true;
+        }
+    }
+    return watch->counted_ms == 0 ||
+           (watch->warned.size > 0 && now_ms - watch->counted_ms >= WARNED_COUNT_PERIOD_MS);
+}
+
+static void on_sampled(void *data, const struct counts *counts, const char *failure)
+{
+    struct capacity_watch *watch = data;
+    const uint64_t now_ms = get_now_ms();
+
+    watch->reads_totals = false;
+    watch->has_rate |= failure != NULL;
+    if (watch->vips == NULL || failure != NULL || counts->read_ms == watch->sampled_ms) {
+        return;
+    }
+    take_totals(watch, counts);
+    watch->rate = 0;
+    for (struct watched_target *i = next_target(watch, NULL); i != NULL;
+         i = next_target(watch, i)) {
+        const uint64_t n_new =
+            watch->sampled_ms == 0 ? 0 : get_increase(i->sampled_total, i->total);
+
+        i->rate = n_new * 1000 / (counts->read_ms - watch->sampled_ms);
+        i->sampled_total = i->total;
+        watch->rate += i->rate;
+    }
+    watch->has_rate |= watch->sampled_ms != 0;
+    watch->sampled_ms = counts->read_ms;
+    watch->next_sample_ms =
+        counts->read_ms + MAX(SAMPLE_PAUSE_MS, SAMPLE_PAUSE_FACTOR * counts->cost_ms);
+    if (!watch->is_counting && now_ms >= watch->next_count_ms && needs_count(watch, now_ms)) {
+        watch->is_counting = true;
+        counters_read(watch->counters, &watch->count_request);
+    }
+}
+
+static void forget_counts(struct capacity_watch *watch, uint64_t now_ms)
+{
+    take_totals(watch, &(struct counts){0});
+    take_ports(watch, &(struct counts){0}, now_ms);
+    watch->sampled_ms = watch->counted_ms = watch->rate = 0;
+    watch->has_rate = false;
+}
+
+static void judge_table(struct capacity_watch *watch, long size, long n_flows, uint64_t now_ms)
+{
+    const struct capacity_sample sample = {
+        .limit = (uint64_t)MAX(size, 0), .n_used = (uint64_t)MAX(n_flows, 0), .rate = watch->rate};
+    struct findings *findings = &watch->vips->findings;
+
+    /* A new size is the remedy, so the warning doesn't outlast it. */
+    if (size != watch->table_size) {
+        watch->table_size = size;
+        watch->table = (struct capacity){0};
+    }
+    /* A new warning waits for the rate that it names. */
+    if (watch->has_rate || watch->table.warns) {
+        capacity_add_sample(&watch->table, &sample, now_ms);
+    }
+    if (!watch->table.warns) {
+        findings_clear(findings, &findings->all, FINDING_CAPACITY);
+    } else {
+        findings_set(findings, &findings->all, CODE_CONNTRACK_FILLING_UP,
+                     FIELDS(.count = (int64_t)watch->table.n_used, .limit = size,
+                            .rate = (int64_t)watch->table.rate));
+    }
+}
+
+static void on_tick(uv_timer_t *timer)
+{
+    struct capacity_watch *watch = timer->data;
+    const long size = sysctl_read("netfilter/nf_conntrack_max");
+    const long n_flows = sysctl_read("netfilter/nf_conntrack_count");
+    const uint64_t now_ms = get_now_ms();
+
+    /* The warning of a small table needs the rate, too. */
+    if (n_flows >= 0 && n_flows < (size > 0 ? MIN(size / 4, FEW_FLOWS) : FEW_FLOWS)) {
+        forget_counts(watch, now_ms);
+    } else if (!watch->reads_totals && now_ms >= watch->next_sample_ms) {
+        watch->reads_totals = true;
+        counters_read(&watch->totals, &watch->totals_request);
+    }
+    judge_table(watch, size, n_flows, now_ms);
+    report_ports(watch);
+}
+
+void capacity_watch_start(struct capacity_watch *watch, uv_loop_t *loop, struct vips *vips,
+                          struct counters *counters)
+{
+    *watch = (struct capacity_watch){.vips = vips,
+                                     .totals_request = {.data = watch, .done = on_sampled},
+                                     .counters = counters,
+                                     .count_request = {.data = watch, .done = on_counted}};
+    counters_init(&watch->totals, loop);
+    watch->totals.skips_flows = true;
+    uv_timer_init(loop, &watch->timer);
+    watch->timer.data = watch;
+    uv_timer_start(&watch->timer, on_tick, TICK_MS, TICK_MS);
+}
+
+void capacity_watch_stop(struct capacity_watch *watch)
+{
+    if (watch->vips != NULL) {
+        watch->vips = NULL;
+        uv_close((uv_handle_t *)&watch->timer, NULL);
+    }
+}
+
+void capacity_watch_free(struct capacity_watch *watch)
+{
+    struct watched_port *port;
+
+    take_totals(watch, &(struct counts){0});
+    while ((port = next_port(watch, NULL)) != NULL) {
+        hash_table_remove(&watch->ports, &port->entry);
+        free(port);
+    }
+    hash_table_close(&watch->targets);
+    hash_table_close(&watch->ports);
+    buffer_close(&watch->warned);
+    counters_close(&watch->totals);
+}

@@ -1,0 +1,112 @@
+#include "traffic/flows/drain_probes.h"
+
+#include "rules/idle_timeout.h"
+
+#include <stdlib.h>
+
+#define LASTING_S 3600
+
+/* The kernel rounds the time that a flow has left down to seconds. */
+#define EXPIRY_ERROR_MS 1500
+
+struct connection {
+    struct ip client;
+    uint16_t client_port;
+    uint16_t port;
+    bool has_answered;
+    unsigned n_probes;  /* To the client alone, since the flow's last packet. */
+    uint64_t expiry_ms; /* At the first of these. */
+    uint64_t due_ms;
+};
+
+static int compare(const void *a, const void *b)
+{
+    const struct connection *first = a;
+    const struct connection *second = b;
+
+    if (first->client_port != second->client_port) {
+        return first->client_port - second->client_port;
+    }
+    return first->port != second->port ? first->port - second->port
+                                       : ip_compare(&first->client, &second->client);
+}
+
+void drain_probes_close(struct drain_probes *probes)
+{
+    buffer_close(&probes->known);
+    buffer_close(&probes->seen);
+}
+
+/* False: FLOW is meant to expire when it is idle, which the answers to repeated probes would prevent. */
+static bool is_lasting(const struct service *service, const struct flow *flow)
+{
+    return flow->left_s > LASTING_S && (service->idle_timeout_s == 0 ||
+                                        flow->left_s > idle_timeout_round(service->idle_timeout_s));
+}
+
+/* True: the client gets a probe now. A packet may also shorten the timeout, if it has data. */
+static bool advance(struct connection *connection, const struct service *service,
+                    const struct flow *flow, uint64_t now_ms)
+{
+    const uint64_t expiry_ms = now_ms + (uint64_t)flow->left_s * 1000;
+
+    if (connection->n_probes > 0 &&
+        (flow->is_offloaded || expiry_ms > connection->expiry_ms + EXPIRY_ERROR_MS ||
+         connection->expiry_ms > expiry_ms + EXPIRY_ERROR_MS)) {
+        connection->n_probes = 0;
+        connection->has_answered = true;
+    }
+    if (now_ms < connection->due_ms ||
+        (connection->has_answered && connection->n_probes == 0 && !is_lasting(service, flow))) {
+        return false;
+    }
+    if (connection->n_probes++ == 0) {
+        connection->expiry_ms = expiry_ms;
+    }
+    return true;
+}
+
+bool drain_probes_visit(struct drain_probes *probes, const struct service *service,
+                        const struct flow *flow, uint64_t now_ms, uint32_t period_s,
+                        struct buffer *out)
+{
+    struct connection connection = {
+        .client = flow->client, .client_port = flow->client_port, .port = flow->port};
+    const struct connection *known = NULL;
+
+    if (!nat_drains_flow(service, flow)) {
+        return false;
+    }
+    if (probes->known.size > 0) {
+        known = bsearch(&connection, probes->known.data, probes->known.size / sizeof connection,
+                        sizeof connection, compare);
+    }
+    if (known != NULL) {
+        connection = *known;
+    }
+    if (known == NULL || advance(&connection, service, flow, now_ms)) {
+        struct flow probed = *flow;
+
+        probed.is_translated = known == NULL;
+        buffer_append(out, &probed, sizeof probed);
+        connection.due_ms = now_ms + (uint64_t)period_s * 1000;
+    }
+    buffer_append(&probes->seen, &connection, sizeof connection);
+    /* The latest probe has had no time for its answer. */
+    return connection.n_probes > DRAIN_PROBES_UNANSWERED;
+}
+
+void drain_probes_finish(struct drain_probes *probes, bool is_complete)
+{
+    if (!is_complete || buffer_failed(&probes->seen)) {
+        buffer_close(&probes->seen);
+        return;
+    }
+    buffer_close(&probes->known);
+    probes->known = probes->seen;
+    buffer_init(&probes->seen);
+    if (probes->known.size > 0) {
+        qsort(probes->known.data, probes->known.size / sizeof(struct connection),
+              sizeof(struct connection), compare);
+    }
+}

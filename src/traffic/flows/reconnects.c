@@ -1,0 +1,103 @@
+#include "traffic/flows/reconnects.h"
+
+#include "traffic/kernel/rule_text.h"
+#include "traffic/kernel/ruleset.h"
+
+#include <assert.h>
+#include <netinet/in.h>
+#include <string.h>
+
+static_assert(RECONNECTS_NOTED_MS == 600, "the set has this number");
+
+/* nft 1.0.6 knows the type of a flow's port only behind these tests. */
+#define OF_TCP "    $ version # ct protocol tcp "
+
+#define LISTEN "ct original $ daddr"
+#define TARGET "ct reply $ saddr . ct reply proto-src"
+
+// clang-format off
+
+/* The sweeper deletes the flows that have no reply yet. Without the daemon nobody would delete a flow, so
+ * its SYNs pass. */
+static const char first_rules[] =
+    "chain reconnects_request {\n"
+    "    tcp flags & (fin | syn | rst | ack) == syn ct status seen-reply ct direction original"
+    " ct status dnat meta nfproto @" RULESET_ALIVE_SET " goto reconnects_syn\n"
+    "}\n";
+
+static const char family_rules[] =
+    "set " RECONNECTS_SET "_$ { type ~ . inet_service . ~ . inet_service; flags dynamic, timeout;"
+    " timeout 600ms; size 1024; }\n"
+
+    "chain reconnects_syn {\n"
+    OF_TCP LISTEN " . ct original proto-dst . " TARGET " @usable_ports_$ return\n"
+    OF_TCP LISTEN " . ct reply $ saddr @usable_hosts_$ return\n"
+    OF_TCP LISTEN " @held_$"
+    " add @" RECONNECTS_SET "_$ { " TARGET " . ct reply $ daddr . ct reply proto-dst }\n"
+    OF_TCP LISTEN " @held_$ drop\n"
+    "}\n";
+
+// clang-format on
+
+void reconnects_write_rules(struct buffer *text)
+{
+    buffer_append_string(text, first_rules);
+    rule_text_expand(text, &rule_families[0], family_rules);
+    rule_text_expand(text, &rule_families[1], family_rules);
+}
+
+static void add_host(const struct service *service, const struct ip *host, struct elements *out)
+{
+    elements_add(out, &(struct element){
+                          .address = service->address, .set = SET_USABLE_HOSTS, .target = *host});
+}
+
+static void add_target(const struct service *service, uint16_t listen_port,
+                       const struct target *target, struct elements *out)
+{
+    const uint16_t in_network_order = htons(listen_port);
+    struct element element = {.address = service->address,
+                              .set = SET_USABLE_PORTS,
+                              .target = target->address,
+                              .port = target->port != 0 ? target->port : listen_port};
+
+    memcpy(&element.slot, &in_network_order, sizeof in_network_order);
+    elements_add(out, &element);
+}
+
+/* The element of a host stands for all its ports. So a host gets none while one of them is unusable. */
+void reconnects_add_elements(const struct service *service, struct elements *out)
+{
+    struct elements usable = {0};
+    struct elements unusable = {0};
+
+    if (service->has_default) {
+        add_host(service, &service->default_target, &usable);
+    }
+    for (size_t i = 0; i < service->n_ports && service->ports[i].protocol == IPPROTO_TCP; i++) {
+        const struct service_port *port = &service->ports[i];
+        const struct service_port in_use = service_port_in_use(service, port);
+
+        for (size_t j = 0; j < port->n_targets; j++) {
+            const struct target *target = &port->targets[j];
+
+            if (!service_port_has_target(&in_use, target) ||
+                !service_target_gets_clients(service, target)) {
+                add_host(service, &target->address, &unusable);
+            } else if (port->first == port->last) {
+                add_target(service, port->first, target, out);
+            } else {
+                add_host(service, &target->address, &usable);
+            }
+        }
+    }
+    if (elements_failed(&usable) || elements_failed(&unusable)) {
+        elements_fail(out);
+    } else if (elements_count(&usable) > 0) {
+        elements_sort(&usable);
+        elements_sort(&unusable);
+        elements_subtract(&usable, &unusable, out);
+    }
+    elements_close(&usable);
+    elements_close(&unusable);
+}

@@ -1,0 +1,97 @@
+#include "traffic/flows/resets.h"
+
+#include "traffic/net/checksum.h"
+#include "traffic/net/probe_target.h"
+
+#include <errno.h>
+#include <unistd.h>
+
+#define SEGMENT_SIZE     20
+#define IPV4_HEADER_SIZE 20
+#define IPV6_HEADER_SIZE 40
+#define HOP_LIMIT        64
+#define SYN_ACK          0x12
+
+static void put_16(uint8_t *out, uint32_t value)
+{
+    out[0] = (uint8_t)(value >> 8);
+    out[1] = (uint8_t)value;
+}
+
+/* Returns the size of the packet in OUT, which is zeroed. The kernel completes an IPv4 header. */
+static size_t write_packet(uint8_t *out, const struct probe_target *from,
+                           const struct probe_target *to)
+{
+    bool is_ipv4 = to->address.family == 4;
+    size_t address_size = is_ipv4 ? 4 : 16;
+    uint8_t *segment = out + (is_ipv4 ? IPV4_HEADER_SIZE : IPV6_HEADER_SIZE);
+    uint8_t *addresses = segment - 2 * address_size; /* They end both headers. */
+
+    if (is_ipv4) {
+        out[0] = 0x45;
+        out[8] = HOP_LIMIT;
+        out[9] = IPPROTO_TCP;
+    } else {
+        out[0] = 0x60;
+        put_16(out + 4, SEGMENT_SIZE);
+        out[6] = IPPROTO_TCP;
+        out[7] = HOP_LIMIT;
+    }
+    memcpy(addresses, from->address.bytes, address_size);
+    memcpy(addresses + address_size, to->address.bytes, address_size);
+    put_16(segment, from->port);
+    put_16(segment + 2, to->port);
+    segment[12] = SEGMENT_SIZE / 4 << 4;
+    segment[13] = SYN_ACK;
+    checksum_put(
+        checksum_add(IPPROTO_TCP + SEGMENT_SIZE, addresses, 2 * address_size + SEGMENT_SIZE),
+        segment + 16);
+    return (size_t)(segment - out) + SEGMENT_SIZE;
+}
+
+static void provoke(int fd, struct probe_target from, struct probe_target to)
+{
+    const struct probe_target host = {.address = to.address};
+    const union socket_address address = probe_target_to_socket(&host);
+    uint8_t packet[IPV6_HEADER_SIZE + SEGMENT_SIZE] = {0};
+
+    (void)sendto(fd, packet, write_packet(packet, &from, &to), MSG_DONTWAIT, &address.any,
+                 sizeof address);
+}
+
+static int provoke_family(int family, const struct flow *flows, size_t n_flows, struct error *error)
+{
+    int fd = -1;
+
+    for (size_t i = 0; i < n_flows; i++) {
+        const struct flow *flow = &flows[i];
+
+        if (flow->address.family != family) {
+            continue;
+        }
+        if (fd < 0) {
+            fd = socket(family == 4 ? AF_INET : AF_INET6, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_RAW);
+            if (fd < 0) {
+                return error_errno(error, ERROR_IO, errno, "Can't open a socket for resets");
+            }
+            (void)probe_socket_enlarge(fd); /* Else only a dead backend's queue is shorter. */
+        }
+        provoke(fd, (struct probe_target){flow->address, flow->port},
+                (struct probe_target){flow->client, flow->client_port});
+        if (flow->is_translated) {
+            provoke(fd, (struct probe_target){flow->source, flow->source_port},
+                    (struct probe_target){flow->target, flow->target_port});
+        }
+    }
+    if (fd >= 0) {
+        close(fd);
+    }
+    return ERROR_NONE;
+}
+
+int resets_provoke(const struct flow *flows, size_t n_flows, struct error *error)
+{
+    int rv = provoke_family(4, flows, n_flows, error);
+
+    return rv != ERROR_NONE ? rv : provoke_family(6, flows, n_flows, error);
+}

@@ -1,0 +1,120 @@
+#include "traffic/flows/sweep_need.h"
+
+#include "traffic/health/diversion.h"
+#include "traffic/kernel/nat.h"
+#include "traffic/sources/source_slots.h"
+
+/* A sweep may read all flows of the node. It is skipped where only targets have changed. If one
+ * of them is lost or diverted, the sweep can wait: the other sweepers close its connections and free the
+ * waiting clients, except those that came while the target was still proven. The sweeper itself knows
+ * about backends that aren't active. */
+static enum sweep_need get_general(const struct address_state *loaded,
+                                   const struct address_state *loading, bool is_rebuilt)
+{
+    const struct service *old = shared_service_get(address_state_get_translated(loaded));
+    const struct service *new = shared_service_get(address_state_get_translated(loading));
+    bool is_held = loading->is_held;
+
+    if (loaded->is_held != is_held) {
+        return SWEEP_URGENT;
+    }
+    if (!is_held && new != NULL) {
+        return SWEEP_NONE;
+    }
+    /* The translated flows of a floating address are those of other programs. */
+    if (old == NULL && (address_state_is_floating(loaded) || address_state_is_floating(loading))) {
+        return SWEEP_NONE;
+    }
+    if (is_rebuilt || (old != NULL && new == NULL &&nat_has_datagrams(old))) {
+        return SWEEP_URGENT;
+    }
+    if (old == NULL || new == NULL) {
+        return SWEEP_NONE;
+    }
+    if (old->source != new->source || !allow_equal(&old->allowed, &new->allowed) ||
+        old->lends_address != new->lends_address || old->allows_route != new->allows_route ||
+        source_slots_lose_address(old, new)) {
+        return SWEEP_URGENT;
+    }
+    return diversion_is_active(new) || nat_loses_target(old, new) ? SWEEP_LATER : SWEEP_NONE;
+}
+
+/* A client takes a second to repeat its SYN. For a diverted target, most of that second has passed. */
+static enum sweep_need get_unanswered(const struct address_state *loaded,
+                                      const struct address_state *loading)
+{
+    const struct service *old = shared_service_get(address_state_get_translated(loaded));
+    const struct service *new = shared_service_get(address_state_get_translated(loading));
+
+    if (!loading->is_held || new == NULL) {
+        return SWEEP_NONE;
+    }
+    if (diversion_is_active(new) || (old != NULL && source_slots_lose_address(old, new))) {
+        return SWEEP_URGENT;
+    }
+    return old != NULL && nat_loses_target(old, new) ? SWEEP_LATER : SWEEP_NONE;
+}
+
+static size_t count_disabled(const struct service *service)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t j = 0; j < service->ports[i].n_targets; j++) {
+            n += service->ports[i].targets[j].state == TARGET_OFF;
+        }
+    }
+    return n;
+}
+
+/* True: all ports have BALANCE_SINGLE, and none is beyond its first choice. IS_CLOSED: nor has it opened. */
+static bool is_at_first_choice(const struct service *service, bool is_closed)
+{
+    for (size_t i = 0; i < service->n_ports; i++) {
+        const struct service_port *port = &service->ports[i];
+
+        if (port->balance != BALANCE_SINGLE || port->generation > 1 ||
+            (is_closed && port->generation == 1 && !port->is_switching)) {
+            return false;
+        }
+    }
+    return service->n_ports > 0;
+}
+
+/* If one change disables a backend and enables another, the general sweeper closes the connections. */
+static enum sweep_need get_closing(const struct address_state *loaded,
+                                   const struct address_state *loading)
+{
+    const struct service *old = shared_service_get(address_state_get_translated(loaded));
+    const struct service *new = shared_service_get(address_state_get_translated(loading));
+
+    /* Many new records share one sweep. They can't skip it, because flows outlive a deleted record. */
+    if (old != NULL && new != NULL && is_at_first_choice(old, true) &&
+        is_at_first_choice(new, false)) {
+        return SWEEP_LATER;
+    }
+    if (new != NULL &&new->switch_number != 0) {
+        return SWEEP_URGENT;
+    }
+    if (!loaded->is_held || !loading->is_held || old == NULL || new == NULL) {
+        return SWEEP_NONE;
+    }
+    if (nat_has_datagrams(old) ||
+        (new->closes_offline && (!old->closes_offline || nat_loses_target(old, new)))) {
+        return SWEEP_URGENT;
+    }
+    return count_disabled(new) > count_disabled(old) ? SWEEP_URGENT : SWEEP_NONE;
+}
+
+enum sweep_need sweep_need_get(enum sweeper_job job, const struct address_state *loaded,
+                               const struct address_state *loading, bool is_rebuilt)
+{
+    switch (job) {
+    case SWEEPER_UNANSWERED:
+        return get_unanswered(loaded, loading);
+    case SWEEPER_CLOSING:
+        return get_closing(loaded, loading);
+    default:
+        return get_general(loaded, loading, is_rebuilt);
+    }
+}

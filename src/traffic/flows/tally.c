@@ -1,0 +1,85 @@
+#include "traffic/flows/tally.h"
+
+#include "traffic/kernel/nat.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* A backend, and the index of one of its counts. */
+struct share {
+    size_t backend;
+    size_t count;
+};
+
+static int compare_shares(const void *a, const void *b)
+{
+    return memcmp(a, b, sizeof(struct share));
+}
+
+/* Several listen ports may lead to one target, whose count must be added only once. */
+static void add_shares(struct tally *tallies, struct share *shares, size_t n_shares,
+                       const struct counts *counts)
+{
+    qsort(shares, n_shares, sizeof *shares, compare_shares);
+    for (size_t i = 0; i < n_shares; i++) {
+        if (i == 0 || compare_shares(&shares[i - 1], &shares[i]) != 0) {
+            tallies[shares[i].backend].n_open += counts->all[shares[i].count].n_open;
+            tallies[shares[i].backend].n_total += counts->all[shares[i].count].n_total;
+        }
+    }
+}
+
+struct tally *tally_backends(const struct service *service, size_t n_backends,
+                             const struct counts *counts)
+{
+    struct tally *tallies = calloc(n_backends + 1, sizeof *tallies);
+    struct buffer shares = {0};
+
+    for (size_t i = 0; tallies != NULL && i < service->n_ports; i++) {
+        const struct service_port *port = &service->ports[i];
+
+        for (size_t j = 0; j < port->n_targets; j++) {
+            const struct target *target = &port->targets[j];
+            const struct element key = nat_counter(service, port, target);
+            const struct count *count = counts_find(counts, &key);
+
+            assert(target->backend < n_backends);
+            tallies[target->backend].is_diverted |= target->is_diverted;
+            if (service_check_of(service, target) != NULL) {
+                const struct service_check *check = &service->checks[target->check];
+
+                tallies[target->backend].is_checked = true;
+                tallies[target->backend].has_status[check->has_other_role ? CHECK_ONLINE
+                                                    : check->is_too_slow  ? CHECK_OFFLINE
+                                                                          : check->status] = true;
+            }
+            if (count != NULL) {
+                const struct share share = {target->backend, (size_t)(count - counts->all)};
+
+                buffer_append(&shares, &share, sizeof share);
+            }
+        }
+    }
+    if (buffer_failed(&shares)) {
+        free(tallies);
+        tallies = NULL;
+    } else if (shares.size > 0) {
+        add_shares(tallies, (void *)shares.data, shares.size / sizeof(struct share), counts);
+    }
+    buffer_close(&shares);
+    return tallies;
+}
+
+const char *tally_health(const struct tally *tally)
+{
+    const bool *has = tally->has_status;
+
+    if (!tally->is_checked) {
+        return "unchecked";
+    }
+    if (has[CHECK_OFFLINE]) {
+        return has[CHECK_ONLINE] || has[CHECK_UNKNOWN] ? "degraded" : "offline";
+    }
+    return has[CHECK_UNKNOWN] ? "unknown" : "online";
+}

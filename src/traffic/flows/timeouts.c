@@ -1,0 +1,247 @@
+#include "traffic/flows/timeouts.h"
+
+#include "base/crc32.h"
+#include "traffic/kernel/rule_text.h"
+#include "traffic/net/sysctl.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+/* A backend with Linux keeps a closed connection for 60 s, and its timer may be late. Until then it
+ * refuses most SYNs of other clients from the same source port. */
+#define TIME_WAIT_S 63
+
+/* Resolvers wait 5 s for an answer. The kernel takes a flow for replied only if it has packets after
+ * two seconds, so this time must hold for unanswered queries, too. */
+#define DNS_S 6
+
+/* nft 1.0.6 knows the type of a flow's port only behind these tests. */
+#define IS_DNS "$ version # ct protocol udp ct original proto-dst 53"
+
+enum state {
+    STATE_SYN_SENT,
+    STATE_SYN_RECV,
+    STATE_ESTABLISHED,
+    STATE_FIN_WAIT,
+    STATE_CLOSE_WAIT,
+    STATE_LAST_ACK,
+    STATE_TIME_WAIT,
+    STATE_CLOSE,
+    STATE_RETRANS,
+    STATE_UNACK,
+    STATE_UNREPLIED, /* The last two are those of UDP. */
+    STATE_REPLIED,
+};
+
+static_assert(STATE_REPLIED + 1 == TIMEOUTS_N_STATES, "each state has a time");
+
+static const struct {
+    const char *name;   /* In nft's syntax. */
+    const char *sysctl; /* After "nf_conntrack_". */
+    uint32_t default_s;
+} states[TIMEOUTS_N_STATES] = {
+    [STATE_SYN_SENT] = {"syn_sent", "tcp_timeout_syn_sent", 120},
+    [STATE_SYN_RECV] = {"syn_recv", "tcp_timeout_syn_recv", 60},
+    [STATE_ESTABLISHED] = {"established", "tcp_timeout_established", 432000},
+    [STATE_FIN_WAIT] = {"fin_wait", "tcp_timeout_fin_wait", 120},
+    [STATE_CLOSE_WAIT] = {"close_wait", "tcp_timeout_close_wait", 60},
+    [STATE_LAST_ACK] = {"last_ack", "tcp_timeout_last_ack", 30},
+    [STATE_TIME_WAIT] = {"time_wait", "tcp_timeout_time_wait", 120},
+    [STATE_CLOSE] = {"close", "tcp_timeout_close", 10},
+    [STATE_RETRANS] = {"retrans", "tcp_timeout_max_retrans", 300},
+    [STATE_UNACK] = {"unack", "tcp_timeout_unacknowledged", 300},
+    [STATE_UNREPLIED] = {"unreplied", "udp_timeout", 30},
+    [STATE_REPLIED] = {"replied", "udp_timeout_stream", 120},
+};
+
+/* The flows that an object is for. */
+enum kind { KIND_TCP, KIND_DNS, KIND_UDP };
+
+static const char *const kind_names[] = {"tcp", "dns", "udp"};
+
+/* One object. Only the times from FIRST to LAST count. */
+struct policy {
+    enum kind kind;
+    uint32_t idle_s; /* 0: none. */
+    enum state first;
+    enum state last;
+    uint32_t times_s[TIMEOUTS_N_STATES];
+};
+
+struct object_name {
+    char text[32];
+};
+
+bool timeouts_read_host(struct timeouts *timeouts)
+{
+    bool has_changed = false;
+
+    for (size_t i = 0; i < TIMEOUTS_N_STATES; i++) {
+        long value = sysctl_read("netfilter/nf_conntrack_%s", states[i].sysctl);
+        uint32_t time_s = value < 0 ? states[i].default_s : (uint32_t)value;
+
+        has_changed |= time_s != timeouts->host_s[i];
+        timeouts->host_s[i] = time_s;
+    }
+    return has_changed;
+}
+
+bool timeouts_add_idle(struct timeouts *timeouts, uint32_t idle_s)
+{
+    bool *has_idle = &timeouts->has_idle[idle_timeout_index(idle_s)];
+    bool is_new = !*has_idle;
+
+    *has_idle = true;
+    return is_new;
+}
+
+static void shorten(struct policy *policy, enum state state, uint32_t max_s)
+{
+    policy->times_s[state] = MIN(policy->times_s[state], max_s);
+}
+
+/* A single exchange of UDP gets no longer time, so that a key that is meant for TCP takes no ports.
+ *
+ * nft lists only the times that differ from its defaults, and can't load a policy without any. So a
+ * saved ruleset needs a difference. */
+static void apply_idle(struct policy *policy)
+{
+    const uint32_t idle_s = policy->idle_s;
+
+    policy->times_s[STATE_ESTABLISHED] = idle_s;
+    shorten(policy, STATE_FIN_WAIT, idle_s);
+    shorten(policy, STATE_CLOSE_WAIT, idle_s);
+    shorten(policy, STATE_UNREPLIED, idle_s);
+    policy->times_s[STATE_REPLIED] = idle_s + (idle_s == states[STATE_REPLIED].default_s);
+}
+
+static struct policy make_policy(const struct timeouts *timeouts, enum kind kind, uint32_t idle_s)
+{
+    struct policy policy = {.kind = kind,
+                            .idle_s = idle_s,
+                            .first = kind == KIND_TCP ? STATE_SYN_SENT : STATE_UNREPLIED,
+                            .last = kind == KIND_TCP ? STATE_UNACK : STATE_REPLIED};
+
+    memcpy(policy.times_s, timeouts->host_s, sizeof policy.times_s);
+    shorten(&policy, STATE_TIME_WAIT, TIME_WAIT_S);
+    if (kind == KIND_DNS) {
+        shorten(&policy, STATE_UNREPLIED, DNS_S);
+        shorten(&policy, STATE_REPLIED, DNS_S);
+    }
+    if (idle_s != 0) {
+        apply_idle(&policy);
+    }
+    return policy;
+}
+
+static struct object_name get_name(struct policy policy)
+{
+    size_t size = (policy.last - policy.first + 1) * sizeof *policy.times_s;
+    struct object_name name;
+
+    snprintf(name.text, sizeof name.text, "%s_%" PRIu32 "_%08" PRIx32, kind_names[policy.kind],
+             policy.idle_s, crc32_add(0, &policy.times_s[policy.first], size));
+    return name;
+}
+
+static bool is_listed(const char *names, const char *name)
+{
+    for (const char *at = names; at != NULL && (at = strstr(at, name)) != NULL; at++) {
+        if ((at == names || at[-1] == ' ') && at[strlen(name)] == ' ') {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void write_object(struct buffer *text, const char *existing, struct policy policy)
+{
+    const struct object_name name = get_name(policy);
+
+    if (is_listed(existing, name.text)) {
+        return;
+    }
+    buffer_printf(text, "ct timeout %s", name.text);
+    buffer_printf(text, " { protocol %s; policy = {", policy.kind == KIND_TCP ? "tcp" : "udp");
+    for (enum state state = policy.first; state <= policy.last; state++) {
+        buffer_printf(text, "%s %s : %" PRIu32, state == policy.first ? "" : ",",
+                      states[state].name, policy.times_s[state]);
+    }
+    buffer_append_string(text, " }; }\n");
+}
+
+/* nft 1.0.6 has no named maps of such objects. So the packet's priority carries the seconds from
+ * SET_IDLE_TIMEOUTS to a map in the rule. */
+static void write_idle_chain(const struct timeouts *timeouts, const char *existing, enum kind kind,
+                             struct buffer *text)
+{
+    const char *separator = "";
+
+    for (size_t i = 0; i < N_IDLE_TIMEOUTS; i++) {
+        if (timeouts->has_idle[i]) {
+            write_object(text, existing, make_policy(timeouts, kind, idle_timeouts_s[i]));
+        }
+    }
+    buffer_printf(text, "chain idle_%s {\n    ct timeout set meta priority map {",
+                  kind_names[kind]);
+    for (size_t i = 0; i < N_IDLE_TIMEOUTS; i++) {
+        const uint32_t idle_s = idle_timeouts_s[i];
+
+        if (timeouts->has_idle[i]) {
+            const struct object_name name = get_name(make_policy(timeouts, kind, idle_s));
+
+            buffer_printf(text, "%s %" PRIx32 ":%" PRIx32 " : \"%s\"", separator, idle_s >> 16,
+                          idle_s & 0xffff, name.text);
+            separator = ",";
+        }
+    }
+    buffer_append_string(text, " }\n}\n");
+}
+
+/* These take the place of the other rules, because newer kernels keep the first object of a flow. Port 53
+ * is like any other here, so that the key restores the time for sessions on it. */
+static void write_idle_rules(const struct timeouts *timeouts, const char *existing,
+                             struct buffer *text)
+{
+    static const char family_rules[] =
+        "chain timeouts_$ {\n"
+        "    meta priority set ct original $ daddr map @idle_timeouts_$ goto idle_$\n"
+        "}\n"
+        "chain idle_$ {\n"
+        "    meta l4proto tcp goto idle_tcp\n"
+        "    meta l4proto udp goto idle_udp\n"
+        "}\n";
+
+    write_idle_chain(timeouts, existing, KIND_TCP, text);
+    write_idle_chain(timeouts, existing, KIND_UDP, text);
+    rule_text_expand(text, &rule_families[0], family_rules);
+    rule_text_expand(text, &rule_families[1], family_rules);
+}
+
+void timeouts_write_rules(const struct timeouts *timeouts, const char *existing,
+                          struct buffer *text)
+{
+    const struct policy tcp = make_policy(timeouts, KIND_TCP, 0);
+    const struct policy dns = make_policy(timeouts, KIND_DNS, 0);
+    const struct object_name tcp_name = get_name(tcp);
+    const struct object_name dns_name = get_name(dns);
+
+    write_object(text, existing, tcp);
+    write_object(text, existing, dns);
+    if (memchr(timeouts->has_idle, true, sizeof timeouts->has_idle) != NULL) {
+        write_idle_rules(timeouts, existing, text);
+    }
+    for (size_t i = 0; i < 2; i++) {
+        const struct rule_family *family = &rule_families[i];
+
+        rule_text_expand(text, family, "chain timeouts_$ {\n    meta l4proto tcp ct timeout set ");
+        buffer_append_string(text, tcp_name.text);
+        rule_text_expand(text, family,
+                         "\n    " IS_DNS " ct original $ daddr != @long_dns_$ ct timeout set ");
+        buffer_append_string(text, dns_name.text);
+        rule_text_expand(text, family, "\n}\nchain source_$ {\n    jump timeouts_$\n}\n");
+    }
+}

@@ -1,0 +1,651 @@
+#include "traffic/health/health.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/xalloc.h"
+#include "traffic/health/diversion.h"
+
+#include <assert.h>
+#include <netinet/in.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+struct health_target {
+    struct probe_subscriber subscriber;
+    int64_t since;
+    char *reason;             /* NULL: "", which most targets have. */
+    uint32_t n_diverted;      /* See health_count_diverted(). */
+    enum check_status stored; /* See health_note_stored(). */
+    uint16_t refused_sources; /* A bit for each address of the source pool. */
+    uint8_t cause;            /* The enum probe_cause of REASON. */
+    uint8_t bar;              /* An enum probe_cause; see health_bar(). */
+    uint8_t verdict;          /* An enum target_symptom; see health_set_verdict(). */
+    bool blames_listen : 1;   /* The same. */
+    bool stays_silent : 1;    /* The same. */
+    bool is_slow : 1;      /* As its subscriber says, or else as it was before the first result. */
+    bool is_late : 1;      /* The same. */
+    bool was_too_slow : 1; /* At the last health_divert(). */
+    bool was_quick : 1;    /* As the stored health says. */
+    bool is_paused : 1;    /* One of its backends isn't active. */
+    bool was_paused : 1;   /* In the previous version of the record. */
+};
+
+static const char *get_reason(const struct health_target *target)
+{
+    return target->reason == NULL ? "" : target->reason;
+}
+
+/* The status must have been set. */
+static void set_reason(struct health *health, size_t index, struct probe_reason reason)
+{
+    struct service_check *check = &health->service->checks[index];
+    struct health_target *target = &health->targets[index];
+
+    target->cause = (uint8_t)reason.cause;
+    check->has_error = check->status == CHECK_OFFLINE && reason.cause == CAUSE_ERROR;
+    check->has_other_role =
+        check->status == CHECK_OFFLINE &&
+        probe_cause_is_role(reason.cause, &health->service->settings[check->settings]);
+    if (strcmp(get_reason(target), reason.text) != 0) {
+        free(target->reason);
+        target->reason =
+            *reason.text == '\0' ? NULL : xalloc_check(strndup(reason.text, PROBE_REASON_SIZE - 1));
+    }
+}
+
+/* SAME is a check of BEFORE, or NULL. */
+static void inherit_check(struct health *health, size_t index, const struct health *before,
+                          const struct service_check *same)
+{
+    if (same != NULL) {
+        const struct health_target *target = &before->targets[same - before->service->checks];
+
+        health->service->checks[index].status = same->status;
+        health->targets[index].since = target->since;
+        health->targets[index].was_paused = target->is_paused;
+        health->targets[index].n_diverted = target->n_diverted;
+        health->targets[index].is_slow = target->is_slow;
+        health->targets[index].is_late = target->is_late;
+        health->targets[index].was_too_slow = target->was_too_slow;
+        set_reason(health, index, (struct probe_reason){target->cause, get_reason(target)});
+    }
+}
+
+/* A port that gets its first key of its own, or loses its last such key, has other checks than
+ * before. The port's targets keep their state, as with any other change of a key. */
+static void inherit_by_ports(struct health *health, const struct health *before)
+{
+    const struct service *service = health->service;
+    const struct service_port *old_port = before->service->ports;
+    const struct service_port *old_end = old_port + before->service->n_ports;
+
+    for (const struct service_port *port = service->ports; port < service->ports + service->n_ports;
+         port++) {
+        while (old_port < old_end &&
+               (old_port->protocol < port->protocol ||
+                (old_port->protocol == port->protocol && old_port->last < port->first))) {
+            old_port++;
+        }
+        if (old_port == old_end || old_port->protocol != port->protocol ||
+            old_port->first > port->last || !service_port_is_checked(service, port) ||
+            !service_port_is_checked(before->service, old_port)) {
+            continue;
+        }
+        for (size_t i = 0; i < port->n_targets; i++) {
+            struct service_check key = *service_check_of(service, &port->targets[i]);
+            uint16_t old_key = service_check_of(before->service, old_port->targets)->listen_port;
+
+            if (key.status == CHECK_UNKNOWN && key.listen_port != old_key) {
+                key.listen_port = old_key;
+                inherit_check(health, port->targets[i].check, before,
+                              service_find_check(before->service, &key));
+            }
+        }
+    }
+}
+
+static void inherit(struct health *health, const struct health *before)
+{
+    health->trust =
+        (before->service->source == SOURCE_LISTEN) == (health->service->source == SOURCE_LISTEN) &&
+                before->service->is_direct == health->service->is_direct
+            ? before->trust
+            : HEALTH_RECHECK_ALL;
+    for (size_t i = 0; i < health->service->n_checks; i++) {
+        inherit_check(health, i, before,
+                      service_find_check(before->service, &health->service->checks[i]));
+    }
+    inherit_by_ports(health, before);
+}
+
+struct health *health_new(const struct catalog_record *record, const struct health *before)
+{
+    size_t n_checks = record->service->n_checks;
+    struct health *health =
+        xcalloc(1, sizeof *health + n_checks * sizeof *health->targets + 2 * record->n_backends);
+
+    health->service = service_share(record->service);
+    assert(health->service->n_shares == 1);
+    health->version = record->version;
+    health->targets = (void *)(health + 1);
+    health->is_drained = (void *)(health->targets + n_checks);
+    health->is_swept = health->is_drained + record->n_backends;
+    health->n_backends = record->n_backends;
+
+    /* A backend that no port leads to has no connections. */
+    memset(health->is_drained, true, health->n_backends);
+    for (size_t i = 0; i < health->service->n_ports && health->n_backends > 0; i++) {
+        const struct service_port *port = &health->service->ports[i];
+
+        for (size_t k = 0; k < port->n_targets; k++) {
+            health->is_drained[port->targets[k].backend] = false;
+            if (port->targets[k].state != TARGET_ACTIVE &&
+                service_port_is_checked(health->service, port)) {
+                health->targets[port->targets[k].check].is_paused = true;
+            }
+        }
+    }
+    if (before != NULL) {
+        inherit(health, before);
+    }
+    return health;
+}
+
+void health_free(struct health *health)
+{
+    if (health != NULL) {
+        health_stop_probes(health);
+        for (size_t i = 0; i < health->service->n_checks; i++) {
+            free(health->targets[i].reason);
+            health->service->checks[i].status = CHECK_UNKNOWN;
+            health->service->checks[i].has_other_role = false;
+            health->service->checks[i].has_error = false;
+            health->service->checks[i].is_too_slow = false;
+        }
+        service_release(health->service);
+        free(health);
+    }
+}
+
+void health_note_stored(const struct health *health, const struct catalog_record *record)
+{
+    const struct service *service = health->service;
+
+    for (size_t i = 0; i < service->n_checks; i++) {
+        health->targets[i].stored = CHECK_UNKNOWN;
+    }
+    for (size_t i = 0; record->health != NULL && i < record->health->n_targets; i++) {
+        const struct service_check *stored = &record->health->targets[i].check;
+        const struct service_check *check = service_find_check(service, stored);
+
+        if (check != NULL) {
+            health->targets[check - service->checks].stored = stored->status;
+        }
+    }
+}
+
+bool health_is_stored_offline(const struct health *health, size_t check)
+{
+    return health->targets[check].stored == CHECK_OFFLINE;
+}
+
+bool health_follow_store(struct health *health, const struct catalog_record *record)
+{
+    struct service *service = health->service;
+    bool has_changed = false;
+
+    assert(health->prober == NULL && health->version == record->version);
+    health_note_stored(health, record);
+    for (size_t i = 0; i < service->n_checks; i++) {
+        has_changed |= service->checks[i].status != health->targets[i].stored;
+        service->checks[i].status = health->targets[i].stored;
+        service->checks[i].has_other_role = false;
+        service->checks[i].has_error = false;
+        health->targets[i].is_slow = health->targets[i].is_late = health->targets[i].was_quick =
+            false;
+    }
+    for (size_t i = 0; record->health != NULL && i < record->health->n_targets; i++) {
+        const struct stored_target *stored = &record->health->targets[i];
+        const struct service_check *check = service_find_check(service, &stored->check);
+
+        if (check != NULL) {
+            size_t index = (size_t)(check - service->checks);
+
+            health->targets[index].since = stored->since;
+            health->targets[index].is_slow = stored->check.is_too_slow;
+            health->targets[index].is_late = stored->is_late;
+            health->targets[index].was_quick = record->stores_late && !stored->is_late &&
+                                               stored->check.status == CHECK_ONLINE &&
+                                               !stored->check.is_too_slow;
+            set_reason(health, index,
+                       stored->check.is_too_slow
+                           ? (struct probe_reason){CAUSE_NONE, ""}
+                           : (struct probe_reason){stored->cause, stored->reason});
+        }
+    }
+    for (size_t i = 0; i < service->n_checks; i++) {
+        has_changed |= health->targets[i].was_too_slow != health->targets[i].is_slow;
+        health->targets[i].was_too_slow = health->targets[i].is_slow;
+    }
+    return has_changed;
+}
+
+/* CHECK has its new status. */
+static void log_status(const struct service *service, const struct service_check *check,
+                       bool was_unknown, const char *reason)
+{
+    bool is_offline = check->status == CHECK_OFFLINE || check->is_too_slow;
+    bool has_failed = is_offline && !check->has_other_role;
+    enum log_level level = was_unknown ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO;
+    char address[IP_TEXT_SIZE];
+    char target[IP_TEXT_SIZE];
+
+    ip_format(&service->address, address);
+    ip_format(&check->address, target);
+    log_event(has_failed ? LOG_LEVEL_WARNING : level, "health",
+              has_failed   ? "A target is offline"
+              : is_offline ? "A target has another role"
+                           : "A target is online",
+              LOG_TEXT("address", address), LOG_TEXT("target", target),
+              LOG_TEXT("protocol", check->protocol == IPPROTO_TCP ? "tcp" : "udp"),
+              LOG_INTEGER("port", check->first), LOG_TEXT(is_offline ? "reason" : NULL, reason));
+}
+
+/* The caller tells the owner. */
+static void set_status(struct health *health, struct health_target *target,
+                       enum check_status status, struct probe_reason reason)
+{
+    size_t index = (size_t)(target - health->targets);
+    struct service_check *check = &health->service->checks[index];
+    const struct service_check before = *check;
+
+    check->status = status;
+    check->is_too_slow &= status != CHECK_OFFLINE;
+    set_reason(health, index, reason);
+    if (before.status != status || before.has_other_role != check->has_other_role) {
+        target->since = clock_wall_s();
+    }
+    log_status(health->service, check, before.status == CHECK_UNKNOWN, reason.text);
+}
+
+static void on_status(struct probe_subscriber *subscriber, enum check_status status,
+                      const char *reason)
+{
+    struct health *health = subscriber->data;
+    struct health_target *target = (struct health_target *)subscriber;
+
+    if (target->bar == CAUSE_NONE) {
+        set_status(health, target, status, (struct probe_reason){subscriber->cause, reason});
+        health->on_changed(health->data);
+    }
+}
+
+void health_bar(struct health *health, size_t check, enum probe_cause bar)
+{
+    static const struct probe_result taken = {.cause = CAUSE_ARP,
+                                              .text = "It takes the listen address on the link"};
+    static const struct probe_result away = {.cause = CAUSE_LINK, .text = PROBE_NO_LINK};
+    struct health_target *target = &health->targets[check];
+    char reason[PROBE_REASON_SIZE];
+
+    if (bar == target->bar) {
+        return;
+    }
+    target->bar = (uint8_t)bar;
+    if (bar == CAUSE_NONE) {
+        prober_remind(&target->subscriber);
+    } else {
+        probe_result_format(bar == CAUSE_ARP ? &taken : &away, reason, sizeof reason);
+        set_status(health, target, CHECK_OFFLINE, (struct probe_reason){bar, reason});
+        health->on_changed(health->data);
+    }
+}
+
+bool health_is_late(const struct health *health, size_t check)
+{
+    return health->targets[check].is_late &&
+           health->service->checks[check].status == CHECK_ONLINE &&
+           !health->service->checks[check].is_too_slow;
+}
+
+const char *health_get_reason(const struct health *health, size_t check)
+{
+    return get_reason(&health->targets[check]);
+}
+
+enum probe_cause health_get_cause(const struct health *health, size_t check)
+{
+    return health->targets[check].cause;
+}
+
+int64_t health_get_since_s(const struct health *health, size_t check)
+{
+    return health->targets[check].since;
+}
+
+static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
+{
+    struct health *health = subscriber->data;
+    struct health_target *target = (struct health_target *)subscriber;
+    const struct service_check *check = &health->service->checks[target - health->targets];
+    const bool had_error = check->has_error;
+
+    if (check->status == CHECK_OFFLINE && target->bar == CAUSE_NONE &&
+        (subscriber->outcome == PROBE_DOWN || subscriber->outcome == PROBE_NO_WAY_BACK) &&
+        subscriber->cause != CAUSE_NONE &&
+        (subscriber->cause != target->cause || strcmp(reason, get_reason(target)) != 0)) {
+        set_status(health, target, CHECK_OFFLINE, (struct probe_reason){subscriber->cause, reason});
+    }
+    if (subscriber->outcome != PROBE_UNKNOWN) {
+        target->is_late = subscriber->is_late;
+    }
+    if (check->has_error != had_error) {
+        health->on_changed(health->data);
+    }
+    if (target->is_slow != subscriber->is_slow &&
+        (subscriber->is_slow || subscriber->outcome != PROBE_UNKNOWN)) {
+        target->is_slow = subscriber->is_slow;
+        health->on_changed(health->data);
+    }
+    health->on_outcome(health->data);
+}
+
+enum probe_outcome health_get_outcome(const struct health *health, size_t check)
+{
+    return health->prober == NULL ? PROBE_UNKNOWN : health->targets[check].subscriber.outcome;
+}
+
+struct probe_subscriber *health_get_subscriber(const struct health *health, size_t check)
+{
+    assert(health->prober != NULL);
+    return &health->targets[check].subscriber;
+}
+
+bool health_awaits_probes(const struct health *health)
+{
+    for (size_t i = 0; i < health->service->n_checks && health->prober != NULL; i++) {
+        if (health_get_outcome(health, i) == PROBE_UNKNOWN) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool health_lacks_way_back(const struct health *health, size_t check)
+{
+    return health->service->checks[check].status == CHECK_OFFLINE &&
+           probe_cause_blames_listen(health->targets[check].cause);
+}
+
+void health_recheck_offline(struct health *health)
+{
+    if (health->trust == HEALTH_TRUSTED && health->prober == NULL) {
+        health->trust = HEALTH_RECHECK_OFFLINE;
+    }
+}
+
+void health_repeat_failed(struct health *health)
+{
+    for (size_t i = 0; i < health->service->n_checks; i++) {
+        if (health_get_outcome(health, i) == PROBE_DOWN) {
+            prober_repeat(&health->targets[i].subscriber);
+        }
+    }
+}
+
+void health_recheck_all(struct health *health)
+{
+    health_stop_probes(health);
+    health->trust = HEALTH_RECHECK_ALL;
+}
+
+const struct service_check *health_find_dissent(const struct health *health,
+                                                const struct catalog_record *record,
+                                                enum check_status status)
+{
+    const struct service *service = health->service;
+
+    health_note_stored(health, record);
+    for (size_t i = 0; i < service->n_checks; i++) {
+        if (service->checks[i].status == status &&
+            (status == CHECK_OFFLINE) != (health->targets[i].stored == CHECK_OFFLINE)) {
+            return &service->checks[i];
+        }
+    }
+    return NULL;
+}
+
+void health_start_probes(struct health *health, struct prober *prober)
+{
+    const struct service *service = health->service;
+    bool wants_source = service->source == SOURCE_LISTEN;
+    bool has_source =
+        wants_source && prober_takes_source(prober, service->tenant, &service->address);
+
+    assert(health->prober == NULL);
+    for (size_t i = 0; i < service->n_checks; i++) {
+        struct probe_subscriber *subscriber = &health->targets[i].subscriber;
+        bool is_offline = service->checks[i].status == CHECK_OFFLINE;
+        enum probe_cause cause = health->targets[i].cause;
+
+        health->targets[i].bar = CAUSE_NONE;
+        *subscriber = (struct probe_subscriber){
+            .data = health,
+            .source = has_source ? &service->address : NULL,
+            .destination = service->is_direct ? &service->address : NULL,
+            .rechecks_status = health->trust == HEALTH_RECHECK_ALL ||
+                               (health->trust == HEALTH_RECHECK_OFFLINE && is_offline),
+            .was_quick = health->targets[i].was_quick,
+            /* Otherwise a new holder would let a dead host pass UDP by its silence. */
+            .expects_answer = is_offline && cause == CAUSE_DEAD_HOST,
+            .on_status = on_status,
+            .on_outcome = on_outcome,
+        };
+        prober_add(prober, subscriber, &service->checks[i],
+                   &service->settings[service->checks[i].settings]);
+        /* Its server may have been restarted, and `host enable --wait` waits for a new probe. */
+        if (health->targets[i].was_paused && !health->targets[i].is_paused) {
+            prober_repeat(subscriber);
+        }
+    }
+    health->prober = prober;
+    health->lacks_listen_source = wants_source && !has_source;
+    health->trust = HEALTH_TRUSTED;
+}
+
+void health_stop_probes(struct health *health)
+{
+    if (health->prober != NULL) {
+        for (size_t i = 0; i < health->service->n_checks; i++) {
+            prober_remove(health->prober, &health->targets[i].subscriber);
+        }
+        health->prober = NULL;
+        health->lacks_listen_source = false;
+    }
+}
+
+void health_set_verdict(struct health *health, size_t check, enum quick_probe_state verdict,
+                        bool blames_listen)
+{
+    struct health_target *target = &health->targets[check];
+    const enum target_symptom symptom = quick_probe_symptom(verdict);
+    const bool stays_silent =
+        verdict == QUICK_PROBE_STILL_SILENT || (symptom == SYMPTOM_SILENT && blames_listen);
+
+    if (target->verdict != symptom || target->blames_listen != blames_listen ||
+        target->stays_silent != stays_silent) {
+        target->verdict = (uint8_t)symptom;
+        target->blames_listen = blames_listen;
+        target->stays_silent = stays_silent;
+        health->on_changed(health->data);
+    }
+}
+
+void health_set_source_refused(struct health *health, size_t check, size_t index, bool is_refused)
+{
+    if (health_is_source_refused(health, check, index) != is_refused) {
+        health->targets[check].refused_sources ^= (uint16_t)(1U << index);
+        health->on_outcome(health->data);
+    }
+}
+
+bool health_is_source_refused(const struct health *health, size_t check, size_t index)
+{
+    assert(index < health->service->source_pool.n);
+    return (health->targets[check].refused_sources & 1U << index) != 0;
+}
+
+static void find_too_slow(struct health *health)
+{
+    struct service *service = health->service;
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t k = 0; k < service->ports[i].n_targets; k++) {
+            const struct target *target = &service->ports[i].targets[k];
+
+            if (target->is_diverted && health->targets[target->check].is_slow &&
+                !health->targets[target->check].subscriber.has_given_up) {
+                service->checks[target->check].is_too_slow = true;
+            }
+        }
+    }
+}
+
+/* Returns since when a target of PORT has been answering, or UINT64_MAX. Backups count, too. */
+static uint64_t find_answering_ms(const struct health *health, const struct service_port *port)
+{
+    uint64_t since_ms = UINT64_MAX;
+
+    for (size_t i = 0; i < port->n_targets; i++) {
+        const struct health_target *target = &health->targets[port->targets[i].check];
+
+        if (service_target_is_usable(health->service, &port->targets[i]) &&
+            target->verdict == SYMPTOM_NONE && prober_is_answering(&target->subscriber)) {
+            since_ms = MIN(since_ms, prober_get_history(&target->subscriber).passing_ms);
+        }
+    }
+    return since_ms;
+}
+
+/* If no target answers, the cause may be an overload, and the clients have no better place. After such
+ * a time the targets return one by one, so the failures within it don't count. */
+static void give_up_in_port(struct health *health, const struct service_port *port)
+{
+    const uint64_t answering_ms = find_answering_ms(health, port);
+
+    for (size_t i = 0; i < port->n_targets; i++) {
+        struct probe_subscriber *subscriber = &health->targets[port->targets[i].check].subscriber;
+        const struct probe_history last = prober_get_history(subscriber);
+
+        if (subscriber->is_unresponsive && last.cause != CAUSE_NONE &&
+            last.started_ms >= answering_ms &&
+            !service_target_is_offline(health->service, &port->targets[i])) {
+            prober_give_up(subscriber);
+        }
+    }
+}
+
+void health_give_up_unresponsive(struct health *health)
+{
+    const struct service *service = health->service;
+    bool has_any = false;
+
+    for (size_t i = 0; i < service->n_checks && health->prober != NULL; i++) {
+        has_any |= health->targets[i].subscriber.is_unresponsive;
+    }
+    for (size_t i = 0; i < service->n_ports && has_any; i++) {
+        if (service_port_is_checked(service, &service->ports[i])) {
+            give_up_in_port(health, &service->ports[i]);
+        }
+    }
+}
+
+void health_divert(struct health *health)
+{
+    struct service *service = health->service;
+
+    for (size_t i = 0; i < service->n_checks; i++) {
+        const struct health_target *target = &health->targets[i];
+
+        service->checks[i].symptom =
+            target->verdict == SYMPTOM_NONE && target->is_slow ? SYMPTOM_SLOW : target->verdict;
+        service->checks[i].stays_silent = target->stays_silent;
+        service->checks[i].blames_listen = target->blames_listen;
+        service->checks[i].is_too_slow = false;
+    }
+    diversion_apply(service);
+    find_too_slow(health);
+    for (size_t i = 0; i < service->n_checks && health->prober != NULL; i++) {
+        const struct service_check *check = &service->checks[i];
+        struct health_target *target = &health->targets[i];
+
+        if (check->is_too_slow != target->was_too_slow && check->status != CHECK_OFFLINE) {
+            target->since = clock_wall_s();
+            log_status(service, check, false, HEALTH_SLOW_REASON);
+        }
+        target->was_too_slow = check->is_too_slow;
+    }
+}
+
+void health_hurry(struct health *health, size_t check)
+{
+    prober_hurry_one(&health->targets[check].subscriber);
+}
+
+uint32_t health_get_connect_ms(const struct health *health, size_t check)
+{
+    return prober_get_connect_ms(&health->targets[check].subscriber);
+}
+
+struct probe_history health_get_history(const struct health *health, size_t check)
+{
+    return health->prober == NULL ? (struct probe_history){0}
+                                  : prober_get_history(&health->targets[check].subscriber);
+}
+
+void health_count_diverted(struct health *health, uint32_t check)
+{
+    if (check != SERVICE_NO_CHECK) {
+        health->targets[check].n_diverted++;
+    }
+}
+
+uint32_t health_get_n_diverted(const struct health *health, size_t check)
+{
+    return health->targets[check].n_diverted;
+}
+
+void health_set_drained(struct health *health, size_t backend)
+{
+    if (backend < health->n_backends) {
+        health->is_drained[backend] = true;
+    }
+}
+
+bool health_is_stored_as_drained(const struct catalog_record *record, size_t backend)
+{
+    const struct stored_health *stored = record->health;
+
+    if (stored == NULL || stored->record_revision != record->revision) {
+        return false;
+    }
+    for (size_t i = 0; i < stored->n_drained; i++) {
+        if (strcmp(stored->drained[i], record->backends[backend].name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A backend gets no connection until its record changes, so what an earlier holder has found stays
+ * true. */
+bool health_is_drained(const struct health *health, const struct catalog_record *record,
+                       size_t backend, bool trusts_store)
+{
+    if (!trusts_store) {
+        return health->is_drained[backend];
+    }
+    return record->backends[backend].state != TARGET_ACTIVE &&
+           (health->is_drained[backend] || health_is_stored_as_drained(record, backend));
+}

@@ -1,0 +1,140 @@
+#include "traffic/health/health_report.h"
+
+#include "traffic/balance/single_target_report.h"
+
+#include <assert.h>
+#include <netinet/in.h>
+#include <string.h>
+
+static bool drained_differs(const struct health *health, const struct catalog_record *record)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < record->n_backends; i++) {
+        if (health_is_drained(health, record, i, true)) {
+            if (!health_is_stored_as_drained(record, i)) {
+                return true;
+            }
+            n++;
+        }
+    }
+    return n != (record->health == NULL ? 0 : record->health->n_drained);
+}
+
+static bool is_reported(const struct service *service, const struct service_check *check)
+{
+    return check->status == CHECK_OFFLINE || check->is_too_slow ||
+           (check->status == CHECK_ONLINE &&
+            (service->n_checks <= HEALTH_REPORTED_MAX || check->is_chosen));
+}
+
+static bool is_late(const struct health *health, const struct catalog_record *record, size_t index)
+{
+    return record->stores_late && health_is_late(health, index);
+}
+
+static bool target_differs(const struct health *health, const struct catalog_record *record,
+                           size_t index, const struct stored_target *stored)
+{
+    const struct service_check *check = &health->service->checks[index];
+
+    if (check->is_too_slow || stored->check.is_too_slow) {
+        return check->is_too_slow != stored->check.is_too_slow;
+    }
+    if (check->status != stored->check.status ||
+        is_late(health, record, index) != stored->is_late) {
+        return true;
+    }
+    return check->status == CHECK_OFFLINE &&
+           (strcmp(health_get_reason(health, index), stored->reason) != 0 ||
+            health_get_cause(health, index) != stored->cause ||
+            check->has_other_role != stored->check.has_other_role);
+}
+
+bool health_report_differs(const struct health *health, const struct catalog_record *record)
+{
+    const struct service *service = health->service;
+    size_t n_stored = record->health == NULL ? 0 : record->health->n_targets;
+    size_t n = 0;
+
+    assert(health->version == record->version);
+    for (size_t i = 0; i < service->n_checks && n < HEALTH_REPORTED_MAX; i++) {
+        n += is_reported(service, &service->checks[i]);
+    }
+    if (n != n_stored) {
+        return true;
+    }
+    for (size_t i = 0; i < n_stored; i++) {
+        const struct stored_target *stored = &record->health->targets[i];
+        const struct service_check *check = service_find_check(service, &stored->check);
+
+        if (check == NULL || single_target_report_differs(service, check, record->health, stored) ||
+            target_differs(health, record, (size_t)(check - service->checks), stored)) {
+            return true;
+        }
+    }
+    return drained_differs(health, record);
+}
+
+static void write_target(const struct health *health, const struct catalog_record *record,
+                         size_t index, struct json_writer *w)
+{
+    const struct service_check *check = &health->service->checks[index];
+    bool is_slow = check->is_too_slow;
+    enum probe_cause cause = is_slow ? CAUSE_SLOW : health_get_cause(health, index);
+    char address[IP_TEXT_SIZE];
+
+    ip_format(&check->address, address);
+    json_write_object_begin(w);
+    json_write_member(w, "address", address);
+    json_write_member(w, "protocol", check->protocol == IPPROTO_TCP ? "tcp" : "udp");
+    json_write_integer_member(w, "port", check->first);
+    json_write_integer_member(w, "last_port", check->last);
+    json_write_member(w, "status",
+                      check->status == CHECK_ONLINE && !is_slow ? "online" : "offline");
+    json_write_member(w, "reason", is_slow ? HEALTH_SLOW_REASON : health_get_reason(health, index));
+    json_write_integer_member(w, "since", health_get_since_s(health, index));
+    if (check->listen_port != 0) {
+        json_write_integer_member(w, "listen_port", check->listen_port);
+    }
+    if (check->has_other_role) {
+        json_write_bool_member(w, "other_role", true);
+    }
+    if (cause != CAUSE_NONE) {
+        json_write_member(w, "cause", probe_cause_name(cause));
+    }
+    if (is_late(health, record, index)) {
+        json_write_bool_member(w, "late", true);
+    }
+    single_target_report_write(health->service, check, w);
+    json_write_object_end(w);
+}
+
+void health_report_write(const struct health *health, const struct catalog_record *record,
+                         struct json_writer *w)
+{
+    const struct service *service = health->service;
+    size_t n = 0;
+
+    assert(health->version == record->version);
+    json_write_object_begin(w);
+    json_write_key(w, "targets");
+    json_write_array_begin(w);
+    for (size_t i = 0; i < service->n_checks && n < HEALTH_REPORTED_MAX; i++) {
+        if (is_reported(service, &service->checks[i])) {
+            write_target(health, record, i, w);
+            n++;
+        }
+    }
+    json_write_array_end(w);
+    json_write_key(w, "drained");
+    json_write_array_begin(w);
+    for (size_t i = 0; i < record->n_backends; i++) {
+        if (health_is_drained(health, record, i, true)) {
+            json_write_string(w, record->backends[i].name);
+        }
+    }
+    json_write_array_end(w);
+    json_write_integer_member(w, "record_revision", record->revision);
+    json_write_object_end(w);
+}

@@ -1,0 +1,199 @@
+#include "traffic/health/open_ports.h"
+
+#include "base/xalloc.h"
+#include "rules/closed_ports.h"
+#include "traffic/balance/single_port.h"
+
+#include <netinet/in.h>
+#include <stdio.h>
+
+#define OTHER_PORTS_MAX 8
+
+static const char *protocol_of(const struct service_port *port)
+{
+    return port->protocol == IPPROTO_UDP ? "udp" : "tcp";
+}
+
+static bool is_closed(const struct service *service, const struct service_port *port,
+                      struct closed_port *ret_port)
+{
+    struct closed_port closed = {.is_udp = port->protocol == IPPROTO_UDP, .number = port->first};
+
+    for (size_t i = 0; i < port->n_targets; i++) {
+        enum target_eligibility use =
+            target_eligibility_of(service_target_facts(service, &port->targets[i]));
+
+        if (closed_port_add_target(&closed, use)) {
+            return false;
+        }
+    }
+    *ret_port = closed;
+    return true;
+}
+
+/* Port FIRST of SERVICE is CLOSED. An address has one finding of a topic, so that names the later
+ * closed ports, too. */
+static void report_closed(struct findings *findings, struct address_findings *of,
+                          const struct service *service, size_t first,
+                          const struct closed_port *closed)
+{
+    struct finding_fields fields;
+    struct finding_text text;
+    struct buffer cause = {0};
+    size_t n_others = 0;
+
+    finding_describe(closed_port_describe(closed, &fields), &fields, &text);
+    buffer_append_string(&cause, text.cause);
+    for (size_t i = first + 1; i < service->n_ports && n_others <= OTHER_PORTS_MAX; i++) {
+        const struct service_port *port = &service->ports[i];
+        struct closed_port other;
+
+        if (is_closed(service, port, &other) && ++n_others <= OTHER_PORTS_MAX) {
+            buffer_printf(&cause, "%s %s/%u", n_others == 1 ? ". Other ports without one:" : ",",
+                          protocol_of(port), port->first);
+        }
+    }
+    /* A count would change the finding with each further port. */
+    buffer_append_string(&cause, n_others > OTHER_PORTS_MAX ? " and more" : "");
+    snprintf(text.cause, sizeof text.cause, "%s", xalloc_string(&cause));
+    buffer_close(&cause);
+    findings_put(findings, of, &text);
+}
+
+/* PORT has a usable target. True: only backups are usable, and PORT has another target
+ * that isn't merely in another role. */
+static bool has_fallen_back(const struct service *service, const struct service_port *port)
+{
+    bool has_fault = false;
+
+    for (const struct target *target = port->targets; !target->is_backup; target++) {
+        if (service_target_is_usable(service, target)) {
+            return false;
+        }
+        has_fault |= !service_target_has_other_role(service, target);
+    }
+    return has_fault;
+}
+
+/* Returns a target that has the role of PORT beside the chosen one, or NULL. */
+static const struct target *find_second_primary(const struct service *service,
+                                                const struct service_port *port)
+{
+    const struct target *chosen = service_port_find_chosen(port);
+    const struct service_check *check = chosen == NULL ? NULL : service_check_of(service, chosen);
+
+    if (check == NULL || check->status != CHECK_ONLINE ||
+        !service->settings[check->settings].asks_role) {
+        return NULL;
+    }
+    for (size_t i = 0; i < port->n_targets; i++) {
+        const struct target *target = &port->targets[i];
+
+        if (target->check != chosen->check && target->state == TARGET_ACTIVE &&
+            service->checks[target->check].status == CHECK_ONLINE) {
+            return target;
+        }
+    }
+    return NULL;
+}
+
+/* False: no port of SERVICE has a second primary. */
+static bool warn_of_primaries(struct findings *findings, struct address_findings *of,
+                              const struct service *service)
+{
+    for (size_t i = 0; i < service->n_ports; i++) {
+        const struct service_port *port = &service->ports[i];
+        const struct target *second = find_second_primary(service, port);
+        char chosen[IP_TEXT_SIZE];
+
+        if (second != NULL) {
+            ip_format(&service_port_find_chosen(port)->address, chosen);
+            findings_set(findings, of, CODE_PORT_HAS_SEVERAL_PRIMARIES,
+                         FIELDS(.protocol = protocol_of(port), .port_number = port->first,
+                                .backend = &second->address, .address = chosen));
+            return true;
+        }
+    }
+    return false;
+}
+
+/* NULL: PORT has no single target of its own, or is about to leave it. */
+static const struct ip *find_single_host(const struct service *service,
+                                         const struct service_port *port)
+{
+    const struct target *chosen = port->continues ? NULL : service_port_find_chosen(port);
+
+    return chosen != NULL && service_target_is_usable(service, chosen) ? &chosen->address : NULL;
+}
+
+/* False: the single ports of SERVICE that belong together have one host. */
+static bool warn_of_hosts(struct findings *findings, struct address_findings *of,
+                          const struct service *service)
+{
+    const struct service_port *const end = service->ports + service->n_ports;
+
+    for (const struct service_port *a = service->ports; a < end; a++) {
+        const struct ip *host = find_single_host(service, a);
+
+        for (const struct service_port *b = a + 1; host != NULL && b < end; b++) {
+            const struct ip *other = find_single_host(service, b);
+            char address[IP_TEXT_SIZE];
+            char port[sizeof "tcp/65535"];
+
+            if (other != NULL && ip_compare(host, other) != 0 &&
+                single_ports_belong_together(service, a, b)) {
+                ip_format(other, address);
+                snprintf(port, sizeof port, "%s/%u", protocol_of(b), b->first);
+                findings_set(findings, of, CODE_PORTS_ON_DIFFERENT_HOSTS,
+                             FIELDS(.protocol = protocol_of(a), .port_number = a->first,
+                                    .backend = host, .port = port, .address = address));
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+bool open_ports_are_none(const struct service *service)
+{
+    struct closed_port port;
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        if (!is_closed(service, &service->ports[i], &port)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void open_ports_check(struct findings *findings, struct address_findings *of,
+                      const struct service *service, bool needs_ports)
+{
+    const struct service_port *on_backups = NULL;
+
+    if (service != NULL && needs_ports && service->n_ports == 0) {
+        findings_set(findings, of, CODE_LOAD_BALANCER_WITHOUT_PORTS, NULL);
+        return;
+    }
+    for (size_t i = 0; service != NULL && i < service->n_ports; i++) {
+        struct closed_port port;
+
+        if (is_closed(service, &service->ports[i], &port)) {
+            report_closed(findings, of, service, i, &port);
+            return;
+        }
+        if (on_backups == NULL && has_fallen_back(service, &service->ports[i])) {
+            on_backups = &service->ports[i];
+        }
+    }
+    if (service != NULL &&
+        (warn_of_primaries(findings, of, service) || warn_of_hosts(findings, of, service))) {
+        return;
+    }
+    if (on_backups == NULL) {
+        findings_clear(findings, of, FINDING_PORT);
+        return;
+    }
+    findings_set(findings, of, CODE_PORT_ON_BACKUPS,
+                 FIELDS(.protocol = protocol_of(on_backups), .port_number = on_backups->first));
+}

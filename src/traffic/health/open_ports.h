@@ -1,0 +1,17 @@
+/* open_ports.h - the finding that a listen port has no usable backend, or only backups. The holder
+ * sends the finding in its lease, so the status shows it also while no health can be stored. */
+#ifndef LBSTATE_TRAFFIC_OPEN_PORTS_H
+#define LBSTATE_TRAFFIC_OPEN_PORTS_H
+
+#include "traffic/catalog/service.h"
+#include "traffic/core/findings.h"
+
+/* Sets or clears the topic FINDING_PORT of OF. SERVICE is NULL unless this node holds the address.
+ * NEEDS_PORTS: a SERVICE without any gets a warning. */
+void open_ports_check(struct findings *findings, struct address_findings *of,
+                      const struct service *service, bool needs_ports);
+
+/* True: no port of SERVICE has a usable backend. */
+bool open_ports_are_none(const struct service *service);
+
+#endif

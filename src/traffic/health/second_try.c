@@ -1,0 +1,558 @@
+#include "traffic/health/second_try.h"
+
+#include "base/log.h"
+#include "base/xalloc.h"
+#include "traffic/probes/probe_once.h"
+#include "traffic/probes/quick_probe.h"
+#include "traffic/host/obstacles.h"
+#include "traffic/sources/source_pools.h"
+#include "traffic/core/vips.h"
+#include "traffic/direct/direct.h"
+#include "traffic/health/waiting_targets.h"
+#include "traffic/kernel/nfnetlink.h"
+
+#include <assert.h>
+#include <netinet/in.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#define TICK_MS 100
+#define REST_MS 500 /* After a verdict or a pass, before the target's next probe. */
+
+/* Each lane has its own limits, so that neither starves the other. */
+#define ASKED_STARTS_MAX  48 /* Probes in a tick. */
+#define JUDGED_STARTS_MAX 16
+#define RUNNING_MAX       160
+
+/* An address has a share of so many suspected targets, and so has a tenant. Further ones let those of others go
+ * first, and leave them as many of the running probes. */
+#define SHARE 16
+
+/* After a verdict, up to so many other targets of the port are probed. A lone client's next SYN then
+ * meets no further dead target, or gets its refusal if all targets are dead. */
+#define SIBLINGS_MAX 8
+
+/* A control (probe_attempt.h) finds out whether a target fails only with the listen address. It would delay a
+ * verdict, and it delays the next probe of a silent host. So only one of so many probes after a verdict has one,
+ * unless the last control has blamed the listen address. */
+#define PROBES_PER_CONTROL 8
+
+/* A target that recovers between a probe and its control seems to fail in that way, too. */
+#define BLAMING_CONTROLS 2
+
+/* Suspected targets that wait for their probes. */
+struct lane {
+    struct queue waiting;
+    struct queue surplus; /* Those beyond the share of their address, or from its source pool. */
+    unsigned n_started;   /* In this tick. */
+    unsigned n_running;
+};
+
+struct suspected_target {
+    struct vip *vip;
+    struct suspected_target *next; /* Of the same VIP. */
+    struct service_check key;
+    size_t check;         /* The index of KEY in the service. */
+    uint16_t listen_port; /* At which clients wait, */
+    bool is_sibling;      /* for another target. */
+    struct ip source;     /* Of the source pool. All zeros: the usual source. */
+    uint64_t tenant;
+    bool is_surplus;
+    bool was_spared; /* See judge_target(). */
+
+    unsigned n_judged_probes;    /* That have ended since the verdict. */
+    unsigned n_blaming_controls; /* In a row, up to BLAMING_CONTROLS. */
+
+    enum quick_probe_state state;
+    struct probe_once *probe; /* NULL: it is in one of the queues. */
+    struct queue link;
+    uint64_t rested_ms;
+};
+
+struct second_try {
+    struct vips *vips;
+    struct mnl_socket *socket;
+    uv_timer_t timer;
+    bool has_failed;
+
+    struct lane asked;           /* Without a verdict, */
+    struct lane judged;          /* and with one. */
+    struct queue resting;        /* In the order of RESTED_MS. */
+    struct usage_counts tenants; /* Their suspected targets. */
+};
+
+static const struct ip usual_source = {.family = 0};
+
+static void start_waiting(struct second_try *second_try);
+
+static bool is_from_pool(const struct suspected_target *suspected)
+{
+    return suspected->source.family != 0;
+}
+
+static bool is_held(const struct service *service, const struct ip *source)
+{
+    const struct service_source_pool *pool = &service->source_pool;
+    const struct ip *found = service_find_source(service, source);
+
+    return found != NULL && (pool->held & 1U << (found - pool->addresses)) != 0;
+}
+
+static struct lane *get_lane(const struct suspected_target *suspected)
+{
+    struct second_try *second_try = suspected->vip->vips->second_try;
+
+    return quick_probe_symptom(suspected->state) == SYMPTOM_NONE ? &second_try->asked
+                                                                 : &second_try->judged;
+}
+
+static void enqueue(struct suspected_target *suspected)
+{
+    struct lane *lane = get_lane(suspected);
+
+    queue_push(suspected->is_surplus ? &lane->surplus : &lane->waiting, &suspected->link);
+}
+
+/* Takes SUSPECTED out of its queue, or ends its probe. */
+static void interrupt(struct suspected_target *suspected)
+{
+    if (suspected->probe != NULL) {
+        probe_once_cancel(suspected->probe);
+        suspected->probe = NULL;
+        get_lane(suspected)->n_running--;
+    }
+    queue_remove(&suspected->link);
+}
+
+static void suspect(struct vip *vip, const struct target *target, uint16_t listen_port,
+                    const struct ip *source, bool is_sibling)
+{
+    struct usage_counts *tenants = &vip->vips->second_try->tenants;
+    const uint64_t tenant = vip->health->service->tenant;
+    struct suspected_target *suspected;
+    size_t n = 0;
+
+    for (suspected = vip->suspected_targets; suspected != NULL; suspected = suspected->next) {
+        n += suspected->source.family == source->family;
+        if ((suspected->check == target->check && ip_compare(&suspected->source, source) == 0) ||
+            n == SECOND_TRY_SUSPECTS_MAX) {
+            return;
+        }
+    }
+    suspected = xmalloc(sizeof *suspected);
+    *suspected = (struct suspected_target){
+        .vip = vip,
+        .next = vip->suspected_targets,
+        .key = vip->health->service->checks[target->check],
+        .check = target->check,
+        .listen_port = listen_port,
+        .is_sibling = is_sibling,
+        .source = *source,
+        .tenant = tenant,
+        .is_surplus =
+            source->family != 0 || (tenant == 0 ? n : usage_counts_get(tenants, tenant)) >= SHARE};
+    usage_counts_add(tenants, tenant, 1);
+    vip->suspected_targets = suspected;
+    enqueue(suspected);
+}
+
+static void drop(struct suspected_target *suspected)
+{
+    struct suspected_target **place = &suspected->vip->suspected_targets;
+
+    while (*place != suspected) {
+        place = &(*place)->next;
+    }
+    *place = suspected->next;
+    interrupt(suspected);
+    usage_counts_remove_one(&suspected->vip->vips->second_try->tenants, suspected->tenant);
+    free(suspected);
+}
+
+/* False: VIP has no such checked port. */
+static bool find_port(const struct vip *vip, uint16_t listen_port, struct service_port *ret_in_use)
+{
+    const struct service *service = vip->health->service;
+    size_t index;
+
+    if (!obstacles_find_port_index(service, IPPROTO_TCP, listen_port, &index) ||
+        index == service->n_ports) {
+        return false;
+    }
+    *ret_in_use = service_port_in_use(service, &service->ports[index]);
+    return service_port_is_checked(service, ret_in_use);
+}
+
+static bool is_meant(const struct waiting_target *waiting, const struct target *target)
+{
+    if (waiting->is_direct) {
+        return direct_target_id(&target->address) == waiting->target_id;
+    }
+    return waiting->target_port == (target->port != 0 ? target->port : waiting->port) &&
+           ip_compare(&target->address, &waiting->target) == 0;
+}
+
+static void on_waiting_target(void *data, const struct waiting_target *waiting)
+{
+    const struct second_try *second_try = data;
+    struct vip *listener = vips_find(second_try->vips, &waiting->address);
+    struct vip *vip =
+        listener != NULL ? listener : source_pools_find_owner(second_try->vips, &waiting->address);
+    struct service_port in_use;
+
+    if (!quick_probe_is_needed(waiting->waited_ms, 0, waiting->is_direct) || vip == NULL ||
+        vip->health == NULL || vip->health->prober == NULL ||
+        !find_port(vip, waiting->port, &in_use)) {
+        return;
+    }
+    for (const struct target *target = in_use.targets; target < in_use.targets + in_use.n_targets;
+         target++) {
+        if (is_meant(waiting, target) && service_target_is_usable(vip->health->service, target) &&
+            quick_probe_is_needed(waiting->waited_ms,
+                                  health_get_connect_ms(vip->health, target->check),
+                                  waiting->is_direct)) {
+            suspect(vip, target, waiting->port, &usual_source, false);
+            if (is_held(vip->health->service, &waiting->address) &&
+                service_target_symptom(vip->health->service, target) <= SYMPTOM_SLOW) {
+                suspect(vip, target, waiting->port, &waiting->address, false);
+            }
+        }
+    }
+}
+
+static void suspect_siblings(const struct suspected_target *suspected)
+{
+    const struct service *service = suspected->vip->health->service;
+    struct service_port in_use;
+    size_t n = 0;
+
+    if (suspected->is_sibling || !find_port(suspected->vip, suspected->listen_port, &in_use)) {
+        return;
+    }
+    for (size_t i = 0; i < in_use.n_targets && n < SIBLINGS_MAX; i++) {
+        const struct target *target = &in_use.targets[i];
+
+        if (service_target_is_usable(service, target) &&
+            service_target_symptom(service, target) <= SYMPTOM_SLOW) {
+            suspect(suspected->vip, target, suspected->listen_port, &usual_source, true);
+            n++;
+        }
+    }
+}
+
+static bool has_verdict(const struct vip *vip, size_t check)
+{
+    const struct suspected_target *suspected = vip->suspected_targets;
+
+    while (suspected != NULL && (suspected->check != check || is_from_pool(suspected))) {
+        suspected = suspected->next;
+    }
+    return suspected != NULL && quick_probe_symptom(suspected->state) != SYMPTOM_NONE;
+}
+
+/* True: the port of SUSPECTED has other usable targets, and each of them has a verdict. */
+static bool is_last(const struct suspected_target *suspected)
+{
+    struct service_port in_use;
+    size_t n_others = 0;
+
+    if (!find_port(suspected->vip, suspected->listen_port, &in_use)) {
+        return false;
+    }
+    for (size_t i = 0; i < in_use.n_targets; i++) {
+        const struct target *target = &in_use.targets[i];
+
+        if (target->check != suspected->check &&
+            service_target_is_usable(suspected->vip->health->service, target)) {
+            if (!has_verdict(suspected->vip, target->check)) {
+                return false;
+            }
+            n_others++;
+        }
+    }
+    return n_others > 0;
+}
+
+static void review_verdicts(struct vip *vip)
+{
+    for (struct suspected_target *each = vip->suspected_targets; each != NULL; each = each->next) {
+        if (quick_probe_symptom(each->state) != SYMPTOM_NONE) {
+            interrupt(each);
+            enqueue(each);
+        }
+    }
+}
+
+static void rest(struct suspected_target *suspected)
+{
+    struct second_try *second_try = suspected->vip->vips->second_try;
+
+    suspected->rested_ms = uv_now(second_try->timer.loop) + REST_MS;
+    queue_push(&second_try->resting, &suspected->link);
+}
+
+static void publish(const struct suspected_target *suspected, enum quick_probe_state state)
+{
+    struct health *health = suspected->vip->health;
+    const struct ip *of_pool = service_find_source(health->service, &suspected->source);
+
+    if (!is_from_pool(suspected)) {
+        health_set_verdict(health, suspected->check, state,
+                           state != QUICK_PROBE_CLEARED &&
+                               suspected->n_blaming_controls == BLAMING_CONTROLS);
+    } else if (of_pool != NULL) {
+        health_set_source_refused(health, suspected->check,
+                                  (size_t)(of_pool - health->service->source_pool.addresses),
+                                  state == QUICK_PROBE_REFUSING);
+    }
+}
+
+static void plan_probe(struct suspected_target *suspected)
+{
+    if (suspected->state == QUICK_PROBE_COMPARING || suspected->state == QUICK_PROBE_ASKED_AGAIN) {
+        enqueue(suspected);
+    } else {
+        rest(suspected);
+    }
+}
+
+static void judge_target(struct suspected_target *suspected, enum probe_outcome outcome,
+                         enum probe_cause cause)
+{
+    struct health *health = suspected->vip->health;
+    const enum quick_probe_state next = quick_probe_next_state(suspected->state, outcome, cause);
+    const enum target_symptom before = quick_probe_symptom(suspected->state);
+    const enum target_symptom symptom = quick_probe_symptom(next);
+
+    /* The verdict on a port's last target lets all refusals pass. But in a rolling restart, another
+     * target has come back since its last probe. So the others are probed anew first. */
+    if (before == SYMPTOM_NONE && symptom != SYMPTOM_NONE && !suspected->was_spared &&
+        is_last(suspected)) {
+        suspected->was_spared = true;
+        review_verdicts(suspected->vip);
+        rest(suspected);
+        return;
+    }
+    suspected->state = next;
+    suspected->n_judged_probes += before != SYMPTOM_NONE;
+    suspected->n_blaming_controls =
+        outcome == PROBE_NO_WAY_BACK ? MIN(suspected->n_blaming_controls + 1, BLAMING_CONTROLS) : 0;
+    publish(suspected, next);
+    if (before == SYMPTOM_NONE && symptom != SYMPTOM_NONE) {
+        suspect_siblings(suspected);
+    } else if (before == SYMPTOM_SILENT && symptom == SYMPTOM_NONE) {
+        health_hurry(health, suspected->check); /* It may just have become slower than usual. */
+    }
+    plan_probe(suspected);
+}
+
+static void take_result(struct suspected_target *suspected, enum probe_outcome outcome,
+                        enum probe_cause cause)
+{
+    if (is_from_pool(suspected)) {
+        suspected->state = quick_probe_next_source_state(suspected->state, outcome);
+        publish(suspected, suspected->state);
+        plan_probe(suspected);
+    } else {
+        judge_target(suspected, outcome, cause);
+    }
+}
+
+static void on_probed(void *data, enum probe_outcome outcome, struct probe_reason reason)
+{
+    struct suspected_target *suspected = data;
+    struct second_try *second_try = suspected->vip->vips->second_try;
+
+    suspected->probe = NULL;
+    get_lane(suspected)->n_running--;
+    take_result(suspected, outcome, reason.cause);
+    start_waiting(second_try);
+}
+
+/* Of a range, only the checked port is known to be open. */
+static uint16_t choose_port(const struct service *service, const struct service_check *check)
+{
+    uint16_t checked = service->settings[check->settings].port;
+
+    return check->first != check->last && checked != 0 ? checked : check->first;
+}
+
+static bool needs_control(const struct suspected_target *suspected)
+{
+    return !is_from_pool(suspected) && quick_probe_symptom(suspected->state) != SYMPTOM_NONE &&
+           (suspected->n_blaming_controls > 0 ||
+            suspected->n_judged_probes % PROBES_PER_CONTROL == 0);
+}
+
+static void start_probe(struct lane *lane, struct suspected_target *suspected)
+{
+    const struct health *health = suspected->vip->health;
+    const struct service *service = health->service;
+    bool has_source = service->source == SOURCE_LISTEN && !health->lacks_listen_source;
+    bool has_control = (has_source || service->is_direct) && needs_control(suspected);
+    const struct ip *usual = has_source ? &service->address : NULL;
+    const struct probe_once_options options = {
+        .address = suspected->key.address,
+        .protocol = IPPROTO_TCP,
+        .port = choose_port(service, &service->checks[suspected->check]),
+        .source = is_from_pool(suspected) && suspected->state != QUICK_PROBE_COMPARING
+                      ? &suspected->source
+                      : usual,
+        .destination = service->is_direct ? &service->address : NULL,
+        .timeout_ms = quick_probe_timeout_ms(
+            suspected->state, health_get_connect_ms(health, suspected->check), has_control),
+        .skips_control = !has_control,
+        .data = suspected,
+        .done = on_probed,
+    };
+    struct error error;
+
+    lane->n_started++;
+    if (probe_once_start(health->prober, &options, &suspected->probe, &error) == ERROR_NONE) {
+        lane->n_running++;
+    } else {
+        /* The check's own probes log a lack of memory. */
+        take_result(suspected, PROBE_UNKNOWN, CAUSE_NONE);
+    }
+}
+
+static void start_from(struct lane *lane, struct queue *queue, unsigned starts_max,
+                       unsigned running_max)
+{
+    while (!queue_empty(queue) && lane->n_started < starts_max && lane->n_running < running_max) {
+        start_probe(lane, queue_object(queue_pop(queue), struct suspected_target, link));
+    }
+}
+
+static void start_some(struct lane *lane, unsigned starts_max)
+{
+    start_from(lane, &lane->waiting, starts_max, RUNNING_MAX);
+    start_from(lane, &lane->surplus, starts_max, RUNNING_MAX - SHARE);
+}
+
+static void start_waiting(struct second_try *second_try)
+{
+    start_some(&second_try->asked, ASKED_STARTS_MAX);
+    start_some(&second_try->judged, JUDGED_STARTS_MAX);
+}
+
+static void end_rests(struct second_try *second_try)
+{
+    while (!queue_empty(&second_try->resting)) {
+        struct suspected_target *first =
+            queue_object(second_try->resting.next, struct suspected_target, link);
+
+        if (first->rested_ms > uv_now(second_try->timer.loop)) {
+            break;
+        }
+        if (first->state == QUICK_PROBE_CLEARED) {
+            drop(first);
+        } else {
+            queue_remove(&first->link);
+            enqueue(first);
+        }
+    }
+}
+
+/* A table may be missing for a moment, or for a reason that is reported elsewhere. */
+static void read_waiting_targets(struct second_try *second_try)
+{
+    struct error error;
+    int code =
+        waiting_targets_read(second_try->socket, false, on_waiting_target, second_try, &error);
+    bool has_failed;
+
+    if (code == ERROR_NONE && second_try->vips->n_direct > 0) {
+        code =
+            waiting_targets_read(second_try->socket, true, on_waiting_target, second_try, &error);
+    }
+    has_failed = code != ERROR_NONE && code != ERROR_NOT_FOUND;
+    if (has_failed && !second_try->has_failed) {
+        log_event(LOG_LEVEL_WARNING, "traffic",
+                  "Can't find out which clients wait; only the checks notice a dead backend",
+                  LOG_TEXT("error", error.message));
+    }
+    second_try->has_failed = has_failed;
+}
+
+static void on_tick(uv_timer_t *timer)
+{
+    struct second_try *second_try = timer->data;
+
+    second_try->asked.n_started = second_try->judged.n_started = 0;
+    end_rests(second_try);
+    if (vips_attract(second_try->vips)) {
+        read_waiting_targets(second_try);
+    }
+    start_waiting(second_try);
+}
+
+void second_try_follow(struct vip *vip)
+{
+    struct health *health = vip->health;
+    struct suspected_target *next;
+
+    for (struct suspected_target *suspected = vip->suspected_targets; suspected != NULL;
+         suspected = next) {
+        const struct service_check *check = service_find_check(health->service, &suspected->key);
+        bool goes_on = check != NULL && check->has_second_try && check->status != CHECK_OFFLINE &&
+                       health->prober != NULL &&
+                       (!is_from_pool(suspected) || is_held(health->service, &suspected->source));
+
+        next = suspected->next;
+        if (check != NULL) {
+            suspected->check = (size_t)(check - health->service->checks);
+            publish(suspected, goes_on ? suspected->state : QUICK_PROBE_CLEARED);
+        }
+        if (!goes_on) {
+            drop(suspected);
+        }
+    }
+}
+
+void second_try_forget(struct vip *vip)
+{
+    struct suspected_target *next;
+
+    for (struct suspected_target *suspected = vip->suspected_targets; suspected != NULL;
+         suspected = next) {
+        next = suspected->next;
+        drop(suspected);
+    }
+}
+
+int second_try_open(struct vips *vips, struct second_try **ret_second_try, struct error *error)
+{
+    struct second_try *second_try = xcalloc(1, sizeof *second_try);
+
+    if (nfnetlink_open(&second_try->socket, error) != ERROR_NONE) {
+        free(second_try);
+        return (int)error->code;
+    }
+    second_try->vips = vips;
+    queue_init(&second_try->asked.waiting);
+    queue_init(&second_try->asked.surplus);
+    queue_init(&second_try->judged.waiting);
+    queue_init(&second_try->judged.surplus);
+    queue_init(&second_try->resting);
+    uv_timer_init(vips->loop, &second_try->timer);
+    second_try->timer.data = second_try;
+    uv_timer_start(&second_try->timer, on_tick, TICK_MS, TICK_MS);
+    *ret_second_try = second_try;
+    return ERROR_NONE;
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    free(handle->data);
+}
+
+void second_try_close(struct second_try *second_try)
+{
+    if (second_try != NULL) {
+        assert(second_try->asked.n_running + second_try->judged.n_running == 0);
+        nfnetlink_close(second_try->socket);
+        usage_counts_close(&second_try->tenants);
+        uv_close((uv_handle_t *)&second_try->timer, on_closed);
+    }
+}

@@ -1,0 +1,23 @@
+/* Reads the rules of both kinds of firewall. */
+#include "traffic/host/firewall_rules.h"
+
+int firewall_read(struct firewall *firewall, bool insists, struct error *error)
+{
+    int code = firewall_read_nft(firewall, error);
+
+    if (code == ERROR_NONE) {
+        code = firewall_read_legacy(firewall, insists, error);
+    }
+    if (code == ERROR_NONE &&
+        (buffer_failed(&firewall->chains) || buffer_failed(&firewall->rules) ||
+         buffer_failed(&firewall->tests) || buffer_failed(&firewall->ranges))) {
+        code = error_no_memory(error);
+    }
+    return code;
+}
+
+bool firewall_may_differ(const struct firewall *firewall, bool insists)
+{
+    return firewall->has_legacy || firewall_finds_legacy(insists) ||
+           !firewall_has_generation(firewall->generation);
+}

@@ -1,0 +1,222 @@
+/* The two functions of forwarding.h that work without the module: the check and the clean-up. */
+#include "traffic/bgp/export_interface.h"
+#include "traffic/direct/barriers.h"
+#include "traffic/floating/addresses.h"
+#include "traffic/flows/flows.h"
+#include "traffic/host/firewall_check.h"
+#include "traffic/host/own_forwarding.h"
+#include "traffic/host/sysctl_files.h"
+#include "traffic/kernel/forwarding.h"
+#include "traffic/kernel/ruleset.h"
+#include "traffic/kernel/sets.h"
+#include "traffic/net/sysctl.h"
+
+#include <linux/capability.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#define FULL_PERCENT 90
+
+static bool has_capability(unsigned capability)
+{
+    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+    struct __user_cap_data_struct data[_LINUX_CAPABILITY_U32S_3] = {0};
+
+    return syscall(SYS_capget, &header, data) == 0 &&
+           (data[CAP_TO_INDEX(capability)].effective & CAP_TO_MASK(capability)) != 0;
+}
+
+static unsigned check_capability(struct buffer *report, unsigned capability, const char *name)
+{
+    if (has_capability(capability)) {
+        return 0;
+    }
+    buffer_printf(report, "The process lacks %s: run it as root, or by its systemd unit.\n", name);
+    return 1;
+}
+
+/* Many hosts have IPv6 addresses and balance only IPv4. So one family that forwards is enough; the
+ * daemon checks each route's own. */
+static unsigned check_forwarding(struct buffer *report)
+{
+    if (sysctl_read("ipv4/ip_forward") > 0 || sysctl_read("ipv6/conf/all/forwarding") > 0) {
+        return 0;
+    }
+    buffer_append_string(report,
+                         "IP forwarding is off: run \"sysctl -w net.ipv4.ip_forward=1\", and for "
+                         "IPv6 \"sysctl -w net.ipv6.conf.all.forwarding=1\". Only direct return "
+                         "and floating addresses work without it.\n");
+    return 1;
+}
+
+/* The installation of any package with a file in sysctl.d may apply all of them, too. */
+static unsigned check_next_boot(bool has_own_forwarding, struct buffer *report)
+{
+    static const char *const ipv4[] = {"net.ipv4.ip_forward", "net.ipv4.conf.all.forwarding", NULL};
+    static const char *const ipv6[] = {"net.ipv6.conf.all.forwarding", NULL};
+    struct sysctl_assignment last;
+    unsigned n = 0;
+
+    if (sysctl_files_find("", ipv4, &last) && last.value == 0) {
+        buffer_printf(report, "%s sets %s=0 at each boot: %s.\n", last.path, ipv4[0],
+                      has_own_forwarding ? "the node then forwards only lbstate's connections"
+                                         : "change it there, or IPv4 VIPs with NAT fail");
+        n += !has_own_forwarding;
+    }
+    if (sysctl_files_find("", ipv6, &last) && last.value == 0) {
+        buffer_printf(report,
+                      "%s sets %s=0 at each boot: change it there, or IPv6 VIPs with NAT fail.\n",
+                      last.path, ipv6[0]);
+        n += sysctl_read("ipv6/conf/all/forwarding") > 0; /* Otherwise it has none that work. */
+    }
+    return n;
+}
+
+static unsigned check_tracking(struct buffer *report)
+{
+    long count = sysctl_read("netfilter/nf_conntrack_count");
+    long max = sysctl_read("netfilter/nf_conntrack_max");
+    unsigned n = 0;
+
+    if (max > 0 && count * 100 >= max * FULL_PERCENT) {
+        buffer_printf(report,
+                      "The table of connection tracking has %ld of %ld entries: raise "
+                      "net.netfilter.nf_conntrack_max.\n",
+                      count, max);
+        n++;
+    }
+    if (sysctl_read("netfilter/nf_conntrack_tcp_loose") == 0) {
+        buffer_append_string(report, "Connections of a dead holder would hang instead of being "
+                                     "reset: run \"sysctl -w "
+                                     "net.netfilter.nf_conntrack_tcp_loose=1\".\n");
+        n++;
+    }
+    return n;
+}
+
+/* It doesn't count, because most nodes only translate. */
+static void remark_on_direct(struct buffer *report)
+{
+    struct error error = ERROR_INIT;
+
+    if (ruleset_check(true, &error) != ERROR_NONE) {
+        buffer_printf(report,
+                      "The kernel refuses the rules for direct return (%s): load the module "
+                      "nft_fwd_netdev if you use traffic.mode=direct.\n",
+                      error.message);
+    }
+}
+
+/* It doesn't count either, because the node serves. */
+static void remark_on_timeouts(struct buffer *report)
+{
+    struct error error = ERROR_INIT;
+
+    if (ruleset_check_timeouts(&error) != ERROR_NONE) {
+        buffer_printf(
+            report,
+            "The kernel refuses timeouts for single flows (%s): use a kernel with "
+            "CONFIG_NF_CONNTRACK_TIMEOUT. Until then, with the default sysctls, a backend "
+            "gets at most 530 short connections or 2,150 DNS queries a second, and "
+            "traffic.idle_timeout has no effect.\n",
+            error.message);
+    }
+}
+
+static unsigned check_netfilter(bool has_own_forwarding, struct buffer *report)
+{
+    struct error error = ERROR_INIT;
+    struct mnl_socket *socket = NULL;
+    unsigned n_drops = 0;
+    unsigned n = 0;
+    int code = nfnetlink_open(&socket, &error);
+
+    code = code != ERROR_NONE ? code : ruleset_check(false, &error);
+    if (code == ERROR_CONFLICT) {
+        buffer_printf(report, "%s.\n", error.message);
+        n++;
+    } else if (code != ERROR_NONE) {
+        buffer_printf(
+            report,
+            "The kernel refuses the rules (%s): load the modules nf_tables, nft_chain_nat, "
+            "nft_ct, nft_fib_inet, nft_hash, nft_masq, nft_nat, nft_numgen, nft_redir and "
+            "nft_reject_inet.\n",
+            error.message);
+        n++;
+    } else if (firewall_check(has_own_forwarding, report, &n_drops, &error) != ERROR_NONE) {
+        buffer_printf(report, "Can't read the firewall's rules (%s): try again.\n", error.message);
+        n++;
+    }
+    if (n == 0) {
+        remark_on_direct(report);
+        remark_on_timeouts(report);
+    }
+    if (socket != NULL && flows_check(&error) != ERROR_NONE) {
+        buffer_printf(report, "Can't read flows (%s): load the module nf_conntrack_netlink.\n",
+                      error.message);
+        n++;
+    }
+    nfnetlink_close(socket);
+    return n + n_drops;
+}
+
+unsigned forwarding_check_host(bool has_own_forwarding, struct buffer *report)
+{
+    unsigned n = check_capability(report, CAP_NET_ADMIN, "CAP_NET_ADMIN");
+
+    n += check_capability(report, CAP_NET_RAW, "CAP_NET_RAW");
+    n += has_own_forwarding ? 0 : check_forwarding(report);
+    n += check_next_boot(has_own_forwarding, report);
+    if (has_capability(CAP_NET_ADMIN)) {
+        n += check_netfilter(has_own_forwarding, report);
+    }
+    return n + check_tracking(report);
+}
+
+static bool is_foreign_flow(void *data, const struct flow *flow)
+{
+    return !flow->is_translated || !elements_have_address(data, &flow->address);
+}
+
+static int remove_floating_addresses(struct error *error)
+{
+    struct buffer all = {0};
+    int code = addresses_list(&all, error);
+    const struct placed_address *found = (const void *)all.data;
+
+    for (size_t i = 0; code == ERROR_NONE && i < all.size / sizeof *found; i++) {
+        code = addresses_remove(&found[i], error);
+    }
+    buffer_close(&all);
+    return code;
+}
+
+int forwarding_clean_up(struct error *error)
+{
+    struct elements services = {0};
+    struct mnl_socket *socket = NULL;
+    struct export_interface exports = {0};
+    int code = export_interface_remove(&exports, error); /* First, so that the router turns away. */
+
+    export_interface_close(&exports);
+    if (code == ERROR_NONE) {
+        code = own_forwarding_restore(NULL, error);
+    }
+    if (code == ERROR_NONE) {
+        code = nfnetlink_open(&socket, error);
+    }
+    if (code == ERROR_NONE) {
+        code = sets_collect(socket, SET_CONNECTIONS, &services, error);
+    }
+    if (code == ERROR_NONE) {
+        code = ruleset_delete(socket, error);
+    }
+    if (code == ERROR_NONE && elements_count(&services) > 0) {
+        elements_sort(&services);
+        code = flows_filter(is_foreign_flow, &services, error);
+    }
+    elements_close(&services);
+    nfnetlink_close(socket);
+    code = code != ERROR_NONE ? code : remove_floating_addresses(error);
+    return code != ERROR_NONE ? code : barriers_clean_up(error);
+}

@@ -1,0 +1,790 @@
+#include "traffic/host/host_path.h"
+
+#include "base/clock.h"
+#include "base/xalloc.h"
+#include "traffic/core/vips.h"
+#include "traffic/health/symptoms.h"
+#include "traffic/host/host_path_vip.h"
+#include "traffic/host/host_readings.h"
+#include "traffic/host/obstacles.h"
+#include "traffic/host/port_learning.h"
+
+#include <assert.h>
+#include <netinet/in.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* VIPs are examined in slices, so that the loop stays free for the link. */
+#define SLICE_US       4000
+#define SLICE_PAUSE_MS 10
+
+/* So many new VIPs a second are examined before a lease offers this node for them. */
+#define AT_ONCE_MAX 256
+
+/* A firewall that is being loaded may block for a moment. */
+#define SETTLING_US 1500000
+
+struct host_path {
+    struct vips *vips;
+    struct route_lookup *route_lookup;
+    struct host_readings *readings;
+    uv_timer_t slice_timer;
+    uint64_t routes_epoch;
+    bool has_default_route[2]; /* By family. */
+    bool has_lost_default_route[2];
+
+    struct conntrack_pressure conntrack_pressure;
+    struct backoff conntrack_pressure_backoff;
+    /* The size of the table of flows while it is reported as full. 0: it isn't. */
+    long full_table_size;
+
+    struct queue all;
+    struct queue stale;
+    struct queue waiting;
+    unsigned n_at_once;
+
+    struct shared_ports ports;
+};
+
+static void on_slice(uv_timer_t *timer);
+
+static void enqueue(struct queue *queue, struct queue *link)
+{
+    if (queue_empty(link)) {
+        queue_push(queue, link);
+    }
+}
+
+static void mark(struct host_path *host_path, struct host_path_vip *entry)
+{
+    enqueue(&host_path->stale, &entry->in_stale);
+    if (host_path->readings->firewall_epoch != 0 &&
+        !uv_is_active((uv_handle_t *)&host_path->slice_timer)) {
+        uv_timer_start(&host_path->slice_timer, on_slice, 0, SLICE_PAUSE_MS);
+    }
+}
+
+static void forget_suspects(struct host_path_vip *entry)
+{
+    free(entry->suspects);
+    entry->suspects = NULL;
+}
+
+static void on_guess_change(struct host_path_vip *entry)
+{
+    mark(entry->vip->vips->host_path, entry);
+}
+
+/* The ports that have failed so far may just be closed. */
+static void on_first_port(struct address_ports *ports)
+{
+    struct host_path_vip *entry = port_learning_get_entry(ports);
+
+    forget_suspects(entry);
+    if (get_service(entry)->is_guessed) {
+        on_guess_change(entry);
+    }
+}
+
+static void forget_losses(struct host_path_vip *entry)
+{
+    free(entry->losses);
+    entry->losses = NULL;
+    entry->stranded = (struct stranded){0};
+    forget_suspects(entry);
+}
+
+static void forget_served(struct host_path_vip *entry)
+{
+    for (size_t i = 0; entry->losses != NULL && i <= get_service(entry)->n_ports; i++) {
+        entry->losses[i].has_served = false;
+    }
+}
+
+/* What clients have met under other rules says nothing of the present rules. */
+static void forget_old_losses(const struct host_path *host_path, struct host_path_vip *entry)
+{
+    if (entry->losses_epoch != host_path->readings->firewall_epoch) {
+        entry->losses_epoch = host_path->readings->firewall_epoch;
+        for (size_t i = 0; entry->losses != NULL && i <= get_service(entry)->n_ports; i++) {
+            if (entry->losses[i].kind < LOSS_SILENCE || entry->blames_firewall) {
+                entry->losses[i] = (struct loss){0};
+            }
+        }
+        forget_served(entry);
+    }
+}
+
+static uint64_t get_epoch(const struct host_path *host_path, const struct obstacle *obstacle)
+{
+    return obstacle->is_firewall ? host_path->readings->firewall_epoch : host_path->routes_epoch;
+}
+
+/* Finds the worst of what the recent clients have met. */
+static bool explain_losses(struct host_path *host_path, struct host_path_vip *entry,
+                           const struct obstacle_scene *scene, uint64_t now_us,
+                           struct obstacle *ret_obstacle)
+{
+    bool is_found = false;
+
+    for (size_t port_index = 0; entry->losses != NULL && port_index <= scene->service->n_ports;
+         port_index++) {
+        struct loss *loss = &entry->losses[port_index];
+        struct obstacle obstacle;
+        bool is_explained;
+
+        if (!loss_is_certain(loss, now_us)) {
+            continue;
+        }
+        is_explained = obstacles_explain(scene, port_index, loss, &obstacle);
+        host_path->readings->insists |=
+            (loss->kind == LOSS_REQUESTS || loss->kind == LOSS_ANSWERS) &&
+            (!is_explained || obstacle.finding.severity != FINDING_UNFIT);
+        /* Backends that were all offline or drained meanwhile get a new start. */
+        if (!is_explained && loss->kind >= LOSS_SILENCE) {
+            *loss = (struct loss){.has_served = loss->has_served};
+        }
+        if (!is_explained ||
+            (is_found && obstacle.finding.severity <= ret_obstacle->finding.severity)) {
+            continue;
+        }
+        *ret_obstacle = obstacle;
+        is_found = true;
+        if (obstacle.finding.severity == FINDING_UNFIT) {
+            if (!entry->is_unfit) {
+                backoff_add_fault(&entry->backoff, now_us);
+            }
+            entry->is_unfit = true;
+            entry->unfit_port_index = port_index;
+            entry->unfit_loss = *loss;
+            entry->unfit_epoch = get_epoch(host_path, &obstacle);
+            break;
+        }
+    }
+    return is_found;
+}
+
+static bool name_suspect(struct host_path_vip *entry, const struct obstacle_scene *scene,
+                         uint64_t now_us, struct obstacle *ret_obstacle)
+{
+    for (size_t i = 0; entry->suspects != NULL && i < SUSPECTS_MAX; i++) {
+        struct suspect *suspect = &entry->suspects[i];
+
+        if (suspect->loss.n_samples < LOSS_SAMPLES) {
+            continue;
+        }
+        if (now_us - suspect->loss.last_us <= LOSS_MEMORY_US &&
+            obstacles_name_suspect(scene, suspect, ret_obstacle)) {
+            return true;
+        }
+        *suspect = (struct suspect){0};
+    }
+    return false;
+}
+
+/* A probe's control says more than the traces of failing backends. */
+static bool supersedes(const struct obstacle *with_symptom, const struct obstacle *other)
+{
+    return with_symptom->finding.severity > other->finding.severity ||
+           (with_symptom->finding.severity == other->finding.severity &&
+            with_symptom->blames_listen && other->is_at_backends);
+}
+
+/* IS_FOUND: OBSTACLE is set. It stays unless a target with a symptom supersedes it. Returns true if it is set now. */
+static bool name_symptom(const struct host_path_vip *entry, bool is_found,
+                         struct obstacle *obstacle)
+{
+    struct obstacle with_symptom;
+
+    if (symptoms_name_worst(get_service(entry), &with_symptom) &&
+        (!is_found || supersedes(&with_symptom, obstacle))) {
+        *obstacle = with_symptom;
+        return true;
+    }
+    return is_found;
+}
+
+/* An answer is routed while it has its target's address. One target stands for all. A rule for marks
+ * may serve other traffic, so it doesn't excuse a default route that was lost. */
+static bool routes_answers(const struct host_path *host_path, const struct service *service)
+{
+    bool guesses_marks = !host_path->has_lost_default_route[service->address.family == 6];
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        if (service->ports[i].n_targets > 0) {
+            return route_lookup_has_default_from(
+                host_path->route_lookup, &service->ports[i].targets[0].address, guesses_marks);
+        }
+    }
+    return service->has_default &&
+           route_lookup_has_default_from(host_path->route_lookup, &service->default_target,
+                                         guesses_marks);
+}
+
+/* The same for clients without a route. A node with a default route lacks one only on purpose. */
+static bool name_stranded(const struct host_path *host_path, const struct host_path_vip *entry,
+                          uint64_t now_us, bool is_found, struct obstacle *obstacle)
+{
+    int family = entry->vip->address.family;
+    struct obstacle stranded;
+
+    if (host_path->has_default_route[family == 6] ||
+        !stranded_is_certain(&entry->stranded, now_us) ||
+        routes_answers(host_path, get_service(entry))) {
+        return is_found;
+    }
+    obstacles_name_stranded(family, host_path->has_lost_default_route[family == 6], &stranded);
+    if (!is_found || stranded.finding.severity > obstacle->finding.severity) {
+        *obstacle = stranded;
+    }
+    return true;
+}
+
+/* An earlier loss counts while its cause may still be there. */
+static bool recall_loss(const struct host_path *host_path, struct host_path_vip *entry,
+                        const struct obstacle_scene *scene, uint64_t now_us,
+                        struct obstacle *ret_obstacle)
+{
+    entry->is_unfit =
+        entry->is_unfit &&
+        obstacles_explain(scene, entry->unfit_port_index, &entry->unfit_loss, ret_obstacle) &&
+        ret_obstacle->finding.severity == FINDING_UNFIT &&
+        !backoff_has_ended(&entry->backoff,
+                           entry->unfit_epoch != get_epoch(host_path, ret_obstacle), now_us);
+    return entry->is_unfit;
+}
+
+static bool foresee(struct host_path_vip *entry, const struct obstacle_scene *scene,
+                    uint64_t now_us, struct obstacle *ret_obstacle)
+{
+    if (!obstacles_foresee(scene, NULL, ret_obstacle)) {
+        entry->blocked_since_us = 0;
+        return false;
+    }
+    if (entry->blocked_since_us == 0) {
+        entry->blocked_since_us = now_us;
+        forget_served(entry);
+    }
+    /* Only clients that were served since the obstacle appeared refute the obstacle. */
+    return entry->losses == NULL || obstacles_foresee(scene, entry->losses, ret_obstacle);
+}
+
+static struct obstacle_scene get_scene(const struct host_path *host_path,
+                                       const struct host_path_vip *entry)
+{
+    const struct interface *front = host_path_get_front(entry->vip);
+    const struct floating *floating = entry->vip->floating;
+
+    return (struct obstacle_scene){&host_path->readings->firewall,
+                                   host_path->route_lookup,
+                                   get_service(entry),
+                                   front == NULL ? "" : front->name,
+                                   floating != NULL && own_service_is_failing(&floating->service),
+                                   port_learning_is_guess_unused(entry),
+                                   entry->vip->vips->has_own_forwarding};
+}
+
+static void examine(struct host_path *host_path, struct host_path_vip *entry)
+{
+    const struct obstacle_scene scene = get_scene(host_path, entry);
+    struct findings *findings = &host_path->vips->findings;
+    struct address_findings *of = &entry->vip->findings;
+    uint64_t now_us = clock_monotonic_us();
+    struct obstacle obstacle;
+    bool is_found;
+    bool waits = false;
+
+    forget_old_losses(host_path, entry);
+    is_found = foresee(entry, &scene, now_us, &obstacle);
+    if (is_found) {
+        /* A new finding waits until a later reading has confirmed the rules, or until they have
+         * blocked for long enough. */
+        waits = of->topics[FINDING_PASSAGE] == NULL && entry->was_examined &&
+                host_path->readings->started_us < host_path->readings->changed_us + SETTLING_US &&
+                now_us < entry->blocked_since_us + 2 * SETTLING_US;
+        is_found = !waits;
+        waits |= scene.is_port_unused; /* Another node may have served a client there. */
+    } else {
+        is_found = recall_loss(host_path, entry, &scene, now_us, &obstacle) ||
+                   obstacles_explain_offline(&scene, &obstacle) ||
+                   (host_path->full_table_size == 0 &&
+                    explain_losses(host_path, entry, &scene, now_us, &obstacle));
+        if (!is_found || obstacle.finding.severity == FINDING_WARNING) {
+            is_found |= name_suspect(entry, &scene, now_us, &obstacle);
+        }
+        is_found = name_stranded(host_path, entry, now_us, is_found, &obstacle);
+        waits = is_found;
+        is_found = name_symptom(entry, is_found, &obstacle);
+    }
+    if (is_found) {
+        findings_put(findings, of, &obstacle.finding);
+    } else {
+        findings_clear(findings, of, FINDING_PASSAGE);
+    }
+    entry->blames_backends = is_found && obstacle.is_at_backends;
+    entry->blames_firewall = is_found && obstacle.is_firewall;
+    entry->was_examined = true;
+    queue_remove(&entry->in_stale);
+    queue_remove(&entry->in_waiting);
+    if (waits) {
+        queue_push(&host_path->waiting, &entry->in_waiting);
+    }
+}
+
+static void on_slice(uv_timer_t *timer)
+{
+    struct host_path *host_path = timer->data;
+    uint64_t end_us = clock_monotonic_us() + SLICE_US;
+
+    while (!queue_empty(&host_path->stale) && clock_monotonic_us() < end_us) {
+        examine(host_path, queue_object(host_path->stale.next, struct host_path_vip, in_stale));
+    }
+    if (queue_empty(&host_path->stale)) {
+        uv_timer_stop(timer);
+    }
+}
+
+static void add_sample(struct host_path *host_path, struct host_path_vip *entry, size_t port_index,
+                       uint8_t protocol, unsigned stages)
+{
+    struct loss *loss;
+    bool is_news;
+
+    forget_old_losses(host_path, entry);
+    if (entry->losses == NULL) {
+        entry->losses = xcalloc(get_service(entry)->n_ports + 1, sizeof(*entry->losses));
+    }
+    loss = &entry->losses[port_index];
+    is_news = !loss->has_served && entry->blocked_since_us != 0;
+    if (loss_add_sample(loss, protocol, stages, host_path->readings->started_us) &&
+        entry->is_unfit && entry->unfit_port_index == port_index) {
+        entry->is_unfit = false;
+        entry->backoff = (struct backoff){0};
+    }
+    entry->has_dropped_clients |= loss->kind == LOSS_REQUESTS && loss->n_samples >= LOSS_SAMPLES;
+    if (entry->vip->floating != NULL && loss->kind >= LOSS_SILENCE) {
+        own_service_hurry(&entry->vip->floating->service);
+    }
+    if (protocol == IPPROTO_TCP) {
+        stranded_add_sample(&entry->stranded, stages, host_path->readings->started_us);
+    }
+    if (is_news || loss->n_samples >= LOSS_SAMPLES ||
+        stranded_is_certain(&entry->stranded, host_path->readings->started_us)) {
+        mark(host_path, entry);
+    }
+}
+
+static size_t count_of_port(const struct trace *traces, size_t n)
+{
+    size_t count = 1;
+
+    while (count < n && traces[count].port == traces->port &&
+           traces[count].protocol == traces->protocol) {
+        count++;
+    }
+    return count;
+}
+
+/* With the source `node`, clients and probes share a host's few ICMP errors. KEY is the trace of a
+ * UDP target. A trace has no target port, so a host with several targets at PORT_INDEX is left
+ * out. */
+static void tell_of_refusal(const struct host_path *host_path, const struct service *service,
+                            size_t port_index, const struct trace *key)
+{
+    size_t n_targets = port_index < service->n_ports ? service->ports[port_index].n_targets : 0;
+    uint16_t port = 0;
+    size_t n_found = 0;
+
+    for (size_t i = 0; i < n_targets; i++) {
+        const struct target *target = &service->ports[port_index].targets[i];
+
+        if (target->state == TARGET_ACTIVE && !service_target_has_failed(service, target) &&
+            ip_compare(&target->address, &key->target) == 0) {
+            port = target->port;
+            n_found++;
+        }
+    }
+    if (n_found == 1 || port_index == service->n_ports) {
+        prober_note_refusal(host_path->vips->prober, &key->target, port != 0 ? port : key->port);
+    }
+}
+
+/* TRACES are sorted, and have one port. Without an arrival the sources are forged. */
+static void add_target_samples(struct host_path *host_path, struct host_path_vip *entry,
+                               size_t port_index, const struct trace *traces, size_t n)
+{
+    const struct service *service = get_service(entry);
+    bool is_single = port_index < service->n_ports &&
+                     service->ports[port_index].first == service->ports[port_index].last;
+
+    if (traces->stage != TRACE_ARRIVED) {
+        return;
+    }
+    for (size_t first = 0, end = 0; first < n; first = end) {
+        const struct trace *key = &traces[first];
+        unsigned stages = 0;
+
+        for (; end < n && ip_compare(&key->target, &traces[end].target) == 0; end++) {
+            stages |= 1U << traces[end].stage;
+        }
+        if (key->protocol == IPPROTO_UDP && service->source == SOURCE_NODE &&
+            stages == (1U << TRACE_PASSED | 1U << TRACE_REFUSED)) {
+            tell_of_refusal(host_path, service, port_index, key);
+        }
+        if (key->target.family == 0 ||
+            (!is_single &&
+             !shared_ports_add_sample(&host_path->ports, port_learning_get_ports(entry), key,
+                                      stages, host_path->readings->started_us))) {
+            continue;
+        }
+        if (entry->suspects == NULL && (stages & 1U << TRACE_DELIVERED) == 0) {
+            entry->suspects = xcalloc(SUSPECTS_MAX, sizeof(*entry->suspects));
+        }
+        if (entry->suspects != NULL &&
+            suspects_add_sample(entry->suspects, key, stages, host_path->readings->started_us)) {
+            mark(host_path, entry);
+        }
+    }
+}
+
+/* TRACES are sorted, and have one address. The ports of a range make one sample, and so do all
+ * ports that lead to the default target. */
+static void add_samples(struct host_path *host_path, const struct trace *traces, size_t n)
+{
+    const struct vip *vip = vips_find(host_path->vips, &traces->address);
+    struct host_path_vip *entry = vip == NULL ? NULL : vip->host_path;
+    const struct trace *first = NULL;
+    unsigned default_stages = 0;
+    unsigned stages = 0;
+    size_t port_index = 0;
+
+    /* Of direct return, only the node's own clients are traced. They say nothing of other
+     * clients. Those of a tenant over its flow limit are refused on purpose. */
+    if (entry == NULL || !entry->was_held || get_service(entry)->is_direct ||
+        get_service(entry)->is_over_flow_limit) {
+        return;
+    }
+    for (size_t i = 0; i < n; i++) {
+        size_t next_port_index;
+
+        if (!obstacles_find_port_index(get_service(entry), traces[i].protocol, traces[i].port,
+                                       &next_port_index)) {
+            continue;
+        }
+        if (i == 0 || count_of_port(&traces[i - 1], 2) == 1) {
+            add_target_samples(host_path, entry, next_port_index, &traces[i],
+                               count_of_port(&traces[i], n - i));
+        }
+        if (next_port_index == get_service(entry)->n_ports) {
+            default_stages |= 1U << traces[i].stage;
+            continue;
+        }
+        if (first != NULL && next_port_index != port_index) {
+            add_sample(host_path, entry, port_index, first->protocol, stages);
+            stages = 0;
+        }
+        first = &traces[i];
+        port_index = next_port_index;
+        stages |= 1U << traces[i].stage;
+    }
+    if (first != NULL) {
+        add_sample(host_path, entry, port_index, first->protocol, stages);
+    }
+    /* As for UDP, a packet that passes needs no answer. */
+    if (default_stages != 0) {
+        add_sample(host_path, entry, get_service(entry)->n_ports, IPPROTO_UDP,
+                   default_stages & ~(1U << TRACE_REFUSED));
+    }
+}
+
+static void take_traces(struct host_path *host_path, const struct buffer *buffer)
+{
+    const struct trace *traces = (const void *)buffer->data;
+    size_t n = buffer->size / sizeof(*traces);
+
+    for (size_t first = 0, end = 0; first < n; first = end) {
+        while (end < n && ip_compare(&traces[first].address, &traces[end].address) == 0) {
+            end++;
+        }
+        add_samples(host_path, &traces[first], end - first);
+    }
+}
+
+/* A node that has lost its addresses has room again, but would fill up as before. */
+static void take_tracking(struct host_path *host_path, const struct tracking_sample *sample)
+{
+    struct vips *vips = host_path->vips;
+    struct findings *findings = &vips->findings;
+    uint64_t now_us = host_path->readings->started_us;
+
+    conntrack_pressure_add_sample(&host_path->conntrack_pressure, sample);
+    if (vips->n_direct > 0 && vips->n_direct == vips->table.n_entries) { /* No VIP needs flows. */
+        host_path->full_table_size = 0;
+        findings_clear(findings, &findings->all, FINDING_PASSAGE);
+    } else if (host_path->conntrack_pressure.is_full && host_path->full_table_size == 0) {
+        host_path->full_table_size = sample->max_flows;
+        backoff_add_fault(&host_path->conntrack_pressure_backoff, now_us);
+        findings_set(findings, &findings->all, CODE_CONNTRACK_FULL, NULL);
+    } else if (!host_path->conntrack_pressure.is_full && host_path->full_table_size != 0 &&
+               (sample->max_flows > host_path->full_table_size || vips_attract(host_path->vips) ||
+                backoff_has_ended(&host_path->conntrack_pressure_backoff,
+                                  host_path->conntrack_pressure_backoff.n_faults == 1, now_us))) {
+        host_path->full_table_size = 0;
+        findings_clear(findings, &findings->all, FINDING_PASSAGE);
+    }
+}
+
+/* Clients without a way back have one when a default route comes. Other changes of the routes may be too
+ * frequent for a loss to become certain. */
+static void follow_default_route(struct host_path *host_path, int family)
+{
+    bool had = host_path->has_default_route[family == 6];
+    bool has = route_lookup_find_default(host_path->route_lookup, family).kind == HOP_INTERFACE;
+
+    host_path->has_default_route[family == 6] = has;
+    host_path->has_lost_default_route[family == 6] |= had && !has;
+    for (struct queue *i = host_path->all.next; has && !had && i != &host_path->all; i = i->next) {
+        struct host_path_vip *entry = queue_object(i, struct host_path_vip, in_all);
+
+        entry->stranded = (struct stranded){0};
+        for (size_t k = 0; entry->losses != NULL && k <= get_service(entry)->n_ports; k++) {
+            if (entry->losses[k].kind == LOSS_UNROUTED && entry->vip->address.family == family) {
+                entry->losses[k] = (struct loss){0};
+            }
+        }
+    }
+}
+
+static void take_reading(void *data, const struct host_reading *reading)
+{
+    struct host_path *host_path = data;
+    unsigned route_changes = route_lookup_refresh(host_path->route_lookup);
+    bool has_changed = reading->has_new_firewall;
+    struct queue *link;
+
+    host_path->routes_epoch += (route_changes & ROUTE_LOOKUP_CHANGED_IPV4) != 0;
+    host_path->n_at_once = 0;
+    take_tracking(host_path, &reading->tracking);
+    port_learning_take_traces(&host_path->ports, host_path->vips, &reading->traces,
+                              host_path->readings->started_us, on_guess_change);
+    /* After a change of the firewall, some traces are from before the change. */
+    if (!has_changed) {
+        take_traces(host_path, &reading->traces);
+    }
+    if (route_changes != 0) {
+        link_note_routes(host_path->vips->link);
+        follow_default_route(host_path, 4);
+        follow_default_route(host_path, 6);
+    }
+    for (link = host_path->all.next; (has_changed || route_changes != 0) && link != &host_path->all;
+         link = link->next) {
+        mark(host_path, queue_object(link, struct host_path_vip, in_all));
+    }
+    while ((link = queue_pop(&host_path->waiting)) != NULL) {
+        mark(host_path, queue_object(link, struct host_path_vip, in_waiting));
+    }
+}
+
+static bool wants_traces(void *data)
+{
+    const struct host_path *host_path = data;
+
+    return vips_attract(host_path->vips);
+}
+
+int host_path_open(uv_loop_t *loop, struct vips *vips, struct host_path **ret_host_path,
+                   struct error *error)
+{
+    struct host_path *host_path = xcalloc(1, sizeof(*host_path));
+
+    if (route_lookup_open(&host_path->route_lookup, error) != ERROR_NONE) {
+        free(host_path);
+        return (int)error->code;
+    }
+    host_path->vips = vips;
+    queue_init(&host_path->all);
+    queue_init(&host_path->stale);
+    queue_init(&host_path->waiting);
+    follow_default_route(host_path, 4);
+    follow_default_route(host_path, 6);
+    shared_ports_init(&host_path->ports, on_first_port);
+    uv_timer_init(loop, &host_path->slice_timer);
+    host_path->slice_timer.data = host_path;
+    host_path->readings = host_readings_open(
+        loop, &(struct host_readings_owner){host_path, wants_traces, take_reading});
+    *ret_host_path = host_path;
+    return ERROR_NONE;
+}
+
+static void on_timer_closed(uv_handle_t *handle)
+{
+    free(handle->data);
+}
+
+void host_path_close(struct host_path *host_path)
+{
+    assert(queue_empty(&host_path->all));
+    shared_ports_close(&host_path->ports);
+    host_readings_close(host_path->readings);
+    route_lookup_close(host_path->route_lookup);
+    uv_close((uv_handle_t *)&host_path->slice_timer, on_timer_closed);
+}
+
+static struct host_path_vip *add_vip(struct host_path *host_path, struct vip *vip)
+{
+    struct host_path_vip *entry = xcalloc(1, sizeof(*entry));
+
+    entry->vip = vip;
+    queue_init(&entry->in_stale);
+    queue_init(&entry->in_waiting);
+    queue_push(&host_path->all, &entry->in_all);
+    vip->host_path = entry;
+    return entry;
+}
+
+void host_path_follow(struct host_path *host_path, struct vip *vip, const char *parent)
+{
+    struct host_path_vip *entry = vip->host_path != NULL ? vip->host_path : add_vip(host_path, vip);
+    int64_t version = vip->traced != NULL ? vip->traced_version : vip->health->version;
+    bool is_held =
+        vip->traced != NULL || vip->advertisement.is_routed ? vip_attracts(vip) : vip->is_held;
+
+    if (entry->version != version) {
+        entry->has_dropped_clients = false;
+        entry->is_unfit = false;
+        entry->backoff = (struct backoff){0};
+    }
+    if (entry->version != version || entry->was_held != is_held) {
+        forget_losses(entry);
+    }
+    port_learning_follow(&host_path->ports, entry, entry->version != version);
+    entry->version = version;
+    entry->was_held = is_held;
+    memcpy(entry->parent, parent, sizeof(entry->parent));
+    if (!entry->was_examined && host_path->readings->firewall_epoch != 0 &&
+        host_path->n_at_once < AT_ONCE_MAX) {
+        host_path->n_at_once++;
+        examine(host_path, entry);
+    } else {
+        mark(host_path, entry);
+    }
+}
+
+void host_path_forget(struct vip *vip)
+{
+    struct host_path_vip *entry = vip->host_path;
+
+    if (entry != NULL) {
+        findings_clear(&vip->vips->findings, &vip->findings, FINDING_PASSAGE);
+        queue_remove(&entry->in_all);
+        queue_remove(&entry->in_stale);
+        queue_remove(&entry->in_waiting);
+        port_learning_forget(&vip->vips->host_path->ports, entry);
+        forget_losses(entry);
+        free(entry);
+        vip->host_path = NULL;
+    }
+}
+
+const struct finding *host_path_get_finding(const struct vip *vip)
+{
+    const struct finding *of_host =
+        vip->is_direct ? NULL : vip->vips->findings.all.topics[FINDING_PASSAGE];
+    const struct finding *own = vip->findings.topics[FINDING_PASSAGE];
+
+    if (of_host != NULL || own == NULL) {
+        return of_host;
+    }
+    return !vip->host_path->blames_backends || get_service(vip->host_path)->source == SOURCE_CLIENT
+               ? own
+               : NULL;
+}
+
+static bool drops_all_clients(const struct loss *loss)
+{
+    return loss->kind == LOSS_REQUESTS && !loss->has_served &&
+           loss_is_certain(loss, clock_monotonic_us());
+}
+
+bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16_t port)
+{
+    const struct link *link = vip->vips->link;
+    const struct host_path_vip *entry = vip->host_path;
+    const struct interface *front = host_path_get_front(vip);
+    size_t n_members;
+    const struct ip *members =
+        protected_addresses_get_members(vip->vips->protected_addresses, &n_members);
+    struct ip sources[PROTECTED_ADDRESSES_MEMBERS_MAX + 1];
+    size_t n = 0;
+    struct obstacle_scene scene;
+    size_t port_index;
+
+    if (front == NULL) {
+        return false;
+    }
+    sources[n++] =
+        interfaces_find_source(link_get_interfaces(link), front->index, vip->address.family);
+    for (size_t i = 0; i < n_members; i++) {
+        if (link_find_place(link, &members[i], "") == front) {
+            sources[n++] = members[i];
+        }
+    }
+    scene = get_scene(vip->vips->host_path, entry);
+    return obstacles_find_port_index(scene.service, protocol, port, &port_index) &&
+           obstacles_shut_out(&scene, port_index, sources, n) &&
+           !(entry->losses != NULL && drops_all_clients(&entry->losses[port_index]) &&
+             obstacles_admit_without_port(&scene, port_index));
+}
+
+bool host_path_singles_clients_out(const struct vip *vip, uint8_t protocol, uint16_t port)
+{
+    struct obstacle_scene scene;
+
+    if (vip->host_path == NULL) {
+        return false;
+    }
+    scene = get_scene(vip->vips->host_path, vip->host_path);
+    return obstacles_single_clients_out(&scene, protocol, port);
+}
+
+const struct interface *host_path_get_front(const struct vip *vip)
+{
+    return vip->host_path == NULL
+               ? NULL
+               : link_find_place(vip->vips->link, &vip->address, vip->host_path->parent);
+}
+
+bool host_path_is_port_unused(const struct vip *vip)
+{
+    return vip->host_path != NULL && port_learning_is_guess_unused(vip->host_path);
+}
+
+bool host_path_catch_up(const struct vip *vip, uint64_t since_us)
+{
+    struct host_path *host_path = vip->vips->host_path;
+    const struct host_path_vip *entry = vip->host_path;
+
+    if (host_path->readings->taken_us >= since_us) {
+        /* Without a finding, a VIP waits only while a firewall settles. */
+        return entry == NULL ||
+               (queue_empty(&entry->in_stale) &&
+                (queue_empty(&entry->in_waiting) || vip->findings.topics[FINDING_PASSAGE] != NULL));
+    }
+    host_readings_hurry(host_path->readings);
+    return false;
+}
+
+struct shared_ports *host_path_get_ports(struct host_path *host_path)
+{
+    return &host_path->ports;
+}
+
+const struct host_readings *host_path_get_readings(const struct host_path *host_path)
+{
+    return host_path->readings;
+}
+
+struct route_lookup *host_path_get_routes(const struct host_path *host_path)
+{
+    return host_path->route_lookup;
+}

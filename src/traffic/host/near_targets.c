@@ -1,0 +1,293 @@
+#include "traffic/host/near_targets.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "traffic/direct/barriers.h"
+#include "traffic/host/host_readings.h"
+#include "traffic/net/sockets.h"
+#include "traffic/net/sysctl.h"
+
+#include <sys/param.h>
+
+#define PAUSE_MS     1000
+#define PAUSE_FACTOR 500 /* With many records, rounds take at most that part of a CPU. */
+
+struct examined {
+    struct probe_target target;
+    uint8_t protocol;
+    bool fails;
+};
+
+struct round {
+    struct near_targets *near;
+    enum { FOLLOWER_UNKNOWN, FOLLOWER_ABSENT, FOLLOWER_RUNS } follower;
+    struct examined examined[NEAR_PORTS_MAX];
+    size_t n_examined;
+    bool has_node_source[2]; /* By family: some record has NAT with that source. */
+    struct error error;      /* The first one ends the round. */
+};
+
+static int set_apart(struct round *round, const struct examined *port, bool has_detour)
+{
+    bool is_found = false;
+
+    if (round->follower == FOLLOWER_UNKNOWN) {
+        if (sockets_find_flow_follower(&is_found, &round->error) != ERROR_NONE) {
+            return (int)round->error.code;
+        }
+        round->follower = is_found ? FOLLOWER_RUNS : FOLLOWER_ABSENT;
+    }
+    /* The copies outlive conntrackd, so its end changes nothing. */
+    return has_detour || round->follower == FOLLOWER_RUNS
+               ? detours_set_apart(port->protocol, &port->target, !has_detour, &round->error)
+               : ERROR_NONE;
+}
+
+/* A proxy may listen on a published port, as Docker's does. Then clients don't need the detour. */
+static int examine(struct round *round, struct examined *port, bool is_own)
+{
+    bool has_detour = false;
+    bool has_server = false;
+    int rv = detours_find(&round->near->detours, port->protocol, &port->target, &has_detour,
+                          &round->error);
+
+    if (rv == ERROR_NONE && is_own) {
+        rv = set_apart(round, port, has_detour);
+    }
+    if (rv == ERROR_NONE && is_own && has_detour) {
+        rv = sockets_find_server(port->protocol, &port->target, &has_server, &round->error);
+    }
+    port->fails = has_detour && !has_server;
+    return rv;
+}
+
+/* Returns the result for WANTED. NULL: it is unknown. */
+static const struct examined *find(struct round *round, struct examined wanted, bool is_own)
+{
+    for (size_t i = 0; i < round->n_examined; i++) {
+        const struct examined *port = &round->examined[i];
+
+        if (port->protocol == wanted.protocol && port->target.port == wanted.target.port &&
+            ip_compare(&port->target.address, &wanted.target.address) == 0) {
+            return port;
+        }
+    }
+    if (round->n_examined == NEAR_PORTS_MAX || round->error.code != ERROR_NONE ||
+        examine(round, &wanted, is_own) != ERROR_NONE) {
+        return NULL;
+    }
+    round->examined[round->n_examined] = wanted;
+    return &round->examined[round->n_examined++];
+}
+
+/* Returns a port of TARGET at which clients would fail, or NULL. */
+static const struct examined *visit_target(struct round *round, const struct service_port *port,
+                                           const struct target *target)
+{
+    const struct vips *vips = round->near->vips;
+    bool is_own = link_is_own_address(vips->link, &target->address);
+    unsigned first = target->port != 0 ? target->port : port->first;
+    unsigned last = target->port != 0 ? first : MIN(port->last, first + NEAR_RANGE_PORTS_MAX - 1);
+    const struct examined *failing = NULL;
+
+    if (!is_own && catalog_find(&vips->catalog, &target->address, NULL) == NULL) {
+        return NULL;
+    }
+    for (unsigned number = first; number <= last; number++) {
+        const struct examined *result = find(
+            round, (struct examined){{target->address, number}, port->protocol, false}, is_own);
+
+        failing = failing == NULL && result != NULL && result->fails ? result : failing;
+    }
+    return target->state == TARGET_ACTIVE ? failing : NULL;
+}
+
+/* Clients would fail at TARGET. True: so would this node's probes, which take the target out. A standby
+ * can't tell that by the status, which is the holder's. */
+static bool fails_check(struct round *round, const struct service *service,
+                        const struct target *target)
+{
+    const struct service_check *check = service_check_of(service, target);
+    struct examined checked = {.target.address = target->address};
+    struct check_settings settings;
+    const struct examined *result;
+
+    if (check == NULL || !check->is_elsewhere) {
+        return check != NULL;
+    }
+    settings = service->settings[check->settings];
+    checked.protocol = check_settings_resolve(&settings, check->protocol);
+    checked.target.port = settings.port != 0 ? settings.port : check->first;
+    result = find(round, checked, link_is_own_address(round->near->vips->link, &target->address));
+    return result != NULL && result->fails;
+}
+
+/* A target at which this node would translate a connection twice. */
+struct near_target {
+    const struct ip *target; /* NULL: there is none. */
+    const char *further_advice;
+    bool is_avoided; /* The second try gives its clients another target. */
+};
+
+static void report(struct vips *vips, struct vip *vip, const struct near_target *near)
+{
+    struct finding_text text;
+
+    finding_describe(link_is_own_address(vips->link, near->target) ? CODE_BACKEND_IS_PUBLISHED_PORT
+                                                                   : CODE_BACKEND_IS_LISTEN_ADDRESS,
+                     FIELDS(.backend = near->target, .further_advice = near->further_advice,
+                            .details = near->is_avoided ? ". Its clients get another backend" : ""),
+                     &text);
+    text.severity = near->is_avoided ? FINDING_WARNING : text.severity;
+    findings_put(&vips->findings, &vip->findings, &text);
+}
+
+static struct near_target describe(const struct vip *vip, const struct service_port *port,
+                                   const struct target *target)
+{
+    const struct service *service = vip->health->service;
+    const struct service_check *check = service_check_of(service, target);
+    const struct catalog_record *record = catalog_find(&vip->vips->catalog, &vip->address, NULL);
+    struct near_target near = {.target = &target->address, .further_advice = ""};
+
+    if (check != NULL) {
+        near.further_advice =
+            ", or let the health check use that very port, so that the holder leaves it out";
+        near.is_avoided = port->protocol == IPPROTO_TCP && port->first == port->last &&
+                          check->has_second_try && service_port_count_usable(service, port) > 1;
+    } else if (record != NULL && record->n_backends > 0) { /* A forward has no checks. */
+        near.further_advice =
+            ", or check that port with healthcheck=true so that the holder leaves it out";
+    }
+    return near;
+}
+
+static void visit_vip(struct round *round, struct vip *vip)
+{
+    const struct service *service = vip->health == NULL ? NULL : vip->health->service;
+    struct vips *vips = round->near->vips;
+    struct near_target worst = {.target = NULL, .is_avoided = true};
+
+    round->has_node_source[vip->address.family == 6] |=
+        service != NULL && service->source == SOURCE_NODE;
+    for (size_t i = 0; service != NULL && !service->is_direct && i < service->n_ports; i++) {
+        const struct service_port *port = &service->ports[i];
+        const struct service_port in_use = service_port_in_use(service, port);
+
+        for (size_t j = 0; j < port->n_targets; j++) {
+            const struct examined *result = visit_target(round, port, &port->targets[j]);
+
+            if (worst.is_avoided && result != NULL &&
+                !fails_check(round, service, &port->targets[j]) &&
+                !service_target_has_failed(service, &port->targets[j]) &&
+                service_port_has_target(&in_use, &port->targets[j])) {
+                worst = describe(vip, port, &port->targets[j]);
+            }
+        }
+    }
+    if (worst.is_avoided && service != NULL && service->has_default) {
+        const struct vip *other = vips_find(vips, &service->default_target);
+
+        if (other != NULL && other->is_held) {
+            worst = (struct near_target){.target = &other->address, .further_advice = ""};
+        }
+    }
+    /* The clients of a floating address, which has no service here, need no rules. */
+    if (service != NULL && forwarding_keeps_losing_rules(vips->forwarding)) {
+        findings_set(&vips->findings, &vip->findings, CODE_RULES_KEEP_CHANGING, NULL);
+    } else if (worst.target != NULL) {
+        report(vips, vip, &worst);
+    } else if (round->error.code == ERROR_NONE) {
+        findings_clear(&vips->findings, &vip->findings, FINDING_TRANSLATION);
+    }
+}
+
+static void check_bridges(struct vips *vips)
+{
+    struct findings *findings = &vips->findings;
+
+    if (forwarding_lacks_bridges(vips->forwarding) &&
+        (sysctl_read("bridge/bridge-nf-call-iptables") > 0 ||
+         sysctl_read("bridge/bridge-nf-call-ip6tables") > 0)) {
+        findings_set(findings, &findings->all, CODE_BR_NETFILTER_DROPS, NULL);
+    } else {
+        findings_clear(findings, &findings->all, FINDING_TRANSLATION);
+    }
+}
+
+static void check_barriers(struct vips *vips)
+{
+    static const enum finding_code codes[] = {
+        [BARRIERS_REFUSED] = CODE_DSR_FLUSH_WITHOUT_XFRM,
+        [BARRIERS_UNMARKED] = CODE_DSR_FLUSH_WITH_MARKS,
+        [BARRIERS_BYPASSED] = CODE_DSR_FLUSH_POLICY_DISABLED,
+        [BARRIERS_TOO_MANY] = CODE_DSR_FLUSH_TOO_MANY_ADDRESSES,
+    };
+    enum barriers_gap gap = forwarding_get_barriers_gap(vips->forwarding);
+
+    if (gap != BARRIERS_COMPLETE) {
+        findings_set(&vips->findings, &vips->host_findings, codes[gap],
+                     FIELDS(.limit = BARRIERS_MAX));
+    } else {
+        findings_clear(&vips->findings, &vips->host_findings, FINDING_CONNECTIONS);
+    }
+}
+
+/* Without any chain of the type nat, the kernel doesn't translate its flows. It then takes a backend's
+ * packet for its own, and resets the connection. */
+static void check_reloads(const struct round *round)
+{
+    struct near_targets *near = round->near;
+    struct vips *vips = near->vips;
+    const bool *has_nat = host_path_get_readings(vips->host_path)->firewall.has_nat;
+    const bool *needs_nat = round->has_node_source;
+
+    near->was_flushed |= forwarding_take_flush(vips->forwarding);
+    near->was_flushed &= needs_nat[0] || needs_nat[1];
+    if (near->was_flushed && ((needs_nat[0] && !has_nat[0]) || (needs_nat[1] && !has_nat[1]))) {
+        findings_set(&vips->findings, &vips->host_findings, CODE_RELOAD_RESETS_CONNECTIONS, NULL);
+    } else {
+        findings_clear(&vips->findings, &vips->host_findings, FINDING_TRANSLATION);
+    }
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct near_targets *near = timer->data;
+    struct vips *vips = near->vips;
+    struct round round = {.near = near};
+    uint64_t start_us = clock_thread_cpu_us();
+
+    /* Without the rules, the packets would reach their targets. */
+    if (vips->has_committed && vips->failure[0] == '\0') {
+        for (struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = vips_next(vips, vip)) {
+            visit_vip(&round, vip);
+        }
+    }
+    check_bridges(vips);
+    check_barriers(vips);
+    check_reloads(&round);
+    if (round.error.code != ERROR_NONE && !near->has_failed) {
+        log_event(LOG_LEVEL_WARNING, "traffic", "Can't examine the backends on this node",
+                  LOG_TEXT("error", round.error.message));
+    }
+    near->has_failed = round.error.code != ERROR_NONE;
+    uv_timer_start(timer, on_timer,
+                   MAX(PAUSE_MS, (clock_thread_cpu_us() - start_us) * PAUSE_FACTOR / 1000), 0);
+}
+
+void near_targets_start(struct near_targets *near, uv_loop_t *loop, struct vips *vips)
+{
+    *near = (struct near_targets){.vips = vips};
+    uv_timer_init(loop, &near->timer);
+    near->timer.data = near;
+    uv_timer_start(&near->timer, on_timer, PAUSE_MS, 0);
+}
+
+void near_targets_stop(struct near_targets *near)
+{
+    if (near->vips != NULL) {
+        uv_close((uv_handle_t *)&near->timer, NULL);
+        detours_close(&near->detours);
+    }
+}

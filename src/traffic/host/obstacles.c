@@ -1,0 +1,751 @@
+#include "traffic/host/obstacles.h"
+
+#include <assert.h>
+#include <netinet/icmp6.h>
+#include <netinet/in.h>
+#include <stdio.h>
+#include <string.h>
+
+/* Rules that have served clients may single some clients out by a test that isn't understood. Such
+ * rules are blamed only after so many samples without a served client. */
+#define DISTRUST_SAMPLES 8
+
+/* Hardly any rule names this port. */
+#define UNUSED_PORT 4
+
+#define CLIENT_LOOKUPS_MAX   32
+#define PORT_INDEX_TEXT_SIZE 40
+
+/* The way from a port, or from the default target's ports, to one target. */
+struct path {
+    const struct obstacle_scene *scene;
+    struct firewall_way way;
+    struct hop front;
+    struct hop back;
+    unsigned n_lookups;
+    size_t port_index;
+    struct service_port port; /* Of PORT_INDEX, with the targets that are in use. */
+    size_t next_target;
+    size_t step;
+};
+
+static size_t count_port_indexes(const struct service *service)
+{
+    return service->n_ports + service->has_default;
+}
+
+bool obstacles_find_port_index(const struct service *service, uint8_t protocol, uint16_t port,
+                               size_t *ret_port_index)
+{
+    size_t low = 0;
+    size_t high = service->n_ports;
+
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        const struct service_port *entry = &service->ports[middle];
+
+        if (entry->protocol < protocol || (entry->protocol == protocol && entry->last < port)) {
+            low = middle + 1;
+        } else if (entry->protocol > protocol || entry->first > port) {
+            high = middle;
+        } else {
+            *ret_port_index = middle;
+            for (size_t i = 0; i < entry->n_targets; i++) {
+                if (service_target_is_usable(service, &entry->targets[i])) {
+                    return true;
+                }
+            }
+            return false;
+        }
+    }
+    *ret_port_index = service->n_ports;
+    return service->has_default;
+}
+
+static struct hop find_front(const struct obstacle_scene *scene)
+{
+    return route_lookup_find_interface(scene->route_lookup, scene->front);
+}
+
+/* Prepares next_path() for up to N_TARGETS of PORT_INDEX. */
+static struct path begin_paths(const struct obstacle_scene *scene, struct hop front,
+                               size_t port_index, size_t n_targets)
+{
+    const struct service *service = scene->service;
+    struct path path = {.scene = scene, .front = front, .port_index = port_index, .step = 1};
+
+    path.way.family = service->address.family;
+    path.way.listen = service->address;
+    path.way.front = front.interface;
+    path.way.is_floating = service->is_floating || service->is_direct; /* No translation. */
+    path.way.protocol = IPPROTO_TCP;
+    if (port_index < service->n_ports) {
+        path.port = service_port_in_use(service, &service->ports[port_index]);
+        path.way.protocol = path.port.protocol;
+        path.way.listen_port = path.port.first == path.port.last ? path.port.first : 0;
+        path.step = (path.port.n_targets + n_targets - 1) / n_targets;
+    }
+    return path;
+}
+
+static bool next_target(struct path *path)
+{
+    const struct service *service = path->scene->service;
+    const struct service_port *port = &path->port;
+
+    if (path->port_index == service->n_ports) {
+        path->way.target = service->default_target;
+        return path->next_target++ == 0;
+    }
+    for (size_t i = path->next_target; i < port->n_targets; i++) {
+        const struct target *target = &port->targets[i];
+
+        if (service_target_gets_clients(service, target)) {
+            path->way.target = target->address;
+            path->way.target_port = target->port != 0 ? target->port : path->way.listen_port;
+            path->next_target = i + path->step;
+            return true;
+        }
+    }
+    return false;
+}
+
+static void find_way_to_target(struct path *path)
+{
+    /* A node that doesn't have a floating address is judged as if it had. */
+    path->back = path->way.is_floating
+                     ? (struct hop){.kind = HOP_LOCAL}
+                     : route_lookup_find_forwarded(path->scene->route_lookup, &path->way.target,
+                                                   &path->way.listen, path->front.interface.index);
+    path->way.back = path->back.interface;
+    path->way.is_local = path->back.kind == HOP_LOCAL;
+    path->way.may_answer_at_front = path->scene->service->source == SOURCE_LISTEN &&
+                                    path->back.interface.index != path->front.interface.index;
+}
+
+/* With direct return, only the packets for a backend on this node meet its firewall. */
+static bool next_path(struct path *path)
+{
+    const struct service *service = path->scene->service;
+
+    do {
+        if (!next_target(path)) {
+            return false;
+        }
+    } while (service->is_direct &&
+             route_lookup_find(path->scene->route_lookup, &path->way.target).kind != HOP_LOCAL);
+    if (service->is_direct) {
+        path->way.target = service->address;
+    }
+    find_way_to_target(path);
+    return true;
+}
+
+static void name_port_index(const struct path *path, char out[PORT_INDEX_TEXT_SIZE])
+{
+    const struct service *service = path->scene->service;
+    const struct service_port *port;
+    const char *protocol = path->way.protocol == IPPROTO_TCP ? "TCP" : "UDP";
+
+    if (path->port_index == service->n_ports) {
+        snprintf(out, PORT_INDEX_TEXT_SIZE, "the default target");
+        return;
+    }
+    port = &service->ports[path->port_index];
+    if (port->first == port->last) {
+        snprintf(out, PORT_INDEX_TEXT_SIZE, "%s port %u", protocol, port->first);
+    } else {
+        snprintf(out, PORT_INDEX_TEXT_SIZE, "%s ports %u-%u", protocol, port->first, port->last);
+    }
+}
+
+static void blame(struct obstacle *obstacle, enum finding_code code,
+                  const struct finding_fields *fields)
+{
+    obstacle->is_firewall = false;
+    obstacle->is_at_backends = false;
+    obstacle->blames_listen = false;
+    finding_describe(code, fields, &obstacle->finding);
+}
+
+static enum finding_code choose_firewall_code(const struct path *path,
+                                              const struct firewall_verdict *verdict,
+                                              bool is_answer)
+{
+    if (path->scene->is_port_unused) {
+        return CODE_FIREWALL_CLOSES_CHECKED_PORT;
+    }
+    if (path->way.is_floating && is_answer) {
+        return CODE_FIREWALL_DROPS_SERVICE_ANSWERS;
+    }
+    if (path->scene->service->is_direct) {
+        return CODE_FIREWALL_DROPS_OWN_BACKEND;
+    }
+    if (path->way.is_floating) {
+        return CODE_FIREWALL_DROPS_SERVICE_REQUESTS;
+    }
+    if (verdict->is_before_translation) {
+        return is_answer ? CODE_FIREWALL_DROPS_UNTRACKED_ANSWERS
+                         : CODE_FIREWALL_DROPS_UNTRACKED_REQUESTS;
+    }
+    return CODE_FIREWALL_DROPS_FORWARDED;
+}
+
+/* Writes "" for rules that no known program manages. */
+static void name_command(const struct path *path, enum firewall_manager manager, char *out,
+                         size_t size)
+{
+    const char *protocol = path->way.protocol == IPPROTO_TCP ? "tcp" : "udp";
+
+    out[0] = '\0';
+    if (manager == MANAGER_UFW) {
+        snprintf(out, size, ", as by \"ufw allow %u/%s\"", path->way.listen_port, protocol);
+    } else if (manager == MANAGER_FIREWALLD) {
+        snprintf(out, size, ", as by \"firewall-cmd --permanent --add-port=%u/%s\" and a reload",
+                 path->way.listen_port, protocol);
+    }
+}
+
+static bool blame_firewall(const struct path *path, const struct firewall_verdict *verdict,
+                           bool is_answer, struct obstacle *obstacle)
+{
+    char port_index[PORT_INDEX_TEXT_SIZE];
+    char command[96];
+    /* The finding has the address and the port that the chain sees. */
+    const bool sees_target = is_answer || !verdict->is_before_translation;
+    const struct finding_fields fields = {
+        .effect = path->scene->firewall->has_untracking
+                      ? "drops, or exempts from connection tracking,"
+                      : "drops",
+        .packets = is_answer ? "answers of" : "clients' packets to",
+        .backend = sees_target ? &path->way.target : &path->way.listen,
+        .port = port_index,
+        .certainty = verdict->effect == FIREWALL_BLOCKS ? "in" : "probably in",
+        .chain = verdict->chain,
+        .further_advice = command,
+    };
+
+    name_command(path, verdict->manager, command, sizeof command);
+    if (sees_target && path->way.target_port != 0) {
+        snprintf(port_index, sizeof port_index, "%s port %u",
+                 path->way.protocol == IPPROTO_TCP ? "TCP" : "UDP", path->way.target_port);
+    } else {
+        name_port_index(path, port_index);
+    }
+    blame(obstacle, choose_firewall_code(path, verdict, is_answer), &fields);
+    obstacle->is_firewall = true;
+    return true;
+}
+
+static bool blame_forwarding(const struct path *path, struct obstacle *obstacle)
+{
+    if (path->way.family != 4 || !path->back.refuses_forwarding) {
+        return false;
+    }
+    blame(obstacle, CODE_FORWARDING_OFF, FIELDS(.interface = path->back.interface.name));
+    return true;
+}
+
+static bool blame_filter(const struct path *path, const struct hop *hop, bool is_answer,
+                         struct obstacle *obstacle)
+{
+    static const enum finding_code codes[2][2] = {
+        {CODE_RP_FILTER_DROPS_REQUESTS, CODE_RP_FILTER_DROPS_REQUESTS_UNNUMBERED},
+        {CODE_RP_FILTER_DROPS_ANSWERS, CODE_RP_FILTER_DROPS_ANSWERS_UNNUMBERED},
+    };
+
+    if (path->way.family != 4 || !hop->has_strict_filter) {
+        return false;
+    }
+    blame(obstacle, codes[is_answer][hop->lacks_loose_mode],
+          FIELDS(.interface = hop->interface.name));
+    return true;
+}
+
+static bool blame_route(const struct path *path, struct obstacle *obstacle)
+{
+    if (path->back.kind != HOP_NONE) {
+        return false;
+    }
+    blame(obstacle, CODE_FORWARDING_LACKS_ROUTE, FIELDS(.backend = &path->way.target));
+    return true;
+}
+
+static bool foresee_path(const struct path *path, struct obstacle *obstacle)
+{
+    for (int is_answer = 0; is_answer <= 1; is_answer++) {
+        struct firewall_verdict verdict;
+
+        firewall_judge(path->scene->firewall, &path->way, is_answer, &verdict);
+        /* A flow of UDP may need no answer. */
+        if (verdict.effect == FIREWALL_BLOCKS &&
+            (!is_answer || path->way.protocol == IPPROTO_TCP)) {
+            return blame_firewall(path, &verdict, is_answer, obstacle);
+        }
+    }
+    /* The interface is switched on with the first rules, which may not be loaded yet. */
+    if (path->scene->has_own_forwarding && !path->back.host_forwards) {
+        return false;
+    }
+    return !path->way.may_answer_at_front && path->way.protocol == IPPROTO_TCP &&
+           blame_forwarding(path, obstacle);
+}
+
+bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *losses,
+                       struct obstacle *ret_obstacle)
+{
+    const struct service *service = scene->service;
+    size_t n_port_indexes = count_port_indexes(service);
+    size_t step = (n_port_indexes + OBSTACLES_TARGETS_MAX - 1) / OBSTACLES_TARGETS_MAX;
+    size_t n_targets = 1; /* For each port. */
+    struct hop front;
+
+    /* Without rules only blame_forwarding() is left, which needs another source. */
+    if (firewall_is_empty(scene->firewall) && service->source == SOURCE_LISTEN) {
+        return false;
+    }
+    if (service->is_direct && !service->has_own_target) {
+        return false;
+    }
+    if (n_port_indexes > 0 && n_port_indexes < OBSTACLES_TARGETS_MAX) {
+        n_targets = OBSTACLES_TARGETS_MAX / n_port_indexes;
+    }
+    front = find_front(scene);
+    for (size_t port_index = 0; port_index < n_port_indexes; port_index += step) {
+        struct path path = begin_paths(scene, front, port_index, n_targets);
+        bool has_open = false;
+        bool has_blocked = false;
+
+        while (next_path(&path)) {
+            struct obstacle further;
+            bool is_blocked = foresee_path(&path, has_blocked ? &further : ret_obstacle);
+
+            has_blocked |= is_blocked;
+            has_open |= !is_blocked;
+        }
+        if (has_blocked && (has_open || losses == NULL || !losses[port_index].has_served)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* NULL: each port has a usable target, or no active one. */
+static const struct target *find_offline(const struct service *service)
+{
+    for (size_t i = 0; i < service->n_ports && service->n_checks > 0; i++) {
+        const struct service_port *port = &service->ports[i];
+        size_t n = service_port_count_usable(service, port) == 0 ? port->n_targets : 0;
+
+        for (size_t k = 0; k < n; k++) {
+            if (port->targets[k].state == TARGET_ACTIVE &&
+                service_target_is_offline(service, &port->targets[k])) {
+                return &port->targets[k];
+            }
+        }
+    }
+    return NULL;
+}
+
+bool obstacles_explain_offline(const struct obstacle_scene *scene, struct obstacle *ret_obstacle)
+{
+    static const uint8_t types[] = {ND_NEIGHBOR_ADVERT, ND_NEIGHBOR_SOLICIT};
+    const struct target *target =
+        scene->service->address.family == 6 && !firewall_is_empty(scene->firewall)
+            ? find_offline(scene->service)
+            : NULL;
+    const struct hop back =
+        target == NULL ? (struct hop){0} : route_lookup_find(scene->route_lookup, &target->address);
+
+    for (size_t i = 0; back.kind == HOP_INTERFACE && i < sizeof types; i++) {
+        const struct firewall_way way = {.family = 6,
+                                         .protocol = IPPROTO_ICMPV6,
+                                         .icmp_type = types[i],
+                                         .is_local = true,
+                                         .is_floating = true, /* No translation. */
+                                         .front = back.interface};
+        struct firewall_verdict verdict;
+
+        firewall_judge(scene->firewall, &way, false, &verdict);
+        if (verdict.effect == FIREWALL_BLOCKS) {
+            blame(ret_obstacle, CODE_FIREWALL_DROPS_NEIGHBOUR_DISCOVERY,
+                  FIELDS(.interface = back.interface.name, .chain = verdict.chain));
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Container runtimes accept the packets of their own subnets. Such rules admit no client. */
+static bool may_be_client(void *data, const struct ip *first, const struct ip *last)
+{
+    struct path *path = data;
+    uint32_t index;
+
+    if (++path->n_lookups > CLIENT_LOOKUPS_MAX) {
+        return true;
+    }
+    index = route_lookup_find(path->scene->route_lookup, first).interface.index;
+    return index == 0 || index == path->front.interface.index || path->front.interface.index == 0 ||
+           index != route_lookup_find(path->scene->route_lookup, last).interface.index;
+}
+
+struct sources {
+    const struct ip *all;
+    size_t n;
+};
+
+static bool has_source(void *data, const struct ip *first, const struct ip *last)
+{
+    const struct sources *sources = data;
+
+    for (size_t i = 0; i < sources->n; i++) {
+        if (ip_range_contains(&(struct ip_range){*first, *last}, &sources->all[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool blocks_sources(const struct path *path, struct firewall_way way, struct sources sources)
+{
+    struct firewall_verdict verdict;
+
+    way.may_be_client = has_source;
+    way.data = &sources;
+    firewall_judge(path->scene->firewall, &way, false, &verdict);
+    return verdict.effect == FIREWALL_BLOCKS;
+}
+
+/* IS_CLIENT gets PATH. */
+static bool admits_some(struct path *path, struct firewall_way way,
+                        bool (*is_client)(void *, const struct ip *, const struct ip *))
+{
+    struct firewall_verdict verdict;
+
+    path->n_lookups = 0;
+    way.may_be_client = is_client;
+    way.data = path;
+    firewall_judge(path->scene->firewall, &way, false, &verdict);
+    return verdict.effect == FIREWALL_ADMITS_SOME;
+}
+
+bool obstacles_shut_out(const struct obstacle_scene *scene, size_t port_index,
+                        const struct ip *sources, size_t n_sources)
+{
+    struct path path = begin_paths(scene, find_front(scene), port_index, 1);
+
+    return next_path(&path) && admits_some(&path, path.way, may_be_client) &&
+           blocks_sources(&path, path.way, (struct sources){sources, n_sources});
+}
+
+bool obstacles_single_clients_out(const struct obstacle_scene *scene, uint8_t protocol,
+                                  uint16_t port)
+{
+    const struct service *service = scene->service;
+    struct firewall_verdict verdict;
+    struct path path;
+    size_t port_index;
+
+    if (!obstacles_find_port_index(service, protocol, port, &port_index) && !service->is_floating) {
+        return false;
+    }
+    path = begin_paths(scene, find_front(scene), port_index, 1);
+    if (service->is_floating) {
+        path.way.protocol = protocol;
+        path.way.listen_port = path.way.target_port = port;
+        path.way.target = service->address;
+        path.way.is_local = true;
+    } else if (!next_path(&path)) {
+        return false;
+    }
+    firewall_judge(scene->firewall, &path.way, false, &verdict);
+    return verdict.is_selective && verdict.effect != FIREWALL_BLOCKS;
+}
+
+static struct firewall_way to_unused_port(struct firewall_way way)
+{
+    way.listen_port = UNUSED_PORT;
+    way.target_port = UNUSED_PORT;
+    return way;
+}
+
+/* Each call judges the rules again, so only the first ranges count. */
+static bool needs_rule_for_port(void *data, const struct ip *first, const struct ip *last)
+{
+    struct path *path = data;
+    const struct firewall_way other = to_unused_port(path->way);
+
+    return path->n_lookups < CLIENT_LOOKUPS_MAX && may_be_client(path, first, last) &&
+           (blocks_sources(path, other, (struct sources){first, 1}) ||
+            blocks_sources(path, other, (struct sources){last, 1}));
+}
+
+bool obstacles_admit_without_port(const struct obstacle_scene *scene, size_t port_index)
+{
+    struct path path = begin_paths(scene, find_front(scene), port_index, 1);
+
+    return next_path(&path) && admits_some(&path, to_unused_port(path.way), may_be_client) &&
+           !admits_some(&path, path.way, needs_rule_for_port);
+}
+
+static bool is_lasting(const struct loss *loss)
+{
+    return !loss->has_served || loss->n_samples >= DISTRUST_SAMPLES;
+}
+
+/* The cause is unknown, so another node may be no better. */
+static bool name_loss(const struct path *path, bool is_answer, enum finding_severity severity,
+                      struct obstacle *obstacle)
+{
+    char port_index[PORT_INDEX_TEXT_SIZE];
+
+    name_port_index(path, port_index);
+    blame(obstacle, is_answer ? CODE_ANSWERS_LOST : CODE_REQUESTS_LOST, FIELDS(.port = port_index));
+    obstacle->finding.severity = path->scene->is_port_unused ? FINDING_WARNING : severity;
+    return true;
+}
+
+static bool explain_requests(struct path *path, const struct loss *loss, struct obstacle *obstacle)
+{
+    struct firewall_verdict verdict;
+
+    if (blame_route(path, obstacle) ||
+        (loss->is_astray && blame_filter(path, &path->front, false, obstacle))) {
+        return true;
+    }
+    firewall_judge(path->scene->firewall, &path->way, false, &verdict);
+    if (verdict.effect == FIREWALL_ADMITS_SOME && !loss->is_astray) {
+        path->way.may_be_client = may_be_client;
+        path->way.data = path;
+        firewall_judge(path->scene->firewall, &path->way, false, &verdict);
+    }
+    if (verdict.effect == FIREWALL_BLOCKS ||
+        (verdict.effect == FIREWALL_MAY_BLOCK && !verdict.is_selective && is_lasting(loss))) {
+        return blame_firewall(path, &verdict, false, obstacle);
+    }
+    if (verdict.effect == FIREWALL_PASSES) {
+        return is_lasting(loss) && name_loss(path, false, FINDING_UNSERVED, obstacle);
+    }
+    return verdict.effect != FIREWALL_DENIES_SOME && !loss->has_served &&
+           name_loss(path, false, FINDING_WARNING, obstacle);
+}
+
+/* Nobody admits a client's packets in order to drop the answers. */
+static bool explain_answers(const struct path *path, const struct loss *loss,
+                            struct obstacle *obstacle)
+{
+    struct firewall_verdict verdict;
+
+    firewall_judge(path->scene->firewall, &path->way, true, &verdict);
+    if (blame_forwarding(path, obstacle)) {
+        return true;
+    }
+    if (verdict.effect >= FIREWALL_ADMITS_SOME) {
+        return blame_firewall(path, &verdict, true, obstacle);
+    }
+    /* An unnumbered uplink is strict by default, which proves nothing if no answer comes there. */
+    if (((path->way.may_answer_at_front || !path->front.lacks_loose_mode) &&
+         blame_filter(path, &path->front, true, obstacle)) ||
+        blame_filter(path, &path->back, true, obstacle)) {
+        return true;
+    }
+    return verdict.effect == FIREWALL_PASSES && is_lasting(loss) &&
+           name_loss(path, true, FINDING_UNSERVED, obstacle);
+}
+
+/* The traces can't tell whose translation a packet has. A floating address is meant for other programs' rules. */
+static bool blame_foreign_nat(const struct path *path, struct obstacle *obstacle)
+{
+    char port_index[PORT_INDEX_TEXT_SIZE];
+    char chain[FIREWALL_LABEL_SIZE];
+    enum foreign_nat found =
+        path->way.is_floating ? FOREIGN_NAT_NONE
+                              : firewall_find_foreign_nat(path->scene->firewall, &path->way, chain);
+
+    if (found < FOREIGN_NAT_PROBABLE) {
+        return false;
+    }
+    name_port_index(path, port_index);
+    blame(obstacle, CODE_FOREIGN_NAT_TAKES_PORT,
+          FIELDS(.port = port_index, .chain = chain,
+                 .certainty = found == FOREIGN_NAT_CERTAIN ? "in" : "probably in"));
+    obstacle->finding.severity = found == FOREIGN_NAT_CERTAIN ? FINDING_UNFIT : FINDING_UNSERVED;
+    obstacle->is_firewall = true;
+    return true;
+}
+
+/* Writes what else on this node may look like failing backends, or "". */
+static void name_own_causes(const struct path *path, bool is_silent, char *out, size_t size)
+{
+    struct firewall_verdict verdict;
+    char chain[FIREWALL_LABEL_SIZE];
+
+    out[0] = '\0';
+    firewall_judge(path->scene->firewall, &path->way, true, &verdict);
+    if (firewall_find_foreign_nat(path->scene->firewall, &path->way, chain) != FOREIGN_NAT_NONE) {
+        snprintf(out, size, ", and that no NAT rule in the node's chain \"%s\" takes the port",
+                 chain);
+    } else if (is_silent && verdict.effect >= FIREWALL_MAY_BLOCK) {
+        snprintf(out, size, ", and that the node's firewall passes their answers");
+    }
+}
+
+/* Most ports of a range or a default target may rightly be closed. */
+static bool explain_backends(const struct path *path, const struct loss *loss,
+                             struct obstacle *obstacle)
+{
+    static const char *const ways_back[] = {
+        [SOURCE_LISTEN] =
+            (". The switch must pass packets from the listen address. If the backends "
+             "ban it, can't reach it, or have it on lo, set traffic.source=node"),
+        [SOURCE_NODE] = "",
+        [SOURCE_CLIENT] = ". Their route to the clients must lead through this node",
+    };
+    char own_causes[FIREWALL_LABEL_SIZE + 80];
+    char port_index[PORT_INDEX_TEXT_SIZE];
+    bool is_silent = loss->kind == LOSS_SILENCE;
+
+    if (path->way.listen_port == 0) {
+        return false;
+    }
+    name_own_causes(path, is_silent, own_causes, sizeof own_causes);
+    name_port_index(path, port_index);
+    blame(obstacle, is_silent ? CODE_BACKENDS_IGNORE_CLIENTS : CODE_BACKENDS_REFUSE_CLIENTS,
+          FIELDS(.port = port_index, .condition = own_causes,
+                 .further_advice = ways_back[path->scene->service->source]));
+    obstacle->is_at_backends = true;
+    return true;
+}
+
+/* A refusal needs a failed probe, too. So its finding ends with the next probe that passes, or gives
+ * way to that of the check. */
+static bool explain_own_service(const struct path *path, const struct loss *loss,
+                                struct obstacle *obstacle)
+{
+    char port_index[PORT_INDEX_TEXT_SIZE];
+
+    if (loss->kind == LOSS_REFUSAL && !path->scene->has_failed_probe) {
+        return false;
+    }
+    name_port_index(path, port_index);
+    blame(obstacle,
+          loss->kind == LOSS_SILENCE ? CODE_SERVICE_IGNORES_CLIENTS : CODE_SERVICE_REFUSES_CLIENTS,
+          FIELDS(.port = port_index));
+    return true;
+}
+
+/* A flood with forged sources looks the same while no real client comes. So this moves no address,
+ * and a port that has served clients gets more time. */
+static bool name_unrouted(const struct path *path, const struct loss *loss,
+                          struct obstacle *obstacle)
+{
+    char port_index[PORT_INDEX_TEXT_SIZE];
+
+    name_port_index(path, port_index);
+    blame(obstacle, CODE_CLIENTS_UNROUTED, FIELDS(.port = port_index, .family = path->way.family));
+    obstacle->finding.severity = is_lasting(loss) ? FINDING_UNSERVED : FINDING_WARNING;
+    return true;
+}
+
+void obstacles_name_stranded(int family, bool had_route, struct obstacle *ret_obstacle)
+{
+    blame(ret_obstacle, had_route ? CODE_DEFAULT_ROUTE_LOST : CODE_DEFAULT_ROUTE_MISSING,
+          FIELDS(.family = family));
+}
+
+bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
+                       const struct loss *loss, struct obstacle *ret_obstacle)
+{
+    struct path path;
+    bool is_found = false;
+
+    assert(loss->n_samples >= LOSS_SAMPLES);
+    /* All targets fail, so a few tell the cause. */
+    path = begin_paths(scene, find_front(scene), port_index, 4);
+    if (loss->kind == LOSS_UNROUTED) {
+        return name_unrouted(&path, loss, ret_obstacle);
+    }
+    if (scene->service->is_floating && loss->kind >= LOSS_SILENCE) {
+        return explain_own_service(&path, loss, ret_obstacle);
+    }
+    if (blame_foreign_nat(&path, ret_obstacle)) {
+        return true;
+    }
+    while (next_path(&path)) {
+        struct obstacle obstacle;
+        bool explains = loss->kind == LOSS_REQUESTS  ? explain_requests(&path, loss, &obstacle)
+                        : loss->kind == LOSS_ANSWERS ? explain_answers(&path, loss, &obstacle)
+                                                     : explain_backends(&path, loss, &obstacle);
+
+        if (explains && (!is_found || obstacle.finding.severity > ret_obstacle->finding.severity)) {
+            *ret_obstacle = obstacle;
+            is_found = true;
+        }
+    }
+    return is_found;
+}
+
+/* A PORT_INDEX beyond the ports of SERVICE stands for its default target. */
+static const char *get_further_remedy(const struct service *service, size_t port_index)
+{
+    const struct service_port *port =
+        port_index < service->n_ports ? &service->ports[port_index] : NULL;
+
+    if (port != NULL && service_port_is_checked(service, port)) {
+        return "";
+    }
+    if (port != NULL && port->n_targets > 1) {
+        return ". With healthcheck=true a dead backend gets no clients";
+    }
+    return port == NULL || port->first != port->last
+               ? ". If the port is closed on purpose, edit the record"
+               : "";
+}
+
+/* Answers to forged clients don't leave either, so this needs a cause on the way of PATH's target. Other
+ * targets serve their clients, so the address stays. */
+static bool explain_answers_of_target(struct path *path, struct obstacle *obstacle)
+{
+    struct firewall_verdict verdict;
+
+    find_way_to_target(path);
+    firewall_judge(path->scene->firewall, &path->way, true, &verdict);
+    if (blame_forwarding(path, obstacle) ||
+        (verdict.effect == FIREWALL_BLOCKS && blame_firewall(path, &verdict, true, obstacle)) ||
+        (path->way.may_answer_at_front && blame_filter(path, &path->front, true, obstacle))) {
+        obstacle->finding.severity = FINDING_UNSERVED;
+        return true;
+    }
+    return false;
+}
+
+bool obstacles_name_suspect(const struct obstacle_scene *scene, const struct suspect *suspect,
+                            struct obstacle *ret_obstacle)
+{
+    const struct service *service = scene->service;
+    struct path path;
+    size_t port_index;
+
+    if (!obstacles_find_port_index(service, suspect->protocol, suspect->port, &port_index)) {
+        return false;
+    }
+    path = begin_paths(scene, find_front(scene), port_index, SERVICE_TARGETS_MAX);
+    do {
+        if (!next_target(&path)) {
+            return false;
+        }
+    } while (ip_compare(&path.way.target, &suspect->target) != 0);
+    if (suspect->loss.kind == LOSS_ANSWERS) {
+        return !service->is_floating && explain_answers_of_target(&path, ret_obstacle);
+    }
+    blame(ret_obstacle,
+          suspect->loss.kind == LOSS_SILENCE ? CODE_BACKEND_IGNORES_CLIENTS
+                                             : CODE_BACKEND_REFUSES_CLIENTS,
+          FIELDS(.backend = &suspect->target,
+                 .protocol = suspect->protocol == IPPROTO_TCP ? "TCP" : "UDP",
+                 .port_number = suspect->port,
+                 .further_advice = get_further_remedy(service, port_index)));
+    ret_obstacle->is_at_backends = true;
+    return true;
+}

@@ -1,0 +1,110 @@
+#include "traffic/output/backend_metrics.h"
+
+#include "http/prometheus.h"
+#include "traffic/flows/tally.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+enum family { STATE, WEIGHT, BACKUP, HEALTH, OPEN, TOTAL, N_FAMILIES };
+
+static const struct {
+    const char *name;
+    enum prometheus_type type;
+    const char *label; /* Besides those of all; may be NULL. */
+    const char *help;
+} families[N_FAMILIES] = {
+    {"lbtraffic_backend_state", PROMETHEUS_GAUGE, "state",
+     "Always 1; the label has the backend's state: active, drain or off."},
+    {"lbtraffic_backend_weight", PROMETHEUS_GAUGE, NULL, "The backend's share of new connections."},
+    {"lbtraffic_backend_backup", PROMETHEUS_GAUGE, NULL, "1 if the backend is a backup."},
+    {"lbtraffic_backend_health", PROMETHEUS_GAUGE, "health",
+     "Always 1; the label has the backend's health: online, degraded, offline, unknown or "
+     "unchecked."},
+    {"lbtraffic_backend_open_connections", PROMETHEUS_GAUGE, NULL,
+     "Connections to the backend that are open."},
+    {"lbtraffic_backend_connections_total", PROMETHEUS_COUNTER, NULL,
+     "Connections that this node has sent to the backend."},
+};
+
+/* The samples of a family must be together, so each has its own text. */
+struct listing {
+    struct buffer texts[N_FAMILIES];
+    size_t n_listed;
+    size_t n_unlisted;
+};
+
+static void add_backend(struct listing *listing, const struct catalog_record *record,
+                        const char *address, const struct catalog_backend *backend,
+                        const struct tally *tally)
+{
+    const uint64_t values[N_FAMILIES] = {1, backend->weight, backend->is_backup,
+                                         1, tally->n_open,   tally->n_total};
+
+    for (size_t i = 0; i < N_FAMILIES; i++) {
+        const struct prometheus_label labels[] = {
+            {"project", record->project},
+            {"network", record->network},
+            {"address", address},
+            {"backend", backend->name},
+            {families[i].label,
+             i == STATE ? service_state_name(backend->state) : tally_health(tally)}};
+
+        prometheus_sample(&listing->texts[i], families[i].name, labels,
+                          families[i].label != NULL ? 5 : 4, values[i]);
+    }
+}
+
+/* False: out of memory. */
+static bool add_address(struct listing *listing, const struct vips *vips, const struct ip *ip,
+                        const struct counts *counts)
+{
+    const struct catalog_record *record = catalog_find(&vips->catalog, ip, NULL);
+    const struct vip *vip = vips_find(vips, ip);
+    char address[IP_TEXT_SIZE];
+    struct tally *tallies;
+    size_t n;
+
+    if (record == NULL || record->service == NULL || vip == NULL || !vip->is_held) {
+        return true;
+    }
+    n = MIN(record->n_backends, BACKEND_METRICS_MAX - listing->n_listed);
+    listing->n_listed += n;
+    listing->n_unlisted += record->n_backends - n;
+    if (n == 0) {
+        return true;
+    }
+    tallies = tally_backends(vip_service(vip, record), record->n_backends, counts);
+    if (tallies == NULL) {
+        return false;
+    }
+    ip_format(ip, address);
+    for (size_t i = 0; i < n; i++) {
+        add_backend(listing, record, address, &record->backends[i], &tallies[i]);
+    }
+    free(tallies);
+    return true;
+}
+
+bool backend_metrics_write(struct buffer *out, const struct vips *vips, const struct counts *counts)
+{
+    struct listing listing = {0};
+    bool ok = true;
+
+    for (size_t i = 0; i < counts->n && ok; i++) {
+        if (counts->all[i].key.set == SET_CONNECTIONS) {
+            ok = add_address(&listing, vips, &counts->all[i].key.address, counts);
+        }
+    }
+    for (size_t i = 0; i < N_FAMILIES; i++) {
+        prometheus_family(out, families[i].name, families[i].type, families[i].help);
+        buffer_append(out, listing.texts[i].data, listing.texts[i].size);
+        ok = ok && !buffer_failed(&listing.texts[i]);
+        buffer_close(&listing.texts[i]);
+    }
+    prometheus_single(
+        out, "lbtraffic_unlisted_backends", PROMETHEUS_GAUGE,
+        "Backends of held addresses that have no samples, because there are too many.",
+        listing.n_unlisted);
+    return ok;
+}

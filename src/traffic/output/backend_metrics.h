@@ -1,0 +1,15 @@
+/* backend_metrics.h - the metrics of each backend of the load balancers that this node holds. */
+#ifndef LBSTATE_TRAFFIC_BACKEND_METRICS_H
+#define LBSTATE_TRAFFIC_BACKEND_METRICS_H
+
+#include "traffic/core/vips.h"
+#include "traffic/flows/counters.h"
+
+/* The text is written on the loop, and takes about 700 bytes for a backend. */
+#define BACKEND_METRICS_MAX 10000
+
+/* Lists the backends of the lowest addresses. False: out of memory. */
+bool backend_metrics_write(struct buffer *out, const struct vips *vips,
+                           const struct counts *counts);
+
+#endif

@@ -1,0 +1,79 @@
+#include "traffic/output/host_counts.h"
+
+#include <string.h>
+
+/* The last address of a page may add the hosts of a whole record, and lbstated takes 1 MiB. */
+#define PAGE_SIZE_MAX (256 * 1024)
+
+/* COUNTS are in the order of their bytes: by listen address, and then by target. */
+static int compare(const struct ip *a, const struct ip *b)
+{
+    return memcmp(a, b, sizeof *a);
+}
+
+static bool is_listed(const struct vips *vips, const struct ip *address, const char *project)
+{
+    const struct catalog_record *record = catalog_find(&vips->catalog, address, NULL);
+    const struct vip *vip = vips_find(vips, address);
+
+    return record != NULL && vip != NULL && vip_attracts(vip) &&
+           (project == NULL || strcmp(record->project, project) == 0);
+}
+
+/* Sums the counts from I on that have its listen address and target. Returns the index after them. */
+static size_t add_up(const struct counts *counts, size_t i, struct count *ret_sum)
+{
+    *ret_sum = (struct count){.key = counts->all[i].key};
+    for (; i < counts->n && compare(&counts->all[i].key.address, &ret_sum->key.address) == 0 &&
+           compare(&counts->all[i].key.target, &ret_sum->key.target) == 0;
+         i++) {
+        if (counts->all[i].key.set == SET_SENT_PORTS || counts->all[i].key.set == SET_SENT_HOSTS) {
+            ret_sum->n_open += counts->all[i].n_open;
+            ret_sum->n_total += counts->all[i].n_total;
+        }
+    }
+    return i;
+}
+
+static void write_row(struct json_writer *w, const struct count *sum)
+{
+    char text[IP_TEXT_SIZE];
+
+    json_write_array_begin(w);
+    ip_format(&sum->key.address, text);
+    json_write_string(w, text);
+    ip_format(&sum->key.target, text);
+    json_write_string(w, text);
+    json_write_integer(w, (int64_t)sum->n_open);
+    json_write_integer(w, (int64_t)sum->n_total);
+    json_write_array_end(w);
+}
+
+void host_counts_write(struct json_writer *w, const struct vips *vips, const struct counts *counts,
+                       const char *project, const struct ip *first)
+{
+    char next[IP_TEXT_SIZE] = "";
+    struct ip last = {0};
+
+    json_write_integer_member(w, "revision", vips->catalog.revision);
+    json_write_integer_member(w, "read_ms", (int64_t)counts->read_ms);
+    json_write_key(w, "connections");
+    json_write_array_begin(w);
+    for (size_t i = 0; i < counts->n && next[0] == '\0';) {
+        struct count sum;
+
+        i = add_up(counts, i, &sum);
+        if (sum.n_open + sum.n_total == 0 || compare(&sum.key.address, first) < 0 ||
+            !is_listed(vips, &sum.key.address, project)) {
+            continue;
+        }
+        if (w->buffer->size >= PAGE_SIZE_MAX && compare(&sum.key.address, &last) != 0) {
+            ip_format(&sum.key.address, next);
+        } else {
+            write_row(w, &sum);
+            last = sum.key.address;
+        }
+    }
+    json_write_array_end(w);
+    json_write_member(w, "next", next);
+}

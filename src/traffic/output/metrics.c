@@ -1,0 +1,266 @@
+#include "traffic/output/metrics.h"
+
+#include "base/log.h"
+#include "http/prometheus.h"
+#include "traffic/net/sysctl.h"
+#include "traffic/output/backend_metrics.h"
+#include "tunnel/listen.h"
+
+#include <netinet/in.h>
+#include <string.h>
+#include <unistd.h>
+
+#define RETRY_MS 1000
+
+/* Few clients scrape metrics. Low limits leave the descriptors to the probes. */
+#define CLIENTS_MAX 8
+#define MEMORY_MAX  (32 * 1024 * 1024)
+
+static void refuse(struct http_request *request, unsigned status, const char *text)
+{
+    static const struct http_header headers[] = {{"Content-Type", "text/plain"}, {"Allow", "GET"}};
+
+    http_respond(request, status, headers, status == 405 ? 2 : 1, text, strlen(text));
+}
+
+static void write_counter(struct buffer *out, const struct catalog *catalog,
+                          const struct counts *counts, enum set_id set, const char *name,
+                          const char *help)
+{
+    prometheus_family(out, name, PROMETHEUS_COUNTER, help);
+    for (size_t i = 0; i < counts->n; i++) {
+        const struct count *count = &counts->all[i];
+        const struct catalog_record *record =
+            count->key.set == set ? catalog_find(catalog, &count->key.address, NULL) : NULL;
+        char address[IP_TEXT_SIZE];
+
+        if (record != NULL) {
+            const struct prometheus_label labels[] = {
+                {"project", record->project}, {"network", record->network}, {"address", address}};
+
+            ip_format(&count->key.address, address);
+            prometheus_sample(out, name, labels, sizeof labels / sizeof labels[0], count->n_total);
+        }
+    }
+}
+
+/* The kernel's counter outlives this process, and the other doesn't. So they are two series. */
+static void write_second_tries(struct buffer *out, const struct vips *vips,
+                               const struct counts *counts)
+{
+    static const char name[] = "lbtraffic_second_tries_total";
+
+    prometheus_family(out, name, PROMETHEUS_COUNTER,
+                      "Times that this node has let a client try again after a backend failed it.");
+    for (size_t i = 0; i < counts->n; i++) {
+        const struct count *count = &counts->all[i];
+        const struct vip *vip =
+            count->key.set == SET_SECOND_TRIES ? vips_find(vips, &count->key.address) : NULL;
+        const struct catalog_record *record =
+            vip == NULL ? NULL : catalog_find(&vips->catalog, &vip->address, NULL);
+        char address[IP_TEXT_SIZE];
+
+        if (record != NULL) {
+            struct prometheus_label labels[] = {{"project", record->project},
+                                                {"network", record->network},
+                                                {"address", address},
+                                                {"cause", "refused"}};
+
+            ip_format(&vip->address, address);
+            prometheus_sample(out, name, labels, 4, count->n_total);
+            labels[3].value = "unanswered";
+            prometheus_sample(out, name, labels, 4, vip->n_diverted);
+        }
+    }
+}
+
+static void write_source_ports(struct buffer *out, const struct counts *counts)
+{
+    static const char name[] = "lbtraffic_source_ports_used";
+
+    prometheus_family(
+        out, name, PROMETHEUS_GAUGE,
+        "Source ports, of 64512, that are in use for the busiest port of the target.");
+    for (size_t i = 0; i < counts->n_ports; i++) {
+        const struct port_use *use = &counts->ports[i];
+        char source[IP_TEXT_SIZE];
+        char target[IP_TEXT_SIZE];
+        const struct prometheus_label labels[] = {
+            {"source_address", source},
+            {"target_address", target},
+            {"protocol", use->key.protocol == IPPROTO_TCP ? "tcp" : "udp"}};
+
+        ip_format(&use->key.source, source);
+        ip_format(&use->key.target, target);
+        prometheus_sample(out, name, labels, sizeof labels / sizeof labels[0], use->n_used);
+    }
+}
+
+/* A setting that can't be read has no sample. */
+static void write_setting(struct buffer *out, const char *name, const char *help, long value)
+{
+    prometheus_family(out, name, PROMETHEUS_GAUGE, help);
+    if (value >= 0) {
+        prometheus_sample(out, name, NULL, 0, (uint64_t)value);
+    }
+}
+
+/* The gauges are served without the counters, too: they say why those are missing. */
+static void on_counted(void *data, const struct counts *counts, const char *failure)
+{
+    static const struct http_header header = {"Content-Type",
+                                              "text/plain; version=0.0.4; charset=utf-8"};
+    struct http_request *request = data;
+    const struct metrics *metrics = request->data;
+    const struct vips *vips = metrics->vips;
+    struct buffer out = {0};
+    bool is_complete = true;
+
+    prometheus_single(&out, "lbtraffic_held_addresses", PROMETHEUS_GAUGE,
+                      "Listen addresses for which this node answers.", vips_count_answered(vips));
+    prometheus_single(&out, "lbtraffic_offered_addresses", PROMETHEUS_GAUGE,
+                      "Listen addresses that this node offers to its routing daemon.",
+                      vips->advertisements.n_offered);
+    prometheus_single(&out, "lbtraffic_refused_records", PROMETHEUS_GAUGE,
+                      "Records that this node can't serve, other than for a failed check.",
+                      vips->n_refused);
+    prometheus_single(&out, "lbtraffic_rules_applied", PROMETHEUS_GAUGE,
+                      "1 if the kernel has the rules of the records that this node knows.",
+                      vips->has_committed && vips->failure[0] == '\0');
+    prometheus_single(&out, "lbtraffic_store_connected", PROMETHEUS_GAUGE,
+                      "1 if this node follows the records.", metrics->session->is_connected);
+    write_setting(&out, "lbtraffic_flows", "Entries in the kernel's table of connection tracking.",
+                  sysctl_read("netfilter/nf_conntrack_count"));
+    write_setting(&out, "lbtraffic_flows_limit", "The size of that table; 0 if it has no limit.",
+                  sysctl_read("netfilter/nf_conntrack_max"));
+    if (failure == NULL) {
+        write_source_ports(&out, counts);
+        write_counter(&out, &vips->catalog, counts, SET_CONNECTIONS, "lbtraffic_connections_total",
+                      "Connections that this node has sent to a backend.");
+        write_counter(&out, &vips->catalog, counts, SET_REFUSED, "lbtraffic_refused_total",
+                      "Connections that this node has refused for lack of a backend.");
+        write_counter(&out, &vips->catalog, counts, SET_DENIED, "lbtraffic_denied_total",
+                      "Connections that this node has refused because of traffic.allow.");
+        write_second_tries(&out, vips, counts);
+        is_complete = backend_metrics_write(&out, vips, counts);
+    }
+    if (!is_complete || buffer_failed(&out)) {
+        refuse(request, 503, "Out of memory\n");
+    } else {
+        http_respond_take(request, 200, &header, 1, &out);
+    }
+    buffer_close(&out);
+}
+
+static void handle(struct http_request *request, void *data)
+{
+    const struct metrics *metrics = data;
+    struct counters_request *reading = arena_calloc(&request->arena, 1, sizeof *reading);
+
+    request->data = data;
+    if (strcmp(request->path, "/metrics") != 0) {
+        refuse(request, 404, "Only /metrics is served here\n");
+    } else if (strcmp(request->method, "GET") != 0) {
+        refuse(request, 405, "Metrics can only be read\n");
+    } else if (reading == NULL) {
+        refuse(request, 503, "Out of memory\n");
+    } else {
+        *reading = (struct counters_request){.data = request, .done = on_counted};
+        counters_read(metrics->counters, reading);
+    }
+}
+
+int metrics_listen(const char *address, struct error *error)
+{
+    char numeric[MEMBER_ADDRESS_MAX + 1];
+    int fd;
+
+    if (listen_open(address, -1, &fd, numeric, error) != ERROR_NONE) {
+        return -1;
+    }
+    log_event(LOG_LEVEL_INFO, "daemon", "Serving metrics", LOG_TEXT("address", numeric));
+    return fd;
+}
+
+static void on_retry(uv_timer_t *timer);
+
+static bool serve_or_retry(struct metrics *metrics)
+{
+    struct http_server_options options = {.loop = metrics->retry.loop,
+                                          .limits = HTTP_LIMITS_DEFAULT,
+                                          .handler = handle,
+                                          .data = metrics};
+
+    options.limits.connections = CLIENTS_MAX;
+    options.limits.memory_size = MEMORY_MAX;
+    options.limits.body_size = 0;
+    if (metrics->fd >= 0 && http_server_listen(&options, metrics->fd, &metrics->server,
+                                               &metrics->error) == ERROR_NONE) {
+        return true;
+    }
+    uv_timer_start(&metrics->retry, on_retry, RETRY_MS, 0);
+    return false;
+}
+
+static void listen_again(uv_work_t *work)
+{
+    struct metrics *metrics = work->data;
+
+    metrics->fd = metrics_listen(metrics->address, &metrics->error);
+}
+
+static void on_listened(uv_work_t *work, int status)
+{
+    struct metrics *metrics = work->data;
+    struct findings *findings = &metrics->vips->findings;
+
+    (void)status; /* Always 0, because nothing calls uv_cancel(). */
+    if (!metrics->is_started) {
+        if (metrics->fd >= 0) {
+            close(metrics->fd);
+        }
+    } else if (serve_or_retry(metrics)) {
+        findings_clear(findings, &findings->all, FINDING_METRICS);
+    } else {
+        findings_set(findings, &findings->all, CODE_LBTRAFFICD_METRICS_DOWN,
+                     FIELDS(.reason = metrics->error.message));
+    }
+}
+
+static void on_retry(uv_timer_t *timer)
+{
+    struct metrics *metrics = timer->data;
+
+    uv_queue_work(timer->loop, &metrics->work, listen_again, on_listened);
+}
+
+void metrics_start(struct metrics *metrics, uv_loop_t *loop, const char *address, int fd,
+                   struct vips *vips, const struct session *session, struct counters *counters)
+{
+    *metrics = (struct metrics){.vips = vips,
+                                .session = session,
+                                .counters = counters,
+                                .is_started = true,
+                                .address = address,
+                                .work.data = metrics,
+                                .fd = fd};
+    uv_timer_init(loop, &metrics->retry);
+    metrics->retry.data = metrics;
+    serve_or_retry(metrics);
+}
+
+static void on_stopped(void *data)
+{
+    (void)data;
+}
+
+void metrics_stop(struct metrics *metrics)
+{
+    if (metrics->is_started) {
+        metrics->is_started = false;
+        uv_close((uv_handle_t *)&metrics->retry, NULL);
+    }
+    if (metrics->server != NULL) {
+        http_server_stop(metrics->server, 0, on_stopped, NULL);
+    }
+}

@@ -1,0 +1,36 @@
+/* metrics.h - serves GET /metrics for Prometheus (doc/reference/metrics.md). */
+#ifndef LBSTATE_TRAFFIC_METRICS_H
+#define LBSTATE_TRAFFIC_METRICS_H
+
+#include "http/http.h"
+#include "traffic/flows/counters.h"
+#include "traffic/session/session.h"
+
+struct metrics {
+    /* Private. */
+    struct http_server *server;
+    struct vips *vips;
+    const struct session *session;
+    struct counters *counters;
+
+    bool is_started;
+    const char *address;
+    uv_timer_t retry;
+    uv_work_t work; /* While it runs, it owns the next two. */
+    int fd;
+    struct error error;
+};
+
+/* Returns a socket that listens on ADDRESS, or -1 with an error of listen_open(). Blocks while it resolves a
+ * name. */
+int metrics_listen(const char *address, struct error *error);
+
+/* Owns FD, the result of metrics_listen() for ADDRESS, which is borrowed. While it can't serve, it has a
+ * finding, and tries again each second. */
+void metrics_start(struct metrics *metrics, uv_loop_t *loop, const char *address, int fd,
+                   struct vips *vips, const struct session *session, struct counters *counters);
+
+/* METRICS may be zeroed. It must live until the loop has ended. */
+void metrics_stop(struct metrics *metrics);
+
+#endif

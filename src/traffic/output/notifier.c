@@ -1,0 +1,243 @@
+#include "traffic/output/notifier.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/xalloc.h"
+#include "rules/failover.h"
+#include "traffic/output/program.h"
+
+#include <stdlib.h>
+
+#define SECOND_US UINT64_C(1000000)
+
+/* A list of all addresses would be wrong while some are unverified: after a start it would lack them, and
+ * after a pause it would have those that have moved. Thousands of addresses are unverified for seconds. A
+ * repetition waits less, because the program may take its absence for the daemon's death. */
+#define FIRST_VERIFICATION_US (5 * SECOND_US)
+#define LATER_VERIFICATION_US SECOND_US
+
+/* For the last call of a stop, and again for all before it. */
+#define STOP_US SECOND_US
+
+#define WARNING_GAP_US (10 * SECOND_US)
+
+_Static_assert(2 * STOP_US < FAILOVER_STOPPING_MS * UINT64_C(1000) / 2,
+               "A program that hangs leaves time for a restart that moves no address");
+
+static const char held_event[] = "held";
+
+/* It is in the queue GAINED while only HAS is set, and in LOST while only IS_TOLD is. */
+struct notice {
+    struct hash_entry entry;
+    struct ip address;
+    struct queue link;
+    bool has;
+    bool is_told;
+};
+
+void notifier_init(struct notifier *notifier, struct notifier_options options)
+{
+    *notifier = (struct notifier){.options = options};
+    queue_init(&notifier->gained);
+    queue_init(&notifier->lost);
+}
+
+/* Returns the first one for NULL, and NULL after the last one. */
+static struct notice *next(const struct notifier *notifier, const struct notice *notice)
+{
+    return hash_table_object(
+        hash_table_next(&notifier->addresses, notice == NULL ? NULL : &notice->entry),
+        struct notice, entry);
+}
+
+/* Puts NOTICE into its queue, or frees it if it has nothing to say. */
+static void file(struct notifier *notifier, struct notice *notice)
+{
+    queue_remove(&notice->link);
+    if (notice->has != notice->is_told) {
+        queue_push(notice->has ? &notifier->gained : &notifier->lost, &notice->link);
+    } else if (!notice->has) {
+        hash_table_remove(&notifier->addresses, &notice->entry);
+        free(notice);
+    }
+}
+
+void notifier_note(struct notifier *notifier, const struct ip *address, bool has)
+{
+    struct notice *notice = hash_table_object(
+        hash_table_find(&notifier->addresses, address, sizeof *address), struct notice, entry);
+
+    if (notice == NULL && has && notifier->options.path != NULL) {
+        notice = xcalloc(1, sizeof *notice);
+        notice->address = *address;
+        queue_init(&notice->link);
+        hash_table_add(&notifier->addresses, &notice->entry, &notice->address, sizeof *address);
+    }
+    if (notice != NULL && notice->has != has) {
+        notice->has = has;
+        file(notifier, notice);
+    }
+}
+
+static void report_result(struct notifier *notifier, const struct error *result)
+{
+    uint64_t now_us = clock_monotonic_us();
+    bool warns = now_us >= notifier->next_warning_us;
+
+    if (notifier->options.on_result != NULL) {
+        notifier->options.on_result(notifier->options.data, result->code != ERROR_NONE);
+    }
+    if (result->code == ERROR_NONE) {
+        return;
+    }
+    if (warns) {
+        notifier->next_warning_us = now_us + WARNING_GAP_US;
+    }
+    log_event(warns ? LOG_LEVEL_WARNING : LOG_LEVEL_DEBUG, "notify", "The program has failed",
+              LOG_TEXT("program", notifier->options.path), LOG_TEXT("event", notifier->event),
+              LOG_TEXT("error", result->message));
+}
+
+static void call(struct notifier *notifier, const char *event, struct buffer *addresses)
+{
+    struct error error;
+
+    notifier->event = event;
+    log_event(LOG_LEVEL_DEBUG, "notify", "Calling the program", LOG_TEXT("event", event),
+              LOG_INTEGER("addresses", addresses->size / sizeof(struct ip)));
+    if (program_start(notifier->options.path, event, addresses, notifier->options.limit_ms,
+                      &notifier->running, &error) != ERROR_NONE) {
+        report_result(notifier, &error);
+    }
+}
+
+static void tell_changes(struct notifier *notifier, const char *event, struct queue *changes)
+{
+    struct buffer addresses = {0};
+    struct queue *link;
+
+    while ((link = queue_pop(changes)) != NULL) {
+        struct notice *notice = queue_object(link, struct notice, link);
+
+        buffer_append(&addresses, &notice->address, sizeof notice->address);
+        notice->is_told = notice->has;
+        file(notifier, notice);
+    }
+    call(notifier, event, &addresses);
+}
+
+/* Only the first list has addresses that no call `gained` has named. */
+static void tell_all(struct notifier *notifier, const char *event)
+{
+    struct buffer addresses = {0};
+
+    for (struct notice *i = next(notifier, NULL); i != NULL; i = next(notifier, i)) {
+        if (!notifier->has_begun) {
+            i->is_told = true;
+            queue_remove(&i->link);
+        }
+        if (i->is_told) {
+            buffer_append(&addresses, &i->address, sizeof i->address);
+        }
+    }
+    notifier->has_begun = true;
+    call(notifier, event, &addresses);
+}
+
+static bool is_held_due(struct notifier *notifier, bool is_unverified, uint64_t now_us)
+{
+    if (now_us < notifier->held_due_us) {
+        return false;
+    }
+    if (notifier->wait_end_us == 0) {
+        notifier->wait_end_us =
+            now_us + (notifier->has_begun ? LATER_VERIFICATION_US : FIRST_VERIFICATION_US);
+    }
+    return !is_unverified || now_us >= notifier->wait_end_us;
+}
+
+/* The time counts from the end of a call, so that a slow program gets the other events, too. */
+static void plan_held(struct notifier *notifier, uint64_t now_us)
+{
+    unsigned repeat_s = notifier->options.repeat_s;
+
+    notifier->held_due_us = repeat_s == 0 ? CLOCK_NEVER_US : now_us + repeat_s * SECOND_US;
+    notifier->wait_end_us = 0;
+}
+
+void notifier_advance(struct notifier *notifier, bool is_unverified, uint64_t now_us)
+{
+    struct error result;
+
+    if (notifier->running != NULL && program_reap(notifier->running, &result)) {
+        notifier->running = NULL;
+        report_result(notifier, &result);
+        if (notifier->event == held_event) {
+            plan_held(notifier, now_us);
+        }
+    }
+    if (notifier->options.path == NULL || notifier->running != NULL ||
+        now_us < notifier->next_call_us) {
+        return;
+    }
+    /* Losses come first, because another node is about to start what this one has to stop. */
+    if (!queue_empty(&notifier->lost)) {
+        tell_changes(notifier, "lost", &notifier->lost);
+    } else if (is_held_due(notifier, is_unverified, now_us)) {
+        tell_all(notifier, held_event);
+        plan_held(notifier, now_us);
+    } else if (notifier->has_begun && !queue_empty(&notifier->gained)) {
+        tell_changes(notifier, "gained", &notifier->gained);
+    } else {
+        return;
+    }
+    notifier->next_call_us = now_us + NOTIFIER_GAP_MS * UINT64_C(1000);
+}
+
+/* False: the call is stuck, so no other may follow. */
+static bool finish_call(struct notifier *notifier, uint64_t deadline_us)
+{
+    struct error result = ERROR_INIT;
+    bool has_ended =
+        notifier->running == NULL || program_finish(notifier->running, deadline_us, &result);
+
+    notifier->running = NULL;
+    if (!has_ended) {
+        (void)error_set(&result, ERROR_IO, "It took too long, and doesn't end");
+    }
+    notifier->next_warning_us = 0;
+    report_result(notifier, &result);
+    return has_ended;
+}
+
+static void tell_stop(struct notifier *notifier)
+{
+    uint64_t deadline_us = clock_monotonic_us() + STOP_US;
+    bool may_call = finish_call(notifier, deadline_us);
+
+    /* Without time for the losses, the last call names those addresses, too. */
+    if (may_call && !queue_empty(&notifier->lost) && clock_monotonic_us() < deadline_us) {
+        tell_changes(notifier, "lost", &notifier->lost);
+        may_call = finish_call(notifier, deadline_us);
+    }
+    if (may_call) {
+        tell_all(notifier, "stopping");
+        finish_call(notifier, clock_monotonic_us() + STOP_US);
+    }
+}
+
+void notifier_close(struct notifier *notifier)
+{
+    struct notice *following;
+
+    notifier->options.on_result = NULL;
+    if (notifier->options.path != NULL) {
+        tell_stop(notifier);
+    }
+    for (struct notice *i = next(notifier, NULL); i != NULL; i = following) {
+        following = next(notifier, i);
+        hash_table_remove(&notifier->addresses, &i->entry);
+        free(i);
+    }
+    hash_table_close(&notifier->addresses);
+}

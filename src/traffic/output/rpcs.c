@@ -1,0 +1,437 @@
+#include "traffic/output/rpcs.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/traffic_rpc.h"
+#include "base/xalloc.h"
+#include "traffic/flows/tally.h"
+#include "traffic/ondemand/ondemand_check.h"
+#include "traffic/output/host_counts.h"
+#include "traffic/output/target_figures.h"
+#include "traffic/probes/probe_timing.h"
+#include "traffic/session/reports.h"
+
+#include <netinet/in.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Each takes up to ONDEMAND_PROBES_MAX descriptors. */
+#define ONDEMAND_CHECKS_MAX 8
+
+/* A list of backends ends at this size, because lbstated takes 1 MiB. */
+#define BACKENDS_SIZE_MAX (512 * 1024)
+#define CHECKS_SIZE_MAX   (768 * 1024) /* With the backends. */
+#define TARGETS_SIZE_MAX  (960 * 1024) /* With both. */
+
+struct rpc {
+    struct rpcs *rpcs;
+    struct queue link;
+    struct ip address;
+    uint64_t asked_ms; /* On the monotonic clock. */
+    char *project;     /* Of RPC_CONNECTIONS; NULL: all. */
+    struct buffer answer;
+    struct json_writer writer; /* Of ANSWER, within its object. */
+    struct counters_request reading;
+    struct conn_sync_question flows;
+    struct ondemand_check *ondemand_check; /* NULL: none runs. */
+};
+
+static void free_rpc(struct rpc *rpc)
+{
+    rpc->rpcs->n_open--;
+    queue_remove(&rpc->link);
+    buffer_close(&rpc->answer);
+    free(rpc->project);
+    free(rpc);
+}
+
+static void log_lost(const char *reason)
+{
+    log_event(LOG_LEVEL_WARNING, "traffic", "Can't answer an inquiry", LOG_TEXT("reason", reason));
+}
+
+static void send_answers(struct rpcs *rpcs)
+{
+    while (!rpcs->answer.is_busy && !queue_empty(&rpcs->answered)) {
+        struct rpc *rpc = queue_object(queue_pop(&rpcs->answered), struct rpc, link);
+        struct error error;
+
+        buffer_close(&rpcs->answer.body);
+        rpcs->answer.body = rpc->answer;
+        rpc->answer = (struct buffer){0};
+        free_rpc(rpc);
+        if (caller_send(&rpcs->answer, &error) != ERROR_NONE) {
+            log_lost(error.message);
+        }
+    }
+}
+
+/* An answer isn't sent again: lbstated tells lbctl that none has come. */
+static void on_answer_sent(void *data, const json_t *metadata)
+{
+    (void)metadata;
+    send_answers(data);
+}
+
+static void finish(struct rpc *rpc)
+{
+    json_write_object_end(&rpc->writer);
+    queue_remove(&rpc->link);
+    queue_push(&rpc->rpcs->answered, &rpc->link);
+    send_answers(rpc->rpcs);
+}
+
+static void refuse(struct rpc *rpc, const char *cause)
+{
+    json_write_member(&rpc->writer, "unanswered", cause);
+    json_write_member(&rpc->writer, "remedy", "Try again");
+    finish(rpc);
+}
+
+static void write_backends(struct json_writer *w, const struct catalog_record *record,
+                           const struct tally *tallies)
+{
+    json_write_key(w, "backends");
+    json_write_object_begin(w);
+    for (size_t i = 0; i < record->n_backends && w->buffer->size < BACKENDS_SIZE_MAX; i++) {
+        json_write_key(w, record->backends[i].name);
+        json_write_object_begin(w);
+        json_write_member(w, "health", tally_health(&tallies[i]));
+        if (tallies[i].is_diverted) {
+            json_write_bool_member(w, "diverted", true);
+        }
+        json_write_integer_member(w, "open_connections", (int64_t)tallies[i].n_open);
+        json_write_integer_member(w, "total_connections", (int64_t)tallies[i].n_total);
+        json_write_object_end(w);
+    }
+    json_write_object_end(w);
+}
+
+static int64_t get_total(const struct counts *counts, const struct vip *vip, enum set_id set)
+{
+    const struct count *count =
+        counts_find(counts, &(struct element){.address = vip->address, .set = (uint8_t)set});
+
+    return count == NULL ? 0 : (int64_t)count->n_total;
+}
+
+static void write_totals(struct json_writer *w, const struct vip *vip, const struct counts *counts)
+{
+    json_write_integer_member(w, "connections", get_total(counts, vip, SET_CONNECTIONS));
+    json_write_integer_member(w, "refused", get_total(counts, vip, SET_REFUSED));
+    json_write_integer_member(w, "second_tries",
+                              get_total(counts, vip, SET_SECOND_TRIES) + (int64_t)vip->n_diverted);
+}
+
+static void write_check(struct json_writer *w, const struct prober *prober,
+                        const struct service_port *port, struct check_settings settings)
+{
+    const uint8_t protocol = check_settings_resolve(&settings, port->protocol);
+    const uint32_t interval_ms = prober_get_interval_ms(prober, &settings);
+    const struct probe_limits limits = probe_timing_limits(&settings, protocol, interval_ms);
+    char listen_port[sizeof "65535"];
+
+    snprintf(listen_port, sizeof listen_port, "%u", port->first);
+    json_write_object_begin(w);
+    json_write_member(w, "protocol", port->protocol == IPPROTO_TCP ? "tcp" : "udp");
+    json_write_member(w, "listen_port", listen_port);
+    json_write_member(w, "type", check_type_name(settings.type));
+    json_write_integer_member(w, "port", settings.port);
+    json_write_integer_member(w, "interval_ms", interval_ms);
+    json_write_integer_member(w, "timeout_ms",
+                              settings.prompt_ms > 0 ? settings.prompt_ms : settings.timeout_ms);
+    json_write_integer_member(w, "failure_count", settings.n_failures);
+    json_write_integer_member(w, "success_count", settings.n_successes);
+    json_write_key(w, "role");
+    json_write_bool(w, settings.asks_role);
+    json_write_key(w, "second_try");
+    json_write_bool(w, settings.has_second_try);
+    json_write_integer_member(w, "probe_timeout_ms", limits.timeout_ms);
+    json_write_integer_member(w, "connect_timeout_ms",
+                              protocol == IPPROTO_TCP ? probe_connect_ms(&settings) : 0);
+    json_write_integer_member(w, "offline_within_ms", (int64_t)limits.offline_ms);
+    json_write_integer_member(w, "replaced_within_ms", (int64_t)limits.give_up_ms);
+    json_write_object_end(w);
+}
+
+static void write_checks(struct json_writer *w, const struct prober *prober,
+                         const struct service *service)
+{
+    json_write_key(w, "checks");
+    json_write_array_begin(w);
+    for (size_t i = 0; i < service->n_ports && w->buffer->size < CHECKS_SIZE_MAX; i++) {
+        const struct service_port *port = &service->ports[i];
+
+        if (port->is_first && service_port_is_checked(service, port)) {
+            write_check(w, prober, port,
+                        service->settings[service_check_of(service, port->targets)->settings]);
+        }
+    }
+    json_write_array_end(w);
+}
+
+static void write_offer(struct json_writer *w, const struct vip *vip,
+                        const struct catalog_record *record)
+{
+    const char *remedy;
+    const char *obstacle = advertisement_get_obstacle(vip, &remedy);
+
+    json_write_member(w, "offer",
+                      offer_rank_name(obstacle == NULL ? advertisement_get_rank(vip) : OFFER_NONE));
+    json_write_member(w, "offer_reason", log_text_or_empty(obstacle));
+    json_write_integer_member(w, "revision", record->revision);
+}
+
+/* The rest of the answer is useful without them. */
+static void write_targets(struct rpc *rpc, const struct vip *vip,
+                          const struct catalog_record *record)
+{
+    struct error error;
+
+    if (vip->health == NULL || vip->health->version != record->version) {
+        json_write_member(&rpc->writer, "targets_unknown", "It hasn't applied the record yet");
+    } else if (target_figures_write(&rpc->writer, vip->health, record, rpc->asked_ms,
+                                    TARGETS_SIZE_MAX, &error) != ERROR_NONE) {
+        json_write_member(&rpc->writer, "targets_unknown", error.message);
+    }
+}
+
+static void on_counted(void *data, const struct counts *counts, const char *failure)
+{
+    struct rpc *rpc = data;
+    const struct vips *vips = rpc->rpcs->sources.vips;
+    const struct catalog_record *record;
+    const struct vip *vip;
+    struct tally *tallies;
+
+    if (vips == NULL) {
+        free_rpc(rpc);
+        return;
+    }
+    record = catalog_find(&vips->catalog, &rpc->address, NULL);
+    vip = vips_find(vips, &rpc->address);
+    if (failure != NULL) {
+        refuse(rpc, failure);
+        return;
+    }
+    if (record == NULL || record->service == NULL || vip == NULL) {
+        refuse(rpc, "It has no rules for the address");
+        return;
+    }
+    tallies = tally_backends(vip_service(vip, record), record->n_backends, counts);
+    if (tallies == NULL) {
+        refuse(rpc, "Its lbtrafficd is out of memory");
+        return;
+    }
+    if (vip->advertisement.is_routed) {
+        write_offer(&rpc->writer, vip, record);
+    }
+    write_totals(&rpc->writer, vip, counts);
+    write_backends(&rpc->writer, record, tallies);
+    write_checks(&rpc->writer, vips->prober, record->service);
+    write_targets(rpc, vip, record);
+    free(tallies);
+    finish(rpc);
+}
+
+static void on_hosts_counted(void *data, const struct counts *counts, const char *failure)
+{
+    struct rpc *rpc = data;
+
+    if (rpc->rpcs->sources.vips == NULL) {
+        free_rpc(rpc);
+    } else if (failure != NULL) {
+        refuse(rpc, failure);
+    } else {
+        host_counts_write(&rpc->writer, rpc->rpcs->sources.vips, counts, rpc->project,
+                          &rpc->address);
+        finish(rpc);
+    }
+}
+
+static void on_flows_written(void *data)
+{
+    struct rpc *rpc = data;
+
+    if (rpc->rpcs->sources.vips == NULL) {
+        free_rpc(rpc);
+    } else {
+        json_write_key(&rpc->writer, "answered");
+        answered_ports_write(rpc->rpcs->sources.answered_ports, ANSWERED_PORTS_TOLD_MAX,
+                             clock_monotonic_us(), &rpc->writer);
+        json_write_key(&rpc->writer, "udp_clients");
+        udp_clients_write(&rpc->rpcs->sources.answered_ports->own_udp, clock_monotonic_us(),
+                          &rpc->writer);
+        finish(rpc);
+    }
+}
+
+static void on_checked(void *data)
+{
+    struct rpc *rpc = data;
+
+    rpc->ondemand_check = NULL;
+    rpc->rpcs->n_checks--;
+    finish(rpc);
+}
+
+static void start_check(struct rpc *rpc, enum ondemand_check_kind kind)
+{
+    struct rpcs *rpcs = rpc->rpcs;
+    const struct ondemand_check_options options = {.loop = rpcs->timer.loop,
+                                                   .vips = rpcs->sources.vips,
+                                                   .tries = rpcs->sources.tries,
+                                                   .client_evidence = rpcs->sources.client_evidence,
+                                                   .kind = kind,
+                                                   .address = rpc->address,
+                                                   .writer = &rpc->writer,
+                                                   .data = rpc,
+                                                   .done = on_checked};
+    struct error error;
+
+    if (rpcs->n_checks == ONDEMAND_CHECKS_MAX) {
+        refuse(rpc, "Its lbtrafficd runs too many checks");
+    } else if (ondemand_check_start(&options, &rpc->ondemand_check, &error) != ERROR_NONE) {
+        refuse(rpc, error.message);
+    } else {
+        rpcs->n_checks++;
+        queue_push(&rpcs->examined, &rpc->link);
+    }
+}
+
+static const char *text_of(const json_t *object, const char *key)
+{
+    return log_text_or_empty(json_string_value(json_object_get(object, key)));
+}
+
+static void begin(struct rpcs *rpcs, const json_t *item)
+{
+    const char *question = text_of(item, "question");
+    bool is_full = rpcs->n_open == RPCS_MAX + FLOW_RPCS_MAX + HEALTH_RPCS_MAX;
+    struct rpc *rpc = is_full ? NULL : calloc(1, sizeof *rpc);
+
+    if (rpc == NULL) {
+        log_lost(is_full ? "Too many are open" : "Out of memory");
+        return;
+    }
+    rpcs->n_open++;
+    rpc->rpcs = rpcs;
+    rpc->asked_ms = clock_monotonic_us() / 1000;
+    queue_init(&rpc->link);
+    json_writer_init(&rpc->writer, &rpc->answer, false);
+    json_write_object_begin(&rpc->writer);
+    json_write_integer_member(&rpc->writer, "id", json_integer_value(json_object_get(item, "id")));
+    if (strcmp(question, RPC_FLOWS) == 0) {
+        rpc->flows = (struct conn_sync_question){
+            .cursor = json_integer_value(json_object_get(item, "cursor")),
+            .writer = &rpc->writer,
+            .data = rpc,
+            .done = on_flows_written};
+        conn_sync_ask(rpcs->sources.conn_sync, &rpc->flows);
+    } else if (strcmp(question, RPC_HEALTH) == 0) {
+        reports_write_unstored(rpcs->sources.vips, &rpc->writer);
+        finish(rpc);
+    } else if (!ip_parse(text_of(item, "address"), &rpc->address)) {
+        refuse(rpc, "The inquiry has no address");
+    } else if (strcmp(question, RPC_BACKENDS) == 0) {
+        rpc->reading = (struct counters_request){.data = rpc, .done = on_counted};
+        counters_read(rpcs->sources.counters, &rpc->reading);
+    } else if (strcmp(question, RPC_CONNECTIONS) == 0) {
+        rpc->project =
+            text_of(item, "project")[0] != '\0' ? xstrdup(text_of(item, "project")) : NULL;
+        rpc->reading = (struct counters_request){.data = rpc, .done = on_hosts_counted};
+        counters_read(rpcs->sources.counters, &rpc->reading);
+    } else if (strcmp(question, RPC_SERVED) == 0) {
+        client_evidence_write(rpcs->sources.client_evidence, &rpc->address, &rpc->writer);
+        finish(rpc);
+    } else if (strcmp(question, RPC_CHECK) == 0) {
+        start_check(rpc, ONDEMAND_CHECK_CHECK);
+    } else if (strcmp(question, RPC_VISIT) == 0) {
+        start_check(rpc, ONDEMAND_CHECK_VISIT);
+    } else {
+        refuse(rpc, "Its lbtrafficd is too old for this question");
+    }
+}
+
+static void start_poll(uv_timer_t *timer)
+{
+    struct rpcs *rpcs = timer->data;
+    struct error error;
+
+    buffer_reset(&rpcs->poll.body);
+    buffer_append_string(&rpcs->poll.body, "{}");
+    if (caller_send(&rpcs->poll, &error) != ERROR_NONE) {
+        log_lost(error.message);
+        uv_timer_start(timer, start_poll, RPC_RETRY_MS, 0);
+    }
+}
+
+static void on_polled(void *data, const json_t *metadata)
+{
+    struct rpcs *rpcs = data;
+
+    for (size_t i = 0; i < json_array_size(metadata); i++) {
+        begin(rpcs, json_array_get(metadata, i));
+    }
+    uv_timer_start(&rpcs->timer, start_poll, json_is_array(metadata) ? 0 : RPC_RETRY_MS, 0);
+}
+
+int rpcs_open(struct rpcs *rpcs, uv_loop_t *loop, const char *socket,
+              const struct rpc_sources *sources, struct error *error)
+{
+    /* The lease already logs that lbstated is away. */
+    const struct caller_options poll = {.loop = loop,
+                                        .socket = socket,
+                                        .method = "POST",
+                                        .path = "/internal/traffic/inquiries",
+                                        .timeout_ms = RPC_POLL_MS,
+                                        .quiet_until_us = CLOCK_NEVER_US,
+                                        .data = rpcs,
+                                        .done = on_polled};
+    const struct caller_options answer = {.loop = loop,
+                                          .socket = socket,
+                                          .method = "POST",
+                                          .path = "/internal/traffic/answers",
+                                          .timeout_ms = RPC_ANSWER_MS,
+                                          .data = rpcs,
+                                          .done = on_answer_sent};
+    int rv;
+
+    *rpcs = (struct rpcs){.sources = *sources};
+    queue_init(&rpcs->examined);
+    queue_init(&rpcs->answered);
+    uv_timer_init(loop, &rpcs->timer);
+    rpcs->timer.data = rpcs;
+    rv = caller_open(&rpcs->poll, &poll, error);
+    rv = rv != ERROR_NONE ? rv : caller_open(&rpcs->answer, &answer, error);
+    if (rv == ERROR_NONE) {
+        uv_timer_start(&rpcs->timer, start_poll, 0, 0);
+    }
+    return rv;
+}
+
+static void free_all(struct queue *queue)
+{
+    for (struct queue *i = queue->next, *next = i->next; i != queue; i = next, next = i->next) {
+        struct rpc *rpc = queue_object(i, struct rpc, link);
+
+        if (rpc->ondemand_check != NULL) {
+            ondemand_check_cancel(rpc->ondemand_check);
+        }
+        free_rpc(rpc);
+    }
+}
+
+void rpcs_close(struct rpcs *rpcs)
+{
+    if (rpcs->sources.vips == NULL) {
+        return;
+    }
+    rpcs->sources.vips = NULL;
+    free_all(&rpcs->examined);
+    free_all(&rpcs->answered);
+    caller_close(&rpcs->answer);
+    caller_close(&rpcs->poll);
+    uv_close((uv_handle_t *)&rpcs->timer, NULL);
+}

@@ -1,0 +1,59 @@
+/* rpcs.h - takes the questions of lbctl and of other members from lbstated, and sends their answers
+ * (doc/development/traffic-protocol.md). All functions run on the loop.
+ *
+ * An answer is a JSON object of at most 1 MiB, which lbstated passes on unchanged. The asker may be
+ * of another release.
+ *
+ *     backends     "backends" has the health and the connections of each backend on this node, and
+ *                  "checks" the values in effect for each checked port entry. "targets" is of
+ *                  target_figures.h, or "targets_unknown" says why it is missing. The lists may be cut.
+ *                  "connections", "refused" and "second_tries" are the totals of the address. Behind
+ *                  BGP there are also "offer", "offer_reason" and the record's "revision".
+ *     check, visit ondemand/ondemand_check.h
+ *     connections  host_counts.h
+ *     flows        doc/development/direct-return.md; "answered" is of answered_ports_write(), and
+ *                  "udp_clients" of udp_clients_write()
+ *     health       reports_write_unstored()
+ *     served       client_evidence_write() */
+#ifndef LBSTATE_TRAFFIC_RPCS_H
+#define LBSTATE_TRAFFIC_RPCS_H
+
+#include "traffic/clients/answered_ports.h"
+#include "traffic/core/vips.h"
+#include "traffic/flows/counters.h"
+#include "traffic/session/caller.h"
+#include "traffic/selftest/tries.h"
+#include "traffic/selftest/client_evidence.h"
+#include "traffic/direct/conn_sync.h"
+
+/* What the answers come from. */
+struct rpc_sources {
+    const struct vips *vips;
+    struct counters *counters;
+    struct conn_sync *conn_sync;
+    struct tries *tries;
+    struct client_evidence *client_evidence;
+    struct answered_ports *answered_ports;
+};
+
+/* Private. */
+struct rpcs {
+    struct rpc_sources sources; /* Without VIPS, it is closed. */
+    struct caller poll;
+    struct caller answer;
+    uv_timer_t timer; /* Starts the next poll. */
+    struct queue examined;
+    struct queue answered; /* They wait for the caller. */
+    size_t n_checks;
+    size_t n_open;
+};
+
+/* SOCKET and each source are borrowed. RPCS must be closed after an error, too. ERROR_IO,
+ * ERROR_NO_MEMORY. */
+MUST_CHECK int rpcs_open(struct rpcs *rpcs, uv_loop_t *loop, const char *socket,
+                         const struct rpc_sources *sources, struct error *error);
+
+/* Comes before vips_close(). RPCS may be zeroed. It must live until the loop has ended. */
+void rpcs_close(struct rpcs *rpcs);
+
+#endif

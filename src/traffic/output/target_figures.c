@@ -1,0 +1,140 @@
+#include "traffic/output/target_figures.h"
+
+#include "traffic/kernel/nat.h"
+#include "traffic/kernel/sets.h"
+
+#include <assert.h>
+#include <netinet/in.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#define ROW_SIZE_MIN 100 /* Of a checked target, in the JSON. */
+
+struct figures {
+    const struct health *health;
+    const struct catalog_record *record;
+    uint64_t asked_ms;
+    size_t size_limit;
+    uint64_t *n_resets; /* For each check. */
+};
+
+/* Reads the counters only for the rows that can fit, because the loop waits. */
+static int read_resets(const struct figures *figures, struct error *error)
+{
+    const struct service *service = figures->health->service;
+    size_t n_left = figures->size_limit / ROW_SIZE_MIN + 1;
+    struct mnl_socket *socket = NULL;
+    int code = nfnetlink_open(&socket, error);
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        const struct service_port *port = &service->ports[i];
+
+        if (port->protocol != IPPROTO_TCP || port->continues ||
+            !service_port_is_checked(service, port)) {
+            continue;
+        }
+        for (size_t k = 0; k < port->n_targets && n_left > 0 && code == ERROR_NONE; k++, n_left--) {
+            const uint32_t check = port->targets[k].check;
+            const struct element counter = nat_reset_counter(service, &service->checks[check]);
+
+            code = sets_read_counter(socket, &counter, &figures->n_resets[check], error);
+        }
+    }
+    nfnetlink_close(socket);
+    return code;
+}
+
+static const char *name_result(enum probe_cause cause, const struct check_settings *settings)
+{
+    if (cause == CAUSE_NONE) {
+        return "passed";
+    }
+    return probe_cause_is_role(cause, settings) ? "other role" : "failed";
+}
+
+static void write_probes(struct json_writer *w, const struct figures *figures, size_t check)
+{
+    const struct health *health = figures->health;
+    const struct service *service = health->service;
+    const struct probe_history history = health_get_history(health, check);
+
+    json_write_integer_member(
+        w, "second_tries",
+        (int64_t)(figures->n_resets[check] + health_get_n_diverted(health, check)));
+    json_write_integer_member(w, "failed_checks", history.n_failures);
+    if (history.started_ms != 0) {
+        json_write_member(
+            w, "last_probe",
+            name_result(history.cause, &service->settings[service->checks[check].settings]));
+        json_write_integer_member(
+            w, "last_probe_age_ms",
+            (int64_t)(figures->asked_ms - MIN(figures->asked_ms, history.started_ms)));
+    }
+}
+
+/* TARGET is one of the port that IN_USE is a part of. */
+static uint64_t get_weight(const struct service *service, const struct service_port *in_use,
+                           const struct target *target)
+{
+    return service_port_has_target(in_use, target) && service_target_gets_clients(service, target)
+               ? service_target_weight(target)
+               : 0;
+}
+
+static void write_port(struct json_writer *w, const struct figures *figures,
+                       const struct service_port *port)
+{
+    const struct service *service = figures->health->service;
+    const struct service_port in_use = service_port_in_use(service, port);
+    uint64_t sum = 0;
+
+    for (size_t i = 0; i < port->n_targets; i++) {
+        sum += get_weight(service, &in_use, &port->targets[i]);
+    }
+    for (size_t i = 0; i < port->n_targets && w->buffer->size < figures->size_limit; i++) {
+        const struct target *target = &port->targets[i];
+        const uint64_t weight = get_weight(service, &in_use, target);
+        /* Only a target without new clients has 0. */
+        const uint64_t percent = weight == 0 ? 0 : MAX((100 * weight + sum / 2) / MAX(sum, 1), 1);
+
+        json_write_object_begin(w);
+        json_write_member(w, "protocol", port->protocol == IPPROTO_TCP ? "tcp" : "udp");
+        json_write_integer_member(w, "listen_port", port->first);
+        json_write_member(w, "backend", figures->record->backends[target->backend].name);
+        json_write_integer_member(w, "target_port", target->port != 0 ? target->port : port->first);
+        json_write_integer_member(w, "share_percent", (int64_t)percent);
+        if (service_check_of(service, target) != NULL) {
+            write_probes(w, figures, target->check);
+        }
+        json_write_object_end(w);
+    }
+}
+
+int target_figures_write(struct json_writer *w, const struct health *health,
+                         const struct catalog_record *record, uint64_t asked_ms, size_t size_limit,
+                         struct error *error)
+{
+    const struct service *service = health->service;
+    struct figures figures = {health, record, asked_ms, size_limit,
+                              calloc(service->n_checks + 1, sizeof(uint64_t))};
+
+    assert(health->version == record->version);
+    if (figures.n_resets == NULL) {
+        return error_no_memory(error);
+    }
+    if (service->n_checks > 0 && read_resets(&figures, error) != ERROR_NONE) {
+        free(figures.n_resets);
+        return (int)error->code;
+    }
+    json_write_key(w, "targets");
+    json_write_array_begin(w);
+    /* A forward has no backends. */
+    for (size_t i = 0; i < service->n_ports && record->n_backends > 0; i++) {
+        if (!service->ports[i].continues) {
+            write_port(w, &figures, &service->ports[i]);
+        }
+    }
+    json_write_array_end(w);
+    free(figures.n_resets);
+    return ERROR_NONE;
+}

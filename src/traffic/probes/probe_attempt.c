@@ -1,0 +1,660 @@
+#include "traffic/probes/probe_attempt.h"
+
+#include "traffic/probes/exchange.h"
+#include "traffic/probes/probe_connection.h"
+#include "traffic/probes/probe_hosts.h"
+#include "traffic/probes/probe_timing.h"
+#include "traffic/probes/probe_udp.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#define CONTROL_MS      500
+#define LATENESS_MAX_MS 250 /* A timer that is later shows that this process didn't run. */
+
+#define NEIGHBOUR_LOOK_MS 400
+#define NEIGHBOUR_WAIT_MS 1200 /* The kernel has repeated its request by then. */
+
+#define PROBES_PER_LOOKUP 16 /* A target seldom becomes an address of this node. */
+
+_Static_assert(sizeof(struct probe_key) == sizeof(struct probe_target) + sizeof(struct ip) +
+                                               sizeof(uint32_t) + sizeof(void *),
+               "A key has no padding");
+
+/* What a subject has only for UDP that needs no answer. */
+struct probe_datagrams {
+    struct udp_probe *probe;
+    struct udp_probe *control; /* NULL: the source is the node's. */
+    struct probe_host *host;
+};
+
+struct probe_attempt {
+    uv_timer_t timer;
+    struct probe_subject *subject;
+    bool explains;
+    uint64_t started_ms;
+    uint64_t due_ms; /* Of TIMER. */
+
+    /* Both are PROBE_PENDING at first. */
+    struct probe_result result;
+    struct probe_result control;
+    bool has_control;       /* It was started. */
+    bool was_established;   /* The probe's connection. */
+    bool takes_own_address; /* A probe of direct return has turned to that of the target. */
+    bool takes_detour;      /* The probe has passed at the proxy of a published port. */
+    bool has_pinged;
+
+    struct probe_connection *connection; /* The probe, and then the control. */
+    uint64_t connection_started_ms;
+    bool is_overdue; /* Only what the thread of TLS has already can still count. */
+};
+
+static void set_timer(struct probe_attempt *attempt, uv_timer_cb callback, uint64_t delay_ms)
+{
+    attempt->due_ms = uv_now(attempt->timer.loop) + delay_ms;
+    uv_timer_start(&attempt->timer, callback, delay_ms, 0);
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    free(handle->data);
+}
+
+void probe_attempt_stop(struct probe_subject *subject)
+{
+    struct probe_attempt *attempt = subject->attempt;
+
+    if (attempt == NULL) {
+        return;
+    }
+    if (attempt->connection != NULL) {
+        probe_connection_close(attempt->connection);
+    }
+    if (subject->datagrams != NULL) {
+        udp_probe_stop(subject->datagrams->probe);
+        udp_probe_stop(subject->datagrams->control);
+    }
+    uv_close((uv_handle_t *)&attempt->timer, on_closed);
+    subject->attempt = NULL;
+}
+
+/* If the kernel can't be asked, the probe's own result stands. */
+static bool has_detour(const struct probe_subject *subject)
+{
+    struct error error = ERROR_INIT;
+    bool is_found = false;
+
+    return detours_find(&subject->tools->detours, (uint8_t)subject->key.protocol,
+                        &subject->key.target, &is_found, &error) == ERROR_NONE &&
+           is_found;
+}
+
+static bool is_published(struct probe_subject *subject)
+{
+    struct probe_tools *tools = subject->tools;
+
+    if (subject->n_skipped_lookups == 0 && probe_tools_open_route_lookup(tools) &&
+        route_lookup_find(tools->route_lookup, &subject->key.target.address).kind == HOP_LOCAL) {
+        return has_detour(subject);
+    }
+    subject->n_skipped_lookups = (uint8_t)((subject->n_skipped_lookups + 1) % PROBES_PER_LOOKUP);
+    return false;
+}
+
+/* The probes of a floating address go to the node's own address. Its clients meet no detour that is only there. */
+static bool concerns_clients(const struct probe_subject *subject)
+{
+    struct error error = ERROR_INIT;
+    bool is_found = false;
+
+    return !subject->key.settings->is_floating ||
+           (detours_find_further(&subject->tools->detours, (uint8_t)subject->key.protocol,
+                                 &subject->key.target, &is_found, &error) == ERROR_NONE &&
+            is_found);
+}
+
+static bool needs_detour(const struct probe_attempt *attempt)
+{
+    struct probe_subject *subject = attempt->subject;
+
+    return attempt->result.decision == PROBE_PASSED && !attempt->takes_detour &&
+           !subject->key.is_direct && !exchange_needs_response(subject->key.settings) &&
+           is_published(subject) && concerns_clients(subject);
+}
+
+/* A refusal shows that a host has the address. */
+static enum probe_cause explain_direct(const struct probe_attempt *attempt)
+{
+    const struct probe_result *control = &attempt->control;
+
+    if (attempt->result.errno_value == ECONNREFUSED) {
+        return control->decision == PROBE_PASSED ? CAUSE_SERVER : CAUSE_NONE;
+    }
+    return control->decision == PROBE_PASSED || control->errno_value == ECONNREFUSED ? CAUSE_ADDRESS
+                                                                                     : CAUSE_NONE;
+}
+
+static enum probe_cause explain(const struct probe_attempt *attempt)
+{
+    if (attempt->subject->key.is_direct) {
+        return explain_direct(attempt);
+    }
+    if (attempt->control.decision == PROBE_PASSED) {
+        return CAUSE_SOURCE;
+    }
+    return attempt->explains && !attempt->was_established && has_detour(attempt->subject)
+               ? CAUSE_DETOUR
+               : CAUSE_NONE;
+}
+
+/* An answer that tells another role is no fault. A full server may admit the control by chance. */
+static bool lacks_explanation(const struct probe_attempt *attempt)
+{
+    const struct probe_result *result = &attempt->result;
+
+    return result->decision == PROBE_FAILED && !attempt->takes_detour &&
+           !probe_cause_has_advice(result->cause) && result->cause != CAUSE_ERROR &&
+           !probe_cause_is_role(result->cause, attempt->subject->key.settings);
+}
+
+static void on_end(uv_timer_t *timer)
+{
+    struct probe_attempt *attempt = timer->data;
+    struct probe_subject *subject = attempt->subject;
+    struct probe_result result = attempt->result;
+
+    if (lacks_explanation(attempt)) {
+        enum probe_cause cause = explain(attempt);
+
+        result.cause = cause != CAUSE_NONE ? cause : result.cause;
+    }
+    result.port = subject->key.settings->port;
+    probe_attempt_stop(subject);
+    subject->done(subject, &result);
+}
+
+/* Callers of this aren't ready for the subject to be closed. */
+static void end_soon(struct probe_attempt *attempt)
+{
+    set_timer(attempt, on_end, 0);
+}
+
+static bool needs_control(const struct probe_attempt *attempt)
+{
+    const struct probe_result *result = &attempt->result;
+    bool may_lack_listen = attempt->subject->key.is_direct && !attempt->was_established &&
+                           !attempt->takes_own_address && result->errno_value != EHOSTUNREACH;
+
+    return lacks_explanation(attempt) && attempt->explains &&
+           (attempt->subject->sender != NULL || may_lack_listen) &&
+           attempt->control.decision == PROBE_PENDING;
+}
+
+/* The refusal has shown that the target has the listen address. No client needs the server behind
+ * healthcheck.port to listen there. */
+static bool needs_own_address(const struct probe_attempt *attempt)
+{
+    const struct probe_key *key = &attempt->subject->key;
+
+    return key->is_direct && key->settings->port != 0 && !attempt->takes_own_address &&
+           attempt->result.errno_value == ECONNREFUSED;
+}
+
+static void start_connection(struct probe_attempt *attempt, const struct probe_source *source,
+                             const struct check_settings *settings, uint32_t limit_ms);
+
+/* NOLINTNEXTLINE(misc-no-recursion): a probe turns to another address only once. */
+static void start_probe(struct probe_attempt *attempt)
+{
+    const struct probe_subject *subject = attempt->subject;
+
+    start_connection(attempt, subject->sender == NULL ? NULL : &subject->sender->source,
+                     subject->key.settings, probe_connect_ms(subject->key.settings));
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): a probe takes the detour only once. */
+static void start_detour(struct probe_attempt *attempt)
+{
+    static const struct check_settings awaits_error = {.type = CHECK_UDP,
+                                                       .texts[CHECK_EXPECT] = ""};
+    const struct probe_key *key = &attempt->subject->key;
+
+    attempt->takes_detour = true;
+    attempt->has_control = false;
+    if (key->protocol == IPPROTO_TCP) {
+        start_connection(attempt, NULL, key->settings, probe_connect_ms(key->settings));
+    } else {
+        start_connection(attempt, NULL, &awaits_error, CONTROL_MS);
+    }
+}
+
+static void end_connection(struct probe_attempt *attempt, struct probe_result result)
+{
+    static const struct check_settings only_connects = {.type = CHECK_TCP};
+    const struct probe_subject *subject = attempt->subject;
+    bool is_tcp = subject->key.protocol == IPPROTO_TCP;
+    bool is_established = false;
+
+    if (attempt->connection != NULL) {
+        uint64_t ms = uv_now(attempt->timer.loop) - attempt->connection_started_ms;
+
+        ms -= MIN(ms, probe_connection_own_ms(attempt->connection));
+        result.waited_ms = (uint32_t)MIN(ms, UINT32_MAX);
+        is_established = probe_connection_is_established(attempt->connection);
+        if (is_established && !result.is_timeout) {
+            response_drain_add(&subject->tools->response_drain, attempt->connection);
+        } else {
+            probe_connection_close(attempt->connection);
+        }
+        attempt->connection = NULL;
+    }
+    if (result.decision != PROBE_VOID && is_tcp) {
+        probe_hosts_note_tcp(subject->tools->hosts, &subject->key.target,
+                             is_established || result.decision == PROBE_PASSED ||
+                                 result.errno_value == ECONNREFUSED);
+    }
+    *(attempt->has_control ? &attempt->control : &attempt->result) = result;
+    attempt->was_established |= is_established;
+    if (needs_own_address(attempt)) {
+        attempt->takes_own_address = true;
+        start_probe(attempt);
+    } else if (needs_detour(attempt)) {
+        start_detour(attempt);
+    } else if (needs_control(attempt)) {
+        /* It goes as far as the probe came, so a slow page doesn't hide a missing way back. */
+        attempt->has_control = true;
+        start_connection(attempt, NULL,
+                         is_established || !is_tcp ? subject->key.settings : &only_connects,
+                         CONTROL_MS);
+    } else {
+        end_soon(attempt);
+    }
+}
+
+/* True: the connection has ended. Another may have begun. */
+static bool advance_connection(struct probe_attempt *attempt)
+{
+    struct probe_subject *subject = attempt->subject;
+    bool was_established = probe_connection_is_established(attempt->connection);
+    struct probe_result result = probe_connection_advance(attempt->connection);
+
+    if (subject->key.protocol == IPPROTO_TCP && !was_established &&
+        (result.decision == PROBE_PASSED || probe_connection_is_established(attempt->connection))) {
+        connect_time_add(&subject->connect_time,
+                         uv_now(attempt->timer.loop) - attempt->connection_started_ms);
+    }
+    if (result.decision == PROBE_PENDING) {
+        return false;
+    }
+    if (probe_connection_conclude(attempt->connection, &result)) {
+        probe_connection_close(attempt->connection);
+        attempt->connection = NULL;
+        start_probe(attempt);
+    } else {
+        end_connection(attempt, result);
+    }
+    return true;
+}
+
+static void time_out(struct probe_attempt *attempt)
+{
+    struct probe_result result = probe_connection_time_out(attempt->connection);
+
+    result.is_timeout = true;
+    end_connection(attempt, result);
+}
+
+static void on_connection_ready(void *data)
+{
+    struct probe_attempt *attempt = data;
+
+    if (!advance_connection(attempt) && attempt->is_overdue) {
+        time_out(attempt);
+    }
+}
+
+bool probe_attempt_has_ended(struct probe_subject *subject)
+{
+    struct probe_attempt *attempt = subject->attempt;
+
+    if (attempt->connection != NULL) {
+        advance_connection(attempt);
+    }
+    return attempt->connection == NULL;
+}
+
+uint64_t probe_attempt_own_ms(const struct probe_subject *subject)
+{
+    const struct probe_connection *connection = subject->attempt->connection;
+
+    return connection == NULL ? 0 : probe_connection_own_ms(connection);
+}
+
+/* The time that TLS takes on this node isn't the target's. */
+static uint64_t connection_end_ms(const struct probe_attempt *attempt)
+{
+    const struct check_settings *settings = attempt->subject->key.settings;
+    uint32_t limit_ms = probe_connection_is_established(attempt->connection)
+                            ? settings->timeout_ms
+                            : probe_connect_ms(settings);
+
+    return attempt->connection_started_ms + (attempt->has_control ? CONTROL_MS : limit_ms) +
+           probe_connection_own_ms(attempt->connection);
+}
+
+static void on_connection_timeout(uv_timer_t *timer)
+{
+    struct probe_attempt *attempt = timer->data;
+    uint64_t now_ms = uv_now(timer->loop);
+    uint64_t end_ms;
+
+    if (advance_connection(attempt)) { /* The answer may be waiting. */
+        return;
+    }
+    end_ms = connection_end_ms(attempt);
+    if (attempt->subject->datagrams != NULL) { /* The container is silent, too, which passes. */
+        end_soon(attempt);
+    } else if (now_ms < end_ms) {
+        set_timer(attempt, on_connection_timeout, end_ms - now_ms);
+    } else if (now_ms > attempt->due_ms + LATENESS_MAX_MS) {
+        end_connection(attempt, (struct probe_result){.decision = PROBE_VOID,
+                                                      .text = "This process was too slow"});
+    } else if (probe_connection_is_busy(attempt->connection)) {
+        attempt->is_overdue = true;
+    } else {
+        time_out(attempt);
+    }
+}
+
+/* A host that is gone must not get the time of one that is only slow. But the kernel trusts its last
+ * answer to ARP for up to 45 s, and its error doesn't reach a probe from the listen address. Where the
+ * kernel can't be asked, the probe waits as for a slow host. */
+static void on_neighbour_look(uv_timer_t *timer)
+{
+    struct probe_attempt *attempt = timer->data;
+    struct probe_tools *tools = attempt->subject->tools;
+    const struct ip *address = &attempt->subject->key.target.address;
+    uint64_t now_ms = uv_now(timer->loop);
+    uint64_t waited_ms = now_ms - attempt->connection_started_ms;
+    uint64_t end_ms;
+
+    if (advance_connection(attempt)) {
+        return;
+    }
+    end_ms = connection_end_ms(attempt);
+    if (probe_connection_is_established(attempt->connection) ||
+        now_ms + NEIGHBOUR_LOOK_MS >= end_ms || now_ms > attempt->due_ms + LATENESS_MAX_MS ||
+        !probe_tools_open_route_lookup(tools)) {
+        set_timer(attempt, on_connection_timeout, end_ms > now_ms ? end_ms - now_ms : 0);
+        return;
+    }
+    route_lookup_refresh(tools->route_lookup);
+    if (waited_ms >= NEIGHBOUR_WAIT_MS &&
+        route_lookup_lacks_neighbour(tools->route_lookup, address)) {
+        end_connection(attempt, probe_result_of_errno(EHOSTUNREACH));
+    } else if (waited_ms >= NEIGHBOUR_WAIT_MS ||
+               route_lookup_recheck_neighbour(tools->route_lookup, address)) {
+        set_timer(attempt, on_neighbour_look, NEIGHBOUR_LOOK_MS);
+    } else {
+        set_timer(attempt, on_connection_timeout, end_ms - now_ms);
+    }
+}
+
+/* False: the system lacks memory or threads. */
+static bool prepare_tls(struct probe_tools *tools, struct probe_connection_options *options)
+{
+    const char *ca = options->settings->texts[CHECK_TLS_CA];
+
+    if (tools->tls_thread == NULL) {
+        tools->tls_thread = tls_thread_start(tools->loop);
+    }
+    options->tls_thread = tools->tls_thread;
+    options->trust = ca == NULL ? NULL : probe_settings_trust(ca);
+    return options->tls_thread != NULL && (ca == NULL || options->trust != NULL);
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): no control follows a control. */
+static void start_connection(struct probe_attempt *attempt, const struct probe_source *source,
+                             const struct check_settings *settings, uint32_t limit_ms)
+{
+    struct probe_subject *subject = attempt->subject;
+    bool resumes = !attempt->has_control &&
+                   probe_queues_interval_ms(&subject->tools->queues, settings) < TLS_RESUMPTION_MS;
+    bool is_direct = subject->key.is_direct && !attempt->has_control && !attempt->takes_own_address;
+    struct probe_connection_options options = {
+        .loop = subject->tools->loop,
+        .target = subject->key.target,
+        .protocol = (uint8_t)subject->key.protocol,
+        .source = source,
+        .streams = is_direct ? &subject->tools->streams : NULL,
+        .listen = subject->key.listen,
+        .settings = settings,
+        .ticket = resumes ? &subject->ticket : NULL,
+        .takes_detour = attempt->takes_detour,
+        .on_ready = on_connection_ready,
+        .data = attempt,
+    };
+    struct probe_result result =
+        settings->type == CHECK_HTTPS && !prepare_tls(subject->tools, &options)
+            ? probe_result_of_errno(ENOMEM)
+            : probe_connection_start(&options, &attempt->connection);
+
+    attempt->connection_started_ms = uv_now(options.loop);
+    attempt->is_overdue = false;
+    if (!resumes && !attempt->has_control) {
+        tls_ticket_close(&subject->ticket); /* That from before the interval was stretched. */
+    }
+    if (result.decision != PROBE_PENDING) {
+        end_connection(attempt, result);
+    } else if (probe_timing_has_short_defaults(settings) && !attempt->has_control) {
+        set_timer(attempt, on_neighbour_look, NEIGHBOUR_LOOK_MS);
+    } else {
+        set_timer(attempt, on_connection_timeout, limit_ms);
+    }
+}
+
+/* The time that a datagram has for itself, and the least that a ping and a control have. */
+static uint32_t head_start_ms(const struct probe_key *key)
+{
+    return MIN(probe_timing_silence_ms(key->settings) / 2, CONTROL_MS);
+}
+
+static void start_udp_control(struct probe_attempt *attempt)
+{
+    struct udp_probe *control = attempt->subject->datagrams->control;
+
+    if (control != NULL && !attempt->has_control) {
+        attempt->has_control = true;
+        udp_probe_start(control);
+    }
+}
+
+static void on_silence(uv_timer_t *timer)
+{
+    struct probe_attempt *attempt = timer->data;
+    const struct probe_subject *subject = attempt->subject;
+    /* The kernel's own error for a dead host doesn't reach a probe from the listen address. */
+    int late_errno = attempt->control.decision == PROBE_PENDING
+                         ? udp_probe_take_late_error(subject->datagrams->control)
+                         : 0;
+
+    if (attempt->control.decision == PROBE_PASSED) {
+        attempt->result = (struct probe_result){
+            .decision = PROBE_FAILED, .cause = CAUSE_TIMEOUT, .text = "No answer"};
+    } else if (attempt->control.decision == PROBE_FAILED) {
+        attempt->result = attempt->control;
+    } else if (late_errno != 0) {
+        attempt->result = probe_result_of_errno(late_errno);
+    } else if (attempt->has_pinged &&
+               probe_host_is_dead(subject->datagrams->host, attempt->started_ms,
+                                  subject->expects_answer)) {
+        attempt->result = (struct probe_result){
+            .decision = PROBE_FAILED, .cause = CAUSE_DEAD_HOST, .text = "The host doesn't answer"};
+    }
+    if (needs_detour(attempt)) {
+        start_detour(attempt);
+    } else {
+        on_end(timer);
+    }
+}
+
+static void on_unanswered(uv_timer_t *timer)
+{
+    struct probe_attempt *attempt = timer->data;
+    const struct probe_subject *subject = attempt->subject;
+
+    /* A ping that this node can't send proves nothing, so the silence then passes. */
+    attempt->has_pinged = probe_host_ping(subject->datagrams->host, attempt->started_ms) == 0;
+    attempt->due_ms = uv_now(timer->loop) + head_start_ms(&subject->key);
+    start_udp_control(attempt);
+}
+
+static void on_udp_result(void *data, const struct probe_result *result)
+{
+    struct probe_subject *subject = data;
+    struct probe_attempt *attempt = subject->attempt;
+
+    attempt->result = *result;
+    if (result->is_silent) {
+        uint64_t now_ms = uv_now(attempt->timer.loop);
+
+        if (uv_is_active((uv_handle_t *)&attempt->timer)) {
+            on_unanswered(&attempt->timer);
+        }
+        set_timer(attempt, on_silence, attempt->due_ms > now_ms ? attempt->due_ms - now_ms : 0);
+    } else if (needs_control(attempt)) {
+        start_udp_control(attempt);
+        set_timer(attempt, on_end, CONTROL_MS);
+    } else {
+        subject->expects_answer |= result->decision == PROBE_PASSED;
+        end_soon(attempt);
+    }
+}
+
+static void on_udp_control(void *data, const struct probe_result *result)
+{
+    struct probe_attempt *attempt = ((struct probe_subject *)data)->attempt;
+
+    if (!result->is_silent) {
+        attempt->control = *result;
+    }
+    if (attempt->result.decision == PROBE_FAILED) {
+        end_soon(attempt);
+    }
+}
+
+bool probe_attempt_start(struct probe_subject *subject, bool explains)
+{
+    struct probe_attempt *attempt = calloc(1, sizeof *attempt);
+    const struct probe_key *key = &subject->key;
+    uv_loop_t *loop = subject->tools->loop;
+
+    assert(subject->attempt == NULL);
+    if (attempt == NULL) {
+        return false;
+    }
+    uv_update_time(loop);
+    uv_timer_init(loop, &attempt->timer);
+    attempt->timer.data = attempt;
+    attempt->subject = subject;
+    attempt->explains = explains;
+    attempt->started_ms = uv_now(loop);
+    subject->attempt = attempt;
+    if (subject->datagrams != NULL) {
+        udp_probe_start(subject->datagrams->probe);
+        set_timer(attempt, on_unanswered, head_start_ms(key));
+    } else {
+        start_probe(attempt);
+    }
+    return true;
+}
+
+uint64_t probe_subject_source_age_ms(const struct probe_subject *subject)
+{
+    return uv_now(subject->tools->loop) - subject->sender->since_ms;
+}
+
+/* False: out of memory. */
+static bool add_datagrams(struct probe_subject *subject)
+{
+    struct probe_datagrams *datagrams = calloc(1, sizeof *datagrams);
+    const struct probe_target *target = &subject->key.target;
+    const char *payload = subject->key.settings->texts[CHECK_SEND];
+    struct probe_tools *tools = subject->tools;
+
+    if (datagrams == NULL) {
+        return false;
+    }
+    subject->datagrams = datagrams;
+    datagrams->host = probe_hosts_take(tools->hosts, &target->address);
+    datagrams->probe =
+        udp_probe_new(subject->sender == NULL ? tools->udp : subject->sender->udp, target, payload,
+                      probe_timing_silence_ms(subject->key.settings), on_udp_result, subject);
+    if (subject->sender != NULL) {
+        datagrams->control = udp_probe_new(tools->udp, target, payload, 2 * PROBE_SILENCE_MAX_MS,
+                                           on_udp_control, subject);
+    }
+    return datagrams->host != NULL && datagrams->probe != NULL &&
+           (subject->sender == NULL || datagrams->control != NULL);
+}
+
+bool probe_key_init(struct probe_key *key, struct probe_tools *tools,
+                    const struct probe_target *target, uint8_t protocol, const struct ip *listen,
+                    bool is_direct, const struct check_settings *settings)
+{
+    struct check_settings resolved = *settings;
+
+    key->target = *target;
+    key->target.port = settings->port != 0 ? settings->port : target->port;
+    key->protocol = check_settings_resolve(&resolved, protocol);
+    /* A datagram's answer may come from any address of the host, so it shows nothing of LISTEN. */
+    key->is_direct = is_direct && key->protocol == IPPROTO_TCP;
+    key->listen = listen == NULL || is_direct != key->is_direct ? (struct ip){0} : *listen;
+    key->settings = probe_settings_take(&tools->settings, &resolved);
+    return key->settings != NULL;
+}
+
+bool probe_subject_connects(const struct probe_subject *subject)
+{
+    return subject->key.protocol == IPPROTO_TCP || exchange_needs_response(subject->key.settings);
+}
+
+bool probe_subject_init(struct probe_subject *subject, struct probe_tools *tools)
+{
+    bool has_source = subject->key.listen.family != 0 && !subject->key.is_direct;
+
+    subject->tools = tools;
+    if (subject->key.is_direct) {
+        streams_take(&tools->streams);
+    }
+    subject->sender = has_source ? probe_tools_take_sender(tools, &subject->key.listen) : NULL;
+    if ((has_source && subject->sender == NULL) ||
+        (!probe_subject_connects(subject) && !add_datagrams(subject))) {
+        probe_subject_close(subject);
+        return false;
+    }
+    return true;
+}
+
+void probe_subject_close(struct probe_subject *subject)
+{
+    struct probe_datagrams *datagrams = subject->datagrams;
+
+    probe_attempt_stop(subject);
+    if (datagrams != NULL) {
+        udp_probe_free(datagrams->probe);
+        udp_probe_free(datagrams->control);
+        if (datagrams->host != NULL) {
+            probe_host_release(datagrams->host);
+        }
+        free(datagrams);
+    }
+    if (subject->key.is_direct) {
+        streams_release(&subject->tools->streams);
+    }
+    tls_ticket_close(&subject->ticket);
+    probe_tools_release_sender(subject->tools, subject->sender);
+    probe_settings_release(&subject->tools->settings, subject->key.settings);
+}

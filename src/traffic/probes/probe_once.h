@@ -1,0 +1,37 @@
+/* probe_once.h - probes one target now, in the way of a health check. It changes no status. All
+ * functions and callbacks run on the loop. */
+#ifndef LBSTATE_TRAFFIC_PROBE_ONCE_H
+#define LBSTATE_TRAFFIC_PROBE_ONCE_H
+
+#include "traffic/probes/prober.h"
+
+struct probe_once;
+
+struct probe_once_options {
+    struct ip address;
+    uint8_t protocol; /* IPPROTO_TCP or IPPROTO_UDP. */
+    uint16_t port;
+    /* The source that the target sees: a listen address that this node holds. NULL: the node's own
+     * address. */
+    const struct ip *source;
+    const struct ip *destination; /* Instead of a source: the listen address of direct return. */
+    /* Its times and counts are ignored. NULL: it only connects, or sends an empty datagram. */
+    const struct check_settings *settings;
+    uint32_t timeout_ms; /* At least 1. With one of those two, a failure takes up to 0.5 s more, */
+    bool skips_control;  /* unless it needs no advice. */
+
+    void *data;
+    /* Called once, but not before probe_once_start() returns. The probe is freed by then. REASON's text is
+     * "" for PROBE_ANSWERED and PROBE_SILENT, and is valid during the call. */
+    void (*done)(void *data, enum probe_outcome outcome, struct probe_reason reason);
+};
+
+/* OPTIONS are copied, with what they point to. The caller limits the number of probes: each takes a
+ * descriptor. All must have ended before prober_close(). ERROR_NO_MEMORY. */
+MUST_CHECK int probe_once_start(struct prober *prober, const struct probe_once_options *options,
+                                struct probe_once **ret_probe, struct error *error);
+
+/* Ends and frees a probe whose DONE wasn't called yet. It won't be called. */
+void probe_once_cancel(struct probe_once *probe);
+
+#endif

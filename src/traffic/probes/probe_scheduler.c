@@ -1,0 +1,581 @@
+#include "traffic/probes/probe_scheduler.h"
+
+#include "base/log.h"
+#include "base/xalloc.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <sys/resource.h>
+
+#define BURST          64 /* Probes that are started at a time. */
+#define BURST_PAUSE_MS 4
+
+/* A datagram from a listen address counts as so many probes. Many of them may go to one host, which
+ * sends at most 1,000 ICMP errors a second to all sources together. */
+#define SOURCE_DATAGRAM_WEIGHT 16
+
+/* Neighbours may send the answers for a new or moved address elsewhere until its last announcement.
+ * A probe that fails only from that address within this time is repeated. */
+#define LEARNING_MS 3500
+#define REPEAT_MS   100
+
+#define CONNECTIONS_MAX 4096 /* And at most half of the descriptors. */
+#define QUICK_MS        500  /* A connection that takes longer belongs in the slow queue. */
+#define VOID_RETRY_MS   1000
+#define WARNING_GAP_MS  60000
+
+/* It runs beside an attempt that waits, and counts in the slow queue; see probe_timing.h. */
+struct side_probe {
+    struct probe_subject subject; /* First, for on_side_done(). */
+    struct probe *probe;
+    uint64_t started_ms;
+};
+
+static void on_work(uv_timer_t *timer);
+
+static void want_work(struct probe_scheduler *scheduler)
+{
+    if (!uv_is_active((uv_handle_t *)&scheduler->timer)) {
+        uv_timer_start(&scheduler->timer, on_work, 0, 0);
+    }
+}
+
+static struct probe *probe_of(struct alarm *alarm)
+{
+    return (struct probe *)(void *)((char *)alarm - offsetof(struct probe, alarm));
+}
+
+static struct probe_queues *queues_of(const struct probe *probe)
+{
+    return &probe->scheduler->tools.queues;
+}
+
+static uint64_t tenant_of(const struct probe *probe)
+{
+    return probe->subject.key.settings->tenant;
+}
+
+static void wake_after(struct probe *probe, uint64_t delay_ms, void (*ring)(struct alarm *alarm))
+{
+    struct probe_scheduler *scheduler = probe->scheduler;
+
+    alarm_set(&scheduler->alarms, &probe->alarm, uv_now(scheduler->loop) + delay_ms, ring);
+}
+
+static void on_turn(struct alarm *alarm)
+{
+    struct probe *probe = probe_of(alarm);
+
+    probe_queues_push(queues_of(probe), tenant_of(probe), probe->queue, &probe->queue_link,
+                      uv_now(probe->scheduler->loop));
+    want_work(probe->scheduler);
+}
+
+static void wait_for_turn(struct probe *probe, uint64_t turn_ms)
+{
+    uint64_t now_ms = uv_now(probe->scheduler->loop);
+
+    wake_after(probe, turn_ms > now_ms ? turn_ms - now_ms : 1, on_turn);
+}
+
+static uint32_t own_interval_ms(const struct probe *probe)
+{
+    return probe_queues_interval_ms(queues_of(probe), probe->subject.key.settings);
+}
+
+static uint32_t interval_in_probe_group_ms(const struct probe *probe)
+{
+    return probe->subject.key.is_direct
+               ? probe_group_interval_ms(&probe->in_probe_group->members->probe_group,
+                                         &probe->state.count, own_interval_ms(probe))
+               : own_interval_ms(probe);
+}
+
+static enum probe_timing_state get_lateness(const struct probe *probe)
+{
+    return probe_state_get_lateness(&probe->state, probe->subject.key.settings);
+}
+
+static bool is_slow(const struct probe *probe)
+{
+    return get_lateness(probe) != PROBE_TIMING_PROMPT;
+}
+
+static void tell_subscribers(struct probe *probe)
+{
+    queue_remove(&probe->news_link);
+    for (struct queue *at = probe->subscribers.next; at != &probe->subscribers; at = at->next) {
+        probe_state_tell(&probe->state, probe->subject.key.settings,
+                         queue_object(at, struct probe_subscriber, link));
+    }
+    probe->state.has_new_reason = false;
+}
+
+void probe_tell_soon(struct probe *probe)
+{
+    queue_remove(&probe->news_link);
+    queue_push(&probe->scheduler->news, &probe->news_link);
+    want_work(probe->scheduler);
+}
+
+static void count_void(struct probe *probe, const struct probe_result *result)
+{
+    struct probe_scheduler *scheduler = probe->scheduler;
+    char reason[PROBE_REASON_SIZE];
+
+    wake_after(probe, VOID_RETRY_MS, on_turn);
+    if (probe->state.n_voids == PROBE_VOIDS_MAX || ++probe->state.n_voids == PROBE_VOIDS_MAX) {
+        probe_tell_soon(probe);
+    }
+    if (uv_now(scheduler->loop) >= scheduler->next_warning_ms) {
+        scheduler->next_warning_ms = uv_now(scheduler->loop) + WARNING_GAP_MS;
+        probe_result_format(result, reason, sizeof reason);
+        log_event(LOG_LEVEL_WARNING, "prober", "Could not probe a target; its status stays",
+                  LOG_TEXT("error", reason));
+    }
+}
+
+static bool has_source(const struct probe *probe)
+{
+    return probe->subject.key.listen.family != 0 && !probe->subject.key.is_direct;
+}
+
+static bool is_learning(const struct probe *probe)
+{
+    return has_source(probe) && probe_subject_source_age_ms(&probe->subject) < LEARNING_MS;
+}
+
+/* A target that recovers between a probe and its control seems to lack a way back. */
+static bool may_have_recovered(const struct probe *probe)
+{
+    return probe->state.count.status == CHECK_OFFLINE && probe->state.outcome == PROBE_DOWN &&
+           !probe->is_repeated;
+}
+
+static bool is_idle(const struct probe *probe)
+{
+    return probe->subject.attempt == NULL && queue_empty(&probe->queue_link);
+}
+
+/* PROBE has just changed its status by RESULT. */
+static void tell_probe_group(const struct probe *probe, const struct probe_result *result,
+                             enum probe_group_effect effect)
+{
+    struct probe_group_members *members = probe->in_probe_group->members;
+    uint32_t interval_ms = own_interval_ms(probe);
+
+    for (struct queue *at = members->probes.next; at != &members->probes; at = at->next) {
+        struct probe *other = queue_object(at, struct probe, in_probe_group[0].link);
+
+        if (other->state.count.status !=
+            (effect == PROBE_GROUP_FAILS ? CHECK_ONLINE : CHECK_OFFLINE)) {
+            continue;
+        }
+        if (effect == PROBE_GROUP_FAILS &&
+            probe_state_keep_reason(&other->state, other->subject.key.settings, result)) {
+            members->probe_group.n_members[CHECK_ONLINE]--;
+            members->probe_group.n_members[CHECK_OFFLINE]++;
+            other->state.count = probe->state.count;
+            other->state.outcome = probe->state.outcome;
+            tell_subscribers(other);
+        }
+        if (other->state.count.n_against == 0 && is_idle(other)) {
+            wait_for_turn(
+                other, probe_turn_ms(other->serial, interval_ms, uv_now(probe->scheduler->loop)));
+        }
+    }
+}
+
+static void count_result(struct probe *probe, const struct probe_result *result)
+{
+    const struct check_settings *settings = probe->subject.key.settings;
+    enum probe_outcome outcome = probe_result_outcome(result);
+    bool has_passed = result->decision == PROBE_PASSED;
+    enum check_status before = probe->state.count.status;
+    const enum probe_timing_state lateness = get_lateness(probe);
+    const bool was_late = probe_timing_is_late(&probe->state.timing, settings);
+    uint32_t gap_ms;
+    enum probe_group_effect effect = PROBE_GROUP_NONE;
+    bool has_changed;
+
+    assert(result->decision != PROBE_PENDING);
+    if (result->decision == PROBE_VOID) {
+        count_void(probe, result);
+        return;
+    }
+    probe->is_repeated =
+        outcome == PROBE_NO_WAY_BACK && (is_learning(probe) || may_have_recovered(probe));
+    if (probe->is_repeated) {
+        wake_after(probe, REPEAT_MS, on_turn);
+        return;
+    }
+    if (!has_passed && !probe_state_keep_reason(&probe->state, settings, result)) {
+        count_void(probe, &(struct probe_result){.decision = PROBE_VOID, .errno_value = ENOMEM});
+        return;
+    }
+    probe_state_add_to_history(&probe->state, settings, result, probe->started_ms,
+                               uv_now(probe->scheduler->loop));
+    if (has_passed) {
+        probe->state.streak = (struct probe_streak){0};
+    }
+    if (probe_timing_count(&probe->state.timing, result, settings) && before == CHECK_ONLINE) {
+        probe->state.count.n_against = settings->n_failures - 1;
+    }
+    has_changed = probe_count(&probe->state.count, has_passed, settings) ||
+                  get_lateness(probe) != lateness ||
+                  probe_timing_is_late(&probe->state.timing, settings) != was_late;
+    if (probe->subject.key.is_direct) {
+        struct probe_group *probe_group = &probe->in_probe_group->members->probe_group;
+
+        effect = probe_group_count(probe_group, before, probe->state.count.status, has_passed,
+                                   own_interval_ms(probe), uv_now(probe->scheduler->loop));
+    }
+    gap_ms = probe_timing_gap_ms(&probe->state.timing, &probe->state.count,
+                                 interval_in_probe_group_ms(probe), settings);
+    /* After a late answer the next turn has passed, but the server needs a rest. */
+    wait_for_turn(
+        probe, probe_timing_was_late(&probe->state.timing, settings)
+                   ? uv_now(probe->scheduler->loop) + gap_ms
+                   : probe_next_ms(probe->serial, gap_ms, probe->started_ms, &probe->state.count));
+    has_changed |= probe->state.n_voids == PROBE_VOIDS_MAX;
+    probe->state.n_voids = 0;
+    if (has_changed || outcome != probe->state.outcome || probe->state.has_new_reason ||
+        probe->state.is_awaited) {
+        probe->state.is_awaited = false;
+        probe->state.outcome = outcome;
+        tell_subscribers(probe);
+    }
+    if (effect != PROBE_GROUP_NONE) {
+        tell_probe_group(probe, result, effect);
+    }
+}
+
+static enum queue_kind first_queue(const struct probe *probe)
+{
+    if (!probe_subject_connects(&probe->subject)) {
+        return QUEUE_UDP;
+    }
+    return probe->subject.key.settings->type == CHECK_HTTPS ? QUEUE_TLS : QUEUE_QUICK;
+}
+
+static void free_place(struct probe *probe, enum queue_kind kind)
+{
+    if (probe_queues_vacate(queues_of(probe), tenant_of(probe), kind)) {
+        want_work(probe->scheduler);
+    }
+}
+
+static void stop_side(struct probe *probe)
+{
+    if (probe->side != NULL) {
+        free_place(probe, QUEUE_SLOW);
+        probe_subject_close(&probe->side->subject);
+        free(probe->side);
+        probe->side = NULL;
+    }
+}
+
+static void leave_queue(struct probe *probe)
+{
+    stop_side(probe);
+    free_place(probe, probe->queue);
+}
+
+static void on_done(struct probe_subject *subject, const struct probe_result *result)
+{
+    struct probe *probe = (struct probe *)subject;
+
+    leave_queue(probe);
+    if (probe->queue == QUEUE_SLOW &&
+        uv_now(probe->scheduler->loop) - probe->started_ms < QUICK_MS) {
+        probe->queue = (uint8_t)first_queue(probe);
+    }
+    count_result(probe, result);
+}
+
+static void on_side_turn(struct alarm *alarm);
+
+static void plan_side(struct probe *probe, uint64_t turn_ms)
+{
+    uint64_t now_ms = uv_now(probe->scheduler->loop);
+
+    if (probe_timing_has_sides(&probe->state.timing, probe->subject.key.settings)) {
+        wake_after(probe, turn_ms > now_ms ? turn_ms - now_ms : 1, on_side_turn);
+    }
+}
+
+static void plan_first_side(struct probe *probe)
+{
+    plan_side(probe, probe->started_ms + probe_timing_alone_ms(&probe->state.timing,
+                                                               interval_in_probe_group_ms(probe)));
+}
+
+/* A failure doesn't end the waiting attempt: the server may take only one connection at a time. */
+static void on_side_done(struct probe_subject *subject, const struct probe_result *result)
+{
+    const struct side_probe *side = (struct side_probe *)subject;
+    struct probe *probe = side->probe;
+    uint64_t started_ms = side->started_ms;
+    uint64_t waited_ms = uv_now(probe->scheduler->loop) - probe->started_ms;
+    const enum probe_timing_state lateness = get_lateness(probe);
+
+    if (result->decision == PROBE_PASSED) {
+        probe_attempt_stop(&probe->subject);
+        probe->started_ms = started_ms;
+        on_done(&probe->subject, result);
+        return;
+    }
+    stop_side(probe);
+    plan_side(probe, started_ms + interval_in_probe_group_ms(probe));
+    if (result->decision == PROBE_FAILED) {
+        probe_state_add_to_history(&probe->state, probe->subject.key.settings, result, started_ms,
+                                   uv_now(probe->scheduler->loop));
+        probe_timing_count_side(&probe->state.timing,
+                                waited_ms - MIN(waited_ms, probe_attempt_own_ms(&probe->subject)),
+                                probe->subject.key.settings);
+    }
+    if (get_lateness(probe) != lateness || lateness == PROBE_TIMING_UNRESPONSIVE) {
+        tell_subscribers(probe);
+    }
+}
+
+/* False: out of memory. */
+static bool start_side(struct probe *probe)
+{
+    struct probe_tools *tools = &probe->scheduler->tools;
+    struct check_settings settings = *probe->subject.key.settings;
+    struct side_probe *side = malloc(sizeof *side);
+
+    if (side == NULL) {
+        return false;
+    }
+    *side = (struct side_probe){.subject = {.key = probe->subject.key, .done = on_side_done},
+                                .probe = probe,
+                                .started_ms = uv_now(tools->loop)};
+    settings.timeout_ms = settings.prompt_ms;
+    settings.connect_ms = settings.prompt_ms = 0;
+    side->subject.key.settings = probe_settings_take(&tools->settings, &settings);
+    if (side->subject.key.settings == NULL || !probe_subject_init(&side->subject, tools)) {
+        free(side);
+        return false;
+    }
+    probe->side = side;
+    probe_queues_occupy(queues_of(probe), tenant_of(probe), QUEUE_SLOW);
+    if (!probe_attempt_start(&side->subject, false)) {
+        stop_side(probe);
+    }
+    return probe->side != NULL;
+}
+
+/* Side probes take only the places that no other probe waits for. */
+static void on_side_turn(struct alarm *alarm)
+{
+    struct probe *probe = probe_of(alarm);
+
+    if (probe_attempt_has_ended(&probe->subject)) {
+        return;
+    }
+    if (!probe_queues_have_room(queues_of(probe), tenant_of(probe), QUEUE_SLOW) ||
+        probe_queues_have_waiting(queues_of(probe), tenant_of(probe), QUEUE_SLOW) ||
+        !start_side(probe)) {
+        wake_after(probe, interval_in_probe_group_ms(probe), on_side_turn);
+    }
+}
+
+/* The connection moves to the slow queue. If that is full, it ends and begins anew there. */
+static void on_not_quick(struct alarm *alarm)
+{
+    struct probe *probe = probe_of(alarm);
+    uint64_t now_ms = uv_now(probe->scheduler->loop);
+    uint64_t end_ms = probe->started_ms + QUICK_MS + probe_attempt_own_ms(&probe->subject);
+
+    if (probe_attempt_has_ended(&probe->subject)) {
+        return;
+    }
+    if (now_ms < end_ms) {
+        wake_after(probe, end_ms - now_ms, on_not_quick);
+        return;
+    }
+    leave_queue(probe);
+    probe->queue = QUEUE_SLOW;
+    if (probe_queues_have_room(queues_of(probe), tenant_of(probe), QUEUE_SLOW)) {
+        probe_queues_occupy(queues_of(probe), tenant_of(probe), QUEUE_SLOW);
+        plan_first_side(probe);
+    } else {
+        probe_attempt_stop(&probe->subject);
+        on_turn(alarm);
+    }
+}
+
+/* A control takes time, so it is skipped while a failure would only be counted. */
+static bool needs_explanation(const struct probe *probe)
+{
+    return probe->state.count.status != CHECK_ONLINE || is_learning(probe) || is_slow(probe) ||
+           probe->state.count.n_against + 1 >= probe->subject.key.settings->n_failures;
+}
+
+/* Returns its share of a burst. */
+static unsigned start(struct probe *probe)
+{
+    const bool is_source_datagram = probe->queue == QUEUE_UDP && has_source(probe);
+
+    probe_queues_charge(queues_of(probe), tenant_of(probe),
+                        is_source_datagram || first_queue(probe) == QUEUE_TLS,
+                        uv_now(probe->scheduler->loop));
+    probe_timing_begin(&probe->state.timing);
+    if (!probe_attempt_start(&probe->subject, needs_explanation(probe))) {
+        const struct probe_result result = probe_result_of_errno(ENOMEM);
+
+        count_result(probe, &result);
+        return 1;
+    }
+    probe->started_ms = uv_now(probe->scheduler->loop);
+    probe_queues_occupy(queues_of(probe), tenant_of(probe), probe->queue);
+    if (probe->queue == QUEUE_QUICK || probe->queue == QUEUE_TLS) {
+        wake_after(probe, QUICK_MS, on_not_quick);
+    } else if (probe->queue == QUEUE_SLOW) {
+        plan_first_side(probe);
+    }
+    return is_source_datagram ? SOURCE_DATAGRAM_WEIGHT : 1;
+}
+
+static void on_work(uv_timer_t *timer)
+{
+    struct probe_scheduler *scheduler = timer->data;
+    unsigned n_started = 0;
+    bool is_paced = false;
+    struct queue *link;
+
+    while (!queue_empty(&scheduler->news)) {
+        tell_subscribers(queue_object(scheduler->news.next, struct probe, news_link));
+    }
+    while (n_started < BURST &&
+           (link = probe_queues_pop(&scheduler->tools.queues, uv_now(scheduler->loop),
+                                    &is_paced)) != NULL) {
+        n_started += start(queue_object(link, struct probe, queue_link));
+    }
+    if (n_started > 0 || is_paced) {
+        uv_timer_start(timer, on_work, BURST_PAUSE_MS, 0);
+    }
+}
+
+struct probe *probe_new(struct probe_scheduler *scheduler, const struct probe_key *key,
+                        enum check_status status)
+{
+    struct probe *probe =
+        xmalloc(sizeof *probe + (key->is_direct ? sizeof *probe->in_probe_group : 0));
+
+    *probe = (struct probe){
+        .subject = {.key = *key, .done = on_done},
+        .scheduler = scheduler,
+        .serial = ++scheduler->last_serial,
+        .state.count.status = status,
+    };
+    if (!probe_subject_init(&probe->subject, &scheduler->tools)) {
+        xalloc_die();
+    }
+    if (key->is_direct) {
+        probe_group_table_join(&scheduler->probe_groups, probe->in_probe_group, *key, status);
+    } else if (has_source(probe)) {
+        probe_queues_add_source(queues_of(probe), tenant_of(probe), &key->listen);
+    }
+    probe->queue = (uint8_t)first_queue(probe);
+    queue_init(&probe->subscribers);
+    queue_init(&probe->news_link);
+    queue_init(&probe->queue_link);
+    if (status == CHECK_UNKNOWN) {
+        on_turn(&probe->alarm);
+    } else {
+        wait_for_turn(
+            probe, probe_turn_ms(probe->serial, own_interval_ms(probe), uv_now(scheduler->loop)));
+    }
+    return probe;
+}
+
+void probe_hurry(struct probe *probe)
+{
+    uint64_t now_ms = uv_now(probe->scheduler->loop);
+
+    if (probe->state.count.status == CHECK_ONLINE && now_ms >= probe->next_hurry_ms &&
+        is_idle(probe)) {
+        probe->next_hurry_ms = now_ms + own_interval_ms(probe);
+        wake_after(probe, 0, on_turn);
+    }
+}
+
+void probe_free(struct probe *probe)
+{
+    if (probe->subject.attempt != NULL) {
+        leave_queue(probe);
+    }
+    if (probe->subject.key.is_direct) {
+        probe_group_table_leave(&probe->scheduler->probe_groups, probe->in_probe_group,
+                                probe->state.count.status);
+    } else if (has_source(probe)) {
+        probe_queues_remove_source(queues_of(probe), tenant_of(probe), &probe->subject.key.listen);
+    }
+    probe_subject_close(&probe->subject);
+    queue_remove(&probe->news_link);
+    queue_remove(&probe->queue_link);
+    alarm_cancel(&probe->alarm);
+    probe_state_close(&probe->state);
+    free(probe);
+}
+
+void probe_repeat(struct probe *probe)
+{
+    if (probe->subject.attempt != NULL) {
+        leave_queue(probe);
+        probe_attempt_stop(&probe->subject);
+    }
+    if (is_idle(probe)) {
+        wake_after(probe, 0, on_turn);
+    }
+}
+
+static size_t connections_limit(void)
+{
+    struct rlimit files;
+
+    if (getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur / 2 < CONNECTIONS_MAX) {
+        return (size_t)files.rlim_cur / 2;
+    }
+    return CONNECTIONS_MAX;
+}
+
+void probe_scheduler_init(struct probe_scheduler *scheduler, uv_loop_t *loop)
+{
+    if (!probe_tools_init(&scheduler->tools, loop)) {
+        xalloc_die();
+    }
+    scheduler->loop = loop;
+    probe_queues_init(&scheduler->tools.queues, connections_limit());
+    queue_init(&scheduler->news);
+    uv_timer_init(loop, &scheduler->timer);
+    scheduler->timer.data = scheduler;
+    alarms_init(&scheduler->alarms, loop);
+    scheduler->alarms.timer.data = scheduler;
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    struct probe_scheduler *scheduler = handle->data;
+
+    if (--scheduler->n_closing == 0) {
+        scheduler->closed(scheduler);
+    }
+}
+
+void probe_scheduler_close(struct probe_scheduler *scheduler,
+                           void (*closed)(struct probe_scheduler *scheduler))
+{
+    scheduler->closed = closed;
+    hash_table_close(&scheduler->probe_groups);
+    probe_queues_close(&scheduler->tools.queues);
+    probe_tools_close(&scheduler->tools);
+    scheduler->n_closing = 2;
+    uv_close((uv_handle_t *)&scheduler->timer, on_closed);
+    uv_close((uv_handle_t *)&scheduler->alarms.timer, on_closed);
+}

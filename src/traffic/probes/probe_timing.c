@@ -1,0 +1,201 @@
+#include "traffic/probes/probe_timing.h"
+
+#include "traffic/probes/exchange.h"
+
+#include <assert.h>
+#include <sys/param.h>
+
+#define LOAD_PER_S 1000
+#define HTTPS_LOAD 5
+
+/* With the defaults of a lan network. Three silences in a row must bring a target back within 6 s. */
+#define SHORT_SILENCE_MS 1250
+
+#define SHOWN_MAX_MS (UINT64_C(1) << 53) /* Readers of JSON keep such a number exactly. */
+
+static bool was_ever_quick(const struct probe_timing *timing)
+{
+    return timing->was_quick || timing->was_quick_before;
+}
+
+static void count_miss(struct probe_timing *timing, const struct check_settings *settings)
+{
+    if (timing->state != PROBE_TIMING_PROMPT) {
+        timing->n_against = 0;
+    } else if (++timing->n_against >= settings->n_failures) {
+        timing->state = was_ever_quick(timing) && !probe_timing_was_late(timing, settings)
+                            ? PROBE_TIMING_UNRESPONSIVE
+                            : PROBE_TIMING_SLOW;
+        timing->n_against = 0;
+    }
+}
+
+static void count_in_time(struct probe_timing *timing, bool has_passed,
+                          const struct check_settings *settings)
+{
+    timing->was_quick |= has_passed;
+    if (timing->state == PROBE_TIMING_PROMPT || !has_passed) {
+        timing->n_against = 0;
+    } else if (++timing->n_against >= settings->n_successes) {
+        timing->state = PROBE_TIMING_PROMPT;
+        timing->n_against = 0;
+    }
+}
+
+/* Side probes would pile up at a slow server that takes one request at a time. */
+bool probe_timing_has_sides(const struct probe_timing *timing,
+                            const struct check_settings *settings)
+{
+    return settings->prompt_ms > 0 &&
+           !(timing->state != PROBE_TIMING_PROMPT && probe_timing_was_late(timing, settings));
+}
+
+uint32_t probe_timing_alone_ms(const struct probe_timing *timing, uint32_t interval_ms)
+{
+    return MAX(interval_ms, timing->answer_ms + timing->answer_ms / 2U);
+}
+
+void probe_timing_count_side(struct probe_timing *timing, uint64_t waited_ms,
+                             const struct check_settings *settings)
+{
+    assert(settings->prompt_ms > 0);
+    if (!timing->has_missed && waited_ms >= settings->prompt_ms) {
+        timing->has_missed = true;
+        count_miss(timing, settings);
+    }
+    count_miss(timing, settings);
+}
+
+void probe_timing_begin(struct probe_timing *timing)
+{
+    timing->has_missed = false;
+}
+
+bool probe_timing_count(struct probe_timing *timing, const struct probe_result *result,
+                        const struct check_settings *settings)
+{
+    bool is_answer = !result->is_timeout && result->errno_value == 0;
+    bool has_hung = result->is_timeout && result->waited_ms >= settings->timeout_ms;
+    bool is_spared = !probe_timing_has_sides(timing, settings);
+
+    assert(result->decision == PROBE_PASSED || result->decision == PROBE_FAILED);
+    if (settings->prompt_ms == 0) {
+        return false;
+    }
+    if (result->waited_ms < settings->prompt_ms) {
+        count_in_time(timing, result->decision == PROBE_PASSED, settings);
+    } else if (!timing->has_missed) {
+        count_miss(timing, settings);
+    }
+    if (has_hung && is_spared) {
+        return false; /* It may still be working off the side probes that found it slow. */
+    }
+    timing->answer_ms = is_answer ? (uint16_t)MIN(result->waited_ms, UINT16_MAX) : 0;
+    if (timing->state == PROBE_TIMING_UNRESPONSIVE && result->decision == PROBE_PASSED &&
+        probe_timing_was_late(timing, settings)) {
+        timing->state = PROBE_TIMING_SLOW;
+    }
+    return timing->state != PROBE_TIMING_PROMPT && has_hung;
+}
+
+bool probe_timing_was_late(const struct probe_timing *timing, const struct check_settings *settings)
+{
+    return settings->prompt_ms > 0 && timing->answer_ms >= settings->prompt_ms;
+}
+
+bool probe_timing_is_late(const struct probe_timing *timing, const struct check_settings *settings)
+{
+    return timing->state == PROBE_TIMING_SLOW ||
+           (!was_ever_quick(timing) && probe_timing_was_late(timing, settings));
+}
+
+bool probe_timing_is_slow(const struct probe_timing *timing, const struct check_settings *settings)
+{
+    return timing->state != PROBE_TIMING_PROMPT &&
+           (timing->was_quick || !probe_timing_was_late(timing, settings));
+}
+
+bool probe_timing_is_overdue(const struct probe_timing *timing, uint64_t waited_ms,
+                             const struct check_settings *settings)
+{
+    return timing->state == PROBE_TIMING_UNRESPONSIVE ||
+           (settings->prompt_ms > 0 &&
+            waited_ms >= probe_timing_alone_ms(timing, settings->prompt_ms));
+}
+
+/* A target may return just after a side probe has begun. Whole intervals after that one would keep its
+ * clients away for 7 s. */
+uint32_t probe_timing_gap_ms(const struct probe_timing *timing, const struct probe_count *count,
+                             uint32_t interval_ms, const struct check_settings *settings)
+{
+    bool is_recovering = (count->status == CHECK_OFFLINE && count->n_against > 0) ||
+                         (timing->state != PROBE_TIMING_PROMPT && timing->n_against > 0);
+
+    return is_recovering && probe_timing_has_short_defaults(settings) ? (interval_ms + 1) / 2
+                                                                      : interval_ms;
+}
+
+/* No other record's targets may delay the failover of a floating address. */
+static bool stretches(const struct check_settings *settings)
+{
+    return settings->has_default_interval && !settings->is_floating;
+}
+
+unsigned probe_timing_load(const struct check_settings *settings)
+{
+    if (!stretches(settings)) {
+        return 0;
+    }
+    return settings->type == CHECK_HTTPS ? HTTPS_LOAD : 1;
+}
+
+/* In whole seconds, so that the turns of the probes seldom change. */
+uint32_t probe_timing_interval_ms(const struct check_settings *settings, size_t load)
+{
+    size_t stretched_ms = MIN(howmany(load, LOAD_PER_S), CHECK_OVN_INTERVAL_MS / 1000) * 1000;
+
+    return stretches(settings) ? MAX(settings->interval_ms, (uint32_t)stretched_ms)
+                               : settings->interval_ms;
+}
+
+bool probe_timing_has_short_defaults(const struct check_settings *settings)
+{
+    return settings->prompt_ms > 0 && settings->has_default_interval;
+}
+
+uint32_t probe_timing_silence_ms(const struct check_settings *settings)
+{
+    return MIN(probe_connect_ms(settings),
+               probe_timing_has_short_defaults(settings) ? SHORT_SILENCE_MS : PROBE_SILENCE_MAX_MS);
+}
+
+/* Returns the time for N probes in a row to time out, if the first begins after INTERVAL_MS. */
+static uint64_t series_ms(uint32_t n, uint64_t interval_ms, uint64_t timeout_ms)
+{
+    return MIN(interval_ms + (n - 1) * MAX(interval_ms, timeout_ms) + timeout_ms, SHOWN_MAX_MS);
+}
+
+struct probe_limits probe_timing_limits(const struct check_settings *settings, uint8_t protocol,
+                                        uint32_t interval_ms)
+{
+    const bool needs_response = exchange_needs_response(settings);
+    struct probe_limits limits = {.timeout_ms = probe_connect_ms(settings)};
+    uint64_t missed_ms;
+
+    if (protocol != IPPROTO_TCP && !needs_response) {
+        return (struct probe_limits){.timeout_ms = probe_timing_silence_ms(settings)};
+    }
+    if (protocol == IPPROTO_TCP && needs_response) {
+        limits.timeout_ms = settings->timeout_ms;
+    }
+    limits.offline_ms = series_ms(settings->n_failures, interval_ms, limits.timeout_ms);
+    if (settings->prompt_ms == 0 || limits.timeout_ms <= settings->prompt_ms) {
+        return limits;
+    }
+    /* The waiting probe is one miss, and its side probes are the others. */
+    missed_ms = series_ms(MAX(settings->n_failures, 2) - 1, interval_ms, settings->prompt_ms);
+    limits.offline_ms =
+        MIN(limits.offline_ms, interval_ms + roundup(missed_ms, (uint64_t)settings->timeout_ms));
+    limits.give_up_ms = interval_ms + missed_ms < limits.offline_ms ? interval_ms + missed_ms : 0;
+    return limits;
+}

@@ -1,0 +1,100 @@
+/* probe_timing.h - what the short default times of a lan network mean for a target. Pure functions.
+ *
+ * The default timeout, PROMPT_MS of the settings, is provisional. A probe that misses it goes on until
+ * TIMEOUT_MS, and its result counts as always. While it waits, *side probes* ask the target anew, one at
+ * a time, and end after PROMPT_MS. So a target that hangs is found soon, and so is its recovery.
+ *
+ *              n_failures misses in a row                  a late pass
+ *     prompt ------------------------------> unresponsive -------------> slow
+ *
+ * Only a target whose last answer came in time becomes unresponsive; any other becomes slow at once.
+ * From both states, n_successes passes in time lead back to prompt.
+ *
+ * In both, a target goes offline when a probe has waited for all of TIMEOUT_MS. But one that has answered
+ * late gets no side probes, and its failures are counted as always. A load balancer with another target
+ * gives up an unresponsive one at once (prober_give_up()). Without PROMPT_MS a target stays prompt. */
+#ifndef LBSTATE_TRAFFIC_PROBE_TIMING_H
+#define LBSTATE_TRAFFIC_PROBE_TIMING_H
+
+#include "traffic/probes/probe_rules.h"
+
+/* The latest error for a datagram is that of a failed ARP request, after 3 s. */
+#define PROBE_SILENCE_MAX_MS 5000
+
+enum probe_timing_state { PROBE_TIMING_PROMPT, PROBE_TIMING_UNRESPONSIVE, PROBE_TIMING_SLOW };
+
+/* A zeroed one is that of a new target. */
+struct probe_timing {
+    uint8_t state;             /* An enum probe_timing_state. */
+    bool was_quick_before : 1; /* For an earlier holder or process. The owner sets it. */
+
+    /* Private. */
+    bool was_quick : 1;  /* A probe has ever passed in time. */
+    bool has_missed : 1; /* The waiting probe is counted already. */
+    uint16_t answer_ms;  /* That the last answer took. 0: a probe has failed since. */
+    uint32_t n_against;  /* Probes in a row that contradict the state. */
+};
+
+/* False: no side probes are sent. */
+bool probe_timing_has_sides(const struct probe_timing *timing,
+                            const struct check_settings *settings);
+
+/* Returns how long a probe waits alone, before its first side probe. INTERVAL_MS is that in effect. */
+uint32_t probe_timing_alone_ms(const struct probe_timing *timing, uint32_t interval_ms);
+
+/* A side probe has failed, beside a probe that has waited for WAITED_MS. */
+void probe_timing_count_side(struct probe_timing *timing, uint64_t waited_ms,
+                             const struct check_settings *settings);
+
+/* A probe begins. */
+void probe_timing_begin(struct probe_timing *timing);
+
+/* Counts the RESULT of a probe, or of a side probe that has passed in its place. True: the target goes
+ * offline, whatever its count of failures is. */
+bool probe_timing_count(struct probe_timing *timing, const struct probe_result *result,
+                        const struct check_settings *settings);
+
+/* True: the last answer didn't come in time. */
+bool probe_timing_was_late(const struct probe_timing *timing,
+                           const struct check_settings *settings);
+
+/* True: the next holder must not expect answers in time. The stored health has this, so answers that vary
+ * around the timeout change it only with the state. */
+bool probe_timing_is_late(const struct probe_timing *timing, const struct check_settings *settings);
+
+/* True: the target misses the provisional timeout, and not because it has always answered late. */
+bool probe_timing_is_slow(const struct probe_timing *timing, const struct check_settings *settings);
+
+/* True: the target is unresponsive, or a probe that has waited for WAITED_MS should have its answer. */
+bool probe_timing_is_overdue(const struct probe_timing *timing, uint64_t waited_ms,
+                             const struct check_settings *settings);
+
+/* Returns the gap before the next probe of a target with COUNT. INTERVAL_MS is that in effect. */
+uint32_t probe_timing_gap_ms(const struct probe_timing *timing, const struct probe_count *count,
+                             uint32_t interval_ms, const struct check_settings *settings);
+
+/* Returns what a target with SETTINGS adds to the load of a node. */
+unsigned probe_timing_load(const struct check_settings *settings);
+
+/* Returns the interval in effect on a node with LOAD. */
+uint32_t probe_timing_interval_ms(const struct check_settings *settings, size_t load);
+
+/* True: SETTINGS have both the interval and the timeout of a lan network. */
+bool probe_timing_has_short_defaults(const struct check_settings *settings);
+
+/* Returns how long a datagram that needs no answer waits for an error. */
+uint32_t probe_timing_silence_ms(const struct check_settings *settings);
+
+/* The times of a check, for users. */
+struct probe_limits {
+    uint32_t timeout_ms; /* The longest wait of one probe. */
+    uint64_t
+        offline_ms; /* A target that falls silent is offline within this time. 0: silence passes. */
+    uint64_t give_up_ms; /* The same if it is given up. 0: that is no sooner. */
+};
+
+/* SETTINGS and PROTOCOL are the results of check_settings_resolve(). INTERVAL_MS is that in effect. */
+struct probe_limits probe_timing_limits(const struct check_settings *settings, uint8_t protocol,
+                                        uint32_t interval_ms);
+
+#endif

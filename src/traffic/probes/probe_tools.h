@@ -1,0 +1,56 @@
+/* probe_tools.h - the sockets, tables and threads that all attempts share. For the thread of their loop. */
+#ifndef LBSTATE_TRAFFIC_PROBE_TOOLS_H
+#define LBSTATE_TRAFFIC_PROBE_TOOLS_H
+
+#include "base/hash_table.h"
+#include "traffic/probes/response_drain.h"
+#include "traffic/probes/probe_queues.h"
+#include "traffic/probes/probe_source.h"
+#include "traffic/probes/probe_settings.h"
+#include "traffic/probes/streams.h"
+#include "traffic/host/detours.h"
+
+#include <uv.h>
+
+struct probe_tools {
+    uv_loop_t *loop;
+    struct hash_table senders; /* Read-only: one entry for each listen address that is a source. */
+    struct udp_prober *udp;    /* For probes from the node's address. */
+    struct probe_settings settings;
+    struct probe_queues queues; /* The owner initialises and closes them. */
+
+    /* Only for probe_attempt.c. */
+    struct tls_thread *tls_thread;     /* NULL until it is needed. */
+    struct route_lookup *route_lookup; /* The same. */
+    struct probe_translator translator;
+    struct detours detours;
+    struct probe_hosts *hosts;
+    struct streams streams;
+    struct response_drain response_drain;
+};
+
+/* A listen address as a source. It has its own UDP sockets, because a flow has only one source. */
+struct probe_sender {
+    struct hash_entry entry;
+    struct probe_source source;
+    struct udp_prober *udp;
+    size_t n_users;
+    uint64_t since_ms;
+};
+
+/* False: out of memory; TOOLS needn't be closed then. */
+bool probe_tools_init(struct probe_tools *tools, uv_loop_t *loop);
+
+/* There must be no subject. The loop frees the memory. */
+void probe_tools_close(struct probe_tools *tools);
+
+/* False: the kernel can't be asked now. The next call tries again. */
+bool probe_tools_open_route_lookup(struct probe_tools *tools);
+
+/* Returns the sender of ADDRESS, which the caller releases. NULL: out of memory. */
+struct probe_sender *probe_tools_take_sender(struct probe_tools *tools, const struct ip *address);
+
+/* SENDER may be NULL. */
+void probe_tools_release_sender(struct probe_tools *tools, struct probe_sender *sender);
+
+#endif

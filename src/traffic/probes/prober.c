@@ -1,0 +1,199 @@
+#include "traffic/probes/prober.h"
+
+#include "base/xalloc.h"
+#include "traffic/probes/probe_scheduler.h"
+#include "traffic/probes/probe_udp.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+struct prober {
+    struct probe_scheduler scheduler; /* First, for on_closed(). */
+    struct hash_table probes;         /* By their keys. */
+    void (*closed)(void *data);
+    void *closed_data;
+};
+
+uint32_t prober_get_interval_ms(const struct prober *prober, const struct check_settings *settings)
+{
+    return probe_queues_interval_ms(&prober->scheduler.tools.queues, settings);
+}
+
+bool prober_takes_source(const struct prober *prober, uint64_t tenant, const struct ip *address)
+{
+    const size_t n_sources = prober->scheduler.tools.senders.n_entries;
+
+    return hash_table_find(&prober->scheduler.tools.senders, address, sizeof *address) != NULL ||
+           (n_sources < PROBER_SOURCES_MAX &&
+            (tenant == 0 || probe_queues_count_sources(&prober->scheduler.tools.queues, tenant) <
+                                usage_counts_bound(PROBER_SOURCES_MAX, n_sources)));
+}
+
+void prober_find_behind(const struct prober *prober, struct usage_counts *out)
+{
+    probe_queues_find_behind(&prober->scheduler.tools.queues, uv_now(prober->scheduler.loop), out);
+}
+
+void prober_hurry(struct prober *prober)
+{
+    for (struct hash_entry *entry = hash_table_next(&prober->probes, NULL); entry != NULL;
+         entry = hash_table_next(&prober->probes, entry)) {
+        probe_hurry(hash_table_object(entry, struct probe, entry));
+    }
+}
+
+void prober_hurry_one(struct probe_subscriber *subscriber)
+{
+    if (subscriber->probe->state.count.n_against == 0) {
+        probe_hurry(subscriber->probe);
+    }
+}
+
+uint32_t prober_get_connect_ms(const struct probe_subscriber *subscriber)
+{
+    return subscriber->probe->subject.connect_time.usual_ms;
+}
+
+struct probe_history prober_get_history(const struct probe_subscriber *subscriber)
+{
+    return subscriber->probe->state.history;
+}
+
+bool prober_is_answering(const struct probe_subscriber *subscriber)
+{
+    const struct probe *probe = subscriber->probe;
+    const uint64_t waited_ms =
+        probe->subject.attempt == NULL ? 0 : uv_now(probe->subject.tools->loop) - probe->started_ms;
+
+    return probe->state.outcome == PROBE_ANSWERED &&
+           !probe_timing_is_overdue(&probe->state.timing, waited_ms, probe->subject.key.settings);
+}
+
+void prober_give_up(struct probe_subscriber *subscriber)
+{
+    assert(subscriber->is_unresponsive);
+    subscriber->has_given_up = true;
+    probe_tell_soon(subscriber->probe);
+}
+
+void prober_note_refusal(struct prober *prober, const struct ip *address, uint16_t port)
+{
+    udp_prober_note_refusal(prober->scheduler.tools.udp, &(struct probe_target){*address, port});
+}
+
+struct probe_tools *prober_get_tools(struct prober *prober)
+{
+    return &prober->scheduler.tools;
+}
+
+static void introduce(struct probe_subscriber *subscriber, enum check_status known)
+{
+    struct probe *probe = subscriber->probe;
+    const enum probe_timing_state lateness =
+        probe_state_get_lateness(&probe->state, probe->subject.key.settings);
+
+    subscriber->outcome = PROBE_UNKNOWN;
+    subscriber->is_slow = subscriber->is_unresponsive = false;
+    /* An edit of the record must not bring back a target that was given up. */
+    subscriber->has_given_up = known == CHECK_OFFLINE && lateness == PROBE_TIMING_UNRESPONSIVE;
+    subscriber->awaits_result = probe->state.is_awaited;
+    subscriber->known = known;
+    if (probe->state.outcome != PROBE_UNKNOWN || lateness != PROBE_TIMING_PROMPT) {
+        probe_tell_soon(probe);
+    }
+}
+
+void prober_remind(struct probe_subscriber *subscriber)
+{
+    introduce(subscriber, CHECK_OFFLINE);
+}
+
+void prober_repeat(struct probe_subscriber *subscriber)
+{
+    probe_repeat(subscriber->probe);
+}
+
+void prober_renew(struct probe_subscriber *subscriber)
+{
+    subscriber->awaits_result = true;
+    subscriber->is_blocked = false;
+    if (!subscriber->probe->state.is_awaited) {
+        subscriber->probe->state.is_awaited = true;
+        prober_repeat(subscriber);
+    }
+}
+
+void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
+                const struct service_check *check, const struct check_settings *settings)
+{
+    const struct probe_target target = {check->address, check->first};
+    bool is_direct = subscriber->destination != NULL;
+    struct probe_key key;
+    struct probe *probe;
+
+    if (!probe_key_init(&key, &prober->scheduler.tools, &target, check->protocol,
+                        is_direct ? subscriber->destination : subscriber->source, is_direct,
+                        settings)) {
+        xalloc_die();
+    }
+    probe_queues_join(&prober->scheduler.tools.queues, key.settings);
+    probe =
+        hash_table_object(hash_table_find(&prober->probes, &key, sizeof key), struct probe, entry);
+    if (probe == NULL) {
+        probe = probe_new(&prober->scheduler, &key,
+                          subscriber->rechecks_status ? CHECK_UNKNOWN : check->status);
+        probe->state.timing.was_quick_before = subscriber->was_quick;
+        hash_table_add(&prober->probes, &probe->entry, &probe->subject.key, sizeof key);
+    } else {
+        probe_settings_release(&prober->scheduler.tools.settings, key.settings);
+    }
+    probe->subject.expects_answer |= subscriber->expects_answer;
+    subscriber->probe = probe;
+    queue_push(&probe->subscribers, &subscriber->link);
+    introduce(subscriber, check->status);
+}
+
+void prober_remove(struct prober *prober, struct probe_subscriber *subscriber)
+{
+    struct probe *probe = subscriber->probe;
+    const struct check_settings settings =
+        *probe->subject.key.settings; /* It outlives the probe. */
+
+    subscriber->probe = NULL;
+    subscriber->has_given_up = false;
+    queue_remove(&subscriber->link);
+    if (queue_empty(&probe->subscribers)) {
+        hash_table_remove(&prober->probes, &probe->entry);
+        probe_free(probe);
+    }
+    probe_queues_leave(&prober->scheduler.tools.queues, &settings);
+}
+
+struct prober *prober_open(uv_loop_t *loop)
+{
+    struct prober *prober = xcalloc(1, sizeof *prober);
+
+    probe_scheduler_init(&prober->scheduler, loop);
+    return prober;
+}
+
+static void on_closed(struct probe_scheduler *scheduler)
+{
+    struct prober *prober = (struct prober *)scheduler;
+    void (*closed)(void *data) = prober->closed;
+    void *data = prober->closed_data;
+
+    free(prober);
+    if (closed != NULL) {
+        closed(data);
+    }
+}
+
+void prober_close(struct prober *prober, void (*closed)(void *data), void *data)
+{
+    assert(prober->probes.n_entries == 0);
+    prober->closed = closed;
+    prober->closed_data = data;
+    hash_table_close(&prober->probes);
+    probe_scheduler_close(&prober->scheduler, on_closed);
+}

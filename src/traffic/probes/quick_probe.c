@@ -1,0 +1,91 @@
+#include "traffic/probes/quick_probe.h"
+
+#include <assert.h>
+#include <sys/param.h>
+
+#define WAIT_MS        50
+#define DIRECT_WAIT_MS 300
+#define WAIT_MAX_MS    1000
+
+#define TIMEOUT_MS     200
+#define TIMEOUT_FACTOR 4
+
+/* For a target of unknown distance, and for one that has a verdict. The probe's SYN would be repeated
+ * after a second. */
+#define LONG_TIMEOUT_MS 900
+
+/* A silent target gets a last SYN, a second after that of its next probe: from the control, or as a
+ * repetition. The verdict still comes before the SYN that a client sends after 3 s. */
+#define LAST_TIMEOUT_MS 1400
+
+/* After so long the SYN was probably repeated. A single such sample says nothing of the distance. */
+#define REPEATED_MS  1000
+#define USUAL_MAX_MS 5000
+
+void connect_time_add(struct connect_time *time, uint64_t sample_ms)
+{
+    if (sample_ms < REPEATED_MS || time->was_repeated || time->usual_ms == 0) {
+        time->usual_ms = (uint16_t)MIN(MAX(sample_ms, 1), USUAL_MAX_MS);
+    }
+    time->was_repeated = sample_ms >= REPEATED_MS;
+}
+
+bool quick_probe_is_needed(uint32_t waited_ms, uint32_t usual_ms, bool is_direct)
+{
+    return waited_ms >= MIN(MAX(is_direct ? DIRECT_WAIT_MS : WAIT_MS, 2 * usual_ms), WAIT_MAX_MS);
+}
+
+uint32_t quick_probe_timeout_ms(enum quick_probe_state state, uint32_t usual_ms, bool has_control)
+{
+    bool is_long = usual_ms == 0 || quick_probe_symptom(state) != SYMPTOM_NONE;
+
+    if (state == QUICK_PROBE_SILENT && !has_control) {
+        return MAX(LAST_TIMEOUT_MS, TIMEOUT_FACTOR * usual_ms);
+    }
+    return MAX(is_long ? LONG_TIMEOUT_MS : TIMEOUT_MS, TIMEOUT_FACTOR * usual_ms);
+}
+
+/* Linux limits its ICMP errors, and reports a failure of ARP only every three seconds. So silence
+ * doesn't refute an error. */
+enum quick_probe_state quick_probe_next_state(enum quick_probe_state state,
+                                              enum probe_outcome outcome, enum probe_cause cause)
+{
+    assert(state != QUICK_PROBE_CLEARED);
+    if (outcome == PROBE_ANSWERED) {
+        return QUICK_PROBE_CLEARED;
+    }
+    if (outcome == PROBE_UNKNOWN ||
+        (probe_cause_has_advice(cause) && quick_probe_symptom(state) != SYMPTOM_NONE)) {
+        return quick_probe_symptom(state) == SYMPTOM_NONE ? QUICK_PROBE_CLEARED : state;
+    }
+    if (cause != CAUSE_TIMEOUT || state == QUICK_PROBE_REFUSING) {
+        return QUICK_PROBE_REFUSING;
+    }
+    if (quick_probe_symptom(state) == SYMPTOM_SILENT) {
+        return QUICK_PROBE_STILL_SILENT;
+    }
+    return state == QUICK_PROBE_ASKED ? QUICK_PROBE_ASKED_AGAIN : QUICK_PROBE_SILENT;
+}
+
+enum quick_probe_state quick_probe_next_source_state(enum quick_probe_state state,
+                                                     enum probe_outcome outcome)
+{
+    switch (state) {
+    case QUICK_PROBE_ASKED:
+        return outcome == PROBE_DOWN ? QUICK_PROBE_COMPARING : QUICK_PROBE_CLEARED;
+    case QUICK_PROBE_COMPARING:
+        return outcome == PROBE_ANSWERED ? QUICK_PROBE_ASKED_AGAIN : QUICK_PROBE_CLEARED;
+    case QUICK_PROBE_ASKED_AGAIN:
+        return outcome == PROBE_DOWN ? QUICK_PROBE_REFUSING : QUICK_PROBE_CLEARED;
+    default:
+        assert(state == QUICK_PROBE_REFUSING);
+        return outcome == PROBE_ANSWERED ? QUICK_PROBE_CLEARED : state;
+    }
+}
+
+enum target_symptom quick_probe_symptom(enum quick_probe_state state)
+{
+    return state == QUICK_PROBE_SILENT || state == QUICK_PROBE_STILL_SILENT ? SYMPTOM_SILENT
+           : state == QUICK_PROBE_REFUSING                                  ? SYMPTOM_REFUSING
+                                                                            : SYMPTOM_NONE;
+}

@@ -1,0 +1,37 @@
+/* wire.h - sends TCP segments of one family to a chosen MAC address, and receives the answers.
+ *
+ * They pass neither the node's routes nor its firewall, as those of direct return's clients don't. The
+ * node's own TCP gets the answers too, and would reset them. So they come to a few ports whose sockets
+ * discard everything. All functions and callbacks run on the loop. */
+#ifndef LBSTATE_TRAFFIC_WIRE_H
+#define LBSTATE_TRAFFIC_WIRE_H
+
+#include "rules/ip.h"
+#include "traffic/net/mac.h"
+#include "traffic/probes/tcp_segment.h"
+
+#include <uv.h>
+
+/* So many connections to one port of one backend can be open at a time. */
+#define WIRE_PORTS 16
+
+struct wire;
+
+/* SEGMENT is valid during the call, which must not close the wire. */
+typedef void wire_receiver(void *data, const struct tcp_segment *segment);
+
+/* FAMILY is 4 or 6. Returns 0 or an errno value. */
+int wire_open(uv_loop_t *loop, int family, wire_receiver *receive, void *data,
+              struct wire **ret_wire);
+
+/* The loop frees the memory. WIRE may be NULL. The kernel takes some milliseconds for it. */
+void wire_close(struct wire *wire);
+
+/* Returns a port for the source of segments. INDEX is below WIRE_PORTS. */
+uint16_t wire_get_port(const struct wire *wire, unsigned index);
+
+/* A segment that can't be sent is lost, as it may be on the link. */
+void wire_send(const struct wire *wire, uint32_t interface, const struct mac *receiver,
+               const struct tcp_segment *segment);
+
+#endif

@@ -1,0 +1,159 @@
+#include "traffic/session/reports.h"
+
+#include "traffic/health/health_report.h"
+
+static void write_address(struct json_writer *w, const char *key, const struct vip *vip)
+{
+    char address[IP_TEXT_SIZE];
+
+    ip_format(&vip->address, address);
+    json_write_member(w, key, address);
+}
+
+static void write_refusal(struct json_writer *w, const struct vip *vip, const char *reason)
+{
+    json_write_object_begin(w);
+    write_address(w, "address", vip);
+    json_write_member(w, "reason", reason);
+    if (reason == vip->refusal && vip->is_refused_by_check) {
+        json_write_bool_member(w, "by_check", true);
+        if (floats_has_other_role(vip)) {
+            json_write_bool_member(w, "other_role", true);
+        }
+    }
+    json_write_object_end(w);
+}
+
+/* Those that are assigned to this node come first, because the leader has to move them. */
+static void write_refused(const struct vips *vips, struct json_writer *w)
+{
+    size_t n = 0;
+
+    json_write_array_begin(w);
+    for (struct queue *i = vips->yielded.next; i != &vips->yielded && n < REPORTS_REFUSED_MAX;
+         i = i->next) {
+        const struct vip *vip = queue_object(i, struct vip, in_yielded);
+
+        if (vip_failover_hands_over(vip)) {
+            write_refusal(w, vip, "A stand-in has taken it");
+            n++;
+        }
+    }
+    for (int pass = 0; pass < 2; pass++) {
+        for (struct queue *i = vips->refused.next; i != &vips->refused && n < REPORTS_REFUSED_MAX;
+             i = i->next) {
+            const struct vip *vip = queue_object(i, struct vip, in_refused);
+
+            if (vip->is_assigned == (pass == 0)) {
+                write_refusal(w, vip, vip->refusal);
+                n++;
+            }
+        }
+    }
+    json_write_array_end(w);
+}
+
+static size_t count_answered(const struct vips *vips)
+{
+    return vips_count_answered(vips) - liveness_count_served(&vips->liveness) +
+           liveness_count_yielded(&vips->liveness, vips->link);
+}
+
+/* NULL: nothing keeps the node from all addresses. */
+static const char *find_failure(const struct vips *vips)
+{
+    if (vips->catalog.is_emptied) {
+        return REPORTS_EMPTIED;
+    }
+    return vips->failure[0] != '\0' ? vips->failure : routes_failure(&vips->routes);
+}
+
+uint64_t reports_write_lease(struct vips *vips, const char *phase, enum lease_form form,
+                             struct buffer *body)
+{
+    const char *failure = find_failure(vips);
+    struct json_writer w;
+    uint64_t left_ms;
+
+    json_writer_init(&w, body, false);
+    json_write_object_begin(&w);
+    json_write_member(&w, "phase", phase);
+    json_write_key(&w, "routes");
+    routes_write(&vips->routes, &w);
+    json_write_member(&w, "failure", failure == NULL ? "" : failure);
+    json_write_key(&w, "refused");
+    write_refused(vips, &w);
+    left_ms = liveness_write(&vips->liveness, vips->link, vips->member_id, &w);
+    json_write_integer_member(&w, "level", LEASE_LEVEL);
+    json_write_integer_member(&w, "answered", (int64_t)count_answered(vips));
+    json_write_key(&w, "links");
+    link_write_segments(vips->link, &w);
+    findings_write(&vips->findings, form, &w);
+    advertisement_write(vips, &w);
+    if (form == LEASE_FORM_CURRENT) {
+        json_write_integer_member(&w, "revision", vips->catalog.revision);
+        /* The member keeps its released name. */
+        json_write_integer_member(&w, "patience_ms", vips->liveness.extra_failover_ms);
+    }
+    json_write_object_end(&w);
+    vips->has_news = false;
+    return left_ms;
+}
+
+static void write_report(struct json_writer *w, const struct vip *vip,
+                         const struct catalog_record *record)
+{
+    json_write_member(w, "project", record->project);
+    json_write_member(w, "network", record->network);
+    write_address(w, "name", vip);
+    json_write_key(w, "record");
+    health_report_write(vip->health, record, w);
+}
+
+void reports_write_health(struct vips *vips, struct queue *sent, struct buffer *body)
+{
+    struct json_writer w;
+
+    json_writer_init(&w, body, false);
+    json_write_object_begin(&w);
+    json_write_key(&w, "reports");
+    json_write_array_begin(&w);
+    for (size_t n = 0;
+         n < REPORTS_BATCH_MAX && body->size < REPORTS_BATCH_SIZE && !queue_empty(&vips->reports);
+         n++) {
+        struct vip *vip = queue_object(queue_pop(&vips->reports), struct vip, in_reports);
+        const struct catalog_record *record = catalog_find(&vips->catalog, &vip->address, NULL);
+
+        json_write_object_begin(&w);
+        write_report(&w, vip, record);
+        json_write_object_end(&w);
+        queue_push(sent, &vip->in_reports);
+    }
+    json_write_array_end(&w);
+    json_write_object_end(&w);
+}
+
+void reports_write_unstored(const struct vips *vips, struct json_writer *w)
+{
+    const struct vip *vip = vips_next(vips, NULL);
+
+    json_write_key(w, "reports");
+    json_write_array_begin(w);
+    for (; vip != NULL && w->buffer->size < REPORTS_UNSTORED_SIZE; vip = vips_next(vips, vip)) {
+        const struct catalog_record *record = catalog_find(&vips->catalog, &vip->address, NULL);
+
+        if (record == NULL || vip->health == NULL || vip->health->prober == NULL ||
+            vip->health->version != record->version ||
+            !health_report_differs(vip->health, record)) {
+            continue;
+        }
+        json_write_object_begin(w);
+        write_report(w, vip, record);
+        if (!vip->is_assigned && !vip_stands_in(vip)) {
+            json_write_integer_member(w, "standby_for", (int64_t)record->holder);
+        }
+        json_write_object_end(w);
+    }
+    json_write_array_end(w);
+    json_write_bool_member(w, "complete", vip == NULL);
+}

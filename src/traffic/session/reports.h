@@ -1,0 +1,38 @@
+/* reports.h - the bodies of leases and of health reports (doc/development/traffic-protocol.md). No
+ * I/O. VIPS must be settled.
+ *
+ *     {"reports": [{"project": "default", "network": "lan", "name": "192.0.2.80", "record": {...}}]}
+ *
+ * The record replaces the stored health (doc/reference/watch.md). One without targets and drained
+ * backends deletes it. The answer to RPC_HEALTH also has "complete", and a report of a node that
+ * isn't the holder has the holder's id as "standby_for". */
+#ifndef LBSTATE_TRAFFIC_REPORTS_H
+#define LBSTATE_TRAFFIC_REPORTS_H
+
+#include "traffic/core/vips.h"
+
+#define REPORTS_EMPTIED                                                                            \
+    "Its lbstated has become an empty server, probably without its state directory; see "          \
+    "doc/how-to/recovery.md"
+
+#define REPORTS_REFUSED_MAX 256
+#define REPORTS_BATCH_MAX   1000
+/* A batch ends with the report that passes this size, so that a body stays under 1 MiB. */
+#define REPORTS_BATCH_SIZE ((size_t)256 * 1024)
+
+/* The answer to RPC_HEALTH ends in the same way. */
+#define REPORTS_UNSTORED_SIZE ((size_t)896 * 1024)
+
+/* Writes a lease, and clears vips->has_news. Returns what liveness_write() does. */
+uint64_t reports_write_lease(struct vips *vips, const char *phase, enum lease_form form,
+                             struct buffer *body);
+
+/* Writes a batch of the first vips->reports, and moves them to SENT. A VIP leaves SENT when it
+ * changes, and returns to vips->reports if its health still differs. */
+void reports_write_health(struct vips *vips, struct queue *sent, struct buffer *body);
+
+/* Writes the members of the answer to RPC_HEALTH: a report for each address whose probes on this node
+ * differ from the stored health. VIPS needn't be settled. */
+void reports_write_unstored(const struct vips *vips, struct json_writer *w);
+
+#endif

@@ -1,0 +1,394 @@
+#include "traffic/session/session.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "rules/failover.h"
+#include "traffic/session/reports.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/param.h>
+
+/* Short, so that a new leader gets a fresh lease instead of one that has waited for the old one. */
+#define LEASE_TIMEOUT_MS LEASE_INTERVAL_MS
+
+#define STATUS_NOT_IMPLEMENTED 501
+
+#define HEALTH_TIMEOUT_MS 5000
+#define HEALTH_PAUSE_MS   50 /* Between batches, so that transitions gather. */
+#define HEALTH_RETRY_MS   500
+
+/* No warning says that lbstated is away while the machine boots, or while lbstated restarts. */
+#define START_QUIET_MS 15000
+#define LOSS_QUIET_MS  2000
+
+/* How long a leader that answers may take for the moves. */
+#define HAND_OVER_MS 5000
+
+/* A stop waits so long for the kernel to drop an address that it balanced after a move. */
+#define LAST_COMMIT_MS 2000
+
+static uint64_t after_ms(uint64_t start_us, uint64_t ms)
+{
+    return start_us + ms * 1000;
+}
+
+static void on_event(void *data, const struct lbstate_watch_event *event)
+{
+    struct session *session = data;
+    struct catalog *catalog = &session->vips->catalog;
+    bool was_emptied = catalog->is_emptied;
+
+    session->revision = event->revision;
+    if (!session->is_connected) {
+        log_event(LOG_LEVEL_INFO, "store", "Following the records",
+                  LOG_INTEGER("revision", session->revision));
+        session->vips->has_news = true;
+        session->is_connected = true;
+    }
+    catalog_apply(catalog, event);
+    if (catalog->is_emptied && !was_emptied) {
+        log_event(LOG_LEVEL_ERROR, "store", "All records are gone",
+                  LOG_TEXT("reason", REPORTS_EMPTIED));
+    }
+}
+
+static void on_loss(void *data, const char *reason)
+{
+    struct session *session = data;
+    uint64_t now_us = clock_monotonic_us();
+
+    session->has_retried = false; /* lbstated may return with another release. */
+    if (session->is_connected) {
+        session->vips->has_news = true;
+        session->is_connected = false;
+        session->warns_us = after_ms(now_us, LOSS_QUIET_MS);
+    }
+    if (now_us >= session->warns_us) {
+        log_event(LOG_LEVEL_WARNING, "store", "Can't follow the records; the rules stay",
+                  LOG_TEXT("reason", reason));
+        session->warns_us = CLOCK_NEVER_US;
+    }
+}
+
+static void take_verdicts(struct link *link, const json_t *verdicts)
+{
+    for (size_t i = 0; i < json_array_size(verdicts); i++) {
+        const json_t *item = json_array_get(verdicts, i);
+        const char *name = json_string_value(json_object_get(item, "name"));
+        const char *hint = json_string_value(json_object_get(item, "hint"));
+        struct ip address;
+
+        if (name != NULL) {
+            link_judge(link, name,
+                       split_status_parse(json_string_value(json_object_get(item, "verdict"))),
+                       hint != NULL && ip_parse(hint, &address) ? &address : NULL);
+        }
+    }
+}
+
+/* Release 0.4.0 refuses a PUT, be it on this node or as the leader, and counts that as a failure. So
+ * after a refusal the current form is tried only once for each sign of an upgrade. Returns true if the
+ * lease must be sent again. */
+static bool choose_form(struct session *session, const json_t *metadata)
+{
+    if (session->form == LEASE_FORM_CURRENT && session->lease.status == STATUS_NOT_IMPLEMENTED) {
+        session->form = LEASE_FORM_PREVIOUS;
+        return true;
+    }
+    if (metadata == NULL) {
+        return false;
+    }
+    if (session->form == LEASE_FORM_CURRENT ||
+        !json_is_true(json_object_get(metadata, "reads_codes"))) {
+        session->has_retried = false;
+    } else if (!session->has_retried) {
+        session->has_retried = true;
+        session->form = LEASE_FORM_CURRENT;
+    }
+    return false;
+}
+
+static void on_lease_done(void *data, const json_t *metadata)
+{
+    struct session *session = data;
+    uint64_t member_id = (uint64_t)json_integer_value(json_object_get(metadata, "member_id"));
+
+    if (choose_form(session, metadata)) {
+        session->lease_due_us = 0;
+        session->stop = session->stop == SESSION_STOP_SENT ? SESSION_STOP_WANTED : session->stop;
+        return;
+    }
+    session->has_lease_failed = metadata == NULL;
+    own_copy_note_lease(&session->own_copy, metadata == NULL && session->lease.status != 0);
+    if (member_id == 0) {
+        return;
+    }
+    protected_addresses_read_members(session->vips->protected_addresses, metadata);
+    vips_set_evacuated(session->vips, json_is_true(json_object_get(metadata, "evacuated")));
+    catalog_set_level(&session->vips->catalog,
+                      json_integer_value(json_object_get(metadata, "level")));
+    take_verdicts(session->vips->link, json_object_get(metadata, "links"));
+    if (session->stop == SESSION_LEAVE_SENT) {
+        session->stop = SESSION_LEFT;
+        session->left_revision = json_integer_value(json_object_get(metadata, "revision"));
+    }
+    if (!session->had_lease || member_id != session->vips->member_id) {
+        session->had_lease = true;
+        log_event(LOG_LEVEL_INFO, "store", "Has a lease",
+                  LOG_TEXT("member", json_string_value(json_object_get(metadata, "member"))));
+        vips_set_member(session->vips, member_id);
+    }
+    /* An earlier one isn't replaced, or a watch that is always a little behind would reach none. */
+    if (session->confirms_until_us <= clock_monotonic_us()) {
+        session->confirms_until_us = after_ms(session->lease.sent_us, LEASE_FRESH_MS);
+        session->confirms_revision = json_integer_value(json_object_get(metadata, "revision"));
+    }
+}
+
+static void on_health_done(void *data, const json_t *metadata)
+{
+    struct session *session = data;
+    uint64_t pause_ms = HEALTH_PAUSE_MS;
+
+    if (metadata == NULL) {
+        queue_move(&session->vips->reports, &session->reported);
+        pause_ms = HEALTH_RETRY_MS;
+    }
+    while (queue_pop(&session->reported) != NULL) {
+    }
+    session->health_due_us = after_ms(clock_monotonic_us(), pause_ms);
+}
+
+static int confirm(struct session *session, uint64_t now_us, struct error *error)
+{
+    if (session->confirms_until_us <= now_us || !session->is_connected ||
+        !session->vips->catalog.is_loaded || session->revision < session->confirms_revision) {
+        return ERROR_NONE;
+    }
+    /* A restarted stand-in isn't willing before its first commit. If it were confirmed, the holder
+     * would take it for evacuated, and take its addresses back. */
+    if (!session->vips->has_committed && session->vips->states.counts[VIP_STAND_IN] > 0) {
+        return ERROR_NONE;
+    }
+    vips_confirm(session->vips, session->confirms_until_us);
+    session->confirms_until_us = 0;
+    return vips_settle(session->vips, error);
+}
+
+static bool is_leaving(const struct session *session)
+{
+    return session->stop >= SESSION_LEAVE_WANTED;
+}
+
+/* Without the watch, or its member's id from a response, this node wouldn't learn of an address
+ * that the leader gives it. */
+static const char *phase_of(const struct session *session)
+{
+    if (session->stop != SESSION_RUNNING) {
+        return is_leaving(session) ? "leaving" : "stopping";
+    }
+    return session->vips->has_committed && session->is_connected && session->had_lease ? "serving"
+                                                                                       : "starting";
+}
+
+static int renew_lease(struct session *session, uint64_t now_us, struct error *error)
+{
+    bool is_stopping = session->stop == SESSION_STOP_WANTED;
+    bool has_news = session->vips->has_news || session->vips->findings.has_news;
+    uint64_t left_ms;
+
+    if (session->lease.is_busy || session->stop == SESSION_STOP_SENT ||
+        (now_us < session->lease_due_us && !has_news && !is_stopping)) {
+        return ERROR_NONE;
+    }
+    if (is_stopping) {
+        session->stop = SESSION_STOP_SENT;
+    } else if (session->stop == SESSION_LEAVE_WANTED) {
+        session->stop = SESSION_LEAVE_SENT;
+    }
+    /* The moment at which a holder has been silent for long enough is news, too. */
+    left_ms =
+        reports_write_lease(session->vips, phase_of(session), session->form, &session->lease.body);
+    session->lease_due_us = after_ms(now_us, MIN(left_ms + 1, LEASE_INTERVAL_MS));
+    session->lease.method = NULL;
+    session->lease.query[0] = '\0';
+    if (session->form == LEASE_FORM_PREVIOUS) {
+        session->lease.method = "POST";
+        snprintf(session->lease.query, sizeof session->lease.query,
+                 "?revision=%" PRId64 "&patience_ms=%u", session->vips->catalog.revision,
+                 session->vips->liveness.extra_failover_ms);
+    }
+    return caller_send(&session->lease, error);
+}
+
+/* The leader deletes the health of the addresses that a leaving node strands. A report would bring it
+ * back, and nobody would renew it. */
+static bool has_reports(const struct session *session)
+{
+    return !is_leaving(session) && !session->health.is_busy &&
+           !queue_empty(&session->vips->reports);
+}
+
+static bool awaits_kernel(const struct session *session)
+{
+    return vips_balance_after_move(session->vips) && clock_monotonic_us() < session->leaves_us;
+}
+
+bool session_lacks_leader(const struct session *session)
+{
+    return session->has_lease_failed && !link_is_confirmed(session->vips->link);
+}
+
+/* A stranded address has no taker. */
+static bool awaits_moves(struct vips *vips)
+{
+    for (const struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = vips_next(vips, vip)) {
+        if (vip->is_assigned) {
+            const struct catalog_record *record = catalog_find(&vips->catalog, &vip->address, NULL);
+
+            if (record == NULL || !record->is_stranded) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static void end_leaving(struct session *session, uint64_t now_us)
+{
+    size_t n_assigned = session->vips->n_assigned;
+
+    if (session->stop == SESSION_LEFT && session->revision >= session->left_revision &&
+        !awaits_moves(session->vips) && !awaits_kernel(session)) {
+        log_event(LOG_LEVEL_INFO, "traffic", "Gave up all addresses");
+        session->has_left = true;
+    } else if (now_us >= session->leaves_us ||
+               (session_lacks_leader(session) && !awaits_kernel(session))) {
+        log_event(n_assigned > 0 ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO, "traffic",
+                  "No leader has taken the addresses away in time",
+                  LOG_INTEGER("addresses", n_assigned));
+        session->has_left = true;
+    }
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    (void)timer;
+}
+
+/* A new watch begins with all records. The catalog keeps its own until they arrive. */
+static int reload(struct session *session, struct error *error)
+{
+    struct catalog *catalog = &session->vips->catalog;
+
+    if (!catalog->must_reload || catalog->awaits_level) {
+        return ERROR_NONE;
+    }
+    catalog->must_reload = false;
+    follower_close(&session->follower);
+    return follower_open(&session->follower, &session->follower_options, error);
+}
+
+int session_advance(struct session *session, struct error *error)
+{
+    uint64_t due_us = CLOCK_NEVER_US;
+    uint64_t now_us;
+    int rv = follower_check(&session->follower, error);
+
+    rv = rv != ERROR_NONE ? rv : reload(session, error);
+    rv = rv != ERROR_NONE ? rv : own_copy_advance(&session->own_copy, error);
+    rv = rv != ERROR_NONE ? rv : vips_settle(session->vips, error);
+    now_us = clock_monotonic_us();
+    rv = rv != ERROR_NONE ? rv : confirm(session, now_us, error);
+    rv = rv != ERROR_NONE ? rv : renew_lease(session, now_us, error);
+    if (rv == ERROR_NONE && has_reports(session) && now_us >= session->health_due_us) {
+        reports_write_health(session->vips, &session->reported, &session->health.body);
+        rv = caller_send(&session->health, error);
+    }
+    if (is_leaving(session)) {
+        end_leaving(session, now_us);
+    }
+    if (!session->lease.is_busy) {
+        due_us = session->lease_due_us;
+    }
+    if (has_reports(session)) {
+        due_us = MIN(due_us, session->health_due_us);
+    }
+    if (due_us != CLOCK_NEVER_US) {
+        uv_update_time(session->timer.loop);
+        uv_timer_start(&session->timer, on_timer, (uint64_t)clock_poll_timeout_ms(due_us), 0);
+    }
+    return rv;
+}
+
+void session_stop(struct session *session)
+{
+    if (session->stop == SESSION_RUNNING) {
+        session->stop = SESSION_STOP_WANTED;
+        session->leaves_us = after_ms(clock_monotonic_us(), LAST_COMMIT_MS);
+        session->vips->is_stopping = true;
+    }
+}
+
+void session_leave(struct session *session)
+{
+    if (session->stop == SESSION_RUNNING) {
+        session->stop = SESSION_LEAVE_WANTED;
+        session->leaves_us = after_ms(clock_monotonic_us(), HAND_OVER_MS);
+        vips_leave(session->vips);
+    }
+}
+
+bool session_has_stopped(const struct session *session)
+{
+    return session->has_left || (session->stop == SESSION_STOP_SENT && !session->lease.is_busy &&
+                                 !awaits_kernel(session));
+}
+
+int session_open(struct session *session, uv_loop_t *loop, const char *socket, struct vips *vips,
+                 struct error *error)
+{
+    uint64_t quiet_until_us = after_ms(clock_monotonic_us(), START_QUIET_MS);
+    const struct follower_options follower = {
+        .loop = loop, .socket = socket, .data = session, .on_event = on_event, .on_loss = on_loss};
+    const struct caller_options lease = {.loop = loop,
+                                         .socket = socket,
+                                         .method = "PUT",
+                                         .path = SESSION_LEASE_PATH,
+                                         .timeout_ms = LEASE_TIMEOUT_MS,
+                                         .quiet_until_us = quiet_until_us,
+                                         .data = session,
+                                         .done = on_lease_done};
+    const struct caller_options health = {.loop = loop,
+                                          .socket = socket,
+                                          .method = "POST",
+                                          .path = "/internal/traffic/health",
+                                          .timeout_ms = HEALTH_TIMEOUT_MS,
+                                          .quiet_until_us = quiet_until_us,
+                                          .data = session,
+                                          .done = on_health_done};
+    int rv;
+
+    *session =
+        (struct session){.vips = vips, .follower_options = follower, .warns_us = quiet_until_us};
+    vips->catalog.awaits_level = true;
+    queue_init(&session->reported);
+    uv_timer_init(loop, &session->timer);
+    rv = caller_open(&session->lease, &lease, error);
+    rv = rv != ERROR_NONE ? rv : caller_open(&session->health, &health, error);
+    rv = rv != ERROR_NONE ? rv : own_copy_open(&session->own_copy, loop, socket, vips, error);
+    return rv != ERROR_NONE ? rv : follower_open(&session->follower, &follower, error);
+}
+
+void session_close(struct session *session)
+{
+    if (session->vips == NULL) {
+        return;
+    }
+    follower_close(&session->follower);
+    own_copy_close(&session->own_copy);
+    caller_close(&session->health);
+    caller_close(&session->lease);
+    uv_close((uv_handle_t *)&session->timer, NULL);
+}

@@ -1,0 +1,73 @@
+#include "traffic/tenants/tenants.h"
+
+#include "traffic/core/vips.h"
+
+void tenants_close(struct tenants *tenants)
+{
+    for (size_t i = 0; i < TENANT_BOUNDS; i++) {
+        usage_counts_close(&tenants->at[i]);
+    }
+}
+
+static bool has(const struct usage_counts *at, uint64_t tenant)
+{
+    return usage_counts_get(at, tenant) > 0;
+}
+
+void tenants_set(struct vips *vips, enum tenant_bound bound, struct usage_counts *at)
+{
+    struct usage_counts *before = &vips->tenants.at[bound];
+    bool has_changed = before->table.n_entries != at->table.n_entries;
+
+    for (const struct usage_counts_item *i = usage_counts_next(at, NULL); i != NULL;
+         i = usage_counts_next(at, i)) {
+        has_changed |= !has(before, i->key);
+    }
+    for (struct vip *vip = has_changed ? vips_next(vips, NULL) : NULL; vip != NULL;
+         vip = vips_next(vips, vip)) {
+        const uint64_t tenant = vip->health == NULL ? 0 : vip->health->service->tenant;
+
+        if (has(before, tenant) != has(at, tenant)) {
+            vips_mark(vip);
+        }
+    }
+    usage_counts_close(before);
+    *before = *at;
+    *at = (struct usage_counts){0};
+}
+
+void tenants_judge(struct vips *vips, enum tenant_bound bound, const struct usage_counts *counts,
+                   size_t size, size_t n_used)
+{
+    const size_t most = usage_counts_bound(size, n_used);
+    struct usage_counts at = {0};
+
+    for (const struct usage_counts_item *i = usage_counts_next(counts, NULL); i != NULL;
+         i = usage_counts_next(counts, i)) {
+        if (i->n > (has(&vips->tenants.at[bound], i->key) ? most - most / 8 : most)) {
+            usage_counts_add(&at, i->key, 1);
+        }
+    }
+    tenants_set(vips, bound, &at);
+}
+
+void tenants_follow(struct vip *vip, bool is_held)
+{
+    const struct usage_counts *at = vip->vips->tenants.at;
+    struct findings *findings = &vip->vips->findings;
+    struct service *service = vip->health->service;
+    const bool is_over_flow_limit =
+        has(&at[service->is_direct ? BOUND_DIRECT : BOUND_FLOWS], service->tenant);
+
+    vip->are_rules_stale |= service->is_over_flow_limit != is_over_flow_limit;
+    service->is_over_flow_limit = is_over_flow_limit;
+    if (is_held && is_over_flow_limit && service->is_direct) {
+        findings_set(findings, &vip->findings, CODE_SHARE_OF_DSR_USED_UP, NULL);
+    } else if (is_held && is_over_flow_limit) {
+        findings_set(findings, &vip->findings, CODE_SHARE_OF_FLOWS_USED_UP, NULL);
+    } else if (is_held && service->n_checks > 0 && has(&at[BOUND_PROBES], service->tenant)) {
+        findings_set(findings, &vip->findings, CODE_SHARE_OF_PROBES_USED_UP, NULL);
+    } else {
+        findings_clear(findings, &vip->findings, FINDING_CONNECTIONS);
+    }
+}

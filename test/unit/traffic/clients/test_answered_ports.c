@@ -1,0 +1,175 @@
+#include "test/lib/cmocka_all.h"
+#include "traffic/clients/answered_ports.h"
+
+#include <netinet/in.h>
+#include <sys/param.h>
+
+#define SECOND_US UINT64_C(1000000)
+#define START_US  (7200 * SECOND_US)
+
+static const struct ip vip = {4, {192, 0, 2, 80}};
+static const struct ip client = {4, {10, 1, 0, 1}};
+
+static struct target targets[ANSWERED_TARGETS_MAX + 1];
+static struct service_port entry = {
+    .protocol = IPPROTO_TCP, .first = 1, .last = 5000, .targets = targets};
+static struct service service = {.ports = &entry, .n_ports = 1};
+static const struct catalog_record record = {.service = &service};
+
+static struct answered_ports here;
+static struct answered_ports there;
+
+/* Replaces the catalog by one record. */
+const struct catalog_record *catalog_find(const struct catalog *catalog, const struct ip *address,
+                                          const struct route **ret_route)
+{
+    (void)catalog;
+    (void)ret_route;
+    return ip_compare(address, &vip) == 0 ? &record : NULL;
+}
+
+static int begin(void **state)
+{
+    (void)state;
+    entry.n_targets = sizeof targets / sizeof targets[0];
+    for (size_t i = 0; i < entry.n_targets; i++) {
+        targets[i] = (struct target){.address = {4, {10, 0, 0, (uint8_t)i}}, .port = 8080};
+    }
+    answered_ports_init(&here, NULL);
+    answered_ports_init(&there, NULL);
+    return 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    answered_ports_close(&here);
+    answered_ports_close(&there);
+    return 0;
+}
+
+static struct answered_port *add_answered(uint16_t number)
+{
+    const struct transfer_result result = {
+        .outcome = TRANSFER_SERVED, .is_routed = true, .client = client, .begun_us = START_US};
+    struct answered_port *port = answered_ports_add(&here, &vip, number, 0);
+
+    assert_non_null(port);
+    transfer_history_add(&port->history, &result, START_US);
+    answered_port_note_target(port, answered_target_find(&record, number, &targets[0].address));
+    return port;
+}
+
+static void read_text(const char *text, size_t size)
+{
+    json_t *told = json_loadb(text, size, 0, NULL);
+
+    assert_non_null(told);
+    answered_ports_read(&there, told, SECOND_US); /* That node has just booted. */
+    json_decref(told);
+}
+
+static void tell(uint64_t now_us)
+{
+    struct buffer text = {0};
+    struct json_writer w;
+
+    json_writer_init(&w, &text, false);
+    answered_ports_write(&here, ANSWERED_PORTS_TOLD_MAX, now_us, &w);
+    read_text(text.data, text.size);
+    buffer_close(&text);
+}
+
+static void a_port_is_told_with_the_rest_of_its_hour(void **state)
+{
+    const struct transfer_history *history;
+
+    (void)state;
+    add_answered(80);
+    tell(START_US + TRANSFER_HISTORY_US);
+    assert_null(answered_ports_find(&there, &vip, 80));
+    tell(START_US + 600 * SECOND_US);
+    history = &answered_ports_find(&there, &vip, 80)->history;
+    assert_int_equal(transfer_history_get_age_us(history, SECOND_US), 600 * SECOND_US);
+    assert_int_equal(transfer_history_count_clients(history, true, SECOND_US), 1);
+    assert_true(transfer_history_knows_client(history, &client, 3000 * SECOND_US));
+    assert_false(transfer_history_knows_client(history, &client, 3001 * SECOND_US));
+}
+
+static void a_full_table_is_told_in_turns_and_leaves_room(void **state)
+{
+    (void)state;
+    for (uint16_t i = 1; i <= ANSWERED_PORTS_MAX; i++) {
+        add_answered(i);
+    }
+    assert_null(answered_ports_add(&here, &vip, 3000, 0));
+    for (uint16_t n = 0; n < ANSWERED_PORTS_MAX; n += ANSWERED_PORTS_TOLD_MAX) {
+        assert_int_equal(there.table.n_entries, MIN(n, ANSWERED_PORTS_HEARD_MAX));
+        tell(START_US);
+    }
+
+    /* What other nodes serve leaves room for a node's own ports. */
+    for (uint16_t i = 1; i <= 1024; i++) {
+        assert_non_null(answered_ports_add(&there, &vip, 3000 + i, 0));
+    }
+    assert_true(answered_ports_are_full(&there));
+}
+
+static void a_port_counts_while_a_target_that_has_answered_is_active(void **state)
+{
+    struct answered_port *port = add_answered(80);
+
+    (void)state;
+    assert_true(answered_port_fits(port, &record));
+    assert_false(answered_port_fits(port, &(struct catalog_record){.is_floating = true}));
+    targets[0].port = 9;
+    assert_false(answered_port_fits(port, &record));
+    tell(START_US);
+    assert_null(answered_ports_find(&there, &vip, 80));
+
+    for (size_t i = 0; i < entry.n_targets; i++) {
+        answered_port_note_target(port, answered_target_find(&record, 80, &targets[i].address));
+    }
+    for (size_t i = entry.n_targets - 1; i > 0; i--) {
+        assert_true(answered_port_fits(port, &record));
+        targets[i].state = TARGET_DRAIN;
+    }
+    assert_false(answered_port_fits(port, &record));
+}
+
+static void what_is_malformed_is_left_out(void **state)
+{
+    static const char *const changes[] = {
+        "{\"address\": 1}",        "{\"address\": \"192.0.2.81\"}", "{\"port\": 65616}",
+        "{\"expected_ms\": -1}",   "{\"expected_ms\": 3600001}",    "{\"targets\": \"all\"}",
+        "{\"clients\": [1, [2]]}", /* Only this one leaves the port. */
+    };
+    const size_t n = sizeof changes / sizeof changes[0];
+
+    (void)state;
+    answered_ports_read(&there, NULL, SECOND_US);
+    for (size_t i = 0; i < n; i++) {
+        json_t *told = json_pack(
+            "[{sssisis[I]}]", "address", "192.0.2.80", "port", 80, "expected_ms", 5000, "targets",
+            (json_int_t)answered_target_find(&record, 80, &targets[0].address));
+
+        json_object_update_new(json_array_get(told, 0), json_loads(changes[i], 0, NULL));
+        answered_ports_read(&there, told, SECOND_US);
+        json_decref(told);
+        assert_int_equal(answered_ports_next(&there, NULL) != NULL, i == n - 1);
+    }
+}
+
+#define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, begin, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_port_is_told_with_the_rest_of_its_hour),
+        TEST(a_full_table_is_told_in_turns_and_leaves_room),
+        TEST(a_port_counts_while_a_target_that_has_answered_is_active),
+        TEST(what_is_malformed_is_left_out),
+    };
+
+    return cmocka_run_group_tests_name("answered_ports", tests, NULL, NULL);
+}

@@ -1,0 +1,404 @@
+/* When a node calls itself unfit because of the backends. Port 80 leads to A, and port 81 to B. */
+#include "base/log.h"
+#include "test/lib/cmocka_all.h"
+#include "test/unit/traffic/traffic_world.h"
+#include "traffic/health/reach.h"
+
+#include <netinet/in.h>
+#include <string.h>
+
+#define A           "10.0.0.1"
+#define B           "10.0.0.2"
+#define DOWN        "timeout"
+#define NO_WAY_BACK "source"
+#define OTHER_ROLE  "answer"
+#define NONE        (-1)
+
+static struct target targets[2];
+static struct service_port ports[2];
+static struct service_check checks[2];
+static struct check_settings settings = {
+    .interval_ms = 1000, .timeout_ms = 1000, .n_successes = 3, .n_failures = 3, .asks_role = true};
+static struct service service;
+static struct stored_target stored_targets[2];
+static struct stored_health stored;
+static struct catalog_record record;
+static struct reach_facts facts;
+static struct reach reach;
+static struct findings findings;
+static struct address_findings of;
+
+static void ignore(void *data)
+{
+    (void)data;
+}
+
+static void renew_record(void)
+{
+    health_free(facts.health);
+    record.version++;
+    facts.health = health_new(&record, NULL);
+    assert_non_null(facts.health);
+    facts.health->on_changed = ignore;
+}
+
+/* Returns the severity after SECONDS more, or NONE. */
+static int after(unsigned seconds)
+{
+    facts.now_us += seconds * UINT64_C(1000000);
+    reach_update(&reach, &facts, &findings, &of);
+    return of.topics[FINDING_BACKENDS] == NULL ? NONE : (int)of.topics[FINDING_BACKENDS]->severity;
+}
+
+/* A reason is the code of its cause. "" stands for online. */
+static void store(const char *reason_a, const char *reason_b)
+{
+    const char *reasons[] = {reason_a, reason_b};
+
+    for (size_t i = 0; i < 2; i++) {
+        stored_targets[i] = (struct stored_target){.check = checks[i],
+                                                   .cause = (uint8_t)probe_cause_parse(reasons[i]),
+                                                   .reason = reasons[i]};
+        stored_targets[i].check.status = *reasons[i] == '\0' ? CHECK_ONLINE : CHECK_OFFLINE;
+    }
+    stored = (struct stored_health){.targets = stored_targets, .n_targets = 2};
+    record.health = &stored;
+    if (facts.health->prober == NULL) {
+        health_follow_store(facts.health, &record);
+    }
+}
+
+static void probe(const char *reason_a, const char *reason_b)
+{
+    const char *const addresses[] = {A, B};
+    const char *const reasons[] = {reason_a, reason_b};
+
+    for (size_t i = 0; i < 2; i++) {
+        if (*reasons[i] == '\0') {
+            world_probe(addresses[i], CHECK_ONLINE, "");
+        } else {
+            world_fail(addresses[i], probe_cause_parse(reasons[i]), reasons[i]);
+        }
+    }
+}
+
+static void hold(void)
+{
+    facts.is_held = true;
+    after(0);
+    health_start_probes(facts.health, facts.prober);
+}
+
+static void lose(void)
+{
+    facts.is_held = false;
+    health_stop_probes(facts.health);
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    world = (struct traffic_world){0};
+    for (uint32_t i = 0; i < 2; i++) {
+        struct ip address = world_ip(i == 0 ? A : B);
+        uint16_t port = (uint16_t)(80 + i);
+
+        targets[i] = (struct target){.address = address, .port = 8080, .weight = 1, .check = i};
+        ports[i] = (struct service_port){.protocol = IPPROTO_TCP,
+                                         .first = port,
+                                         .last = port,
+                                         .targets = &targets[i],
+                                         .n_targets = 1};
+        checks[i] = (struct service_check){
+            .address = address, .protocol = IPPROTO_TCP, .first = 8080, .last = 8080};
+    }
+    service = (struct service){.address = world_ip("192.0.2.80"),
+                               .ports = ports,
+                               .n_ports = 2,
+                               .checks = checks,
+                               .n_checks = 2,
+                               .settings = &settings,
+                               .n_settings = 1};
+    record = (struct catalog_record){.service = &service};
+    facts = (struct reach_facts){.record = &record, .parent = "", .now_us = 1};
+    reach = (struct reach){.service_routes.on_changed = ignore};
+    of = (struct address_findings){.address = service.address};
+    findings_init(&findings);
+    renew_record();
+    facts.prober = prober_open(NULL);
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    reach_stop(&reach);
+    health_free(facts.health);
+    findings_forget(&findings, &of);
+    prober_close(facts.prober, ignore, NULL);
+    buffer_close(&world.transcript);
+    return 0;
+}
+
+static void the_holder_gives_the_others_time_to_judge(void **state)
+{
+    (void)state;
+    hold();
+    probe(DOWN, "");
+    assert_int_equal(after(0), NONE);
+    assert_int_equal(after(60), NONE);
+    store(DOWN, "");
+    assert_int_equal(after(0), NONE);
+    assert_true(reach.is_waiting);
+    assert_int_equal(after(1), FINDING_UNFIT);
+    probe("", "");
+    assert_int_equal(after(0), NONE);
+}
+
+static void a_slow_target_of_another_port_keeps_no_holder_fit(void **state)
+{
+    (void)state;
+    hold();
+    probe(DOWN, "");
+    store(DOWN, "");
+    facts.health->service->checks[1].is_too_slow = true;
+    stored_targets[1].check.is_too_slow = true;
+    assert_int_equal(after(0), NONE);
+    assert_int_equal(after(1), FINDING_UNFIT);
+}
+
+static void a_new_holder_is_not_judged_by_the_stored_health(void **state)
+{
+    (void)state;
+    store(DOWN, DOWN);
+    after(0);
+    hold();
+    assert_int_equal(after(0), NONE);
+    assert_int_equal(after(60), NONE);
+    assert_true(
+        queue_object(world.subscribers.next, struct probe_subscriber, link)->rechecks_status);
+}
+
+static void another_node_is_fit_if_it_serves_more_ports_and_no_fewer(void **state)
+{
+    (void)state;
+    store("", "");
+    assert_int_equal(after(0), NONE);
+    assert_true(queue_empty(&world.subscribers));
+
+    store(DOWN, "");
+    assert_int_equal(after(0), FINDING_UNFIT);
+    probe(DOWN, "");
+    assert_int_equal(after(0), FINDING_UNFIT);
+    probe("", DOWN);
+    assert_int_equal(after(0), FINDING_UNFIT);
+    store(DOWN, DOWN);
+    assert_int_equal(after(0), NONE);
+
+    store("", "");
+    assert_int_equal(after(0), NONE);
+    assert_true(queue_empty(&world.subscribers));
+}
+
+static void a_missing_way_back_moves_nothing(void **state)
+{
+    (void)state;
+    store(NO_WAY_BACK, "");
+    assert_int_equal(after(0), NONE);
+    assert_true(queue_empty(&world.subscribers));
+    hold();
+    probe(NO_WAY_BACK, "");
+    assert_int_equal(after(0), FINDING_UNSERVED);
+    assert_int_equal(after(60), FINDING_UNSERVED);
+}
+
+static void lead_to_both(struct service_port *port)
+{
+    port->targets = targets;
+    port->n_targets = 2;
+    renew_record();
+    hold();
+}
+
+static void a_first_port_without_any_way_back_decides(void **state)
+{
+    (void)state;
+    lead_to_both(&ports[1]);
+    probe(NO_WAY_BACK, "");
+    assert_int_equal(after(0), FINDING_UNSERVED);
+}
+
+static void a_later_port_without_any_way_back_decides(void **state)
+{
+    (void)state;
+    lead_to_both(&ports[0]);
+    probe("", NO_WAY_BACK);
+    assert_int_equal(after(0), FINDING_UNSERVED);
+}
+
+static void fail_and_lose(void)
+{
+    hold();
+    probe(DOWN, "");
+    store(DOWN, "");
+    after(0);
+    assert_int_equal(after(1), FINDING_UNFIT);
+    lose();
+    assert_int_equal(after(0), FINDING_UNFIT);
+}
+
+static void an_earlier_holder_stays_unfit_until_its_probes_pass(void **state)
+{
+    (void)state;
+    fail_and_lose();
+    store("", "");
+    probe(DOWN, "");
+    assert_int_equal(after(3600), FINDING_UNFIT);
+    probe("", "");
+    assert_int_equal(after(0), NONE);
+    assert_true(queue_empty(&world.subscribers));
+}
+
+static void a_holder_stays_unfit_if_a_further_port_fails_during_the_move(void **state)
+{
+    (void)state;
+    hold();
+    probe(DOWN, "");
+    store(DOWN, "");
+    after(0);
+    assert_int_equal(after(1), FINDING_UNFIT);
+    probe(DOWN, DOWN);
+    store(DOWN, DOWN);
+    assert_int_equal(after(0), NONE);
+    lose();
+    store("", "");
+    assert_int_equal(after(3600), FINDING_UNFIT);
+}
+
+static void a_node_that_fails_only_as_the_holder_backs_off(void **state)
+{
+    static const unsigned pauses_s[] = {0, 5, 20, 80, 320, 1280, 1280};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof pauses_s / sizeof *pauses_s; i++) {
+        fail_and_lose();
+        probe("", "");
+        if (i > 0) {
+            assert_int_equal(after(pauses_s[i] - 1), FINDING_UNFIT);
+        }
+        assert_int_equal(after(i > 0), NONE);
+    }
+}
+
+/* Without a leader the stored health stays online, and a new holder begins with it. */
+static void a_node_that_hands_over_repeatedly_backs_off(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        store("", "");
+        hold();
+        after(0);
+        probe(DOWN, "");
+        assert_int_equal(after(0), NONE);
+        assert_true(reach.lacks_port);
+        facts.handover = HANDOVER_REQUESTED;
+        lose();
+        store("", "");
+        assert_int_equal(after(0), FINDING_UNFIT);
+        facts.handover = HANDOVER_NONE;
+        probe("", "");
+        assert_int_equal(after(4), i == 0 ? NONE : FINDING_UNFIT);
+    }
+    assert_int_equal(after(1), NONE);
+}
+
+static void without_checks_the_routes_decide(void **state)
+{
+    (void)state;
+    service.n_checks = 0;
+    renew_record();
+    assert_int_equal(after(0), NONE);
+    world_set_ways((uint8_t[]){WAY_USUAL, WAY_NO_ROUTE, WAY_USUAL}, 3);
+    assert_int_equal(after(0), FINDING_UNFIT);
+    assert_string_equal(of.topics[FINDING_BACKENDS]->cause,
+                        "The node has no route to " B ", a backend of port tcp/81");
+    hold();
+    assert_int_equal(after(0), FINDING_UNSERVED);
+    assert_int_equal(after(1), FINDING_UNFIT);
+    world_set_ways((uint8_t[]){WAY_OTHER_LINK, WAY_USUAL, WAY_USUAL}, 3);
+    assert_int_equal(after(0), FINDING_WARNING);
+    world_set_ways(NULL, 0);
+    assert_int_equal(after(0), NONE);
+}
+
+#define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
+
+static void another_node_outwaits_a_holder_with_a_stretched_interval(void **state)
+{
+    struct check_settings lan = settings;
+
+    (void)state;
+    lan.interval_ms = 2000;
+    lan.has_default_interval = true;
+    service.settings = &lan;
+    store("refused", "refused");
+    assert_int_equal(after(0), FINDING_UNFIT);
+    assert_true(world.recovery_ms > CHECK_OVN_INTERVAL_MS);
+    service.settings = &settings;
+}
+
+static void another_role_makes_no_node_unfit(void **state)
+{
+    (void)state;
+    store(OTHER_ROLE, "");
+    assert_int_equal(after(0), NONE);
+    assert_null(reach.standby_probe);
+    hold();
+    probe(OTHER_ROLE, "");
+    assert_int_equal(after(0), NONE);
+    assert_int_equal(after(60), NONE);
+
+    probe(DOWN, "");
+    store(DOWN, "");
+    assert_int_equal(after(0), NONE);
+    assert_int_equal(after(1), FINDING_UNFIT);
+}
+
+/* Behind BGP another node probes, too. Here port 80 leads to A and to B. */
+static void a_port_is_down_only_if_one_node_fails_all_its_targets(void **state)
+{
+    (void)state;
+    ports[0].n_targets = 2;
+    service.n_ports = 1;
+    renew_record();
+    health_start_probes(facts.health, facts.prober);
+    probe("", DOWN);
+    store(DOWN, "");
+    assert_int_equal(after(0), NONE);
+    probe(DOWN, DOWN);
+    assert_int_equal(after(0), FINDING_UNFIT);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(the_holder_gives_the_others_time_to_judge),
+        TEST(a_slow_target_of_another_port_keeps_no_holder_fit),
+        TEST(a_new_holder_is_not_judged_by_the_stored_health),
+        TEST(another_node_is_fit_if_it_serves_more_ports_and_no_fewer),
+        TEST(a_missing_way_back_moves_nothing),
+        TEST(an_earlier_holder_stays_unfit_until_its_probes_pass),
+        TEST(a_holder_stays_unfit_if_a_further_port_fails_during_the_move),
+        TEST(a_node_that_fails_only_as_the_holder_backs_off),
+        TEST(a_node_that_hands_over_repeatedly_backs_off),
+        TEST(without_checks_the_routes_decide),
+        TEST(a_first_port_without_any_way_back_decides),
+        TEST(a_later_port_without_any_way_back_decides),
+        TEST(another_node_outwaits_a_holder_with_a_stretched_interval),
+        TEST(another_role_makes_no_node_unfit),
+        TEST(a_port_is_down_only_if_one_node_fails_all_its_targets),
+    };
+
+    log_configure(LOG_LEVEL_ERROR, LOG_TARGET_STDERR, LOG_FORMAT_TEXT);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,25 @@
+#include "test/unit/traffic/vips_fixture.h"
+
+#include "traffic/session/reports.h"
+
+void start_as(const char *holder, const char *record)
+{
+    vips_set_member(&vips, 1);
+    network("lan", LAN);
+    put("load-balancer", record);
+    put("holder", holder);
+    deliver(NULL);
+    finish_commit(NULL, NULL);
+}
+
+void assert_report_has(const char *part)
+{
+    struct buffer body = {0};
+    struct queue sent;
+
+    queue_init(&sent);
+    reports_write_health(&vips, &sent, &body);
+    assert_non_null(queue_pop(&sent));
+    assert_true(queue_empty(&sent));
+    assert_has(&body, part);
+}
