@@ -17,8 +17,8 @@
 #include "base/observer.h"
 #include "cluster/cluster.h"
 #include "http/http.h"
-#include "rules/etag.h"
-#include "rules/rights.h"
+#include "rules/records/etag.h"
+#include "rules/records/rights.h"
 #include "store/change_reader.h"
 #include "store/store.h"
 
@@ -152,7 +152,7 @@ struct api_call {
     /* Set by a handler before api_submit(), or by its PREPARE. They depend on the request's
      * content; its type has all else. */
     int64_t min_schema; /* The request can't run before this version (relay/relay_schema.c). */
-    bool has_additions; /* The body has something of rules/additions.h. */
+    bool has_additions; /* The body has something of rules/keys/additions.h. */
     unsigned topic;     /* Of a cached response that only some changes outdate (answer_cache.h). */
     const char
         *relay_target; /* The leader gets this target instead of the client's; may be NULL. */

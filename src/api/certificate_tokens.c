@@ -5,8 +5,8 @@
 #include "api/response.h"
 #include "base/clock.h"
 #include "entity/client_certificate.mapper.h"
-#include "rules/body.h"
-#include "rules/project.h"
+#include "rules/records/body.h"
+#include "rules/records/project.h"
 
 #include <openssl/crypto.h>
 

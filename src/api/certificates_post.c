@@ -7,7 +7,7 @@
 #include "api/response.h"
 #include "api/trust.h"
 #include "entity/client_certificate.mapper.h"
-#include "rules/body.h"
+#include "rules/records/body.h"
 
 /* Bytes of the body of a POST. Anybody may send one, and the loop parses it. */
 #define POST_SIZE_MAX ((size_t)64 * 1024)

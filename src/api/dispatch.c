@@ -11,7 +11,7 @@
 #include "api/url.h"
 #include "api/user_wait.h"
 #include "base/log.h"
-#include "rules/project.h"
+#include "rules/records/project.h"
 
 #include <stdio.h>
 #include <string.h>

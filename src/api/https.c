@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "entity/https.mapper.h"
-#include "rules/body.h"
+#include "rules/records/body.h"
 #include "store/schema.h"
 #include "store/upgrade.h"
 

@@ -6,9 +6,9 @@
 #include "api/relay/relay.h"
 #include "entity/https.mapper.h"
 #include "records/https.h"
-#include "rules/body.h"
-#include "rules/config_key.h"
-#include "rules/project.h"
+#include "rules/keys/config_key.h"
+#include "rules/records/body.h"
+#include "rules/records/project.h"
 #include "store/schema.h"
 
 #include <inttypes.h>

@@ -10,8 +10,8 @@
 #include "api/relay/relay.h"
 #include "api/response.h"
 #include "records/members.h"
-#include "rules/config_key.h"
-#include "rules/project.h"
+#include "rules/keys/config_key.h"
+#include "rules/records/project.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 #include "api/requestor.h"
 
-#include "rules/certificate.h"
+#include "rules/records/certificate.h"
 
 #include <stdio.h>
 #include <stdlib.h>

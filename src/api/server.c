@@ -7,7 +7,7 @@
 #include "api/user.h"
 #include "base/json_read.h"
 #include "records/server.h"
-#include "rules/etag.h"
+#include "rules/records/etag.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -9,12 +9,12 @@
 #include "api/response.h"
 #include "api/sql_copy.h"
 #include "base/log.h"
-#include "rules/body.h"
-#include "rules/sql_config.h"
+#include "rules/records/body.h"
+#include "rules/sql/sql_config.h"
 #include "store/sql.h"
 #include "api/relay/relay.h"
 #include "api/lifecycle.h"
-#include "rules/project.h"
+#include "rules/records/project.h"
 #include "store/schema.h"
 
 #include <string.h>

@@ -8,8 +8,8 @@
 #include "records/frontends.h"
 #include "records/lookup.h"
 #include "records/traffic_health.h"
-#include "rules/closed_ports.h"
-#include "rules/network.h"
+#include "rules/records/network.h"
+#include "rules/traffic/closed_ports.h"
 
 #include <string.h>
 

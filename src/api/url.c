@@ -1,6 +1,6 @@
 #include "api/url.h"
 
-#include "rules/project.h"
+#include "rules/records/project.h"
 
 #include <stdarg.h>
 #include <stdbool.h>

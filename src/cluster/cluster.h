@@ -17,7 +17,7 @@
 #include "http/peers.h"
 #include "node/node.h"
 #include "node/raft.h"
-#include "rules/member_faults.h"
+#include "rules/traffic/member_faults.h"
 #include "store/store.h"
 #include "tunnel/directory.h"
 #include "tunnel/tunnel.h"

@@ -5,7 +5,7 @@
 #include "convert/verdict.h"
 #include "convert/ascii.h"
 #include "convert/name_list.h"
-#include "rules/config_rule.h"
+#include "rules/keys/config_rule.h"
 
 #include <assert.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #include "convert/argument.h"
 #include "convert/verdict.h"
 #include "convert/name_list.h"
-#include "rules/allow.h"
+#include "rules/keys/allow.h"
 
 #include <string.h>
 

@@ -5,7 +5,7 @@
 #include "convert/options.h"
 #include "convert/verdict.h"
 #include "convert/name_list.h"
-#include "rules/client_ports.h"
+#include "rules/keys/client_ports.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 #include "convert/settings.h"
 #include "convert/ascii.h"
 #include "convert/name_list.h"
-#include "rules/network.h"
+#include "rules/records/network.h"
 
 #include <stdio.h>
 #include <string.h>

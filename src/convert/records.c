@@ -4,10 +4,10 @@
 #include "convert/verdict.h"
 #include "convert/ascii.h"
 #include "convert/name_list.h"
-#include "rules/floating.h"
-#include "rules/frontend.h"
-#include "rules/load_balancer.h"
-#include "rules/network.h"
+#include "rules/records/floating.h"
+#include "rules/records/frontend.h"
+#include "rules/records/load_balancer.h"
+#include "rules/records/network.h"
 
 #include <string.h>
 

@@ -4,7 +4,7 @@
 #include "convert/verdict.h"
 #include "convert/ascii.h"
 #include "convert/name_list.h"
-#include "rules/load_balancer.h"
+#include "rules/records/load_balancer.h"
 
 #include <string.h>
 #include <sys/param.h>

@@ -5,7 +5,7 @@
 #include "ctl/io/format.h"
 #include "ctl/io/text.h"
 #include "ctl/warning.h"
-#include "rules/keys.h"
+#include "rules/keys/keys.h"
 #include "rules/text.h"
 
 #include <stdio.h>

@@ -4,8 +4,8 @@
 #include "ctl/commands/port_list.h"
 #include "ctl/io/format.h"
 #include "ctl/warning.h"
-#include "rules/check.h"
-#include "rules/per_port_key.h"
+#include "rules/keys/check.h"
+#include "rules/keys/per_port_key.h"
 #include "rules/text.h"
 
 #include <netinet/in.h>

@@ -1,7 +1,7 @@
 #include "base/buffer.h"
 #include "base/xalloc.h"
 #include "ctl/verbs.h"
-#include "rules/keys.h"
+#include "rules/keys/keys.h"
 
 #include <stdbool.h>
 #include <string.h>

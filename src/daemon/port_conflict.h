@@ -5,7 +5,7 @@
 #ifndef LBSTATE_DAEMON_PORT_CONFLICT_H
 #define LBSTATE_DAEMON_PORT_CONFLICT_H
 
-#include "rules/member_faults.h"
+#include "rules/traffic/member_faults.h"
 #include "tunnel/address.h"
 
 /* Writes "FILE:LINE" of the first listener that conflicts with one of the addresses OWN, or "". ROOT is

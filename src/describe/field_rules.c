@@ -1,7 +1,7 @@
 #include "describe/field_rules.h"
 
-#include "rules/frontend.h"
-#include "rules/load_balancer.h"
+#include "rules/records/frontend.h"
+#include "rules/records/load_balancer.h"
 
 #include <string.h>
 

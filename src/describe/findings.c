@@ -1,12 +1,13 @@
 /* The reference page of the findings, in Markdown. */
 #include "describe/describe.h"
 
-#include "rules/finding.h"
+#include "rules/traffic/finding.h"
 
 static const char introduction[] =
     "# Codes of problems\n"
     "\n"
-    "<!-- `make update-findings` writes this page from src/rules/finding_table.h. Don't edit it. "
+    "<!-- `make update-findings` writes this page from src/rules/traffic/finding_table.h. Don't "
+    "edit it. "
     "-->\n"
     "\n"
     "Each problem of [the status](status.md#problems) has a `code` and a `topic`, in `lbctl status "

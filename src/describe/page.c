@@ -2,8 +2,8 @@
 #include "describe/describe.h"
 
 #include "base/xalloc.h"
-#include "rules/additions.h"
-#include "rules/keys.h"
+#include "rules/keys/additions.h"
+#include "rules/keys/keys.h"
 
 #include <string.h>
 

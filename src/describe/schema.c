@@ -9,7 +9,7 @@
 #include "ctl/io/duration.h"
 #include "ctl/io/xjson.h"
 #include "describe/field_rules.h"
-#include "rules/keys.h"
+#include "rules/keys/keys.h"
 
 #include <assert.h>
 #include <ctype.h>

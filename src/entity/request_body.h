@@ -1,5 +1,5 @@
 /* request_body.h - the bodies of requests of /1.0 that aren't records. Absent text is "", unless a
- * struct says otherwise. rules/body.h and rules/cluster_body.h read them. */
+ * struct says otherwise. rules/records/body.h and rules/records/cluster_body.h read them. */
 #ifndef LBSTATE_ENTITY_REQUEST_BODY_H
 #define LBSTATE_ENTITY_REQUEST_BODY_H
 

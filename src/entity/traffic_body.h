@@ -1,4 +1,4 @@
-/* traffic_body.h - the body of a lease (doc/development/traffic-protocol.md). rules/traffic_body.h
+/* traffic_body.h - the body of a lease (doc/development/traffic-protocol.md). rules/traffic/traffic_body.h
  * reads it.
  *
  * The metadata of the response has:
@@ -9,7 +9,7 @@
  *     evacuated
  *     member_addresses   the IP addresses of all members, which the sender must not take
  *     member_ports       the cluster port at each of those addresses
- *     links              "name", "verdict" and "hint" of each link that is split (rules/split.h) */
+ *     links              "name", "verdict" and "hint" of each link that is split (rules/traffic/split.h) */
 #ifndef LBSTATE_ENTITY_TRAFFIC_BODY_H
 #define LBSTATE_ENTITY_TRAFFIC_BODY_H
 
@@ -28,7 +28,7 @@
 //generate-database:mapper json -e lease_offer *
 //generate-database:mapper json -e lease_body *
 
-/* What an lbtrafficd understands. Release 0.4.0 has the level 2, and lacks rules/additions.h. A
+/* What an lbtrafficd understands. Release 0.4.0 has the level 2, and lacks rules/keys/additions.h. A
  * daemon below LEASE_LEVEL_MIN may misread any record. */
 #define LEASE_LEVEL     3
 #define LEASE_LEVEL_MIN 2
@@ -97,7 +97,7 @@ enum finding_severity {
 struct lease_finding {
     /* "": it concerns all addresses. */
     const char *address; //db: max=64
-    /* Names of rules/finding.h, or of a later release. Release 0.4.0 sends no code. */
+    /* Names of rules/traffic/finding.h, or of a later release. Release 0.4.0 sends no code. */
     const char *code;               //db: max=48 omitempty=yes
     const char *topic;              //db: max=48
     enum finding_severity severity; //db: values=warning,unserved,unfit
@@ -140,7 +140,7 @@ struct lease_offer {
     enum offer_rank rank; //db: values=none,standby,preferred
 };
 
-/* Readers pass over what they don't know. Only release 0.4.0 refuses it, so rules/lease_0_4_0.h must
+/* Readers pass over what they don't know. Only release 0.4.0 refuses it, so rules/traffic/lease_0_4_0.h must
  * leave out each new member. */
 struct lease_body {
     enum lease_phase phase; //db: values=starting,serving,stopping,leaving
@@ -177,7 +177,7 @@ struct lease_body {
     int64_t answered; //db: default=-1
 
     /* Only with a network that has BGP. The addresses of these routes have their usual ranks
-     * (rules/offer.h), but for the exceptions. */
+     * (rules/traffic/offer.h), but for the exceptions. */
     struct lease_offer_route *offer_routes; //db: max=1024
     size_t n_offer_routes;
     bool offers_only_held;                /* The node is evacuated or leaving. */

@@ -3,9 +3,9 @@
 #include "entity/network.mapper.h"
 #include "entity/project.mapper.h"
 #include "records/lookup.h"
-#include "rules/network.h"
-#include "rules/project.h"
-#include "rules/rights.h"
+#include "rules/records/network.h"
+#include "rules/records/project.h"
+#include "rules/records/rights.h"
 
 #include <stdlib.h>
 

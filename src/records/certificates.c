@@ -3,7 +3,7 @@
 #include "entity/client_certificate.mapper.h"
 #include "entity/project.mapper.h"
 #include "records/server.h"
-#include "rules/server_config.h"
+#include "rules/records/server_config.h"
 #include "rules/text.h"
 #include "store/schema.h"
 

@@ -7,8 +7,8 @@
 #ifndef LBSTATE_RECORDS_CERTIFICATES_H
 #define LBSTATE_RECORDS_CERTIFICATES_H
 
-#include "rules/certificate.h"
-#include "rules/rights.h"
+#include "rules/records/certificate.h"
+#include "rules/records/rights.h"
 #include "store/store.h"
 
 #define CERTIFICATES_MAX       1024

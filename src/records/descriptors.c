@@ -8,12 +8,12 @@
 #include "entity/request_body.mapper.h"
 #include "entity/traffic.mapper.h"
 #include "records/external_address.h"
-#include "rules/body.h"
-#include "rules/floating.h"
-#include "rules/forward.h"
-#include "rules/frontend.h"
-#include "rules/load_balancer.h"
-#include "rules/load_balancer_rules.h"
+#include "rules/records/body.h"
+#include "rules/records/floating.h"
+#include "rules/records/forward.h"
+#include "rules/records/frontend.h"
+#include "rules/records/load_balancer.h"
+#include "rules/records/load_balancer_rules.h"
 #include "store/schema.h"
 
 static const struct record_descriptor project = {.entity = &project_kind};

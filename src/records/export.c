@@ -8,9 +8,9 @@
 #include "records/lookup.h"
 #include "records/owners.h"
 #include "records/server.h"
-#include "rules/cluster_member.h"
-#include "rules/network.h"
-#include "rules/project.h"
+#include "rules/records/cluster_member.h"
+#include "rules/records/network.h"
+#include "rules/records/project.h"
 #include "store/schema_views.h"
 
 #include <assert.h>

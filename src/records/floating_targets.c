@@ -3,7 +3,7 @@
 #include "base/json_writer.h"
 #include "records/dependent_list.h"
 #include "records/lookup.h"
-#include "rules/network.h"
+#include "rules/records/network.h"
 
 #include <stdlib.h>
 

@@ -13,7 +13,7 @@
 #include "records/target_search.h"
 #include "rules/ip.h"
 #include "rules/record_kind.h"
-#include "rules/tenant.h"
+#include "rules/records/tenant.h"
 #include "store/store.h"
 
 /* Checks the new floating ADDRESS against the records of tenants. It reads the targets of each network

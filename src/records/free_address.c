@@ -5,10 +5,10 @@
 #include "records/external_address.h"
 #include "records/kind.h"
 #include "records/served.h"
-#include "rules/frontend.h"
-#include "rules/network.h"
-#include "rules/project.h"
-#include "rules/restricted_subnet.h"
+#include "rules/records/frontend.h"
+#include "rules/records/network.h"
+#include "rules/records/project.h"
+#include "rules/keys/restricted_subnet.h"
 #include "rules/text.h"
 
 #include <stdlib.h>

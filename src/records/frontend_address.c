@@ -4,10 +4,10 @@
 #include "records/lookup.h"
 #include "records/served.h"
 #include "records/uplink.h"
-#include "rules/mode.h"
-#include "rules/network.h"
-#include "rules/project.h"
-#include "rules/rights.h"
+#include "rules/keys/mode.h"
+#include "rules/records/network.h"
+#include "rules/records/project.h"
+#include "rules/records/rights.h"
 
 #include <assert.h>
 

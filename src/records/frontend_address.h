@@ -9,7 +9,7 @@
 #include "records/kind.h"
 #include "records/lookup.h"
 #include "records/network_cache.h"
-#include "rules/frontend.h"
+#include "rules/records/frontend.h"
 #include "store/store.h"
 
 /* The address of a frontend that is about to be created. */

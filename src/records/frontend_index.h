@@ -4,7 +4,7 @@
 #define LBSTATE_RECORDS_FRONTEND_INDEX_H
 
 #include "records/kind.h"
-#include "rules/frontend.h"
+#include "rules/records/frontend.h"
 #include "store/store.h"
 
 /* A record in one of its states. Each request that changes a record gives it a new revision, but an

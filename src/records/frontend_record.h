@@ -5,8 +5,8 @@
 
 #include "entity/network_frontend.h"
 #include "records/kind.h"
-#include "rules/body.h"
-#include "rules/frontend.h"
+#include "rules/records/body.h"
+#include "rules/records/frontend.h"
 #include "store/store.h"
 
 struct frontend_record {

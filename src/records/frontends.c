@@ -9,10 +9,10 @@
 #include "records/owners.h"
 #include "records/traffic_records.h"
 #include "records/uplink.h"
-#include "rules/config_key.h"
-#include "rules/network.h"
-#include "rules/source_pool.h"
-#include "rules/tenant.h"
+#include "rules/keys/config_key.h"
+#include "rules/records/network.h"
+#include "rules/keys/source_pool.h"
+#include "rules/records/tenant.h"
 #include "rules/text.h"
 
 #include <string.h>

@@ -7,8 +7,8 @@
 #include "records/kind.h"
 #include "records/lookup.h"
 #include "records/network_cache.h"
-#include "rules/body.h"
-#include "rules/frontend.h"
+#include "rules/records/body.h"
+#include "rules/records/frontend.h"
 #include "store/store.h"
 
 struct store_frontend_request {

@@ -3,10 +3,10 @@
 #include "entity/cluster_group.mapper.h"
 #include "entity/cluster_member.mapper.h"
 #include "records/member_records.h"
-#include "rules/cluster_member.h"
-#include "rules/config_key.h"
+#include "rules/keys/config_key.h"
 #include "rules/name.h"
-#include "rules/record_size.h"
+#include "rules/records/cluster_member.h"
+#include "rules/records/record_size.h"
 #include "rules/text.h"
 
 #include <stdio.h>

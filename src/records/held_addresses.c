@@ -2,8 +2,8 @@
 
 #include "entity/network_frontend.mapper.h"
 #include "records/traffic_health.h"
-#include "rules/closed_ports.h"
-#include "rules/mode.h"
+#include "rules/keys/mode.h"
+#include "rules/traffic/closed_ports.h"
 
 #include <stdlib.h>
 #include <string.h>

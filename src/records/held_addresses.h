@@ -4,7 +4,7 @@
 #define LBSTATE_RECORDS_HELD_ADDRESSES_H
 
 #include "records/traffic_summary.h"
-#include "rules/target_eligibility.h"
+#include "rules/traffic/target_eligibility.h"
 
 /* ADDRESSES is a JSON array of canonical addresses. Those without a holder are left out. */
 MUST_CHECK int held_addresses_of_addresses(struct store_tx *tx, const char *addresses,

@@ -1,6 +1,6 @@
 #include "records/https.h"
 
-#include "rules/server_config.h"
+#include "rules/records/server_config.h"
 #include "store/schema.h"
 #include "tunnel/client_address.h"
 

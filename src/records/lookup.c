@@ -2,8 +2,8 @@
 
 #include "entity/network.mapper.h"
 #include "entity/project.mapper.h"
-#include "rules/project.h"
-#include "rules/rights.h"
+#include "rules/records/project.h"
+#include "rules/records/rights.h"
 
 #include <string.h>
 

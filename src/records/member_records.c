@@ -5,7 +5,7 @@
 #include "entity/cluster_token.mapper.h"
 #include "records/served.h"
 #include "records/whole_routes.h"
-#include "rules/cluster_member.h"
+#include "rules/records/cluster_member.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 
 #include "base/machine.h"
 #include "entity/cluster_token.mapper.h"
-#include "rules/server_config.h"
+#include "rules/records/server_config.h"
 #include "records/member_records.h"
 #include "records/server.h"
 #include "tunnel/directory.h"

@@ -8,8 +8,8 @@
 #include "records/served.h"
 #include "records/whole_routes.h"
 #include "records/server.h"
-#include "rules/cluster_member.h"
-#include "rules/record_size.h"
+#include "rules/records/cluster_member.h"
+#include "rules/records/record_size.h"
 #include "rules/text.h"
 
 #include <string.h>

@@ -3,8 +3,8 @@
 #include "base/json_writer.h"
 #include "records/frontends.h"
 #include "records/lookup.h"
-#include "rules/project.h"
-#include "rules/rights.h"
+#include "rules/records/project.h"
+#include "rules/records/rights.h"
 #include "rules/text.h"
 
 /* Projects share networks, so their statements aren't generated.

@@ -8,7 +8,7 @@
 #include "records/owners.h"
 #include "records/traffic_records.h"
 #include "records/users.h"
-#include "rules/project.h"
+#include "rules/records/project.h"
 #include "store/tx_steps.h"
 
 #include <string.h>

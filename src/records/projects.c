@@ -6,12 +6,12 @@
 #include "records/kind.h"
 #include "records/lookup.h"
 #include "records/owners.h"
-#include "rules/config_key.h"
-#include "rules/external_subnet.h"
-#include "rules/project.h"
-#include "rules/rights.h"
-#include "rules/record_size.h"
-#include "rules/restricted_subnet.h"
+#include "rules/keys/config_key.h"
+#include "rules/records/external_subnet.h"
+#include "rules/records/project.h"
+#include "rules/records/rights.h"
+#include "rules/records/record_size.h"
+#include "rules/keys/restricted_subnet.h"
 #include "rules/text.h"
 
 #include <string.h>

@@ -4,7 +4,7 @@
 
 #include "entity/project.h"
 #include "records/users.h"
-#include "rules/body.h"
+#include "rules/records/body.h"
 #include "store/store.h"
 
 struct store_project {

@@ -1,6 +1,6 @@
 #include "records/quota.h"
 
-#include "rules/rights.h"
+#include "rules/records/rights.h"
 
 #include <inttypes.h>
 #include <string.h>

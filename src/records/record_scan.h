@@ -4,7 +4,7 @@
 
 #include "records/kind.h"
 #include "rules/ip.h"
-#include "rules/rights.h"
+#include "rules/records/rights.h"
 
 struct record_filter {
     unsigned kinds;      /* A bit for each enum record_kind that passes. */

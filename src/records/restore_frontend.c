@@ -7,8 +7,8 @@
 #include "records/frontends.h"
 #include "records/owners.h"
 #include "records/served.h"
-#include "rules/network.h"
-#include "rules/tenant.h"
+#include "rules/records/network.h"
+#include "rules/records/tenant.h"
 
 struct restore {
     struct store_tx *tx;

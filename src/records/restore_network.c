@@ -9,9 +9,9 @@
 #include "records/served.h"
 #include "records/uplink.h"
 #include "records/whole_routes.h"
-#include "rules/config_key.h"
-#include "rules/network.h"
-#include "rules/project.h"
+#include "rules/keys/config_key.h"
+#include "rules/records/network.h"
+#include "rules/records/project.h"
 #include "rules/text.h"
 
 #include <string.h>

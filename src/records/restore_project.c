@@ -4,8 +4,8 @@
 #include "records/dependents.h"
 #include "records/owners.h"
 #include "records/projects.h"
-#include "rules/config_key.h"
-#include "rules/project.h"
+#include "rules/keys/config_key.h"
+#include "rules/records/project.h"
 
 #include <string.h>
 

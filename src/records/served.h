@@ -1,4 +1,4 @@
-/* served.h - the listen addresses of served networks (rules/network.h), which lbtrafficd answers
+/* served.h - the listen addresses of served networks (rules/records/network.h), which lbtrafficd answers
  * for, and the addresses of their source pools. Such an address belongs to one record of all served
  * networks, and to no member.
  *

@@ -3,8 +3,8 @@
 #include "entity/server_config.mapper.h"
 #include "records/https.h"
 #include "rules/cause.h"
-#include "rules/record_size.h"
-#include "rules/server_config.h"
+#include "rules/records/record_size.h"
+#include "rules/records/server_config.h"
 #include "store/schema.h"
 
 #include <string.h>

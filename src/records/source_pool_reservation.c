@@ -3,7 +3,7 @@
 #include "records/frontend_address.h"
 #include "records/served.h"
 #include "records/source_pool_table.h"
-#include "rules/source_pool.h"
+#include "rules/keys/source_pool.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 #include "records/source_pool_table.h"
 
-#include "rules/source_pool.h"
+#include "rules/keys/source_pool.h"
 #include "store/schema.h"
 
 enum { COLUMN_ADDRESS, COLUMN_POOL, COLUMN_LISTEN, COLUMN_NETWORK, COLUMN_PROJECT, N_COLUMNS };

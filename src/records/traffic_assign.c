@@ -4,7 +4,7 @@
 #include "records/traffic_health.h"
 #include "records/traffic_records.h"
 #include "records/traffic_ties.h"
-#include "rules/network.h"
+#include "rules/records/network.h"
 #include "rules/text.h"
 #include "store/schema.h"
 #include "store/upgrade.h"

@@ -1,13 +1,13 @@
 /* traffic_assign.h - the write that brings the holders of some addresses in line with the leases.
  *
  * It reads the records itself, so it is right whatever was written since it was submitted. Tied
- * addresses (rules/ties.h) move together, also those of other pages. It also
+ * addresses (rules/keys/ties.h) move together, also those of other pages. It also
  * deletes the holders and health of records that are gone or no longer served. */
 #ifndef LBSTATE_RECORDS_TRAFFIC_ASSIGN_H
 #define LBSTATE_RECORDS_TRAFFIC_ASSIGN_H
 
 #include "records/traffic_summary.h"
-#include "rules/assignment.h"
+#include "rules/traffic/assignment.h"
 
 /* Addresses of one page of a sweep. The engine writes them in a few milliseconds. */
 #define TRAFFIC_PAGE_ADDRESSES 512

@@ -3,7 +3,7 @@
 #define LBSTATE_RECORDS_TRAFFIC_HEALTH_H
 
 #include "entity/network.h"
-#include "rules/traffic_body.h"
+#include "rules/traffic/traffic_body.h"
 #include "store/store.h"
 
 struct store_health_request {

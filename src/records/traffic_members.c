@@ -1,6 +1,6 @@
 #include "records/traffic_members.h"
 
-#include "rules/cluster_member.h"
+#include "rules/records/cluster_member.h"
 
 #include <stdio.h>
 

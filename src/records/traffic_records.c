@@ -4,8 +4,8 @@
 #include "entity/traffic.mapper.h"
 #include "records/frontend_record.h"
 #include "records/kind.h"
-#include "rules/additions.h"
-#include "rules/health.h"
+#include "rules/keys/additions.h"
+#include "rules/traffic/health.h"
 
 static const struct db_stmt find_network = {
     "network.id_by_names",

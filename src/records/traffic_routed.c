@@ -2,7 +2,7 @@
 
 #include "entity/network.h"
 #include "records/frontend_stmt.h"
-#include "rules/mode.h"
+#include "rules/keys/mode.h"
 
 #include <stdlib.h>
 

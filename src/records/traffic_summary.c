@@ -3,8 +3,8 @@
 #include "records/frontend_stmt.h"
 #include "records/traffic_offline.h"
 #include "records/traffic_records.h"
-#include "rules/mode.h"
-#include "rules/network.h"
+#include "rules/keys/mode.h"
+#include "rules/records/network.h"
 #include "store/schema.h"
 
 #define RECORDS_OF_NETWORK                                                                         \

@@ -5,8 +5,8 @@
 
 #include "entity/traffic.h"
 #include "records/traffic_members.h"
-#include "rules/traffic_body.h"
-#include "rules/address_holders.h"
+#include "rules/traffic/traffic_body.h"
+#include "rules/traffic/address_holders.h"
 
 struct network;
 struct offline_cache;

@@ -1,9 +1,9 @@
-/* traffic_ties.h - reads traffic.with and traffic.prefer of the served records (rules/ties.h). An
+/* traffic_ties.h - reads traffic.with and traffic.prefer of the served records (rules/keys/ties.h). An
  * invalid value, which only SQL can store, counts as none. Errors are those of db/tx.h. */
 #ifndef LBSTATE_RECORDS_TRAFFIC_TIES_H
 #define LBSTATE_RECORDS_TRAFFIC_TIES_H
 
-#include "rules/ties.h"
+#include "rules/keys/ties.h"
 #include "store/store.h"
 
 /* No index finds the keys, so this reads the config of every frontend. The result is in tx->arena. */

@@ -4,12 +4,12 @@
 #include "records/external_address.h"
 #include "records/lookup.h"
 #include "records/routed_subnet.h"
-#include "rules/config_key.h"
-#include "rules/external_subnet.h"
-#include "rules/network.h"
-#include "rules/network_range.h"
-#include "rules/project.h"
-#include "rules/rights.h"
+#include "rules/keys/config_key.h"
+#include "rules/records/external_subnet.h"
+#include "rules/records/network.h"
+#include "rules/records/network_range.h"
+#include "rules/records/project.h"
+#include "rules/records/rights.h"
 #include "rules/text.h"
 
 #include <stdio.h>

@@ -2,7 +2,7 @@
 
 #include "entity/network.mapper.h"
 #include "records/frontend_index.h"
-#include "rules/network.h"
+#include "rules/records/network.h"
 
 /* Returns the networks that SELECTOR finds as users. */
 static int find_networks(struct store_tx *tx, const struct network_selector *selector,

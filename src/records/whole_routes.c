@@ -3,8 +3,8 @@
 #include "base/buffer.h"
 #include "records/lookup.h"
 #include "records/served.h"
-#include "rules/mode.h"
-#include "rules/network.h"
+#include "rules/keys/mode.h"
+#include "rules/records/network.h"
 #include "rules/text.h"
 #include "store/schema.h"
 

@@ -5,11 +5,11 @@
 #ifndef LBSTATE_STATUS_FACTS_H
 #define LBSTATE_STATUS_FACTS_H
 
-#include "rules/member_faults.h"
-#include "rules/target_eligibility.h"
-#include "rules/ties.h"
-#include "rules/traffic_body.h"
-#include "rules/address_holders.h"
+#include "rules/traffic/member_faults.h"
+#include "rules/traffic/target_eligibility.h"
+#include "rules/keys/ties.h"
+#include "rules/traffic/traffic_body.h"
+#include "rules/traffic/address_holders.h"
 #include "tunnel/directory.h"
 
 /* An lbtrafficd without a lease for this long is silent. One that finds no leader sends a lease

@@ -1,7 +1,7 @@
 #include "status/nodes.h"
 
-#include "rules/failover.h"
-#include "rules/lease_finding.h"
+#include "rules/traffic/failover.h"
+#include "rules/traffic/lease_finding.h"
 
 #include <string.h>
 #include <sys/param.h>

@@ -1,6 +1,6 @@
 #include "status/problem_offers.h"
 
-#include "rules/offer.h"
+#include "rules/traffic/offer.h"
 #include "status/problem_self_tests.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 #include "status/problem_ports.h"
 
-#include "rules/closed_ports.h"
+#include "rules/traffic/closed_ports.h"
 
 /* A holder names its ports without a backend in its findings. The records count only for a holder whose
  * lease is missing, unless its newer word on the link is that no clients fail. */

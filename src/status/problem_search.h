@@ -3,7 +3,7 @@
 #define LBSTATE_STATUS_PROBLEM_SEARCH_H
 
 #include "base/hash_table.h"
-#include "rules/lease_finding.h"
+#include "rules/traffic/lease_finding.h"
 #include "status/nodes.h"
 #include "status/problems.h"
 

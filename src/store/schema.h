@@ -16,7 +16,7 @@
 #define SCHEMA_WITH_CHECKS  5 /* No table: all members compare their copies. */
 
 #define SCHEMA_WITH_OWNED_CREATE     5 /* No table: every leader knows "adopt" and owned creates. */
-#define SCHEMA_WITH_TIES             5 /* No table: records may have the keys of rules/ties.h. */
+#define SCHEMA_WITH_TIES             5 /* No table: records may have the keys of rules/keys/ties.h. */
 #define SCHEMA_WITH_SERVED_ADDRESSES 5 /* networks_served_addresses */
 #define SCHEMA_WITH_FLOATING         5 /* networks_addresses */
 #define SCHEMA_WITH_HTTPS            5 /* https_addresses, store_https_key */
@@ -26,7 +26,7 @@
 #define SCHEMA_WITH_SHARES 6 /* The columns project and project_position of store_changes */
 #define SCHEMA_WITH_LEASES 6 /* No table: every leader reads whole leases and reports of health. */
 
-/* No table: every member knows rules/additions.h. */
+/* No table: every member knows rules/keys/additions.h. */
 #define SCHEMA_WITH_ADDITIONS (schema_of_program.version)
 
 /* No table: every member can apply the steps of vacuum.h, and none returns to a release that can't. */

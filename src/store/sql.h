@@ -4,7 +4,7 @@
 
 #include "base/buffer.h"
 #include "db/conn.h"
-#include "rules/sql_guard.h"
+#include "rules/sql/sql_guard.h"
 #include "store/store.h"
 
 #define STORE_SQL_ROWS_MAX 100000 /* Rows of one query. */

@@ -78,7 +78,7 @@ struct store_tx {
     /* Set by RUN: it has written what only this newer version may store, so its caller must not let
      * it succeed. 0: it hasn't. The store doesn't read it. */
     int64_t needed_schema;
-    /* Of the client (rules/rights.h), for the transactions of records; the store doesn't read them.
+    /* Of the client (rules/records/rights.h), for the transactions of records; the store doesn't read them.
      * NULL: no certificate limits the request. */
     const struct rights *rights;
     struct store_request *request; /* Private. */

@@ -2,7 +2,7 @@
 #include "base/log_queue.h"
 #include "base/stop_limit.h"
 #include "lbstate/lbstate.h"
-#include "rules/traffic_body.h"
+#include "rules/traffic/traffic_body.h"
 #include "traffic/host/own_forwarding.h"
 #include "traffic/lock.h"
 #include "traffic/net/sysctl.h"

@@ -4,13 +4,13 @@
 #include "base/utf8.h"
 #include "entity/network_frontend.mapper.h"
 #include "records/kind.h"
-#include "rules/body.h"
-#include "rules/etag.h"
-#include "rules/forward.h"
-#include "rules/frontend.h"
-#include "rules/load_balancer.h"
-#include "rules/network.h"
-#include "rules/project.h"
+#include "rules/records/body.h"
+#include "rules/records/etag.h"
+#include "rules/records/forward.h"
+#include "rules/records/frontend.h"
+#include "rules/records/load_balancer.h"
+#include "rules/records/network.h"
+#include "rules/records/project.h"
 
 #include <jansson.h>
 #include <stdint.h>

@@ -1,9 +1,9 @@
 /* Reads the input as all that a client without rights can send: the certificate of its connection,
  * the body of POST /1.0/certificates, and the certificate and the token in such a body. */
-#include "rules/certificate.h"
+#include "rules/records/certificate.h"
 
 #include "entity/client_certificate.mapper.h"
-#include "rules/body.h"
+#include "rules/records/body.h"
 
 #include <stdint.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* Reads the input as a filter and lets it judge a record, whatever it says. */
-#include "rules/filter.h"
+#include "rules/records/filter.h"
 
 #include "base/utf8.h"
 

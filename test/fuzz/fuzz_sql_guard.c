@@ -1,7 +1,7 @@
 /* Runs what the guard lets through in SQLite itself, which must see one statement
  * where the guard saw one, rows where it promised rows, and nothing of what the
  * guard refuses. */
-#include "rules/sql_guard.h"
+#include "rules/sql/sql_guard.h"
 
 #include <sqlite3.h>
 #include <stdint.h>

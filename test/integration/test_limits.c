@@ -1,5 +1,5 @@
 /* What one client can't do to the others, or to itself, with the limits that the daemon has. */
-#include "src/rules/record_size.h"
+#include "src/rules/records/record_size.h"
 #include "test/integration/world.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/http_client.h"

@@ -189,9 +189,9 @@ test_unit_test_raft_threads_SOURCES = test/unit/test_raft_threads.c src/node/raf
 	src/node/raft_changer.c src/node/raft_worker.c
 test_unit_test_raft_threads_LINK = $(LINK) -Wl,--wrap=clock_monotonic_us,--wrap=thread_wait,--wrap=uv_async_send
 test_unit_test_raft_threads_LDADD = $(base_libraries) $(CMOCKA_LIBS) $(JANSSON_LIBS)
-test_unit_test_rules_additions_SOURCES = test/unit/test_rules_additions.c test/upgrade/next_additions.c
-test_unit_test_rules_memory_LINK = $(LINK) -Wl,--wrap=malloc,--wrap=realloc,--wrap=strdup
-test_unit_test_rules_sql_config_CPPFLAGS = $(AM_CPPFLAGS) -DSCHEMA_DIR=\"$(abs_top_srcdir)/src/schema\"
+test_unit_rules_keys_test_additions_SOURCES = test/unit/rules/keys/test_additions.c test/upgrade/next_additions.c
+test_unit_rules_test_memory_LINK = $(LINK) -Wl,--wrap=malloc,--wrap=realloc,--wrap=strdup
+test_unit_rules_sql_test_sql_config_CPPFLAGS = $(AM_CPPFLAGS) -DSCHEMA_DIR=\"$(abs_top_srcdir)/src/schema\"
 test_unit_test_schema_updates_CPPFLAGS = $(AM_CPPFLAGS) -DSCHEMA_DIR=\"$(abs_top_srcdir)/src/schema\"
 test_unit_test_store_answers_LINK = $(LINK) $(wrap_simulated_clock)
 test_unit_test_store_hangs_LINK = $(LINK) $(wrap_simulated_clock)

@@ -1,6 +1,6 @@
 /* Which refusals and findings let `lbctl status --ready` fail. */
 #include "ctl/commands/status_ready.h"
-#include "rules/missing_network.h"
+#include "rules/traffic/missing_network.h"
 #include "test/lib/cmocka_all.h"
 
 #include <stdbool.h>

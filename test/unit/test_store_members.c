@@ -6,7 +6,7 @@
 #include "records/frontends.h"
 #include "records/networks.h"
 #include "records/server.h"
-#include "rules/cluster_member.h"
+#include "rules/records/cluster_member.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/store_fixture.h"
 

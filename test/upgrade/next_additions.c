@@ -1,10 +1,10 @@
-/* The additions of lbstated-next and lbtrafficd-next, in place of src/rules/additions_table.c. They
+/* The additions of lbstated-next and lbtrafficd-next, in place of src/rules/keys/additions_table.c. They
  * take released keys and fields for new ones, because those work in the rest of the programs. */
-#include "rules/additions.h"
+#include "rules/keys/additions.h"
 
-#include "rules/config_key.h"
-#include "rules/failover.h"
-#include "rules/mode.h"
+#include "rules/keys/config_key.h"
+#include "rules/keys/mode.h"
+#include "rules/traffic/failover.h"
 
 #include <string.h>
 

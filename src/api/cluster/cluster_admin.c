@@ -5,7 +5,7 @@
 #include "api/cluster/cluster_call.h"
 #include "api/response.h"
 #include "cluster/moves.h"
-#include "rules/cluster_body.h"
+#include "rules/records/cluster_body.h"
 #include "store/schema.h"
 #include "store/upgrade.h"
 

@@ -6,8 +6,8 @@
 #include "api/response.h"
 #include "api/url.h"
 #include "base/log.h"
-#include "rules/cluster_member.h"
-#include "rules/project.h"
+#include "rules/records/cluster_member.h"
+#include "rules/records/project.h"
 
 bool cluster_call_check(struct api_call *call, const char *message)
 {

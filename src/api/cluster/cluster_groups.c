@@ -5,9 +5,9 @@
 #include "api/records/record_op.h"
 #include "api/url.h"
 #include "records/groups.h"
-#include "rules/body.h"
-#include "rules/cluster_body.h"
-#include "rules/project.h"
+#include "rules/records/body.h"
+#include "rules/records/cluster_body.h"
+#include "rules/records/project.h"
 
 static struct store_request *new_request(const struct record_op *op, struct arena *arena)
 {

@@ -12,9 +12,9 @@
 #include "base/clock.h"
 #include "cluster/names.h"
 #include "records/members.h"
-#include "rules/cluster_body.h"
-#include "rules/cluster_member.h"
 #include "rules/name.h"
+#include "rules/records/cluster_body.h"
+#include "rules/records/cluster_member.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
 #include "cluster/moves.h"
 #include "cluster/names.h"
 #include "records/members.h"
-#include "rules/cluster_body.h"
+#include "rules/records/cluster_body.h"
 
 struct own_call {
     struct store_member_request request;

@@ -12,10 +12,10 @@
 #include "cluster/names.h"
 #include "records/certificates.h"
 #include "records/members.h"
-#include "rules/cluster_body.h"
-#include "rules/cluster_member.h"
 #include "rules/name.h"
-#include "rules/project.h"
+#include "rules/records/cluster_body.h"
+#include "rules/records/cluster_member.h"
+#include "rules/records/project.h"
 
 #include <openssl/crypto.h>
 #include <string.h>

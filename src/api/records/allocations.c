@@ -6,8 +6,8 @@
 #include "api/url.h"
 #include "records/allocations.h"
 #include "records/source_pool_table.h"
-#include "rules/config_key.h"
 #include "rules/ip.h"
+#include "rules/keys/config_key.h"
 
 #include <stdio.h>
 

@@ -5,7 +5,7 @@
 #include "api/https.h"
 #include "api/relay/relay.h"
 #include "api/response.h"
-#include "rules/config_key.h"
+#include "rules/keys/config_key.h"
 
 #include <string.h>
 

@@ -5,8 +5,8 @@
 #include "api/relay/relay.h"
 #include "api/response.h"
 #include "api/url.h"
-#include "rules/body.h"
 #include "rules/name.h"
+#include "rules/records/body.h"
 
 #include <assert.h>
 #include <inttypes.h>

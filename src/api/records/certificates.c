@@ -6,8 +6,8 @@
 #include "base/clock.h"
 #include "entity/client_certificate.mapper.h"
 #include "records/certificates.h"
-#include "rules/body.h"
-#include "rules/project.h"
+#include "rules/records/body.h"
+#include "rules/records/project.h"
 
 #include <string.h>
 

@@ -10,7 +10,7 @@
 #include "api/api.h"
 #include "api/records/list.h"
 #include "records/kind.h"
-#include "rules/etag.h"
+#include "rules/records/etag.h"
 #include "store/warnings.h"
 
 #include <jansson.h>
@@ -102,7 +102,7 @@ struct collection {
 extern const struct collection api_settings, api_cluster_groups, api_certificates, api_projects,
     api_networks;
 
-/* True: a restricted client may change records of KIND in its projects (rules/tenant.h). */
+/* True: a restricted client may change records of KIND in its projects (rules/records/tenant.h). */
 #define RECORD_IS_FOR_TENANTS(KIND)                                                                \
     ((KIND) == RECORD_NETWORK || (KIND) == RECORD_LOAD_BALANCER || (KIND) == RECORD_FORWARD)
 

@@ -10,7 +10,7 @@
 
 #include "api/api.h"
 #include "records/kind.h"
-#include "rules/frontend.h"
+#include "rules/records/frontend.h"
 
 /* In bytes. A part ends with the record that fills it. */
 #define LIST_WHOLE_MAX ((size_t)8 * 1024 * 1024)

@@ -9,9 +9,9 @@
 #include "records/frontends.h"
 #include "records/restore.h"
 #include "records/traffic_health.h"
-#include "rules/body.h"
-#include "rules/etag.h"
-#include "rules/health.h"
+#include "rules/records/body.h"
+#include "rules/records/etag.h"
+#include "rules/traffic/health.h"
 
 struct frontend_call {
     struct store_frontend_request request;

@@ -4,7 +4,7 @@
 #define LBSTATE_API_LIST_H
 
 #include "api/api.h"
-#include "rules/filter.h"
+#include "rules/records/filter.h"
 
 struct list {
     const struct filter_field *fields; /* The fields that write_record() writes. */

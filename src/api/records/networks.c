@@ -10,11 +10,11 @@
 #include "entity/network.mapper.h"
 #include "records/networks.h"
 #include "records/restore.h"
-#include "rules/body.h"
-#include "rules/etag.h"
-#include "rules/network.h"
-#include "rules/network_state.h"
-#include "rules/record_json.h"
+#include "rules/records/body.h"
+#include "rules/records/etag.h"
+#include "rules/records/network.h"
+#include "rules/records/network_state.h"
+#include "rules/records/record_json.h"
 
 #include <string.h>
 

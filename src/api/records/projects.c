@@ -10,11 +10,11 @@
 #include "records/project_clear.h"
 #include "records/projects.h"
 #include "records/restore.h"
-#include "rules/body.h"
-#include "rules/etag.h"
-#include "rules/project.h"
-#include "rules/project_state.h"
-#include "rules/record_json.h"
+#include "rules/records/body.h"
+#include "rules/records/etag.h"
+#include "rules/records/project.h"
+#include "rules/records/project_state.h"
+#include "rules/records/record_json.h"
 
 #include <stdio.h>
 

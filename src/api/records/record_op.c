@@ -4,8 +4,8 @@
 #include "api/url.h"
 #include "base/crc32.h"
 #include "records/frontends.h"
-#include "rules/additions.h"
-#include "rules/project.h"
+#include "rules/keys/additions.h"
+#include "rules/records/project.h"
 #include "store/schema.h"
 #include "store/tx_steps.h"
 

@@ -5,9 +5,9 @@
 #include "api/https.h"
 #include "api/records/record_op.h"
 #include "records/server.h"
-#include "rules/body.h"
-#include "rules/project.h"
-#include "rules/server_config.h"
+#include "rules/records/body.h"
+#include "rules/records/project.h"
+#include "rules/records/server_config.h"
 #include "store/schema.h"
 
 struct settings_op {

@@ -1,7 +1,7 @@
 #include "api/records/transaction_body.h"
 
-#include "rules/body.h"
 #include "rules/name.h"
+#include "rules/records/body.h"
 #include "rules/text.h"
 
 #include <stdio.h>

@@ -9,7 +9,7 @@
 #define LBSTATE_API_ANSWER_CACHE_H
 
 #include "records/kind.h"
-#include "rules/etag.h"
+#include "rules/records/etag.h"
 #include "store/change_reader.h"
 
 #include <stdbool.h>

@@ -10,7 +10,7 @@
 
 #include "api/route.h"
 #include "base/clock.h"
-#include "rules/rights.h"
+#include "rules/records/rights.h"
 #include "store/schema.h"
 #include "store/upgrade.h"
 

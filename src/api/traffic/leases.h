@@ -2,7 +2,7 @@
 #ifndef LBSTATE_API_TRAFFIC_LEASES_H
 #define LBSTATE_API_TRAFFIC_LEASES_H
 
-#include "rules/assignment.h"
+#include "rules/traffic/assignment.h"
 #include "tunnel/directory.h"
 
 struct leases_entry {

@@ -1,7 +1,7 @@
 #include "api/traffic/moves.h"
 
 #include "base/log.h"
-#include "rules/lease_finding.h"
+#include "rules/traffic/lease_finding.h"
 
 /* Returns the member as the write has seen it. */
 static struct assignment_member find_standing(const struct store_assign_request *done,

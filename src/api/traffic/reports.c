@@ -9,8 +9,8 @@
 #include "base/clock.h"
 #include "records/traffic_health.h"
 #include "records/traffic_members.h"
-#include "rules/config_key.h"
-#include "rules/split.h"
+#include "rules/keys/config_key.h"
+#include "rules/traffic/split.h"
 #include "store/schema.h"
 
 struct lease_call {

@@ -9,8 +9,8 @@
 #include "cluster/copies.h"
 #include "cluster/traffic_mark.h"
 #include "entity/traffic_body.mapper.h"
-#include "rules/assignment.h"
-#include "rules/lease_0_4_0.h"
+#include "rules/traffic/assignment.h"
+#include "rules/traffic/lease_0_4_0.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -5,7 +5,7 @@
 #define LBSTATE_API_TRAFFIC_ROSTER_H
 
 #include "api/api.h"
-#include "rules/traffic_body.h"
+#include "rules/traffic/traffic_body.h"
 #include "status/facts.h"
 
 /* How long members may take to tell their leases, and then their unstored health. With both,

@@ -10,10 +10,10 @@
 #include "records/traffic_health.h"
 #include "records/traffic_records.h"
 #include "records/traffic_summary.h"
-#include "rules/assignment.h"
-#include "rules/config_key.h"
-#include "rules/mode.h"
-#include "rules/network.h"
+#include "rules/keys/config_key.h"
+#include "rules/keys/mode.h"
+#include "rules/records/network.h"
+#include "rules/traffic/assignment.h"
 #include "store/schema.h"
 
 #include <sys/param.h>

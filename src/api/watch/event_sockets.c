@@ -3,7 +3,7 @@
 #include "api/watch/change_feed.h"
 #include "base/log.h"
 #include "http/websocket_handshake.h"
-#include "rules/rights.h"
+#include "rules/records/rights.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
 #include "ctl/commands/traffic_text.h"
 #include "ctl/io/text.h"
 #include "ctl/io/xjson.h"
-#include "rules/client_ports.h"
+#include "rules/keys/client_ports.h"
 
 #include <string.h>
 

@@ -10,9 +10,9 @@
 #include "ctl/commands/offerers.h"
 #include "ctl/commands/traffic_text.h"
 #include "ctl/io/xjson.h"
-#include "rules/balance_config.h"
-#include "rules/idle_timeout.h"
-#include "rules/per_port_key.h"
+#include "rules/keys/balance_config.h"
+#include "rules/keys/idle_timeout.h"
+#include "rules/keys/per_port_key.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

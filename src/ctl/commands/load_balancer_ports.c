@@ -9,7 +9,7 @@
 #include "ctl/commands/ports.h"
 #include "ctl/commands/record_parts.h"
 #include "ctl/io/xjson.h"
-#include "rules/per_port_key.h"
+#include "rules/keys/per_port_key.h"
 
 #include <string.h>
 

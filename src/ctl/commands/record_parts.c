@@ -3,7 +3,7 @@
 #include "ctl/commands/endpoint.h"
 #include "ctl/commands/mention.h"
 #include "ctl/io/xjson.h"
-#include "rules/keys.h"
+#include "rules/keys/keys.h"
 #include "rules/text.h"
 
 #include <stdlib.h>

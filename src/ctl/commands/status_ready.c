@@ -1,7 +1,7 @@
 #include "ctl/commands/status_ready.h"
 
 #include "ctl/commands/record.h"
-#include "rules/missing_network.h"
+#include "rules/traffic/missing_network.h"
 
 #include <string.h>
 

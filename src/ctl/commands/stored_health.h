@@ -4,7 +4,7 @@
 #define LBSTATE_CTL_STORED_HEALTH_H
 
 #include "ctl/commands/inventory.h"
-#include "rules/closed_ports.h"
+#include "rules/traffic/closed_ports.h"
 
 /* Returns the word of `lb info`, such as "online" or "degraded"; or "other role" if all its
  * targets have one. */

@@ -2,7 +2,7 @@
 #ifndef LBSTATE_CTL_VERB_NOTES_H
 #define LBSTATE_CTL_VERB_NOTES_H
 
-#include "rules/keys.h"
+#include "rules/keys/keys.h"
 
 #define NOTES_OF_EDIT                                                                              \
     "On a terminal, opens the record in $VISUAL, $EDITOR or editor(1) and saves it when the\n"     \

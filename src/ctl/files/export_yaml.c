@@ -4,7 +4,7 @@
 #include "base/record_diff.h"
 #include "ctl/files/apply.h"
 #include "ctl/io/format.h"
-#include "rules/keys.h"
+#include "rules/keys/keys.h"
 
 #include <stdlib.h>
 #include <string.h>

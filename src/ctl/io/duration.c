@@ -1,8 +1,8 @@
 #include "ctl/io/duration.h"
 
 #include "client/fail.h"
-#include "rules/keys.h"
-#include "rules/per_port_key.h"
+#include "rules/keys/keys.h"
+#include "rules/keys/per_port_key.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
  * An affinity pool has the group, the picker for new clients, and a number for the port. */
 #include "traffic/balance/affinity_rules.h"
 
-#include "rules/idle_timeout.h"
+#include "rules/keys/idle_timeout.h"
 #include "traffic/balance/affinity_groups.h"
 #include "traffic/balance/slots.h"
 #include "traffic/health/diversion.h"

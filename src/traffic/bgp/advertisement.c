@@ -2,7 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "rules/offer.h"
+#include "rules/traffic/offer.h"
 #include "traffic/core/vips.h"
 #include "traffic/health/open_ports.h"
 

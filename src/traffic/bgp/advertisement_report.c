@@ -1,7 +1,7 @@
 /* What a node tells of its offers, in leases and to `lbctl lb check`. A part of advertisement.h. */
 #include "traffic/bgp/advertisement.h"
 
-#include "rules/offer.h"
+#include "rules/traffic/offer.h"
 #include "traffic/core/vips.h"
 
 /* Returns why no router can learn of any offer of FAMILY, or NULL. */

@@ -8,7 +8,7 @@
 #include "base/json_writer.h"
 #include "base/queue.h"
 #include "rules/ip.h"
-#include "rules/offer.h"
+#include "rules/traffic/offer.h"
 
 #include <jansson.h>
 

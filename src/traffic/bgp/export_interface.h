@@ -10,7 +10,7 @@
 #include "base/buffer.h"
 #include "base/error.h"
 #include "rules/ip.h"
-#include "rules/offer.h"
+#include "rules/traffic/offer.h"
 
 struct nlmsghdr;
 

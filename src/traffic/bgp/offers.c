@@ -5,7 +5,7 @@
 #include "base/log.h"
 #include "base/queue.h"
 #include "base/xalloc.h"
-#include "rules/failover.h"
+#include "rules/traffic/failover.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/xalloc.h"
-#include "rules/failover.h"
+#include "rules/traffic/failover.h"
 #include "traffic/bgp/peerings.h"
 #include "traffic/net/route_lookup.h"
 

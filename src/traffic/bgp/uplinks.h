@@ -14,7 +14,7 @@
 #define LBSTATE_TRAFFIC_UPLINKS_H
 
 #include "base/error.h"
-#include "rules/offer.h"
+#include "rules/traffic/offer.h"
 #include "traffic/net/interfaces.h"
 
 #include <uv.h>

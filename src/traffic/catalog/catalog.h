@@ -48,9 +48,9 @@ struct catalog {
     bool is_emptied;      /* This history has had no network, but the one before had. */
 
     /* For the owner to set at first: catalog_set_level() wasn't called yet. If a key of
-     * rules/additions.h is a switch, no record can be read meanwhile, and events are dropped. */
+     * rules/keys/additions.h is a switch, no record can be read meanwhile, and events are dropped. */
     bool awaits_level;
-    bool lacks_additions; /* The cluster can't store those of rules/additions.h yet. */
+    bool lacks_additions; /* The cluster can't store those of rules/keys/additions.h yet. */
     /* For the owner to clear: events were dropped, or read with other switches. The catalog needs
      * LBSTATE_WATCH_ALL again. */
     bool must_reload;

@@ -5,14 +5,14 @@
 
 #include "base/error.h"
 #include "lbstate/records.h"
-#include "rules/allow.h"
-#include "rules/balance_config.h"
-#include "rules/check.h"
-#include "rules/client_ports.h"
 #include "rules/ip.h"
-#include "rules/source.h"
-#include "rules/source_pool.h"
-#include "rules/target_eligibility.h"
+#include "rules/keys/allow.h"
+#include "rules/keys/balance_config.h"
+#include "rules/keys/check.h"
+#include "rules/keys/client_ports.h"
+#include "rules/keys/source.h"
+#include "rules/keys/source_pool.h"
+#include "rules/traffic/target_eligibility.h"
 
 /* Ports and targets of one service. Each port of a range that maps to other ports counts. */
 #define SERVICE_TARGETS_MAX 65536

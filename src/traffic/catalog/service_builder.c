@@ -2,9 +2,9 @@
 
 #include "base/buffer.h"
 #include "base/xalloc.h"
-#include "rules/config_key.h"
-#include "rules/idle_timeout.h"
-#include "rules/mode.h"
+#include "rules/keys/config_key.h"
+#include "rules/keys/idle_timeout.h"
+#include "rules/keys/mode.h"
 #include "rules/port.h"
 #include "rules/text.h"
 

@@ -1,7 +1,7 @@
 #include "traffic/catalog/switches.h"
 
 #include "base/xalloc.h"
-#include "rules/additions.h"
+#include "rules/keys/additions.h"
 
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
 /* switches.h - keeps a new behaviour off until the key that switches it off can be stored.
  *
- * Before the schema of rules/additions.h, the catalog reads each network and frontend as if it had
+ * Before the schema of rules/keys/additions.h, the catalog reads each network and frontend as if it had
  * these keys with their values for "off". So the code of a behaviour only reads its key. */
 #ifndef LBSTATE_TRAFFIC_SWITCHES_H
 #define LBSTATE_TRAFFIC_SWITCHES_H

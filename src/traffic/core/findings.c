@@ -4,7 +4,7 @@
 #include "base/hash_table.h"
 #include "base/log.h"
 #include "base/xalloc.h"
-#include "rules/lease_0_4_0.h"
+#include "rules/traffic/lease_0_4_0.h"
 
 #include <assert.h>
 #include <stdlib.h>

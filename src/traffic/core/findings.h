@@ -6,14 +6,14 @@
 
 #include "base/json_writer.h"
 #include "base/queue.h"
-#include "rules/finding.h"
-#include "rules/traffic_body.h"
+#include "rules/traffic/finding.h"
+#include "rules/traffic/traffic_body.h"
 
 #define FINDINGS_SENT_MAX 256
 
 enum lease_form {
     LEASE_FORM_CURRENT,
-    LEASE_FORM_PREVIOUS, /* See rules/lease_0_4_0.h. */
+    LEASE_FORM_PREVIOUS, /* See rules/traffic/lease_0_4_0.h. */
 };
 
 struct finding {

@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/xalloc.h"
-#include "rules/mode.h"
+#include "rules/keys/mode.h"
 #include "traffic/direct/dsr_backends.h"
 #include "traffic/health/health_report.h"
 #include "traffic/core/record_warnings.h"

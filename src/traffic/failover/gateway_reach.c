@@ -1,7 +1,7 @@
 #include "traffic/failover/gateway_reach.h"
 
 #include "base/log.h"
-#include "rules/failover.h"
+#include "rules/traffic/failover.h"
 #include "traffic/clients/served.h"
 #include "traffic/core/vips.h"
 #include "traffic/kernel/sets.h"

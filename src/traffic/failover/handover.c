@@ -1,7 +1,7 @@
 #include "traffic/failover/handover.h"
 
 #include "base/clock.h"
-#include "rules/failover.h"
+#include "rules/traffic/failover.h"
 #include "traffic/core/vips.h"
 
 #include <sys/param.h>

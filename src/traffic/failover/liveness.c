@@ -1,8 +1,8 @@
 #include "traffic/failover/liveness.h"
 
 #include "base/xalloc.h"
-#include "rules/failover.h"
-#include "rules/traffic_body.h"
+#include "rules/traffic/failover.h"
+#include "rules/traffic/traffic_body.h"
 
 #include <stdlib.h>
 #include <string.h>

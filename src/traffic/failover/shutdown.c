@@ -2,7 +2,7 @@
 
 #include "base/log.h"
 #include "base/xalloc.h"
-#include "rules/failover.h"
+#include "rules/traffic/failover.h"
 #include "traffic/failover/syn_pause.h"
 
 #include <assert.h>

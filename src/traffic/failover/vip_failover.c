@@ -1,6 +1,6 @@
 #include "traffic/failover/vip_failover.h"
 
-#include "rules/failover.h"
+#include "rules/traffic/failover.h"
 #include "traffic/core/vips.h"
 
 #include <inttypes.h>

@@ -8,7 +8,7 @@
 #ifndef LBSTATE_TRAFFIC_OWN_SERVICE_H
 #define LBSTATE_TRAFFIC_OWN_SERVICE_H
 
-#include "rules/finding.h"
+#include "rules/traffic/finding.h"
 #include "traffic/catalog/catalog.h"
 #include "traffic/net/probe_target.h"
 #include "traffic/probes/prober.h"

@@ -1,6 +1,6 @@
 #include "traffic/flows/drain_probes.h"
 
-#include "rules/idle_timeout.h"
+#include "rules/keys/idle_timeout.h"
 
 #include <stdlib.h>
 

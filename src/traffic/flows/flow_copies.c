@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/xalloc.h"
-#include "rules/idle_timeout.h"
+#include "rules/keys/idle_timeout.h"
 #include "traffic/flows/flows.h"
 #include "traffic/net/sockets.h"
 #include "traffic/net/sysctl.h"

@@ -13,7 +13,7 @@
 #define LBSTATE_TRAFFIC_TIMEOUTS_H
 
 #include "base/buffer.h"
-#include "rules/idle_timeout.h"
+#include "rules/keys/idle_timeout.h"
 
 #include <stdbool.h>
 #include <stdint.h>

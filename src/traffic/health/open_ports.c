@@ -1,7 +1,7 @@
 #include "traffic/health/open_ports.h"
 
 #include "base/xalloc.h"
-#include "rules/closed_ports.h"
+#include "rules/traffic/closed_ports.h"
 #include "traffic/balance/single_port.h"
 
 #include <netinet/in.h>

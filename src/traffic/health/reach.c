@@ -1,6 +1,6 @@
 #include "traffic/health/reach.h"
 
-#include "rules/failover.h"
+#include "rules/traffic/failover.h"
 #include "traffic/health/health_report.h"
 
 #include <netinet/in.h>

@@ -1,7 +1,7 @@
 #include "traffic/health/standby_probe.h"
 
 #include "base/xalloc.h"
-#include "rules/failover.h"
+#include "rules/traffic/failover.h"
 
 #include <stdlib.h>
 #include <sys/param.h>

@@ -1,6 +1,6 @@
 #include "traffic/kernel/service_elements.h"
 
-#include "rules/idle_timeout.h"
+#include "rules/keys/idle_timeout.h"
 #include "traffic/balance/affinity_rules.h"
 #include "traffic/balance/pool_events.h"
 #include "traffic/direct/direct.h"

@@ -1,7 +1,7 @@
 #include "traffic/link/claims.h"
 
 #include "base/clock.h"
-#include "rules/failover.h"
+#include "rules/traffic/failover.h"
 
 #include <assert.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 
 #include "base/clock.h"
 #include "base/xalloc.h"
-#include "rules/failover.h"
+#include "rules/traffic/failover.h"
 
 #include <stdlib.h>
 

@@ -3,7 +3,7 @@
 #ifndef LBSTATE_TRAFFIC_NEIGHBOURS_H
 #define LBSTATE_TRAFFIC_NEIGHBOURS_H
 
-#include "rules/traffic_body.h"
+#include "rules/traffic/traffic_body.h"
 #include "traffic/link/place.h"
 
 #define NEIGHBOURS_MAX          8

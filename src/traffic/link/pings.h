@@ -5,7 +5,7 @@
 #ifndef LBSTATE_TRAFFIC_PINGS_H
 #define LBSTATE_TRAFFIC_PINGS_H
 
-#include "rules/failover.h"
+#include "rules/traffic/failover.h"
 #include "traffic/link/segments.h"
 
 struct pings {

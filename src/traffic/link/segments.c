@@ -1,6 +1,6 @@
 #include "traffic/link/segments.h"
 
-#include "rules/failover.h"
+#include "rules/traffic/failover.h"
 #include "traffic/link/neighbours.h"
 
 #include <assert.h>

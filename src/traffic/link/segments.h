@@ -6,7 +6,7 @@
 
 #include "base/json_writer.h"
 #include "base/queue.h"
-#include "rules/split.h"
+#include "rules/traffic/split.h"
 #include "traffic/link/place.h"
 
 /* What is known to be wrong with the link behind an interface. */

@@ -1,6 +1,6 @@
 #include "traffic/net/interfaces.h"
 
-#include "rules/missing_network.h"
+#include "rules/traffic/missing_network.h"
 #include "traffic/net/inventory.h"
 
 #include <linux/rtnetlink.h>

@@ -7,8 +7,8 @@
 #define LBSTATE_TRAFFIC_PROBE_QUEUES_H
 
 #include "base/queue.h"
-#include "rules/check.h"
 #include "rules/ip.h"
+#include "rules/keys/check.h"
 #include "traffic/tenants/usage_counts.h"
 
 #define PROBE_QUEUES_TENANT_PER_S 2000 /* Probes that one tenant starts. */

@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/xalloc.h"
-#include "rules/self_test.h"
+#include "rules/keys/self_test.h"
 #include "traffic/selftest/failure_reports.h"
 #include "traffic/selftest/failure_level.h"
 #include "traffic/selftest/try_excuse.h"

@@ -9,7 +9,7 @@
 
 #include "base/error.h"
 #include "base/queue.h"
-#include "rules/check.h"
+#include "rules/keys/check.h"
 #include "traffic/net/mac.h"
 #include "traffic/selftest/try_packet.h"
 

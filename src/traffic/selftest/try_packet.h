@@ -2,7 +2,7 @@
 #ifndef LBSTATE_TRAFFIC_TRY_PACKET_H
 #define LBSTATE_TRAFFIC_TRY_PACKET_H
 
-#include "rules/check_value.h"
+#include "rules/keys/check_value.h"
 #include "traffic/net/ip_packet.h"
 #include "traffic/net/probe_target.h"
 

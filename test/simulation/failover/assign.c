@@ -1,5 +1,5 @@
 /* The assigner's write, on the simulated records. It takes the place of records/traffic_assign.c, and
- * the real rules/assignment.c decides. One page has all addresses. */
+ * the real rules/traffic/assignment.c decides. One page has all addresses. */
 #include "records/traffic_assign.h"
 #include "records/traffic_ties.h"
 #include "test/simulation/failover/leader.h"

@@ -1,7 +1,7 @@
 #include "test/simulation/failover/bgp.h"
 
 #include "test/simulation/failover/watch.h"
-#include "rules/traffic_body.h"
+#include "rules/traffic/traffic_body.h"
 #include "test/simulation/failover/exports.h"
 #include "test/simulation/failover/wire.h"
 #include "traffic/bgp/peerings.h"

@@ -9,7 +9,7 @@
 #include "entity/traffic.mapper.h"
 #include "records/kind.h"
 #include "records/traffic_assign.h"
-#include "rules/split.h"
+#include "rules/traffic/split.h"
 #include "test/simulation/failover/status.h"
 #include "test/simulation/failover/store.h"
 

@@ -1,7 +1,7 @@
 #include "test/simulation/failover/reports.h"
 
-#include "rules/finding.h"
-#include "rules/traffic_body.h"
+#include "rules/traffic/finding.h"
+#include "rules/traffic/traffic_body.h"
 #include "test/simulation/failover/bgp.h"
 #include "test/simulation/failover/daemon.h"
 #include "test/simulation/failover/faults.h"

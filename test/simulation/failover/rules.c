@@ -5,7 +5,7 @@
 #include "test/simulation/failover/bgp.h"
 #include "test/simulation/failover/exports.h"
 #include "test/simulation/failover/routes.h"
-#include "rules/failover.h"
+#include "rules/traffic/failover.h"
 #include "test/simulation/failover/backends.h"
 #include "test/simulation/failover/daemon.h"
 #include "test/simulation/failover/kernel.h"

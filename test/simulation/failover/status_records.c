@@ -7,7 +7,7 @@
 #include "records/traffic_records.h"
 #include "records/traffic_routed.h"
 #include "records/traffic_ties.h"
-#include "rules/closed_ports.h"
+#include "rules/traffic/closed_ports.h"
 #include "test/simulation/failover/backends.h"
 #include "test/simulation/failover/store.h"
 #include "test/simulation/failover/watch.h"

@@ -4,7 +4,7 @@
 #define LBSTATE_TEST_FAILOVER_STORE_H
 
 #include "base/arena.h"
-#include "rules/assignment.h"
+#include "rules/traffic/assignment.h"
 #include "test/simulation/failover/world.h"
 
 struct record {

@@ -1,7 +1,7 @@
 #include "test/simulation/failover/watch.h"
 
 #include "client/collector.h"
-#include "rules/failover.h"
+#include "rules/traffic/failover.h"
 #include "test/simulation/failover/backends.h"
 #include "test/simulation/failover/single.h"
 #include "test/simulation/failover/store.h"

@@ -2,7 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "rules/failover.h"
+#include "rules/traffic/failover.h"
 #include "test/torture/rng.h"
 
 #include <assert.h>

@@ -3,8 +3,8 @@
 #ifndef LBSTATE_TEST_FAILOVER_WORLD_H
 #define LBSTATE_TEST_FAILOVER_WORLD_H
 
-#include "rules/failover.h"
 #include "rules/ip.h"
+#include "rules/traffic/failover.h"
 #include "test/simulation/failover/process.h"
 
 #define NODES_MAX     9

@@ -1,6 +1,6 @@
 /* lbtrafficd reads records without keys as the declarations of the keys say. */
-#include "rules/config_key.h"
-#include "rules/keys.h"
+#include "rules/keys/config_key.h"
+#include "rules/keys/keys.h"
 #include "test/lib/cmocka_all.h"
 #include "traffic/catalog/catalog.h"
 

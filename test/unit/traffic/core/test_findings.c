@@ -2,8 +2,8 @@
 #include "test/lib/cmocka_all.h"
 
 #include "base/log.h"
-#include "rules/assignment.h"
-#include "rules/traffic_body.h"
+#include "rules/traffic/assignment.h"
+#include "rules/traffic/traffic_body.h"
 #include "traffic/core/findings.h"
 
 #include <string.h>

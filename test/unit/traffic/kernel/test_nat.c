@@ -1,5 +1,5 @@
 /* The elements and flows that a service should have in the kernel. */
-#include "rules/idle_timeout.h"
+#include "rules/keys/idle_timeout.h"
 #include "test/lib/cmocka_all.h"
 #include "traffic/balance/slots.h"
 #include "traffic/flows/drain_probes.h"

@@ -1,0 +1,192 @@
+/* The table of findings, their sentences, and the leases of other releases. */
+#include "test/lib/cmocka_all.h"
+
+#include "base/json_writer.h"
+#include "entity/traffic_body.mapper.h"
+#include "rules/traffic/lease_finding.h"
+#include "rules/traffic/lease_0_4_0.h"
+#include "rules/traffic/traffic_body.h"
+
+#include <ctype.h>
+#include <string.h>
+
+static struct arena arena;
+
+static int tear_down(void **state)
+{
+    (void)state;
+    arena_close(&arena);
+    return 0;
+}
+
+/* TEXT has single quotes for double ones. */
+static struct lease read_lease(const char *text)
+{
+    char *json = arena_strdup(&arena, text);
+    struct lease lease;
+    struct error error;
+
+    for (char *i = json; (i = strchr(i, '\'')) != NULL;) {
+        *i = '"';
+    }
+    if (traffic_body_lease(json, strlen(json), &arena, &lease, &error) != ERROR_NONE) {
+        fail_msg("%s", error.message);
+    }
+    return lease;
+}
+
+static void each_name_is_that_of_its_constant(void **state)
+{
+    static const char *const ids[N_CODES] = {
+#define ROW(id, ...) [CODE_##id] = #id,
+#include "rules/traffic/finding_table.h"
+#undef ROW
+    };
+
+    (void)state;
+    for (enum finding_code code = CODE_NONE + 1; code < N_CODES; code++) {
+        char *name = arena_strdup(&arena, ids[code]);
+
+        for (char *i = name; *i != '\0'; i++) {
+            *i = (char)tolower((unsigned char)*i);
+        }
+        assert_string_equal(finding_type_of(code)->name, name);
+        assert_int_equal(finding_code_parse(name), code);
+    }
+    assert_int_equal(finding_code_parse(""), CODE_NONE);
+}
+
+/* finding_fill() asserts that each field exists. A field that isn't given keeps its braces. */
+static void each_sentence_names_only_fields_that_exist(void **state)
+{
+    (void)state;
+    for (enum finding_code code = CODE_NONE + 1; code < N_CODES; code++) {
+        const struct finding_type *type = finding_type_of(code);
+        const char *patterns[] = {type->cause, type->remedy};
+
+        assert_non_null(finding_topic_name(type->topic));
+        for (size_t i = 0; i < 2; i++) {
+            char text[FINDING_TEXT_MAX + 1];
+            size_t length = finding_fill(patterns[i], NULL, text, sizeof text);
+
+            assert_string_equal(text, patterns[i]);
+            assert_true(length > 0 && text[length - 1] != '.');
+            assert_null(strchr(text, '|')); /* It would end a cell of the reference. */
+        }
+    }
+}
+
+static void fields_are_filled_in_as_text(void **state)
+{
+    const struct ip backend = {4, {192, 0, 2, 4}};
+    const struct finding_fields fields = {.backend = &backend, .count = -7, .reason = "{count} %s"};
+    char text[64];
+
+    (void)state;
+    finding_fill("{backend}:{count}, {reason}, {member}", &fields, text, sizeof text);
+    assert_string_equal(text, "192.0.2.4:-7, {count} %s, {member}");
+}
+
+static void a_sentence_is_cut_between_characters(void **state)
+{
+    static const char *const results[] = {"", "a", "a", "a\xc3\xa9", "a\xc3\xa9z"};
+
+    (void)state;
+    for (size_t size = 1; size <= 5; size++) {
+        char *text = arena_alloc(&arena, size);
+
+        assert_int_equal(finding_fill("a{reason}z", FIELDS(.reason = "\xc3\xa9"), text, size), 4);
+        assert_string_equal(text, results[size - 1]);
+    }
+}
+
+static void a_lease_of_a_later_release_is_read(void **state)
+{
+    const struct lease lease = read_lease(
+        "{'phase':'serving','new':[1],'links':[{'name':'a','neighbours':'new'}],"
+        "'offer_routes':[{'route':'10.0.0.0/8','rank':'new','sessions':'new'}],"
+        "'offer_exceptions':[{'address':'10.0.0.1','rank':'new'}],"
+        "'findings':[{'code':'new','topic':'link','severity':'unfit','cause':'Why','new':{}},"
+        "{'code':'newer','topic':'new','severity':'new'}]}");
+    const struct lease_finding *findings = lease.body.findings;
+
+    (void)state;
+    assert_string_equal(findings[0].code, "new");
+    assert_string_equal(findings[0].cause, "Why");
+    assert_false(lease_finding_has_trait(&findings[0], TRAIT_OFF_LINK));
+    assert_int_equal(lease.n_unfit, 1);
+    assert_string_equal(findings[1].topic, "new");
+    assert_int_equal(findings[1].severity, FINDING_WARNING);
+    assert_int_equal(lease.body.links[0].neighbours, NEIGHBOURS_UNASKED);
+    assert_int_equal(lease.body.offer_routes[0].rank, OFFER_NONE);
+    assert_int_equal(lease.body.offer_routes[0].sessions, SESSIONS_OWN);
+    assert_int_equal(lease.body.offer_exceptions[0].rank, OFFER_NONE);
+}
+
+static void without_a_code_the_topic_tells_the_traits(void **state)
+{
+    static const struct {
+        const char *address;
+        const char *topic;
+        enum finding_severity severity;
+        unsigned traits;
+    } cases[] = {
+        {"", "link", FINDING_UNSERVED, TRAIT_OFF_LINK},
+        {"", "link", FINDING_WARNING, 0},
+        {"10.0.0.1", "conflict", FINDING_UNSERVED, TRAIT_AT_EVERY_NODE | TRAIT_ENDS_OFFER},
+        {"10.0.0.1", "offer", FINDING_UNSERVED, TRAIT_ENDS_OFFER},
+        {"10.0.0.1", "offer", FINDING_UNFIT, 0},
+        {"10.0.0.1", "port", FINDING_UNSERVED, TRAIT_CLOSES_PORT},
+        {"10.0.0.1", "gateway", FINDING_UNSERVED, TRAIT_ALSO_ON_STANDBY},
+        {"", "passage", FINDING_UNSERVED, TRAIT_ALSO_ON_STANDBY},
+        {"", "passage", FINDING_UNFIT, 0},
+        {"10.0.0.1", "passage", FINDING_UNSERVED, 0},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const struct lease_finding finding = {.address = cases[i].address,
+                                              .code = "",
+                                              .topic = cases[i].topic,
+                                              .severity = cases[i].severity};
+
+        assert_int_equal(lease_0_4_0_traits(&finding), cases[i].traits);
+    }
+}
+
+static void the_previous_form_lacks_what_is_new(void **state)
+{
+    struct lease lease = read_lease("{'revision':7,'patience_ms':9,'findings':["
+                                    "{'code':'notify_failed','topic':'notify'},"
+                                    "{'code':'new','topic':'new'}]}");
+    const struct lease_finding *original = lease.body.findings;
+    struct buffer text = {0};
+    struct json_writer w;
+
+    (void)state;
+    assert_true(lease_0_4_0_convert(&lease.body, &arena));
+    assert_string_equal(original[0].code, "notify_failed");
+    assert_string_equal(lease.body.findings[0].topic, "backends");
+    assert_string_equal(lease.body.findings[1].topic, "connections");
+    json_writer_init(&w, &text, false);
+    json_type_write(&w, &lease_body_json, &lease.body);
+    assert_null(strstr(buffer_string(&text), "code"));
+    assert_null(strstr(buffer_string(&text), "revision"));
+    assert_null(strstr(buffer_string(&text), "patience_ms"));
+    buffer_close(&text);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_name_is_that_of_its_constant),
+        cmocka_unit_test(each_sentence_names_only_fields_that_exist),
+        cmocka_unit_test(fields_are_filled_in_as_text),
+        cmocka_unit_test(a_sentence_is_cut_between_characters),
+        cmocka_unit_test(a_lease_of_a_later_release_is_read),
+        cmocka_unit_test(without_a_code_the_topic_tells_the_traits),
+        cmocka_unit_test(the_previous_form_lacks_what_is_new),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, tear_down);
+}
