@@ -4,8 +4,8 @@
 #define LBSTATE_API_CERTIFICATE_TOKENS_H
 
 #include "api/api.h"
-#include "records/certificates.h"
-#include "records/https.h"
+#include "records/cluster/certificates.h"
+#include "records/cluster/https.h"
 
 /* Creates a token for the rights in the body of CALL, and answers CALL. */
 void certificate_token_create(struct api_call *call);

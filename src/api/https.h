@@ -8,7 +8,7 @@
 #define LBSTATE_API_HTTPS_H
 
 #include "api/api.h"
-#include "records/https.h"
+#include "records/cluster/https.h"
 
 #define HTTPS_GRACE_MS 250
 

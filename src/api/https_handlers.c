@@ -5,7 +5,7 @@
 #include "api/lifecycle.h"
 #include "api/relay/relay.h"
 #include "entity/https.mapper.h"
-#include "records/https.h"
+#include "records/cluster/https.h"
 #include "rules/keys/config_key.h"
 #include "rules/records/body.h"
 #include "rules/records/project.h"

@@ -9,7 +9,7 @@
 #include "api/operations.h"
 #include "api/relay/relay.h"
 #include "api/response.h"
-#include "records/members.h"
+#include "records/cluster/members.h"
 #include "rules/keys/config_key.h"
 #include "rules/records/project.h"
 

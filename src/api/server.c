@@ -6,7 +6,7 @@
 #include "api/response.h"
 #include "api/user.h"
 #include "base/json_read.h"
-#include "records/server.h"
+#include "records/cluster/server.h"
 #include "rules/records/etag.h"
 
 #include <jansson.h>

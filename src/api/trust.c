@@ -9,7 +9,7 @@
 #include "cluster/leadership.h"
 #include "entity/client_certificate.mapper.h"
 #include "http/peers.h"
-#include "records/certificates.h"
+#include "records/cluster/certificates.h"
 #include "store/schema.h"
 #include "store/upgrade.h"
 

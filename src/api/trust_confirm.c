@@ -6,7 +6,7 @@
 #include "api/trust.h"
 #include "base/clock.h"
 #include "base/json_read.h"
-#include "records/certificates.h"
+#include "records/cluster/certificates.h"
 #include "store/schema.h"
 
 #include <jansson.h>

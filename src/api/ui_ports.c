@@ -5,9 +5,9 @@
 #include "api/relay/relay.h"
 #include "api/response.h"
 #include "entity/network_frontend.mapper.h"
-#include "records/frontends.h"
+#include "records/frontends/frontends.h"
 #include "records/lookup.h"
-#include "records/traffic_health.h"
+#include "records/traffic/traffic_health.h"
 #include "rules/records/network.h"
 #include "rules/traffic/closed_ports.h"
 

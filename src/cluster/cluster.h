@@ -3,7 +3,7 @@
  * All functions are called on the loop. A standalone node has a struct cluster, too: it leads
  * itself until cluster_enable() makes it the first member of a cluster.
  *
- * Transactions in records/members.h change the records of members and tokens. This module applies
+ * Transactions in records/cluster/members.h change the records of members and tokens. This module applies
  * the changes: the leader sends each member a heartbeat every second and after each change, with
  * the member directory if the member has an older one. */
 #ifndef LBSTATE_CLUSTER_CLUSTER_H

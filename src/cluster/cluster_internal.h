@@ -9,7 +9,7 @@
 #include "cluster/upgrade_age.h"
 #include "cluster/versions.h"
 #include "node/disk_space.h"
-#include "records/members.h"
+#include "records/cluster/members.h"
 
 /* heartbeat.c: the leader's last heartbeat to a member. */
 struct heartbeat {

@@ -2,7 +2,7 @@
 #ifndef LBSTATE_CLUSTER_MEMBER_DIRECTORY_H
 #define LBSTATE_CLUSTER_MEMBER_DIRECTORY_H
 
-#include "records/members.h"
+#include "records/cluster/members.h"
 #include "tunnel/directory.h"
 
 /* REQUEST has the outputs of store_member_get_all(). The directory also has tokens that were used

@@ -9,7 +9,7 @@
 #define LBSTATE_CLUSTER_MOVES_H
 
 #include "cluster/cluster.h"
-#include "records/members.h"
+#include "records/cluster/members.h"
 
 /* Sends this member's address to the others as long as its record holds another one. DONE is
  * called when the cluster closes. */

@@ -5,7 +5,7 @@
 #include "cluster/copies.h"
 #include "daemon/daemon_internal.h"
 #include "daemon/own_files.h"
-#include "records/traffic_offline_cache.h"
+#include "records/traffic/traffic_offline_cache.h"
 #include "store/store.h"
 
 #define DOUBT_US (5 * UINT64_C(1000000)) /* Beyond the next tick, also if that is late. */

@@ -18,7 +18,7 @@
 #include "cluster/moves.h"
 #include "daemon/daemon_internal.h"
 #include "node/state_stamp.h"
-#include "records/traffic_offline_cache.h"
+#include "records/traffic/traffic_offline_cache.h"
 #include "store/store.h"
 
 #include <assert.h>

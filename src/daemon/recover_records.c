@@ -4,7 +4,7 @@
 #include "daemon/recover.h"
 #include "db/tx.h"
 #include "node/node.h"
-#include "records/frontend_stmt.h"
+#include "records/frontends/frontend_stmt.h"
 #include "store/journal.h"
 #include "store/change_log.h"
 #include "store/schema.h"

@@ -16,7 +16,7 @@
 
 #include "base/buffer.h"
 #include "cluster/cluster.h"
-#include "records/members.h"
+#include "records/cluster/members.h"
 
 struct resume {
     /* Set by the caller. */

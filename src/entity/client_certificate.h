@@ -1,5 +1,5 @@
 /* client_certificate.h - a trusted certificate of a client, or a token by which a client can add its
- * own. A table of its own has the projects of each (records/certificates.h). */
+ * own. A table of its own has the projects of each (records/cluster/certificates.h). */
 #ifndef LBSTATE_ENTITY_CLIENT_CERTIFICATE_H
 #define LBSTATE_ENTITY_CLIENT_CERTIFICATE_H
 

@@ -44,7 +44,7 @@ static void emit_fields(struct arena *arena, const struct client *client,
     size_t n;
     struct member **members =
         entity_json_members(arena, entity, entity_find_version(entity, CLIENT_API_VERSION), &n);
-    /* A record in an export may have "exact" (src/records/export.h). */
+    /* A record in an export may have "exact" (src/records/backup/export.h). */
     const char *ignored = memory_printf(arena, "%s,%s", type->kind != 0 ? "exact" : "",
                                         type->ignored != NULL ? type->ignored : "");
 

@@ -2,10 +2,10 @@
 
 #include "entity/network.mapper.h"
 #include "entity/network_frontend.mapper.h"
+#include "records/addresses/source_pool_table.h"
 #include "records/dependent_list.h"
-#include "records/floating_targets.h"
+#include "records/frontends/floating_targets.h"
 #include "records/lookup.h"
-#include "records/source_pool_table.h"
 #include "rules/keys/config_key.h"
 #include "rules/keys/mode.h"
 #include "rules/keys/restricted_subnet.h"

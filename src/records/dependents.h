@@ -9,7 +9,7 @@
 #define LBSTATE_RECORDS_DEPENDENTS_H
 
 #include "entity/network.h"
-#include "records/projects.h"
+#include "records/projects/projects.h"
 #include "store/store.h"
 
 /* Checks a change of a network of any type, whose uplink_id is set. A message: `Network load

@@ -7,7 +7,7 @@
 #include "entity/project.mapper.h"
 #include "entity/request_body.mapper.h"
 #include "entity/traffic.mapper.h"
-#include "records/external_address.h"
+#include "records/addresses/external_address.h"
 #include "rules/records/body.h"
 #include "rules/records/floating.h"
 #include "rules/records/forward.h"

@@ -1,6 +1,6 @@
 #include "records/holdings.h"
 
-#include "records/frontend_stmt.h"
+#include "records/frontends/frontend_stmt.h"
 #include "store/schema.h"
 
 #include <stdio.h>

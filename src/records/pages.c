@@ -1,7 +1,7 @@
 #include "records/pages.h"
 
 #include "base/json_writer.h"
-#include "records/frontends.h"
+#include "records/frontends/frontends.h"
 #include "records/lookup.h"
 #include "rules/records/project.h"
 #include "rules/records/rights.h"

@@ -1,8 +1,8 @@
 #include "records/record_scan.h"
 
 #include "base/log.h"
+#include "records/frontends/target_search.h"
 #include "records/owners.h"
-#include "records/target_search.h"
 
 #include <string.h>
 

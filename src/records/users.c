@@ -1,7 +1,7 @@
 #include "records/users.h"
 
 #include "entity/network.mapper.h"
-#include "records/frontend_index.h"
+#include "records/frontends/frontend_index.h"
 #include "rules/records/network.h"
 
 /* Returns the networks that SELECTOR finds as users. */

@@ -267,7 +267,7 @@ INSTEAD OF UPDATE ON networks_forwards_config BEGIN
     VALUES (NEW.network_forward_id, NEW.key, NEW.value);
 END;
 
--- Finds the records with an address in all networks that may be served (src/records/served.h). An
+-- Finds the records with an address in all networks that may be served (src/records/addresses/served.h). An
 -- index on listen_address would cost the records of other networks a page, too. Triggers fill the
 -- table, so it follows an administrator's SQL. A row may outlast its reason: readers check the
 -- record and its network.
@@ -382,7 +382,7 @@ WHEN NEW.key = 'traffic.serve' BEGIN
 END;
 
 -- Finds the load balancer that has an address in its traffic.source_pool
--- (src/records/source_pool_table.h).
+-- (src/records/addresses/source_pool_table.h).
 CREATE TABLE networks_source_addresses (
     address TEXT PRIMARY KEY NOT NULL,
     network_load_balancer_id INTEGER NOT NULL,

@@ -1,7 +1,7 @@
 #include "test/unit/api_cluster_world.h"
 
 #include "api/dispatch.h"
-#include "records/members.h"
+#include "records/cluster/members.h"
 
 #include <stdio.h>
 #include <string.h>

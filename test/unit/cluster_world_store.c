@@ -2,7 +2,7 @@
 #include "test/unit/cluster_world_parts.h"
 
 #include "cluster/member_directory.h"
-#include "records/members.h"
+#include "records/cluster/members.h"
 #include "store/schema.h"
 #include "store/upgrade.h"
 #include "test/lib/cmocka_all.h"

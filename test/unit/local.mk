@@ -172,14 +172,14 @@ gadget_kinds = test/unit/kind/entity/kinds.mapper.h
 BUILT_SOURCES += $(gadget).mapper.c
 CLEANFILES += $(gadget).mapper.c $(gadget).mapper.h $(gadget_kinds)
 EXTRA_DIST += test/unit/kind/gadget.sql
-test_unit_test_records_kind_SOURCES = test/unit/test_records_kind.c test/unit/kind/gadget.h \
+test_unit_records_test_kind_SOURCES = test/unit/records/test_kind.c test/unit/kind/gadget.h \
 	test/unit/kind/descriptors.h src/records/descriptors.c src/api/routes.c \
 	src/api/records/collection.c src/api/records/frontends.c $(api_cluster_sources)
-nodist_test_unit_test_records_kind_SOURCES = test/unit/kind/gadget.mapper.c
-test_unit_test_records_kind_CPPFLAGS = -Itest/unit/kind $(AM_CPPFLAGS) \
+nodist_test_unit_records_test_kind_SOURCES = test/unit/kind/gadget.mapper.c
+test_unit_records_test_kind_CPPFLAGS = -Itest/unit/kind $(AM_CPPFLAGS) \
 	-include test/unit/kind/descriptors.h -include $(gadget).mapper.h \
 	-DGADGET_SQL='"$(abs_top_srcdir)/$(gadget).sql"'
-$(test_unit_test_records_kind_OBJECTS): $(gadget).mapper.c
+$(test_unit_records_test_kind_OBJECTS): $(gadget).mapper.c
 test_unit_test_recover_compare_SOURCES = test/unit/test_recover_compare.c src/daemon/recover_compare.c
 test_unit_test_raft_loop_SOURCES = test/unit/test_raft_loop.c src/node/raft.c src/node/raft_worker.c
 test_unit_test_raft_loop_LDADD = $(base_libraries) $(CMOCKA_LIBS) $(JANSSON_LIBS) $(UV_LIBS)

@@ -1,7 +1,7 @@
 /* Cached responses while the database changes: each equals that of a server without the cache. */
 #include "api/relay/answer_cache.h"
 #include "records/lookup.h"
-#include "records/traffic_records.h"
+#include "records/traffic/traffic_records.h"
 #include "test/lib/api_cluster.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/engine.h"

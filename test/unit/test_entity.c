@@ -3,7 +3,7 @@
 #include "entity/network_frontend.mapper.h"
 #include "entity/project.mapper.h"
 #include "entity/server_config.mapper.h"
-#include "records/external_address.h"
+#include "records/addresses/external_address.h"
 #include "test/lib/cmocka_all.h"
 #include "test/unit/mapper_fixture.h"
 

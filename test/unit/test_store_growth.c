@@ -1,11 +1,11 @@
 /* A write costs about the same beside ten times as many records. The cost is counted in steps of
  * SQLite's virtual machine, so it doesn't depend on the machine. */
-#include "records/free_address.h"
-#include "records/frontends.h"
+#include "records/addresses/free_address.h"
+#include "records/backup/restore.h"
+#include "records/frontends/frontends.h"
 #include "records/kind.h"
-#include "records/networks.h"
-#include "records/projects.h"
-#include "records/restore.h"
+#include "records/networks/networks.h"
+#include "records/projects/projects.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/store_fixture.h"
 

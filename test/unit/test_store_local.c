@@ -1,12 +1,12 @@
 /* Reads of this node's own copy: that they give what the leader's give, on the records of a real
  * server; what they do without a copy, under load, and when the store closes. */
 #include "base/clock.h"
-#include "records/frontend_index.h"
-#include "records/frontend_record.h"
-#include "records/frontends.h"
-#include "records/networks.h"
-#include "records/projects.h"
-#include "records/server.h"
+#include "records/cluster/server.h"
+#include "records/frontends/frontend_index.h"
+#include "records/frontends/frontend_record.h"
+#include "records/frontends/frontends.h"
+#include "records/networks/networks.h"
+#include "records/projects/projects.h"
 #include "store/internal.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/simulated_clock.h"

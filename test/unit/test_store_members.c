@@ -1,11 +1,11 @@
 /* The transactions of members and join tokens, on the real engine. */
 #include "cluster/member_directory.h"
-#include "records/members.h"
+#include "records/cluster/members.h"
 
 #include "base/clock.h"
-#include "records/frontends.h"
-#include "records/networks.h"
-#include "records/server.h"
+#include "records/cluster/server.h"
+#include "records/frontends/frontends.h"
+#include "records/networks/networks.h"
 #include "rules/records/cluster_member.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/store_fixture.h"

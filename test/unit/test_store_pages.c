@@ -2,7 +2,7 @@
  * and written to its disk. */
 #include "base/clock.h"
 #include "db/replica.h"
-#include "records/frontends.h"
+#include "records/frontends/frontends.h"
 #include "store/change_log.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/store_fixture.h"

@@ -13,8 +13,8 @@
 #include "rules/records/project.h"
 #include "rules/records/server_config.h"
 #include "records/holdings.h"
-#include "records/networks.h"
-#include "records/server.h"
+#include "records/networks/networks.h"
+#include "records/cluster/server.h"
 
 #include <jansson.h>
 #include <string.h>

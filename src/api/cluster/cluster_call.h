@@ -3,7 +3,7 @@
 #define LBSTATE_API_CLUSTER_CALL_H
 
 #include "api/api.h"
-#include "records/members.h"
+#include "records/cluster/members.h"
 
 #define CLUSTER_RAFT_ROLES_MAX 2
 

@@ -4,7 +4,7 @@
 #include "api/cluster/cluster_call.h"
 #include "api/records/record_op.h"
 #include "api/url.h"
-#include "records/groups.h"
+#include "records/cluster/groups.h"
 #include "rules/records/body.h"
 #include "rules/records/cluster_body.h"
 #include "rules/records/project.h"

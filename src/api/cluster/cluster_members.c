@@ -11,7 +11,7 @@
 #include "api/url.h"
 #include "base/clock.h"
 #include "cluster/names.h"
-#include "records/members.h"
+#include "records/cluster/members.h"
 #include "rules/name.h"
 #include "rules/records/cluster_body.h"
 #include "rules/records/cluster_member.h"

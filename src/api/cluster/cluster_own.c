@@ -7,7 +7,7 @@
 #include "api/response.h"
 #include "cluster/moves.h"
 #include "cluster/names.h"
-#include "records/members.h"
+#include "records/cluster/members.h"
 #include "rules/records/cluster_body.h"
 
 struct own_call {

@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "cluster/join.h"
 #include "cluster/names.h"
-#include "records/members.h"
+#include "records/cluster/members.h"
 #include "store/schema.h"
 #include "store/upgrade.h"
 

@@ -3,7 +3,7 @@
 #define LBSTATE_API_CLUSTER_TOKENS_H
 
 #include "api/api.h"
-#include "records/members.h"
+#include "records/cluster/members.h"
 
 /* Writes the operation of TOKEN, without its secret. ALL is a finished store_member_get_all(). */
 void cluster_token_write(struct json_writer *w, struct api_call *call,

@@ -4,8 +4,8 @@
 #include "api/relay/relay.h"
 #include "api/response.h"
 #include "api/url.h"
-#include "records/allocations.h"
-#include "records/source_pool_table.h"
+#include "records/addresses/allocations.h"
+#include "records/addresses/source_pool_table.h"
 #include "rules/ip.h"
 #include "rules/keys/config_key.h"
 

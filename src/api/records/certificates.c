@@ -5,7 +5,7 @@
 #include "api/url.h"
 #include "base/clock.h"
 #include "entity/client_certificate.mapper.h"
-#include "records/certificates.h"
+#include "records/cluster/certificates.h"
 #include "rules/records/body.h"
 #include "rules/records/project.h"
 

@@ -1,7 +1,7 @@
 #include "api/records/export.h"
 
 #include "api/document.h"
-#include "records/export.h"
+#include "records/backup/export.h"
 
 #include <string.h>
 

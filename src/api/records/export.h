@@ -4,7 +4,7 @@
 
 #include "api/api.h"
 
-/* Answers with the document of records/export.h. With consistency=local the document is read from
+/* Answers with the document of records/backup/export.h. With consistency=local the document is read from
  * this member's database without waiting for changes, which needs no majority. */
 void handle_export_get(struct api_call *call);
 

@@ -7,7 +7,7 @@
 #include "api/response.h"
 #include "api/url.h"
 #include "base/log.h"
-#include "records/frontends.h"
+#include "records/frontends/frontends.h"
 
 #include <stdlib.h>
 #include <string.h>

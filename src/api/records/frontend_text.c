@@ -1,7 +1,7 @@
 #include "api/records/frontend_text.h"
 
 #include "base/json_writer.h"
-#include "records/frontend_record.h"
+#include "records/frontends/frontend_record.h"
 #include "records/owners.h"
 
 static void append_text(struct buffer *text, const struct frontend_record *record,

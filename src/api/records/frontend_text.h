@@ -6,7 +6,7 @@
 #define LBSTATE_API_FRONTEND_TEXT_H
 
 #include "api/records/text_cache.h"
-#include "records/frontend_index.h"
+#include "records/frontends/frontend_index.h"
 #include "records/kind.h"
 
 enum frontend_form {

@@ -7,7 +7,7 @@
 
 #include "api/api.h"
 #include "api/relay/answer_cache.h"
-#include "records/frontend_index.h"
+#include "records/frontends/frontend_index.h"
 #include "records/kind.h"
 
 /* Longer lists aren't refreshed: with usual records they don't fit into the cache. */

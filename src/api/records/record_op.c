@@ -3,7 +3,7 @@
 #include "api/client_release.h"
 #include "api/url.h"
 #include "base/crc32.h"
-#include "records/frontends.h"
+#include "records/frontends/frontends.h"
 #include "rules/keys/additions.h"
 #include "rules/records/project.h"
 #include "store/schema.h"

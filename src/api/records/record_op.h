@@ -9,8 +9,8 @@
 
 #include "api/lifecycle.h"
 #include "api/records/collection.h"
-#include "records/free_address.h"
-#include "records/network_cache.h"
+#include "records/addresses/free_address.h"
+#include "records/networks/network_cache.h"
 #include "rules/ip.h"
 
 /* Bytes of a note: a digit, the longest address, and a comma. */

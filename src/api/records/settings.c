@@ -4,7 +4,7 @@
 
 #include "api/https.h"
 #include "api/records/record_op.h"
-#include "records/server.h"
+#include "records/cluster/server.h"
 #include "rules/records/body.h"
 #include "rules/records/project.h"
 #include "rules/records/server_config.h"

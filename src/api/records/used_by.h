@@ -3,7 +3,7 @@
 #define LBSTATE_API_USED_BY_H
 
 #include "base/json_writer.h"
-#include "records/networks.h"
+#include "records/networks/networks.h"
 
 void used_by_to_json(struct json_writer *w, const struct store_user *users, size_t n_users);
 

@@ -6,8 +6,8 @@
 #include "api/route.h"
 #include "api/trust.h"
 #include "base/clock.h"
-#include "records/certificates.h"
-#include "records/quota.h"
+#include "records/cluster/certificates.h"
+#include "records/projects/quota.h"
 #include "store/upgrade.h"
 
 #include <inttypes.h>

@@ -8,8 +8,8 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "records/kind.h"
-#include "records/traffic_assign.h"
-#include "records/traffic_ties.h"
+#include "records/traffic/traffic_assign.h"
+#include "records/traffic/traffic_ties.h"
 
 #include <assert.h>
 #include <limits.h>

@@ -3,7 +3,7 @@
 #define LBSTATE_API_TRAFFIC_MOVES_H
 
 #include "api/traffic/leases.h"
-#include "records/traffic_assign.h"
+#include "records/traffic/traffic_assign.h"
 
 /* Lines of one sweep. Further ones get the level debug. */
 #define MOVES_LOGGED_MAX 200

@@ -7,7 +7,7 @@
 #include "base/json_read.h"
 #include "base/traffic_rpc.h"
 #include "http/peers.h"
-#include "records/served.h"
+#include "records/addresses/served.h"
 #include "rules/ip.h"
 
 #include <errno.h>

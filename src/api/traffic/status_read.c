@@ -2,10 +2,10 @@
 
 #include "api/traffic/leases.h"
 #include "base/clock.h"
-#include "records/https.h"
-#include "records/traffic_records.h"
-#include "records/traffic_routed.h"
-#include "records/traffic_ties.h"
+#include "records/cluster/https.h"
+#include "records/traffic/traffic_records.h"
+#include "records/traffic/traffic_routed.h"
+#include "records/traffic/traffic_ties.h"
 
 struct reading {
     struct problems_request *request;

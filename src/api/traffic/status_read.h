@@ -3,7 +3,7 @@
 #define LBSTATE_API_TRAFFIC_STATUS_READ_H
 
 #include "api/traffic/roster.h"
-#include "records/traffic_summary.h"
+#include "records/traffic/traffic_summary.h"
 #include "status/problems.h"
 
 struct problems_request {

@@ -5,7 +5,7 @@
 #include "api/response.h"
 #include "api/url.h"
 #include "http/websocket_handshake.h"
-#include "records/projects.h"
+#include "records/projects/projects.h"
 #include "rules/keys/config_key.h"
 #include "rules/records/project.h"
 #include "store/journal.h"

@@ -2,7 +2,7 @@
 
 #include "api/records/page.h"
 #include "api/watch/history_item.h"
-#include "records/projects.h"
+#include "records/projects/projects.h"
 #include "store/change_former.h"
 
 #include <inttypes.h>

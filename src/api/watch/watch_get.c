@@ -8,7 +8,7 @@
 #include "api/watch/filter_query.h"
 #include "api/watch/moments.h"
 #include "api/watch/watchers.h"
-#include "records/projects.h"
+#include "records/projects/projects.h"
 #include "store/journal.h"
 #include "api/query.h"
 

@@ -303,7 +303,7 @@ static bool is_volatile(const char *key)
     return strncmp(key, "volatile.", strlen("volatile.")) == 0;
 }
 
-/* True: network_fill_config() or records/uplink.h may set the key of PAIR, and WANTED leaves it to
+/* True: network_fill_config() or records/addresses/uplink.h may set the key of PAIR, and WANTED leaves it to
  * them. */
 static bool is_left_to_daemon(enum network_type type, const struct string_pair *pair,
                               const char *wanted)

@@ -1,7 +1,7 @@
-/* The assigner's write, on the simulated records. It takes the place of records/traffic_assign.c, and
+/* The assigner's write, on the simulated records. It takes the place of records/traffic/traffic_assign.c, and
  * the real rules/traffic/assignment.c decides. One page has all addresses. */
-#include "records/traffic_assign.h"
-#include "records/traffic_ties.h"
+#include "records/traffic/traffic_assign.h"
+#include "records/traffic/traffic_ties.h"
 #include "test/simulation/failover/leader.h"
 #include "test/simulation/failover/store.h"
 

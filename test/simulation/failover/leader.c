@@ -8,7 +8,7 @@
 #include "cluster/leadership.h"
 #include "entity/traffic.mapper.h"
 #include "records/kind.h"
-#include "records/traffic_assign.h"
+#include "records/traffic/traffic_assign.h"
 #include "rules/traffic/split.h"
 #include "test/simulation/failover/status.h"
 #include "test/simulation/failover/store.h"

@@ -2,7 +2,7 @@
  * lbtrafficd. */
 #include "cluster/cluster.h"
 #include "cluster/roles.h"
-#include "records/members.h"
+#include "records/cluster/members.h"
 #include "rules/keys/check.h"
 #include "rules/keys/config_rule.h"
 #include "rules/text.h"

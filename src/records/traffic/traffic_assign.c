@@ -1,0 +1,528 @@
+#include "records/traffic/traffic_assign.h"
+
+#include "records/frontends/frontend_stmt.h"
+#include "records/traffic/traffic_health.h"
+#include "records/traffic/traffic_records.h"
+#include "records/traffic/traffic_ties.h"
+#include "rules/records/network.h"
+#include "rules/text.h"
+#include "store/schema.h"
+#include "store/upgrade.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+enum {
+    COLUMN_NETWORK_ID,
+    COLUMN_ADDRESS,
+    COLUMN_HAS_RECORD,
+    COLUMN_HAS_HOLDER,
+    COLUMN_HAS_HEALTH,
+    COLUMN_MEMBER_ID,
+    COLUMN_MEMBER,
+    COLUMN_SINCE,
+    COLUMN_STRANDED,
+    COLUMN_REVISION,
+    N_COLUMNS
+};
+
+#define SAME_KEY "network_id = k.id AND listen_address = k.address"
+
+/* The casts and the checks of types are for rows that an administrator's SQL has written. */
+#define STATE_OF(KEYS)                                                                             \
+    "WITH k (id, address) AS (" KEYS ") SELECT k.id, k.address,"                                   \
+    " {EXISTS (SELECT 1 FROM $T WHERE " SAME_KEY "); OR }, h.id IS NOT NULL,"                      \
+    " EXISTS (SELECT 1 FROM traffic_health WHERE " SAME_KEY "),"                                   \
+    " CAST(coalesce(h.member_id, 0) AS INTEGER), CAST(coalesce(h.member, '') AS TEXT),"            \
+    " CAST(coalesce(h.since, 0) AS INTEGER), h.stranded IS TRUE,"                                  \
+    " CAST(coalesce(h.revision, 0) AS INTEGER)"                                                    \
+    " FROM k LEFT JOIN traffic_holders AS h ON " SAME_KEY " ORDER BY k.id, k.address"
+
+#define KEYS_AFTER(TABLE)                                                                          \
+    "SELECT network_id, listen_address FROM " TABLE                                                \
+    " WHERE (network_id, listen_address) > (?1, ?2) AND typeof(network_id) = 'integer'"            \
+    " AND typeof(listen_address) = 'text' AND length(CAST(listen_address AS BLOB)) < 64"
+
+static struct frontend_stmt read_one = {
+    .template = {"traffic_address.one", STATE_OF("VALUES (?1, ?2)"), 2, N_COLUMNS}};
+
+// clang-format off
+static struct frontend_stmt read_page = {.template = {
+    "traffic_address.page",
+    STATE_OF("{" KEYS_AFTER("$T") "; UNION } UNION " KEYS_AFTER("traffic_holders") " UNION "
+             KEYS_AFTER("traffic_health") " ORDER BY 1, 2 LIMIT ?3"),
+    3, N_COLUMNS}};
+// clang-format on
+
+static const struct db_stmt find_any = {
+    "traffic_address.any",
+    "SELECT EXISTS (SELECT 1 FROM traffic_holders) OR EXISTS (SELECT 1 FROM traffic_health)", 0, 1};
+
+/* Beyond so many bytes of changes a request takes no further address, because groups can make a page
+ * much larger. */
+#define CHANGES_SIZE_MAX ((size_t)256 * 1024)
+
+/* A served address. */
+struct item {
+    const struct db_value *row;
+    struct network network;
+    const char *misread; /* See traffic_records_find_misread(). */
+    bool is_tied;
+};
+
+struct work {
+    struct store_assign_request *request;
+    struct store_tx *tx;
+    struct traffic_move **moves_end;
+    struct assignment_member members[MEMBERS_MAX]; /* In the order of request->members. */
+    struct network network;                        /* The last one that was needed. */
+    bool has_network;
+    bool *is_decided;  /* For each of request->ties: its group is. */
+    bool has_outdated; /* A member is outdated, so the records matter. */
+    bool is_damaged;   /* NETWORK doesn't decode. Its addresses are left as they are. */
+};
+
+static int prepare_members(struct work *work, struct error *error)
+{
+    struct store_assign_request *r = work->request;
+    int rv = traffic_members_read(work->tx, r->own_id, &r->members, error);
+
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    if (!r->recounts && traffic_members_equal(&r->members, r->known)) {
+        r->members = *r->known;
+    } else {
+        rv = traffic_members_count(work->tx, true, &r->members, error);
+    }
+    for (size_t i = 0; i < r->members.n; i++) {
+        const struct traffic_member *stored = &r->members.all[i];
+        struct assignment_member *member = &work->members[i];
+
+        for (size_t j = 0; j < r->n_standings; j++) {
+            if (r->standings[j].id == stored->id) {
+                *member = r->standings[j];
+            }
+        }
+        member->id = stored->id;
+        member->is_evacuated = stored->is_evacuated;
+        member->n_held = stored->n_held;
+        work->has_outdated |= member->is_outdated;
+    }
+    return rv;
+}
+
+static int select_network(struct work *work, int64_t id, struct error *error)
+{
+    int rv;
+
+    if (work->has_network && work->network.id == id) {
+        return ERROR_NONE;
+    }
+    rv = traffic_records_get_network(work->tx, id, &work->network, error);
+    work->network.id = id;
+    work->has_network = true;
+    work->is_damaged = rv == ERROR_CORRUPT;
+    return work->is_damaged ? ERROR_NONE : rv;
+}
+
+static int expire_health(struct work *work, const struct db_value *row, struct error *error)
+{
+    return row[COLUMN_HAS_HEALTH].integer
+               ? store_health_expire(work->tx, &work->network, row[COLUMN_ADDRESS].bytes.data,
+                                     error)
+               : ERROR_NONE;
+}
+
+/* Writes WANTED, which has a member, unless ROW has it already. */
+static int write_holder(struct work *work, const struct db_value *row, struct assignment wanted,
+                        struct error *error)
+{
+    struct store_assign_request *r = work->request;
+    bool has_holder = row[COLUMN_HAS_HOLDER].integer;
+    bool stays = row[COLUMN_MEMBER_ID].integer == wanted.member_id;
+    bool was_stranded = row[COLUMN_STRANDED].integer;
+    const struct traffic_holder former = {
+        .member_id = row[COLUMN_MEMBER_ID].integer,
+        .member = row[COLUMN_MEMBER].bytes.data,
+        .since = row[COLUMN_SINCE].integer,
+        .stranded = was_stranded,
+        .revision = row[COLUMN_REVISION].integer,
+    };
+    struct traffic_holder holder = {
+        .network_id = work->network.id,
+        .listen_address = row[COLUMN_ADDRESS].bytes.data,
+        .member_id = wanted.member_id,
+        .member = traffic_members_find(&r->members, wanted.member_id)->name,
+        .since = stays ? row[COLUMN_SINCE].integer : r->now_s,
+        .stranded = wanted.is_stranded,
+    };
+    int rv = ERROR_NONE;
+
+    if (!stays || was_stranded != wanted.is_stranded ||
+        strcmp(row[COLUMN_MEMBER].bytes.data, holder.member) != 0) {
+        rv = traffic_records_put_holder(work->tx, &work->network, has_holder ? &former : NULL,
+                                        &holder, error);
+    }
+    return rv != ERROR_NONE || !wanted.is_stranded ? rv : expire_health(work, row, error);
+}
+
+static int delete_holder(struct work *work, const struct db_value *row, struct error *error)
+{
+    const int rv = expire_health(work, row, error);
+
+    return rv != ERROR_NONE || !row[COLUMN_HAS_HOLDER].integer
+               ? rv
+               : traffic_records_delete_holder(work->tx, &work->network,
+                                               row[COLUMN_ADDRESS].bytes.data, error);
+}
+
+/* Notes that the address IP of ITEM has left its holder for TAKER_ID, which may be 0. */
+static int note_move(struct work *work, const struct item *item, const struct ip *ip,
+                     int64_t taker_id, struct error *error)
+{
+    const struct db_value *row = item->row;
+    const struct traffic_member *taker = traffic_members_find(&work->request->members, taker_id);
+    struct traffic_move *move = arena_alloc(work->tx->arena, sizeof *move);
+
+    if (move == NULL) {
+        return error_no_memory(error);
+    }
+    *move = (struct traffic_move){
+        .place = {work->network.project_name, work->network.name, row[COLUMN_ADDRESS].bytes.data},
+        .ip = *ip,
+        .from_id = row[COLUMN_MEMBER_ID].integer,
+        .from = row[COLUMN_MEMBER].bytes.data,
+        .to = taker != NULL ? taker->name : "",
+        .is_tied = item->is_tied};
+    for (size_t i = 0; i < work->request->members.n; i++) {
+        if (work->members[i].id == move->from_id && work->members[i].is_outdated) {
+            move->misread = item->misread;
+        }
+    }
+    *work->moves_end = move;
+    work->moves_end = &move->next;
+    return ERROR_NONE;
+}
+
+static int delete_records(struct work *work, const struct db_value *row, struct error *error)
+{
+    if (!row[COLUMN_HAS_HOLDER].integer && !row[COLUMN_HAS_HEALTH].integer) {
+        return ERROR_NONE;
+    }
+    return traffic_records_delete(work->tx, &work->network, row[COLUMN_ADDRESS].bytes.data, error);
+}
+
+/* The network of ROW is selected. */
+static bool is_served(const struct work *work, const struct db_value *row)
+{
+    return !work->is_damaged && row[COLUMN_HAS_RECORD].integer && work->network.name != NULL &&
+           network_is_served(&work->network);
+}
+
+/* ROW has the address IP, and is served. Its network is selected. */
+static int read_item(struct work *work, const struct db_value *row, const struct ip *ip,
+                     struct item *ret_item, struct assignment_tied *ret_tied, struct error *error)
+{
+    int rv = ERROR_NONE;
+
+    *ret_item = (struct item){.row = row, .network = work->network};
+    if (work->has_outdated) {
+        rv = traffic_records_find_misread(work->tx, &work->network, row[COLUMN_ADDRESS].bytes.data,
+                                          &ret_item->misread, error);
+    }
+    *ret_tied = (struct assignment_tied){
+        .address = *ip,
+        .has_additions = ret_item->misread != NULL,
+        .assignment = {row[COLUMN_MEMBER_ID].integer, row[COLUMN_STRANDED].integer}};
+    return rv;
+}
+
+/* Selects the network of ITEM, and stores the assignment of TIED. */
+static int write_item(struct work *work, const struct item *item,
+                      const struct assignment_tied *tied, struct error *error)
+{
+    const struct assignment wanted = tied->assignment;
+    const struct db_value *row = item->row;
+    int64_t holder_id = row[COLUMN_MEMBER_ID].integer;
+    int rv = ERROR_NONE;
+
+    work->network = item->network;
+    work->is_damaged = false;
+    /* The address stays with a removed holder until a member can take it. */
+    if (wanted.member_id != 0 &&
+        traffic_members_find(&work->request->members, wanted.member_id) == NULL) {
+        assert(wanted.member_id == holder_id);
+        return ERROR_NONE;
+    }
+    if (holder_id != 0 && wanted.member_id != holder_id) {
+        rv = note_move(work, item, &tied->address, wanted.member_id, error);
+    } else if (holder_id != 0 && wanted.is_stranded && !row[COLUMN_STRANDED].integer) {
+        rv = note_move(work, item, &tied->address, 0, error);
+    }
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    return wanted.member_id != 0 ? write_holder(work, row, wanted, error)
+                                 : delete_holder(work, row, error);
+}
+
+static int read_row(struct work *work, int64_t network_id, const char *address,
+                    const struct db_value **ret_row, struct error *error)
+{
+    const struct db_value params[] = {db_integer(network_id), db_text(address)};
+    struct db_rows rows = {.n_rows = 0};
+    int rv = frontend_query(work->tx->db, work->tx->schema, &read_one, params, work->tx->arena,
+                            &rows, error);
+
+    *ret_row = rows.values;
+    return rv;
+}
+
+/* Finds the row of the served record with the address IP, and selects its network. *RET_ROW is NULL if
+ * there is none. */
+static int find_row(struct work *work, const struct ip *ip, const struct db_value **ret_row,
+                    struct error *error)
+{
+    struct db_rows ids = {.n_rows = 0};
+    char address[IP_TEXT_SIZE];
+    int rv = traffic_ties_find_networks(work->tx, ip, &ids, error);
+
+    ip_format(ip, address);
+    *ret_row = NULL;
+    for (size_t i = 0; rv == ERROR_NONE && *ret_row == NULL && i < ids.n_rows; i++) {
+        const struct db_value *row = NULL;
+
+        rv = select_network(work, ids.values[i].integer, error);
+        rv = rv != ERROR_NONE ? rv : read_row(work, ids.values[i].integer, address, &row, error);
+        *ret_row = rv == ERROR_NONE && is_served(work, row) ? row : NULL;
+    }
+    return rv;
+}
+
+/* Finds the members in NAMES, a value of traffic.prefer. */
+static int find_preferred(const struct work *work, const char *names,
+                          int64_t out_ids[TIES_PREFERRED_MAX], size_t *ret_n, struct error *error)
+{
+    struct text_list list;
+    const char *name;
+
+    *ret_n = 0;
+    if (!text_list_init(&list, names)) {
+        return error_no_memory(error);
+    }
+    while (*ret_n < TIES_PREFERRED_MAX && (name = text_list_next(&list)) != NULL) {
+        const struct traffic_member *member =
+            traffic_members_find_name(&work->request->members, name);
+
+        if (member != NULL) {
+            out_ids[(*ret_n)++] = member->id;
+        }
+    }
+    text_list_close(&list);
+    return ERROR_NONE;
+}
+
+/* FIRST is that of the group. */
+static int assign_group(struct work *work, const struct tie *first, bool rebalances,
+                        struct error *error)
+{
+    struct store_assign_request *r = work->request;
+    struct item *items = arena_calloc(work->tx->arena, first->n_group, sizeof *items);
+    struct assignment_tied *tied = arena_calloc(work->tx->arena, first->n_group, sizeof *tied);
+    int64_t ids[TIES_PREFERRED_MAX];
+    struct assignment_preferred preferred = {.ids = ids};
+    struct traffic_move **moves_end = work->moves_end;
+    size_t n = 0;
+    int rv;
+
+    if (items == NULL || tied == NULL) {
+        return error_no_memory(error);
+    }
+    rv = find_preferred(work, first->group_prefer, ids, &preferred.n, error);
+    for (const struct tie *tie = first; rv == ERROR_NONE && tie != NULL; tie = tie->next) {
+        const struct db_value *row;
+
+        rv = find_row(work, &tie->address, &row, error);
+        if (rv == ERROR_NONE && row != NULL) {
+            rv = read_item(work, row, &tie->address, &items[n], &tied[n], error);
+            items[n++].is_tied = true;
+        }
+    }
+    if (rv != ERROR_NONE || n == 0) {
+        return rv;
+    }
+    assignment_decide_tied(work->members, r->members.n, tied, n, preferred, rebalances);
+    for (size_t i = 0; rv == ERROR_NONE && i < n; i++) {
+        rv = write_item(work, &items[i], &tied[i], error);
+    }
+    /* A forced move may have passed a preferred member over. */
+    r->needs_sweep |=
+        preferred.n > 0 && work->moves_end != moves_end && tied[0].assignment.member_id != ids[0];
+    return rv;
+}
+
+static int assign(struct work *work, const struct db_value *row, bool rebalances,
+                  struct error *error)
+{
+    struct store_assign_request *r = work->request;
+    struct assignment_tied alone;
+    const struct tie *tie;
+    struct item item;
+    struct ip ip;
+    int rv = select_network(work, row[COLUMN_NETWORK_ID].integer, error);
+
+    if (rv != ERROR_NONE || work->is_damaged) {
+        return rv;
+    }
+    if (!is_served(work, row) || !ip_parse(row[COLUMN_ADDRESS].bytes.data, &ip)) {
+        return delete_records(work, row, error);
+    }
+    tie = ties_find(&r->ties, &ip);
+    if (tie != NULL) {
+        bool *is_decided = &work->is_decided[tie->first - r->ties.all];
+
+        rv = *is_decided ? ERROR_NONE : assign_group(work, tie->first, rebalances, error);
+        *is_decided = true;
+        return rv;
+    }
+    rv = read_item(work, row, &ip, &item, &alone, error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    assignment_decide_tied(work->members, r->members.n, &alone, 1, (struct assignment_preferred){0},
+                           rebalances);
+    return write_item(work, &item, &alone, error);
+}
+
+/* Takes the ties from the records if READS, and else keeps those of the request. */
+static int prepare_ties(struct work *work, bool reads, struct error *error)
+{
+    struct store_assign_request *r = work->request;
+    int rv = reads ? traffic_ties_read(work->tx, &r->ties, error) : ERROR_NONE;
+
+    r->has_read_ties = reads;
+    work->is_decided = arena_calloc(work->tx->arena, r->ties.n + 1, sizeof *work->is_decided);
+    return rv == ERROR_NONE && work->is_decided == NULL ? error_no_memory(error) : rv;
+}
+
+/* KNOWN may be NULL. */
+static bool has_same_keys(const struct tie *known, const struct tie *stored)
+{
+    if (known == NULL) {
+        return stored->with.family == 0 && stored->prefer[0] == '\0';
+    }
+    return ip_compare(&known->with, &stored->with) == 0 &&
+           strcmp(known->prefer, stored->prefer) == 0;
+}
+
+static int assign_created(struct work *work, const struct change *change, struct error *error)
+{
+    struct store_assign_request *r = work->request;
+    const struct db_value *row = NULL;
+    struct tie stored[2] = {{.prefer = ""}}; /* ties_connect() wants room for two. */
+    const struct tie *known;
+    int64_t network_id;
+    struct ip ip;
+    int rv = traffic_records_find_network(work->tx, change->project, change->network, &network_id,
+                                          error);
+
+    if (rv != ERROR_NONE) {
+        return rv == ERROR_NOT_FOUND ? ERROR_NONE : rv;
+    }
+    known = ip_parse(change->name, &ip) ? ties_find(r->known_ties, &ip) : NULL;
+    rv = traffic_ties_read_one(work->tx, network_id, change->name, stored, error);
+    if (rv == ERROR_NONE && !has_same_keys(known, stored)) {
+        /* An address that only prefers members is its own group, so the others needn't be read. The
+         * known ties may lack it until the next sweep reads them: no sweep is under way, and
+         * HAS_PREFER is set already. */
+        if (known == NULL && stored->with.family == 0 && r->known_ties->has_prefer &&
+            r->cursor == NULL && !r->has_read_ties) {
+            return assign_group(work, ties_connect(stored, 1).all, false, error);
+        }
+        /* The group that it has left may have better members now. */
+        r->needs_sweep |= known != NULL;
+        rv = r->has_read_ties ? ERROR_NONE : prepare_ties(work, true, error);
+    }
+    rv = rv != ERROR_NONE ? rv : read_row(work, network_id, change->name, &row, error);
+    return rv != ERROR_NONE ? rv : assign(work, row, false, error);
+}
+
+static bool is_full(const struct work *work)
+{
+    return store_tx_changes(work->tx).size > CHANGES_SIZE_MAX;
+}
+
+static int assign_page(struct work *work, struct error *error)
+{
+    struct store_assign_request *r = work->request;
+    const struct db_value params[] = {db_integer(r->cursor->network_id),
+                                      db_text(r->cursor->address),
+                                      db_integer(TRAFFIC_PAGE_ADDRESSES)};
+    struct db_rows rows = {.n_rows = 0};
+    size_t n = 0;
+    int rv = frontend_query(work->tx->db, work->tx->schema, &read_page, params, work->tx->arena,
+                            &rows, error);
+
+    r->next = *r->cursor;
+    for (; rv == ERROR_NONE && n < rows.n_rows && !is_full(work); n++) {
+        const struct db_value *row = &rows.values[n * N_COLUMNS];
+
+        r->next.network_id = row[COLUMN_NETWORK_ID].integer;
+        snprintf(r->next.address, sizeof r->next.address, "%s", row[COLUMN_ADDRESS].bytes.data);
+        rv = assign(work, row, r->rebalances, error);
+    }
+    r->is_last_page = n == rows.n_rows && n < TRAFFIC_PAGE_ADDRESSES;
+    return rv;
+}
+
+int store_traffic_assign(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    struct store_assign_request *r = (struct store_assign_request *)request;
+    struct work work = {.request = r, .tx = tx, .moves_end = &r->moves};
+    struct changes created = r->created;
+    struct change change;
+    int rv = store_tx_require_schema(tx, SCHEMA_WITH_LEASES, error);
+
+    r->moves = NULL;
+    r->ties = *r->known_ties;
+    r->needs_sweep = false;
+    if (rv == ERROR_NONE) {
+        rv = prepare_members(&work, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = prepare_ties(&work, r->cursor != NULL && r->cursor->address[0] == '\0', error);
+    }
+    while (rv == ERROR_NONE && !is_full(&work) && change_next(&created, &change)) {
+        rv = assign_created(&work, &change, error);
+    }
+    r->needs_sweep |= created.size > 0;
+    if (rv == ERROR_NONE && r->cursor != NULL) {
+        rv = assign_page(&work, error);
+    }
+    for (size_t i = 0; rv == ERROR_NONE && i < r->members.n; i++) {
+        r->members.all[i].n_held = work.members[i].n_held;
+    }
+    return rv;
+}
+
+static int read_any(struct db_tx *tx, void *data, struct error *error)
+{
+    struct arena arena = {0};
+    struct db_rows rows;
+    int rv = db_query(tx, &find_any, NULL, &arena, &rows, error);
+
+    *(bool *)data = rv == ERROR_NONE && rows.values[0].integer;
+    arena_close(&arena);
+    return rv;
+}
+
+bool store_traffic_has_records(struct store *store)
+{
+    bool has_any = false;
+    struct error error;
+
+    return store_copy_version(store) >= SCHEMA_WITH_LEASES &&
+           store_read_now(store, read_any, &has_any, &error) == ERROR_NONE && has_any;
+}
