@@ -1,4 +1,4 @@
-/* saved.h - reads the remotes in lbctl's folder. lbctl writes them (ctl/commands/remote.c).
+/* saved.h - reads the remotes in lbctl's folder. lbctl writes them (ctl/commands/access/remote.c).
  *
  *     client.crt, client.key   the certificate for all remotes, and its key
  *     remotes/NAME.json        {"addresses": [...], "fingerprint": "...", "project": "..."} */

@@ -1,7 +1,7 @@
 /* The warnings about ports and backends. */
 #include "ctl/advice.h"
 
-#include "ctl/commands/port_list.h"
+#include "ctl/commands/frontends/port_list.h"
 #include "ctl/io/format.h"
 #include "ctl/warning.h"
 

@@ -3,7 +3,7 @@
 #include "client/call.h"
 #include "client/remote.h"
 #include "ctl/args.h"
-#include "ctl/commands/x509.h"
+#include "ctl/commands/access/x509.h"
 #include "ctl/folder.h"
 #include "ctl/io/text.h"
 

@@ -4,7 +4,7 @@
 #include "base/xalloc.h"
 #include "client/saved.h"
 #include "ctl/args.h"
-#include "ctl/commands/project_current.h"
+#include "ctl/commands/projects/project_current.h"
 #include "ctl/ctl.h"
 #include "ctl/io/input_value.h"
 #include "ctl/remotes.h"

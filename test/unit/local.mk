@@ -109,14 +109,14 @@ test_unit_test_cluster_versions_SOURCES = test/unit/test_cluster_versions.c $(cl
 test_unit_test_cluster_versions_LINK = $(cluster_world_link)
 test_unit_test_cluster_votes_SOURCES = test/unit/test_cluster_votes.c $(cluster_world_sources)
 test_unit_test_cluster_votes_LINK = $(cluster_world_link)
-ctl_fixture = test/unit/ctl_fixture.c test/unit/ctl_fixture.h
-test_unit_test_ctl_command_line_SOURCES = test/unit/test_ctl_command_line.c $(ctl_fixture)
-test_unit_test_ctl_import_read_SOURCES = test/unit/test_ctl_import_read.c $(ctl_fixture)
-test_unit_test_ctl_verbs_SOURCES = test/unit/test_ctl_verbs.c $(ctl_fixture)
-test_unit_test_ctl_releases_CPPFLAGS = $(AM_CPPFLAGS) -DTEST_DATA_DIR=\"$(abs_top_srcdir)/test/data\"
+ctl_fixture = test/unit/ctl/ctl_fixture.c test/unit/ctl/ctl_fixture.h
+test_unit_ctl_test_command_line_SOURCES = test/unit/ctl/test_command_line.c $(ctl_fixture)
+test_unit_ctl_files_test_import_read_SOURCES = test/unit/ctl/files/test_import_read.c $(ctl_fixture)
+test_unit_ctl_commands_test_verbs_SOURCES = test/unit/ctl/commands/test_verbs.c $(ctl_fixture)
+test_unit_ctl_test_releases_CPPFLAGS = $(AM_CPPFLAGS) -DTEST_DATA_DIR=\"$(abs_top_srcdir)/test/data\"
 EXTRA_DIST += test/data/lbctl
-test_unit_test_ctl_input_LINK = $(LINK) -Wl,--wrap=poll
-test_unit_test_ctl_memory_LINK = $(LINK) $(wrap_allocations_and_json) \
+test_unit_ctl_io_test_input_LINK = $(LINK) -Wl,--wrap=poll
+test_unit_ctl_test_memory_LINK = $(LINK) $(wrap_allocations_and_json) \
 	-Wl,--wrap=ctl_main,--wrap=lbstate_open,--wrap=exit
 daemon_settings_sources = test/unit/settings_fixture.c test/unit/settings_fixture.h \
 	src/daemon/check.c src/daemon/settings.c src/daemon/settings_warnings.c src/daemon/settings_file.c

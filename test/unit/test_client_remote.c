@@ -1,7 +1,7 @@
 /* What a remote of liblbstate may be made of. test/library/failover.py has real members. */
 #include "client/remote.h"
 #include "client/saved.h"
-#include "ctl/commands/x509.h"
+#include "ctl/commands/access/x509.h"
 #include "lbstate/watch.h"
 #include "test/lib/cmocka_all.h"
 #include "test/lib/temp_dir.h"

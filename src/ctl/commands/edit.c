@@ -2,7 +2,7 @@
 
 #include "base/xalloc.h"
 #include "ctl/advice.h"
-#include "ctl/commands/backend_state.h"
+#include "ctl/commands/frontends/backend_state.h"
 #include "ctl/commands/mention.h"
 #include "ctl/commands/record_input.h"
 #include "ctl/io/editor.h"

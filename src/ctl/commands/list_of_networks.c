@@ -3,9 +3,9 @@
 #include "ctl/commands/list.h"
 
 #include "base/json_read.h"
-#include "ctl/commands/backend_state.h"
-#include "ctl/commands/list_traffic.h"
+#include "ctl/commands/frontends/backend_state.h"
 #include "ctl/commands/record.h"
+#include "ctl/commands/traffic/list_traffic.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #include "ctl/files/apply.h"
 
 #include "ctl/args.h"
-#include "ctl/commands/project_current.h"
+#include "ctl/commands/projects/project_current.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 #include "ctl/files/export_yaml.h"
 
-#include "ctl/commands/project_current.h"
+#include "ctl/commands/projects/project_current.h"
 #include "base/record_diff.h"
 #include "ctl/files/apply.h"
 #include "ctl/io/format.h"

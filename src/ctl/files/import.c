@@ -1,7 +1,7 @@
 /* lbctl import: checks all files (import_survey.h), and then sends their records
  * (import_send.h). */
 #include "ctl/args.h"
-#include "ctl/commands/project_current.h"
+#include "ctl/commands/projects/project_current.h"
 #include "ctl/files/import_send.h"
 
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #include "ctl/files/import_record.h"
 
 #include "ctl/args.h"
-#include "ctl/commands/port_list.h"
+#include "ctl/commands/frontends/port_list.h"
 #include "ctl/files/import_report.h"
 #include "ctl/io/format.h"
 

@@ -4,8 +4,8 @@
  * fills in some values. A step becomes a restore if its result wouldn't be the former record. */
 #include "ctl/files/revert.h"
 
-#include "ctl/commands/history_read.h"
 #include "ctl/commands/record.h"
+#include "ctl/commands/server/history_read.h"
 #include "ctl/io/format.h"
 #include "lbstate/transaction.h"
 

@@ -2,7 +2,7 @@
 #include "ctl/files/revert.h"
 
 #include "client/path.h"
-#include "ctl/commands/history_read.h"
+#include "ctl/commands/server/history_read.h"
 #include "ctl/io/format.h"
 #include "ctl/io/text.h"
 

@@ -4,7 +4,7 @@
  *     {"step": "backend", "subject": "b1 at 192.0.2.4 tcp/8080", "result": "failed", "detail": "...",
  *      "remedy": "..."}
  *
- * The result is ok, warning, failed or unknown. ctl/commands/traffic_check.c orders the steps. */
+ * The result is ok, warning, failed or unknown. ctl/commands/traffic/traffic_check.c orders the steps. */
 #ifndef LBSTATE_TRAFFIC_STEPS_H
 #define LBSTATE_TRAFFIC_STEPS_H
 

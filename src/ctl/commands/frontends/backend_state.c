@@ -1,0 +1,272 @@
+#include "ctl/commands/frontends/backend_state.h"
+
+#include "base/json_read.h"
+#include "base/xalloc.h"
+#include "ctl/commands/frontends/load_balancer.h"
+#include "ctl/commands/traffic/drain_progress.h"
+#include "ctl/io/fields.h"
+#include "ctl/io/json_text.h"
+#include "ctl/io/xjson.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* For the status the daemon scans all load balancers. A shorter list is cheaper to read twice. */
+#define SURVEY_SIZE_MIN ((size_t)128 * 1024)
+
+const char *backend_state_word(const json_t *backend)
+{
+    const char *state = member_text(backend, "state");
+
+    if (strcmp(state, "drain") == 0) {
+        return json_object_get(backend, "draining") != NULL ? "draining" : "drained";
+    }
+    return strcmp(state, "off") == 0 ? "disabled" : NULL;
+}
+
+static json_int_t weight_of(const json_t *backend)
+{
+    return member_integer(backend, "weight");
+}
+
+bool backend_state_is_marked(const json_t *backend)
+{
+    return backend_state_word(backend) != NULL || weight_of(backend) > 1 ||
+           member_flag(backend, "backup");
+}
+
+void backend_state_append(struct buffer *out, const char *before, const json_t *backend,
+                          const char *after)
+{
+    const char *state = backend_state_word(backend);
+    const char *separator = before;
+
+    if (!backend_state_is_marked(backend)) {
+        return;
+    }
+    if (member_flag(backend, "backup")) {
+        buffer_printf(out, "%sbackup", separator);
+        separator = ", ";
+    }
+    if (state != NULL) {
+        buffer_printf(out, "%s%s", separator, state);
+        separator = ", ";
+    }
+    if (member_integer(backend, "draining") > 0) {
+        buffer_printf(out, " (%" JSON_INTEGER_FORMAT " open)", member_integer(backend, "draining"));
+    }
+    if (weight_of(backend) > 1) {
+        buffer_printf(out, "%sweight %" JSON_INTEGER_FORMAT, separator, weight_of(backend));
+    }
+    buffer_append_string(out, after);
+}
+
+/* Gets the object at PATH of /2.0. *RET_OBJECT is NULL if the daemon or the cluster is too old for
+ * /2.0, or if the record was deleted since the caller read it. */
+static int get(struct ctl *ctl, const char *project, const char *path, json_t **ret_object,
+               struct lbstate_error *error)
+{
+    struct lbstate_response response;
+    int rv = record_read(ctl, project, path, &response, error);
+    /* A 503 that passes mustn't be taken for an old cluster. That refuses /2.0 again and again,
+     * while it serves /1.0. */
+    bool serves_v1 =
+        rv == LBSTATE_REFUSED && error->http_status == 503 && record_can_read(ctl, false);
+
+    if (serves_v1) {
+        rv = record_read(ctl, project, path, &response, error);
+    }
+    *ret_object = NULL;
+    if (rv == LBSTATE_OK) {
+        rv = record_decode(&response, JSON_OBJECT, ret_object, error);
+        lbstate_response_close(&response);
+    } else if (rv == LBSTATE_REFUSED &&
+               (error->http_status == 404 || (error->http_status == 503 && serves_v1))) {
+        rv = LBSTATE_OK;
+    }
+    return rv;
+}
+
+json_t *backend_state_new_marked(const json_t *lb)
+{
+    const json_t *backends = json_object_get(lb, "backends");
+    json_t *marked = xalloc_check(json_object());
+
+    for (size_t i = 0; i < json_array_size(backends); i++) {
+        json_t *backend = json_array_get(backends, i);
+
+        if (backend_state_is_marked(backend)) {
+            xjson_set(marked, member_text(backend, "name"), json_incref(backend));
+        }
+    }
+    return marked;
+}
+
+int backend_state_of_load_balancer(struct ctl *ctl, json_t **ret_backends,
+                                   struct lbstate_error *error)
+{
+    struct traffic_reader reader = {.ctl = ctl, .collection = "load-balancers"};
+    json_t *lb;
+    char *path;
+    int rv = load_balancer_path_v2(ctl, &path, error);
+
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    rv = get(ctl, NULL, path, &lb, error);
+    free(path);
+    if (rv == LBSTATE_OK) {
+        drain_progress_read(&reader, NULL, json_object_get(lb, "backends"),
+                            drain_progress_deadline_us(ctl));
+        *ret_backends = backend_state_new_marked(lb);
+    }
+    json_decref(lb);
+    return rv;
+}
+
+/* Returns the marks of MARKED, from backend_state_new_marked(), as a string with JSON, which needs a
+ * tenth of the memory. NULL: no memory. */
+static json_t *new_packed(json_t *marked)
+{
+    json_t *packed;
+    char *text;
+
+    for (void *i = json_object_iter(marked); i != NULL; i = json_object_iter_next(marked, i)) {
+        static const struct field kept[] = {
+            {.name = "state"}, {.name = "weight"}, {.name = "backup"}, {0}};
+
+        fields_keep(json_object_iter_value(i), kept);
+    }
+    text = json_text(marked, JSON_COMPACT);
+    packed = json_string(text);
+    free(text);
+    return packed;
+}
+
+static void add_page(json_t *states, const json_t *page)
+{
+    const json_t *items = json_object_get(page, "items");
+
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        const json_t *lb = json_array_get(items, i);
+        json_t *marked = backend_state_new_marked(lb);
+
+        if (json_object_size(marked) > 0) {
+            xjson_set(states, member_text(lb, "listen_address"), new_packed(marked));
+        }
+        json_decref(marked);
+    }
+}
+
+static int add_pages(struct ctl *ctl, const char *project, const char *base, json_t *states,
+                     struct lbstate_error *error)
+{
+    struct buffer path = {0};
+    bool has_more = true;
+    int rv = LBSTATE_OK;
+
+    buffer_append_string(&path, base);
+    while (rv == LBSTATE_OK && has_more) {
+        json_t *page = NULL;
+
+        rv = get(ctl, project, xalloc_string(&path), &page, error);
+        add_page(states, page);
+        has_more = member_text(page, "next")[0] != '\0';
+        buffer_reset(&path);
+        buffer_printf(&path, "%s?cursor=%s", base, member_text(page, "next"));
+        json_decref(page);
+    }
+    buffer_close(&path);
+    return rv;
+}
+
+int backend_state_of_network(struct ctl *ctl, const char *project, const char *network,
+                             json_t **ret_states, struct lbstate_error *error)
+{
+    json_t *states;
+    char *base;
+    int rv = lbstate_path(&base, error, "2.0", "networks", network, "load-balancers", NULL);
+
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    states = xalloc_check(json_object());
+    rv = add_pages(ctl, project, base, states, error);
+    free(base);
+    if (rv != LBSTATE_OK) {
+        json_decref(states);
+        return rv;
+    }
+    *ret_states = states;
+    return LBSTATE_OK;
+}
+
+bool backend_state_has_drain(json_t *states)
+{
+    for (void *i = json_object_iter(states); i != NULL; i = json_object_iter_next(states, i)) {
+        if (strstr(json_string_value(json_object_iter_value(i)), "\"state\":\"drain\"") != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int backend_survey_add(struct ctl *ctl, struct backend_survey *survey, size_t size,
+                       struct lbstate_error *error)
+{
+    const bool was_asked = survey->listed_size >= SURVEY_SIZE_MIN;
+    int rv;
+
+    survey->listed_size += size;
+    if (was_asked || survey->listed_size < SURVEY_SIZE_MIN) {
+        return LBSTATE_OK;
+    }
+    rv = get(ctl, NULL, "/internal/traffic/status", &survey->status, error);
+    return rv == LBSTATE_REFUSED ? LBSTATE_OK : rv;
+}
+
+/* The list of STATUS may be truncated, and an earlier release has none. */
+static bool may_list(const json_t *status, const char *count_key, const char *list_key,
+                     const char *network)
+{
+    const json_t *list = json_object_get(status, list_key);
+    bool may = !json_is_array(list) ||
+               member_integer(status, count_key) != (json_int_t)json_array_size(list);
+
+    for (size_t i = 0; !may && i < json_array_size(list); i++) {
+        may = member_is(json_array_get(list, i), "network", network);
+    }
+    return may;
+}
+
+bool backend_survey_may_have_marks(const struct backend_survey *survey, const char *network)
+{
+    return may_list(survey->status, "inactive_backends", "inactive", network) ||
+           may_list(survey->status, "weighted_backends", "weighted", network) ||
+           may_list(survey->status, "backup_backends", "backups", network);
+}
+
+void backend_survey_close(struct backend_survey *survey)
+{
+    json_decref(survey->status);
+    *survey = (struct backend_survey){0};
+}
+
+void backend_state_add(json_t *lb, const json_t *states)
+{
+    const char *packed = member_text(states, member_text(lb, "listen_address"));
+    json_t *marked = packed[0] != '\0'
+                         ? xalloc_check(json_read(packed, strlen(packed), JSON_ALLOW_NUL, NULL))
+                         : NULL;
+    const json_t *backends = json_object_get(lb, "backends");
+
+    for (size_t i = 0; marked != NULL && i < json_array_size(backends); i++) {
+        json_t *backend = json_array_get(backends, i);
+        json_t *same = json_object_get(marked, member_text(backend, "name"));
+
+        if (same != NULL && json_object_update_missing(backend, same) != 0) {
+            xalloc_die();
+        }
+    }
+    json_decref(marked);
+}

@@ -1,0 +1,228 @@
+/* lbctl address info: the holder of a floating address, and what each member reports about it. */
+#include "ctl/commands/record.h"
+#include "ctl/commands/traffic/traffic_read.h"
+#include "ctl/commands/traffic/traffic_text.h"
+#include "ctl/io/text.h"
+#include "ctl/io/xjson.h"
+#include "rules/keys/client_ports.h"
+
+#include <string.h>
+
+static json_t *new_report(const json_t *member, const char *state, const char *cause)
+{
+    return json_pack("{ss ss ss}", "name", member_text(member, "name"), "state", state, "cause",
+                     cause);
+}
+
+/* NULL: LEASE doesn't refuse ADDRESS. */
+static const json_t *find_refusal(const json_t *lease, const char *address)
+{
+    const json_t *refused = json_object_get(lease, "refused");
+
+    for (size_t i = 0; i < json_array_size(refused); i++) {
+        if (member_is(json_array_get(refused, i), "address", address)) {
+            return json_array_get(refused, i);
+        }
+    }
+    return NULL;
+}
+
+/* Such a finding is what the member meets as a client, and no fault of its own. */
+static bool is_of_self_test(const json_t *finding)
+{
+    return member_is(finding, "topic", "self_test");
+}
+
+static bool concerns(const json_t *finding, const char *address)
+{
+    return member_is(finding, "address", address) || member_is(finding, "address", "");
+}
+
+/* Returns why the member with the fresh LEASE can't serve ADDRESS, or NULL. */
+static const char *find_fault(const json_t *lease, const char *address)
+{
+    const json_t *refusal = find_refusal(lease, address);
+    const json_t *findings = json_object_get(lease, "findings");
+
+    if (member_text(lease, "failure")[0] != '\0') {
+        return member_text(lease, "failure");
+    }
+    if (member_integer(lease, "level") == 0) {
+        return "Its lbtrafficd is too old for floating addresses";
+    }
+    if (refusal != NULL) {
+        return member_text(refusal, "reason");
+    }
+    for (size_t i = 0; i < json_array_size(findings); i++) {
+        const json_t *finding = json_array_get(findings, i);
+
+        if (!member_is(finding, "severity", "warning") && !is_of_self_test(finding) &&
+            concerns(finding, address)) {
+            return member_text(finding, "cause");
+        }
+    }
+    return NULL;
+}
+
+/* Returns the cause of the member's first own finding about ADDRESS in LEASE, or "". */
+static const char *find_warning(const json_t *lease, const char *address)
+{
+    const json_t *findings = json_object_get(lease, "findings");
+
+    for (size_t i = 0; i < json_array_size(findings); i++) {
+        const json_t *finding = json_array_get(findings, i);
+
+        if (member_is(finding, "address", address) && !is_of_self_test(finding)) {
+            return member_text(finding, "cause");
+        }
+    }
+    return "";
+}
+
+/* Returns why the self-test of ADDRESS fails by LEASE, or "". */
+static const char *find_self_test(const json_t *lease, const char *address)
+{
+    const json_t *findings = json_object_get(lease, "findings");
+
+    for (size_t i = 0; member_flag(lease, "fresh") && i < json_array_size(findings); i++) {
+        const json_t *finding = json_array_get(findings, i);
+
+        if (is_of_self_test(finding) && concerns(finding, address)) {
+            return member_text(finding, "cause");
+        }
+    }
+    return "";
+}
+
+/* MEMBER is one of the status. The result is for xjson_append(). */
+static json_t *judge_member(const json_t *member, const char *address)
+{
+    const json_t *lease = json_object_get(member, "lease");
+    const char *fault;
+
+    if (!member_flag(lease, "fresh")) {
+        return new_report(member, "unknown", "Its lbtrafficd sends no report");
+    }
+    fault = find_fault(lease, address);
+    if (fault != NULL) {
+        bool has_other_role = member_text(lease, "failure")[0] == '\0' &&
+                              member_flag(find_refusal(lease, address), "other_role");
+
+        return new_report(member, has_other_role ? "other role" : "failing", fault);
+    }
+    if (member_flag(member, "evacuated")) {
+        return new_report(member, "evacuated", "It takes no address until `lbctl cluster restore`");
+    }
+    if (member_flag(lease, "omits_unfit") ||
+        json_array_size(json_object_get(lease, "omitted_gateway_routes")) > 0) {
+        return new_report(member, "unknown", "It has more faults than fit into its report");
+    }
+    return new_report(member, "ok", find_warning(lease, address));
+}
+
+/* Adds "members" and "stand_in" to INFO, unless the socket is the one for readers, which has no status. */
+static int add_members(struct traffic_reader *reader, const char *address, json_t *info,
+                       struct lbstate_error *error)
+{
+    json_t *status = NULL;
+    const json_t *members;
+    json_t *reports;
+    int rv = traffic_read_optional_status(reader, &status, error);
+
+    if (rv != LBSTATE_OK || status == NULL) {
+        return rv;
+    }
+    traffic_update_stranded(info, status);
+    traffic_add_stand_in(info, status);
+    members = json_object_get(status, "members");
+    reports = json_array();
+    xjson_set(info, "members", reports);
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+        const char *self_test = find_self_test(json_object_get(member, "lease"), address);
+        json_t *report = judge_member(member, address);
+
+        xjson_append(reports, report);
+        if (self_test[0] != '\0') {
+            xjson_set(report, "self_test", json_string(self_test));
+        }
+    }
+    json_decref(status);
+    return LBSTATE_OK;
+}
+
+static void append_report(struct buffer *out, const json_t *report)
+{
+    const char *name = traffic_member_name(member_text(report, "name"));
+    bool is_ok = member_is(report, "state", "ok");
+
+    buffer_append_string(out, "  ");
+    text_escape(out, name, strlen(name));
+    if (is_ok && member_is(report, "cause", "")) {
+        buffer_append_string(out, ": reports no fault\n");
+    } else {
+        buffer_printf(out, ": %s: ", is_ok ? "warning" : member_text(report, "state"));
+        traffic_text_member(out, report, "cause");
+        buffer_append_char(out, '\n');
+    }
+    if (member_text(report, "self_test")[0] != '\0') {
+        buffer_append_string(out, "    Self-test of the address: ");
+        traffic_text_member(out, report, "self_test");
+        buffer_append_char(out, '\n');
+    }
+}
+
+static int print_text(struct ctl *ctl, const json_t *info, const json_t *record,
+                      struct lbstate_error *error)
+{
+    const json_t *config = json_object_get(record, "config");
+    const json_t *members = json_object_get(info, "members");
+    struct buffer text = {0};
+
+    traffic_text_holder_line(&text, info);
+    if (member_is_true(config, "healthcheck")) {
+        buffer_append_string(&text, "Service: each member checks its own port ");
+        traffic_text_member(&text, config, "healthcheck.port");
+        buffer_append_char(&text, '\n');
+    } else {
+        buffer_append_string(&text, "Service: not checked without healthcheck=true\n");
+    }
+    if (member_text(config, CLIENT_PORTS_KEY)[0] != '\0') {
+        buffer_append_string(&text, "Clients' ports: ");
+        traffic_text_member(&text, config, CLIENT_PORTS_KEY);
+        buffer_append_char(&text, '\n');
+    }
+    buffer_append_string(&text, members != NULL ? "Members:\n" : "");
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        append_report(&text, json_array_get(members, i));
+    }
+    if (member_flag(info, "own_view")) {
+        buffer_append_string(&text,
+                             "No leader answered in time. This is only this member's own view.\n");
+    }
+    return traffic_text_print(ctl, &text, error);
+}
+
+int verb_address_info(struct ctl *ctl, struct lbstate_error *error)
+{
+    struct traffic_reader reader = {.ctl = ctl, .collection = "addresses"};
+    json_t *record = NULL;
+    json_t *info = NULL;
+    int rv = format_record_check(ctl->arguments, error);
+
+    rv = rv != LBSTATE_OK ? rv : traffic_read_record(&reader, &record, error);
+    rv = rv != LBSTATE_OK ? rv : traffic_read_holder(&reader, &info, error);
+    /* The record has the spelling that leases have. */
+    rv = rv != LBSTATE_OK
+             ? rv
+             : add_members(&reader, member_text(record, "listen_address"), info, error);
+    if (rv == LBSTATE_OK) {
+        json_object_del(info, "health"); /* Only load balancers have it. */
+        xjson_set(info, "own_view", json_boolean(reader.is_own_view));
+        rv = ctl->arguments->format == FORMAT_DEFAULT ? print_text(ctl, info, record, error)
+                                                      : format_record(ctl, info, error);
+    }
+    json_decref(info);
+    json_decref(record);
+    return rv;
+}

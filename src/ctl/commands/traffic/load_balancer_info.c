@@ -1,0 +1,313 @@
+/* lbctl load-balancer info: the holder of the address, and the health and connections of the
+ * backends. */
+#include "base/xalloc.h"
+#include "ctl/commands/traffic/backend_figures.h"
+#include "ctl/commands/frontends/backend_state.h"
+#include "ctl/commands/traffic/drain_progress.h"
+#include "ctl/commands/frontends/endpoint.h"
+#include "ctl/commands/record.h"
+#include "ctl/io/text.h"
+#include "ctl/commands/traffic/offerers.h"
+#include "ctl/commands/traffic/traffic_text.h"
+#include "ctl/io/xjson.h"
+#include "rules/keys/balance_config.h"
+#include "rules/keys/idle_timeout.h"
+#include "rules/keys/per_port_key.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* NULL: none of TARGETS has PORT of BACKEND, with its status. */
+static const json_t *find_target(const json_t *targets, const json_t *backend, const json_t *port)
+{
+    json_int_t number = member_integer(port, "port");
+
+    for (size_t i = 0; i < json_array_size(targets); i++) {
+        const json_t *target = json_array_get(targets, i);
+
+        if (member_integer(target, "port") <= number &&
+            number <= member_integer(target, "last_port") &&
+            member_integer(target, "listen_port") == member_integer(port, "listen_port") &&
+            member_is(target, "protocol", member_text(port, "protocol")) &&
+            member_is(target, "status", member_text(port, "status")) &&
+            member_flag(target, "other_role") == member_flag(port, "other_role") &&
+            endpoint_is_same_address(member_text(target, "address"),
+                                     member_text(backend, "address"))) {
+            return target;
+        }
+    }
+    return NULL;
+}
+
+/* MARKED is the backend with its state and weight; NULL if they are the defaults. */
+static void append_heading(struct buffer *out, const char *name, const char *address,
+                           const json_t *marked)
+{
+    buffer_append_string(out, "  ");
+    text_escape(out, name, strlen(name));
+    buffer_append_string(out, " (");
+    text_escape(out, address, strlen(address));
+    buffer_append_string(out, "):");
+    backend_state_append(out, " ", marked, "");
+    buffer_append_char(out, '\n');
+}
+
+/* Backends without a port have no health. Removes the backend from MARKED if it appends it. */
+static void append_backend(struct buffer *out, const char *name, const json_t *backend,
+                           const json_t *targets, json_t *marked)
+{
+    const json_t *ports = json_object_get(backend, "ports");
+
+    if (json_array_size(ports) == 0) {
+        return;
+    }
+    append_heading(out, name, member_text(backend, "address"), json_object_get(marked, name));
+    json_object_del(marked, name);
+    for (size_t i = 0; i < json_array_size(ports); i++) {
+        const json_t *port = json_array_get(ports, i);
+        const json_t *target = find_target(targets, backend, port);
+
+        buffer_append_string(out, "    - ");
+        traffic_text_member(out, port, "protocol");
+        buffer_printf(out, "/%" JSON_INTEGER_FORMAT, member_integer(port, "port"));
+        traffic_text_check(out, port);
+        buffer_append_string(out, ": ");
+        if (member_flag(port, "other_role")) {
+            buffer_append_string(out, "other role");
+        } else {
+            traffic_text_member(out, port, "status");
+        }
+        if (target != NULL) {
+            traffic_text_transition(out, target);
+        }
+        buffer_append_char(out, '\n');
+    }
+    buffer_append_char(out, '\n');
+}
+
+static double get_seconds(const json_t *check, const char *key)
+{
+    return (double)member_integer(check, key) / 1000;
+}
+
+static void append_silence(struct buffer *out, const json_t *check)
+{
+    const double offline_s = get_seconds(check, "offline_within_ms");
+    const double replaced_s = get_seconds(check, "replaced_within_ms");
+
+    if (offline_s > 0) {
+        buffer_printf(out, "  A target that falls silent is taken out within %.0f s", offline_s);
+        if (replaced_s > 0) {
+            buffer_printf(out, ", or within %.0f s if another one answers", replaced_s);
+        }
+        buffer_append_char(out, '\n');
+    }
+}
+
+static void append_check(struct buffer *out, const json_t *check)
+{
+    /* A holder of release 0.4.0 tells only the provisional timeout. */
+    const char *timeout =
+        json_object_get(check, "probe_timeout_ms") != NULL ? "probe_timeout_ms" : "timeout_ms";
+    const double connect_s = get_seconds(check, "connect_timeout_ms");
+
+    buffer_append_string(out, "Check of ");
+    traffic_text_member(out, check, "protocol");
+    buffer_append_string(out, "/");
+    traffic_text_member(out, check, "listen_port");
+    buffer_append_string(out, ": ");
+    traffic_text_member(out, check, "type");
+    if (member_integer(check, "port") != 0) {
+        buffer_printf(out, " on port %" JSON_INTEGER_FORMAT, member_integer(check, "port"));
+    }
+    buffer_printf(out, " every %" JSON_INTEGER_FORMAT " s, timeout %.10g s",
+                  member_integer(check, "interval_ms") / 1000, get_seconds(check, timeout));
+    if (connect_s > 0 && connect_s < get_seconds(check, timeout)) {
+        buffer_printf(out, " (%.10g s for connecting)", connect_s);
+    }
+    buffer_printf(out,
+                  ", failure count %" JSON_INTEGER_FORMAT ", success count %" JSON_INTEGER_FORMAT
+                  "%s%s\n",
+                  member_integer(check, "failure_count"), member_integer(check, "success_count"),
+                  member_flag(check, "role") ? ", asks for a role" : "",
+                  member_flag(check, "second_try") ? "" : ", no second try");
+    append_silence(out, check);
+}
+
+static void append_idle_timeout(struct buffer *out, const json_t *config)
+{
+    uint64_t key_s = strtoull(member_text(config, IDLE_TIMEOUT_KEY), NULL, 10);
+
+    if (key_s > 0 && key_s <= IDLE_TIMEOUT_MAX_S) {
+        uint32_t idle_s = idle_timeout_round((uint32_t)key_s);
+
+        buffer_printf(out, "Idle timeout: %" PRIu32 " s", idle_s);
+        if (idle_s != key_s) {
+            buffer_printf(out, ", rounded up from %" PRIu64 " s", key_s);
+        }
+        buffer_append_char(out, '\n');
+    }
+}
+
+/* These keys explain shares and counts that differ from the weights. */
+static void append_balancing(struct buffer *out, json_t *config)
+{
+    bool has_any = false;
+
+    for (void *at = json_object_iter(config); at != NULL; at = json_object_iter_next(config, at)) {
+        const char *key = json_object_iter_key(at);
+
+        if (strcmp(per_port_key_general(key), BALANCE_KEY) == 0 ||
+            strcmp(key, SLOW_START_KEY) == 0 || strcmp(key, AFFINITY_KEY) == 0 ||
+            strcmp(key, AFFINITY_TIMEOUT_KEY) == 0) {
+            buffer_printf(out, "%s%s=", has_any ? ", " : "Balancing: ", key);
+            traffic_text_member(out, config, key);
+            has_any = true;
+        }
+    }
+    buffer_append_string(out, has_any ? "\n" : "");
+}
+
+/* LB is the record of /2.0, or NULL. */
+static int print_holder(struct ctl *ctl, const json_t *info, const json_t *lb,
+                        struct lbstate_error *error)
+{
+    json_t *config = json_object_get(lb, "config");
+    const json_t *checks = json_object_get(info, "checks");
+    struct buffer text = {0};
+    int rv;
+
+    traffic_text_holder_line(&text, info);
+    offerers_append(&text, json_object_get(info, "offers"));
+    if (member_text(config, "traffic.source_pool")[0] != '\0') {
+        buffer_append_string(&text, "Source pool: ");
+        traffic_text_member(&text, config, "traffic.source_pool");
+        buffer_append_char(&text, '\n');
+    }
+    append_idle_timeout(&text, config);
+    append_balancing(&text, config);
+    for (size_t i = 0; i < json_array_size(checks); i++) {
+        append_check(&text, json_array_get(checks, i));
+    }
+    rv = traffic_text_print(ctl, &text, error);
+    return rv != LBSTATE_OK ? rv : backend_figures_print(ctl, info, error);
+}
+
+/* LB is the record of /2.0, or NULL. */
+static int print_health(struct ctl *ctl, const json_t *info, const json_t *lb,
+                        struct lbstate_error *error)
+{
+    const json_t *targets = json_object_get(json_object_get(info, "health"), "targets");
+    json_t *health = json_object_get(info, "backend_health");
+    json_t *marked = backend_state_new_marked(lb);
+    struct buffer text = {0};
+    const char *name;
+    json_t *backend;
+
+    buffer_append_string(&text, json_is_object(health)
+                                    ? "Backend health:\n"
+                                    : "Backend health: not checked without healthcheck=true\n");
+    json_object_foreach(health, name, backend)
+    {
+        append_backend(&text, name, backend, targets, marked);
+    }
+    json_object_foreach(marked, name, backend)
+    {
+        append_heading(&text, name, member_text(backend, "target_address"), backend);
+    }
+    json_decref(marked);
+    if (member_flag(info, "own_view")) {
+        buffer_append_string(
+            &text, "No leader answered in time. This is only this member's own view:\n"
+                   "later changes of the record, its holder and its health are unknown.\n");
+        if (json_object_get(info, "stand_in") != NULL &&
+            !json_is_string(json_object_get(info, "connections_unknown"))) {
+            buffer_append_string(&text,
+                                 "Only the tables are current: they come from the stand-in.\n");
+        }
+    }
+    return traffic_text_print(ctl, &text, error);
+}
+
+static int print_info(struct ctl *ctl, const json_t *info, const json_t *lb,
+                      struct lbstate_error *error)
+{
+    int rv = LBSTATE_OK;
+
+    if (ctl->arguments->format != FORMAT_DEFAULT) {
+        return format_record(ctl, info, error);
+    }
+    drain_progress_mark(json_object_get(lb, "backends"), info, member_integer(lb, "revision"));
+    if (member_flag(info, "served")) {
+        rv = print_holder(ctl, info, lb, error);
+    } else if (!json_is_object(json_object_get(info, "backend_health"))) {
+        rv = client_fail(error, LBSTATE_REFUSED,
+                         "No load-balancer health information available. To enable it, run `lbctl "
+                         "load-balancer set ... healthcheck=true`");
+    }
+    return rv != LBSTATE_OK ? rv : print_health(ctl, info, lb, error);
+}
+
+/* The status takes time, so it is read only if there may be a stand-in. Without a majority, nobody can
+ * store that an address is stranded. */
+static int add_stand_in(struct traffic_reader *reader, json_t *info, struct lbstate_error *error)
+{
+    const char *holder = member_text(json_object_get(info, "holder"), "member");
+    const bool is_stranded = traffic_is_stranded(info);
+    const bool may_be_outdated =
+        reader->is_own_view && holder[0] != '\0' && json_object_get(info, "bgp_members") == NULL;
+    json_t *status = NULL;
+    int rv = is_stranded || may_be_outdated ? traffic_read_optional_status(reader, &status, error)
+                                            : LBSTATE_OK;
+    const char *stand_in =
+        traffic_find_stand_in(status, holder, reader->ctl->arguments->words[1], is_stranded);
+
+    if (stand_in != NULL && stand_in[0] != '\0') {
+        xjson_set(info, "stand_in", json_string(stand_in));
+    }
+    traffic_update_stranded(info, status);
+    json_decref(status);
+    return rv;
+}
+
+/* Adds what only lbstate has to INFO, which is Incus' state. A daemon of an earlier release refuses
+ * these requests, and *RET_LB then stays NULL. */
+static int add_traffic(struct traffic_reader *reader, json_t *info, json_t **ret_lb,
+                       struct lbstate_error *error)
+{
+    json_t *traffic = NULL;
+    int rv = traffic_read_holder(reader, &traffic, error);
+
+    if (rv == LBSTATE_OK || rv == LBSTATE_REFUSED) {
+        rv = traffic_read_record(reader, ret_lb, error);
+    }
+    rv = rv == LBSTATE_REFUSED ? LBSTATE_OK : rv;
+    if (rv == LBSTATE_OK && member_flag(traffic, "served")) {
+        if (json_object_update(info, traffic) != 0) {
+            xalloc_die();
+        }
+        rv = add_stand_in(reader, info, error);
+        rv = rv != LBSTATE_OK ? rv : backend_figures_add(reader, info, *ret_lb, error);
+    }
+    json_decref(traffic);
+    if (rv == LBSTATE_OK && reader->is_own_view) {
+        xjson_set(info, "own_view", json_true());
+    }
+    return rv;
+}
+
+int verb_load_balancer_info(struct ctl *ctl, struct lbstate_error *error)
+{
+    struct traffic_reader reader = {.ctl = ctl, .collection = "load-balancers"};
+    json_t *info = NULL;
+    json_t *lb = NULL;
+    int rv = format_record_check(ctl->arguments, error);
+
+    rv = rv != LBSTATE_OK ? rv : traffic_read_state(&reader, &info, error);
+    rv = rv != LBSTATE_OK ? rv : add_traffic(&reader, info, &lb, error);
+    rv = rv != LBSTATE_OK ? rv : print_info(ctl, info, lb, error);
+    json_decref(info);
+    json_decref(lb);
+    return rv;
+}

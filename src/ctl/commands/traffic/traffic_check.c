@@ -1,0 +1,524 @@
+/* `check` of load balancers, forwards and floating addresses. The holder tests itself and the
+ * targets, while the other members connect as clients. This file puts their steps together. */
+#include "base/clock.h"
+#include "base/traffic_rpc.h"
+#include "base/xalloc.h"
+#include "ctl/commands/record.h"
+#include "ctl/commands/traffic/traffic_read.h"
+#include "ctl/commands/traffic/traffic_text.h"
+#include "ctl/io/text.h"
+#include "ctl/io/xjson.h"
+
+#include <poll.h>
+#include <string.h>
+
+#define VISITORS_MAX 4
+
+/* A change that was just made takes a moment to reach the holder's kernel and the link. */
+#define SETTLE_MS 2000
+#define PAUSE_MS  100
+
+#define ANSWER_WAIT_MS (RPC_ANSWER_MS + 1500)
+
+struct check {
+    struct traffic_reader reader;
+    json_t *record;
+    json_t *members;      /* Names. */
+    const char *stand_in; /* One of them, which is asked in place of the holder. NULL: none. */
+
+    /* Of one round. */
+    json_t *traffic;
+    struct traffic_question questions[1 + VISITORS_MAX]; /* The first is for the holder. */
+    size_t n_questions;
+
+    json_t *steps;
+};
+
+static bool has_result(const json_t *step, const char *result)
+{
+    return member_is(step, "result", result);
+}
+
+/* -- Asking ---------------------------------------------------------------- */
+
+/* An lbstated of release 0.2.0 has no list. The question to the holder then says so. */
+static int read_members(struct check *check, struct lbstate_error *error)
+{
+    struct lbstate_response response;
+    int rv = record_read(check->reader.ctl, NULL, "/internal/traffic/members", &response, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = record_decode(&response, JSON_ARRAY, &check->members, error);
+        lbstate_response_close(&response);
+    }
+    return rv == LBSTATE_REFUSED && error->http_status == 404 ? LBSTATE_OK : rv;
+}
+
+static void forget_round(struct check *check)
+{
+    while (check->n_questions > 0) {
+        json_decref(check->questions[--check->n_questions].answer);
+    }
+    json_decref(check->traffic);
+    check->traffic = NULL;
+}
+
+static int ask(struct check *check, const char *member, const char *name,
+               struct lbstate_error *error)
+{
+    struct traffic_question *question = &check->questions[check->n_questions++];
+
+    *question = (struct traffic_question){.member = member};
+    return traffic_ask(&check->reader, question, name, ANSWER_WAIT_MS, error);
+}
+
+static int run_round(struct check *check, struct lbstate_error *error)
+{
+    int rv = traffic_read_holder(&check->reader, &check->traffic, error);
+    const char *holder = member_text(json_object_get(check->traffic, "holder"), "member");
+    const char *tested;
+    struct lbstate_error later;
+    int waited;
+
+    if (rv != LBSTATE_OK || holder[0] == '\0') {
+        return rv;
+    }
+    tested = check->stand_in != NULL ? check->stand_in : holder;
+    rv = ask(check, tested, RPC_CHECK, error);
+    for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(check->members); i++) {
+        const char *member = json_string_value(json_array_get(check->members, i));
+
+        if (member != NULL && strcmp(member, holder) != 0 && strcmp(member, tested) != 0 &&
+            check->n_questions <= VISITORS_MAX) {
+            rv = ask(check, member, RPC_VISIT, error);
+        }
+    }
+    /* After an error the questions that were started still end, because they refer to CHECK. */
+    waited = traffic_await(&check->reader, check->questions, check->n_questions,
+                           rv == LBSTATE_OK ? error : &later);
+    return rv != LBSTATE_OK ? rv : waited;
+}
+
+/* NULL: there is no holder, or it didn't answer. */
+static const json_t *holder_answer(const struct check *check)
+{
+    const json_t *answer = check->n_questions > 0 ? check->questions[0].answer : NULL;
+
+    return json_object_get(answer, "steps") != NULL ? answer : NULL;
+}
+
+static bool holder_lags(const struct check *check)
+{
+    return holder_answer(check) != NULL && member_integer(holder_answer(check), "revision") <
+                                               member_integer(check->record, "revision");
+}
+
+/* NULL: the holder serves the address itself, or no member stands in. */
+static const char *find_stand_in(const struct check *check)
+{
+    for (size_t i = 1; i < check->n_questions && !member_flag(holder_answer(check), "ready"); i++) {
+        if (member_flag(check->questions[i].answer, "stands_in")) {
+            return check->questions[i].member;
+        }
+    }
+    return NULL;
+}
+
+static bool may_settle(const struct check *check)
+{
+    if (check->n_questions == 0) {
+        return member_flag(check->traffic, "served");
+    }
+    return holder_lags(check) || find_stand_in(check) != NULL ||
+           (holder_answer(check) != NULL && !member_flag(holder_answer(check), "ready"));
+}
+
+/* A slow first round is repeated, too: its visits may have begun before the address appeared. */
+static int run_rounds(struct check *check, struct lbstate_error *error)
+{
+    uint64_t end_us = clock_monotonic_us() + SETTLE_MS * UINT64_C(1000);
+    int rv = run_round(check, error);
+
+    for (bool is_last = false; rv == LBSTATE_OK && !is_last && may_settle(check);) {
+        poll(NULL, 0, PAUSE_MS);
+        is_last = clock_monotonic_us() >= end_us;
+        check->stand_in = find_stand_in(check);
+        forget_round(check);
+        rv = run_round(check, error);
+    }
+    return rv;
+}
+
+/* -- Judging --------------------------------------------------------------- */
+
+struct step {
+    const char *name;
+    const char *member;
+    const char *subject;
+    const char *result;
+    const char *detail;
+    const char *remedy;
+};
+
+static void add(struct check *check, struct step step)
+{
+    json_t *item = json_pack("{ss ss ss ss ss ss}", "step", step.name, "member", step.member,
+                             "subject", step.subject, "result", step.result, "detail", step.detail,
+                             "remedy", step.remedy);
+
+    xjson_append(check->steps, item);
+}
+
+/* True: some answer has the flag KEY. */
+static bool has_flag(const struct check *check, const char *key)
+{
+    bool has = false;
+
+    for (size_t i = 0; i < check->n_questions; i++) {
+        has |= member_flag(check->questions[i].answer, key);
+    }
+    return has;
+}
+
+static void add_holder(struct check *check)
+{
+    const json_t *holder = json_object_get(check->traffic, "holder");
+    struct step step = {"holder", member_text(holder, "member"), "", "failed",
+                        NULL,     "See `lbctl status`"};
+
+    if (!member_flag(check->traffic, "served")) {
+        step.detail = "lbtrafficd doesn't serve this network";
+        step.remedy = "Use a network of the type lan, or set traffic.serve=true";
+    } else if (!json_is_object(holder)) {
+        step.detail = "No member holds the address";
+        step.remedy = "Just after a start or a restore, the leader is about to assign it, so check "
+                      "again. Otherwise `lbctl status` names the cause";
+    } else if (check->stand_in != NULL && strcmp(check->stand_in, step.member) != 0) {
+        step.member = check->stand_in;
+        step.result = "warning";
+        step.detail = "It stands in for the holder";
+    } else if (member_flag(holder, "stranded") && !member_flag(holder_answer(check), "ready")) {
+        step.detail = "It doesn't serve the address, and no other member can take it";
+    } else if (holder_answer(check) == NULL && has_flag(check, "holder_fails")) {
+        step.result = "unknown";
+        step.detail = "It says on the link that clients of one of its addresses fail";
+        step.remedy = "Read the log of its lbtrafficd, or start its lbstated and check again";
+    } else if (holder_answer(check) == NULL) {
+        step.result = "unknown";
+        step.detail = "The address is assigned to it, but it doesn't confirm that";
+        step.remedy = "";
+    } else {
+        step.result = "ok";
+        step.detail = "It holds the address";
+        step.remedy = "";
+    }
+    add(check, step);
+    if (check->reader.is_own_view) {
+        add(check, (struct step){"holder", "", "", "warning",
+                                 "No leader answered in time, so the address may have another "
+                                 "holder, or may be unable to move",
+                                 "See `lbctl status`"});
+    }
+    if (holder_lags(check)) {
+        add(check, (struct step){"rules", step.member, "", "warning",
+                                 "It has an older version of the record", "See `lbctl status`"});
+    }
+}
+
+/* True: some answer has the port of STEP, which has a self-test, in its list KEY; for the link, any
+ * port. */
+static bool lists_port(const struct check *check, const char *key, const struct step *step)
+{
+    const char *space = strrchr(step->subject, ' ');
+    const char *port = space == NULL ? step->subject : space + 1;
+    bool is_link = strcmp(step->name, "link") == 0;
+
+    for (size_t i = 0; i < check->n_questions && (is_link || strcmp(step->name, "connection") == 0);
+         i++) {
+        const json_t *ports = json_object_get(check->questions[i].answer, key);
+
+        for (size_t k = 0; k < json_array_size(ports); k++) {
+            const char *text = json_string_value(json_array_get(ports, k));
+
+            if (is_link || (text != NULL && strcmp(text, port) == 0)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* An lbtrafficd of release 0.4.0 leaves the excuses of its failed STEP to lbctl. */
+static void excuse_for_previous_release(const struct check *check, bool is_holder,
+                                        struct step *step)
+{
+    if (!is_holder && lists_port(check, "served", step)) {
+        step->result = "warning";
+        step->remedy = "Real clients are served, so see what singles this member out";
+    } else if (strcmp(step->name, "connection") == 0 && lists_port(check, "guarded", step)) {
+        step->result = "warning";
+        step->remedy = "The firewall admits only other clients. Let it admit the members, too";
+    }
+}
+
+/* True: the router has delivered the family of the address, although no member that offers it has a BGP
+ * session over that family. So the other sessions carry it. The status judges in the same way. */
+static bool are_sessions_proven(const struct check *check)
+{
+    bool is_proven = false;
+
+    for (size_t i = 0; i < check->n_questions; i++) {
+        const json_t *answer = check->questions[i].answer;
+
+        if (member_flag(answer, "reached") && json_object_get(answer, "sessions") == NULL) {
+            return false;
+        }
+        is_proven |= member_is(answer, "sessions", "proven");
+    }
+    return is_proven;
+}
+
+static void add_answer(struct check *check, const struct traffic_question *question)
+{
+    const json_t *steps = json_object_get(question->answer, "steps");
+    bool is_holder = question == &check->questions[0];
+    bool fails_status = member_flag(question->answer, "self_test_fails");
+    /* A member that reaches nothing, while another one does, has a fault of its own. If that lasts, it
+     * fails the status, and so it does here. */
+    bool is_excused = !is_holder && !member_flag(question->answer, "reached") && !fails_status &&
+                      has_flag(check, "reached");
+
+    if (steps == NULL) {
+        add(check, (struct step){is_holder ? "holder" : "connection", question->member,
+                                 is_holder ? "link, rules, forwarding and backends" : "", "unknown",
+                                 member_text(question->answer, "unanswered"),
+                                 member_text(question->answer, "remedy")});
+    }
+    for (size_t i = 0; i < json_array_size(steps); i++) {
+        const json_t *item = json_array_get(steps, i);
+        struct step step = {member_text(item, "step"),    question->member,
+                            member_text(item, "subject"), member_text(item, "result"),
+                            member_text(item, "detail"),  member_text(item, "remedy")};
+
+        if (strcmp(step.name, "link") == 0 && strcmp(step.subject, RPC_SESSION_SUBJECT) == 0 &&
+            are_sessions_proven(check)) {
+            step.result = "ok";
+            step.detail = "It offers the address, and one BGP session carries both families";
+            step.remedy = "";
+        } else if (is_excused && has_result(item, "failed")) {
+            step.result = "warning";
+            /* Behind BGP the other steps know their cause. */
+            if (json_object_get(question->answer, "ready") == NULL ||
+                strcmp(step.name, "connection") == 0) {
+                step.remedy =
+                    "Another member gets through, so check this member's link and firewall";
+            }
+        } else if (!member_flag(question->answer, "judges_excuses") && !fails_status &&
+                   has_result(item, "failed")) {
+            excuse_for_previous_release(check, is_holder, &step);
+        }
+        add(check, step);
+    }
+}
+
+/* Orders the steps as a packet meets them. Those of a newer lbtrafficd come last. */
+static void sort_steps(struct check *check)
+{
+    static const char *const order[] = {"holder", "link",       "address", "service", "firewall",
+                                        "rules",  "forwarding", "backend", "port",    "connection"};
+    const size_t n = sizeof order / sizeof order[0];
+    json_t *sorted = json_array();
+
+    for (size_t rank = 0; rank <= n; rank++) {
+        for (size_t i = 0; i < json_array_size(check->steps); i++) {
+            json_t *step = json_array_get(check->steps, i);
+            size_t own = 0;
+
+            while (own < n && strcmp(order[own], member_text(step, "step")) != 0) {
+                own++;
+            }
+            if (own == rank) {
+                xjson_append(sorted, json_incref(step));
+            }
+        }
+    }
+    json_decref(check->steps);
+    check->steps = sorted;
+}
+
+static bool has_step(const struct check *check, const char *result)
+{
+    bool has = false;
+
+    for (size_t i = 0; i < json_array_size(check->steps); i++) {
+        has |= has_result(json_array_get(check->steps, i), result);
+    }
+    return has;
+}
+
+static bool has_connected(const struct check *check)
+{
+    bool has = false;
+
+    for (size_t i = 0; i < json_array_size(check->steps); i++) {
+        const json_t *step = json_array_get(check->steps, i);
+
+        has |= member_is(step, "step", "connection") && has_result(step, "ok");
+    }
+    return has;
+}
+
+/* True: no test connection has passed, one has failed, and no real client was served at the ports that
+ * failed. */
+static bool lacks_evidence(const struct check *check)
+{
+    bool has_failed = false;
+
+    for (size_t i = 0; i < json_array_size(check->steps); i++) {
+        const json_t *item = json_array_get(check->steps, i);
+        const struct step step = {.name = "connection", .subject = member_text(item, "subject")};
+
+        if (member_is(item, "step", step.name) && has_result(item, "warning") &&
+            step.subject[0] != '\0') {
+            if (lists_port(check, "served", &step)) {
+                return false;
+            }
+            has_failed = true;
+        }
+    }
+    return has_failed && !has_connected(check);
+}
+
+/* Makes the steps, and returns the result of all. */
+static const char *judge(struct check *check)
+{
+    check->steps = json_array();
+    add_holder(check);
+    for (size_t i = 0; i < check->n_questions; i++) {
+        add_answer(check, &check->questions[i]);
+    }
+    if (check->n_questions == 1) {
+        add(check, (struct step){"connection", "", "", "unknown",
+                                 "There is no other member that could connect as a client", ""});
+    }
+    sort_steps(check);
+    if (has_step(check, "failed")) {
+        return "failed";
+    }
+    if (holder_answer(check) == NULL) {
+        /* A visitor tests only the handshake, which a hanging server completes, too. */
+        return has_flag(check, "reached") && !has_flag(check, "holder_fails") ? "warning"
+                                                                              : "unknown";
+    }
+    return has_step(check, "warning") ? "warning" : "ok";
+}
+
+/* -- Printing -------------------------------------------------------------- */
+
+static void append_step(struct buffer *out, const json_t *step)
+{
+    const char *member = traffic_member_name(member_text(step, "member"));
+    size_t start = out->size;
+
+    traffic_text_member(out, step, "result");
+    buffer_printf(out, "%*s", out->size < start + 9 ? (int)(start + 9 - out->size) : 1, "");
+    traffic_text_member(out, step, "step");
+    if (member_text(step, "subject")[0] != '\0') {
+        buffer_append_char(out, ' ');
+        traffic_text_member(out, step, "subject");
+    }
+    if (member[0] != '\0') {
+        buffer_append_string(out, " (");
+        text_escape(out, member, strlen(member));
+        buffer_append_char(out, ')');
+    }
+    buffer_append_string(out, ": ");
+    traffic_text_member(out, step, "detail");
+    buffer_append_string(out, ".\n");
+    if (member_text(step, "remedy")[0] != '\0') {
+        buffer_append_string(out, "         Next: ");
+        traffic_text_member(out, step, "remedy");
+        buffer_append_string(out, ".\n");
+    }
+}
+
+static int print_text(const struct check *check, const char *result, struct lbstate_error *error)
+{
+    struct buffer text = {0};
+
+    for (size_t i = 0; i < json_array_size(check->steps); i++) {
+        append_step(&text, json_array_get(check->steps, i));
+    }
+    if (strcmp(result, "warning") == 0 && lacks_evidence(check)) {
+        buffer_append_string(
+            &text, "\nThe test connections failed. Real clients may differ, so try one.\n");
+    } else if (strcmp(result, "ok") == 0 || strcmp(result, "warning") == 0) {
+        bool is_proven = has_connected(check) && !has_step(check, "unknown");
+
+        buffer_printf(&text, "\nClients are served%s.\n",
+                      is_proven ? "" : ", as far as could be tested");
+    }
+    return traffic_text_print(check->reader.ctl, &text, error);
+}
+
+static int print_record(const struct check *check, const char *result, struct lbstate_error *error)
+{
+    json_t *report =
+        json_pack("{ss ss sb sO}", "listen_address", member_text(check->record, "listen_address"),
+                  "result", result, "own_view", check->reader.is_own_view, "steps", check->steps);
+    int rv = format_record(check->reader.ctl, xalloc_check(report), error);
+
+    json_decref(report);
+    return rv;
+}
+
+static int report(struct check *check, struct lbstate_error *error)
+{
+    struct ctl *ctl = check->reader.ctl;
+    const char *result = judge(check);
+    int rv = (ctl->arguments->format == FORMAT_DEFAULT ? print_text : print_record)(check, result,
+                                                                                    error);
+
+    if (rv == LBSTATE_OK && strcmp(result, "failed") == 0) {
+        return client_fail(error, LBSTATE_REFUSED, "Clients fail, or some of them");
+    }
+    if (rv == LBSTATE_OK && strcmp(result, "unknown") == 0) {
+        /* The usual hint at --timeout wouldn't help. */
+        rv = client_fail(error, LBSTATE_TIMEOUT, "Whether clients are served is unknown");
+        fflush(ctl->out);
+        fprintf(ctl->err, "Error: %s\n", error->message);
+        ctl->error_printed = true;
+    }
+    return rv;
+}
+
+static int run(struct ctl *ctl, const char *collection, struct lbstate_error *error)
+{
+    struct check check = {.reader = {.ctl = ctl, .collection = collection}};
+    int rv = format_record_check(ctl->arguments, error);
+
+    rv = rv != LBSTATE_OK ? rv : traffic_read_record(&check.reader, &check.record, error);
+    rv = rv != LBSTATE_OK ? rv : read_members(&check, error);
+    rv = rv != LBSTATE_OK ? rv : run_rounds(&check, error);
+    rv = rv != LBSTATE_OK ? rv : report(&check, error);
+    forget_round(&check);
+    json_decref(check.steps);
+    json_decref(check.members);
+    json_decref(check.record);
+    return rv;
+}
+
+int verb_load_balancer_check(struct ctl *ctl, struct lbstate_error *error)
+{
+    return run(ctl, "load-balancers", error);
+}
+
+int verb_forward_check(struct ctl *ctl, struct lbstate_error *error)
+{
+    return run(ctl, "forwards", error);
+}
+
+int verb_address_check(struct ctl *ctl, struct lbstate_error *error)
+{
+    return run(ctl, "addresses", error);
+}

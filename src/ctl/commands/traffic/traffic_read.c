@@ -1,0 +1,308 @@
+#include "ctl/commands/traffic/traffic_read.h"
+
+#include "base/traffic_rpc.h"
+#include "base/xalloc.h"
+#include "client/call.h"
+#include "ctl/commands/record.h"
+#include "ctl/io/xjson.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Short, because without a majority the daemon's own view follows, which takes up to 0.6 s. */
+#define LEADER_WAIT_MS 700
+
+static const char *network_of(const struct traffic_reader *reader)
+{
+    return reader->network != NULL ? reader->network : reader->ctl->arguments->words[0];
+}
+
+static const char *address_of(const struct traffic_reader *reader)
+{
+    return reader->address != NULL ? reader->address : reader->ctl->arguments->words[1];
+}
+
+static int get(const struct traffic_reader *reader, const char *path, unsigned timeout_ms,
+               json_t **ret_object, struct lbstate_error *error)
+{
+    const struct lbstate_request request = {
+        .method = "GET", .path = path, .project = reader->project, .timeout_ms = timeout_ms};
+
+    return record_call(reader->ctl, &request, ret_object, error);
+}
+
+/* The daemon makes a local read wait 5 s for a first copy, which a spare never gets. After an error
+ * here that read finds out. */
+static bool lacks_copy(struct ctl *ctl)
+{
+    const struct lbstate_request request = {.method = "GET",
+                                            .path = "/internal/cluster/version",
+                                            .timeout_ms = LEADER_WAIT_MS,
+                                            .raw = 1};
+    struct lbstate_response response;
+    struct lbstate_error ignored;
+    json_t *version;
+    bool lacks;
+
+    if (lbstate_call(ctl->client, &request, &response, &ignored) != LBSTATE_OK) {
+        return false;
+    }
+    version = json_loadb(response.metadata, response.metadata_size, 0, NULL);
+    lacks = json_is_false(json_object_get(version, "has_copy"));
+    lbstate_response_close(&response);
+    json_decref(version);
+    return lacks;
+}
+
+bool traffic_lacks_leader(struct ctl *ctl)
+{
+    const struct lbstate_request request = {
+        .method = "GET", .path = "/1.0/projects", .timeout_ms = LEADER_WAIT_MS};
+    struct lbstate_response response;
+    struct lbstate_error error;
+    int rv = lbstate_call(ctl->client, &request, &response, &error);
+
+    if (rv == LBSTATE_OK) {
+        lbstate_response_close(&response);
+    }
+    return rv != LBSTATE_OK && (rv != LBSTATE_REFUSED || error.http_status >= 500);
+}
+
+static int read_own_copy(struct traffic_reader *reader, const char *path, json_t **ret_object,
+                         struct lbstate_error *error)
+{
+    struct buffer local = {0};
+    int rv;
+
+    if (!reader->is_own_view && lacks_copy(reader->ctl)) {
+        return client_fail(error, LBSTATE_TIMEOUT,
+                           "Nothing is known here: no leader answered in time, and this member "
+                           "has no copy of the records. Run the command on a voter or stand-by");
+    }
+    buffer_printf(&local, "%s%cconsistency=local", path, strchr(path, '?') != NULL ? '&' : '?');
+    rv = get(reader, xalloc_string(&local), 0, ret_object, error);
+    reader->is_own_view |= rv == LBSTATE_OK;
+    buffer_close(&local);
+    return rv;
+}
+
+/* Frees PATH. */
+static int read_path(struct traffic_reader *reader, char *path, json_t **ret_object,
+                     struct lbstate_error *error)
+{
+    unsigned timeout_ms = reader->ctl->arguments->timeout_ms;
+    int rv = client_find_member(reader->ctl->client, error);
+
+    if (rv != LBSTATE_OK) {
+        free(path);
+        return rv;
+    }
+    rv = LBSTATE_TIMEOUT;
+    reader->is_own_view |= reader->ctl->arguments->values[OPTION_LOCAL] != NULL;
+    if (!reader->is_own_view) {
+        rv = get(reader, path, timeout_ms != 0 ? timeout_ms : LEADER_WAIT_MS, ret_object, error);
+    }
+    if (rv == LBSTATE_TIMEOUT || (rv == LBSTATE_REFUSED && error->http_status >= 500)) {
+        rv = read_own_copy(reader, path, ret_object, error);
+    }
+    free(path);
+    return rv;
+}
+
+static int read_status(struct traffic_reader *reader, json_t **ret_status,
+                       struct lbstate_error *error)
+{
+    char *path;
+    int rv = lbstate_path(&path, error, "internal", "traffic", "status", NULL);
+
+    return rv != LBSTATE_OK ? rv : read_path(reader, path, ret_status, error);
+}
+
+int traffic_read_status(struct ctl *ctl, json_t **ret_status, struct lbstate_error *error)
+{
+    struct traffic_reader reader = {.ctl = ctl};
+
+    return read_status(&reader, ret_status, error);
+}
+
+int traffic_read_optional_status(struct traffic_reader *reader, json_t **ret_status,
+                                 struct lbstate_error *error)
+{
+    int rv = read_status(reader, ret_status, error);
+
+    return rv == LBSTATE_REFUSED && error->http_status == 403 ? LBSTATE_OK : rv;
+}
+
+int traffic_read_problems(struct ctl *ctl, json_t **ret_status, struct lbstate_error *error)
+{
+    struct traffic_reader reader = {.ctl = ctl};
+
+    return read_path(&reader, xstrdup("/internal/traffic/status?places=10000"), ret_status, error);
+}
+
+int traffic_read_record(struct traffic_reader *reader, json_t **ret_object,
+                        struct lbstate_error *error)
+{
+    char *path;
+    int rv = lbstate_path(&path, error, "2.0", "networks", network_of(reader), reader->collection,
+                          address_of(reader), NULL);
+
+    return rv != LBSTATE_OK ? rv : read_path(reader, path, ret_object, error);
+}
+
+int traffic_read_state(struct traffic_reader *reader, json_t **ret_object,
+                       struct lbstate_error *error)
+{
+    char *path;
+    int rv = lbstate_path(&path, error, "1.0", "networks", network_of(reader), reader->collection,
+                          address_of(reader), "state", NULL);
+
+    return rv != LBSTATE_OK ? rv : read_path(reader, path, ret_object, error);
+}
+
+int traffic_read_holder(struct traffic_reader *reader, json_t **ret_object,
+                        struct lbstate_error *error)
+{
+    char *path;
+    int rv = lbstate_path(&path, error, "internal", "traffic", "networks", network_of(reader),
+                          reader->collection, address_of(reader), NULL);
+
+    return rv != LBSTATE_OK ? rv : read_path(reader, path, ret_object, error);
+}
+
+const json_t *traffic_find_member(const json_t *status, const char *name)
+{
+    const json_t *members = json_object_get(status, "members");
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        if (member_is(json_array_get(members, i), "name", name)) {
+            return json_array_get(members, i);
+        }
+    }
+    return NULL;
+}
+
+bool traffic_is_stranded(const json_t *info)
+{
+    return member_flag(json_object_get(info, "holder"), "stranded") &&
+           json_object_get(info, "bgp_members") == NULL;
+}
+
+bool traffic_serves_stranded(const json_t *status, const char *holder)
+{
+    return member_flag(traffic_find_member(status, holder), "serves_stranded");
+}
+
+void traffic_update_stranded(json_t *info, const json_t *status)
+{
+    json_t *holder = json_object_get(info, "holder");
+
+    if (traffic_is_stranded(info) &&
+        traffic_serves_stranded(status, member_text(holder, "member"))) {
+        xjson_set(holder, "stranded", json_false());
+    }
+}
+
+void traffic_add_stand_in(json_t *info, const json_t *status)
+{
+    const char *holder = member_text(json_object_get(info, "holder"), "member");
+    const char *stand_in = member_text(traffic_find_member(status, holder), "stand_in");
+
+    if (traffic_is_stranded(info) && stand_in[0] != '\0') {
+        xjson_set(info, "stand_in", json_string(stand_in));
+    }
+}
+
+bool traffic_is_heard(const json_t *member)
+{
+    return member_flag(member, "online") && member_flag(json_object_get(member, "lease"), "fresh");
+}
+
+const char *traffic_find_stand_in(const json_t *status, const char *holder, const char *address,
+                                  bool is_stranded)
+{
+    const json_t *addresses = json_object_get(status, "addresses");
+    const json_t *member = traffic_find_member(status, holder);
+    const json_t *item = is_stranded || !traffic_is_heard(member) ? member : NULL;
+
+    /* The list is cut, so it can't replace the member's item. */
+    for (size_t i = 0; item == NULL && i < json_array_size(addresses); i++) {
+        if (member_is(json_array_get(addresses, i), "listen_address", address)) {
+            item = json_array_get(addresses, i);
+        }
+    }
+    return json_string_value(json_object_get(item, "stand_in"));
+}
+
+static void on_answer(void *data, const struct lbstate_response *response,
+                      const struct lbstate_error *error)
+{
+    struct traffic_question *question = data;
+    const char *cause = "It didn't answer in time";
+    const char *remedy = "See `lbctl status`";
+
+    if (error == NULL) {
+        record_decode(response, JSON_OBJECT, &question->answer, &question->failure);
+        return;
+    }
+    if (error->code == LBSTATE_REFUSED && error->http_status == 404) {
+        cause = "The lbstated on this machine is of release 0.2.0, and passes no questions on";
+        remedy = "Upgrade or restart it";
+    } else if (error->code == LBSTATE_REFUSED) {
+        cause = error->message;
+    } else if (error->code != LBSTATE_TIMEOUT && error->code != LBSTATE_UNKNOWN_OUTCOME) {
+        question->failure = *error;
+        return;
+    }
+    question->answer = xalloc_check(json_pack("{ssss}", "unanswered", cause, "remedy", remedy));
+    if (error->code == LBSTATE_REFUSED && error->http_status != 404) {
+        xjson_set(question->answer, "busy", json_true());
+    }
+}
+
+int traffic_ask(const struct traffic_reader *reader, struct traffic_question *question,
+                const char *name, unsigned timeout_ms, struct lbstate_error *error)
+{
+    struct lbstate_request request = {.method = strcmp(name, RPC_BACKENDS) == 0 ? "GET" : "POST",
+                                      .timeout_ms = timeout_ms};
+    char *path;
+    int rv = lbstate_path(&path, error, "internal", "traffic", "members", question->member,
+                          "addresses", address_of(reader), name, NULL);
+
+    if (rv == LBSTATE_OK) {
+        request.path = path;
+        rv = lbstate_start(reader->ctl->client, &request, on_answer, question, error);
+        free(path);
+    }
+    return rv;
+}
+
+int traffic_await(const struct traffic_reader *reader, const struct traffic_question *questions,
+                  size_t n, struct lbstate_error *error)
+{
+    int rv = lbstate_wait(reader->ctl->client, error);
+
+    for (size_t i = 0; i < n && rv == LBSTATE_OK; i++) {
+        if (questions[i].answer == NULL) {
+            *error = questions[i].failure;
+            rv = (int)error->code;
+        }
+    }
+    return rv;
+}
+
+bool traffic_lacks_address(const json_t *answer)
+{
+    return member_is(answer, "unanswered", "It has no rules for the address");
+}
+
+bool traffic_is_busy(const json_t *answer)
+{
+    return member_flag(answer, "busy") ||
+           (member_is(answer, "remedy", "Try again") && !traffic_lacks_address(answer));
+}
+
+const char *traffic_member_name(const char *member)
+{
+    return strcmp(member, "none") == 0 ? "this server" : member;
+}
