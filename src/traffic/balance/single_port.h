@@ -10,8 +10,8 @@
 #ifndef LBSTATE_TRAFFIC_SINGLE_PORT_H
 #define LBSTATE_TRAFFIC_SINGLE_PORT_H
 
-#include "traffic/balance/single_target.h"
 #include "traffic/catalog/service.h"
+#include "traffic/net/single_target.h"
 
 enum single_state {
     SINGLE_FOLLOWING, /* Another node chooses. */

@@ -6,7 +6,7 @@
 #ifndef LBSTATE_TRAFFIC_OFFERS_H
 #define LBSTATE_TRAFFIC_OFFERS_H
 
-#include "traffic/bgp/export_interface.h"
+#include "traffic/net/export_interface.h"
 
 #include <uv.h>
 

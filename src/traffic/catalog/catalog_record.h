@@ -3,8 +3,8 @@
 #ifndef LBSTATE_TRAFFIC_CATALOG_RECORD_H
 #define LBSTATE_TRAFFIC_CATALOG_RECORD_H
 
-#include "traffic/balance/single_target.h"
 #include "traffic/catalog/service.h"
+#include "traffic/net/single_target.h"
 
 struct catalog_backend {
     const char *name; /* In the allocation of the array. */

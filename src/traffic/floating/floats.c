@@ -5,8 +5,8 @@
 #include "base/xalloc.h"
 #include "rules/traffic/failover.h"
 #include "traffic/core/vips.h"
-#include "traffic/floating/addresses.h"
 #include "traffic/floating/mute.h"
+#include "traffic/net/addresses.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,5 @@
 /* The two functions of forwarding.h that work without the module: the check and the clean-up. */
-#include "traffic/bgp/export_interface.h"
 #include "traffic/direct/barriers.h"
-#include "traffic/floating/addresses.h"
 #include "traffic/flows/flows.h"
 #include "traffic/host/firewall_check.h"
 #include "traffic/host/own_forwarding.h"
@@ -9,6 +7,8 @@
 #include "traffic/kernel/forwarding.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/sets.h"
+#include "traffic/net/addresses.h"
+#include "traffic/net/export_interface.h"
 #include "traffic/net/sysctl.h"
 
 #include <linux/capability.h>

@@ -4,8 +4,8 @@
 #define LBSTATE_TRAFFIC_FRAME_H
 
 #include "rules/ip.h"
-#include "traffic/balance/single_target.h"
 #include "traffic/net/mac.h"
+#include "traffic/net/single_target.h"
 
 #define FRAME_SIZE_MAX 101 /* Of the frames that frame_write() makes. */
 

@@ -1,7 +1,7 @@
 #include "traffic/net/inventory.h"
 
-#include "traffic/bgp/export_interface.h"
-#include "traffic/floating/addresses.h"
+#include "traffic/net/addresses.h"
+#include "traffic/net/export_interface.h"
 #include "traffic/net/route_lookup.h"
 #include "traffic/net/rtnetlink.h"
 

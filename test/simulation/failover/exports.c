@@ -1,6 +1,6 @@
 #include "test/simulation/failover/exports.h"
 
-#include "traffic/bgp/export_interface.h"
+#include "traffic/net/export_interface.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* exports.h - the two bridges of each node, with the addresses that lbtrafficd offers on them. It takes the
- * place of bgp/export_interface.c. */
+ * place of net/export_interface.c. */
 #ifndef LBSTATE_TEST_FAILOVER_EXPORTS_H
 #define LBSTATE_TEST_FAILOVER_EXPORTS_H
 

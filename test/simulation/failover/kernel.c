@@ -4,10 +4,10 @@
 #include "test/simulation/failover/routes.h"
 #include "test/simulation/failover/single.h"
 #include "test/simulation/failover/wire.h"
-#include "traffic/floating/addresses.h"
 #include "traffic/floating/mute.h"
 #include "traffic/kernel/forwarding.h"
 #include "traffic/link/frame_socket.h"
+#include "traffic/net/addresses.h"
 #include "traffic/net/inventory.h"
 
 #include <assert.h>

@@ -4,11 +4,11 @@
 #define LBSTATE_TEST_TRAFFIC_WORLD_H
 
 #include "traffic/bgp/offers.h"
-#include "traffic/floating/addresses.h"
 #include "traffic/health/target_routes.h"
 #include "traffic/host/host_readings.h"
 #include "traffic/kernel/forwarding.h"
 #include "traffic/link/link.h"
+#include "traffic/net/addresses.h"
 #include "traffic/probes/prober.h"
 
 #define WORLD_NODE_ADDRESS "192.0.2.11"

@@ -1,4 +1,4 @@
-#include "traffic/floating/addresses.h"
+#include "traffic/net/addresses.h"
 
 #include "traffic/net/rtnetlink.h"
 

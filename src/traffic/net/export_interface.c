@@ -1,4 +1,4 @@
-#include "traffic/bgp/export_interface.h"
+#include "traffic/net/export_interface.h"
 
 #include "traffic/bgp/export_routes.h"
 #include "traffic/net/rtnetlink.h"
