@@ -14,7 +14,7 @@ def as_test(path):
 
 
 def all_tests():
-    programs = [*TOP.glob("test/*/test_*.c"), *TOP.glob("test/fuzz/fuzz_*.c"),
+    programs = [*TOP.glob("test/**/test_*.c"), *TOP.glob("test/fuzz/fuzz_*.c"),
                 TOP / "test/conformance/conformance.c"]
     scripts = [path for path in [*TOP.glob("test/**/*.sh"), *TOP.glob("test/*/*.py")]
                if path.stat().st_mode & 0o100 or "\ndef test_" in path.read_text()]

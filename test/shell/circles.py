@@ -1,5 +1,5 @@
-"""The files of a folder of src/ must not call each other in a circle, and the folders of
-src/traffic must not include each other in one.
+"""The files of a folder of src/ must not call each other in a circle, and a subfolder may include only
+the neighbours that its README names.
 
 Run it in a build folder. A file calls another one if its object needs a symbol of the other's."""
 import collections
@@ -12,6 +12,7 @@ import pytest
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 FOLDERS = ["api", "cluster", "ctl", "db", "node", "records", "status", "store", "traffic"]
+SORTED_FOLDERS = ["ctl/commands", "records", "rules", "traffic"]
 
 
 def read_calls(objects):
@@ -27,16 +28,16 @@ def read_calls(objects):
     return calls
 
 
-def read_includes(top):
-    """Returns for TOP and each folder in it the others that it includes, each with the includes."""
-    includes = collections.defaultdict(lambda: collections.defaultdict(list))
-    for source in sorted(top.rglob("*.[ch]")):
-        folder = source.parent.relative_to(top.parent)
-        for name in re.findall(rf'^#\s*include "({top.name}/.+?)"', source.read_text(), re.M):
-            header = pathlib.Path(name)
-            if header.parent != folder:
-                includes[str(folder)][str(header.parent)].append(f"{source.name}:{header.name}")
-    return includes
+def read_included(folder, prefix):
+    """Returns the neighbours that the files of FOLDER include. Their includes begin with PREFIX."""
+    names = [name for source in folder.glob("*.[ch]")
+             for name in re.findall(rf'^#\s*include "{prefix}/(.+?)"', source.read_text(), re.M)]
+    return {name.rpartition("/")[0] or "top" for name in names} - {folder.name}
+
+
+def read_allowed(folder):
+    sentence = re.search(r"it may use (.*?)\.$", (folder / "README.md").read_text(), re.M | re.S)[1]
+    return set(re.findall(r"\btop\b|\w+(?=/)", sentence))
 
 
 def find_circle(calls):
@@ -64,20 +65,20 @@ def test_no_circle(folder):
     assert not circle, "\n".join([f"The files of src/{folder} call in a circle:", *circle])
 
 
-def test_a_circle_of_includes_is_found(tmp_path):
-    top = tmp_path / "top"
-    (top / "low").mkdir(parents=True)
-    (top / "main.c").write_text('#include "top/main.h"\n#include "top/low/a.h"\n')
-    (top / "low/a.c").write_text('#include "top/low/a.h"\n#include "base/log.h"\n')
-    assert not find_circle(read_includes(top))
-
-    (top / "low/a.h").write_text('#include "top/main.h"\n')
-    assert sorted(find_circle(read_includes(top))) == [
-        "top needs top/low: main.c:a.h", "top/low needs top: a.h:main.h"]
+def test_includes_and_readme_are_read(tmp_path):
+    folder = tmp_path / "low"
+    folder.mkdir()
+    (folder / "a.c").write_text('#include "x/low/a.h"\n#include "base/log.h"\n#include "x/b/b.h"\n')
+    (folder / "a.h").write_text('#include "x/main.h"\n')
+    (folder / "README.md").write_text("In src/x, it may use the files at the top, and c/.\nSee d/.")
+    assert read_included(folder, "x") == {"top", "b"}
+    assert read_allowed(folder) == {"top", "c"}
 
 
-def test_no_circle_of_includes_in_traffic():
-    includes = read_includes(TOP / "src/traffic")
-    assert includes, "found no includes between the folders of src/traffic"
-    circle = find_circle(includes)
-    assert not circle, "\n".join(["The folders of src/traffic include in a circle:", *circle])
+@pytest.mark.parametrize("prefix", SORTED_FOLDERS)
+def test_each_readme_names_what_its_folder_uses(prefix):
+    # A build in the source folder makes hidden folders.
+    folders = [path for path in (TOP / "src" / prefix).glob("[!.]*") if path.is_dir()]
+    assert folders
+    assert {folder.name: read_included(folder, prefix) for folder in folders} == {
+        folder.name: read_allowed(folder) for folder in folders}
