@@ -5,12 +5,12 @@
 #include "base/log.h"
 #include "traffic/balance/affinity_rules.h"
 #include "traffic/balance/affinity_table.h"
-#include "traffic/bgp/export_routes.h"
 #include "traffic/flows/drain_probes.h"
 #include "traffic/flows/flows.h"
 #include "traffic/flows/resets.h"
 #include "traffic/health/diversion.h"
 #include "traffic/health/waiting_targets.h"
+#include "traffic/net/export_routes.h"
 #include "traffic/net/sysctl.h"
 
 #include <assert.h>

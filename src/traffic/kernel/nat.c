@@ -2,8 +2,8 @@
 
 #include "traffic/balance/affinity_groups.h"
 #include "traffic/balance/slots.h"
-#include "traffic/bgp/export_routes.h"
 #include "traffic/health/diversion.h"
+#include "traffic/net/export_routes.h"
 #include "traffic/sources/source_slots.h"
 
 #include <assert.h>

@@ -22,7 +22,7 @@
 #include "traffic/clients/trace.h"
 #include "traffic/clients/transfers.h"
 #include "traffic/direct/transit.h"
-#include "traffic/bgp/export_routes.h"
+#include "traffic/net/export_routes.h"
 #include "traffic/net/try_mark.h"
 
 #include <linux/netfilter.h>

@@ -1,6 +1,6 @@
 #include "traffic/net/export_interface.h"
 
-#include "traffic/bgp/export_routes.h"
+#include "traffic/net/export_routes.h"
 #include "traffic/net/rtnetlink.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* The routes for single addresses are in the table `local`, which routing daemons ignore. */
-#include "traffic/bgp/export_routes.h"
+#include "traffic/net/export_routes.h"
 
 #include "traffic/net/rtnetlink.h"
 
