@@ -5,7 +5,8 @@
  *     member_id, member  the sender's member
  *     revision           that the sender's watch must reach before the lease confirms it
  *     level              what every member understands
- *     reads_codes        true; release 0.4.0 omits it
+ *     reads_codes        true. An lbtrafficd of 0.5.0 that has met an older leader omits the codes of its
+ *                        findings until it reads this.
  *     evacuated
  *     member_addresses   the IP addresses of all members, which the sender must not take
  *     member_ports       the cluster port at each of those addresses
@@ -97,7 +98,7 @@ enum finding_severity {
 struct lease_finding {
     /* "": it concerns all addresses. */
     const char *address; //db: max=64
-    /* Names of rules/traffic/finding.h, or of a later release. Release 0.4.0 sends no code. */
+    /* Names of rules/traffic/finding.h, or of a later release. */
     const char *code;               //db: max=48 omitempty=yes
     const char *topic;              //db: max=48
     enum finding_severity severity; //db: values=warning,unserved,unfit
@@ -140,8 +141,7 @@ struct lease_offer {
     enum offer_rank rank; //db: values=none,standby,preferred
 };
 
-/* Readers pass over what they don't know. Only release 0.4.0 refuses it, so rules/traffic/lease_0_4_0.h must
- * leave out each new member. */
+/* Readers pass over what they don't know. */
 struct lease_body {
     enum lease_phase phase; //db: values=starting,serving,stopping,leaving
     /* Those for which the node has a working interface. */

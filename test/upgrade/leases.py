@@ -16,10 +16,9 @@ class Node:
 
     def __init__(self, member, **fields):
         self.member = member
-        self.path = LEASE
         self.lease = {"phase": "serving", "routes": ROUTES, "level": LEVEL}
         self.set(**fields)
-        self.id = wait_for("a lease", lambda: member.call("POST", LEASE, self.lease))["member_id"]
+        self.id = wait_for("a lease", lambda: member.call("PUT", LEASE, self.lease))["member_id"]
         self.stopped = threading.Event()
         self.thread = threading.Thread(target=self.renew, daemon=True)
         self.thread.start()
@@ -27,7 +26,7 @@ class Node:
     def renew(self):
         while not self.stopped.wait(0.2):
             try:
-                self.member.call("POST", self.path, self.lease, {"Lbstate-Timeout-Ms": "500"})
+                self.member.call("PUT", LEASE, self.lease, {"Lbstate-Timeout-Ms": "500"})
             except Failure:
                 pass
 
@@ -37,7 +36,7 @@ class Node:
 
     def follow(self, revision):
         """The next leases are about the records of REVISION."""
-        self.path = f"{LEASE}?revision={revision}"
+        self.set(revision=revision)
 
     def stop(self):
         self.stopped.set()

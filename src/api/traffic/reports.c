@@ -9,7 +9,6 @@
 #include "base/clock.h"
 #include "records/traffic/traffic_health.h"
 #include "records/traffic/traffic_members.h"
-#include "rules/keys/config_key.h"
 #include "rules/traffic/split.h"
 #include "store/schema.h"
 
@@ -73,15 +72,10 @@ static void write_verdicts(const struct leases *leases, int64_t member_id, struc
     json_write_array_end(w);
 }
 
-/* Returns NUMBER, or what the query has for KEY, as in a lease of release 0.4.0. 0: that isn't from 1
- * to MAX. */
-static int64_t read_number(const struct api_call *call, const char *key, int64_t number,
-                           int64_t max)
+/* Returns NUMBER if it is from 1 to MAX, and otherwise 0. */
+static int64_t within(int64_t number, int64_t max)
 {
-    const char *text = http_query_get(call->http, key);
-
-    return (text == NULL || config_parse_int(text, &number)) && number > 0 && number <= max ? number
-                                                                                            : 0;
+    return number > 0 && number <= max ? number : 0;
 }
 
 /* Runs on the confirmed leader. It reads the body into memory that outlives the call. */
@@ -105,9 +99,8 @@ static void finish_lease(struct api_call *call, struct store_request *done)
         return;
     }
     /* A watch that still has the records of another history may name a higher revision. */
-    lease.body.revision = read_number(call, "revision", lease.body.revision, done->revision);
-    lease.body.patience_ms = read_number(call, "patience_ms", lease.body.patience_ms,
-                                         FAILOVER_MAX_MS - FAILOVER_SILENT_MS);
+    lease.body.revision = within(lease.body.revision, done->revision);
+    lease.body.patience_ms = within(lease.body.patience_ms, FAILOVER_MAX_MS - FAILOVER_SILENT_MS);
     assigner_renew(call->api, member->id, &lease, &arena);
     response_begin(&response);
     json_write_object_begin(&response.json);

@@ -10,15 +10,13 @@
 #include "cluster/traffic_mark.h"
 #include "entity/traffic_body.mapper.h"
 #include "rules/traffic/assignment.h"
-#include "rules/traffic/lease_0_4_0.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-/* Without the parameter, the response has the form that release 0.4.0 reads. */
-#define CODES_KEY  "codes"
-#define LEASE_PATH "/internal/traffic/lease?" CODES_KEY "=true"
+/* Without the parameter, release 0.5.0 omits the codes of the findings. */
+#define LEASE_PATH "/internal/traffic/lease?codes=true"
 
 #define HEARTBEAT_MISSED_MS (CLUSTER_HEARTBEAT_MS * 3 / 2)
 
@@ -148,18 +146,9 @@ void handle_traffic_lease_get(struct api_call *call)
 {
     struct roster_member own = {0};
     struct response response;
-    struct lease previous;
 
     call->http->is_routine = true;
     take_local(&own, call);
-    if (own.lease != NULL && http_query_get(call->http, CODES_KEY) == NULL) {
-        previous = *own.lease;
-        if (!lease_0_4_0_convert(&previous.body, &call->http->arena)) {
-            api_fail(call, ERROR_NO_MEMORY, "Out of memory");
-            return;
-        }
-        own.lease = &previous;
-    }
     response_begin(&response);
     json_write_object_begin(&response.json);
     json_write_member(&response.json, "copy", copy_trouble_name(own.copy_trouble));

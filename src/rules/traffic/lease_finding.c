@@ -1,17 +1,11 @@
 #include "rules/traffic/lease_finding.h"
 
-#include "rules/traffic/lease_0_4_0.h"
-
 #include <string.h>
 
 bool lease_finding_has_trait(const struct lease_finding *finding, enum finding_trait trait)
 {
-    enum finding_code code;
+    enum finding_code code = finding_code_parse(finding->code);
 
-    if (finding->code[0] == '\0') {
-        return (lease_0_4_0_traits(finding) & (unsigned)trait) != 0;
-    }
-    code = finding_code_parse(finding->code);
     return code != CODE_NONE && (finding_type_of(code)->traits & (unsigned)trait) != 0;
 }
 

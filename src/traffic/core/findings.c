@@ -4,7 +4,6 @@
 #include "base/hash_table.h"
 #include "base/log.h"
 #include "base/xalloc.h"
-#include "rules/traffic/lease_0_4_0.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -236,7 +235,6 @@ struct omitted_route {
 };
 
 struct selection {
-    enum lease_form form;
     uint64_t lease; /* Its number. */
     struct sent_finding sent[FINDINGS_SENT_MAX];
     size_t n_sent;
@@ -300,7 +298,7 @@ static bool note_routes(struct selection *selection, const struct queue *queue,
         if (hash_table_find(&selection->routes_by_subnet, subnet, sizeof *subnet) != NULL) {
             continue;
         }
-        if (selection->form != LEASE_FORM_CURRENT || selection->n_routes == OMITTED_ROUTES_MAX) {
+        if (selection->n_routes == OMITTED_ROUTES_MAX) {
             return false;
         }
         route = &selection->routes[selection->n_routes++];
@@ -336,27 +334,23 @@ static void select_queue(struct selection *selection, const struct findings *fin
     }
 }
 
-static void write_finding(struct json_writer *w, const struct sent_finding *sent,
-                          enum lease_form form)
+static void write_finding(struct json_writer *w, const struct sent_finding *sent)
 {
     const struct finding *finding = sent->finding;
-    const char *topic = finding_topic_name(topic_of(finding));
     char address[IP_TEXT_SIZE];
 
     format_address(finding->owner, address);
     json_write_object_begin(w);
     json_write_member(w, "address", address);
-    if (form == LEASE_FORM_CURRENT) {
-        json_write_member(w, "code", finding_type_of(finding->code)->name);
-    }
-    json_write_member(w, "topic", form == LEASE_FORM_CURRENT ? topic : lease_0_4_0_topic(topic));
+    json_write_member(w, "code", finding_type_of(finding->code)->name);
+    json_write_member(w, "topic", finding_topic_name(topic_of(finding)));
     json_write_member(w, "severity", finding_severity_name(finding->severity));
     json_write_member(w, "cause", finding->cause);
     json_write_member(w, "remedy", finding->remedy);
     if (finding->owner->stands_in) {
         json_write_bool_member(w, "stands_in", true);
     }
-    if (form == LEASE_FORM_CURRENT && sent->n_more > 0) {
+    if (sent->n_more > 0) {
         json_write_integer_member(w, "more", sent->n_more);
     }
     json_write_object_end(w);
@@ -375,9 +369,9 @@ static void write_routes(struct json_writer *w, const struct selection *selectio
     json_write_array_end(w);
 }
 
-void findings_write(struct findings *findings, enum lease_form form, struct json_writer *w)
+void findings_write(struct findings *findings, struct json_writer *w)
 {
-    struct selection selection = {.form = form, .lease = ++findings->n_leases};
+    struct selection selection = {.lease = ++findings->n_leases};
 
     for (size_t i = 0; i < FINDING_TOPICS; i++) {
         if (findings->all.topics[i] != NULL) {
@@ -397,7 +391,7 @@ void findings_write(struct findings *findings, enum lease_form form, struct json
     json_write_key(w, "findings");
     json_write_array_begin(w);
     for (size_t i = 0; i < selection.n_sent; i++) {
-        write_finding(w, &selection.sent[i], form);
+        write_finding(w, &selection.sent[i]);
     }
     json_write_array_end(w);
     json_write_bool_member(w, "omits_unfit", selection.omits_unfit);
@@ -405,7 +399,7 @@ void findings_write(struct findings *findings, enum lease_form form, struct json
         write_routes(w, &selection);
     }
     hash_table_close(&selection.routes_by_subnet);
-    if (form == LEASE_FORM_CURRENT && selection.n_more_failing > 0) {
+    if (selection.n_more_failing > 0) {
         json_write_integer_member(w, "more_failing", selection.n_more_failing);
     }
     findings->has_news = false;

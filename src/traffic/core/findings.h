@@ -11,11 +11,6 @@
 
 #define FINDINGS_SENT_MAX 256
 
-enum lease_form {
-    LEASE_FORM_CURRENT,
-    LEASE_FORM_PREVIOUS, /* See rules/traffic/lease_0_4_0.h. */
-};
-
 struct finding {
     enum finding_code code;
     enum finding_severity severity;
@@ -90,6 +85,6 @@ bool findings_fail_clients(const struct findings *findings);
 bool findings_leave_unserved(const struct findings *findings, enum finding_topic topic);
 
 /* Writes the members "findings", "omits_unfit", "omitted_gateway_routes" and "more_failing" of a lease. */
-void findings_write(struct findings *findings, enum lease_form form, struct json_writer *w);
+void findings_write(struct findings *findings, struct json_writer *w);
 
 #endif

@@ -144,9 +144,8 @@ int caller_send(struct caller *caller, struct error *error)
     caller->sent_us = clock_monotonic_us();
     peer_request_init(request);
     request->data = caller;
-    request->method = caller->method != NULL ? caller->method : caller->options.method;
-    snprintf(caller->target, sizeof caller->target, "%s%s", caller->options.path, caller->query);
-    request->target = caller->target;
+    request->method = caller->options.method;
+    request->target = caller->options.path;
     request->headers = caller->headers;
     request->n_headers = sizeof caller->headers / sizeof caller->headers[0];
     request->body = caller->body.data;

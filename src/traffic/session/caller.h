@@ -23,10 +23,7 @@ struct caller_options {
 };
 
 struct caller {
-    /* The owner writes these while the caller isn't busy. */
-    struct buffer body;
-    const char *method; /* NULL: that of the options. */
-    char query[64];     /* With its question mark, or "". */
+    struct buffer body; /* The owner writes it while the caller isn't busy. */
 
     /* Read-only. */
     bool is_busy;
@@ -39,7 +36,6 @@ struct caller {
     struct peer_request request;
     struct peer_header headers[2];
     char timeout[16];
-    char target[128];
     uint64_t failing_since_us; /* 0: the last request has succeeded. */
     bool has_logged;
     bool is_slow; /* Until a response takes less than half of the usual time limit. */

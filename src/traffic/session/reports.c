@@ -68,8 +68,7 @@ static const char *find_failure(const struct vips *vips)
     return vips->failure[0] != '\0' ? vips->failure : routes_failure(&vips->routes);
 }
 
-uint64_t reports_write_lease(struct vips *vips, const char *phase, enum lease_form form,
-                             struct buffer *body)
+uint64_t reports_write_lease(struct vips *vips, const char *phase, struct buffer *body)
 {
     const char *failure = find_failure(vips);
     struct json_writer w;
@@ -88,13 +87,11 @@ uint64_t reports_write_lease(struct vips *vips, const char *phase, enum lease_fo
     json_write_integer_member(&w, "answered", (int64_t)count_answered(vips));
     json_write_key(&w, "links");
     link_write_segments(vips->link, &w);
-    findings_write(&vips->findings, form, &w);
+    findings_write(&vips->findings, &w);
     advertisement_write(vips, &w);
-    if (form == LEASE_FORM_CURRENT) {
-        json_write_integer_member(&w, "revision", vips->catalog.revision);
-        /* The member keeps its released name. */
-        json_write_integer_member(&w, "patience_ms", vips->liveness.extra_failover_ms);
-    }
+    json_write_integer_member(&w, "revision", vips->catalog.revision);
+    /* The member keeps its released name. */
+    json_write_integer_member(&w, "patience_ms", vips->liveness.extra_failover_ms);
     json_write_object_end(&w);
     vips->has_news = false;
     return left_ms;

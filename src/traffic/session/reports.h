@@ -24,8 +24,7 @@
 #define REPORTS_UNSTORED_SIZE ((size_t)896 * 1024)
 
 /* Writes a lease, and clears vips->has_news. Returns what liveness_write() does. */
-uint64_t reports_write_lease(struct vips *vips, const char *phase, enum lease_form form,
-                             struct buffer *body);
+uint64_t reports_write_lease(struct vips *vips, const char *phase, struct buffer *body);
 
 /* Writes a batch of the first vips->reports, and moves them to SENT. A VIP leaves SENT when it
  * changes, and returns to vips->reports if its health still differs. */

@@ -5,14 +5,10 @@
 #include "rules/traffic/failover.h"
 #include "traffic/session/reports.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <sys/param.h>
 
 /* Short, so that a new leader gets a fresh lease instead of one that has waited for the old one. */
 #define LEASE_TIMEOUT_MS LEASE_INTERVAL_MS
-
-#define STATUS_NOT_IMPLEMENTED 501
 
 #define HEALTH_TIMEOUT_MS 5000
 #define HEALTH_PAUSE_MS   50 /* Between batches, so that transitions gather. */
@@ -58,7 +54,6 @@ static void on_loss(void *data, const char *reason)
     struct session *session = data;
     uint64_t now_us = clock_monotonic_us();
 
-    session->has_retried = false; /* lbstated may return with another release. */
     if (session->is_connected) {
         session->vips->has_news = true;
         session->is_connected = false;
@@ -87,38 +82,11 @@ static void take_verdicts(struct link *link, const json_t *verdicts)
     }
 }
 
-/* Release 0.4.0 refuses a PUT, be it on this node or as the leader, and counts that as a failure. So
- * after a refusal the current form is tried only once for each sign of an upgrade. Returns true if the
- * lease must be sent again. */
-static bool choose_form(struct session *session, const json_t *metadata)
-{
-    if (session->form == LEASE_FORM_CURRENT && session->lease.status == STATUS_NOT_IMPLEMENTED) {
-        session->form = LEASE_FORM_PREVIOUS;
-        return true;
-    }
-    if (metadata == NULL) {
-        return false;
-    }
-    if (session->form == LEASE_FORM_CURRENT ||
-        !json_is_true(json_object_get(metadata, "reads_codes"))) {
-        session->has_retried = false;
-    } else if (!session->has_retried) {
-        session->has_retried = true;
-        session->form = LEASE_FORM_CURRENT;
-    }
-    return false;
-}
-
 static void on_lease_done(void *data, const json_t *metadata)
 {
     struct session *session = data;
     uint64_t member_id = (uint64_t)json_integer_value(json_object_get(metadata, "member_id"));
 
-    if (choose_form(session, metadata)) {
-        session->lease_due_us = 0;
-        session->stop = session->stop == SESSION_STOP_SENT ? SESSION_STOP_WANTED : session->stop;
-        return;
-    }
     session->has_lease_failed = metadata == NULL;
     own_copy_note_lease(&session->own_copy, metadata == NULL && session->lease.status != 0);
     if (member_id == 0) {
@@ -208,17 +176,8 @@ static int renew_lease(struct session *session, uint64_t now_us, struct error *e
         session->stop = SESSION_LEAVE_SENT;
     }
     /* The moment at which a holder has been silent for long enough is news, too. */
-    left_ms =
-        reports_write_lease(session->vips, phase_of(session), session->form, &session->lease.body);
+    left_ms = reports_write_lease(session->vips, phase_of(session), &session->lease.body);
     session->lease_due_us = after_ms(now_us, MIN(left_ms + 1, LEASE_INTERVAL_MS));
-    session->lease.method = NULL;
-    session->lease.query[0] = '\0';
-    if (session->form == LEASE_FORM_PREVIOUS) {
-        session->lease.method = "POST";
-        snprintf(session->lease.query, sizeof session->lease.query,
-                 "?revision=%" PRId64 "&patience_ms=%u", session->vips->catalog.revision,
-                 session->vips->liveness.extra_failover_ms);
-    }
     return caller_send(&session->lease, error);
 }
 

@@ -37,8 +37,6 @@ struct session {
     uint64_t lease_due_us;
     bool had_lease;
     bool has_lease_failed; /* The last one. */
-    enum lease_form form;
-    bool has_retried; /* The current form was tried again, and nothing suggests an upgrade since. */
     /* A lease confirms the holders until this time, once the watch has this revision. 0: none. */
     uint64_t confirms_until_us;
     int64_t confirms_revision;

@@ -106,7 +106,7 @@ void assert_lease_has(const char *part)
 {
     struct buffer body = {0};
 
-    reports_write_lease(&vips, "serving", LEASE_FORM_CURRENT, &body);
+    reports_write_lease(&vips, "serving", &body);
     assert_has(&body, part);
 }
 

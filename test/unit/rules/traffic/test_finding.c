@@ -1,10 +1,7 @@
 /* The table of findings, their sentences, and the leases of other releases. */
 #include "test/lib/cmocka_all.h"
 
-#include "base/json_writer.h"
-#include "entity/traffic_body.mapper.h"
 #include "rules/traffic/lease_finding.h"
-#include "rules/traffic/lease_0_4_0.h"
 #include "rules/traffic/traffic_body.h"
 
 #include <ctype.h>
@@ -123,59 +120,6 @@ static void a_lease_of_a_later_release_is_read(void **state)
     assert_int_equal(lease.body.offer_exceptions[0].rank, OFFER_NONE);
 }
 
-static void without_a_code_the_topic_tells_the_traits(void **state)
-{
-    static const struct {
-        const char *address;
-        const char *topic;
-        enum finding_severity severity;
-        unsigned traits;
-    } cases[] = {
-        {"", "link", FINDING_UNSERVED, TRAIT_OFF_LINK},
-        {"", "link", FINDING_WARNING, 0},
-        {"10.0.0.1", "conflict", FINDING_UNSERVED, TRAIT_AT_EVERY_NODE | TRAIT_ENDS_OFFER},
-        {"10.0.0.1", "offer", FINDING_UNSERVED, TRAIT_ENDS_OFFER},
-        {"10.0.0.1", "offer", FINDING_UNFIT, 0},
-        {"10.0.0.1", "port", FINDING_UNSERVED, TRAIT_CLOSES_PORT},
-        {"10.0.0.1", "gateway", FINDING_UNSERVED, TRAIT_ALSO_ON_STANDBY},
-        {"", "passage", FINDING_UNSERVED, TRAIT_ALSO_ON_STANDBY},
-        {"", "passage", FINDING_UNFIT, 0},
-        {"10.0.0.1", "passage", FINDING_UNSERVED, 0},
-    };
-
-    (void)state;
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        const struct lease_finding finding = {.address = cases[i].address,
-                                              .code = "",
-                                              .topic = cases[i].topic,
-                                              .severity = cases[i].severity};
-
-        assert_int_equal(lease_0_4_0_traits(&finding), cases[i].traits);
-    }
-}
-
-static void the_previous_form_lacks_what_is_new(void **state)
-{
-    struct lease lease = read_lease("{'revision':7,'patience_ms':9,'findings':["
-                                    "{'code':'notify_failed','topic':'notify'},"
-                                    "{'code':'new','topic':'new'}]}");
-    const struct lease_finding *original = lease.body.findings;
-    struct buffer text = {0};
-    struct json_writer w;
-
-    (void)state;
-    assert_true(lease_0_4_0_convert(&lease.body, &arena));
-    assert_string_equal(original[0].code, "notify_failed");
-    assert_string_equal(lease.body.findings[0].topic, "backends");
-    assert_string_equal(lease.body.findings[1].topic, "connections");
-    json_writer_init(&w, &text, false);
-    json_type_write(&w, &lease_body_json, &lease.body);
-    assert_null(strstr(buffer_string(&text), "code"));
-    assert_null(strstr(buffer_string(&text), "revision"));
-    assert_null(strstr(buffer_string(&text), "patience_ms"));
-    buffer_close(&text);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -184,8 +128,6 @@ int main(void)
         cmocka_unit_test(fields_are_filled_in_as_text),
         cmocka_unit_test(a_sentence_is_cut_between_characters),
         cmocka_unit_test(a_lease_of_a_later_release_is_read),
-        cmocka_unit_test(without_a_code_the_topic_tells_the_traits),
-        cmocka_unit_test(the_previous_form_lacks_what_is_new),
     };
 
     return cmocka_run_group_tests(tests, NULL, tear_down);

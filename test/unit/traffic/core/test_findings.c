@@ -37,7 +37,7 @@ static int tear_down(void **state)
     return 0;
 }
 
-static struct lease send_in_form(enum lease_form form)
+static struct lease send_lease(void)
 {
     struct buffer body = {0};
     struct json_writer w;
@@ -47,18 +47,13 @@ static struct lease send_in_form(enum lease_form form)
     json_writer_init(&w, &body, false);
     json_write_object_begin(&w);
     json_write_member(&w, "phase", "serving");
-    findings_write(&findings, form, &w);
+    findings_write(&findings, &w);
     json_write_object_end(&w);
     if (traffic_body_lease(body.data, body.size, &arena, &lease, &error) != ERROR_NONE) {
         fail_msg("%s", error.message);
     }
     buffer_close(&body);
     return lease;
-}
-
-static struct lease send_lease(void)
-{
-    return send_in_form(LEASE_FORM_CURRENT);
 }
 
 static void only_a_change_is_news(void **state)
@@ -138,9 +133,6 @@ static void a_full_lease_counts_each_other_address_once(void **state)
         assert_int_equal(lease.body.findings[2].more, 0);
         assert_int_equal(lease.body.more_failing, 15);
     }
-    lease = send_in_form(LEASE_FORM_PREVIOUS);
-    assert_int_equal(lease.body.findings[0].more, 0);
-    assert_int_equal(lease.body.more_failing, 0);
 }
 
 /* True: a member with LEASE gets ADDRESS from a holder with FITNESS. */
@@ -185,10 +177,6 @@ static void a_lost_gateway_of_many_addresses_concerns_only_their_routes(void **s
     assert_true(takes(lease, omitted, LEASE_UNFIT));
     assert_false(takes(lease, &blocked->address, LEASE_UNFIT));
     assert_int_equal(lease.body.n_omitted_gateway_routes, 1);
-
-    lease = send_in_form(LEASE_FORM_PREVIOUS);
-    assert_int_equal(lease.body.n_omitted_gateway_routes, 0);
-    assert_true(lease.body.omits_unfit);
 }
 
 static void warnings_displace_no_failed_self_test(void **state)
@@ -238,18 +226,6 @@ static void a_long_text_is_cut_between_characters(void **state)
     assert_false(findings.has_news);
 }
 
-static void the_previous_form_has_no_code_and_no_new_topic(void **state)
-{
-    struct lease lease;
-
-    (void)state;
-    findings_set(&findings, &findings.all, CODE_NOTIFY_FAILED, NULL);
-    assert_string_equal(send_lease().body.findings[0].topic, "notify");
-    lease = send_in_form(LEASE_FORM_PREVIOUS);
-    assert_string_equal(lease.body.findings[0].code, "");
-    assert_string_equal(lease.body.findings[0].topic, "backends");
-}
-
 static void a_lease_takes_each_code(void **state)
 {
     (void)state;
@@ -282,8 +258,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(failing_real_clients_are_told_on_the_link, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_long_text_is_cut_between_characters, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_previous_form_has_no_code_and_no_new_topic, set_up,
-                                        tear_down),
         cmocka_unit_test_setup_teardown(a_lease_takes_each_code, set_up, tear_down),
     };
 

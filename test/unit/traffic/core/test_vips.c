@@ -141,7 +141,7 @@ static void test_bad_records_stop_no_other_and_held_ones_are_reported_first(void
     deliver("");
     assert_int_equal(vips.n_refused, 300);
     assert_int_equal(vips_count_answered(&vips), 1);
-    reports_write_lease(&vips, "stopping", LEASE_FORM_CURRENT, &body);
+    reports_write_lease(&vips, "stopping", &body);
     for (const char *i = buffer_string(&body); (i = strstr(i, "reason")) != NULL; i++) {
         n++;
     }

@@ -87,7 +87,7 @@ static void expect_in_lease(const char *text, bool is_there)
 {
     struct buffer body = {0};
 
-    reports_write_lease(&vips, "serving", LEASE_FORM_CURRENT, &body);
+    reports_write_lease(&vips, "serving", &body);
     assert_int_equal(strstr(buffer_string(&body), text) != NULL, is_there);
     buffer_close(&body);
 }
@@ -435,7 +435,7 @@ static void test_each_other_holder_is_observed_by_one_address(void **state)
     put("holder", THEIRS ",'stranded':true");
     deliver("observe 2 " VIP "\nobserve 2 192.0.2.81\n"); /* No lease reports on the first. */
     world.silence.daemon_ms = 770;
-    assert_int_equal(reports_write_lease(&vips, "serving", LEASE_FORM_CURRENT, &body), 30);
+    assert_int_equal(reports_write_lease(&vips, "serving", &body), 30);
     assert_has(&body, "'heard':[{'member_id':2,'silent_ms':770}]");
 }
 
