@@ -56,9 +56,7 @@ function hostProblem(host) {
             places: failing.entries.slice(0, PLACES_MAX).map(placeOf)};
 }
 
-// A leader of release 0.3.0 names one member.
-const membersOf = ({member, members = [member]}) =>
-    members.filter(name => name !== "" && name !== "none");
+const membersOf = ({members}) => members.filter(name => name !== "" && name !== "none");
 
 const keyOfPlace = place => keyOf(place.project, place.network, place.listen_address);
 

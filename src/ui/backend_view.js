@@ -62,7 +62,6 @@ function toneOf(entry, {ports: [port], rows}, connections) {
 
 const seconds = ms => `${number(ms / 1000)}\u00a0s`;
 
-// A holder of release 0.4.0 tells neither time.
 const silenceText = ({offline_within_ms: offline, replaced_within_ms: replaced}) => offline > 0 &&
     `if silent, out within ${seconds(offline)}` +
     (replaced > 0 ? ` (${seconds(replaced)} if another answers)` : "");

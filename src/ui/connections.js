@@ -75,7 +75,7 @@ export class Connections {
     }
 
     // Returns the `fresh` connections, the `refused` ones and the `secondTries` a second, and the
-    // `checks`. A holder of release 0.3.0 has none of these.
+    // `checks`.
     ofAddress(entry) {
         const samples = this.samplesOf(entry);
         const [{checks = []} = {}] = samples.slice(-1);

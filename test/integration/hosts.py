@@ -411,8 +411,6 @@ def test_enabling_waits_for_the_checks(server):
                 ({"unanswered": "It is busy"}, "The holder of")):
             answers["/addresses/"] = answer
             check_timeout(server, line, f"Not ready after 1 s. {obstacle} 203.0.113.1", path)
-        answers["/addresses/"] = {"backends": {}}
-        assert "A holder has an earlier release" in lbctl(server, line, path=path)[1]
     assert "No backend of the host is active" in lbctl(server, "host enable 10.0.0.6 --wait", 1)[1]
 
 
@@ -502,8 +500,6 @@ def test_each_live_member_behind_bgp_counts(server):
                 "backends": {"a": {"open_connections": n}}}
 
     transact(server, [balancer("203.0.113.1", backend("a", H4, state="drain"), backend("b", H5))])
-    old = {"unanswered": "Its lbstated is of release 0.3.0 or older",
-           "remedy": "Upgrade its packages"}
     busy = {"unanswered": "Its lbstated is starting, stopping or busy", "remedy": "Try again"}
     dead = {"unanswered": "Its lbstated doesn't answer", "remedy": "See `lbctl status`"}
     unknown = "draining,unknown\n"
@@ -524,17 +520,14 @@ def test_each_live_member_behind_bgp_counts(server):
             wait(lb_wait, f"The holder wasn't heard. {dead['unanswered']}", path)
         report(server, "203.0.113.1", drained=["a"])
         server.call("PATCH", "/1.0/networks/lan", {"config": {"traffic.announce": "bgp"}})
-        for connections, backends, cause, listed in [
-                (counted(0), 503, None, "drained,0\n"), (dead, 503, None, unknown),
-                (old, offered(0), None, unknown), (old, dead, None, unknown),
-                (503, 503, at_n2("Refused"), unknown), (old, 503, at_n2("Refused"), unknown),
-                (busy, 503, at_n2(busy["unanswered"]), unknown),
-                (old, offered(2), "Connections are still open", unknown),
-                (404, offered(0, 1), "The members haven't confirmed", unknown)]:
+        for connections, cause, listed in [
+                (counted(0), None, "drained,0\n"), (dead, None, unknown),
+                (503, at_n2("Refused"), unknown), (busy, at_n2(busy["unanswered"]), unknown),
+                (counted(2), "Connections are still open", "draining,2\n"),
+                ({**counted(0), "revision": 1}, "The members haven't confirmed", "drained,0\n")]:
             with interrupted(server, answers={
                     "/traffic/networks/": {"bgp_members": ["n1", "n2"]},
-                    "/n1/connections/": counted(0), "/n2/connections/": connections,
-                    "/n2/addresses/": backends}) as path:
+                    "/n1/connections/": counted(0), "/n2/connections/": connections}) as path:
                 wait(host_wait, cause, path)
                 equal(lbctl(server, f"host list {H4} -f csv -c so", path=path)[0], listed)
         for backends, cause in [(offered(0), None), (dead, None), (503, at_n2("Refused")),

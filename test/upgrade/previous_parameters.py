@@ -1,4 +1,4 @@
-"""lbctl does without the parameters that a member of the previous release refuses."""
+"""A member of the previous release takes the parameters that lbctl sends."""
 import json
 import subprocess
 
@@ -37,6 +37,3 @@ def test_dry_runs_and_hosts():
         for member, verb in zip(cluster.members, ["drain", "enable"]):
             assert " in 1 load balancer\n" in lbctl(member, "host", verb, HOST)
             assert lbctl(member, "host", "list", HOST, "-f", "csv", "-c", "l") == "10.64.0.1\n"
-
-        old = cluster.members[0]
-        assert "older than 0.5.0" in lbctl(old, "network", "list-allocations", code=1)

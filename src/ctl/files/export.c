@@ -133,11 +133,6 @@ static int download(struct ctl *ctl, struct download *d, struct lbstate_error *e
     rv = buffer_string(&path) == NULL ? client_no_memory(error)
                                       : client_stream(ctl->client, path.data, take, d, error);
     buffer_close(&path);
-    if (rv == LBSTATE_REFUSED && error->http_status == 404 &&
-        strstr(error->message, "Project not found") == NULL) {
-        return client_fail(error, LBSTATE_REFUSED,
-                           "This version of lbstated doesn't support exports. Upgrade it");
-    }
     if (rv != LBSTATE_OK && !local) {
         suggest_local(ctl, error);
     }

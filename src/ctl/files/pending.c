@@ -248,8 +248,7 @@ static void write_change(struct pending *pending, struct pending_change *change,
     if (change != NULL && change->batch != pending->batch) {
         change->batch = pending->batch;
         write_needs(pending, &change->step, prelude);
-        step_write(&change->step, NULL,
-                   pending->checks_again ? STEP_FORM_CHECK : STEP_FORM_REPEATED, &prelude->text);
+        step_write(&change->step, NULL, STEP_FORM_REPEATED, &prelude->text);
         prelude->n_ops++;
     }
 }

@@ -19,7 +19,6 @@ struct pending_change;
 /* All members but CTL are zero at first. */
 struct pending {
     struct ctl *ctl;
-    bool checks_again; /* A member has refused the field "checked", as those of 0.4.0 do. */
 
     /* Private. */
     struct hash_table changes;

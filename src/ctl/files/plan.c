@@ -98,14 +98,7 @@ static int read_results(struct plan *plan, const struct plan_batch *batch,
     return rv;
 }
 
-static bool refuses_checked(const struct lbstate_problem *problem)
-{
-    const char *name = strchr(problem->field, '.');
-
-    return problem->error.http_status == 400 && name != NULL && strcmp(name, ".checked") == 0;
-}
-
-/* Waits for a dry run. Sets *RET_REPEATS if it has to be repeated in another form, or with fewer steps. */
+/* Waits for a dry run. Sets *RET_REPEATS if it has to be repeated with fewer steps. */
 static int finish_check(struct plan *plan, struct plan_batch *batch, bool *ret_repeats,
                         struct lbstate_error *error)
 {
@@ -118,11 +111,6 @@ static int finish_check(struct plan *plan, struct plan_batch *batch, bool *ret_r
         rv = read_results(plan, batch, error);
         lbstate_response_close(&batch->post.response);
         return rv;
-    }
-    if (refuses_checked(problem) && !plan->context.pending.checks_again) {
-        plan->context.pending.checks_again = true;
-        *ret_repeats = true;
-        return LBSTATE_OK;
     }
     if (!plan_batch_is_too_large(batch) && plan_batch_find_cause(batch) == NULL) {
         *error = problem->error;

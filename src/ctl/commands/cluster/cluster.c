@@ -230,8 +230,7 @@ static void warn_of_single_voter(struct ctl *ctl, const char *name)
     json_decref(status);
 }
 
-/* Asks the leader, because this member's copy may lack the moves. A leader of 0.3.0 only counts the
- * addresses that stay, and an older one has no status. */
+/* Asks the leader, because this member's copy may lack the moves. */
 static void warn_of_kept_addresses(struct ctl *ctl, const char *name)
 {
     struct lbstate_error error;

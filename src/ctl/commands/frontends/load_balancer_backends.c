@@ -429,17 +429,9 @@ int verb_backend_weight(struct ctl *ctl, struct lbstate_error *error)
 
 static int set_backup(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
 {
-    const json_t *backends = json_object_get(lb, "backends");
     bool is_backup = strcmp(ctl->arguments->words[3], "true") == 0;
-    int rv = set_member(ctl, lb, "backup", json_boolean(is_backup), error);
 
-    /* A leader of release 0.2.0 would refuse the member. */
-    for (size_t i = 0; i < json_array_size(backends); i++) {
-        if (!member_flag(json_array_get(backends, i), "backup")) {
-            json_object_del(json_array_get(backends, i), "backup");
-        }
-    }
-    return rv;
+    return set_member(ctl, lb, "backup", json_boolean(is_backup), error);
 }
 
 int verb_backend_backup(struct ctl *ctl, struct lbstate_error *error)

@@ -4,7 +4,6 @@
 #include "base/traffic_rpc.h"
 #include "ctl/commands/frontends/endpoint.h"
 #include "ctl/commands/record.h"
-#include "ctl/commands/traffic/offerers.h"
 #include "ctl/commands/traffic/traffic_read.h"
 #include "ctl/io/xjson.h"
 
@@ -26,7 +25,6 @@ struct sample {
     int64_t read_ms; /* Of the first page; 0: there was none. */
     int64_t revision;
     char silence[256]; /* Why the member hasn't answered; "": it has. */
-    bool is_old;       /* It doesn't know the question. */
     bool is_busy;      /* It may well run, and answer later. */
 };
 
@@ -132,10 +130,7 @@ static int add_pages(const struct survey *survey, const char *member, const char
         rv = get_page(survey->ctl, member, project, first, &page, error);
         client_copy_text(sample->silence, sizeof sample->silence, member_text(page, "unanswered"));
         client_copy_text(first, sizeof first, member_text(page, "next"));
-        sample->is_old =
-            member_is(page, "remedy", "Upgrade its packages") ||
-            member_is(page, "unanswered", "Its lbtrafficd is too old for this question");
-        sample->is_busy = !sample->is_old && traffic_is_busy(page);
+        sample->is_busy = traffic_is_busy(page);
         take_page(survey, page, sample);
         json_decref(page);
     }
@@ -161,12 +156,8 @@ static int take_sample(struct survey *survey, const char *member, struct sample 
         rv = add_pages(survey, member, json_object_iter_key(i), ret_sample, error);
     }
     if (rv == LBSTATE_REFUSED || rv == LBSTATE_TIMEOUT) {
-        ret_sample->is_old = rv == LBSTATE_REFUSED && error->http_status == 404;
-        ret_sample->is_busy = rv == LBSTATE_REFUSED && !ret_sample->is_old;
-        client_copy_text(ret_sample->silence, sizeof ret_sample->silence,
-                         ret_sample->is_old
-                             ? "The lbstated that lbctl uses is of release 0.3.0 or older"
-                             : error->message);
+        ret_sample->is_busy = rv == LBSTATE_REFUSED;
+        client_copy_text(ret_sample->silence, sizeof ret_sample->silence, error->message);
         return LBSTATE_OK;
     }
     return rv;
@@ -218,72 +209,19 @@ static int find_members(struct survey *survey, struct lbstate_error *error)
     return routed != NULL ? add_bgp_members(survey, routed, error) : LBSTATE_OK;
 }
 
-/* ANSWER is that of the RPC `backends` for the load balancer of USE. */
-static bool has_clients(const struct host_use *use, const json_t *answer)
-{
-    const struct lbstate_load_balancer *lb = use->entry->lb;
-    const json_t *backends = json_object_get(answer, "backends");
-    bool has = false;
-
-    for (size_t i = 0; i < lb->n_backends; i++) {
-        has |=
-            host_has_backend(&use->host, &lb->backends[i]) &&
-            member_integer(json_object_get(backends, lb->backends[i].name), "open_connections") > 0;
-    }
-    return has;
-}
-
-/* Asks MEMBER with the RPC `backends`, until it must be awaited or is silent. */
-static int ask_old(const struct survey *survey, struct member *member,
-                   struct host_connections *connections, struct lbstate_error *error)
-{
-    struct sample *sample = &member->first;
-    int rv = LBSTATE_OK;
-
-    sample->silence[0] = '\0';
-    for (size_t i = 0; rv == LBSTATE_OK && !host_connections_must_wait(connections) &&
-                       !sample->is_busy && sample->silence[0] == '\0' && i < survey->uses->n;
-         i++) {
-        const struct host_use *use = &survey->uses->all[i];
-        const struct traffic_reader reader = {.ctl = survey->ctl, .address = use->entry->address};
-        struct traffic_question question = {.member = member->name};
-
-        if (!use->entry->network->is_bgp || use->entry->lb == NULL) {
-            continue;
-        }
-        rv = traffic_ask(&reader, &question, RPC_BACKENDS, ANSWER_WAIT_MS, error);
-        rv = rv != LBSTATE_OK ? rv : traffic_await(&reader, &question, 1, error);
-        sample->is_busy = traffic_is_busy(question.answer);
-        if (offerers_has_offer(question.answer)) {
-            connections->has_old_clients |= has_clients(use, question.answer);
-            connections->has_old_behind |=
-                member_integer(question.answer, "revision") < use->entry->states_revision;
-        }
-        if (!traffic_lacks_address(question.answer)) {
-            client_copy_text(sample->silence, sizeof sample->silence,
-                             member_text(question.answer, "unanswered"));
-        }
-        json_decref(question.answer);
-    }
-    return rv;
-}
-
 static int add_open(struct survey *survey, struct member *member,
                     struct host_connections *connections, struct lbstate_error *error)
 {
     const struct sample *sample = &member->first;
     int rv = take_sample(survey, member->name, &member->first, error);
 
-    if (rv == LBSTATE_OK && sample->is_old && connections->asks_old) {
-        rv = ask_old(survey, member, connections, error);
-    }
     if (rv != LBSTATE_OK) {
         return rv;
     }
     connections->has_busy |= sample->is_busy;
-    if (sample->is_old || sample->silence[0] != '\0') {
+    if (sample->silence[0] != '\0') {
         survey->lacks_count = true;
-        if (sample->silence[0] != '\0' && mention_add(&connections->silent)) {
+        if (mention_add(&connections->silent)) {
             buffer_printf(&connections->silent.text, "%s (%s)", traffic_member_name(member->name),
                           sample->silence);
         }
@@ -354,11 +292,6 @@ static void doubt_sums(const struct survey *survey)
             use->per_second = survey->lacks_count || survey->lacks_rate ? -1 : use->per_second;
         }
     }
-}
-
-bool host_connections_must_wait(const struct host_connections *connections)
-{
-    return connections->has_busy || connections->has_old_clients || connections->has_old_behind;
 }
 
 int host_connections_read(struct ctl *ctl, const struct host_uses *uses,

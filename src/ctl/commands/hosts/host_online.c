@@ -103,12 +103,6 @@ int host_await_online(struct inventory *inventory, const struct in6_addr *host, 
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    if (probes.has_old_holder && ctl->arguments->values[OPTION_QUIET] == NULL) {
-        fputs("Warning: A holder has an earlier release, so its result may be older than this "
-              "command. "
-              "Confirm it with `lbctl lb check`\n",
-              ctl->err);
-    }
     return judge(inventory, host).has_active
                ? format_done(ctl, "Host ", ctl->arguments->words[0], " has no offline target",
                              error)

@@ -65,7 +65,6 @@ static bool take_answer(struct host_probes *probes, const struct inventory_entry
                  "The holder of %.64s wasn't heard. %.256s", entry->address, silence);
         return false;
     }
-    probes->has_old_holder |= json_object_get(answer, "targets") == NULL;
     for (size_t i = 0; i < entry->lb->n_backends; i++) {
         const struct lbstate_backend *backend = &entry->lb->backends[i];
 

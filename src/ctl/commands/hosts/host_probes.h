@@ -11,9 +11,8 @@ struct host_probes {
     uint64_t since_us;           /* On the monotonic clock. */
 
     /* Read-only. */
-    size_t n_passed;     /* So many of the inventory's first entries need no further probe. */
-    char obstacle[400];  /* A sentence on why the next entry does; "": none is left. */
-    bool has_old_holder; /* Its release doesn't tell its probes, so its entries count as passed. */
+    size_t n_passed;    /* So many of the inventory's first entries need no further probe. */
+    char obstacle[400]; /* A sentence on why the next entry does; "": none is left. */
 };
 
 /* Goes on until an entry has an obstacle. The errors are those of traffic_ask() and traffic_await(). */

@@ -97,7 +97,7 @@ static int read_records(struct waiter *waiter, struct lbstate_error *error)
 static int ask_members(struct waiter *waiter, struct lbstate_error *error)
 {
     struct ctl *ctl = waiter->inventory->ctl;
-    struct host_connections connections = {.asks_old = waiter->n_pending == 0};
+    struct host_connections connections = {0};
     int rv = host_connections_read(ctl, &waiter->uses, &connections, error);
     int64_t n_routed = 0;
     int64_t n_open = 0;
@@ -112,10 +112,8 @@ static int ask_members(struct waiter *waiter, struct lbstate_error *error)
     }
     waiter->asked_us = clock_monotonic_us();
     waiter->is_drained = rv == LBSTATE_OK && waiter->n_pending == 0 && n_routed == 0 &&
-                         !host_connections_must_wait(&connections) &&
-                         connections.revision >= waiter->bgp_revision;
-    waiter->count.has_open =
-        (waiter->n_pending > 0 ? n_open : n_routed) > 0 || connections.has_old_clients;
+                         !connections.has_busy && connections.revision >= waiter->bgp_revision;
+    waiter->count.has_open = (waiter->n_pending > 0 ? n_open : n_routed) > 0;
     drain_count_name_silent(
         &waiter->count, waiter->n_pending > 0 || connections.has_busy ? &connections.silent : NULL);
     if (waiter->is_drained) {

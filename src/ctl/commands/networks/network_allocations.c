@@ -45,13 +45,6 @@ int verb_network_list_allocations(struct ctl *ctl, struct lbstate_error *error)
     const char *path = ctl->arguments->values[OPTION_ALL_PROJECTS] != NULL
                            ? "/1.0/network-allocations?all-projects=true"
                            : "/1.0/network-allocations";
-    int rv = list_show(ctl, path, columns, "ua(N)t(n)((m))", error);
 
-    /* An unknown project has another message. */
-    if (rv == LBSTATE_REFUSED && strcmp(error->message, "not found") == 0) {
-        return client_fail(
-            error, LBSTATE_REFUSED,
-            "This lbstated is older than 0.5.0, and lists no allocations: upgrade it");
-    }
-    return rv;
+    return list_show(ctl, path, columns, "ua(N)t(n)((m))", error);
 }

@@ -100,7 +100,7 @@ static void append_address(struct buffer *out, const json_t *address)
     }
 }
 
-/* ITEM is a host with its first offline target, or a single target. */
+/* ITEM is a host with its first offline target. */
 static void append_offline(struct buffer *out, const json_t *item)
 {
     const json_t *target = json_object_get(item, "target");
@@ -192,7 +192,7 @@ static void append_offline_backends(struct buffer *out, const json_t *status)
     append_unheard(&unheard, status);
     if (n_targets == 0 && unheard.size > 0) {
         buffer_append_string(out, "\nOffline backends: unknown\n");
-    } else if (hosts != NULL && n_hosts < n_targets) {
+    } else if (n_hosts < n_targets) {
         buffer_printf(out,
                       "\nOffline backends: %" JSON_INTEGER_FORMAT " on %" JSON_INTEGER_FORMAT
                       " host%s\n",
@@ -200,11 +200,7 @@ static void append_offline_backends(struct buffer *out, const json_t *status)
     } else {
         buffer_printf(out, "\nOffline backends: %" JSON_INTEGER_FORMAT "\n", n_targets);
     }
-    if (hosts != NULL) {
-        append_list(out, hosts, n_hosts, append_offline);
-    } else { /* The lbstated is of release 0.3.0 or older. */
-        append_list(out, json_object_get(status, "offline"), n_targets, append_offline);
-    }
+    append_list(out, hosts, n_hosts, append_offline);
     xalloc_check_buffer(&unheard);
     if (unheard.size > 0) {
         buffer_printf(out, "  It is unknown what the checks of %s find now.\n",

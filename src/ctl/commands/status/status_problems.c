@@ -10,9 +10,6 @@
 #define PROBLEMS_SHOWN_MAX 8 /* Of each severity. */
 #define PLACES_SHOWN_MAX   3
 
-#define NO_VERDICT                                                                                 \
-    "lbstated has an older release on this member or the leader, and names no problems"
-
 static void append_places(struct buffer *out, const json_t *problem, size_t n_max)
 {
     const json_t *places = json_object_get(problem, "places");
@@ -74,9 +71,7 @@ void status_problems_append(struct buffer *out, const json_t *status)
 {
     const json_t *problems = json_object_get(status, "problems");
 
-    if (problems == NULL) {
-        buffer_append_string(out, NO_VERDICT ".\n\n");
-    } else if (json_array_size(problems) > 0) {
+    if (json_array_size(problems) > 0) {
         buffer_append_string(out, "Problems:\n");
         append_severity(out, problems, "error", "Error");
         append_severity(out, problems, "unknown", "Unknown");
@@ -113,6 +108,5 @@ int status_problems_check(const json_t *status, struct lbstate_error *error)
         return client_fail(error, LBSTATE_REFUSED, "Not all addresses and ports are served");
     }
     return client_fail(error, LBSTATE_REFUSED,
-                       "It is unknown whether all addresses and ports are served%s",
-                       verdict[0] == '\0' ? ": " NO_VERDICT : "");
+                       "It is unknown whether all addresses and ports are served");
 }

@@ -27,13 +27,7 @@ static bool is_failed_check(const json_t *finding)
     static const char *const codes[] = {"backends_fail_checks", "checks_failed_as_holder",
                                         "service_refuses_check", "service_fails_check",
                                         "service_has_other_role"};
-    const char *cause = member_text(finding, "cause");
 
-    /* A leader of release 0.4.0 gets no codes. */
-    if (member_text(finding, "code")[0] == '\0') {
-        return member_is(finding, "topic", "backends") &&
-               (strstr(cause, "health check") != NULL || strstr(cause, "another role") != NULL);
-    }
     for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++) {
         if (member_is(finding, "code", codes[i])) {
             return true;

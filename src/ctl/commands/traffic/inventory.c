@@ -246,7 +246,7 @@ static int start_watch(struct inventory *inventory, struct lbstate_error *error)
         *error = problem.error;
         return rv;
     }
-    if (!inventory->sends_host) {
+    if (inventory->host == NULL) {
         return LBSTATE_OK;
     }
     endpoint_format_address(inventory->host, host);
@@ -265,10 +265,6 @@ static int take_event(struct inventory *inventory, uint64_t deadline_us, int *re
     *ret_type = rv == LBSTATE_OK ? (int)event->type : 0;
     if (rv == LBSTATE_TIMEOUT) {
         return LBSTATE_OK;
-    }
-    if (rv == LBSTATE_REFUSED && problem.error.http_status == 400 && inventory->sends_host) {
-        inventory->sends_host = false;
-        return start_watch(inventory, error);
     }
     if (rv != LBSTATE_OK) {
         *error = problem.error;
@@ -412,7 +408,6 @@ int inventory_open(struct inventory *inventory, const char *network, struct lbst
                                                         .network = network,
                                                         .with_json = inventory->keeps_lines,
                                                         .is_local = values[OPTION_LOCAL] != NULL};
-    inventory->sends_host = inventory->host != NULL;
     rv = start_watch(inventory, error);
     return rv != LBSTATE_OK ? rv : await_all(inventory, error);
 }

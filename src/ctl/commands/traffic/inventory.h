@@ -57,7 +57,6 @@ struct inventory {
     size_t n_networks;
     json_t *indexes; /* Of networks and entries. */
     struct lbstate_watch_options options;
-    bool sends_host; /* False if a member has refused the parameter, as those of 0.4.0 do. */
     struct lbstate_watch *watch;
 };
 

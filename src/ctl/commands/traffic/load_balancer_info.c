@@ -107,9 +107,7 @@ static void append_silence(struct buffer *out, const json_t *check)
 
 static void append_check(struct buffer *out, const json_t *check)
 {
-    /* A holder of release 0.4.0 tells only the provisional timeout. */
-    const char *timeout =
-        json_object_get(check, "probe_timeout_ms") != NULL ? "probe_timeout_ms" : "timeout_ms";
+    const double timeout_s = get_seconds(check, "probe_timeout_ms");
     const double connect_s = get_seconds(check, "connect_timeout_ms");
 
     buffer_append_string(out, "Check of ");
@@ -122,8 +120,8 @@ static void append_check(struct buffer *out, const json_t *check)
         buffer_printf(out, " on port %" JSON_INTEGER_FORMAT, member_integer(check, "port"));
     }
     buffer_printf(out, " every %" JSON_INTEGER_FORMAT " s, timeout %.10g s",
-                  member_integer(check, "interval_ms") / 1000, get_seconds(check, timeout));
-    if (connect_s > 0 && connect_s < get_seconds(check, timeout)) {
+                  member_integer(check, "interval_ms") / 1000, timeout_s);
+    if (connect_s > 0 && connect_s < timeout_s) {
         buffer_printf(out, " (%.10g s for connecting)", connect_s);
     }
     buffer_printf(out,

@@ -8,10 +8,8 @@
 
 static bool has_all_offline(const json_t *status)
 {
-    /* Release 0.3.0, which has no hosts, lists only what is stored. */
-    return json_object_get(status, "offline_hosts") != NULL &&
-           member_integer(status, "offline_targets") ==
-               (int64_t)json_array_size(json_object_get(status, "offline"));
+    return member_integer(status, "offline_targets") ==
+           (int64_t)json_array_size(json_object_get(status, "offline"));
 }
 
 static bool have_all_told(const json_t *status)

@@ -41,7 +41,6 @@ static bool has_result(const json_t *step, const char *result)
 
 /* -- Asking ---------------------------------------------------------------- */
 
-/* An lbstated of release 0.2.0 has no list. The question to the holder then says so. */
 static int read_members(struct check *check, struct lbstate_error *error)
 {
     struct lbstate_response response;
@@ -51,7 +50,7 @@ static int read_members(struct check *check, struct lbstate_error *error)
         rv = record_decode(&response, JSON_ARRAY, &check->members, error);
         lbstate_response_close(&response);
     }
-    return rv == LBSTATE_REFUSED && error->http_status == 404 ? LBSTATE_OK : rv;
+    return rv;
 }
 
 static void forget_round(struct check *check)
@@ -248,19 +247,6 @@ static bool lists_port(const struct check *check, const char *key, const struct 
     return false;
 }
 
-/* An lbtrafficd of release 0.4.0 leaves the excuses of its failed STEP to lbctl. */
-static void excuse_for_previous_release(const struct check *check, bool is_holder,
-                                        struct step *step)
-{
-    if (!is_holder && lists_port(check, "served", step)) {
-        step->result = "warning";
-        step->remedy = "Real clients are served, so see what singles this member out";
-    } else if (strcmp(step->name, "connection") == 0 && lists_port(check, "guarded", step)) {
-        step->result = "warning";
-        step->remedy = "The firewall admits only other clients. Let it admit the members, too";
-    }
-}
-
 /* True: the router has delivered the family of the address, although no member that offers it has a BGP
  * session over that family. So the other sessions carry it. The status judges in the same way. */
 static bool are_sessions_proven(const struct check *check)
@@ -313,9 +299,6 @@ static void add_answer(struct check *check, const struct traffic_question *quest
                 step.remedy =
                     "Another member gets through, so check this member's link and firewall";
             }
-        } else if (!member_flag(question->answer, "judges_excuses") && !fails_status &&
-                   has_result(item, "failed")) {
-            excuse_for_previous_release(check, is_holder, &step);
         }
         add(check, step);
     }

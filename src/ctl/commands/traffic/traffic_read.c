@@ -239,23 +239,20 @@ static void on_answer(void *data, const struct lbstate_response *response,
 {
     struct traffic_question *question = data;
     const char *cause = "It didn't answer in time";
-    const char *remedy = "See `lbctl status`";
 
     if (error == NULL) {
         record_decode(response, JSON_OBJECT, &question->answer, &question->failure);
         return;
     }
-    if (error->code == LBSTATE_REFUSED && error->http_status == 404) {
-        cause = "The lbstated on this machine is of release 0.2.0, and passes no questions on";
-        remedy = "Upgrade or restart it";
-    } else if (error->code == LBSTATE_REFUSED) {
+    if (error->code == LBSTATE_REFUSED) {
         cause = error->message;
     } else if (error->code != LBSTATE_TIMEOUT && error->code != LBSTATE_UNKNOWN_OUTCOME) {
         question->failure = *error;
         return;
     }
-    question->answer = xalloc_check(json_pack("{ssss}", "unanswered", cause, "remedy", remedy));
-    if (error->code == LBSTATE_REFUSED && error->http_status != 404) {
+    question->answer =
+        xalloc_check(json_pack("{ssss}", "unanswered", cause, "remedy", "See `lbctl status`"));
+    if (error->code == LBSTATE_REFUSED) {
         xjson_set(question->answer, "busy", json_true());
     }
 }

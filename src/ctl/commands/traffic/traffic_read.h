@@ -9,7 +9,7 @@
 /* Gets the status for json_decref(). The errors are those of lbstate_call(). */
 int traffic_read_status(struct ctl *ctl, json_t **ret_status, struct lbstate_error *error);
 
-/* The same, but each problem names as many addresses as it can. Release 0.4.0 names ten. */
+/* The same, but each problem names as many addresses as it can. */
 int traffic_read_problems(struct ctl *ctl, json_t **ret_status, struct lbstate_error *error);
 
 /* True: no leader has answered a read within a second. */
