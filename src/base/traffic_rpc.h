@@ -18,10 +18,22 @@
 #define RPC_RETRY_MS    250   /* lbtrafficd's pause after a poll has failed. */
 #define RPC_ANSWER_MS   5500  /* From the delivery of an RPC to its answer. */
 
-/* Why a member whose lbstated answers has left a question unanswered. That member offers no address. */
-#define RPC_NO_DAEMON "Its lbtrafficd doesn't run, or is of release 0.2.0"
+/* The "code" beside the sentence "unanswered": why a member has left a question unanswered. */
+#define RPC_CODE_NO_DAEMON "no_daemon" /* Only its lbstated runs, so it offers no address. */
+#define RPC_CODE_NO_RULES  "no_rules"  /* It has no rules for the address, and so no connections. */
+#define RPC_CODE_BUSY      "busy"      /* It may be serving clients, and may answer later. */
+#define RPC_CODE_OTHER     "other"
 
-/* The subject of the step in which a member has no BGP session over the family of the address. */
+/* The "code" of a step of `lb check`. */
+#define RPC_STEP_NO_SESSION "no_session" /* The node has no BGP session over the address' family. */
+#define RPC_STEP_TRIED_PORT                                                                        \
+    "tried_port" /* The node's test connections to the listen port "port". */
+#define RPC_STEP_OTHER "other"
+
+/* Released programs read these texts in place of the codes, so they must not change. */
+#define RPC_NO_DAEMON       "Its lbtrafficd doesn't run, or is of release 0.2.0"
+#define RPC_NO_RULES        "It has no rules for the address"
+#define RPC_BUSY_REMEDY     "Try again"
 #define RPC_SESSION_SUBJECT "session"
 
 #endif

@@ -43,8 +43,10 @@ enum lease_phase {
 
 struct lease_refusal {
     const char *address; //db: max=64
-    const char *reason;  //db: max=1024
-    bool by_check;       /* Only the check of a floating address' service speaks against it. */
+    /* A name of rules/traffic/refusal.h, or of a later release. Release 0.5.0 sends none. */
+    const char *code;   //db: max=48 omitempty=yes
+    const char *reason; //db: max=1024
+    bool by_check;      /* Only the check of a floating address' service speaks against it. */
     /* That service has another role. */
     bool other_role; //db: omitempty=yes
 };

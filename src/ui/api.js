@@ -5,9 +5,10 @@ export const LEADER_WAIT_MS = 2000; // After that, the page asks for the member'
 
 // STATUS is 0 if no answer came.
 export class RequestError extends Error {
-    constructor(status, message) {
+    constructor(status, message, isPlainText = false) {
         super(message);
         this.status = status;
+        this.isPlainText = isPlainText; // So a proxy has answered, such as `lbctl ui`.
     }
 }
 
@@ -50,7 +51,9 @@ export async function exchange(target, {timeoutMs = TIMEOUT_MS, ...options}, rea
         const response = await fetch(
             target, {...options, cache: "no-store", signal: controller.signal});
         if (!response.ok) {
-            throw new RequestError(response.status, messageOf(response, await response.text()));
+            const type = response.headers.get("Content-Type") || "";
+            throw new RequestError(response.status, messageOf(response, await response.text()),
+                                   type.startsWith("text/plain"));
         }
         return await read(response, prolong);
     } catch (error) {

@@ -50,7 +50,7 @@ async function write(operations, done) {
     if (!error) {
         return {done: `${done} in ${count(nDone, "load balancer")}.`};
     }
-    if (error.message.startsWith("lbctl ui serves only")) {
+    if (error.status === 404 && error.isPlainText) {
         return {failure: "This lbctl is older than the page, and can't change a host. Upgrade it."};
     }
     const part = `${number(nDone)} of ${count(operations.length, "load balancer")}`;

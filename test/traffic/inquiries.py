@@ -211,7 +211,7 @@ def test_a_backend_needs_a_way_back(site):
     with concurrent.futures.ThreadPoolExecutor(9) as pool:  # These are slow, so they add up.
         await_text("nine checks", lambda: " ".join(pool.map(check, range(9))),
                    "'b1 at 192.0.2.4 tcp/8080', 'result': 'failed'", "Set traffic.source=node",
-                   "runs too many checks")
+                   "runs too many checks', 'code': 'busy'")
     site.write("PATCH", f"{LBS}/{address}", {"config": {"traffic.source": "node"}})
     await_check(site.node, address, 0, "ok +backend b1 .* tcp/8080.*the holder's own address")
 
@@ -267,6 +267,7 @@ def test_inquiries_are_limited(site):
         assert not result.stdout.startswith("ok"), result
         return result.stdout
     await_text("the check", check, "Its lbtrafficd doesn't run")
+    assert node.request("GET", path)["code"] == "no_daemon"
 
     def inquire(target=path):
         try:
@@ -275,7 +276,8 @@ def test_inquiries_are_limited(site):
             return str(failure)
 
     assert ": 400 " in inquire(path.replace(address, "nonsense"))
-    assert "isn't a member" in inquire(path.replace("none", "n9"))["unanswered"]
+    stranger = inquire(path.replace("none", "n9"))
+    assert "isn't a member" in stranger["unanswered"] and stranger["code"] == "other", stranger
     with concurrent.futures.ThreadPoolExecutor(40) as pool:
         wait_for("the limit", lambda: "32 inquiries are open" in str(
             list(pool.map(inquire, [path] * 40))))
@@ -312,6 +314,9 @@ def test_other_members_connect_as_clients(site):
         await_check(site.nodes[2], address, 0, r"ok +link \(n.\): It hears the address at 02:",
                     r"ok +connection tcp/80 \(n.\): 8 of 8", "ok +connection udp/80",
                     r"Clients are served\.")
+    await_text("a visit", lambda: str(site.node.request("POST", (
+        f"/internal/traffic/members/{others(site, address)[1].name}/addresses/{address}/visit"))),
+        "'code': 'tried_port', 'port': 'tcp/80'", "'step': 'link', 'code': 'other'")
     many = site.create(site.backends[:1], listen_port=",".join(map(str, range(16, 33))))
     await_check(site.node, many, 0, "ok +connection tcp/31 ",
                 "unknown +connection .*first 16 ports")

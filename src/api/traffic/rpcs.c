@@ -53,13 +53,15 @@ struct rpcs {
 };
 
 /* That a member doesn't answer is a result, and no error of the request. */
-static void respond_unanswered(struct api_call *call, const char *cause, const char *remedy)
+static void respond_unanswered(struct api_call *call, const char *code, const char *cause,
+                               const char *remedy)
 {
     struct response response;
 
     response_begin(&response);
     json_write_object_begin(&response.json);
     json_write_member(&response.json, "unanswered", cause);
+    json_write_member(&response.json, "code", code);
     json_write_member(&response.json, "remedy", remedy);
     json_write_object_end(&response.json);
     response_send(&response, call, NULL, 0);
@@ -136,10 +138,10 @@ static void advance(struct rpcs *rpcs)
             take(rpc);
             rpc->done(rpc->data, NULL, 0);
         } else if (rpc->id == 0) {
-            respond_unanswered(take(rpc), RPC_NO_DAEMON,
+            respond_unanswered(take(rpc), RPC_CODE_NO_DAEMON, RPC_NO_DAEMON,
                                "See `systemctl status lbtrafficd` there, or upgrade it");
         } else {
-            respond_unanswered(take(rpc), "Its lbtrafficd didn't answer in time",
+            respond_unanswered(take(rpc), RPC_CODE_OTHER, "Its lbtrafficd didn't answer in time",
                                "See `journalctl -u lbtrafficd` there");
         }
     }
@@ -245,17 +247,18 @@ static void on_relayed(struct peer_request *request)
     arena_take(&call->http->arena, &request->arena);
     if (cause.code != ERROR_NONE) {
         error_prefix(&cause, "Its lbstated doesn't answer: ");
-        respond_unanswered(call, cause.message, "See `lbctl status`");
+        respond_unanswered(call, RPC_CODE_OTHER, cause.message, "See `lbctl status`");
     } else if (request->status == 200) {
         http_respond(call->http, 200, &header, 1, request->response_body, request->response_size);
     } else if (request->status == 404) {
-        respond_unanswered(call,
+        respond_unanswered(call, RPC_CODE_OTHER,
                            strcmp(rpc->question, RPC_CONNECTIONS) == 0
                                ? "Its lbstated is of release 0.3.0 or older"
                                : "Its lbstated is of release 0.2.0 or older",
                            "Upgrade its packages");
     } else {
-        respond_unanswered(call, "Its lbstated is starting, stopping or busy", "Try again");
+        respond_unanswered(call, RPC_CODE_BUSY, "Its lbstated is starting, stopping or busy",
+                           RPC_BUSY_REMEDY);
     }
 }
 
@@ -304,7 +307,8 @@ static void submit(struct api_call *call, uint64_t member_id, const struct rpc *
     struct rpc *rpc;
 
     if (member_id == 0) {
-        respond_unanswered(call, "It isn't a member of the cluster", "See `lbctl status`");
+        respond_unanswered(call, RPC_CODE_OTHER, "It isn't a member of the cluster",
+                           "See `lbctl status`");
         return;
     }
     if (*n_open >= (is_of_partner ? FLOW_RPCS_MAX : max)) {

@@ -224,12 +224,11 @@ int body_apply(const struct mapper_kind *entity, const struct frontend_body *bod
 
 /* -- /1.0 ------------------------------------------------------------------ */
 
-/* Adds Incus' prefix to the error for a config that isn't an object. Returns RV. */
-static int explain_config(int rv, struct error *error)
+/* Adds Incus' prefix to the error for a BODY whose config isn't an object. Returns RV. */
+static int explain_config(int rv, const json_t *body, struct error *error)
 {
-    static const char start[] = "config: expected ";
-
-    if (rv == ERROR_INVALID && strncmp(error->message, start, strlen(start)) == 0) {
+    if (rv == ERROR_INVALID && strcmp(error->field, "config") == 0 &&
+        !json_is_object(json_object_get(body, "config"))) {
         return error_prefix(error, "JSON data not valid for ConfigMap: ");
     }
     return rv;
@@ -263,9 +262,10 @@ int body_v1(const struct mapper_kind *entity, const char *text, size_t size, str
     rv = parse_lenient(text, size, &json, error);
     if (rv == ERROR_NONE) {
         rv = read_kind(entity, json, BODY_V1, arena, ret_body, error);
+        rv = explain_config(rv, json, error);
         json_decref(json);
     }
-    return explain_config(rv, error);
+    return rv;
 }
 
 int body_network(const char *text, size_t size, struct arena *arena, struct network_body *ret_body,
@@ -285,10 +285,17 @@ int body_config(const char *text, size_t size, struct arena *arena, struct strin
 {
     struct config_body body;
     uint64_t given;
-    int rv = body_read(&config_body_json, text, size, arena, &body, &given, error);
+    json_t *json = NULL;
+    int rv = parse_lenient(text, size, &json, error);
 
     if (rv != ERROR_NONE) {
-        return explain_config(rv, error);
+        return rv;
+    }
+    rv = read_json(&config_body_json, json, BODY_V1, arena, &body, &given, error);
+    rv = explain_config(rv, json, error);
+    json_decref(json);
+    if (rv != ERROR_NONE) {
+        return rv;
     }
     *ret_config = body.config;
     *ret_has_config = json_type_has(&config_body_json, given, "config");

@@ -11,6 +11,7 @@ struct checked_route {
     struct hash_entry entry;
     struct route route;
     struct route resolved;
+    bool lacks_network;
     char fault[]; /* "": the route works. */
 };
 
@@ -188,6 +189,7 @@ static void check_route(void *data, const struct route *route)
     checked = xmalloc(sizeof *checked + size);
     checked->route = *route;
     checked->resolved = resolved;
+    checked->lacks_network = rv == ERROR_NOT_FOUND;
     check->has_changed |= before != NULL && strcmp(before->resolved.parent, resolved.parent) != 0;
     memcpy(checked->fault, fault, size);
     hash_table_add(&check->after.checked, &checked->entry, &checked->route, sizeof *route);
@@ -223,6 +225,13 @@ const char *routes_fault(const struct routes *routes, const struct route *route)
         return "The route is new, and hasn't been checked yet";
     }
     return checked->fault[0] == '\0' ? NULL : checked->fault;
+}
+
+bool routes_lack_network(const struct routes *routes, const struct route *route)
+{
+    const struct checked_route *checked = find(routes, route);
+
+    return checked != NULL && checked->lacks_network;
 }
 
 const struct route *routes_resolve(const struct routes *routes, const struct route *route)

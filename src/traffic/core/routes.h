@@ -33,6 +33,8 @@ bool routes_check(struct routes *routes, const struct catalog *catalog, struct l
 
 /* Returns why ROUTE doesn't work; NULL if it does. */
 const char *routes_fault(const struct routes *routes, const struct route *route);
+/* True: that fault is that the node has no interface on the network of ROUTE. */
+bool routes_lack_network(const struct routes *routes, const struct route *route);
 
 /* Returns ROUTE with the parent that was chosen for it, if it has BGP and was checked. The result is
  * valid until the next check, and is no argument for the other functions. */

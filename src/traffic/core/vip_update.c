@@ -33,6 +33,7 @@ struct facts {
     bool is_valid;    /* HAS_RULES or IS_FLOATING is set. */
     bool has_interface;
     const char *refusal; /* NULL: this node can serve the address. */
+    enum refusal_code refusal_code;
 };
 
 /* Puts LINK into QUEUE if IS_WANTED, and else takes it out. A queued LINK keeps its place. */
@@ -256,7 +257,8 @@ static const char *find_trespass(const struct vips *vips, const struct catalog_r
 
 static struct facts gather(const struct vips *vips, const struct vip *vip)
 {
-    struct facts facts = {0};
+    struct facts facts = {.refusal_code = REFUSAL_RECORD};
+    enum refusal_code fault_code = REFUSAL_ROUTE;
     const char *fault;
     const char *ban;
 
@@ -267,6 +269,8 @@ static struct facts gather(const struct vips *vips, const struct vip *vip)
     fault = facts.route == NULL ? NULL : routes_fault(&vips->routes, facts.route);
     if (facts.route == NULL || (facts.route->is_stray && fault != NULL)) {
         fault = "It isn't in a route of its network";
+    } else if (routes_lack_network(&vips->routes, facts.route)) {
+        fault_code = REFUSAL_NO_NETWORK;
     }
     facts.route = facts.route == NULL ? NULL : routes_resolve(&vips->routes, facts.route);
     if (fault == NULL && vip_needs_host_forwarding(vip, facts.record)) {
@@ -291,6 +295,7 @@ static struct facts gather(const struct vips *vips, const struct vip *vip)
         facts.refusal = ban != NULL ? ban : facts.record->fault;
     } else {
         facts.refusal = fault != NULL ? fault : vip->kernel_refusal;
+        facts.refusal_code = fault != NULL ? fault_code : REFUSAL_KERNEL;
     }
     return facts;
 }
@@ -566,9 +571,8 @@ static void update_refusal(struct vip *vip, const struct facts *facts)
 {
     struct vips *vips = vip->vips;
 
-    vips->n_refused -= vip->refusal != NULL && !vip->is_refused_by_check;
-    vip->is_refused_by_check = facts->refusal != NULL && facts->is_floating &&
-                               facts->has_interface && !vip->floating->is_refused;
+    vips->n_refused -= vip->refusal != NULL && vip->refusal_code != REFUSAL_CHECK;
+    vip->refusal_code = facts->refusal_code;
     if (set_text(&vip->refusal, facts->refusal)) {
         vips->has_news = true;
         /* The fault of a route is logged once for all its addresses. A failed check is logged as a
@@ -578,7 +582,7 @@ static void update_refusal(struct vip *vip, const struct facts *facts)
             log_vip(LOG_LEVEL_WARNING, "Can't serve an address", vip, facts->refusal);
         }
     }
-    vips->n_refused += vip->refusal != NULL && !vip->is_refused_by_check;
+    vips->n_refused += vip->refusal != NULL && vip->refusal_code != REFUSAL_CHECK;
     enqueue(&vips->refused, &vip->in_refused, vip->refusal != NULL);
 }
 
@@ -641,6 +645,7 @@ static void update_floating(struct vip *vip, struct facts *facts)
     floats_follow(vip, facts->record, facts->has_interface ? facts->route : NULL);
     if (facts->has_interface) {
         facts->refusal = floats_get_refusal(vip, facts->record->holder != 0 && !facts->is_assigned);
+        facts->refusal_code = vip->floating->is_refused ? REFUSAL_KERNEL : REFUSAL_CHECK;
     }
 }
 

@@ -8,6 +8,7 @@
 #ifndef LBSTATE_TRAFFIC_VIPS_H
 #define LBSTATE_TRAFFIC_VIPS_H
 
+#include "rules/traffic/refusal.h"
 #include "traffic/bgp/advertisement.h"
 #include "traffic/catalog/catalog.h"
 #include "traffic/balance/single_target_sync.h"
@@ -75,8 +76,8 @@ struct vip {
     bool is_ipv4_nat;               /* It counts in N_IPV4_NAT. */
     bool is_routed_nat;             /* The same for N_ROUTED_NAT. */
     char parent[ROUTE_PARENT_SIZE]; /* With which an earlier run has held the address. */
-    bool is_refused_by_check; /* REFUSAL comes from the check of a floating address' service. */
-    char *refusal;            /* Why this node can't serve the address. */
+    enum refusal_code refusal_code; /* Of REFUSAL, unless that is NULL. */
+    char *refusal;                  /* Why this node can't serve the address. */
     struct advertisement advertisement;
     struct liveness_address monitored;
     struct address_findings findings;

@@ -1,6 +1,7 @@
 #include "traffic/direct/conn_sync.h"
 
 #include "base/log.h"
+#include "base/traffic_rpc.h"
 #include "traffic/direct/direct.h"
 #include "traffic/kernel/nat.h"
 #include "traffic/direct/removed_targets.h"
@@ -187,6 +188,7 @@ static void write_answer(const struct conn_sync *conn_sync, struct conn_sync_que
     question->has_notes = text.size > 0;
     if (flows == NULL) {
         json_write_member(w, "unanswered", "Its lbtrafficd is out of memory");
+        json_write_member(w, "code", RPC_CODE_BUSY);
     } else {
         json_write_member(w, "flows", flows);
         json_write_integer_member(w, "cursor", cursor);

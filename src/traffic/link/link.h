@@ -78,8 +78,8 @@ void link_close(struct link *link, void (*closed)(void *data), void *data);
  * the same subnet. */
 
 /* Checks that ROUTE has an interface that is up, has a carrier, forwards its family and isn't cut
- * off. The node sends hellos there, until link_forget_routes(). ERROR_UNAVAILABLE says
- * what is missing. ERROR_NO_MEMORY. */
+ * off. The node sends hellos there, until link_forget_routes(). The errors are those of
+ * interfaces_check(), and ERROR_NO_MEMORY. */
 MUST_CHECK int link_check_route(struct link *link, const struct ip_subnet *route,
                                 const char *parent, struct error *error);
 void link_forget_routes(struct link *link);

@@ -1,6 +1,6 @@
 #include "traffic/net/interfaces.h"
 
-#include "rules/traffic/missing_network.h"
+#include "rules/traffic/refusal.h"
 #include "traffic/net/inventory.h"
 
 #include <linux/rtnetlink.h>
@@ -201,13 +201,12 @@ int interfaces_check(const struct interfaces *interfaces, const struct ip_subnet
                          parent);
     }
     if (interface == NULL && parent[0] != '\0') {
-        return error_set(error, ERROR_UNAVAILABLE, MISSING_NETWORK_PARENT "%s", parent);
+        return error_set(error, ERROR_NOT_FOUND, REFUSAL_NO_PARENT "%s", parent);
     }
     if (interface == NULL) {
         ip_subnet_format(subnet, text);
-        return error_set(error, ERROR_UNAVAILABLE,
-                         MISSING_NETWORK_SUBNET "%s: add an address, or set the network's parent",
-                         text);
+        return error_set(error, ERROR_NOT_FOUND,
+                         REFUSAL_NO_SUBNET "%s: add an address, or set the network's parent", text);
     }
     fault = fault_of(interface, family);
     if (fault == NULL && forwards && interfaces_find_forwarding_fault(interface, family) != NULL) {

@@ -79,7 +79,7 @@ const struct interface *interfaces_find(const struct interfaces *interfaces,
                                         const struct ip_subnet *subnet, const char *parent);
 
 /* Checks that interfaces_find() finds one, and with FORWARDS that it forwards the family.
- * ERROR_UNAVAILABLE says what is missing. */
+ * ERROR_NOT_FOUND: the node has no such interface. ERROR_UNAVAILABLE says what else is wrong. */
 MUST_CHECK int interfaces_check(const struct interfaces *interfaces, const struct ip_subnet *subnet,
                                 const char *parent, bool forwards, struct error *error);
 

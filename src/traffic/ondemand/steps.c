@@ -25,6 +25,8 @@ struct step {
     struct json_writer *w;
     const char *name;
     const char *subject; /* NULL: none. */
+    const char *code;    /* NULL: RPC_STEP_OTHER. */
+    const char *port;    /* Only with RPC_STEP_TRIED_PORT. */
 };
 
 __attribute__((format(printf, 4, 5))) static void say(const struct step *step, const char *result,
@@ -38,6 +40,8 @@ __attribute__((format(printf, 4, 5))) static void say(const struct step *step, c
     va_end(arguments);
     json_write_object_begin(step->w);
     json_write_member(step->w, "step", step->name);
+    json_write_member(step->w, "code", step->code != NULL ? step->code : RPC_STEP_OTHER);
+    json_write_member(step->w, "port", step->port);
     json_write_member(step->w, "subject", step->subject);
     json_write_member(step->w, "result", result);
     json_write_member(step->w, "detail", detail);
@@ -94,7 +98,7 @@ static void write_offer(const struct step *step, const struct vip *vip)
         say(step, vip->vips->is_evacuated && !vip->is_assigned ? WARNING : FAILED, remedy,
             "It doesn't announce the address: %s", obstacle);
     } else if (sessions == SESSIONS_OTHER || sessions == SESSIONS_LOST) {
-        say(&(struct step){step->w, step->name, RPC_SESSION_SUBJECT},
+        say(&(struct step){step->w, step->name, RPC_SESSION_SUBJECT, RPC_STEP_NO_SESSION, NULL},
             sessions == SESSIONS_LOST ? FAILED : WARNING,
             "Unless the other session carries both families, repair this one",
             "It offers the address, but has no BGP session over IPv%d", vip->address.family);
@@ -109,7 +113,7 @@ static void write_offer(const struct step *step, const struct vip *vip)
 static void write_link(struct json_writer *w, const struct vip *vip, const struct lookup *lookup,
                        const char *fault)
 {
-    const struct step step = {w, "link", NULL};
+    const struct step step = {w, .name = "link"};
     bool has_conflict = say_topic(&step, vip, FINDING_CONFLICT);
     char macs[MACS_SIZE];
 
@@ -137,7 +141,7 @@ static void write_link(struct json_writer *w, const struct vip *vip, const struc
 
 static void write_rules(struct json_writer *w, const struct vip *vip, bool has_interface)
 {
-    const struct step step = {w, "rules", NULL};
+    const struct step step = {w, .name = "rules"};
     const struct vips *vips = vip->vips;
 
     if (vips->failure[0] != '\0') {
@@ -186,7 +190,7 @@ static bool say_small_mtu(const struct step *step, const struct vip *vip, const 
 static void write_forwarding(struct json_writer *w, const struct vip *vip,
                              const struct lookup *lookup, const char *fault)
 {
-    const struct step step = {w, "forwarding", NULL};
+    const struct step step = {w, .name = "forwarding"};
 
     if (!lookup_has_link(lookup)) {
         say(&step, UNKNOWN, NULL, "It has no working interface for the address");
@@ -212,7 +216,7 @@ static const struct vip *find_held(struct json_writer *w, const struct vips *vip
     *ret_fault = NULL;
     if (record == NULL || vip == NULL ||
         !(vip->is_assigned || vip_stands_in(vip) || vip->advertisement.is_routed)) {
-        say(&(struct step){w, "holder", NULL}, FAILED, "See `lbctl status`",
+        say(&(struct step){w, .name = "holder"}, FAILED, "See `lbctl status`",
             "Its lbtrafficd doesn't know that it holds the address");
         return NULL;
     }
@@ -242,12 +246,12 @@ void steps_write_holder(struct json_writer *w, const struct vips *vips, const st
     write_link(w, vip, lookup, fault);
     write_rules(w, vip, fault == NULL);
     write_forwarding(w, vip, lookup, fault);
-    say_finding(&(struct step){w, "backend", NULL}, vip->findings.topics[FINDING_BACKENDS]);
-    say_topic(&(struct step){w, "connection", NULL}, vip, FINDING_REPLIES);
-    say_topic(&(struct step){w, "connection", NULL}, vip, FINDING_TRANSFERS);
+    say_finding(&(struct step){w, .name = "backend"}, vip->findings.topics[FINDING_BACKENDS]);
+    say_topic(&(struct step){w, .name = "connection"}, vip, FINDING_REPLIES);
+    say_topic(&(struct step){w, .name = "connection"}, vip, FINDING_TRANSFERS);
     /* The probes name closed ports. */
     if (of_ports != NULL && of_ports->severity == FINDING_WARNING) {
-        say_finding(&(struct step){w, "port", NULL}, of_ports);
+        say_finding(&(struct step){w, .name = "port"}, of_ports);
     }
 }
 
@@ -330,7 +334,7 @@ static void write_ports(struct json_writer *w, const struct ondemand_probes *pro
 {
     const struct service_port *port = &probes->closed_port;
     char subject[SUBJECT_SIZE];
-    const struct step step = {w, "port", subject};
+    const struct step step = {w, "port", .subject = subject};
 
     snprintf(subject, sizeof subject, "%s/%u", protocol_name(port->protocol), port->first);
     if (probes->lacks_role) {
@@ -343,13 +347,13 @@ static void write_ports(struct json_writer *w, const struct ondemand_probes *pro
             "No backend is active and online, so clients are refused%s",
             probes->n_closed_ports > 1 ? ". Further ports have none either" : "");
     } else if (probes->n == 0) {
-        say(&(struct step){w, "port", NULL}, FAILED, "Add one with `port add`", "It has no port");
+        say(&(struct step){w, .name = "port"}, FAILED, "Add one with `port add`", "It has no port");
     }
 }
 
 void steps_write_targets(struct json_writer *w, const struct ondemand_probes *probes)
 {
-    const struct step all = {w, "backend", NULL};
+    const struct step all = {w, .name = "backend"};
 
     if (probes->all == NULL) {
         say(&all, UNKNOWN, NULL, "It probes only while it answers for the address");
@@ -370,7 +374,7 @@ void steps_write_targets(struct json_writer *w, const struct ondemand_probes *pr
         snprintf(subject, sizeof subject, "%s%s%s%s %s/%u%s", probe->name,
                  probe->is_backup ? ", a backup," : "", probe->name[0] != '\0' ? " at " : "",
                  address, protocol_name(probe->protocol), probe->port, check);
-        write_target(&(struct step){w, "backend", subject}, probes, probe);
+        write_target(&(struct step){w, "backend", .subject = subject}, probes, probe);
     }
     if (probes->has_more) {
         say(&all, UNKNOWN, NULL, "Only the first %d targets are probed", ONDEMAND_PROBES_MAX);
@@ -412,7 +416,7 @@ static const char *advise(enum try_excuse excuse, const char *usual)
 void steps_write_heard(struct json_writer *w, const struct vips *vips, const struct ip *address,
                        const struct lookup *lookup, const struct visit *visit)
 {
-    const struct step step = {w, "link", NULL};
+    const struct step step = {w, .name = "link"};
     enum try_excuse excuse = find_excuse(vips, address, &visit->at_any_port, NULL);
     char macs[MACS_SIZE];
 
@@ -497,7 +501,7 @@ void steps_write_connections(struct json_writer *w, const struct vips *vips,
 {
     const struct catalog_record *record = catalog_find(&vips->catalog, address, NULL);
     const struct service *service = record == NULL ? NULL : record->service;
-    const struct step all = {w, "connection", NULL};
+    const struct step all = {w, .name = "connection"};
     const struct vip *vip = vips_find(vips, address);
     const struct finding *finding = vip == NULL ? NULL : vip->findings.topics[FINDING_SELF_TEST];
     /* Either says that this member is no ordinary client. */
@@ -517,9 +521,10 @@ void steps_write_connections(struct json_writer *w, const struct vips *vips,
 
         snprintf(subject, sizeof subject, "%s%s%s", prefix, service == NULL ? " " : "",
                  visited->text);
-        write_connection(&(struct step){w, "connection", subject}, visited, service,
-                         find_excuse(vips, address, &visited->real, &visited->series.tally),
-                         is_unusual);
+        write_connection(
+            &(struct step){w, "connection", subject, RPC_STEP_TRIED_PORT, visited->text}, visited,
+            service, find_excuse(vips, address, &visited->real, &visited->series.tally),
+            is_unusual);
     }
     if (visit->has_more) {
         say(&all, UNKNOWN, NULL, "Only the first %d ports are tried", TRY_PLAN_PORTS_MAX);
@@ -541,7 +546,7 @@ static void write_service(struct json_writer *w, const struct vip *vip,
     const struct own_service *service = &vip->floating->service;
     char subject[SUBJECT_SIZE];
     const struct ondemand_probe *probe = probes->n == 0 ? NULL : probes->all;
-    const struct step step = {w, "service", probe == NULL ? NULL : subject};
+    const struct step step = {w, "service", .subject = probe == NULL ? NULL : subject};
 
     if (probe != NULL) {
         char address[IP_TEXT_SIZE];
@@ -580,7 +585,7 @@ void steps_write_floating_holder(struct json_writer *w, const struct vips *vips,
                                  const struct ip *address, const struct lookup *lookup,
                                  const struct ondemand_probes *probes)
 {
-    const struct step step = {w, "address", NULL};
+    const struct step step = {w, .name = "address"};
     const char *fault;
     struct error error;
     const struct vip *vip = find_held(w, vips, address, &fault, &error);
@@ -600,10 +605,10 @@ void steps_write_floating_holder(struct json_writer *w, const struct vips *vips,
     }
     if (vip->floating != NULL && fault == NULL) {
         write_service(w, vip, probes, true);
-        say_finding(&(struct step){w, "firewall", NULL}, host_path_get_finding(vip));
+        say_finding(&(struct step){w, .name = "firewall"}, host_path_get_finding(vip));
     }
-    say_topic(&(struct step){w, "connection", NULL}, vip, FINDING_REPLIES);
-    say_topic(&(struct step){w, "connection", NULL}, vip, FINDING_TRANSFERS);
+    say_topic(&(struct step){w, .name = "connection"}, vip, FINDING_REPLIES);
+    say_topic(&(struct step){w, .name = "connection"}, vip, FINDING_TRANSFERS);
 }
 
 void steps_write_floating_standby(struct json_writer *w, const struct vips *vips,
@@ -622,6 +627,6 @@ void steps_write_failure_report(struct json_writer *w, const struct vips *vips,
     const struct vip *vip = vips_find(vips, address);
 
     if (vip != NULL) {
-        say_topic(&(struct step){w, "connection", NULL}, vip, FINDING_SELF_TEST);
+        say_topic(&(struct step){w, .name = "connection"}, vip, FINDING_SELF_TEST);
     }
 }

@@ -82,10 +82,11 @@ static void finish(struct rpc *rpc)
     send_answers(rpc->rpcs);
 }
 
-static void refuse(struct rpc *rpc, const char *cause)
+static void refuse(struct rpc *rpc, const char *code, const char *cause)
 {
     json_write_member(&rpc->writer, "unanswered", cause);
-    json_write_member(&rpc->writer, "remedy", "Try again");
+    json_write_member(&rpc->writer, "code", code);
+    json_write_member(&rpc->writer, "remedy", RPC_BUSY_REMEDY);
     finish(rpc);
 }
 
@@ -212,16 +213,16 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
     record = catalog_find(&vips->catalog, &rpc->address, NULL);
     vip = vips_find(vips, &rpc->address);
     if (failure != NULL) {
-        refuse(rpc, failure);
+        refuse(rpc, RPC_CODE_BUSY, failure);
         return;
     }
     if (record == NULL || record->service == NULL || vip == NULL) {
-        refuse(rpc, "It has no rules for the address");
+        refuse(rpc, RPC_CODE_NO_RULES, RPC_NO_RULES);
         return;
     }
     tallies = tally_backends(vip_service(vip, record), record->n_backends, counts);
     if (tallies == NULL) {
-        refuse(rpc, "Its lbtrafficd is out of memory");
+        refuse(rpc, RPC_CODE_BUSY, "Its lbtrafficd is out of memory");
         return;
     }
     if (vip->advertisement.is_routed) {
@@ -242,7 +243,7 @@ static void on_hosts_counted(void *data, const struct counts *counts, const char
     if (rpc->rpcs->sources.vips == NULL) {
         free_rpc(rpc);
     } else if (failure != NULL) {
-        refuse(rpc, failure);
+        refuse(rpc, RPC_CODE_BUSY, failure);
     } else {
         host_counts_write(&rpc->writer, rpc->rpcs->sources.vips, counts, rpc->project,
                           &rpc->address);
@@ -291,9 +292,9 @@ static void start_check(struct rpc *rpc, enum ondemand_check_kind kind)
     struct error error;
 
     if (rpcs->n_checks == ONDEMAND_CHECKS_MAX) {
-        refuse(rpc, "Its lbtrafficd runs too many checks");
+        refuse(rpc, RPC_CODE_BUSY, "Its lbtrafficd runs too many checks");
     } else if (ondemand_check_start(&options, &rpc->ondemand_check, &error) != ERROR_NONE) {
-        refuse(rpc, error.message);
+        refuse(rpc, RPC_CODE_BUSY, error.message);
     } else {
         rpcs->n_checks++;
         queue_push(&rpcs->examined, &rpc->link);
@@ -333,7 +334,7 @@ static void begin(struct rpcs *rpcs, const json_t *item)
         reports_write_unstored(rpcs->sources.vips, &rpc->writer);
         finish(rpc);
     } else if (!ip_parse(text_of(item, "address"), &rpc->address)) {
-        refuse(rpc, "The inquiry has no address");
+        refuse(rpc, RPC_CODE_OTHER, "The inquiry has no address");
     } else if (strcmp(question, RPC_BACKENDS) == 0) {
         rpc->reading = (struct counters_request){.data = rpc, .done = on_counted};
         counters_read(rpcs->sources.counters, &rpc->reading);
@@ -350,7 +351,7 @@ static void begin(struct rpcs *rpcs, const json_t *item)
     } else if (strcmp(question, RPC_VISIT) == 0) {
         start_check(rpc, ONDEMAND_CHECK_VISIT);
     } else {
-        refuse(rpc, "Its lbtrafficd is too old for this question");
+        refuse(rpc, RPC_CODE_OTHER, "Its lbtrafficd is too old for this question");
     }
 }
 

@@ -10,12 +10,14 @@ static void write_address(struct json_writer *w, const char *key, const struct v
     json_write_member(w, key, address);
 }
 
-static void write_refusal(struct json_writer *w, const struct vip *vip, const char *reason)
+static void write_refusal(struct json_writer *w, const struct vip *vip, enum refusal_code code,
+                          const char *reason)
 {
     json_write_object_begin(w);
     write_address(w, "address", vip);
+    json_write_member(w, "code", refusal_code_name(code));
     json_write_member(w, "reason", reason);
-    if (reason == vip->refusal && vip->is_refused_by_check) {
+    if (code == REFUSAL_CHECK) {
         json_write_bool_member(w, "by_check", true);
         if (floats_has_other_role(vip)) {
             json_write_bool_member(w, "other_role", true);
@@ -35,7 +37,7 @@ static void write_refused(const struct vips *vips, struct json_writer *w)
         const struct vip *vip = queue_object(i, struct vip, in_yielded);
 
         if (vip_failover_hands_over(vip)) {
-            write_refusal(w, vip, "A stand-in has taken it");
+            write_refusal(w, vip, REFUSAL_STAND_IN, "A stand-in has taken it");
             n++;
         }
     }
@@ -45,7 +47,7 @@ static void write_refused(const struct vips *vips, struct json_writer *w)
             const struct vip *vip = queue_object(i, struct vip, in_refused);
 
             if (vip->is_assigned == (pass == 0)) {
-                write_refusal(w, vip, vip->refusal);
+                write_refusal(w, vip, vip->refusal_code, vip->refusal);
                 n++;
             }
         }

@@ -213,7 +213,8 @@ int link_check_route(struct link *link, const struct ip_subnet *route, const cha
     (void)parent;
     return world.route_fault == NULL || route->address.family != 4
                ? ERROR_NONE
-               : error_set(error, ERROR_UNAVAILABLE, "%s", world.route_fault);
+               : error_set(error, world.lacks_interface ? ERROR_NOT_FOUND : ERROR_UNAVAILABLE, "%s",
+                           world.route_fault);
 }
 
 const struct interface *link_find_interface(const struct link *link, const struct ip_subnet *route,

@@ -19,6 +19,7 @@ struct traffic_world {
     const char *adopted;
     const char *own_address;
     const char *route_fault;       /* Of all IPv4 routes. */
+    bool lacks_interface;          /* That fault is a missing interface. */
     struct silence silence;        /* Of those that are observed without a parent, */
     bool pings_all;                /* IS_TAKEN of the last order. */
     struct silence parent_silence; /* and with one. */

@@ -8,6 +8,7 @@
 #include "ctl/commands/traffic/traffic_text.h"
 #include "ctl/io/text.h"
 #include "ctl/io/xjson.h"
+#include "rules/traffic/answers_0_5_0.h"
 
 #include <poll.h>
 #include <string.h>
@@ -32,6 +33,8 @@ struct check {
     size_t n_questions;
 
     json_t *steps;
+    bool has_warned_port; /* Test connections to a port have ended with a warning. */
+    bool has_served_port; /* Real clients were served at such a port. */
 };
 
 static bool has_result(const json_t *step, const char *result)
@@ -224,22 +227,16 @@ static void add_holder(struct check *check)
     }
 }
 
-/* True: some answer has the port of STEP, which has a self-test, in its list KEY; for the link, any
- * port. */
-static bool lists_port(const struct check *check, const char *key, const struct step *step)
+/* True: some member has served real clients at PORT. */
+static bool is_port_served(const struct check *check, const char *port)
 {
-    const char *space = strrchr(step->subject, ' ');
-    const char *port = space == NULL ? step->subject : space + 1;
-    bool is_link = strcmp(step->name, "link") == 0;
-
-    for (size_t i = 0; i < check->n_questions && (is_link || strcmp(step->name, "connection") == 0);
-         i++) {
-        const json_t *ports = json_object_get(check->questions[i].answer, key);
+    for (size_t i = 0; i < check->n_questions; i++) {
+        const json_t *ports = json_object_get(check->questions[i].answer, "served");
 
         for (size_t k = 0; k < json_array_size(ports); k++) {
             const char *text = json_string_value(json_array_get(ports, k));
 
-            if (is_link || (text != NULL && strcmp(text, port) == 0)) {
+            if (text != NULL && strcmp(text, port) == 0) {
                 return true;
             }
         }
@@ -282,12 +279,12 @@ static void add_answer(struct check *check, const struct traffic_question *quest
     }
     for (size_t i = 0; i < json_array_size(steps); i++) {
         const json_t *item = json_array_get(steps, i);
+        const char *code = answers_0_5_0_step_code(item);
         struct step step = {member_text(item, "step"),    question->member,
                             member_text(item, "subject"), member_text(item, "result"),
                             member_text(item, "detail"),  member_text(item, "remedy")};
 
-        if (strcmp(step.name, "link") == 0 && strcmp(step.subject, RPC_SESSION_SUBJECT) == 0 &&
-            are_sessions_proven(check)) {
+        if (strcmp(code, RPC_STEP_NO_SESSION) == 0 && are_sessions_proven(check)) {
             step.result = "ok";
             step.detail = "It offers the address, and one BGP session carries both families";
             step.remedy = "";
@@ -299,6 +296,10 @@ static void add_answer(struct check *check, const struct traffic_question *quest
                 step.remedy =
                     "Another member gets through, so check this member's link and firewall";
             }
+        }
+        if (strcmp(code, RPC_STEP_TRIED_PORT) == 0 && strcmp(step.result, "warning") == 0) {
+            check->has_warned_port = true;
+            check->has_served_port |= is_port_served(check, answers_0_5_0_step_port(item));
         }
         add(check, step);
     }
@@ -355,21 +356,7 @@ static bool has_connected(const struct check *check)
  * failed. */
 static bool lacks_evidence(const struct check *check)
 {
-    bool has_failed = false;
-
-    for (size_t i = 0; i < json_array_size(check->steps); i++) {
-        const json_t *item = json_array_get(check->steps, i);
-        const struct step step = {.name = "connection", .subject = member_text(item, "subject")};
-
-        if (member_is(item, "step", step.name) && has_result(item, "warning") &&
-            step.subject[0] != '\0') {
-            if (lists_port(check, "served", &step)) {
-                return false;
-            }
-            has_failed = true;
-        }
-    }
-    return has_failed && !has_connected(check);
+    return check->has_warned_port && !check->has_served_port && !has_connected(check);
 }
 
 /* Makes the steps, and returns the result of all. */

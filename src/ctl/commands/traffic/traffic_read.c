@@ -5,6 +5,7 @@
 #include "client/call.h"
 #include "ctl/commands/record.h"
 #include "ctl/io/xjson.h"
+#include "rules/traffic/answers_0_5_0.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -238,6 +239,7 @@ static void on_answer(void *data, const struct lbstate_response *response,
                       const struct lbstate_error *error)
 {
     struct traffic_question *question = data;
+    const char *code = RPC_CODE_OTHER;
     const char *cause = "It didn't answer in time";
 
     if (error == NULL) {
@@ -245,16 +247,14 @@ static void on_answer(void *data, const struct lbstate_response *response,
         return;
     }
     if (error->code == LBSTATE_REFUSED) {
+        code = RPC_CODE_BUSY;
         cause = error->message;
     } else if (error->code != LBSTATE_TIMEOUT && error->code != LBSTATE_UNKNOWN_OUTCOME) {
         question->failure = *error;
         return;
     }
-    question->answer =
-        xalloc_check(json_pack("{ssss}", "unanswered", cause, "remedy", "See `lbctl status`"));
-    if (error->code == LBSTATE_REFUSED) {
-        xjson_set(question->answer, "busy", json_true());
-    }
+    question->answer = xalloc_check(
+        json_pack("{ss ss ss}", "unanswered", cause, "code", code, "remedy", "See `lbctl status`"));
 }
 
 int traffic_ask(const struct traffic_reader *reader, struct traffic_question *question,
@@ -288,15 +288,9 @@ int traffic_await(const struct traffic_reader *reader, const struct traffic_ques
     return rv;
 }
 
-bool traffic_lacks_address(const json_t *answer)
-{
-    return member_is(answer, "unanswered", "It has no rules for the address");
-}
-
 bool traffic_is_busy(const json_t *answer)
 {
-    return member_flag(answer, "busy") ||
-           (member_is(answer, "remedy", "Try again") && !traffic_lacks_address(answer));
+    return strcmp(answers_0_5_0_rpc_code(answer), RPC_CODE_BUSY) == 0;
 }
 
 const char *traffic_member_name(const char *member)

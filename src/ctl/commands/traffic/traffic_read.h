@@ -74,7 +74,7 @@ struct traffic_question {
     const char *member;
 
     /* The result, for json_decref(). If the member didn't answer, its members are "unanswered" with
-     * the cause, "remedy", and "busy" if this machine's lbstated has refused the question. */
+     * the cause, "code" (base/traffic_rpc.h) and "remedy". */
     json_t *answer;
 
     struct lbstate_error failure; /* Private: why ANSWER is NULL. */
@@ -89,9 +89,6 @@ int traffic_ask(const struct traffic_reader *reader, struct traffic_question *qu
  * Errors concern this machine: its lbstated is gone, or memory lacks. */
 int traffic_await(const struct traffic_reader *reader, const struct traffic_question *questions,
                   size_t n, struct lbstate_error *error);
-
-/* True: ANSWER says that its member has no rules for the address, and so no connections. */
-bool traffic_lacks_address(const json_t *answer);
 
 /* True: ANSWER is a refusal that may pass, of a member that may well run. */
 bool traffic_is_busy(const json_t *answer);

@@ -85,7 +85,8 @@ static void test_what_the_kernel_refuses_is_released_and_reported(void **state)
     start_as(MINE, PLAIN);
     world.forwarding.on_refused(&vips, &address, "No room");
     expect("release " VIP "\n");
-    assert_lease_has("'failure':'','refused':[{'address':'" VIP "','reason':'No room'}]");
+    assert_lease_has("'failure':'','refused':[{'address':'" VIP
+                     "','code':'kernel','reason':'No room'}]");
     world.forwarding.on_refused(&vips, &address, NULL);
     expect("answer " VIP "\n");
     assert_true(vips.has_news);
@@ -107,7 +108,12 @@ static void test_an_interface_that_is_down_keeps_the_flows(void **state)
     network("six", "'type':'lan','config':{'ipv6.routes':'2001:db8::/64'}");
     deliver("");
     assert_lease_has("'routes':['2001:db8::/64'],'failure':'',"
-                     "'refused':[{'address':'" VIP "','reason':'No carrier'}]");
+                     "'refused':[{'address':'" VIP "','code':'route','reason':'No carrier'}]");
+    world.route_fault = "No interface";
+    world.lacks_interface = true;
+    world.link.on_interfaces(&vips);
+    expect("");
+    assert_lease_has("'code':'no_network','reason':'No interface'");
     world.route_fault = NULL;
     world.link.on_interfaces(&vips);
     expect("answer " VIP "\nprobe 10.0.0.1 ?\nprobe 10.0.0.2 ?\n");
@@ -147,7 +153,7 @@ static void test_bad_records_stop_no_other_and_held_ones_are_reported_first(void
     }
     assert_int_equal(n, REPORTS_REFUSED_MAX);
     assert_has(&body, "{'phase':'stopping','routes':['192.0.2.80/28'],'failure':'',"
-                      "'refused':[{'address':'2001:db8::12c','reason':'The target");
+                      "'refused':[{'address':'2001:db8::12c','code':'record','reason':'The target");
 }
 
 static void test_an_ovn_network_is_served_only_on_request(void **state)

@@ -412,7 +412,8 @@ static void test_a_holder_leaves_its_address_to_a_stand_in_with_a_lease(void **s
         "'refused':[],'heard':[],'stand_ins':[{'holder_id':1,'member_id':2,'addresses':1,");
     vips_confirm(&vips, until_us);
     expect("confirm\n");
-    assert_lease_has("'refused':[{'address':'" VIP "','reason':'A stand-in has taken it'}]");
+    assert_lease_has("'refused':[{'address':'" VIP
+                     "','code':'stand_in','reason':'A stand-in has taken it'}]");
     world.silence.speaker.is_confirmed = false;
     assert_lease_has("'refused':[]");
 

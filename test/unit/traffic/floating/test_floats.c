@@ -12,10 +12,10 @@
 #define PLAIN   "'config':{}"
 #define CAUSE   "Its service at " OWN " port 80 fails the health check: Connection refused"
 
-#define UNFIT      "'topic':'backends','severity':'unfit','cause':'" CAUSE "'"
-#define REFUSAL    "'refused':[{'address':'" VIP "','reason':'"
-#define NO_REFUSAL "'refused':[],"
-#define NO_FINDING "'findings':[]"
+#define UNFIT         "'topic':'backends','severity':'unfit','cause':'" CAUSE "'"
+#define REFUSAL(code) "'refused':[{'address':'" VIP "','code':'" code "','reason':'"
+#define NO_REFUSAL    "'refused':[],"
+#define NO_FINDING    "'findings':[]"
 
 #define ANSWER   "answer " VIP " eth0\n"
 #define ADD      "add " VIP "\n"
@@ -98,7 +98,7 @@ static void test_a_new_address_waits_for_a_success(void **state)
     assert_int_equal(world.floating.interface, 0);
     assert_lease_has(NO_REFUSAL);
     fail_check("");
-    assert_lease_has(REFUSAL CAUSE "','by_check':true}");
+    assert_lease_has(REFUSAL("check") CAUSE "','by_check':true}");
     pass(ANSWER ADD);
     assert_lease_has(NO_REFUSAL);
     assert_lease_has("'answered':1,");
@@ -116,7 +116,7 @@ static void test_the_holder_keeps_it_while_its_service_fails(void **state)
     assert_lease_has(UNFIT ",'remedy':'Start or repair the service, and let it listen on all");
     put("holder", THEIRS);
     deliver(RELEASE TAKE_OFF "observe 2 " VIP "\n");
-    assert_lease_has(REFUSAL CAUSE);
+    assert_lease_has(REFUSAL("check") CAUSE);
     world_probe(OWN, CHECK_OFFLINE, "Timed out");
     expect("");
     assert_lease_has("Timed out','remedy':'Repair the service, or correct the healthcheck keys'");
@@ -126,7 +126,7 @@ static void test_a_node_takes_what_was_sent_before_its_service_failed(void **sta
 {
     (void)state;
     start_as(THEIRS, CHECKED);
-    assert_lease_has(REFUSAL "The health check of its service has no result yet");
+    assert_lease_has(REFUSAL("check") "The health check of its service has no result yet");
     pass("");
     fail_check("");
     after_ms(1500, "");
@@ -146,7 +146,7 @@ static void test_a_node_whose_service_has_failed_for_longer_takes_nothing(void *
     pass("");
     fail_check("");
     after_ms(2000, "");
-    assert_lease_has(REFUSAL CAUSE);
+    assert_lease_has(REFUSAL("check") CAUSE);
     lose_holder("");
     put("holder", MINE);
     deliver("observe 2 no more\n");
@@ -306,7 +306,7 @@ static void test_a_refusal_of_the_kernel_is_tried_again(void **state)
     start_as(MINE, CHECKED);
     world.refuses_addresses = true;
     pass(ANSWER RELEASE);
-    assert_lease_has(REFUSAL "No room'}");
+    assert_lease_has(REFUSAL("kernel") "No room'}");
     world.refuses_addresses = false;
     after_ms(4500, "");
     after_ms(500, ANSWER);
@@ -320,7 +320,7 @@ static void test_it_is_never_the_only_ipv4_address(void **state)
     world.lacks_ipv4 = true;
     start_as(MINE, PLAIN);
     assert_int_equal(world.floating.interface, 0);
-    assert_lease_has(REFUSAL "The interface eth0 has no IPv4 address of its own");
+    assert_lease_has(REFUSAL("kernel") "The interface eth0 has no IPv4 address of its own");
     assert_int_equal(vips.n_refused, 1);
     world.lacks_ipv4 = false;
     world.link.on_interfaces(&vips);
@@ -352,7 +352,7 @@ static void test_an_edit_keeps_the_result(void **state)
     assert_lease_has(NO_REFUSAL);
     put("address", "'config':{'healthcheck':'true'}");
     deliver("unprobe " OWN "\nremove " VIP "\ncommit\nobserve 2 no more\n");
-    assert_lease_has(REFUSAL "Its health check has no valid healthcheck.port'}");
+    assert_lease_has(REFUSAL("record") "Its health check has no valid healthcheck.port'}");
 }
 
 static void test_a_socket_at_the_floating_address_passes_a_check_that_only_connects(void **state)
@@ -421,7 +421,7 @@ static void test_another_role_is_a_finding_only_of_the_holder(void **state)
     assert_lease_has("'severity':'unfit','cause':'" ROLE_CAUSE "','remedy':'Give the service");
     put("holder", THEIRS);
     deliver(RELEASE TAKE_OFF "observe 2 " VIP "\n");
-    assert_lease_has(REFUSAL ROLE_CAUSE "','by_check':true,'other_role':true}");
+    assert_lease_has(REFUSAL("check") ROLE_CAUSE "','by_check':true,'other_role':true}");
     assert_lease_has(NO_FINDING);
     fail_check("");
     assert_lease_has(UNFIT);

@@ -1,6 +1,5 @@
 /* Which refusals and findings let `lbctl status --ready` fail. */
 #include "ctl/commands/status/status_ready.h"
-#include "rules/traffic/missing_network.h"
 #include "test/lib/cmocka_all.h"
 
 #include <stdbool.h>
@@ -8,15 +7,16 @@
 #define A "192.0.2.80"
 #define B "198.51.100.80"
 
-static json_t *refusal(const char *reason, bool by_check)
+/* CODE may be NULL. */
+static json_t *refusal(const char *code, const char *reason, bool by_check)
 {
-    return json_pack("{ss ss sb}", "address", A, "reason", reason, "by_check", by_check);
+    return json_pack("{ss ss* ss sb}", "address", A, "code", code, "reason", reason, "by_check",
+                     by_check);
 }
 
-/* CODE may be NULL. */
 static json_t *finding(const char *address, const char *code, const char *topic, const char *cause)
 {
-    return json_pack("{ss ss* ss ss ss}", "address", address, "code", code, "topic", topic,
+    return json_pack("{ss ss ss ss ss}", "address", address, "code", code, "topic", topic,
                      "severity", "unfit", "cause", cause);
 }
 
@@ -38,31 +38,34 @@ static bool is_ready(int n_addresses, json_t *refused, json_t *found)
 
 static void a_node_may_lack_some_networks(void **state)
 {
-    const char *missing = MISSING_NETWORK_PARENT "eth1";
+    const char *missing = "These words are new";
     const char *code = "backend_without_route";
 
     (void)state;
-    assert_true(is_ready(2, refusal(missing, false), finding(A, code, "backends", "")));
-    assert_false(is_ready(2, refusal(missing, false), finding(B, code, "backends", "")));
-    assert_false(is_ready(1, refusal(missing, false), NULL));
-    assert_false(is_ready(2, refusal("The interface eth1 has no carrier", false), NULL));
+    assert_true(
+        is_ready(2, refusal("no_network", missing, false), finding(A, code, "backends", "")));
+    assert_false(
+        is_ready(2, refusal("no_network", missing, false), finding(B, code, "backends", "")));
+    assert_false(is_ready(1, refusal("no_network", missing, false), NULL));
+    assert_false(
+        is_ready(2, refusal("route", "There is no interface with a carrier", false), NULL));
 }
 
 static void failed_checks_do_not_count(void **state)
 {
     (void)state;
-    assert_true(is_ready(1, refusal("", true), finding(A, "service_fails_check", "backends", "")));
+    assert_true(
+        is_ready(1, refusal("check", "", true), finding(A, "service_fails_check", "backends", "")));
     assert_true(is_ready(1, NULL, finding(A, "backends_fail_checks", "backends", "")));
-    assert_false(is_ready(1, refusal("", true), finding(A, "forwarding_off", "passage", "")));
+    assert_false(
+        is_ready(1, refusal("check", "", true), finding(A, "forwarding_off", "passage", "")));
 }
 
-static void a_leader_of_the_previous_release_has_no_codes(void **state)
+static void refusals_of_0_5_0_have_no_codes(void **state)
 {
     (void)state;
-    assert_true(is_ready(1, NULL, finding(A, NULL, "backends", "It fails the health check")));
-    assert_true(is_ready(1, NULL, finding(A, NULL, "backends", "It has another role")));
-    assert_false(is_ready(1, NULL, finding(A, NULL, "backends", "The node has no route")));
-    assert_false(is_ready(1, NULL, finding(A, NULL, "passage", "The firewall drops")));
+    assert_true(is_ready(2, refusal(NULL, "There is no interface eth1", false), NULL));
+    assert_false(is_ready(2, refusal(NULL, "The interface eth1 has no carrier", false), NULL));
 }
 
 int main(void)
@@ -70,7 +73,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_node_may_lack_some_networks),
         cmocka_unit_test(failed_checks_do_not_count),
-        cmocka_unit_test(a_leader_of_the_previous_release_has_no_codes),
+        cmocka_unit_test(refusals_of_0_5_0_have_no_codes),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
