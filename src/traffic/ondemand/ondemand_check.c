@@ -15,7 +15,7 @@
 struct attempt {
     struct ondemand_check *ondemand_check;
     struct ondemand_probe *probe;
-    struct probe_once *once; /* NULL: it has ended. */
+    struct probe_once *once; /* NULL: the probe has ended. */
 };
 
 struct ondemand_check {
@@ -23,18 +23,18 @@ struct ondemand_check {
     struct ondemand_probes probes;
     struct lookup lookup;
     struct visit visit;
-    uv_timer_t timer; /* Runs until the findings are up to date. */
+    uv_timer_t timer; /* Polls until the address' findings are up to date. */
     int64_t revision; /* Of the record at the start. */
     uint64_t started_us;
     bool is_looked_up;
-    bool has_asked; /* About real clients, which is the last part. */
+    bool has_asked; /* The last part, the question about real clients, has begun. */
     bool was_ready;
-    bool announced; /* Through BGP. */
+    bool announced; /* The node offered the address through BGP at the start. */
     bool stood_in;
     bool is_floating;
-    bool is_routed;   /* Each member balances the address, so a visit is a check, too. */
-    bool is_visitor;  /* It was asked for a visit. */
-    size_t n_pending; /* Attempts, the visit, the lookup and the timer. */
+    bool is_routed;   /* Behind BGP each member balances, so a visit includes a check. */
+    bool is_visitor;  /* The RPC was a visit. */
+    size_t n_pending; /* Running parts: probes, the visit, the lookup and the timer. */
     size_t n_attempts;
     struct attempt attempts[ONDEMAND_PROBES_MAX];
 };
@@ -107,7 +107,7 @@ static void write_answer(const struct ondemand_check *e)
     json_write_array_end(w);
 }
 
-/* True: on_visited() follows. */
+/* Asks whether real clients are served where the visit has failed. True: on_visited() follows. */
 static bool ask_about_clients(struct ondemand_check *e)
 {
     const struct ip *address = &e->options.address;
@@ -143,7 +143,7 @@ static void on_looked_up(struct lookup *lookup)
     release(e);
 }
 
-/* As a self-test does, the visit shows that a session carries the family of the address. */
+/* An answered visit proves, as a self-test does, that a BGP session carries the address' family. */
 static void on_visited(void *data)
 {
     struct ondemand_check *e = data;
@@ -185,7 +185,7 @@ static void on_probed(void *data, enum probe_outcome outcome, struct probe_reaso
     release(attempt->ondemand_check);
 }
 
-/* SERVICE is NULL unless PROBE has one of its targets. */
+/* Starts PROBE. SERVICE is that of its target, or NULL for a floating address. */
 static int start_attempt(struct ondemand_check *e, struct ondemand_probe *probe,
                          const struct service *service, const struct check_settings *settings,
                          struct error *error)
@@ -209,7 +209,7 @@ static int start_attempt(struct ondemand_check *e, struct ondemand_probe *probe,
     return probe_once_start(e->options.vips->prober, &options, &attempt->once, error);
 }
 
-/* Its probes would say nothing about clients unless the node serves the address. */
+/* Only a node that serves the address probes its targets. Other results say nothing about clients. */
 static int probe_targets(struct ondemand_check *e, const struct vip *vip,
                          const struct catalog_record *record, struct error *error)
 {

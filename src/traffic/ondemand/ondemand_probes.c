@@ -75,7 +75,7 @@ static void add_target(struct ondemand_probes *probes, const struct service *ser
     }
     if (check != NULL) {
         probe.port = check->first;
-        /* Such a check may pass while the port that clients need is closed. */
+        /* A check of another port may pass while the clients' port is closed. */
         if (check->is_elsewhere && service_target_is_usable(service, target)) {
             add_probe(probes, &probe);
         }

@@ -49,7 +49,7 @@ __attribute__((format(printf, 4, 5))) static void say(const struct step *step, c
     json_write_object_end(step->w);
 }
 
-/* Returns false if FINDING is NULL. */
+/* Writes FINDING as a step. Returns false if it is NULL. */
 static bool say_finding(const struct step *step, const struct finding *finding)
 {
     if (finding != NULL) {
@@ -59,7 +59,7 @@ static bool say_finding(const struct step *step, const struct finding *finding)
     return finding != NULL;
 }
 
-/* Returns false if there is no finding of TOPIC. */
+/* Writes the findings of TOPIC for VIP and for the whole node. Returns false if there is none. */
 static bool say_topic(const struct step *step, const struct vip *vip, enum finding_topic topic)
 {
     bool has_own = say_finding(step, vip->findings.topics[topic]);
@@ -109,7 +109,7 @@ static void write_offer(const struct step *step, const struct vip *vip)
     say_topic(step, vip, FINDING_OFFER);
 }
 
-/* FAULT is that of the interface, or NULL. */
+/* FAULT says why the address' interface is unusable, or is NULL. */
 static void write_link(struct json_writer *w, const struct vip *vip, const struct lookup *lookup,
                        const char *fault)
 {
@@ -131,7 +131,7 @@ static void write_link(struct json_writer *w, const struct vip *vip, const struc
     }
     say_topic(&step, vip, FINDING_LINK);
     say_topic(&step, vip, FINDING_ROUTER);
-    /* The step of the backends names an ARP backend. */
+    /* If a backend answers ARP for the address, the step `backend` says so. */
     if (!has_conflict && lookup->n_macs > 0 && vip->reach.arp_backend.family == 0) {
         format_macs(lookup, macs);
         say(&step, WARNING, "Unless that is a router with proxy ARP, take the address from it",
@@ -162,7 +162,7 @@ static void write_rules(struct json_writer *w, const struct vip *vip, bool has_i
     say_topic(&step, vip, FINDING_RECORD);
 }
 
-/* Backends may ask their clients for small segments, so it is no finding. False: it has said nothing. */
+/* A small MTU is no finding, because backends may advertise a small MSS. False: no step. */
 static bool say_small_mtu(const struct step *step, const struct vip *vip, const char *front_name)
 {
     const struct link *link = vip->vips->link;
@@ -204,7 +204,7 @@ static void write_forwarding(struct json_writer *w, const struct vip *vip,
     }
 }
 
-/* Returns NULL after a step that says why. *RET_FAULT gets that of the interface, in ERROR, or NULL. */
+/* NULL: the node doesn't hold ADDRESS, and a step says so. An interface's fault is kept in ERROR. */
 static const struct vip *find_held(struct json_writer *w, const struct vips *vips,
                                    const struct ip *address, const char **ret_fault,
                                    struct error *error)
@@ -249,7 +249,7 @@ void steps_write_holder(struct json_writer *w, const struct vips *vips, const st
     say_finding(&(struct step){w, .name = "backend"}, vip->findings.topics[FINDING_BACKENDS]);
     say_topic(&(struct step){w, .name = "connection"}, vip, FINDING_REPLIES);
     say_topic(&(struct step){w, .name = "connection"}, vip, FINDING_TRANSFERS);
-    /* The probes name closed ports. */
+    /* write_ports() reports closed ports, so only warnings are written here. */
     if (of_ports != NULL && of_ports->severity == FINDING_WARNING) {
         say_finding(&(struct step){w, .name = "port"}, of_ports);
     }
@@ -285,7 +285,7 @@ static void write_failure(const struct step *step, const struct ondemand_probe *
     }
 }
 
-/* Nothing needs to listen on the port, so a refusal shows the way there and back. */
+/* A default target needn't listen on the probed port, so even a refusal shows that it is reached. */
 static void write_default(const struct step *step, const struct ondemand_probe *probe)
 {
     if (probe->outcome == PROBE_ANSWERED || probe->cause == CAUSE_REFUSED) {
@@ -391,8 +391,8 @@ void steps_write_targets(struct json_writer *w, const struct ondemand_probes *pr
 
 /* -- A visit --------------------------------------------------------------- */
 
-/* The regular tries have seen more than one visit can, so their finding decides where it exists. TALLY is
- * NULL for the link. */
+/* The self-test has seen more than one visit can, so its finding decides if there is one. TALLY
+ * is NULL for the step `link`. */
 static enum try_excuse find_excuse(const struct vips *vips, const struct ip *address,
                                    const struct real_clients *real, const struct try_tally *tally)
 {
@@ -434,8 +434,8 @@ void steps_write_heard(struct json_writer *w, const struct vips *vips, const str
     }
 }
 
-/* SERVICE is NULL for a floating address, whose service needn't listen for clients at the checked
- * port. Failed tries of a member that IS_UNUSUAL as a client only warn, as with an EXCUSE. */
+/* SERVICE is NULL for a floating address, whose checked port needn't be open to clients. Failed
+ * connections are only a warning with an EXCUSE, or if this member IS_UNUSUAL as a client. */
 static void write_connection(const struct step *step, const struct visited_port *visited,
                              const struct service *service, enum try_excuse excuse, bool is_unusual)
 {
@@ -475,7 +475,7 @@ static void write_connection(const struct step *step, const struct visited_port 
     }
 }
 
-/* False: VISIT has no obstacle. */
+/* Writes why this member can't be a client. Returns false if it can. */
 static bool say_obstacle(const struct step *step, const struct visit *visit)
 {
     char address[IP_TEXT_SIZE];
@@ -504,7 +504,7 @@ void steps_write_connections(struct json_writer *w, const struct vips *vips,
     const struct step all = {w, .name = "connection"};
     const struct vip *vip = vips_find(vips, address);
     const struct finding *finding = vip == NULL ? NULL : vip->findings.topics[FINDING_SELF_TEST];
-    /* Either says that this member is no ordinary client. */
+    /* A self-test that is switched off or only warns shows that this member is no ordinary client. */
     bool is_unusual = (record != NULL && !record->has_self_test) ||
                       (finding != NULL && finding->severity == FINDING_WARNING);
     char prefix[IP_TEXT_SIZE] = "";
@@ -539,7 +539,7 @@ void steps_write_connections(struct json_writer *w, const struct vips *vips,
 
 /* -- A floating address ---------------------------------------------------- */
 
-/* A failure concerns clients only on the holder. */
+/* Writes the step for this node's own service, whose failure affects clients only on the holder. */
 static void write_service(struct json_writer *w, const struct vip *vip,
                           const struct ondemand_probes *probes, bool is_holder)
 {

@@ -6,7 +6,7 @@
 
 #include <sys/param.h>
 
-/* With so many tries for each, one of a few equal targets is missed in 1 of 100 visits or less. */
+/* With so many connections per target, at most 1 of 100 visits misses one of a few equal targets. */
 #define TRIES_PER_TARGET 4
 
 static void on_part_done(void *data)
@@ -112,7 +112,7 @@ bool visit_ask_about_clients(struct visit *visit, struct client_evidence *client
     struct client_evidence_question question = {.address = *address, .member_id = member_id};
 
     visit->client_evidence = client_evidence;
-    visit->n_open++; /* An answer may come at once. */
+    visit->n_open++; /* Keeps DONE from being called if an answer comes at once. */
     if (is_unheard) {
         ask(visit, &visit->at_any_port, question);
     }

@@ -1,12 +1,12 @@
-/* visit.h - the part of `lbctl lb check` in which a member that isn't the holder tries the listen ports,
- * as the self-test does. On the loop. */
+/* visit.h - a visit is the part of `lbctl lb check` in which a member other than the holder makes
+ * test connections to the listen ports, as the self-test does. On the loop. */
 #ifndef LBSTATE_TRAFFIC_VISIT_H
 #define LBSTATE_TRAFFIC_VISIT_H
 
 #include "traffic/selftest/try_series.h"
 #include "traffic/selftest/client_evidence.h"
 
-/* What real clients have met. It stays zeroed unless this member has failed. */
+/* The holder's answer on whether real clients are served. Zeroed unless the visit has failed. */
 struct real_clients {
     enum clients clients;
     struct client_evidence_question question;
@@ -15,9 +15,9 @@ struct real_clients {
 
 struct visited_port {
     struct try_port port;
-    bool needs_answer; /* Otherwise it gets an empty datagram. */
+    bool needs_answer; /* False: the port gets an empty datagram, and may stay silent. */
     struct try_series series;
-    struct error error; /* Why it wasn't tried. */
+    struct error error; /* Why the test connections couldn't start. */
     char text[TRY_PORT_TEXT_SIZE];
     struct real_clients real;
 };
@@ -30,7 +30,7 @@ struct visit {
     /* Read-only. */
     bool has_begun;
     enum try_obstacle obstacle;
-    struct ip source; /* Only with TRY_DENIED. */
+    struct ip source; /* With TRY_DENIED: this node's address, which traffic.allow lacks. */
     struct visited_port ports[TRY_PLAN_PORTS_MAX];
     size_t n_ports;
     bool has_more; /* Further ports aren't tried. */
@@ -39,20 +39,20 @@ struct visit {
     struct client_evidence *client_evidence;
 };
 
-/* Tries each port of RECORD, which is that of VIP, that has a usable target. True: DONE follows, within
- * TRY_LIMIT_MS. False: the visit has ended. */
+/* Connects to each port of RECORD, which is VIP's, that has a usable target. True: DONE is called
+ * within TRY_LIMIT_MS. False: the visit has ended already. */
 bool visit_start(struct visit *visit, struct tries *tries, const struct vip *vip,
                  const struct catalog_record *record);
 
-/* After the tries: asks MEMBER_ID about the real clients of each port of ADDRESS that has failed. If the
- * address IS_UNHEARD on the link, it also asks about those of any port. True: DONE follows once more. */
+/* After the test connections: asks MEMBER_ID whether real clients are served at each failed port;
+ * if ADDRESS IS_UNHEARD on the link, also at any port. True: DONE is called once more. */
 bool visit_ask_about_clients(struct visit *visit, struct client_evidence *client_evidence,
                              const struct ip *address, uint64_t member_id, bool is_unheard);
 
-/* DONE isn't called any more. */
+/* Stops the test connections and the questions. DONE isn't called any more. */
 void visit_cancel(struct visit *visit);
 
-/* True: a try was answered at the listen address. */
+/* True: a test connection to the listen address was answered. */
 bool visit_has_reached(const struct visit *visit);
 
 #endif

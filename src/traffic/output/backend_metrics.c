@@ -11,7 +11,7 @@ enum family { STATE, WEIGHT, BACKUP, HEALTH, OPEN, TOTAL, N_FAMILIES };
 static const struct {
     const char *name;
     enum prometheus_type type;
-    const char *label; /* Besides those of all; may be NULL. */
+    const char *label; /* A further label of this family, or NULL. */
     const char *help;
 } families[N_FAMILIES] = {
     {"lbtraffic_backend_state", PROMETHEUS_GAUGE, "state",
@@ -27,7 +27,7 @@ static const struct {
      "Connections that this node has sent to the backend."},
 };
 
-/* The samples of a family must be together, so each has its own text. */
+/* Prometheus needs the samples of a family together, so each family has its own buffer. */
 struct listing {
     struct buffer texts[N_FAMILIES];
     size_t n_listed;

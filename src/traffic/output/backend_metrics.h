@@ -5,10 +5,10 @@
 #include "traffic/core/vips.h"
 #include "traffic/flows/counters.h"
 
-/* The text is written on the loop, and takes about 700 bytes for a backend. */
+/* The limit of listed backends. The loop writes their text, about 700 bytes for each. */
 #define BACKEND_METRICS_MAX 10000
 
-/* Lists the backends of the lowest addresses. False: out of memory. */
+/* Appends the metrics to OUT. Above the limit, the lowest addresses win. False: out of memory. */
 bool backend_metrics_write(struct buffer *out, const struct vips *vips,
                            const struct counts *counts);
 

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* The last address of a page may add the hosts of a whole record, and lbstated takes 1 MiB. */
+/* Far below the 1 MiB that lbstated accepts, because a page has all hosts of its last address. */
 #define PAGE_SIZE_MAX (256 * 1024)
 
 /* COUNTS are in the order of their bytes: by listen address, and then by target. */
@@ -20,7 +20,7 @@ static bool is_listed(const struct vips *vips, const struct ip *address, const c
            (project == NULL || strcmp(record->project, project) == 0);
 }
 
-/* Sums the counts from I on that have its listen address and target. Returns the index after them. */
+/* Sums the counts that have the listen address and target of count I. Returns the next index. */
 static size_t add_up(const struct counts *counts, size_t i, struct count *ret_sum)
 {
     *ret_sum = (struct count){.key = counts->all[i].key};

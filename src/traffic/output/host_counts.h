@@ -1,12 +1,12 @@
-/* host_counts.h - the answer to the RPC `connections`: the connections of each listen address to each
- * of its hosts.
+/* host_counts.h - the answer to the RPC `connections`, for `lbctl host`: the number of connections
+ * from each listen address to each backend host.
  *
  *     {"revision": 812, "read_ms": 5000, "connections": [["192.0.2.80", "192.0.2.4", 2, 90]],
  *      "next": ""}
  *
- * A row has a listen address that this node answers for or offers, a target's address, and their open
- * and total connections, unless both are 0. "read_ms" is the time of the reading on the monotonic
- * clock. The first page begins at 0.0.0.0, and each further one at the last "next". */
+ * A row has a listen address that this node answers for or offers, a host, and the open and total
+ * connections. Rows with two zeros are left out. "read_ms" is when the counters were read, on the
+ * monotonic clock. The first page begins at 0.0.0.0, and each further one at the previous "next". */
 #ifndef LBSTATE_TRAFFIC_HOST_COUNTS_H
 #define LBSTATE_TRAFFIC_HOST_COUNTS_H
 
@@ -15,7 +15,7 @@
 #include "traffic/flows/counters.h"
 
 /* Writes the members of one page into the open object of W. The page begins at the listen address
- * FIRST. PROJECT is NULL for all. */
+ * FIRST, and has the records of PROJECT; with NULL, of all projects. */
 void host_counts_write(struct json_writer *w, const struct vips *vips, const struct counts *counts,
                        const char *project, const struct ip *first);
 

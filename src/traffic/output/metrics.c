@@ -44,7 +44,7 @@ static void write_counter(struct buffer *out, const struct catalog *catalog,
     }
 }
 
-/* The kernel's counter outlives this process, and the other doesn't. So they are two series. */
+/* Two series, because the kernel's counter survives a restart of the daemon, and its own doesn't. */
 static void write_second_tries(struct buffer *out, const struct vips *vips,
                                const struct counts *counts)
 {
@@ -105,7 +105,7 @@ static void write_setting(struct buffer *out, const char *name, const char *help
     }
 }
 
-/* The gauges are served without the counters, too: they say why those are missing. */
+/* If the counters can't be read, the gauges are still served, because they show the cause. */
 static void on_counted(void *data, const struct counts *counts, const char *failure)
 {
     static const struct http_header header = {"Content-Type",

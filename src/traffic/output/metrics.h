@@ -16,7 +16,7 @@ struct metrics {
     bool is_started;
     const char *address;
     uv_timer_t retry;
-    uv_work_t work; /* While it runs, it owns the next two. */
+    uv_work_t work; /* Opens the socket in a thread, which owns FD and ERROR meanwhile. */
     int fd;
     struct error error;
 };
@@ -25,8 +25,8 @@ struct metrics {
  * name. */
 int metrics_listen(const char *address, struct error *error);
 
-/* Owns FD, the result of metrics_listen() for ADDRESS, which is borrowed. While it can't serve, it has a
- * finding, and tries again each second. */
+/* Takes FD, the result of metrics_listen() for ADDRESS. The other arguments are borrowed. Without a
+ * socket, it sets a finding, and tries to listen again each second. */
 void metrics_start(struct metrics *metrics, uv_loop_t *loop, const char *address, int fd,
                    struct vips *vips, const struct session *session, struct counters *counters);
 

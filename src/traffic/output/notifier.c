@@ -10,13 +10,13 @@
 
 #define SECOND_US UINT64_C(1000000)
 
-/* A list of all addresses would be wrong while some are unverified: after a start it would lack them, and
- * after a pause it would have those that have moved. Thousands of addresses are unverified for seconds. A
- * repetition waits less, because the program may take its absence for the daemon's death. */
+/* How long `held` waits for unverified addresses, which takes seconds with thousands. After a start its
+ * list would lack them, and after a pause it would have those that have moved. A repeated `held` waits
+ * less, because the program may take its absence for the daemon's death. */
 #define FIRST_VERIFICATION_US (5 * SECOND_US)
 #define LATER_VERIFICATION_US SECOND_US
 
-/* For the last call of a stop, and again for all before it. */
+/* At a stop, the time limit of the last call. The calls before it share as much again. */
 #define STOP_US SECOND_US
 
 #define WARNING_GAP_US (10 * SECOND_US)
@@ -26,7 +26,7 @@ _Static_assert(2 * STOP_US < FAILOVER_STOPPING_MS * UINT64_C(1000) / 2,
 
 static const char held_event[] = "held";
 
-/* It is in the queue GAINED while only HAS is set, and in LOST while only IS_TOLD is. */
+/* One address. It is in the queue GAINED while only HAS is set, and in LOST while only IS_TOLD is. */
 struct notice {
     struct hash_entry entry;
     struct ip address;
@@ -42,7 +42,7 @@ void notifier_init(struct notifier *notifier, struct notifier_options options)
     queue_init(&notifier->lost);
 }
 
-/* Returns the first one for NULL, and NULL after the last one. */
+/* Iterates over the addresses: NULL gives the first, and the last gives NULL. */
 static struct notice *next(const struct notifier *notifier, const struct notice *notice)
 {
     return hash_table_object(
@@ -50,7 +50,7 @@ static struct notice *next(const struct notifier *notifier, const struct notice 
         struct notice, entry);
 }
 
-/* Puts NOTICE into its queue, or frees it if it has nothing to say. */
+/* Queues NOTICE if the program must be told. Frees it once the program knows of its loss. */
 static void file(struct notifier *notifier, struct notice *notice)
 {
     queue_remove(&notice->link);
@@ -126,7 +126,7 @@ static void tell_changes(struct notifier *notifier, const char *event, struct qu
     call(notifier, event, &addresses);
 }
 
-/* Only the first list has addresses that no call `gained` has named. */
+/* Calls the program with all addresses that it knows of. The first call has all the node's. */
 static void tell_all(struct notifier *notifier, const char *event)
 {
     struct buffer addresses = {0};
@@ -156,7 +156,7 @@ static bool is_held_due(struct notifier *notifier, bool is_unverified, uint64_t 
     return !is_unverified || now_us >= notifier->wait_end_us;
 }
 
-/* The time counts from the end of a call, so that a slow program gets the other events, too. */
+/* The interval begins when a call ends, so that a slow program gets the other events, too. */
 static void plan_held(struct notifier *notifier, uint64_t now_us)
 {
     unsigned repeat_s = notifier->options.repeat_s;
@@ -215,7 +215,7 @@ static void tell_stop(struct notifier *notifier)
     uint64_t deadline_us = clock_monotonic_us() + STOP_US;
     bool may_call = finish_call(notifier, deadline_us);
 
-    /* Without time for the losses, the last call names those addresses, too. */
+    /* If no time is left for a call `lost`, the last call includes those addresses. */
     if (may_call && !queue_empty(&notifier->lost) && clock_monotonic_us() < deadline_us) {
         tell_changes(notifier, "lost", &notifier->lost);
         may_call = finish_call(notifier, deadline_us);

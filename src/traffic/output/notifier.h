@@ -1,9 +1,9 @@
 /* notifier.h - tells the program of --notify which addresses this node has
  * (doc/reference/notify.md).
  *
- * The notifier keeps what the node has and what the program was told, and each call tells a difference. So
- * a slow program causes no backlog, and 10,000 addresses need no more calls than one. One call runs at a
- * time. All functions are for the loop's thread, and only notifier_close() blocks. */
+ * The notifier keeps the node's addresses and those that the program knows of. Each call, which is one
+ * run of the program, reports their difference. So a slow program causes no backlog, and 10,000 addresses
+ * need no more calls than one. Calls don't overlap. On the loop; only notifier_close() blocks. */
 #ifndef LBSTATE_TRAFFIC_NOTIFIER_H
 #define LBSTATE_TRAFFIC_NOTIFIER_H
 
@@ -12,16 +12,16 @@
 #include "base/queue.h"
 #include "rules/ip.h"
 
-#define NOTIFIER_LIMIT_MS 10000 /* Of one call. */
-#define NOTIFIER_GAP_MS   100   /* At least, between the starts of two calls. */
+#define NOTIFIER_LIMIT_MS 10000 /* The usual time limit of one call. */
+#define NOTIFIER_GAP_MS   100   /* The least time between the starts of two calls. */
 
 struct program;
 
 struct notifier_options {
-    const char *path;  /* It must last as long as the daemon. NULL: nobody is told. */
-    unsigned repeat_s; /* Between two calls `held`. 0: there is only the first. */
+    const char *path;  /* The program; borrowed until the daemon exits. NULL: none. */
+    unsigned repeat_s; /* The interval of the event `held`. 0: it is sent only once. */
     unsigned limit_ms;
-    /* A call has ended. Not called by notifier_close(). May be NULL. */
+    /* Called after each run of the program, except in notifier_close(). May be NULL. */
     void (*on_result)(void *data, bool has_failed);
     void *data;
 };
@@ -29,31 +29,31 @@ struct notifier_options {
 /* All members are private. */
 struct notifier {
     struct notifier_options options;
-    struct hash_table addresses; /* Those that the node has, or of which the program thinks so. */
+    struct hash_table addresses; /* Those that the node has, or that the program thinks it has. */
     struct queue gained;
     struct queue lost;
 
-    struct program *running; /* NULL: none. */
+    struct program *running; /* NULL: no call is running. */
     const char *event;       /* Of the last call. */
     bool has_begun;          /* The first call was made. */
     uint64_t next_call_us;
     uint64_t held_due_us;
-    uint64_t wait_end_us; /* A due call `held` waits no longer than this. 0: none waits. */
+    uint64_t wait_end_us; /* A due `held` waits for verification until then. 0: none waits. */
     uint64_t next_warning_us;
 };
 
 void notifier_init(struct notifier *notifier, struct notifier_options options);
 
-/* Notes whether the node HAS the ADDRESS now, which need not be news. */
+/* Records whether the node HAS the ADDRESS now. Repeating the same state is harmless. */
 void notifier_note(struct notifier *notifier, const struct ip *address, bool has);
 
-/* Makes the next call if one is due. Call it ten times a second, when the kernel has what was noted.
- * IS_UNVERIFIED: another node may have an address that this one had before its start or a pause. A failed
- * call is logged, and isn't repeated. */
+/* Runs the program if a call is due. Use it ten times a second, once the kernel has the noted
+ * addresses. IS_UNVERIFIED: another node may have taken an address during this node's restart or pause.
+ * A failed call is logged, and isn't repeated. */
 void notifier_advance(struct notifier *notifier, bool is_unverified, uint64_t now_us);
 
-/* Tells the remaining losses, and then that the daemon stops. Blocks for about two seconds at most.
- * NOTIFIER may be zeroed. */
+/* Tells the program the remaining lost addresses, and then that the daemon stops. Blocks for about
+ * two seconds at most. NOTIFIER may be zeroed. */
 void notifier_close(struct notifier *notifier);
 
 #endif

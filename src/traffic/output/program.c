@@ -18,7 +18,7 @@
 
 #define POLL_US 10000
 
-/* For the end of a process that was killed. */
+/* How long a killed process may take to end. */
 #define KILL_WAIT_US 200000
 
 struct program {

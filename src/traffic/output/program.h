@@ -1,9 +1,9 @@
 /* program.h - one run of the program of --notify.
  *
- * A thread of its own starts the process and waits for it, so neither a slow disk nor the program can hold
- * up the loop. The process has no capability, the usual scheduling and signals, only PATH in its
- * environment, and of the daemon's descriptors only standard output and error. The functions are for one
- * thread. */
+ * A separate thread starts the process and waits for it, so neither a slow disk nor the program blocks
+ * the loop. The process has no capabilities, default scheduling and signals, only PATH in its
+ * environment, and only the daemon's standard output and error. All functions must be called by the
+ * same thread. */
 #ifndef LBSTATE_TRAFFIC_PROGRAM_H
 #define LBSTATE_TRAFFIC_PROGRAM_H
 
@@ -17,9 +17,9 @@ struct program;
 /* Checks that PATH is a file that somebody may execute. ERROR_IO says why it isn't. */
 MUST_CHECK int program_check(const char *path, struct error *error);
 
-/* Runs `PATH EVENT ADDRESS...`, and kills its process group after LIMIT_MS. PATH and EVENT must last as long
- * as the daemon. ADDRESSES has a struct ip for each, and is closed in any case. ERROR_IO: no thread.
- * ERROR_NO_MEMORY. */
+/* Runs `PATH EVENT ADDRESS...`, and kills its process group after LIMIT_MS. PATH and EVENT are borrowed
+ * until the daemon exits. ADDRESSES is an array of struct ip, and is closed also after an error.
+ * ERROR_IO: the thread can't start. ERROR_NO_MEMORY. */
 MUST_CHECK int program_start(const char *path, const char *event, struct buffer *addresses,
                              unsigned limit_ms, struct program **ret_program, struct error *error);
 
@@ -27,8 +27,8 @@ MUST_CHECK int program_start(const char *path, const char *event, struct buffer 
  * ERROR_IO if it couldn't start, failed or was killed. */
 bool program_reap(struct program *program, struct error *ret_result);
 
-/* Blocks until PROGRAM ends, and kills it at DEADLINE_US of clock_monotonic_us(). Then it is as
- * program_reap(). False: the process is stuck in the kernel, and PROGRAM is left to its thread for good. */
+/* Like program_reap(), but waits, and kills PROGRAM at DEADLINE_US on the monotonic clock. False: the
+ * process is stuck in the kernel. PROGRAM is then never freed, and must not be used again. */
 bool program_finish(struct program *program, uint64_t deadline_us, struct error *ret_result);
 
 #endif

@@ -16,22 +16,22 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Each takes up to ONDEMAND_PROBES_MAX descriptors. */
+/* The limit of concurrent runs of `lb check`. Each takes up to ONDEMAND_PROBES_MAX descriptors. */
 #define ONDEMAND_CHECKS_MAX 8
 
-/* A list of backends ends at this size, because lbstated takes 1 MiB. */
+/* The lists of the RPC `backends` end at these sizes of the whole answer: lbstated accepts 1 MiB. */
 #define BACKENDS_SIZE_MAX (512 * 1024)
-#define CHECKS_SIZE_MAX   (768 * 1024) /* With the backends. */
-#define TARGETS_SIZE_MAX  (960 * 1024) /* With both. */
+#define CHECKS_SIZE_MAX   (768 * 1024)
+#define TARGETS_SIZE_MAX  (960 * 1024)
 
 struct rpc {
     struct rpcs *rpcs;
     struct queue link;
     struct ip address;
     uint64_t asked_ms; /* On the monotonic clock. */
-    char *project;     /* Of RPC_CONNECTIONS; NULL: all. */
+    char *project;     /* The filter of RPC_CONNECTIONS; NULL: all projects. */
     struct buffer answer;
-    struct json_writer writer; /* Of ANSWER, within its object. */
+    struct json_writer writer; /* Writes the members of the object in ANSWER. */
     struct counters_request reading;
     struct conn_sync_question flows;
     struct ondemand_check *ondemand_check; /* NULL: none runs. */
@@ -184,7 +184,7 @@ static void write_offer(struct json_writer *w, const struct vip *vip,
     json_write_integer_member(w, "revision", record->revision);
 }
 
-/* The rest of the answer is useful without them. */
+/* A failure here doesn't fail the RPC, whose answer is useful without the targets. */
 static void write_targets(struct rpc *rpc, const struct vip *vip,
                           const struct catalog_record *record)
 {
@@ -381,7 +381,7 @@ static void on_polled(void *data, const json_t *metadata)
 int rpcs_open(struct rpcs *rpcs, uv_loop_t *loop, const char *socket,
               const struct rpc_sources *sources, struct error *error)
 {
-    /* The lease already logs that lbstated is away. */
+    /* A failed poll isn't logged, because the lease's requests log that lbstated is away. */
     const struct caller_options poll = {.loop = loop,
                                         .socket = socket,
                                         .method = "POST",

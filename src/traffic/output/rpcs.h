@@ -1,18 +1,18 @@
-/* rpcs.h - takes the questions of lbctl and of other members from lbstated, and sends their answers
+/* rpcs.h - answers the RPCs of lbctl and of other members, which a long poll fetches from lbstated
  * (doc/development/traffic-protocol.md). All functions run on the loop.
  *
  * An answer is a JSON object of at most 1 MiB, which lbstated passes on unchanged. The asker may be
- * of another release.
+ * of another release. The RPCs and their answers are:
  *
  *     backends     "backends" has the health and the connections of each backend on this node, and
- *                  "checks" the values in effect for each checked port entry. "targets" is of
- *                  target_figures.h, or "targets_unknown" says why it is missing. The lists may be cut.
+ *                  "checks" the effective settings of each checked port. target_figures.h writes
+ *                  "targets", or "targets_unknown" says why it couldn't. The lists may be truncated.
  *                  "connections", "refused" and "second_tries" are the totals of the address. Behind
  *                  BGP there are also "offer", "offer_reason" and the record's "revision".
  *     check, visit ondemand/ondemand_check.h
  *     connections  host_counts.h
- *     flows        doc/development/direct-return.md; "answered" is of answered_ports_write(), and
- *                  "udp_clients" of udp_clients_write()
+ *     flows        doc/development/direct-return.md; answered_ports_write() adds "answered", and
+ *                  udp_clients_write() adds "udp_clients"
  *     health       reports_write_unstored()
  *     served       client_evidence_write() */
 #ifndef LBSTATE_TRAFFIC_RPCS_H
@@ -26,7 +26,7 @@
 #include "traffic/selftest/client_evidence.h"
 #include "traffic/direct/conn_sync.h"
 
-/* What the answers come from. */
+/* The modules that provide the answers. */
 struct rpc_sources {
     const struct vips *vips;
     struct counters *counters;
@@ -38,12 +38,12 @@ struct rpc_sources {
 
 /* Private. */
 struct rpcs {
-    struct rpc_sources sources; /* Without VIPS, it is closed. */
+    struct rpc_sources sources; /* After rpcs_close(), its VIPS is NULL. */
     struct caller poll;
     struct caller answer;
     uv_timer_t timer; /* Starts the next poll. */
     struct queue examined;
-    struct queue answered; /* They wait for the caller. */
+    struct queue answered; /* RPCs whose answers wait to be sent. */
     size_t n_checks;
     size_t n_open;
 };

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#define ROW_SIZE_MIN 100 /* Of a checked target, in the JSON. */
+#define ROW_SIZE_MIN 100 /* The least size of a checked target's row in the JSON. */
 
 struct figures {
     const struct health *health;
@@ -18,7 +18,7 @@ struct figures {
     uint64_t *n_resets; /* For each check. */
 };
 
-/* Reads the counters only for the rows that can fit, because the loop waits. */
+/* Reading a counter blocks the loop, so only those of rows that can fit are read. */
 static int read_resets(const struct figures *figures, struct error *error)
 {
     const struct service *service = figures->health->service;
@@ -72,7 +72,7 @@ static void write_probes(struct json_writer *w, const struct figures *figures, s
     }
 }
 
-/* TARGET is one of the port that IN_USE is a part of. */
+/* Returns 0 if TARGET gets no new connections. IN_USE is its port with only the targets in use. */
 static uint64_t get_weight(const struct service *service, const struct service_port *in_use,
                            const struct target *target)
 {
@@ -94,7 +94,7 @@ static void write_port(struct json_writer *w, const struct figures *figures,
     for (size_t i = 0; i < port->n_targets && w->buffer->size < figures->size_limit; i++) {
         const struct target *target = &port->targets[i];
         const uint64_t weight = get_weight(service, &in_use, target);
-        /* Only a target without new clients has 0. */
+        /* A small share is rounded up to 1, so that 0 means no new connections. */
         const uint64_t percent = weight == 0 ? 0 : MAX((100 * weight + sum / 2) / MAX(sum, 1), 1);
 
         json_write_object_begin(w);

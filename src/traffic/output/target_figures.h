@@ -5,8 +5,8 @@
 #include "base/json_writer.h"
 #include "traffic/health/health.h"
 
-/* Writes the member "targets" (doc/reference/load-balancers.md). The list ends when the buffer of W has
- * SIZE_LIMIT bytes. HEALTH was made of RECORD. The ages of probes are those at ASKED_MS, on the monotonic clock.
+/* Writes the member "targets" (doc/reference/load-balancers.md), until the buffer of W has SIZE_LIMIT
+ * bytes. HEALTH must belong to RECORD. The ages of probes are measured at ASKED_MS, on the monotonic clock.
  *
  * ERROR_NO_MEMORY, and the errors of nfnetlink.h. Nothing is written then. */
 MUST_CHECK int target_figures_write(struct json_writer *w, const struct health *health,

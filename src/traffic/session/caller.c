@@ -12,7 +12,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* Shorter failures are usual: an election, a restart. */
+/* Failures are logged only after this time, because elections and restarts cause shorter ones. */
 #define QUIET_US (2 * 1000 * 1000)
 
 /* A request that times out costs lbstated its connection to the leader. If the next one gave up

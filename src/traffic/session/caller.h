@@ -13,12 +13,12 @@ struct caller_options {
     const char *socket; /* Borrowed, as are METHOD and PATH. */
     const char *method;
     const char *path;
-    /* Each request tells lbstated this time limit. The request fails without a response after twice
-     * that time. */
+    /* The time limit that each request gives lbstated. Without a response, the request fails after
+     * twice that time. */
     unsigned timeout_ms;
     uint64_t quiet_until_us; /* No failure is logged before this time (monotonic). */
     void *data;
-    /* METADATA is that of the response, valid during the call. NULL: the request has failed. */
+    /* Called when a request ends. METADATA is the response's, borrowed for the call; NULL: it failed. */
     void (*done)(void *data, const json_t *metadata);
 };
 
@@ -27,8 +27,8 @@ struct caller {
 
     /* Read-only. */
     bool is_busy;
-    uint64_t sent_us; /* Of the last request. */
-    unsigned status;  /* Of its response; 0: there was none. */
+    uint64_t sent_us; /* When the last request was sent, on the monotonic clock. */
+    unsigned status;  /* The HTTP status of its response; 0: there was none. */
 
     /* Private. */
     struct caller_options options;
@@ -38,17 +38,17 @@ struct caller {
     char timeout[16];
     uint64_t failing_since_us; /* 0: the last request has succeeded. */
     bool has_logged;
-    bool is_slow; /* Until a response takes less than half of the usual time limit. */
+    bool is_slow; /* Requests get more time, until one takes less than half of the usual limit. */
 };
 
-/* ERROR_NO_MEMORY, ERROR_IO. */
+/* OPTIONS is copied. ERROR_NO_MEMORY, ERROR_IO. */
 MUST_CHECK int caller_open(struct caller *caller, const struct caller_options *options,
                            struct error *error);
 
 /* CALLER may be zeroed. DONE isn't called any more. CALLER must live until the loop has ended. */
 void caller_close(struct caller *caller);
 
-/* Sends the request with the body, and empties that afterwards. ERROR_NO_MEMORY: the body has failed. */
+/* Sends a request with BODY, which is emptied afterwards. ERROR_NO_MEMORY: BODY is incomplete. */
 MUST_CHECK int caller_send(struct caller *caller, struct error *error);
 
 #endif

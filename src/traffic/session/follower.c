@@ -7,7 +7,7 @@
 
 #include <stdlib.h>
 
-/* In one turn of the loop, so that a burst of changes delays no lease and no neighbour. */
+/* The limit for one turn of the loop, so that a burst of changes delays no lease or ARP reply. */
 #define EVENTS_MAX 256
 
 static void on_ready(uv_poll_t *poll, int status, int events)
@@ -44,7 +44,7 @@ int follower_open(struct follower *follower, const struct follower_options *opti
                   struct error *error)
 {
     const struct lbstate_options agent = {.user_agent = "lbtrafficd/" PACKAGE_VERSION};
-    /* All kinds, because an lbstated of release 0.2.0 refuses the name of a newer one. */
+    /* All kinds, because an older lbstated would refuse the name of a newer kind. */
     const struct lbstate_watch_options watch = {.is_local = options->is_local};
     struct lbstate_client *client;
     struct lbstate_problem problem;

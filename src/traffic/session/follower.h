@@ -1,4 +1,4 @@
-/* follower.h - a watch of all that the catalog needs, on the loop. It reconnects by itself. */
+/* follower.h - runs a watch of lbstated's records on the loop, and reconnects it after a loss. */
 #ifndef LBSTATE_TRAFFIC_FOLLOWER_H
 #define LBSTATE_TRAFFIC_FOLLOWER_H
 
@@ -14,10 +14,10 @@ struct follower_options {
     bool is_local; /* Follows this member's own copy, which needs no leader. */
     void *data;
 
-    /* May take the records of EVENT. */
+    /* Called for each event of the watch. It may take ownership of the records in EVENT. */
     void (*on_event)(void *data, const struct lbstate_watch_event *event);
 
-    /* The connection has ended, or an attempt to connect has failed. */
+    /* Called when the connection has ended, or an attempt to connect has failed. */
     void (*on_loss)(void *data, const char *reason);
 };
 
@@ -29,15 +29,14 @@ struct follower {
     struct error failure;
 };
 
-/* FOLLOWER must be closed after an error, too. ERROR_INVALID, ERROR_IO,
- * ERROR_NO_MEMORY. */
+/* Starts the watch. Close FOLLOWER after an error, too. ERROR_INVALID, ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int follower_open(struct follower *follower, const struct follower_options *options,
                              struct error *error);
 
 /* FOLLOWER may be zeroed or closed. */
 void follower_close(struct follower *follower);
 
-/* ERROR_IO: polling has failed. FOLLOWER may be zeroed. */
+/* Returns ERROR_IO if the loop can't poll the watch any more. FOLLOWER may be zeroed. */
 MUST_CHECK int follower_check(const struct follower *follower, struct error *error);
 
 #endif

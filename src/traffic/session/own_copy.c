@@ -35,7 +35,7 @@ static void on_event(void *data, const struct lbstate_watch_event *event)
     catalog_apply(&copy->vips->catalog, event);
 }
 
-/* The session's own watch says what is wrong with lbstated. */
+/* A loss isn't logged, because the watch of session.c logs what is wrong with lbstated. */
 static void on_loss(void *data, const char *reason)
 {
     (void)data;
@@ -85,7 +85,7 @@ int own_copy_advance(struct own_copy *copy, struct error *error)
     const struct vips *vips = copy->vips;
     int rv = follower_check(&copy->follower, error);
 
-    /* Without a leader the copy doesn't change. With one, the session's watch delivers. */
+    /* One snapshot is enough: the replica changes only with a leader, and then session.c follows it. */
     if (vips->catalog.is_loaded) {
         follower_close(&copy->follower);
     }

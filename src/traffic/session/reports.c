@@ -26,7 +26,7 @@ static void write_refusal(struct json_writer *w, const struct vip *vip, enum ref
     json_write_object_end(w);
 }
 
-/* Those that are assigned to this node come first, because the leader has to move them. */
+/* Addresses that are assigned to this node come first, because the leader has to move them. */
 static void write_refused(const struct vips *vips, struct json_writer *w)
 {
     size_t n = 0;
@@ -61,7 +61,7 @@ static size_t count_answered(const struct vips *vips)
            liveness_count_yielded(&vips->liveness, vips->link);
 }
 
-/* NULL: nothing keeps the node from all addresses. */
+/* Returns why the node can serve no address at all, or NULL. */
 static const char *find_failure(const struct vips *vips)
 {
     if (vips->catalog.is_emptied) {

@@ -1,11 +1,11 @@
-/* reports.h - the bodies of leases and of health reports (doc/development/traffic-protocol.md). No
- * I/O. VIPS must be settled.
+/* reports.h - writes the bodies of leases and of health reports (doc/development/traffic-protocol.md).
+ * No I/O. vips_settle() must have run. A batch of health reports is:
  *
  *     {"reports": [{"project": "default", "network": "lan", "name": "192.0.2.80", "record": {...}}]}
  *
  * The record replaces the stored health (doc/reference/watch.md). One without targets and drained
- * backends deletes it. The answer to RPC_HEALTH also has "complete", and a report of a node that
- * isn't the holder has the holder's id as "standby_for". */
+ * backends deletes it. The answer to RPC_HEALTH also has "complete". There, a node that isn't the
+ * holder adds the holder's id to a report, as "standby_for". */
 #ifndef LBSTATE_TRAFFIC_REPORTS_H
 #define LBSTATE_TRAFFIC_REPORTS_H
 
@@ -20,14 +20,14 @@
 /* A batch ends with the report that passes this size, so that a body stays under 1 MiB. */
 #define REPORTS_BATCH_SIZE ((size_t)256 * 1024)
 
-/* The answer to RPC_HEALTH ends in the same way. */
+/* The answer to RPC_HEALTH ends with the report that passes this size. */
 #define REPORTS_UNSTORED_SIZE ((size_t)896 * 1024)
 
-/* Writes a lease, and clears vips->has_news. Returns what liveness_write() does. */
+/* Writes a lease, and clears vips->has_news. Returns the milliseconds of liveness_write(). */
 uint64_t reports_write_lease(struct vips *vips, const char *phase, struct buffer *body);
 
-/* Writes a batch of the first vips->reports, and moves them to SENT. A VIP leaves SENT when it
- * changes, and returns to vips->reports if its health still differs. */
+/* Writes a batch of reports for the first VIPs in vips->reports, and moves those VIPs to SENT. One
+ * that changes leaves SENT, and returns to vips->reports if its health differs from the stored one. */
 void reports_write_health(struct vips *vips, struct queue *sent, struct buffer *body);
 
 /* Writes the members of the answer to RPC_HEALTH: a report for each address whose probes on this node

@@ -107,7 +107,7 @@ static void on_lease_done(void *data, const json_t *metadata)
                   LOG_TEXT("member", json_string_value(json_object_get(metadata, "member"))));
         vips_set_member(session->vips, member_id);
     }
-    /* An earlier one isn't replaced, or a watch that is always a little behind would reach none. */
+    /* A pending confirmation isn't replaced, or a watch that always lags a little would reach none. */
     if (session->confirms_until_us <= clock_monotonic_us()) {
         session->confirms_until_us = after_ms(session->lease.sent_us, LEASE_FRESH_MS);
         session->confirms_revision = json_integer_value(json_object_get(metadata, "revision"));
@@ -149,8 +149,8 @@ static bool is_leaving(const struct session *session)
     return session->stop >= SESSION_LEAVE_WANTED;
 }
 
-/* Without the watch, or its member's id from a response, this node wouldn't learn of an address
- * that the leader gives it. */
+/* A node is `starting` without the watch or its member's id, because it wouldn't learn of an
+ * address that the leader gives it. */
 static const char *phase_of(const struct session *session)
 {
     if (session->stop != SESSION_RUNNING) {
@@ -175,7 +175,7 @@ static int renew_lease(struct session *session, uint64_t now_us, struct error *e
     } else if (session->stop == SESSION_LEAVE_WANTED) {
         session->stop = SESSION_LEAVE_SENT;
     }
-    /* The moment at which a holder has been silent for long enough is news, too. */
+    /* The next lease is due earlier if a silent holder reaches its time limit before then. */
     left_ms = reports_write_lease(session->vips, phase_of(session), &session->lease.body);
     session->lease_due_us = after_ms(now_us, MIN(left_ms + 1, LEASE_INTERVAL_MS));
     return caller_send(&session->lease, error);
@@ -199,7 +199,7 @@ bool session_lacks_leader(const struct session *session)
     return session->has_lease_failed && !link_is_confirmed(session->vips->link);
 }
 
-/* A stranded address has no taker. */
+/* True: an address is still assigned to this node. A stranded one doesn't count: nobody takes it. */
 static bool awaits_moves(struct vips *vips)
 {
     for (const struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = vips_next(vips, vip)) {

@@ -13,37 +13,37 @@ enum session_ending {
     SESSION_STOP_SENT,
     SESSION_LEAVE_WANTED,
     SESSION_LEAVE_SENT,
-    SESSION_LEFT /* The leader knows it, and moves the addresses. */
+    SESSION_LEFT /* The leader has accepted the lease `leaving`, and moves the addresses. */
 };
 
 struct session {
-    bool is_connected; /* Read-only: the watch delivers. */
+    bool is_connected; /* Read-only. The watch is connected, and has delivered an event. */
 
     /* Private. */
     struct vips *vips;
     enum session_ending stop;
-    uint64_t leaves_us;    /* The end of the wait for the moves, and for the kernel. */
-    int64_t left_revision; /* No address is assigned to this node after it. */
+    uint64_t leaves_us;    /* When a stop no longer waits for the moves and the kernel. */
+    int64_t left_revision; /* From this revision on, the leader gives this node no address. */
     bool has_left;
     uv_timer_t timer; /* Only wakes the loop. */
 
     struct follower follower;
     struct follower_options follower_options;
-    int64_t revision;  /* Of the watch. */
+    int64_t revision;  /* The revision that the watch has reached. */
     uint64_t warns_us; /* From this time on, a loss of the watch is logged. */
     struct own_copy own_copy;
 
     struct caller lease;
     uint64_t lease_due_us;
     bool had_lease;
-    bool has_lease_failed; /* The last one. */
-    /* A lease confirms the holders until this time, once the watch has this revision. 0: none. */
+    bool has_lease_failed; /* The last request of a lease has failed. */
+    /* An accepted lease confirms the node until this time (0: none), once the watch has this revision. */
     uint64_t confirms_until_us;
     int64_t confirms_revision;
 
     struct caller health;
     uint64_t health_due_us;
-    struct queue reported; /* The VIPs of the current batch. */
+    struct queue reported; /* The VIPs whose health reports are being sent. */
 };
 
 /* SOCKET is borrowed. SESSION must be closed after an error, too. ERROR_INVALID, ERROR_IO,
@@ -58,15 +58,15 @@ void session_close(struct session *session);
  * ERROR_NO_MEMORY the session can only be closed. */
 MUST_CHECK int session_advance(struct session *session, struct error *error);
 
-/* Tells the leader that this node stops. That succeeds or fails within a second. */
+/* Tells the leader that this node stops and will be back. That ends within a second. */
 void session_stop(struct session *session);
 
-/* Has the leader give this node's addresses to other members, and serves each until it has moved.
- * That succeeds or fails within about five seconds, and fails at once without a leader. Only the first of this function and
- * session_stop() counts. */
+/* Asks the leader to give this node's addresses to other members, and serves each until it has moved.
+ * That ends within about five seconds, and at once without a leader. Of this function and
+ * session_stop(), only the first call counts. */
 void session_leave(struct session *session);
 
-/* True: leases fail, and the last confirmation has expired. */
+/* True: the last lease has failed, and the node is no longer confirmed. */
 bool session_lacks_leader(const struct session *session);
 
 bool session_has_stopped(const struct session *session);
