@@ -189,13 +189,7 @@ static void on_has(void *data, const struct ip *address, bool has)
 
 static void on_notify_result(void *data, bool has_failed)
 {
-    struct findings *findings = data;
-
-    if (has_failed) {
-        findings_set(findings, &findings->all, CODE_NOTIFY_FAILED, NULL);
-    } else {
-        findings_clear(findings, &findings->all, FINDING_NOTIFY);
-    }
+    findings_set(data, OWNER_NOTIFIER, has_failed ? CODE_NOTIFY_FAILED : CODE_NONE, NULL);
 }
 
 static void start_notifier(struct run *run, const struct traffic_options *options)
@@ -206,7 +200,7 @@ static void start_notifier(struct run *run, const struct traffic_options *option
                                                             .repeat_s = options->notify_repeat_s,
                                                             .limit_ms = NOTIFIER_LIMIT_MS,
                                                             .on_result = on_notify_result,
-                                                            .data = &vips->findings});
+                                                            .data = vips->findings});
     vips->has_notify = options->notify != NULL;
     vips->states.on_has = on_has;
     vips->states.data = &run->notifier;
@@ -230,7 +224,7 @@ static void serve(struct run *run)
     transfer_check_start(&run->transfer_check, &run->loop, &run->vips, &run->answered_ports);
     answered_file_start(&run->answered_file, &run->loop, &run->answered_ports, &run->vips.catalog);
     single_target_file_start(&run->single_target_file, &run->loop, &run->vips.single_targets);
-    boot_check_start(&run->boot_check, &run->loop, &run->vips.findings);
+    boot_check_start(&run->boot_check, &run->loop, run->vips.findings);
     tenant_watch_start(&run->tenant_watch, &run->loop, &run->vips);
     flow_copies_start(&run->flow_copies, &run->loop, &run->vips);
     capacity_watch_start(&run->capacity_watch, &run->loop, &run->vips, &run->counters);

@@ -9,7 +9,7 @@
 /* Bytes of a cause or a remedy in a lease. A longer text is cut. */
 #define FINDING_TEXT_MAX 400
 
-/* An address has at most one finding of each topic on a node. */
+/* A lease has at most one finding of each topic for an address. */
 enum finding_topic {
     FINDING_LINK,
     FINDING_ROUTER,

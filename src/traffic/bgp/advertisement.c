@@ -57,19 +57,6 @@ static enum offer_rank get_usual_rank(const struct vip *vip, const struct catalo
                              .is_stale = is_stale(vip->vips)});
 }
 
-/* The topic `backends` is left out. Its findings compare the node with the holder, and are meant
- * for the leader. */
-static bool is_unfit(const struct address_findings *of)
-{
-    for (size_t i = 0; i < FINDING_TOPICS; i++) {
-        if (i != FINDING_BACKENDS && of->topics[i] != NULL &&
-            of->topics[i]->severity == FINDING_UNFIT) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool has_online_target(const struct service *service)
 {
     for (size_t i = 0; i < service->n_checks; i++) {
@@ -86,7 +73,7 @@ static bool has_online_target(const struct service *service)
 static const struct service_check *find_own_failure(const struct vip *vip,
                                                     const struct catalog_record *record)
 {
-    const struct finding *port = vip->findings.topics[FINDING_PORT];
+    const struct finding *port = findings_get(vip->findings, FINDING_PORT);
 
     return port == NULL || port->severity == FINDING_WARNING ||
                    (vip->is_assigned && link_is_confirmed(vip->vips->link))
@@ -233,8 +220,9 @@ static enum fitness judge(const struct vip *vip, const struct catalog_record *re
     if ((vip->reach.is_cut_from_all && is_stale(vips)) || vip->advertisement.outage.gives_way) {
         return FITNESS_DOWN;
     }
-    if (is_unfit(&vip->findings) ||
-        (is_unfit(&vips->findings.all) && !record->service->is_direct) || vip->reach.is_cut) {
+    if (findings_are_unfit(vip->findings, FINDING_BACKENDS) ||
+        (findings_are_unfit(vips->findings, FINDING_BACKENDS) && !record->service->is_direct) ||
+        vip->reach.is_cut) {
         return FITNESS_NONE;
     }
     if (!lacks_port(vip, record)) {
@@ -340,7 +328,7 @@ static bool report_missing_backends(struct vip *vip)
         vip->advertisement.rank != OFFER_STANDBY) {
         return false;
     }
-    findings_set(&vip->vips->findings, &vip->findings, CODE_OFFER_STANDBY_FOR_BACKENDS, NULL);
+    findings_set(vip->findings, OWNER_ADVERTISEMENT, CODE_OFFER_STANDBY_FOR_BACKENDS, NULL);
     return true;
 }
 
@@ -358,7 +346,7 @@ static bool report_kept_share(struct vip *vip, const struct catalog_record *reco
     if (!advertisement_closes_missed(vip, record)) {
         return false;
     }
-    findings_set(&vip->vips->findings, &vip->findings, CODE_OFFER_RESETS_CONNECTIONS, NULL);
+    findings_set(vip->findings, OWNER_ADVERTISEMENT, CODE_OFFER_RESETS_CONNECTIONS, NULL);
     return true;
 }
 
@@ -373,7 +361,7 @@ static bool report_dissent(struct vip *vip, const struct catalog_record *record)
     if (check == NULL || check->has_other_role) {
         return false;
     }
-    findings_set(&vip->vips->findings, &vip->findings, CODE_BACKEND_FAILS_ONLY_HERE,
+    findings_set(vip->findings, OWNER_ADVERTISEMENT, CODE_BACKEND_FAILS_ONLY_HERE,
                  FIELDS(.backend = &check->address, .port_number = check->first));
     return true;
 }
@@ -431,7 +419,7 @@ static bool report_withdrawal(struct vip *vip, const struct catalog_record *reco
     if (!is_withdrawn(vip)) {
         return false;
     }
-    findings_set(&vip->vips->findings, &vip->findings,
+    findings_set(vip->findings, OWNER_ADVERTISEMENT,
                  record->is_whole ? CODE_ROUTE_WITHDRAWN : CODE_OFFER_WITHDRAWN, NULL);
     return true;
 }
@@ -467,7 +455,7 @@ static bool report_covered_target(struct vip *vip, const struct catalog_record *
     if (target == NULL) {
         return false;
     }
-    findings_set(&vip->vips->findings, &vip->findings, CODE_BACKEND_IN_WHOLE_ROUTE,
+    findings_set(vip->findings, OWNER_ADVERTISEMENT, CODE_BACKEND_IN_WHOLE_ROUTE,
                  FIELDS(.backend = target));
     return true;
 }
@@ -478,7 +466,7 @@ static bool report_subnet(struct vip *vip, const struct catalog_record *record)
         link_find_place(vip->vips->link, &vip->address, "") == NULL) {
         return false;
     }
-    findings_set(&vip->vips->findings, &vip->findings, CODE_OFFER_IN_OWN_SUBNET, NULL);
+    findings_set(vip->findings, OWNER_ADVERTISEMENT, CODE_OFFER_IN_OWN_SUBNET, NULL);
     return true;
 }
 
@@ -599,11 +587,11 @@ void advertisement_update(struct vip *vip, const struct catalog_record *record,
     advertisement->is_routed = record != NULL;
     advertisement->rank = rank;
     if (is_hidden(vip, record)) {
-        findings_set(&vips->findings, &vip->findings, CODE_OFFER_HIDDEN_BY_LO, NULL);
+        findings_set(vip->findings, OWNER_ADVERTISEMENT, CODE_OFFER_HIDDEN_BY_LO, NULL);
     } else if (!report_kept_share(vip, record) && !report_dissent(vip, record) &&
                !report_missing_backends(vip) && !report_withdrawal(vip, record) &&
                !report_covered_target(vip, record, route) && !report_subnet(vip, record)) {
-        findings_clear(&vips->findings, &vip->findings, FINDING_OFFER);
+        findings_clear(vip->findings, OWNER_ADVERTISEMENT);
     }
     note_holder(vip, record);
     update_offer(vip, record, route, state);
@@ -623,7 +611,7 @@ void advertisement_forget(struct vip *vip)
 static size_t count_dead_links(struct vips *vips, const struct link_survey *survey)
 {
     return survey->n_isolated > 0 && (survey->has_confirmed ||
-                                      findings_leave_unserved(&vips->findings, FINDING_PASSAGE))
+                                      findings_leave_unserved(vips->findings, FINDING_PASSAGE))
                ? survey->n_isolated
                : 0;
 }
@@ -682,12 +670,8 @@ void advertisement_check_uplinks(struct vips *vips)
     const struct uplinks *uplinks = vips->advertisements.uplinks;
     const char *lost = uplinks == NULL ? NULL : uplinks_find_lost(uplinks);
 
-    if (lost == NULL) {
-        findings_clear(&vips->findings, &vips->host_findings, FINDING_OFFER);
-        return;
-    }
-    findings_set(&vips->findings, &vips->host_findings, CODE_UPLINK_LOST_SESSIONS,
-                 FIELDS(.interface = lost));
+    findings_set(vips->findings, OWNER_UPLINKS,
+                 lost == NULL ? CODE_NONE : CODE_UPLINK_LOST_SESSIONS, FIELDS(.interface = lost));
 }
 
 enum offer_rank advertisement_get_rank(const struct vip *vip)

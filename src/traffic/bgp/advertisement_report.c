@@ -36,12 +36,12 @@ const char *advertisement_get_obstacle(const struct vip *vip, const char **ret_r
         return vips->is_evacuated ? "It is evacuated" : "It shuts down";
     }
     if (vip->advertisement.withdrawal == WITHDRAWAL_DONE) {
-        *ret_remedy = vip->findings.topics[FINDING_OFFER]->remedy;
-        return vip->findings.topics[FINDING_OFFER]->cause;
+        *ret_remedy = findings_get(vip->findings, FINDING_OFFER)->remedy;
+        return findings_get(vip->findings, FINDING_OFFER)->cause;
     }
-    for (size_t i = 0; i < FINDING_TOPICS; i++) {
-        const struct finding *own = vip->findings.topics[i];
-        const struct finding *finding = own != NULL ? own : vips->findings.all.topics[i];
+    for (enum finding_topic i = 0; i < FINDING_TOPICS; i++) {
+        const struct finding *own = findings_get(vip->findings, i);
+        const struct finding *finding = own != NULL ? own : findings_get(vips->findings, i);
 
         if (finding != NULL && finding->severity != FINDING_WARNING) {
             *ret_remedy = finding->remedy;

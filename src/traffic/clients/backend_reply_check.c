@@ -74,7 +74,6 @@ struct judged_port {
     const struct vip *vip;
 };
 
-/* Attempts that have failed for a known cause must not be reported after its repair. */
 static bool find_judged(const struct vips *vips, const struct port_backend *key,
                         struct judged_port *ret_judged)
 {
@@ -84,8 +83,8 @@ static bool find_judged(const struct vips *vips, const struct port_backend *key,
     size_t index;
 
     if (vip == NULL || record == NULL || !record->has_self_test || record->is_floating ||
-        vip->health == NULL || !vip_attracts(vip) || findings_have_cause(&vip->findings) ||
-        findings_have_cause(&vips->findings.all) || findings_have_cause(&vips->host_findings)) {
+        vip->health == NULL || !vip_attracts(vip) ||
+        findings_explain(vip->findings, OWNER_BACKEND_REPLY_CHECK)) {
         return false;
     }
     service = vip->health->service;
@@ -367,14 +366,6 @@ static int advance(const struct backend_reply_check *check, struct mnl_socket *s
 
 /* -- Findings -------------------------------------------------------------- */
 
-bool backend_reply_check_has_finding(const struct vip *vip)
-{
-    const struct finding *finding = vip->findings.topics[FINDING_REPLIES];
-
-    return finding != NULL && (finding->code == CODE_BACKEND_HANDSHAKES_ENDED ||
-                               finding->code == CODE_BACKEND_ANSWERS_ENDED);
-}
-
 /* A loss of all clients comes before one of the routed ones. NULL: none is certain. */
 static const struct failing_backend *find_lost(const struct port *port)
 {
@@ -395,7 +386,7 @@ static void report(struct vip *vip, const struct port *port, const struct failin
     char words[sizeof "TCP port 65535"];
 
     snprintf(words, sizeof words, "%s port %u", is_tcp ? "TCP" : "UDP", port->key.port);
-    findings_set(&vip->vips->findings, &vip->findings,
+    findings_set(vip->findings, OWNER_BACKEND_REPLY_CHECK,
                  is_tcp ? CODE_BACKEND_HANDSHAKES_ENDED : CODE_BACKEND_ANSWERS_ENDED,
                  FIELDS(.port = words, .backend = &way->backend, .client = &way->loss.clients[0],
                         .details = way->is_routed ? ". That concerns routed clients" : ""));
@@ -405,10 +396,8 @@ static void report(struct vip *vip, const struct port *port, const struct failin
 static void publish(const struct backend_reply_check *check, const struct ip *address)
 {
     struct vip *vip = vips_find(check->vips, address);
-    const struct finding *finding = vip == NULL ? NULL : vip->findings.topics[FINDING_REPLIES];
 
-    if (vip == NULL || (finding != NULL && finding->severity != FINDING_WARNING &&
-                        !backend_reply_check_has_finding(vip))) {
+    if (vip == NULL) {
         return;
     }
     for (unsigned i = 0; i < check->n_ports; i++) {
@@ -421,9 +410,7 @@ static void publish(const struct backend_reply_check *check, const struct ip *ad
             return;
         }
     }
-    if (backend_reply_check_has_finding(vip)) {
-        findings_clear(&check->vips->findings, &vip->findings, FINDING_REPLIES);
-    }
+    findings_clear(vip->findings, OWNER_BACKEND_REPLY_CHECK);
 }
 
 int backend_reply_check_judge(struct backend_reply_check *check, struct mnl_socket *socket,

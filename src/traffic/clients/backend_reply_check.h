@@ -18,16 +18,12 @@ void backend_reply_check_free(struct backend_reply_check *check);
 void backend_reply_check_take(struct backend_reply_check *check, const struct open_attempt *attempt,
                               uint64_t now_us);
 
-/* Ends that reading, and sets or clears the findings. It replaces no other error of the topic `replies`.
- * Errors of nfnetlink.h. */
+/* Ends that reading, and sets or clears the findings. Errors of nfnetlink.h. */
 MUST_CHECK int backend_reply_check_judge(struct backend_reply_check *check,
                                          struct mnl_socket *socket, uint64_t now_us,
                                          struct error *error);
 
 /* True: it needs no reading while the node gets no clients. */
 bool backend_reply_check_is_idle(const struct backend_reply_check *check);
-
-/* True: VIP has a finding of this file. */
-bool backend_reply_check_has_finding(const struct vip *vip);
 
 #endif

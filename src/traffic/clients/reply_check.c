@@ -329,13 +329,6 @@ static int assign_attempt(struct reply_check *check, const struct vip *vip,
 
 /* -- Judging --------------------------------------------------------------- */
 
-/* Attempts that have failed for a known cause must not be reported after its repair. */
-static bool is_explained(const struct vip *vip)
-{
-    return findings_have_cause(&vip->findings) || findings_have_cause(&vip->vips->findings.all) ||
-           findings_have_cause(&vip->vips->host_findings);
-}
-
 /* This judges the whole firewall, so it runs once for a reading. */
 static void note_bans(const struct vip *vip, struct failing_port *port)
 {
@@ -352,7 +345,8 @@ static int advance(struct reply_check *check, struct failing_port *port, struct 
 {
     const struct catalog_record *record;
     const struct vip *vip = find_vip(check, &port->key.address, &record);
-    bool is_void = vip == NULL || record->version != port->version || is_explained(vip);
+    bool is_void = vip == NULL || record->version != port->version ||
+                   findings_explain(vip->findings, OWNER_REPLY_CHECK);
     int rv = ERROR_NONE;
 
     if (!is_void) {
@@ -426,7 +420,7 @@ static void report(struct vip *vip, const struct open_attempt *attempt, enum rep
     snprintf(port, sizeof port, "%s port %u", attempt->protocol == IPPROTO_TCP ? "TCP" : "UDP",
              attempt->port);
     findings_set(
-        &vip->vips->findings, &vip->findings, choose_code(vip, attempt, verdict),
+        vip->findings, OWNER_REPLY_CHECK, choose_code(vip, attempt, verdict),
         FIELDS(.port = port, .client = &attempt->client,
                .interface = hop.kind == HOP_INTERFACE ? hop.interface.name : "no interface"));
 }
@@ -453,13 +447,10 @@ static void publish(struct reply_check *check, const struct failing_port *first)
             }
         }
     }
-    if (worst != REPLY_CLIENTS_FAIL && backend_reply_check_has_finding(vip)) {
-        return;
-    }
     if (example != NULL) {
         report(vip, example, worst);
     } else {
-        findings_clear(&check->vips->findings, &vip->findings, FINDING_REPLIES);
+        findings_clear(vip->findings, OWNER_REPLY_CHECK);
     }
 }
 

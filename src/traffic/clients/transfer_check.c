@@ -56,16 +56,6 @@ static void end_connections(struct transfer_check *check)
     }
 }
 
-/* Connections that have failed for a known cause must not be reported after its repair. */
-static bool is_explained(const struct vip *vip)
-{
-    const struct finding *replies = vip->findings.topics[FINDING_REPLIES];
-
-    return (replies != NULL && replies->severity != FINDING_WARNING) ||
-           findings_have_cause(&vip->findings) || findings_have_cause(&vip->vips->findings.all) ||
-           findings_have_cause(&vip->vips->host_findings);
-}
-
 /* NULL: the port isn't judged now. */
 static const struct catalog_record *find_record(const struct transfer_check *check,
                                                 const struct ip *address, uint16_t port)
@@ -74,7 +64,7 @@ static const struct catalog_record *find_record(const struct transfer_check *che
     const struct catalog_record *record = catalog_find(&check->vips->catalog, address, NULL);
 
     return vip != NULL && record != NULL && record->has_self_test && vip_attracts(vip) &&
-                   !is_explained(vip) &&
+                   !findings_explain(vip->findings, OWNER_TRANSFER_CHECK) &&
                    (!record->is_floating || record->client_ports == NULL ||
                     client_ports_have(record->client_ports, IPPROTO_TCP, port))
                ? record
@@ -262,7 +252,7 @@ static void report(struct vip *vip, const struct answered_port *port,
     }
     snprintf(words, sizeof words, "TCP port %u%s%s", (uint16_t)port->key.number,
              backend[0] != '\0' ? " at the backend " : "", backend);
-    findings_set(&vip->vips->findings, &vip->findings, choose_code(fault),
+    findings_set(vip->findings, OWNER_TRANSFER_CHECK, choose_code(fault),
                  FIELDS(.port = words, .client = &fault->client,
                         .details = fault->is_routed ? ". That concerns routed clients" : ""));
 }
@@ -296,7 +286,7 @@ static void age_port(struct transfer_check *check, struct answered_port *port)
     if (port->has_finding &&
         (is_over || !transfer_history_find_fault(&port->history, check->now_us, &fault))) {
         if (vip != NULL) {
-            findings_clear(&check->vips->findings, &vip->findings, FINDING_TRANSFERS);
+            findings_clear(vip->findings, OWNER_TRANSFER_CHECK);
         }
         port->has_finding = false;
     }
@@ -321,7 +311,7 @@ static void publish(struct transfer_check *check, struct answered_port *port)
 
     if (transfer_history_find_fault(&port->history, check->now_us, &fault)) {
         struct vip *vip = vips_find(check->vips, &port->key.address);
-        const struct finding *finding = vip->findings.topics[FINDING_TRANSFERS];
+        const struct finding *finding = findings_get(vip->findings, FINDING_TRANSFERS);
 
         if (finding == NULL) {
             port->has_finding = true;

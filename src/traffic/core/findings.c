@@ -16,41 +16,234 @@
 #define WITHOUT_GATEWAY    FINDING_SEVERITIES /* The index of the last queue. */
 #define OMITTED_ROUTES_MAX 1024               /* As in struct lease_body. */
 
-void findings_init(struct findings *findings)
+enum scope {
+    ONE_ADDRESS,   /* The address shows the most severe finding of each topic. */
+    ALL_ADDRESSES, /* Each lease begins with these findings of the host. */
+    HOST_ONLY,     /* These findings of the host are all shown, whatever their topics. */
+};
+
+/* What an owner sees. An error of an earlier kind explains the findings of the later kinds. */
+enum evidence { CAUSE, LOST_REPLIES, FAILED_TRANSFERS, FAILED_TRIES };
+
+static const struct {
+    enum finding_topic topic;
+    enum scope scope;
+    enum evidence evidence;
+} owners[FINDING_OWNERS] = {
+    [OWNER_LINK_REPORT] = {FINDING_LINK, ONE_ADDRESS, CAUSE},
+    [OWNER_GATEWAY_REACH] = {FINDING_ROUTER, ONE_ADDRESS, CAUSE},
+    [OWNER_CONFLICT_CHECK] = {FINDING_CONFLICT, ONE_ADDRESS, CAUSE},
+    [OWNER_HOST_PATH] = {FINDING_PASSAGE, ONE_ADDRESS, CAUSE},
+    [OWNER_REPLY_CHECK] = {FINDING_REPLIES, ONE_ADDRESS, LOST_REPLIES},
+    [OWNER_BACKEND_REPLY_CHECK] = {FINDING_REPLIES, ONE_ADDRESS, LOST_REPLIES},
+    [OWNER_TRANSFER_CHECK] = {FINDING_TRANSFERS, ONE_ADDRESS, FAILED_TRANSFERS},
+    [OWNER_REACH] = {FINDING_BACKENDS, ONE_ADDRESS, CAUSE},
+    [OWNER_FLOATS] = {FINDING_BACKENDS, ONE_ADDRESS, CAUSE},
+    [OWNER_OPEN_PORTS] = {FINDING_PORT, ONE_ADDRESS, CAUSE},
+    [OWNER_NEAR_TARGETS] = {FINDING_TRANSLATION, ONE_ADDRESS, CAUSE},
+    [OWNER_SOURCE_POOLS] = {FINDING_SOURCE_POOL, ONE_ADDRESS, CAUSE},
+    [OWNER_RECORD_WARNINGS] = {FINDING_RECORD, ONE_ADDRESS, CAUSE},
+    [OWNER_ADVERTISEMENT] = {FINDING_OFFER, ONE_ADDRESS, CAUSE},
+    [OWNER_TENANTS] = {FINDING_CONNECTIONS, ONE_ADDRESS, CAUSE},
+    [OWNER_SOURCE_PORTS] = {FINDING_CAPACITY, ONE_ADDRESS, CAUSE},
+    [OWNER_GATEWAY_CHECK] = {FINDING_GATEWAY, ONE_ADDRESS, CAUSE},
+    [OWNER_FAILURE_REPORTS] = {FINDING_SELF_TEST, ONE_ADDRESS, FAILED_TRIES},
+    [OWNER_SELF_TEST] = {FINDING_SELF_TEST, ONE_ADDRESS, FAILED_TRIES},
+    [OWNER_ROUTER_TEST] = {FINDING_SELF_TEST, ONE_ADDRESS, FAILED_TRIES},
+    [OWNER_ECHO] = {FINDING_LINK, ALL_ADDRESSES, CAUSE},
+    [OWNER_CONNTRACK_PRESSURE] = {FINDING_PASSAGE, ALL_ADDRESSES, CAUSE},
+    [OWNER_BRIDGES] = {FINDING_TRANSLATION, ALL_ADDRESSES, CAUSE},
+    [OWNER_CONN_SYNC] = {FINDING_CONNECTIONS, ALL_ADDRESSES, CAUSE},
+    [OWNER_CONNTRACK_CAPACITY] = {FINDING_CAPACITY, ALL_ADDRESSES, CAUSE},
+    [OWNER_NOTIFIER] = {FINDING_NOTIFY, ALL_ADDRESSES, CAUSE},
+    [OWNER_METRICS] = {FINDING_METRICS, ALL_ADDRESSES, CAUSE},
+    [OWNER_BONDS] = {FINDING_LINK, HOST_ONLY, CAUSE},
+    [OWNER_HOST_GATEWAY] = {FINDING_ROUTER, HOST_ONLY, CAUSE},
+    [OWNER_FILTER_CHECK] = {FINDING_PASSAGE, HOST_ONLY, CAUSE},
+    [OWNER_BOOT_CHECK] = {FINDING_PASSAGE, HOST_ONLY, CAUSE},
+    [OWNER_RELOADS] = {FINDING_TRANSLATION, HOST_ONLY, CAUSE},
+    [OWNER_UPLINKS] = {FINDING_OFFER, HOST_ONLY, CAUSE},
+    [OWNER_BARRIERS] = {FINDING_CONNECTIONS, HOST_ONLY, CAUSE},
+};
+
+struct findings {
+    struct node *node;
+    struct finding *first;
+    uint64_t counted_in; /* The last lease that has named or counted the address. */
+    struct ip address;   /* The family 0: these are the findings of the host. */
+    struct ip_subnet route;
+    struct findings_role role;
+};
+
+/* What the host and all addresses share. */
+struct node {
+    struct findings host;
+    void (*on_unfit)(void *data, const struct ip *address);
+    void *data;
+    bool has_news;
+    /* The shown findings, by is_assigned and severity. The last has the unfit ones of the topic `router`. */
+    struct queue queues[2][FINDING_SEVERITIES + 1];
+    uint64_t n_leases;
+    uint64_t log_period_us;
+    unsigned n_logged;
+};
+
+struct findings *findings_new(void (*on_unfit)(void *data, const struct ip *address), void *data)
 {
-    *findings = (struct findings){.all.is_assigned = true};
+    struct node *node = xcalloc(1, sizeof *node);
+
+    *node = (struct node){
+        .host = {.node = node, .role.is_assigned = true}, .on_unfit = on_unfit, .data = data};
     for (size_t i = 0; i <= WITHOUT_GATEWAY; i++) {
-        queue_init(&findings->queues[false][i]);
-        queue_init(&findings->queues[true][i]);
+        queue_init(&node->queues[false][i]);
+        queue_init(&node->queues[true][i]);
     }
+    return &node->host;
 }
 
-static enum log_level limit_level(struct findings *findings, enum log_level level)
+struct findings *findings_add(struct findings *host, const struct ip *address)
+{
+    struct findings *of = xcalloc(1, sizeof *of);
+
+    *of = (struct findings){.node = host->node, .address = *address};
+    return of;
+}
+
+void findings_free(struct findings *of)
+{
+    while (of != NULL && of->first != NULL) {
+        struct finding *finding = of->first;
+
+        of->first = finding->next;
+        of->node->has_news = true;
+        queue_remove(&finding->link);
+        free(finding);
+    }
+    free(of); /* The host's findings are the first member of their node. */
+}
+
+static bool is_host(const struct findings *of)
+{
+    return of == &of->node->host;
+}
+
+static enum finding_topic topic_of(const struct finding *finding)
+{
+    return owners[finding->owner].topic;
+}
+
+static bool is_unfit(const struct finding *finding)
+{
+    return finding != NULL && finding->severity == FINDING_UNFIT;
+}
+
+/* -- What is shown --------------------------------------------------------- */
+
+static bool hides(const struct finding *a, const struct finding *b)
+{
+    return a->severity != b->severity ? a->severity > b->severity : a->owner < b->owner;
+}
+
+static struct finding *find_shown(const struct findings *of, enum finding_topic topic)
+{
+    struct finding *shown = NULL;
+
+    for (struct finding *i = of->first; i != NULL; i = i->next) {
+        if (topic_of(i) == topic && owners[i->owner].scope != HOST_ONLY &&
+            (shown == NULL || hides(i, shown))) {
+            shown = i;
+        }
+    }
+    return shown;
+}
+
+const struct finding *findings_get(const struct findings *of, enum finding_topic topic)
+{
+    return find_shown(of, topic);
+}
+
+bool findings_are_unfit(const struct findings *of, enum finding_topic ignored)
+{
+    const struct finding *i = of->first;
+
+    while (i != NULL && (!is_unfit(i) || topic_of(i) == ignored)) {
+        i = i->next;
+    }
+    return i != NULL;
+}
+
+bool findings_explain(const struct findings *of, enum finding_owner owner)
+{
+    for (const struct finding *i = of->first; i != NULL; i = i->next) {
+        if (i->severity != FINDING_WARNING && owners[i->owner].evidence < owners[owner].evidence) {
+            return true;
+        }
+    }
+    return !is_host(of) && findings_explain(&of->node->host, owner);
+}
+
+bool findings_fail_clients(const struct findings *host)
+{
+    const struct queue *assigned = host->node->queues[true];
+    const struct queue *unserved = &assigned[FINDING_UNSERVED];
+
+    for (const struct queue *i = unserved->next; i != unserved; i = i->next) {
+        if (topic_of(queue_object(i, struct finding, link)) != FINDING_SELF_TEST) {
+            return true;
+        }
+    }
+    return !queue_empty(&assigned[FINDING_UNFIT]) || !queue_empty(&assigned[WITHOUT_GATEWAY]);
+}
+
+bool findings_leave_unserved(const struct findings *host, enum finding_topic topic)
+{
+    for (size_t is_assigned = 0; is_assigned < 2; is_assigned++) {
+        const struct queue *queue = &host->node->queues[is_assigned][FINDING_UNSERVED];
+
+        for (const struct queue *i = queue->next; i != queue; i = i->next) {
+            const struct finding *finding = queue_object(i, struct finding, link);
+
+            if (topic_of(finding) == topic && !is_host(finding->of)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+bool findings_have_news(const struct findings *host)
+{
+    return host->node->has_news;
+}
+
+/* -- Changes --------------------------------------------------------------- */
+
+static enum log_level limit_level(struct node *node, enum log_level level)
 {
     uint64_t period_us = clock_monotonic_us() / LOG_PERIOD_US * LOG_PERIOD_US;
 
-    if (period_us != findings->log_period_us) {
-        findings->log_period_us = period_us;
-        findings->n_logged = 0;
+    if (period_us != node->log_period_us) {
+        node->log_period_us = period_us;
+        node->n_logged = 0;
     }
-    return findings->n_logged++ < LOGGED_MAX ? level : LOG_LEVEL_DEBUG;
+    return node->n_logged++ < LOGGED_MAX ? level : LOG_LEVEL_DEBUG;
 }
 
-static void format_address(const struct address_findings *of, char out[IP_TEXT_SIZE])
+static void format_address(const struct findings *of, char out[IP_TEXT_SIZE])
 {
     out[0] = '\0';
-    if (of->address.family != 0) {
+    if (!is_host(of)) {
         ip_format(&of->address, out);
     }
 }
 
-static void log_finding(struct findings *findings, const struct finding *finding, bool has_ended)
+static void log_finding(const struct finding *finding, bool has_ended)
 {
-    bool warns = finding->owner->is_assigned && !has_ended;
+    bool warns = finding->of->role.is_assigned && !has_ended;
     char address[IP_TEXT_SIZE];
 
-    format_address(finding->owner, address);
-    log_event(limit_level(findings, warns ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO), "traffic",
+    format_address(finding->of, address);
+    log_event(limit_level(finding->of->node, warns ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO), "traffic",
               has_ended ? "A problem has ended" : "Found a problem",
               LOG_TEXT("address", address[0] == '\0' ? "all" : address),
               LOG_TEXT("code", finding_type_of(finding->code)->name),
@@ -59,166 +252,129 @@ static void log_finding(struct findings *findings, const struct finding *finding
               LOG_TEXT(has_ended ? NULL : "remedy", finding->remedy));
 }
 
-static void drop(struct findings *findings, struct finding **slot)
+static void enqueue(struct finding *finding)
 {
-    if (*slot != NULL) {
-        queue_remove(&(*slot)->link);
-        free(*slot);
-        *slot = NULL;
-        findings->has_news = true;
-    }
-}
-
-static enum finding_topic topic_of(const struct finding *finding)
-{
-    return finding_type_of(finding->code)->topic;
-}
-
-static bool is_unfit(const struct finding *finding)
-{
-    return finding != NULL && finding->severity == FINDING_UNFIT;
-}
-
-static void enqueue(struct findings *findings, struct finding *finding)
-{
+    struct node *node = finding->of->node;
     size_t index = is_unfit(finding) && topic_of(finding) == FINDING_ROUTER ? WITHOUT_GATEWAY
                                                                             : finding->severity;
 
-    queue_push(&findings->queues[finding->owner->is_assigned][index], &finding->link);
+    queue_remove(&finding->link);
+    queue_push(&node->queues[finding->of->role.is_assigned][index], &finding->link);
+    node->has_news = true;
 }
 
-static void note_change(struct findings *findings, struct address_findings *of,
-                        const struct finding *before, const struct finding *after)
+/* Returns the pointer to the finding of OWNER, or else the NULL at the end of the list. */
+static struct finding **find_slot(struct findings *of, enum finding_owner owner)
 {
-    if (findings->on_unfit != NULL && is_unfit(before) != is_unfit(after)) {
-        findings->on_unfit(findings, of);
+    struct finding **slot = &of->first;
+
+    assert(is_host(of) == (owners[owner].scope != ONE_ADDRESS));
+    while (*slot != NULL && (*slot)->owner != owner) {
+        slot = &(*slot)->next;
+    }
+    return slot;
+}
+
+/* Takes over FINDING. NULL: OWNER has none any more. */
+static void replace(struct findings *of, enum finding_owner owner, struct finding *finding)
+{
+    const bool has_rivals = owners[owner].scope != HOST_ONLY;
+    struct finding **slot = find_slot(of, owner);
+    struct finding *old = *slot;
+    struct finding *before = has_rivals ? find_shown(of, owners[owner].topic) : old;
+    struct finding *after;
+
+    *slot = old == NULL ? NULL : old->next;
+    if (finding != NULL) {
+        finding->next = of->first;
+        of->first = finding;
+    }
+    after = has_rivals ? find_shown(of, owners[owner].topic) : finding;
+    if (before != after && before != NULL) {
+        queue_remove(&before->link);
+        of->node->has_news = true;
+        if (finding == NULL) {
+            log_finding(before, true);
+        }
+    }
+    if (before != after && after != NULL) {
+        enqueue(after);
+        log_finding(after, false);
+    }
+    if (of->node->on_unfit != NULL && is_unfit(before) != is_unfit(after)) {
+        of->node->on_unfit(of->node->data, is_host(of) ? NULL : &of->address);
+    }
+    free(old);
+}
+
+void findings_clear(struct findings *of, enum finding_owner owner)
+{
+    if (*find_slot(of, owner) != NULL) {
+        replace(of, owner, NULL);
     }
 }
 
-void findings_put(struct findings *findings, struct address_findings *of,
-                  const struct finding_text *text)
+void findings_put(struct findings *of, enum finding_owner owner, const struct finding_text *text)
 {
-    const struct finding_type *type = finding_type_of(text->code);
-    struct finding *finding = of->topics[type->topic];
-    size_t cause_size = strlen(text->cause);
-    size_t remedy_size = strlen(text->remedy);
+    struct finding *finding = *find_slot(of, owner);
+    size_t cause_size;
+    size_t remedy_size;
 
-    assert((int)text->severity <= (int)type->severity);
+    if (text->code == CODE_NONE) {
+        findings_clear(of, owner);
+        return;
+    }
+    assert(finding_type_of(text->code)->topic == owners[owner].topic);
+    assert((int)text->severity <= (int)finding_type_of(text->code)->severity);
     if (finding != NULL && finding->code == text->code && finding->severity == text->severity &&
         strcmp(finding->cause, text->cause) == 0 && strcmp(finding->remedy, text->remedy) == 0) {
         return;
     }
+    cause_size = strlen(text->cause);
+    remedy_size = strlen(text->remedy);
     finding = xcalloc(1, sizeof *finding + cause_size + remedy_size + 2);
     finding->code = text->code;
     finding->severity = text->severity;
     finding->cause = memcpy(finding->texts, text->cause, cause_size);
     finding->remedy = memcpy(finding->texts + cause_size + 1, text->remedy, remedy_size);
-    finding->owner = of;
-    note_change(findings, of, of->topics[type->topic], finding);
-    drop(findings, &of->topics[type->topic]);
-    of->topics[type->topic] = finding;
-    enqueue(findings, finding);
-    findings->has_news = true;
-    log_finding(findings, finding, false);
+    finding->of = of;
+    finding->owner = owner;
+    queue_init(&finding->link);
+    replace(of, owner, finding);
 }
 
-void findings_set(struct findings *findings, struct address_findings *of, enum finding_code code,
+void findings_set(struct findings *of, enum finding_owner owner, enum finding_code code,
                   const struct finding_fields *fields)
 {
     struct finding_text text;
 
-    finding_describe(code, fields, &text);
-    findings_put(findings, of, &text);
+    text.code = code;
+    if (code != CODE_NONE) {
+        finding_describe(code, fields, &text);
+    }
+    findings_put(of, owner, &text);
 }
 
-void findings_clear(struct findings *findings, struct address_findings *of,
-                    enum finding_topic topic)
+void findings_set_role(struct findings *of, struct findings_role role)
 {
-    if (of->topics[topic] != NULL) {
-        log_finding(findings, of->topics[topic], true);
-        note_change(findings, of, of->topics[topic], NULL);
-        drop(findings, &of->topics[topic]);
-    }
-}
+    const bool is_moved = of->role.is_assigned != role.is_assigned;
 
-void findings_forget(struct findings *findings, struct address_findings *of)
-{
-    for (size_t i = 0; i < FINDING_TOPICS; i++) {
-        drop(findings, &of->topics[i]);
-    }
-}
-
-void findings_assign(struct findings *findings, struct address_findings *of, bool is_assigned)
-{
-    if (of->is_assigned == is_assigned) {
-        return;
-    }
-    of->is_assigned = is_assigned;
-    for (size_t i = 0; i < FINDING_TOPICS; i++) {
-        struct finding *finding = of->topics[i];
+    of->role = role;
+    for (enum finding_topic topic = 0; is_moved && topic < FINDING_TOPICS; topic++) {
+        struct finding *finding = find_shown(of, topic);
 
         if (finding != NULL) {
-            queue_remove(&finding->link);
-            enqueue(findings, finding);
-            findings->has_news = true;
-            if (is_assigned) {
-                log_finding(findings, finding, false);
-            }
+            enqueue(finding);
+        }
+        if (finding != NULL && role.is_assigned) {
+            log_finding(finding, false);
         }
     }
 }
 
-/* These topics say that clients fail, but not that the fault is this node's. */
-static bool is_symptom(enum finding_topic topic)
+void findings_set_route(struct findings *of, const struct ip_subnet *route)
 {
-    return topic == FINDING_SELF_TEST || topic == FINDING_REPLIES || topic == FINDING_TRANSFERS;
-}
-
-bool findings_have_cause(const struct address_findings *of)
-{
-    for (enum finding_topic topic = 0; topic < FINDING_TOPICS; topic++) {
-        if (!is_symptom(topic) && of->topics[topic] != NULL &&
-            of->topics[topic]->severity != FINDING_WARNING) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool findings_fail_clients(const struct findings *findings)
-{
-    const struct queue *unserved = &findings->queues[true][FINDING_UNSERVED];
-
-    for (size_t i = 0; i < FINDING_TOPICS; i++) {
-        const struct finding *finding = findings->all.topics[i];
-
-        if (finding != NULL && finding->severity != FINDING_WARNING) {
-            return true;
-        }
-    }
-    for (const struct queue *i = unserved->next; i != unserved; i = i->next) {
-        if (topic_of(queue_object(i, struct finding, link)) != FINDING_SELF_TEST) {
-            return true;
-        }
-    }
-    return !queue_empty(&findings->queues[true][FINDING_UNFIT]) ||
-           !queue_empty(&findings->queues[true][WITHOUT_GATEWAY]);
-}
-
-bool findings_leave_unserved(const struct findings *findings, enum finding_topic topic)
-{
-    for (size_t is_assigned = 0; is_assigned < 2; is_assigned++) {
-        const struct queue *queue = &findings->queues[is_assigned][FINDING_UNSERVED];
-
-        for (const struct queue *i = queue->next; i != queue; i = i->next) {
-            const struct finding *finding = queue_object(i, struct finding, link);
-
-            if (topic_of(finding) == topic && finding->owner->address.family != 0) {
-                return true;
-            }
-        }
-    }
-    return false;
+    of->route = *route;
 }
 
 /* -- The findings of a lease ----------------------------------------------- */
@@ -248,7 +404,7 @@ struct selection {
 static void select_finding(struct selection *selection, const struct finding *finding)
 {
     selection->sent[selection->n_sent++] = (struct sent_finding){.finding = finding};
-    finding->owner->counted_in = selection->lease;
+    finding->of->counted_in = selection->lease;
 }
 
 /* Counts the findings from LINK to the end of QUEUE, each address once. The sent ones of that queue begin
@@ -268,10 +424,10 @@ static void count_rest(struct selection *selection, size_t first, const struct q
     }
     for (; link != queue; link = link->next) {
         const struct finding *finding = queue_object(link, struct finding, link);
-        struct address_findings *of = finding->owner;
+        struct findings *of = finding->of;
         struct sent_finding *same;
 
-        if (of->address.family == 0 || of->is_yielded || of->counted_in == selection->lease) {
+        if (is_host(of) || of->role.is_yielded || of->counted_in == selection->lease) {
             continue;
         }
         of->counted_in = selection->lease;
@@ -279,7 +435,7 @@ static void count_rest(struct selection *selection, size_t first, const struct q
                                  struct sent_finding, by_cause);
         if (same != NULL) {
             same->n_more++;
-        } else if (of->is_assigned && finding->severity != FINDING_WARNING) {
+        } else if (of->role.is_assigned && finding->severity != FINDING_WARNING) {
             selection->n_more_failing++;
         }
     }
@@ -292,7 +448,7 @@ static bool note_routes(struct selection *selection, const struct queue *queue,
                         const struct queue *link)
 {
     for (; link != queue; link = link->next) {
-        const struct ip_subnet *subnet = &queue_object(link, struct finding, link)->owner->route;
+        const struct ip_subnet *subnet = &queue_object(link, struct finding, link)->of->route;
         struct omitted_route *route;
 
         if (hash_table_find(&selection->routes_by_subnet, subnet, sizeof *subnet) != NULL) {
@@ -308,10 +464,10 @@ static bool note_routes(struct selection *selection, const struct queue *queue,
     return true;
 }
 
-static void select_queue(struct selection *selection, const struct findings *findings,
-                         bool is_assigned, size_t index)
+static void select_queue(struct selection *selection, const struct node *node, bool is_assigned,
+                         size_t index)
 {
-    const struct queue *queue = &findings->queues[is_assigned][index];
+    const struct queue *queue = &node->queues[is_assigned][index];
     const struct queue *link = queue->next;
     const size_t first = selection->n_sent;
 
@@ -319,8 +475,8 @@ static void select_queue(struct selection *selection, const struct findings *fin
         const struct finding *finding = queue_object(link, struct finding, link);
 
         /* The self-test of a yielded address is about its stand-in. */
-        if (finding->owner != &findings->all &&
-            (!finding->owner->is_yielded || topic_of(finding) == FINDING_SELF_TEST)) {
+        if (owners[finding->owner].scope != ALL_ADDRESSES &&
+            (!finding->of->role.is_yielded || topic_of(finding) == FINDING_SELF_TEST)) {
             select_finding(selection, finding);
         }
     }
@@ -339,7 +495,7 @@ static void write_finding(struct json_writer *w, const struct sent_finding *sent
     const struct finding *finding = sent->finding;
     char address[IP_TEXT_SIZE];
 
-    format_address(finding->owner, address);
+    format_address(finding->of, address);
     json_write_object_begin(w);
     json_write_member(w, "address", address);
     json_write_member(w, "code", finding_type_of(finding->code)->name);
@@ -347,7 +503,7 @@ static void write_finding(struct json_writer *w, const struct sent_finding *sent
     json_write_member(w, "severity", finding_severity_name(finding->severity));
     json_write_member(w, "cause", finding->cause);
     json_write_member(w, "remedy", finding->remedy);
-    if (finding->owner->stands_in) {
+    if (finding->of->role.stands_in) {
         json_write_bool_member(w, "stands_in", true);
     }
     if (sent->n_more > 0) {
@@ -369,24 +525,25 @@ static void write_routes(struct json_writer *w, const struct selection *selectio
     json_write_array_end(w);
 }
 
-void findings_write(struct findings *findings, struct json_writer *w)
+void findings_write(struct findings *host, struct json_writer *w)
 {
-    struct selection selection = {.lease = ++findings->n_leases};
+    struct node *node = host->node;
+    struct selection selection = {.lease = ++node->n_leases};
 
-    for (size_t i = 0; i < FINDING_TOPICS; i++) {
-        if (findings->all.topics[i] != NULL) {
-            select_finding(&selection, findings->all.topics[i]);
+    for (enum finding_topic topic = 0; topic < FINDING_TOPICS; topic++) {
+        if (find_shown(host, topic) != NULL) {
+            select_finding(&selection, find_shown(host, topic));
         }
     }
     /* What moves an address or fails its clients comes first. */
-    select_queue(&selection, findings, true, FINDING_UNFIT);
-    select_queue(&selection, findings, true, WITHOUT_GATEWAY);
-    select_queue(&selection, findings, true, FINDING_UNSERVED);
-    select_queue(&selection, findings, false, FINDING_UNFIT);
-    select_queue(&selection, findings, false, WITHOUT_GATEWAY);
-    select_queue(&selection, findings, false, FINDING_UNSERVED);
-    select_queue(&selection, findings, true, FINDING_WARNING);
-    select_queue(&selection, findings, false, FINDING_WARNING);
+    select_queue(&selection, node, true, FINDING_UNFIT);
+    select_queue(&selection, node, true, WITHOUT_GATEWAY);
+    select_queue(&selection, node, true, FINDING_UNSERVED);
+    select_queue(&selection, node, false, FINDING_UNFIT);
+    select_queue(&selection, node, false, WITHOUT_GATEWAY);
+    select_queue(&selection, node, false, FINDING_UNSERVED);
+    select_queue(&selection, node, true, FINDING_WARNING);
+    select_queue(&selection, node, false, FINDING_WARNING);
 
     json_write_key(w, "findings");
     json_write_array_begin(w);
@@ -402,5 +559,5 @@ void findings_write(struct findings *findings, struct json_writer *w)
     if (selection.n_more_failing > 0) {
         json_write_integer_member(w, "more_failing", selection.n_more_failing);
     }
-    findings->has_news = false;
+    node->has_news = false;
 }

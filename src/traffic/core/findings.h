@@ -1,6 +1,10 @@
-/* findings.h - what this node has found wrong with its listen addresses. Leases carry the findings to
- * the leader, which moves addresses by them and shows them in the status
- * (doc/development/traffic-protocol.md). No I/O but the log; on the loop. */
+/* findings.h - what this node has found wrong with its listen addresses and its host. Leases carry the
+ * findings to the leader, which moves addresses by them and shows them in the status
+ * (doc/development/traffic-protocol.md).
+ *
+ * Each owner sets and clears its own finding, and needn't know the other owners. An address *shows* one
+ * finding of each topic, which the table in findings.c chooses. Only shown findings are logged, sent and
+ * returned. No I/O but the log; on the loop. */
 #ifndef LBSTATE_TRAFFIC_FINDINGS_H
 #define LBSTATE_TRAFFIC_FINDINGS_H
 
@@ -11,6 +15,48 @@
 
 #define FINDINGS_SENT_MAX 256
 
+/* Of two equally severe findings of one topic, an address shows that of the earlier owner. */
+enum finding_owner {
+    /* These have a finding for each address. */
+    OWNER_LINK_REPORT,
+    OWNER_GATEWAY_REACH,
+    OWNER_CONFLICT_CHECK,
+    OWNER_HOST_PATH,
+    OWNER_REPLY_CHECK,
+    OWNER_BACKEND_REPLY_CHECK,
+    OWNER_TRANSFER_CHECK,
+    OWNER_REACH,
+    OWNER_FLOATS,
+    OWNER_OPEN_PORTS,
+    OWNER_NEAR_TARGETS,
+    OWNER_SOURCE_POOLS,
+    OWNER_RECORD_WARNINGS,
+    OWNER_ADVERTISEMENT,
+    OWNER_TENANTS,
+    OWNER_SOURCE_PORTS,
+    OWNER_GATEWAY_CHECK,
+    OWNER_FAILURE_REPORTS,
+    OWNER_SELF_TEST,
+    OWNER_ROUTER_TEST,
+
+    /* These have one finding for the host. */
+    OWNER_ECHO,
+    OWNER_CONNTRACK_PRESSURE,
+    OWNER_BRIDGES,
+    OWNER_CONN_SYNC,
+    OWNER_CONNTRACK_CAPACITY,
+    OWNER_NOTIFIER,
+    OWNER_METRICS,
+    OWNER_BONDS,
+    OWNER_HOST_GATEWAY,
+    OWNER_FILTER_CHECK,
+    OWNER_BOOT_CHECK,
+    OWNER_RELOADS,
+    OWNER_UPLINKS,
+    OWNER_BARRIERS,
+    FINDING_OWNERS
+};
+
 struct finding {
     enum finding_code code;
     enum finding_severity severity;
@@ -18,73 +64,71 @@ struct finding {
     const char *remedy;
 
     /* Private. */
-    struct address_findings *owner;
-    struct queue link;
+    struct findings *of;
+    struct finding *next; /* Of the same address. */
+    struct queue link;    /* Empty unless the finding is shown. */
+    enum finding_owner owner;
     char texts[];
 };
 
-/* Embedded in its owner, who zeroes it and sets ADDRESS. */
-struct address_findings {
-    struct ip address;
-    struct ip_subnet route; /* Set by the owner before a finding of the topic `router`. */
-    /* Set by the owner. Another machine serves the address, so no finding is sent. */
-    bool is_yielded;
-    bool stands_in;   /* Set by the owner. This node serves the address in place of its holder. */
-    bool is_assigned; /* Read-only, as is the next. */
-    struct finding *topics[FINDING_TOPICS]; /* NULL: nothing is wrong. */
+/* The findings of one address, or those of the host. */
+struct findings;
 
-    uint64_t counted_in; /* Private: the last lease that has named or counted the address. */
+/* What this node is to an address. */
+struct findings_role {
+    bool is_assigned; /* The findings are logged as warnings, and sent first. */
+    bool is_yielded;  /* Another machine serves the address, so only the self-test is sent. */
+    bool stands_in;   /* This node serves the address in place of its holder. */
 };
 
-struct findings {
-    struct address_findings all; /* The findings that concern every address. */
+/* Returns the findings of the host. ON_UNFIT may be NULL. It is called when ADDRESS begins or ceases to
+ * show an unfit finding of some topic. ADDRESS is NULL for the host. */
+struct findings *findings_new(void (*on_unfit)(void *data, const struct ip *address), void *data);
 
-    /* Set by the owner, or NULL. OF has got or lost a finding of the severity unfit. */
-    void (*on_unfit)(struct findings *findings, struct address_findings *of);
+/* Returns the findings of ADDRESS, which must be freed before those of the HOST. */
+struct findings *findings_add(struct findings *host, const struct ip *address);
 
-    bool has_news; /* Until findings_write(). */
+/* Logs nothing, and calls nothing. OF may be NULL. */
+void findings_free(struct findings *of);
 
-    /* Private. */
-    /* By is_assigned and severity. The last has the unfit findings of the topic `router`. */
-    struct queue queues[2][FINDING_SEVERITIES + 1];
-    uint64_t n_leases;
-    uint64_t log_period_us;
-    unsigned n_logged;
-};
+void findings_set_role(struct findings *of, struct findings_role role);
 
-void findings_init(struct findings *findings);
+/* To be called before OF gets a finding of the topic `router`. A full lease names only its ROUTE. */
+void findings_set_route(struct findings *of, const struct ip_subnet *route);
 
-/* Replaces the finding of the topic of CODE, and logs it if it is new. FIELDS may be NULL. A field with
- * a changing number would be logged and sent each time. */
-void findings_set(struct findings *findings, struct address_findings *of, enum finding_code code,
+/* Replaces the finding of OWNER. CODE must have the owner's topic; CODE_NONE clears the finding. FIELDS
+ * may be NULL. A field with a changing number would be logged and sent each time. */
+void findings_set(struct findings *of, enum finding_owner owner, enum finding_code code,
                   const struct finding_fields *fields);
 
 /* The same for a result of finding_describe(), which is copied. */
-void findings_put(struct findings *findings, struct address_findings *of,
-                  const struct finding_text *text);
+void findings_put(struct findings *of, enum finding_owner owner, const struct finding_text *text);
 
-void findings_clear(struct findings *findings, struct address_findings *of,
-                    enum finding_topic topic);
+void findings_clear(struct findings *of, enum finding_owner owner);
 
-/* Frees all findings of OF, without a log. */
-void findings_forget(struct findings *findings, struct address_findings *of);
+/* Returns the finding of TOPIC that OF shows, or NULL. For the host, it is one that concerns every
+ * address. The result is valid until a finding of OF changes. */
+const struct finding *findings_get(const struct findings *of, enum finding_topic topic);
 
-/* The findings of addresses that are assigned to this node are logged as warnings, and sent first. */
-void findings_assign(struct findings *findings, struct address_findings *of, bool is_assigned);
+/* True: OF has an unfit finding of any topic but IGNORED. */
+bool findings_are_unfit(const struct findings *of, enum finding_topic ignored);
 
-/* True: OF has a finding above a warning. Those of the self-test, the replies and the transfers don't
- * count, because they only tell that clients fail. */
-bool findings_have_cause(const struct address_findings *of);
+/* True: an error of the address OF, or of its host, explains the failures that OWNER would see. The owner
+ * must then drop its evidence, or it would report those failures after the repair. */
+bool findings_explain(const struct findings *of, enum finding_owner owner);
 
-/* True: a finding above a warning concerns an assigned address, or all addresses. The self-test doesn't
+/* True: a finding above a warning concerns an assigned address, or the HOST. The self-test doesn't
  * count, because the testing member reports it. */
-bool findings_fail_clients(const struct findings *findings);
+bool findings_fail_clients(const struct findings *host);
 
 /* True: an address has a finding of TOPIC with the severity unserved. This visits all findings of
  * that severity. */
-bool findings_leave_unserved(const struct findings *findings, enum finding_topic topic);
+bool findings_leave_unserved(const struct findings *host, enum finding_topic topic);
+
+/* True: a shown finding has changed since findings_write(). */
+bool findings_have_news(const struct findings *host);
 
 /* Writes the members "findings", "omits_unfit", "omitted_gateway_routes" and "more_failing" of a lease. */
-void findings_write(struct findings *findings, struct json_writer *w);
+void findings_write(struct findings *host, struct json_writer *w);
 
 #endif

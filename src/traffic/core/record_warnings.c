@@ -63,8 +63,7 @@ static const struct ip *find_cluster_port(const struct record_facts *facts, uint
     return NULL;
 }
 
-void record_warnings_check(struct findings *findings, struct address_findings *of,
-                           const struct record_facts *facts)
+void record_warnings_check(struct findings *findings, const struct record_facts *facts)
 {
     const struct service *service = facts->service;
     const char *fault = NULL;
@@ -74,15 +73,15 @@ void record_warnings_check(struct findings *findings, struct address_findings *o
     const struct ip *member = find_cluster_port(facts, &port);
 
     if (target != NULL) {
-        findings_set(findings, of, CODE_BACKEND_IS_NO_HOST,
+        findings_set(findings, OWNER_RECORD_WARNINGS, CODE_BACKEND_IS_NO_HOST,
                      FIELDS(.backend = target, .reason = fault));
     } else if (member != NULL) {
-        findings_set(findings, of, CODE_RECORD_USES_CLUSTER_PORT,
+        findings_set(findings, OWNER_RECORD_WARNINGS, CODE_RECORD_USES_CLUSTER_PORT,
                      FIELDS(.backend = member, .port_number = port));
     } else if (service != NULL && facts->is_stray) {
-        findings_set(findings, of, CODE_ADDRESS_OUTSIDE_ROUTES,
-                     FIELDS(.family = of->address.family));
+        findings_set(findings, OWNER_RECORD_WARNINGS, CODE_ADDRESS_OUTSIDE_ROUTES,
+                     FIELDS(.family = service->address.family));
     } else {
-        findings_clear(findings, of, FINDING_RECORD);
+        findings_clear(findings, OWNER_RECORD_WARNINGS);
     }
 }

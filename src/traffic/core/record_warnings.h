@@ -16,8 +16,7 @@ struct record_facts {
     const struct protected_addresses *members;
 };
 
-/* Sets or clears the finding of OF. */
-void record_warnings_check(struct findings *findings, struct address_findings *of,
-                           const struct record_facts *facts);
+/* Sets or clears its finding in FINDINGS. */
+void record_warnings_check(struct findings *findings, const struct record_facts *facts);
 
 #endif

@@ -64,7 +64,7 @@ struct vip *vip_add(struct vips *vips, const struct ip *address)
     struct vip *vip = xcalloc(1, sizeof *vip);
 
     vip->address = *address;
-    vip->findings.address = *address;
+    vip->findings = findings_add(vips->findings, address);
     vip->vips = vips;
     vip->reach.service_routes.data = vip;
     vip->reach.service_routes.on_changed = on_vip_changed;
@@ -110,8 +110,8 @@ void vip_remove(struct vip *vip)
     single_target_sync_forget(vip);
     floats_forget(vip);
     source_pools_forget(vip);
-    findings_forget(&vip->vips->findings, &vip->findings);
     advertisement_forget(vip);
+    findings_free(vip->findings);
     queue_remove(&vip->in_marked); /* Last, because the end of a finding may mark VIP. */
     hash_table_remove(&vip->vips->table, &vip->entry);
     health_free(vip->health);
@@ -346,7 +346,7 @@ static void remove_rules(struct vip *vip)
     forget_shares(vip);
     second_try_forget(vip);
     single_target_sync_forget(vip);
-    findings_clear(&vip->vips->findings, &vip->findings, FINDING_CONNECTIONS);
+    findings_clear(vip->findings, OWNER_TENANTS);
     health_free(vip->health);
     vip->health = NULL;
     set_text(&vip->kernel_refusal, NULL);
@@ -370,8 +370,8 @@ static void update_routed_conflict_check(struct vip *vip, const struct facts *fa
     } else if (!check->has_acd) {
         check->usage = vip_attracts(vip) ? USAGE_SERVED : USAGE_BLOCKED;
     }
-    conflict_check_update(check, vips->link, is_wanted ? &by_subnet : NULL, &vips->findings,
-                          &vip->findings);
+    conflict_check_update(check, vips->link, &vip->address, is_wanted ? &by_subnet : NULL,
+                          vip->findings);
 }
 
 static void update_conflict_check(struct vip *vip, const struct facts *facts)
@@ -385,8 +385,8 @@ static void update_conflict_check(struct vip *vip, const struct facts *facts)
     if (!facts->is_assigned) {
         conflict_check_follow(&vip->conflict_check, facts->record);
     }
-    conflict_check_update(&vip->conflict_check, vip->vips->link, is_wanted ? facts->route : NULL,
-                          &vip->vips->findings, &vip->findings);
+    conflict_check_update(&vip->conflict_check, vip->vips->link, &vip->address,
+                          is_wanted ? facts->route : NULL, vip->findings);
 }
 
 /* Behind BGP. No neighbour can be reached on an interface that doesn't work. */
@@ -598,8 +598,6 @@ static void update_failover(struct vip *vip, struct facts *facts)
     vips->n_assigned += facts->is_assigned;
     vip->is_assigned = facts->is_assigned;
     facts->is_mine = facts->is_routed ? facts->is_assigned : vip_is_wanted(vip);
-    vip->findings.is_yielded = vip->state == VIP_YIELDED;
-    vip->findings.stands_in = vip_stands_in(vip);
 }
 
 static void update_reach(struct vip *vip, const struct facts *facts)
@@ -619,7 +617,7 @@ static void update_reach(struct vip *vip, const struct facts *facts)
     };
 
     reach_update(&vip->reach, facts->has_rules && facts->has_interface ? &known : NULL,
-                 &vips->findings, &vip->findings);
+                 vip->findings);
     enqueue(&vips->waiting, &vip->in_waiting, vip->reach.is_waiting);
 }
 
@@ -633,13 +631,14 @@ static void update_record_warnings(struct vip *vip, const struct facts *facts)
         .members = vip->vips->protected_addresses,
     };
 
-    record_warnings_check(&vip->vips->findings, &vip->findings, &known);
+    record_warnings_check(vip->findings, &known);
 }
 
 static void update_floating(struct vip *vip, struct facts *facts)
 {
     if (!facts->is_floating) {
         floats_forget(vip);
+        findings_clear(vip->findings, OWNER_FLOATS);
         return;
     }
     floats_follow(vip, facts->record, facts->has_interface ? facts->route : NULL);
@@ -691,7 +690,6 @@ void vip_update(struct vip *vip)
     struct vips *vips = vip->vips;
     struct facts facts = gather(vips, vip);
     bool was_answered = vip_is_answered(vip);
-    bool had_rules = vip->health != NULL;
     const struct service *held;
 
     update_floating(vip, &facts);
@@ -712,10 +710,7 @@ void vip_update(struct vip *vip)
     vip_failover_watch(vip, facts.record,
                        facts.is_valid && facts.has_interface && !facts.is_routed ? facts.route
                                                                                  : NULL);
-    /* A floating address has its own finding of the topic `backends`. */
-    if (!facts.is_floating || had_rules) {
-        update_reach(vip, &facts);
-    }
+    update_reach(vip, &facts);
     update_record_warnings(vip, &facts);
     update_refusal(vip, &facts);
     if (facts.is_floating) {
@@ -724,9 +719,10 @@ void vip_update(struct vip *vip)
     update_handover(vip, &facts);
     assert(!vip->is_held || vip->health != NULL);
     held = vip->is_held ? vip->health->service : NULL;
-    open_ports_check(&vips->findings, &vip->findings, held,
-                     facts.record != NULL && facts.record->needs_ports);
-    findings_assign(&vips->findings, &vip->findings, facts.is_mine);
+    open_ports_check(vip->findings, held, facts.record != NULL && facts.record->needs_ports);
+    findings_set_role(vip->findings, (struct findings_role){.is_assigned = facts.is_mine,
+                                                            .is_yielded = vip->state == VIP_YIELDED,
+                                                            .stands_in = vip_stands_in(vip)});
     advertisement_update(vip, facts.is_routed ? facts.record : NULL, facts.route,
                          vip->is_held && facts.refusal == NULL && vips->failure[0] == '\0',
                          facts.has_interface);
@@ -761,8 +757,7 @@ void vip_resume(struct vip *vip)
     vip->is_assigned = true;
     vips->n_assigned++;
     vip_enter(vip, VIP_PROBING, (struct vip_cause){.reason = "An earlier run has held it"});
-    conflict_check_update(&vip->conflict_check, vips->link, &route, &vips->findings,
-                          &vip->findings);
+    conflict_check_update(&vip->conflict_check, vips->link, &vip->address, &route, vip->findings);
     answer(vip, &route);
     source_pools_resume(vip, &route);
 }

@@ -116,12 +116,12 @@ static bool adopts_offer(void *data, const struct exported_address *shown)
     return true;
 }
 
-static void on_unfit(struct findings *findings, struct address_findings *of)
+static void on_unfit(void *data, const struct ip *address)
 {
-    struct vips *vips = queue_object(findings, struct vips, findings);
-    struct vip *vip = vips_find(vips, &of->address);
+    struct vips *vips = data;
+    struct vip *vip = address == NULL ? NULL : vips_find(vips, address);
 
-    if (of == &findings->all) {
+    if (address == NULL) {
         mark_routed(vips);
     } else if (vip != NULL && vip->advertisement.is_routed) {
         vips_mark(vip);
@@ -384,7 +384,7 @@ static int check_routes(struct vips *vips, struct error *error)
     has_changed = routes_check(&vips->routes, &vips->catalog, vips->link,
                                vips->advertisements.uplinks, vips->protected_addresses);
     routes_find_parents(&vips->routes, vips->link, vips->advertisements.uplinks, &parents);
-    bonds_check(&vips->findings, &vips->host_findings, vips->link, &parents);
+    bonds_check(vips->findings, vips->link, &parents);
     advertisement_check_uplinks(vips);
     /* Each backend that flaps may change the hellos, but no bridge depends on them. */
     if (vips->catalog.routes_changed || has_changed) {
@@ -420,7 +420,7 @@ static void update_speaker(const struct vips *vips)
         .revision = (uint64_t)vips->catalog.revision,
         .whole_revision = (uint64_t)vips->catalog.whole_revision,
         .is_failing =
-            counts[VIP_FAULT] + counts[VIP_PROBING] > 0 || findings_fail_clients(&vips->findings),
+            counts[VIP_FAULT] + counts[VIP_PROBING] > 0 || findings_fail_clients(vips->findings),
         .is_willing = vips_is_willing(vips),
         .is_stopping = vips->is_stopping,
         .has_backends = advertisement_has_backends(vips),
@@ -595,11 +595,9 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
                                        .find_route = gateway_reach_find_route,
                                        .has_served = gateway_reach_has_served},
                           .advertisements.started_us = clock_monotonic_us(),
+                          .findings = findings_new(on_unfit, vips),
                           .loop = loop,
                           .needs_commit = true};
-    findings_init(&vips->findings);
-    findings_assign(&vips->findings, &vips->host_findings, true);
-    vips->findings.on_unfit = on_unfit;
     queue_init(&vips->advertisements.exceptions);
     queue_init(&vips->advertisements.missing_backends);
     queue_init(&vips->advertisements.grace_periods);
@@ -660,7 +658,6 @@ void vips_close(struct vips *vips)
     vips_part(vips);
     uplinks_close(vips->advertisements.uplinks);
     protected_addresses_close(vips->protected_addresses);
-    vips->findings.on_unfit = NULL;
     for (struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = following) {
         following = vips_next(vips, vip);
         vip_remove(vip);
@@ -668,8 +665,7 @@ void vips_close(struct vips *vips)
     hash_table_close(&vips->table);
     hash_table_close(&vips->source_addresses);
     aggregates_close(&vips->advertisements.aggregates);
-    findings_forget(&vips->findings, &vips->findings.all);
-    findings_forget(&vips->findings, &vips->host_findings);
+    findings_free(vips->findings);
     liveness_close(&vips->liveness);
     routes_close(&vips->routes);
     tenants_close(&vips->tenants);

@@ -80,7 +80,7 @@ struct vip {
     char *refusal;                  /* Why this node can't serve the address. */
     struct advertisement advertisement;
     struct liveness_address monitored;
-    struct address_findings findings;
+    struct findings *findings;
     struct reach reach;
     struct gateway *gateway;    /* Of its link. NULL: it is on no working link. */
     bool was_wanted_with_route; /* While the node last had a default route. For gateway_reach.c. */
@@ -165,13 +165,11 @@ struct vips {
     struct queue adapted; /* The VIPs that have SHARES. */
 
     /* For reports.h. */
-    struct findings findings;
-    /* Findings of the host that must not replace one of FINDINGS.ALL. They have no address. */
-    struct address_findings host_findings;
-    bool has_news;        /* The next lease differs from the last. */
-    struct queue refused; /* The VIPs that have a refusal. */
-    struct queue reports; /* The VIPs whose health differs from the stored health. */
-    struct queue yielded; /* The VIPs with the state VIP_YIELDED. */
+    struct findings *findings; /* Of the host. */
+    bool has_news;             /* The next lease differs from the last. */
+    struct queue refused;      /* The VIPs that have a refusal. */
+    struct queue reports;      /* The VIPs whose health differs from the stored health. */
+    struct queue yielded;      /* The VIPs with the state VIP_YIELDED. */
 
     /* Private. */
     uv_loop_t *loop;

@@ -292,12 +292,12 @@ static void log_failure(struct conn_sync *conn_sync)
 
 static void report_room(const struct conn_sync *conn_sync)
 {
-    struct findings *findings = &conn_sync->vips->findings;
+    struct findings *findings = conn_sync->vips->findings;
 
     if (conn_sync->round.is_flooded || conn_sync->round.audit.was_over_limit) {
-        findings_set(findings, &findings->all, CODE_DSR_TABLE_FULL, NULL);
+        findings_set(findings, OWNER_CONN_SYNC, CODE_DSR_TABLE_FULL, NULL);
     } else {
-        findings_clear(findings, &findings->all, FINDING_CONNECTIONS);
+        findings_clear(findings, OWNER_CONN_SYNC);
     }
 }
 

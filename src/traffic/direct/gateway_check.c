@@ -99,13 +99,13 @@ static void take_answer(void *data, const struct lost_answer *lost)
     /* The margin is for the kernel's coarse clock. */
     if (reading->now_us - loss.since_us > (lost->age_ms + UINT64_C(50)) * 1000) {
         findings_set(
-            &vips->findings, &vip->findings, loss.cause,
+            vip->findings, OWNER_GATEWAY_CHECK, loss.cause,
             FIELDS(.interface = interface->name, .family = vip->address.family,
                    .setting = vip->address.family == 4 && interface->tag != INTERFACE_OWN_TAG
                                   ? interface->name
                                   : "all"));
     } else {
-        findings_clear(&vips->findings, &vip->findings, FINDING_GATEWAY);
+        findings_clear(vip->findings, OWNER_GATEWAY_CHECK);
     }
 }
 
@@ -117,7 +117,7 @@ static void end_findings(const struct gateway_check *check, const struct buffer 
         struct vip *vip = vips_find(check->vips, &all[i].address);
 
         if (vip != NULL && find_loss(staying, &all[i].address) == NULL) {
-            findings_clear(&check->vips->findings, &vip->findings, FINDING_GATEWAY);
+            findings_clear(vip->findings, OWNER_GATEWAY_CHECK);
         }
     }
 }

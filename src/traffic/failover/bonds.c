@@ -24,7 +24,7 @@ static bool rests_on(const struct link *link, int index, const struct interface 
     return base == bond->index;
 }
 
-void bonds_check(struct findings *findings, struct address_findings *of, const struct link *link,
+void bonds_check(struct findings *findings, const struct link *link,
                  const struct entrances *parents)
 {
     const struct interface *port = NULL;
@@ -35,12 +35,12 @@ void bonds_check(struct findings *findings, struct address_findings *of, const s
 
         for (size_t i = 0; bond != NULL && bond->is_bond && i < parents->n; i++) {
             if (rests_on(link, parents->all[i].index, bond)) {
-                findings_set(findings, of,
+                findings_set(findings, OWNER_BONDS,
                              port->is_up ? CODE_BOND_LINK_NO_CARRIER : CODE_BOND_LINK_DOWN,
                              FIELDS(.interface = port->name, .bond = bond->name));
                 return;
             }
         }
     }
-    findings_clear(findings, of, FINDING_LINK);
+    findings_clear(findings, OWNER_BONDS);
 }

@@ -7,9 +7,9 @@
 #include "traffic/direct/entrances.h"
 #include "traffic/link/link.h"
 
-/* Sets or clears the finding of OF. It names the first dead link of a bond that is one of PARENTS, or lies
+/* Sets or clears its finding in FINDINGS. It names the first dead link of a bond that is one of PARENTS, or lies
  * below one through VLANs and a bridge. */
-void bonds_check(struct findings *findings, struct address_findings *of, const struct link *link,
+void bonds_check(struct findings *findings, const struct link *link,
                  const struct entrances *parents);
 
 #endif

@@ -28,50 +28,36 @@ static bool was_served(const struct conflict_check *conflict_check, const struct
                                               conflict_check->holder_since_us + BLOCK_HEARD_US;
 }
 
-static void report_conflict(const struct link_report *report, struct findings *findings,
-                            struct address_findings *of)
+static void set_findings(const struct link_report *report, struct findings *findings)
 {
-    if (report->conflict[0] == '\0') {
-        findings_clear(findings, of, FINDING_CONFLICT);
-        return;
-    }
-    findings_set(findings, of, report->is_free ? CODE_ADDRESS_CLAIMED : CODE_ADDRESS_IN_USE,
+    const enum finding_code conflict = report->is_free ? CODE_ADDRESS_CLAIMED : CODE_ADDRESS_IN_USE;
+    const enum finding_code fault = report->fault == SEGMENT_DESERTED ? CODE_LINK_SILENT
+                                    : report->fault == SEGMENT_SPLIT  ? CODE_LINK_SPLIT
+                                                                      : CODE_NONE;
+
+    findings_set(findings, OWNER_CONFLICT_CHECK, report->conflict[0] == '\0' ? CODE_NONE : conflict,
                  FIELDS(.mac = report->conflict));
-}
-
-static void report_link(const struct link_report *report, struct findings *findings,
-                        struct address_findings *of)
-{
-    bool is_deserted = report->fault == SEGMENT_DESERTED;
-
-    if (!is_deserted && report->fault != SEGMENT_SPLIT) {
-        findings_clear(findings, of, FINDING_LINK);
-        return;
-    }
-    findings_set(findings, of, is_deserted ? CODE_LINK_SILENT : CODE_LINK_SPLIT,
-                 FIELDS(.interface = report->interface));
+    findings_set(findings, OWNER_LINK_REPORT, fault, FIELDS(.interface = report->interface));
 }
 
 void conflict_check_update(struct conflict_check *conflict_check, struct link *link,
-                           const struct route *route, struct findings *findings,
-                           struct address_findings *of)
+                           const struct ip *address, const struct route *route,
+                           struct findings *findings)
 {
     struct link_report report = {0};
 
     if (route == NULL) {
         if (conflict_check->has_acd) {
-            link_stop_acd(link, &of->address);
+            link_stop_acd(link, address);
         }
     } else {
         if (!conflict_check->has_acd || strcmp(conflict_check->parent, route->parent) != 0) {
-            link_start_acd(link, &of->address, route_parent(route),
-                           !was_served(conflict_check, link));
+            link_start_acd(link, address, route_parent(route), !was_served(conflict_check, link));
         }
         memcpy(conflict_check->parent, route->parent, sizeof conflict_check->parent);
-        link_inspect(link, &of->address, &report);
+        link_inspect(link, address, &report);
         conflict_check->usage = report.is_free ? USAGE_SERVED : USAGE_BLOCKED;
     }
     conflict_check->has_acd = route != NULL;
-    report_conflict(&report, findings, of);
-    report_link(&report, findings, of);
+    set_findings(&report, findings);
 }

@@ -35,7 +35,7 @@ void conflict_check_follow(struct conflict_check *conflict_check,
 /* Has LINK run ACD for the address of OF on the link of ROUTE, and sets USAGE and the findings by
  * the result. ROUTE is NULL if the node doesn't want the address. */
 void conflict_check_update(struct conflict_check *conflict_check, struct link *link,
-                           const struct route *route, struct findings *findings,
-                           struct address_findings *of);
+                           const struct ip *address, const struct route *route,
+                           struct findings *findings);
 
 #endif

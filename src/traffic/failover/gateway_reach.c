@@ -153,7 +153,7 @@ void gateway_reach_update(struct vip *vip, const struct catalog_record *record,
         vip->was_wanted_with_route = vip_is_wanted(vip);
     }
     if (interface == NULL || vip->gateway == NULL || !has_fault(vip->gateway, vip->is_direct)) {
-        findings_clear(&vips->findings, &vip->findings, FINDING_ROUTER);
+        findings_clear(vip->findings, OWNER_GATEWAY_REACH);
         return;
     }
     finding_describe(vip->gateway->state == GATEWAY_SILENT ? CODE_GATEWAY_SILENT
@@ -163,8 +163,8 @@ void gateway_reach_update(struct vip *vip, const struct catalog_record *record,
                             .further_advice = advise_on_key(vip->gateway, record)),
                      &finding);
     finding.severity = judge(vip, record);
-    vip->findings.route = route->subnet;
-    findings_put(&vips->findings, &vip->findings, &finding);
+    findings_set_route(vip->findings, &route->subnet);
+    findings_put(vip->findings, OWNER_GATEWAY_REACH, &finding);
 }
 
 void gateway_reach_forget(struct vip *vip)
@@ -174,7 +174,7 @@ void gateway_reach_forget(struct vip *vip)
 
 bool gateway_reach_is_worse(const struct vip *vip)
 {
-    const struct finding *finding = vip->findings.topics[FINDING_ROUTER];
+    const struct finding *finding = findings_get(vip->findings, FINDING_ROUTER);
 
     return finding != NULL && finding->severity == FINDING_UNFIT;
 }
@@ -185,10 +185,10 @@ void gateway_reach_check_host(struct vips *vips)
         const struct interface *interface = link_get_interface(vips->link, i->interface);
 
         if (i->state == GATEWAY_SILENT && i->n_users == 0 && interface != NULL) {
-            findings_set(&vips->findings, &vips->host_findings, CODE_HOST_GATEWAY_SILENT,
+            findings_set(vips->findings, OWNER_HOST_GATEWAY, CODE_HOST_GATEWAY_SILENT,
                          FIELDS(.gateway = &i->address, .interface = interface->name));
             return;
         }
     }
-    findings_clear(&vips->findings, &vips->host_findings, FINDING_ROUTER);
+    findings_clear(vips->findings, OWNER_HOST_GATEWAY);
 }

@@ -206,17 +206,6 @@ bool vip_failover_on_usage(struct vip *vip, const struct frame *frame)
     return true;
 }
 
-static bool is_unfit(const struct address_findings *of)
-{
-    for (size_t i = 0; i < FINDING_TOPICS; i++) {
-        if (i != FINDING_ROUTER && of->topics[i] != NULL &&
-            of->topics[i]->severity == FINDING_UNFIT) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* False: the silence of GROUP allows no judgement now. */
 static bool get_silence(const struct vips *vips, const struct liveness_group *group,
                         struct silence *ret_silence)
@@ -264,7 +253,8 @@ static struct tie_facts describe(const struct vip *vip)
     struct tie_facts facts = {
         .is_tied = vip->tie.with.family != 0,
         .is_refused = vip->refusal != NULL,
-        .is_unfit = is_unfit(&vip->findings) || is_unfit(&vip->vips->findings.all),
+        .is_unfit = findings_are_unfit(vip->findings, FINDING_ROUTER) ||
+                    findings_are_unfit(vip->vips->findings, FINDING_ROUTER),
         .is_taken = vip_stands_in(vip) && !vip->failover.is_pulled,
         .lacks_gateway = gateway_reach_is_worse(vip),
         .offer = vip->failover.offer,
@@ -501,10 +491,10 @@ static void report_lacking_kernel(struct vips *vips, const struct liveness_group
         group == NULL ? NULL : catalog_find_member(&vips->catalog, group->key.member_id);
 
     if (group == NULL) {
-        findings_clear(&vips->findings, &vips->findings.all, FINDING_LINK);
+        findings_clear(vips->findings, OWNER_ECHO);
         return;
     }
-    findings_set(&vips->findings, &vips->findings.all, CODE_ECHO_UNANSWERED,
+    findings_set(vips->findings, OWNER_ECHO, CODE_ECHO_UNANSWERED,
                  FIELDS(.member = name != NULL ? name : "a stand-in"));
 }
 

@@ -259,14 +259,12 @@ const char *floats_get_refusal(const struct vip *vip, bool has_other_holder)
 static void report(struct vip *vip)
 {
     const struct floating *floating = vip->floating;
-    struct findings *findings = &vip->vips->findings;
 
     /* Another role is no fault of a standby. Its refusal keeps the address away. */
-    if (floating->fault.code == CODE_NONE ||
-        (floats_has_other_role(vip) && !floats_is_ready(vip) && !vip->is_assigned)) {
-        findings_clear(findings, &vip->findings, FINDING_BACKENDS);
+    if (floats_has_other_role(vip) && !floats_is_ready(vip) && !vip->is_assigned) {
+        findings_clear(vip->findings, OWNER_FLOATS);
     } else {
-        findings_put(findings, &vip->findings, &floating->fault);
+        findings_put(vip->findings, OWNER_FLOATS, &floating->fault);
     }
 }
 

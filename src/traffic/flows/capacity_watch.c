@@ -186,7 +186,7 @@ static void warn_of_port(struct vip *vip, const struct watched_port *port)
 {
     const struct port_use *use = &port->use;
 
-    findings_set(&vip->vips->findings, &vip->findings, CODE_SOURCE_PORTS_RUNNING_OUT,
+    findings_set(vip->findings, OWNER_SOURCE_PORTS, CODE_SOURCE_PORTS_RUNNING_OUT,
                  FIELDS(.backend = &use->key.target,
                         .protocol = use->key.protocol == IPPROTO_TCP ? "TCP" : "UDP",
                         .port_number = use->target_port, .count = (int64_t)port->capacity.n_used,
@@ -215,7 +215,7 @@ static void report_ports(struct capacity_watch *watch)
         struct vip *vip = vips_find(watch->vips, &before[i]);
 
         if (vip != NULL && !has_address(&warned, &before[i])) {
-            findings_clear(&watch->vips->findings, &vip->findings, FINDING_CAPACITY);
+            findings_clear(vip->findings, OWNER_SOURCE_PORTS);
         }
     }
     buffer_close(&watch->warned);
@@ -302,7 +302,7 @@ static void judge_table(struct capacity_watch *watch, long size, long n_flows, u
 {
     const struct capacity_sample sample = {
         .limit = (uint64_t)MAX(size, 0), .n_used = (uint64_t)MAX(n_flows, 0), .rate = watch->rate};
-    struct findings *findings = &watch->vips->findings;
+    struct findings *findings = watch->vips->findings;
 
     /* A new size is the remedy, so the warning doesn't outlast it. */
     if (size != watch->table_size) {
@@ -314,9 +314,9 @@ static void judge_table(struct capacity_watch *watch, long size, long n_flows, u
         capacity_add_sample(&watch->table, &sample, now_ms);
     }
     if (!watch->table.warns) {
-        findings_clear(findings, &findings->all, FINDING_CAPACITY);
+        findings_clear(findings, OWNER_CONNTRACK_CAPACITY);
     } else {
-        findings_set(findings, &findings->all, CODE_CONNTRACK_FILLING_UP,
+        findings_set(findings, OWNER_CONNTRACK_CAPACITY, CODE_CONNTRACK_FILLING_UP,
                      FIELDS(.count = (int64_t)watch->table.n_used, .limit = size,
                             .rate = (int64_t)watch->table.rate));
     }

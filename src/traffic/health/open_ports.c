@@ -33,8 +33,7 @@ static bool is_closed(const struct service *service, const struct service_port *
 
 /* Port FIRST of SERVICE is CLOSED. An address has one finding of a topic, so that names the later
  * closed ports, too. */
-static void report_closed(struct findings *findings, struct address_findings *of,
-                          const struct service *service, size_t first,
+static void report_closed(struct findings *findings, const struct service *service, size_t first,
                           const struct closed_port *closed)
 {
     struct finding_fields fields;
@@ -57,7 +56,7 @@ static void report_closed(struct findings *findings, struct address_findings *of
     buffer_append_string(&cause, n_others > OTHER_PORTS_MAX ? " and more" : "");
     snprintf(text.cause, sizeof text.cause, "%s", xalloc_string(&cause));
     buffer_close(&cause);
-    findings_put(findings, of, &text);
+    findings_put(findings, OWNER_OPEN_PORTS, &text);
 }
 
 /* PORT has a usable target. True: only backups are usable, and PORT has another target
@@ -98,8 +97,7 @@ static const struct target *find_second_primary(const struct service *service,
 }
 
 /* False: no port of SERVICE has a second primary. */
-static bool warn_of_primaries(struct findings *findings, struct address_findings *of,
-                              const struct service *service)
+static bool warn_of_primaries(struct findings *findings, const struct service *service)
 {
     for (size_t i = 0; i < service->n_ports; i++) {
         const struct service_port *port = &service->ports[i];
@@ -108,7 +106,7 @@ static bool warn_of_primaries(struct findings *findings, struct address_findings
 
         if (second != NULL) {
             ip_format(&service_port_find_chosen(port)->address, chosen);
-            findings_set(findings, of, CODE_PORT_HAS_SEVERAL_PRIMARIES,
+            findings_set(findings, OWNER_OPEN_PORTS, CODE_PORT_HAS_SEVERAL_PRIMARIES,
                          FIELDS(.protocol = protocol_of(port), .port_number = port->first,
                                 .backend = &second->address, .address = chosen));
             return true;
@@ -127,8 +125,7 @@ static const struct ip *find_single_host(const struct service *service,
 }
 
 /* False: the single ports of SERVICE that belong together have one host. */
-static bool warn_of_hosts(struct findings *findings, struct address_findings *of,
-                          const struct service *service)
+static bool warn_of_hosts(struct findings *findings, const struct service *service)
 {
     const struct service_port *const end = service->ports + service->n_ports;
 
@@ -144,7 +141,7 @@ static bool warn_of_hosts(struct findings *findings, struct address_findings *of
                 single_ports_belong_together(service, a, b)) {
                 ip_format(other, address);
                 snprintf(port, sizeof port, "%s/%u", protocol_of(b), b->first);
-                findings_set(findings, of, CODE_PORTS_ON_DIFFERENT_HOSTS,
+                findings_set(findings, OWNER_OPEN_PORTS, CODE_PORTS_ON_DIFFERENT_HOSTS,
                              FIELDS(.protocol = protocol_of(a), .port_number = a->first,
                                     .backend = host, .port = port, .address = address));
                 return true;
@@ -166,20 +163,19 @@ bool open_ports_are_none(const struct service *service)
     return true;
 }
 
-void open_ports_check(struct findings *findings, struct address_findings *of,
-                      const struct service *service, bool needs_ports)
+void open_ports_check(struct findings *findings, const struct service *service, bool needs_ports)
 {
     const struct service_port *on_backups = NULL;
 
     if (service != NULL && needs_ports && service->n_ports == 0) {
-        findings_set(findings, of, CODE_LOAD_BALANCER_WITHOUT_PORTS, NULL);
+        findings_set(findings, OWNER_OPEN_PORTS, CODE_LOAD_BALANCER_WITHOUT_PORTS, NULL);
         return;
     }
     for (size_t i = 0; service != NULL && i < service->n_ports; i++) {
         struct closed_port port;
 
         if (is_closed(service, &service->ports[i], &port)) {
-            report_closed(findings, of, service, i, &port);
+            report_closed(findings, service, i, &port);
             return;
         }
         if (on_backups == NULL && has_fallen_back(service, &service->ports[i])) {
@@ -187,13 +183,13 @@ void open_ports_check(struct findings *findings, struct address_findings *of,
         }
     }
     if (service != NULL &&
-        (warn_of_primaries(findings, of, service) || warn_of_hosts(findings, of, service))) {
+        (warn_of_primaries(findings, service) || warn_of_hosts(findings, service))) {
         return;
     }
     if (on_backups == NULL) {
-        findings_clear(findings, of, FINDING_PORT);
+        findings_clear(findings, OWNER_OPEN_PORTS);
         return;
     }
-    findings_set(findings, of, CODE_PORT_ON_BACKUPS,
+    findings_set(findings, OWNER_OPEN_PORTS, CODE_PORT_ON_BACKUPS,
                  FIELDS(.protocol = protocol_of(on_backups), .port_number = on_backups->first));
 }

@@ -6,10 +6,9 @@
 #include "traffic/catalog/service.h"
 #include "traffic/core/findings.h"
 
-/* Sets or clears the topic FINDING_PORT of OF. SERVICE is NULL unless this node holds the address.
+/* Sets or clears its finding in FINDINGS. SERVICE is NULL unless this node holds the address.
  * NEEDS_PORTS: a SERVICE without any gets a warning. */
-void open_ports_check(struct findings *findings, struct address_findings *of,
-                      const struct service *service, bool needs_ports);
+void open_ports_check(struct findings *findings, const struct service *service, bool needs_ports);
 
 /* True: no port of SERVICE has a usable backend. */
 bool open_ports_are_none(const struct service *service);

@@ -371,8 +371,7 @@ static void update_standby_probe(struct reach *reach, const struct reach_facts *
     }
 }
 
-void reach_update(struct reach *reach, const struct reach_facts *facts, struct findings *findings,
-                  struct address_findings *of)
+void reach_update(struct reach *reach, const struct reach_facts *facts, struct findings *findings)
 {
     struct finding_text finding = {0};
     struct summary summary;
@@ -381,7 +380,7 @@ void reach_update(struct reach *reach, const struct reach_facts *facts, struct f
 
     if (facts == NULL) {
         reach_stop(reach);
-        findings_clear(findings, of, FINDING_BACKENDS);
+        findings_clear(findings, OWNER_REACH);
         return;
     }
     is_taken = facts->is_held && !reach->was_held && reach->version != 0;
@@ -408,11 +407,7 @@ void reach_update(struct reach *reach, const struct reach_facts *facts, struct f
     if (!needs_standby_probe(reach, facts, &summary)) {
         stop_standby_probe(reach);
     }
-    if (finding.code == CODE_NONE) {
-        findings_clear(findings, of, FINDING_BACKENDS);
-    } else {
-        findings_put(findings, of, &finding);
-    }
+    findings_put(findings, OWNER_REACH, &finding);
 }
 
 void reach_stop(struct reach *reach)

@@ -56,10 +56,9 @@ struct reach_facts {
     struct prober *prober;
 };
 
-/* Starts or stops the probes of a node that isn't the holder, and sets or clears the finding of OF.
+/* Starts or stops the probes of a node that isn't the holder, and sets or clears its finding in FINDINGS.
  * FACTS is NULL while this node can't serve the address for another reason. */
-void reach_update(struct reach *reach, const struct reach_facts *facts, struct findings *findings,
-                  struct address_findings *of);
+void reach_update(struct reach *reach, const struct reach_facts *facts, struct findings *findings);
 
 /* Stops all work. REACH may be updated again. */
 void reach_stop(struct reach *reach);

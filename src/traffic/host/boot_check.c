@@ -69,11 +69,11 @@ static void report(uv_work_t *work, int status)
         return;
     }
     if (check->names_interfaces) {
-        findings_set(check->findings, &check->of_host, CODE_SAVED_FIREWALL_HAS_LBSTATE, NULL);
+        findings_set(check->findings, OWNER_BOOT_CHECK, CODE_SAVED_FIREWALL_HAS_LBSTATE, NULL);
     } else if (check->preempts_docker) {
-        findings_set(check->findings, &check->of_host, CODE_DOCKER_FILTER_OFF, NULL);
+        findings_set(check->findings, OWNER_BOOT_CHECK, CODE_DOCKER_FILTER_OFF, NULL);
     } else {
-        findings_clear(check->findings, &check->of_host, FINDING_PASSAGE);
+        findings_clear(check->findings, OWNER_BOOT_CHECK);
     }
     uv_timer_start(&check->timer, on_timer, PAUSE_MS, 0);
 }
@@ -89,7 +89,6 @@ static void on_timer(uv_timer_t *timer)
 void boot_check_start(struct boot_check *check, uv_loop_t *loop, struct findings *findings)
 {
     *check = (struct boot_check){.findings = findings, .work.data = check};
-    findings_assign(findings, &check->of_host, true);
     uv_timer_init(loop, &check->timer);
     check->timer.data = check;
     uv_timer_start(&check->timer, on_timer, PAUSE_MS, 0);
@@ -98,7 +97,6 @@ void boot_check_start(struct boot_check *check, uv_loop_t *loop, struct findings
 void boot_check_stop(struct boot_check *check)
 {
     if (check->findings != NULL) {
-        findings_forget(check->findings, &check->of_host);
         check->findings = NULL;
         uv_close((uv_handle_t *)&check->timer, NULL);
     }

@@ -13,8 +13,7 @@
 /* Private. */
 struct boot_check {
     struct findings *findings; /* NULL: it doesn't run. */
-    struct address_findings of_host;
-    uv_timer_t timer; /* Isn't active while the work runs. */
+    uv_timer_t timer;          /* Isn't active while the work runs. */
     uv_work_t work;
 
     /* The thread owns these while the work runs. */
@@ -24,7 +23,7 @@ struct boot_check {
 };
 
 /* Looks at the files every two seconds, in libuv's thread pool. A file that is missing or
- * unreadable causes no warning. FINDINGS are borrowed. */
+ * unreadable causes no warning. FINDINGS are the host's, and borrowed. */
 void boot_check_start(struct boot_check *check, uv_loop_t *loop, struct findings *findings);
 
 /* CHECK may be zeroed. It must live until the loop has ended. */

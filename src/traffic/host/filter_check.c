@@ -137,7 +137,7 @@ static bool is_confirmed(struct filter_check *check, bool is_suspect)
 static bool is_named_for_an_address(const struct vips *vips)
 {
     for (const struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = vips_next(vips, vip)) {
-        const struct finding *finding = vip->findings.topics[FINDING_PASSAGE];
+        const struct finding *finding = findings_get(vip->findings, FINDING_PASSAGE);
 
         if (finding != NULL && (finding->code == CODE_RP_FILTER_DROPS_REQUESTS ||
                                 finding->code == CODE_RP_FILTER_DROPS_REQUESTS_UNNUMBERED)) {
@@ -156,7 +156,7 @@ static void report(struct filter_check *check, const struct reading *reading, bo
                                                         : CODE_RP_FILTER_DROPS_SOME,
                      FIELDS(.interface = reading->dropping.interface.name), &text);
     text.severity = fails ? text.severity : FINDING_WARNING;
-    findings_put(&check->vips->findings, &check->vips->host_findings, &text);
+    findings_put(check->vips->findings, OWNER_FILTER_CHECK, &text);
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -187,7 +187,7 @@ static void on_timer(uv_timer_t *timer)
          (now_us - check->quiet_us >= SETTLING_US && !is_named_for_an_address(vips)))) {
         report(check, &reading, reading.evidence >= EVIDENCE_KNOWN);
     } else {
-        findings_clear(&vips->findings, &vips->host_findings, FINDING_PASSAGE);
+        findings_clear(vips->findings, OWNER_FILTER_CHECK);
     }
 }
 

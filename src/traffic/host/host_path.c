@@ -287,8 +287,7 @@ static struct obstacle_scene get_scene(const struct host_path *host_path,
 static void examine(struct host_path *host_path, struct host_path_vip *entry)
 {
     const struct obstacle_scene scene = get_scene(host_path, entry);
-    struct findings *findings = &host_path->vips->findings;
-    struct address_findings *of = &entry->vip->findings;
+    struct findings *findings = entry->vip->findings;
     uint64_t now_us = clock_monotonic_us();
     struct obstacle obstacle;
     bool is_found;
@@ -299,7 +298,7 @@ static void examine(struct host_path *host_path, struct host_path_vip *entry)
     if (is_found) {
         /* A new finding waits until a later reading has confirmed the rules, or until they have
          * blocked for long enough. */
-        waits = of->topics[FINDING_PASSAGE] == NULL && entry->was_examined &&
+        waits = findings_get(findings, FINDING_PASSAGE) == NULL && entry->was_examined &&
                 host_path->readings->started_us < host_path->readings->changed_us + SETTLING_US &&
                 now_us < entry->blocked_since_us + 2 * SETTLING_US;
         is_found = !waits;
@@ -317,9 +316,9 @@ static void examine(struct host_path *host_path, struct host_path_vip *entry)
         is_found = name_symptom(entry, is_found, &obstacle);
     }
     if (is_found) {
-        findings_put(findings, of, &obstacle.finding);
+        findings_put(findings, OWNER_HOST_PATH, &obstacle.finding);
     } else {
-        findings_clear(findings, of, FINDING_PASSAGE);
+        findings_clear(findings, OWNER_HOST_PATH);
     }
     entry->blames_backends = is_found && obstacle.is_at_backends;
     entry->blames_firewall = is_found && obstacle.is_firewall;
@@ -514,23 +513,23 @@ static void take_traces(struct host_path *host_path, const struct buffer *buffer
 static void take_tracking(struct host_path *host_path, const struct tracking_sample *sample)
 {
     struct vips *vips = host_path->vips;
-    struct findings *findings = &vips->findings;
+    struct findings *findings = vips->findings;
     uint64_t now_us = host_path->readings->started_us;
 
     conntrack_pressure_add_sample(&host_path->conntrack_pressure, sample);
     if (vips->n_direct > 0 && vips->n_direct == vips->table.n_entries) { /* No VIP needs flows. */
         host_path->full_table_size = 0;
-        findings_clear(findings, &findings->all, FINDING_PASSAGE);
+        findings_clear(findings, OWNER_CONNTRACK_PRESSURE);
     } else if (host_path->conntrack_pressure.is_full && host_path->full_table_size == 0) {
         host_path->full_table_size = sample->max_flows;
         backoff_add_fault(&host_path->conntrack_pressure_backoff, now_us);
-        findings_set(findings, &findings->all, CODE_CONNTRACK_FULL, NULL);
+        findings_set(findings, OWNER_CONNTRACK_PRESSURE, CODE_CONNTRACK_FULL, NULL);
     } else if (!host_path->conntrack_pressure.is_full && host_path->full_table_size != 0 &&
                (sample->max_flows > host_path->full_table_size || vips_attract(host_path->vips) ||
                 backoff_has_ended(&host_path->conntrack_pressure_backoff,
                                   host_path->conntrack_pressure_backoff.n_faults == 1, now_us))) {
         host_path->full_table_size = 0;
-        findings_clear(findings, &findings->all, FINDING_PASSAGE);
+        findings_clear(findings, OWNER_CONNTRACK_PRESSURE);
     }
 }
 
@@ -675,7 +674,7 @@ void host_path_forget(struct vip *vip)
     struct host_path_vip *entry = vip->host_path;
 
     if (entry != NULL) {
-        findings_clear(&vip->vips->findings, &vip->findings, FINDING_PASSAGE);
+        findings_clear(vip->findings, OWNER_HOST_PATH);
         queue_remove(&entry->in_all);
         queue_remove(&entry->in_stale);
         queue_remove(&entry->in_waiting);
@@ -689,8 +688,8 @@ void host_path_forget(struct vip *vip)
 const struct finding *host_path_get_finding(const struct vip *vip)
 {
     const struct finding *of_host =
-        vip->is_direct ? NULL : vip->vips->findings.all.topics[FINDING_PASSAGE];
-    const struct finding *own = vip->findings.topics[FINDING_PASSAGE];
+        vip->is_direct ? NULL : findings_get(vip->vips->findings, FINDING_PASSAGE);
+    const struct finding *own = findings_get(vip->findings, FINDING_PASSAGE);
 
     if (of_host != NULL || own == NULL) {
         return of_host;
@@ -766,9 +765,9 @@ bool host_path_catch_up(const struct vip *vip, uint64_t since_us)
 
     if (host_path->readings->taken_us >= since_us) {
         /* Without a finding, a VIP waits only while a firewall settles. */
-        return entry == NULL ||
-               (queue_empty(&entry->in_stale) &&
-                (queue_empty(&entry->in_waiting) || vip->findings.topics[FINDING_PASSAGE] != NULL));
+        return entry == NULL || (queue_empty(&entry->in_stale) &&
+                                 (queue_empty(&entry->in_waiting) ||
+                                  findings_get(vip->findings, FINDING_PASSAGE) != NULL));
     }
     host_readings_hurry(host_path->readings);
     return false;

@@ -139,7 +139,7 @@ static void report(struct vips *vips, struct vip *vip, const struct near_target 
                             .details = near->is_avoided ? ". Its clients get another backend" : ""),
                      &text);
     text.severity = near->is_avoided ? FINDING_WARNING : text.severity;
-    findings_put(&vips->findings, &vip->findings, &text);
+    findings_put(vip->findings, OWNER_NEAR_TARGETS, &text);
 }
 
 static struct near_target describe(const struct vip *vip, const struct service_port *port,
@@ -194,30 +194,27 @@ static void visit_vip(struct round *round, struct vip *vip)
     }
     /* The clients of a floating address, which has no service here, need no rules. */
     if (service != NULL && forwarding_keeps_losing_rules(vips->forwarding)) {
-        findings_set(&vips->findings, &vip->findings, CODE_RULES_KEEP_CHANGING, NULL);
+        findings_set(vip->findings, OWNER_NEAR_TARGETS, CODE_RULES_KEEP_CHANGING, NULL);
     } else if (worst.target != NULL) {
         report(vips, vip, &worst);
     } else if (round->error.code == ERROR_NONE) {
-        findings_clear(&vips->findings, &vip->findings, FINDING_TRANSLATION);
+        findings_clear(vip->findings, OWNER_NEAR_TARGETS);
     }
 }
 
 static void check_bridges(struct vips *vips)
 {
-    struct findings *findings = &vips->findings;
+    const bool drops = forwarding_lacks_bridges(vips->forwarding) &&
+                       (sysctl_read("bridge/bridge-nf-call-iptables") > 0 ||
+                        sysctl_read("bridge/bridge-nf-call-ip6tables") > 0);
 
-    if (forwarding_lacks_bridges(vips->forwarding) &&
-        (sysctl_read("bridge/bridge-nf-call-iptables") > 0 ||
-         sysctl_read("bridge/bridge-nf-call-ip6tables") > 0)) {
-        findings_set(findings, &findings->all, CODE_BR_NETFILTER_DROPS, NULL);
-    } else {
-        findings_clear(findings, &findings->all, FINDING_TRANSLATION);
-    }
+    findings_set(vips->findings, OWNER_BRIDGES, drops ? CODE_BR_NETFILTER_DROPS : CODE_NONE, NULL);
 }
 
 static void check_barriers(struct vips *vips)
 {
     static const enum finding_code codes[] = {
+        [BARRIERS_COMPLETE] = CODE_NONE,
         [BARRIERS_REFUSED] = CODE_DSR_FLUSH_WITHOUT_XFRM,
         [BARRIERS_UNMARKED] = CODE_DSR_FLUSH_WITH_MARKS,
         [BARRIERS_BYPASSED] = CODE_DSR_FLUSH_POLICY_DISABLED,
@@ -225,12 +222,7 @@ static void check_barriers(struct vips *vips)
     };
     enum barriers_gap gap = forwarding_get_barriers_gap(vips->forwarding);
 
-    if (gap != BARRIERS_COMPLETE) {
-        findings_set(&vips->findings, &vips->host_findings, codes[gap],
-                     FIELDS(.limit = BARRIERS_MAX));
-    } else {
-        findings_clear(&vips->findings, &vips->host_findings, FINDING_CONNECTIONS);
-    }
+    findings_set(vips->findings, OWNER_BARRIERS, codes[gap], FIELDS(.limit = BARRIERS_MAX));
 }
 
 /* Without any chain of the type nat, the kernel doesn't translate its flows. It then takes a backend's
@@ -245,9 +237,9 @@ static void check_reloads(const struct round *round)
     near->was_flushed |= forwarding_take_flush(vips->forwarding);
     near->was_flushed &= needs_nat[0] || needs_nat[1];
     if (near->was_flushed && ((needs_nat[0] && !has_nat[0]) || (needs_nat[1] && !has_nat[1]))) {
-        findings_set(&vips->findings, &vips->host_findings, CODE_RELOAD_RESETS_CONNECTIONS, NULL);
+        findings_set(vips->findings, OWNER_RELOADS, CODE_RELOAD_RESETS_CONNECTIONS, NULL);
     } else {
-        findings_clear(&vips->findings, &vips->host_findings, FINDING_TRANSLATION);
+        findings_clear(vips->findings, OWNER_RELOADS);
     }
 }
 

@@ -64,7 +64,8 @@ static void write_steps(const struct ondemand_check *e)
 static bool fails_self_test(const struct ondemand_check *e)
 {
     const struct vip *vip = vips_find(e->options.vips, &e->options.address);
-    const struct finding *finding = vip == NULL ? NULL : vip->findings.topics[FINDING_SELF_TEST];
+    const struct finding *finding =
+        vip == NULL ? NULL : findings_get(vip->findings, FINDING_SELF_TEST);
 
     return finding != NULL && finding->severity != FINDING_WARNING;
 }
@@ -159,7 +160,7 @@ static void on_visited(void *data)
 static bool are_findings_current(const struct ondemand_check *e, const struct vip *vip)
 {
     return host_path_catch_up(vip, e->started_us) && e->is_looked_up &&
-           (e->lookup.n_macs == 0 || vip->findings.topics[FINDING_CONFLICT] != NULL ||
+           (e->lookup.n_macs == 0 || findings_get(vip->findings, FINDING_CONFLICT) != NULL ||
             vip->reach.arp_backend.family != 0);
 }
 
@@ -254,7 +255,7 @@ static int probe_floating(struct ondemand_check *e, const struct vip *vip,
 
 static bool can_visit(const struct ondemand_check *e, const struct vip *vip)
 {
-    const struct finding *link = vip->findings.topics[FINDING_LINK];
+    const struct finding *link = findings_get(vip->findings, FINDING_LINK);
 
     if (vip->health == NULL && vip->floating == NULL) {
         return false;

@@ -62,9 +62,9 @@ static bool say_finding(const struct step *step, const struct finding *finding)
 /* Writes the findings of TOPIC for VIP and for the whole node. Returns false if there is none. */
 static bool say_topic(const struct step *step, const struct vip *vip, enum finding_topic topic)
 {
-    bool has_own = say_finding(step, vip->findings.topics[topic]);
+    bool has_own = say_finding(step, findings_get(vip->findings, topic));
 
-    return say_finding(step, vip->vips->findings.all.topics[topic]) || has_own;
+    return say_finding(step, findings_get(vip->vips->findings, topic)) || has_own;
 }
 
 static void format_macs(const struct lookup *lookup, char out[MACS_SIZE])
@@ -242,11 +242,12 @@ void steps_write_holder(struct json_writer *w, const struct vips *vips, const st
     if (vip == NULL) {
         return;
     }
-    of_ports = vip->findings.topics[FINDING_PORT];
+    of_ports = findings_get(vip->findings, FINDING_PORT);
     write_link(w, vip, lookup, fault);
     write_rules(w, vip, fault == NULL);
     write_forwarding(w, vip, lookup, fault);
-    say_finding(&(struct step){w, .name = "backend"}, vip->findings.topics[FINDING_BACKENDS]);
+    say_finding(&(struct step){w, .name = "backend"},
+                findings_get(vip->findings, FINDING_BACKENDS));
     say_topic(&(struct step){w, .name = "connection"}, vip, FINDING_REPLIES);
     say_topic(&(struct step){w, .name = "connection"}, vip, FINDING_TRANSFERS);
     /* write_ports() reports closed ports, so only warnings are written here. */
@@ -397,7 +398,8 @@ static enum try_excuse find_excuse(const struct vips *vips, const struct ip *add
                                    const struct real_clients *real, const struct try_tally *tally)
 {
     const struct vip *vip = vips_find(vips, address);
-    const struct finding *finding = vip == NULL ? NULL : vip->findings.topics[FINDING_SELF_TEST];
+    const struct finding *finding =
+        vip == NULL ? NULL : findings_get(vip->findings, FINDING_SELF_TEST);
 
     return try_excuse_find(&(struct try_evidence){
         .clients = real->clients,
@@ -503,7 +505,8 @@ void steps_write_connections(struct json_writer *w, const struct vips *vips,
     const struct service *service = record == NULL ? NULL : record->service;
     const struct step all = {w, .name = "connection"};
     const struct vip *vip = vips_find(vips, address);
-    const struct finding *finding = vip == NULL ? NULL : vip->findings.topics[FINDING_SELF_TEST];
+    const struct finding *finding =
+        vip == NULL ? NULL : findings_get(vip->findings, FINDING_SELF_TEST);
     /* A self-test that is switched off or only warns shows that this member is no ordinary client. */
     bool is_unusual = (record != NULL && !record->has_self_test) ||
                       (finding != NULL && finding->severity == FINDING_WARNING);
@@ -576,7 +579,8 @@ static void write_service(struct json_writer *w, const struct vip *vip,
     } else if (own_service_status(service) != CHECK_ONLINE) {
         say(&step, WARNING, "Wait for healthcheck.success_count",
             "It passes the health check now, but not for long enough");
-    } else if (!service->is_deaf || !say_finding(&step, vip->findings.topics[FINDING_BACKENDS])) {
+    } else if (!service->is_deaf ||
+               !say_finding(&step, findings_get(vip->findings, FINDING_BACKENDS))) {
         say(&step, OK, NULL, "It passes the health check");
     }
 }

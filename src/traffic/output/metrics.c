@@ -212,7 +212,7 @@ static void listen_again(uv_work_t *work)
 static void on_listened(uv_work_t *work, int status)
 {
     struct metrics *metrics = work->data;
-    struct findings *findings = &metrics->vips->findings;
+    struct findings *findings = metrics->vips->findings;
 
     (void)status; /* Always 0, because nothing calls uv_cancel(). */
     if (!metrics->is_started) {
@@ -220,9 +220,9 @@ static void on_listened(uv_work_t *work, int status)
             close(metrics->fd);
         }
     } else if (serve_or_retry(metrics)) {
-        findings_clear(findings, &findings->all, FINDING_METRICS);
+        findings_clear(findings, OWNER_METRICS);
     } else {
-        findings_set(findings, &findings->all, CODE_LBTRAFFICD_METRICS_DOWN,
+        findings_set(findings, OWNER_METRICS, CODE_LBTRAFFICD_METRICS_DOWN,
                      FIELDS(.reason = metrics->error.message));
     }
 }

@@ -32,7 +32,7 @@ static void hear(void *data, struct vip *vip, const struct frame *frame)
                                       frame->port)) {
         return;
     }
-    findings_set(&vip->vips->findings, &vip->findings, CODE_SELF_TEST_FAILS_ELSEWHERE, NULL);
+    findings_set(vip->findings, OWNER_FAILURE_REPORTS, CODE_SELF_TEST_FAILS_ELSEWHERE, NULL);
     failure_reports->address = vip->address;
     failure_reports->until_us = clock_monotonic_us() + MEMORY_US;
 }
@@ -59,7 +59,7 @@ void failure_reports_expire(struct failure_reports *failure_reports, uint64_t no
     if (vip == NULL) {
         failure_reports->until_us = 0;
     } else if (now_us >= failure_reports->until_us || !is_active(vip)) {
-        findings_clear(&vips->findings, &vip->findings, FINDING_SELF_TEST);
+        findings_clear(vip->findings, OWNER_FAILURE_REPORTS);
         failure_reports->until_us = 0;
     }
 }

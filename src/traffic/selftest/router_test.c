@@ -212,18 +212,14 @@ static bool has_only_link_clients(struct router_test *test, const struct tried_a
             !had_routed_clients_at_any_port(test, subject));
 }
 
-/* True: the address has an error of this topic. */
+/* True: the finding is an error. */
 static bool report(struct router_test *test, const struct tried_address *tried,
                    const struct subject *subject)
 {
     struct vip *vip = subject->vip;
-    const struct finding *other = vip->findings.topics[FINDING_SELF_TEST];
     bool is_harmless = has_only_link_clients(test, tried, subject);
     struct finding_text text;
 
-    if (other != NULL && other->code != CODE_ROUTER_MISSES_ADDRESS) {
-        return true;
-    }
     finding_describe(CODE_ROUTER_MISSES_ADDRESS,
                      FIELDS(.router = &subject->way.router,
                             .details = is_harmless ? ". All recent clients were on the link" : ""),
@@ -231,7 +227,7 @@ static bool report(struct router_test *test, const struct tried_address *tried,
     if (is_harmless) {
         text.severity = FINDING_WARNING;
     }
-    findings_put(&vip->vips->findings, &vip->findings, &text);
+    findings_put(vip->findings, OWNER_ROUTER_TEST, &text);
     return !is_harmless;
 }
 
@@ -240,7 +236,6 @@ static void note(struct router_test *test, enum router_event event)
 {
     struct tried_address *tried = test->current;
     struct vip *vip = vips_find(test->vips, &tried->address);
-    const struct finding *finding = vip == NULL ? NULL : vip->findings.topics[FINDING_SELF_TEST];
 
     if (tried->way.state < ROUTER_SUSPECT) {
         tried->suspected_ms = uv_now(test->timer.loop);
@@ -249,9 +244,8 @@ static void note(struct router_test *test, enum router_event event)
     tried->has_passed |= event == ROUTER_TRY_PASSED;
     tried->has_passed_as_holder = vip != NULL && vip_is_answered(vip) &&
                                   (tried->has_passed_as_holder || event == ROUTER_TRY_PASSED);
-    if (tried->way.state != ROUTER_FAILS && finding != NULL &&
-        finding->code == CODE_ROUTER_MISSES_ADDRESS) {
-        findings_clear(&test->vips->findings, &vip->findings, FINDING_SELF_TEST);
+    if (tried->way.state != ROUTER_FAILS && vip != NULL) {
+        findings_clear(vip->findings, OWNER_ROUTER_TEST);
     }
     if (tried->way.state < ROUTER_SUSPECT) {
         test->current = NULL;

@@ -231,7 +231,6 @@ static const struct fault *find_worst(const struct self_test *test, const struct
 
 static void publish(struct self_test *test, const struct ip *address)
 {
-    struct findings *findings = &test->vips->findings;
     struct vip *vip = vips_find(test->vips, address);
     const struct fault *fault = find_worst(test, address);
     struct finding_fields fields;
@@ -241,7 +240,7 @@ static void publish(struct self_test *test, const struct ip *address)
         return;
     }
     if (fault == NULL) {
-        findings_clear(findings, &vip->findings, FINDING_SELF_TEST);
+        findings_clear(vip->findings, OWNER_SELF_TEST);
         return;
     }
     fields = fault->fields;
@@ -249,7 +248,7 @@ static void publish(struct self_test *test, const struct ip *address)
     fields.command = vip->floating != NULL ? "address" : "lb";
     finding_describe(fault->code, &fields, &text);
     text.severity = is_excused(fault) ? FINDING_WARNING : text.severity;
-    findings_put(findings, &vip->findings, &text);
+    findings_put(vip->findings, OWNER_SELF_TEST, &text);
 }
 
 static void end_fault(struct self_test *test, struct fault *fault, const struct ip *address)

@@ -89,7 +89,7 @@ uint64_t reports_write_lease(struct vips *vips, const char *phase, struct buffer
     json_write_integer_member(&w, "answered", (int64_t)count_answered(vips));
     json_write_key(&w, "links");
     link_write_segments(vips->link, &w);
-    findings_write(&vips->findings, &w);
+    findings_write(vips->findings, &w);
     advertisement_write(vips, &w);
     json_write_integer_member(&w, "revision", vips->catalog.revision);
     /* The member keeps its released name. */

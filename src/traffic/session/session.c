@@ -163,7 +163,7 @@ static const char *phase_of(const struct session *session)
 static int renew_lease(struct session *session, uint64_t now_us, struct error *error)
 {
     bool is_stopping = session->stop == SESSION_STOP_WANTED;
-    bool has_news = session->vips->has_news || session->vips->findings.has_news;
+    bool has_news = session->vips->has_news || findings_have_news(session->vips->findings);
     uint64_t left_ms;
 
     if (session->lease.is_busy || session->stop == SESSION_STOP_SENT ||

@@ -366,9 +366,9 @@ static void update_pool(struct vip *vip, const struct source_pool_facts *facts)
         change_rules(vip);
     }
     if (finding.code == CODE_NONE) {
-        findings_clear(&vip->vips->findings, &vip->findings, FINDING_SOURCE_POOL);
+        findings_clear(vip->findings, OWNER_SOURCE_POOLS);
     } else {
-        findings_put(&vip->vips->findings, &vip->findings, &finding);
+        findings_put(vip->findings, OWNER_SOURCE_POOLS, &finding);
     }
 }
 
@@ -383,7 +383,7 @@ void source_pools_update(struct vip *vip, const struct source_pool_facts *facts)
         return;
     }
     source_pools_forget(vip);
-    findings_clear(&vip->vips->findings, &vip->findings, FINDING_SOURCE_POOL);
+    findings_clear(vip->findings, OWNER_SOURCE_POOLS);
     if (service != NULL && vip->had_source_pool && !service->source_pool.was_unset) {
         service->source_pool.was_unset = true;
         change_rules(vip);

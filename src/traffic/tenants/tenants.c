@@ -54,7 +54,6 @@ void tenants_judge(struct vips *vips, enum tenant_bound bound, const struct usag
 void tenants_follow(struct vip *vip, bool is_held)
 {
     const struct usage_counts *at = vip->vips->tenants.at;
-    struct findings *findings = &vip->vips->findings;
     struct service *service = vip->health->service;
     const bool is_over_flow_limit =
         has(&at[service->is_direct ? BOUND_DIRECT : BOUND_FLOWS], service->tenant);
@@ -62,12 +61,12 @@ void tenants_follow(struct vip *vip, bool is_held)
     vip->are_rules_stale |= service->is_over_flow_limit != is_over_flow_limit;
     service->is_over_flow_limit = is_over_flow_limit;
     if (is_held && is_over_flow_limit && service->is_direct) {
-        findings_set(findings, &vip->findings, CODE_SHARE_OF_DSR_USED_UP, NULL);
+        findings_set(vip->findings, OWNER_TENANTS, CODE_SHARE_OF_DSR_USED_UP, NULL);
     } else if (is_held && is_over_flow_limit) {
-        findings_set(findings, &vip->findings, CODE_SHARE_OF_FLOWS_USED_UP, NULL);
+        findings_set(vip->findings, OWNER_TENANTS, CODE_SHARE_OF_FLOWS_USED_UP, NULL);
     } else if (is_held && service->n_checks > 0 && has(&at[BOUND_PROBES], service->tenant)) {
-        findings_set(findings, &vip->findings, CODE_SHARE_OF_PROBES_USED_UP, NULL);
+        findings_set(vip->findings, OWNER_TENANTS, CODE_SHARE_OF_PROBES_USED_UP, NULL);
     } else {
-        findings_clear(findings, &vip->findings, FINDING_CONNECTIONS);
+        findings_clear(vip->findings, OWNER_TENANTS);
     }
 }

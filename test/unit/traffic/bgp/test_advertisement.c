@@ -51,9 +51,9 @@ static void set_unfit(bool is_unfit)
     struct vip *vip = vips_find(&vips, &address);
 
     if (is_unfit) {
-        findings_set(&vips.findings, &vip->findings, CODE_CONNTRACK_FULL, NULL);
+        findings_set(vip->findings, OWNER_HOST_PATH, CODE_CONNTRACK_FULL, NULL);
     } else {
-        findings_clear(&vips.findings, &vip->findings, FINDING_PASSAGE);
+        findings_clear(vip->findings, OWNER_HOST_PATH);
     }
 }
 
@@ -557,7 +557,7 @@ static void test_a_backend_in_a_whole_route_is_named(void **state)
     put("load-balancer", "'backends':[{'name':'a','target_address':'192.0.2.90'}]," PORTS);
     deliver(NULL);
     expect_rank(OFFER_PREFERRED);
-    finding = vips_find(&vips, &address)->findings.topics[FINDING_OFFER];
+    finding = findings_get(vips_find(&vips, &address)->findings, FINDING_OFFER);
     assert_non_null(finding);
     assert_non_null(strstr(finding->cause, "The backend 192.0.2.90 is in a route"));
 }

@@ -99,8 +99,8 @@ static void test_a_yielded_address_follows_its_successor(void **state)
     (void)state;
     start_and_yield();
     vip = vips_next(&vips, NULL);
-    findings_set(&vips.findings, &vip->findings, CODE_CONNTRACK_FULL, NULL);
-    assert_false(findings_fail_clients(&vips.findings));
+    findings_set(vip->findings, OWNER_HOST_PATH, CODE_CONNTRACK_FULL, NULL);
+    assert_false(findings_fail_clients(vips.findings));
     expect_in_lease("conntrack_full", false);
     expect_in_lease("\"answered\":1,", true);
 

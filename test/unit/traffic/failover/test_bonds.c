@@ -14,8 +14,8 @@ static struct interface interfaces[END] = {
     [GUEST] = {.name = "tap0", .master = BRIDGE},
     [OTHER] = {.name = "eth2"},
 };
-static struct findings findings;
-static struct address_findings of;
+static struct findings *findings;
+static struct arena arena;
 
 const struct interface *link_get_interface(const struct link *link, int index)
 {
@@ -33,20 +33,31 @@ const struct interface *link_next_interface(const struct link *link,
 static const char *check(int parent)
 {
     struct entrances parents = {0};
+    struct buffer body = {0};
+    struct json_writer w;
+    struct lease lease;
+    struct error error;
 
     entrances_add(&parents, &interfaces[parent]);
-    bonds_check(&findings, &of, NULL, &parents);
-    if (of.topics[FINDING_LINK] == NULL) {
+    bonds_check(findings, NULL, &parents);
+    json_writer_init(&w, &body, false);
+    json_write_object_begin(&w);
+    json_write_member(&w, "phase", "serving");
+    findings_write(findings, &w);
+    json_write_object_end(&w);
+    assert_int_equal(traffic_body_lease(body.data, body.size, &arena, &lease, &error), ERROR_NONE);
+    buffer_close(&body);
+    if (lease.body.n_findings == 0) {
         return "";
     }
-    assert_int_equal(of.topics[FINDING_LINK]->severity, FINDING_WARNING);
-    return of.topics[FINDING_LINK]->cause;
+    assert_int_equal(lease.body.findings[0].severity, FINDING_WARNING);
+    return lease.body.findings[0].cause;
 }
 
 static void a_dead_link_below_a_network_is_named(void **state)
 {
     (void)state;
-    findings_init(&findings);
+    findings = findings_new(NULL, NULL);
     for (int i = ETH0; i < END; i++) {
         interfaces[i].index = i;
         interfaces[i].is_up = true;
@@ -61,6 +72,8 @@ static void a_dead_link_below_a_network_is_named(void **state)
     interfaces[ETH0].is_up = interfaces[ETH0].has_carrier = false;
     assert_string_equal(check(BOND), "The link eth0 of the bond bond0 is down");
     assert_string_equal(check(OTHER), "");
+    findings_free(findings);
+    arena_close(&arena);
 }
 
 int main(void)

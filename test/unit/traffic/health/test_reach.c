@@ -25,8 +25,8 @@ static struct stored_health stored;
 static struct catalog_record record;
 static struct reach_facts facts;
 static struct reach reach;
-static struct findings findings;
-static struct address_findings of;
+static struct findings *host;
+static struct findings *of;
 
 static void ignore(void *data)
 {
@@ -45,9 +45,12 @@ static void renew_record(void)
 /* Returns the severity after SECONDS more, or NONE. */
 static int after(unsigned seconds)
 {
+    const struct finding *finding;
+
     facts.now_us += seconds * UINT64_C(1000000);
-    reach_update(&reach, &facts, &findings, &of);
-    return of.topics[FINDING_BACKENDS] == NULL ? NONE : (int)of.topics[FINDING_BACKENDS]->severity;
+    reach_update(&reach, &facts, of);
+    finding = findings_get(of, FINDING_BACKENDS);
+    return finding == NULL ? NONE : (int)finding->severity;
 }
 
 /* A reason is the code of its cause. "" stands for online. */
@@ -122,8 +125,8 @@ static int set_up(void **state)
     record = (struct catalog_record){.service = &service};
     facts = (struct reach_facts){.record = &record, .parent = "", .now_us = 1};
     reach = (struct reach){.service_routes.on_changed = ignore};
-    of = (struct address_findings){.address = service.address};
-    findings_init(&findings);
+    host = findings_new(NULL, NULL);
+    of = findings_add(host, &service.address);
     renew_record();
     facts.prober = prober_open(NULL);
     return 0;
@@ -134,7 +137,8 @@ static int tear_down(void **state)
     (void)state;
     reach_stop(&reach);
     health_free(facts.health);
-    findings_forget(&findings, &of);
+    findings_free(of);
+    findings_free(host);
     prober_close(facts.prober, ignore, NULL);
     buffer_close(&world.transcript);
     return 0;
@@ -320,7 +324,7 @@ static void without_checks_the_routes_decide(void **state)
     assert_int_equal(after(0), NONE);
     world_set_ways((uint8_t[]){WAY_USUAL, WAY_NO_ROUTE, WAY_USUAL}, 3);
     assert_int_equal(after(0), FINDING_UNFIT);
-    assert_string_equal(of.topics[FINDING_BACKENDS]->cause,
+    assert_string_equal(findings_get(of, FINDING_BACKENDS)->cause,
                         "The node has no route to " B ", a backend of port tcp/81");
     hold();
     assert_int_equal(after(0), FINDING_UNSERVED);

@@ -26,7 +26,7 @@ static bool is_heard(uint64_t revision)
     frame.speaker.revision = revision;
     failure_reports_start(&failure_reports, &vips, NULL);
     world.link.on_usage(&vips, &frame);
-    has_finding = vip->findings.topics[FINDING_SELF_TEST] != NULL;
+    has_finding = findings_get(vip->findings, FINDING_SELF_TEST) != NULL;
     failure_reports_expire(&failure_reports, UINT64_MAX);
     failure_reports_stop(&failure_reports);
     return has_finding;
