@@ -1,5 +1,6 @@
 """One node: the health checks of direct return, which go to the listen address at each backend."""
 import contextlib
+import re
 import socket
 
 import pytest
@@ -154,15 +155,27 @@ def test_the_socket_of_the_probes_makes_the_kernel_copy_nothing(site):
 
 
 def test_a_probe_hears_each_segment_once_on_a_bridge(site):
-    """The backend refuses as a node of release 0.3.0 does. A second reset would end the probe.
+    """The request acknowledges the SYN-ACK. A probe that heard the SYN-ACK again would send an
+    empty segment, too. The server never answers, so nothing else needs one.
 
     This comes last, because the bridge stays.
     """
+    def count(name):
+        return int(re.search(r"packets (\d+)", b1.run("nft", "list", "counter", "seen", name))[1])
+
     b1 = site.backends[0]
     site.node.on(site.front).put_on_bridge()
     prepare(b1, address := site.free_address())
-    b1.run("nft", "-f", "-", stdin=f"""table ip old {{ chain input {{
-        type filter hook input priority 0;
-        ip daddr {address} tcp flags syn ip ttl != 2 reject with tcp reset
-    }}; }}""")
-    await_reasons(site, create(site, [b1], address), "online")
+    b1.run("nft", "-f", "-", stdin=f"""table ip seen {{
+        counter requests {{}}
+        counter empty {{}}
+        chain input {{
+            type filter hook input priority 0;
+            ip daddr {address} tcp flags == psh | ack counter name requests
+            ip daddr {address} tcp flags == ack counter name empty
+        }}
+    }}""")
+    with listening(b1, address, 8008):
+        create(site, [b1], address, 8008, type="http", timeout="1")
+        wait_for("two requests", lambda: count("requests") >= 2)
+    assert count("empty") == 0

@@ -233,9 +233,8 @@ static const char arrival_chains[] =
 
     /* What other nodes have balanced is for this node's own backend. Without BGP that is so only if
      * the address is still balanced here after a move, or this table has outlived its daemon: otherwise the other
-     * nodes send their own clients here. The probes of release 0.3.0 have a TTL of 2. */
+     * nodes send their own clients here. */
     "chain visitor_$ {\n"
-    "    <ttl> 2 goto visit_$\n"
     "    meta priority & 0:1 != 0:0 jump admit_$\n"
     "    meta priority & 0:4 != 0:0 goto visit_$\n"
     "    meta l4proto != @" RULESET_ALIVE_SET " goto visit_$\n"

@@ -212,8 +212,8 @@ static void note_conflict(struct conflicts *conflicts, struct acd *acd, const st
         note_arp_backend(conflicts, acd, &frame->sender, is_answer, now_us);
         return;
     }
-    /* Daemons settle their announcements among themselves. A daemon of release 0.2.0 may not be
-     * known as a daemon. */
+    /* Daemons settle their announcements among themselves. On a link that drops the private
+     * frames, the former holder isn't known as a daemon. */
     if (is_answer ? mac_equal(&frame->sender, &acd->proxy)
                   : frame->kind == FRAME_CLAIM && (is_daemon || now_us < acd->moved_until_us)) {
         return;

@@ -52,7 +52,7 @@ enum {
     AT_PRIVATE_MEMBER = 44,
     AT_PRIVATE_REVISION = 52,
     AT_PRIVATE_HISTORY = 60,
-    AT_PRIVATE_WHOLE_REVISION = 68, /* The frames of release 0.3.0 end before it. */
+    AT_PRIVATE_WHOLE_REVISION = 68,
     AT_PRIVATE_END = 76,
 
     AT_REPORT_PORT = 76,
@@ -72,7 +72,7 @@ enum {
     FLAG_WILLING = 2,
     FLAG_STOPPING = 4,
     FLAG_CONFIRMED = 8,
-    FLAG_GATEWAY_IPV4 = 16, /* Release 0.4.0 ignores the flags from here on. */
+    FLAG_GATEWAY_IPV4 = 16,
     FLAG_GATEWAY_IPV6 = 32,
     FLAG_NEEDS_GATEWAY = 64,
     FLAG_HAS_BACKENDS = 128,
@@ -302,7 +302,7 @@ static bool parse_private(const uint8_t *data, size_t size, struct frame *frame)
 {
     const uint8_t *kind;
 
-    if (size < AT_PRIVATE_WHOLE_REVISION ||
+    if (size < AT_PRIVATE_END ||
         memcmp(data + AT_PAYLOAD, private_header, sizeof private_header) != 0 ||
         (data[AT_PRIVATE_FAMILY] != 4 && data[AT_PRIVATE_FAMILY] != 6)) {
         return false;
@@ -317,7 +317,7 @@ static bool parse_private(const uint8_t *data, size_t size, struct frame *frame)
         .history = get_64(data + AT_PRIVATE_HISTORY),
         .member_id = get_64(data + AT_PRIVATE_MEMBER),
         .revision = get_64(data + AT_PRIVATE_REVISION),
-        .whole_revision = size < AT_PRIVATE_END ? 0 : get_64(data + AT_PRIVATE_WHOLE_REVISION),
+        .whole_revision = get_64(data + AT_PRIVATE_WHOLE_REVISION),
         .is_failing = (data[AT_PRIVATE_FLAGS] & FLAG_FAILING) != 0,
         .is_willing = (data[AT_PRIVATE_FLAGS] & FLAG_WILLING) != 0,
         .is_stopping = (data[AT_PRIVATE_FLAGS] & FLAG_STOPPING) != 0,

@@ -31,7 +31,7 @@ struct question {
 enum way {
     WAY_UNKNOWN,
     WAY_PRIVATE,
-    WAY_PUBLIC, /* By ARP or neighbour discovery, which is all that release 0.2.0 knows. */
+    WAY_PUBLIC, /* By ARP or neighbour discovery. */
 };
 
 struct pinged {

@@ -23,8 +23,8 @@ MUST_CHECK int protected_addresses_open(uv_loop_t *loop, void (*on_changed)(void
 /* PROTECTED_ADDRESSES may be NULL. The loop must run afterwards. */
 void protected_addresses_close(struct protected_addresses *protected_addresses);
 
-/* Takes the addresses of the members from the METADATA of a response of lbstated; one of release 0.3.0
- * has none, and changes nothing. Cheap if they are the same as before. Otherwise it calls ON_CHANGED. */
+/* Takes the addresses of the members from the METADATA of a response of lbstated. One without them
+ * changes nothing. Cheap if they are the same as before. Otherwise it calls ON_CHANGED. */
 void protected_addresses_read_members(struct protected_addresses *protected_addresses,
                                       const json_t *metadata);
 
@@ -33,7 +33,7 @@ const struct ip *
 protected_addresses_get_members(const struct protected_addresses *protected_addresses,
                                 size_t *ret_n);
 
-/* True: ADDRESS and PORT are a member's cluster port. Release 0.4.0 tells no ports. */
+/* True: ADDRESS and PORT are a member's cluster port. */
 bool protected_addresses_has_port(const struct protected_addresses *protected_addresses,
                                   const struct ip *address, uint16_t port);
 

@@ -25,12 +25,6 @@
 #define REPEAT_MS      500
 #define REPEAT_MAX_MS  4000
 
-/* A backend may be a node with the rules of release 0.3.0. Those know a probe only by this TTL, and refuse
- * any other one that traffic.allow doesn't admit. So a refused SYN is repeated once with it. That may not
- * reach a server behind the backend, so the refusal stands if no answer comes in time. */
-#define OLD_HOPS    2
-#define OLD_WAIT_MS 50
-
 /* It has no padding. */
 struct ends {
     struct ip listen;
@@ -51,7 +45,6 @@ struct stream {
     uint32_t interface;
     struct mac mac;
     bool has_mac;
-    uint8_t hops;
     void (*on_ready)(void *data);
     void *data;
 
@@ -120,7 +113,7 @@ static void send_segment(struct stream *stream, uint8_t flags, uint32_t sequence
         .flags = flags,
         .data = data,
         .size = size,
-        .hops = stream->hops,
+        .hops = RULESET_PROBE_HOPS,
     };
 
     stream->owes_ack = false;
@@ -170,11 +163,7 @@ static void on_timer(uv_timer_t *timer)
     bool has_news = stream->is_reminded;
 
     stream->is_reminded = false;
-    if (stream->result == EINPROGRESS && stream->hops == OLD_HOPS) {
-        send_flags(stream, TH_RST); /* The answer may only be late. */
-        stream->result = ECONNREFUSED;
-        has_news = true;
-    } else if (stream->result == EINPROGRESS) {
+    if (stream->result == EINPROGRESS) {
         send_syn(stream);
         has_news = stream->result != EINPROGRESS;
     } else if (stream->sent.size > 0 && !stream->is_reset) {
@@ -190,11 +179,7 @@ static void on_timer(uv_timer_t *timer)
 
 static bool hear_handshake(struct stream *stream, const struct tcp_segment *segment)
 {
-    if ((segment->flags & TH_RST) != 0 && stream->hops != OLD_HOPS) {
-        stream->hops = OLD_HOPS;
-        send_segment(stream, TH_SYN, stream->start, NULL, 0);
-        uv_timer_start(&stream->timer, on_timer, OLD_WAIT_MS, 0);
-    } else if ((segment->flags & TH_RST) != 0) {
+    if ((segment->flags & TH_RST) != 0) {
         stream->result = ECONNREFUSED;
     } else if ((segment->flags & TH_SYN) != 0) {
         stream->result = 0;
@@ -363,7 +348,6 @@ int stream_open(struct streams *streams, const struct stream_options *options,
                               .ends = {.listen = options->listen, .backend = options->backend},
                               .source = options->hop.source,
                               .interface = options->hop.interface.index,
-                              .hops = RULESET_PROBE_HOPS,
                               .on_ready = options->on_ready,
                               .data = options->data,
                               .result = EINPROGRESS,

@@ -377,17 +377,16 @@ static void private_frames_are_checked(void **state)
     assert_true(parsed.is_private && parsed.kind == FRAME_BLOCKED && !parsed.is_unicast);
     assert_int_equal(ip_compare(&parsed.address, &frame.address), 0);
     assert_int_equal(parsed.speaker.whole_revision, 790);
-    assert_true(frame_parse(data, 68, &parsed)); /* Of release 0.3.0. */
-    assert_int_equal(parsed.speaker.whole_revision, 0);
-    assert_false(frame_parse(data, 67, &parsed));
+    assert_true(frame_parse(data, 76, &parsed));
+    assert_false(frame_parse(data, 75, &parsed));
     for (size_t i = 43; i < 45; i++) { /* The priority and the member's id. */
         data[i]++;
-        assert_false(frame_parse(data, 68, &parsed));
+        assert_false(frame_parse(data, 76, &parsed));
         data[i]--;
     }
     for (size_t i = 12; i < 20; i++) {
         data[i] ^= 0x10;
-        assert_false(frame_parse(data, 68, &parsed));
+        assert_false(frame_parse(data, 76, &parsed));
         data[i] ^= 0x10;
     }
     frame.kind = FRAME_HELLO; /* It has no address. */

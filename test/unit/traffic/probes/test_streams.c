@@ -531,44 +531,18 @@ static void a_handshake_resets_only_what_has_its_ends(void **state)
     assert_int_equal(world.probes[0].n_news, 0);
 
     play(&syn, TH_RST | TH_ACK, 0, 1, "");
-    play(&syn, TH_RST | TH_ACK, 0, 1, "");
     assert_int_equal(stream_get_result(world.probes[0].stream), ECONNREFUSED);
     end();
 }
 
-static struct tcp_segment begin_refused_script(void)
+static void a_refusal_ends_the_handshake_at_once(void **state)
 {
     const struct tcp_segment syn = begin_script();
-    struct tcp_segment second;
 
+    (void)state;
     assert_int_equal(syn.hops, RULESET_PROBE_HOPS);
     play(&syn, TH_RST | TH_ACK, 0, 1, "");
-    second = take_flight(0);
-    assert_int_equal(second.flags, TH_SYN);
-    assert_int_equal(second.hops, 2);
-    assert_int_equal(world.probes[0].n_news, 0);
-    return second;
-}
-
-static void a_refused_probe_goes_on_with_the_ttl_that_old_nodes_admit(void **state)
-{
-    const struct tcp_segment syn = begin_refused_script();
-
-    (void)state;
-    play(&syn, TH_SYN | TH_ACK, 99, 1, "");
-    assert_int_equal(stream_get_result(world.probes[0].stream), 0);
-    assert_int_equal(stream_send(world.probes[0].stream, "quit", 4), 4);
-    assert_int_equal(take_flight(0).hops, 2);
-    end();
-}
-
-static void a_refusal_from_behind_routers_stands(void **state)
-{
-    (void)state;
-    begin_refused_script();
-    while (world.now_ms < 50) {
-        pass_millisecond();
-    }
+    assert_int_equal(world.n_flights, 0);
     assert_int_equal(world.probes[0].n_news, 1);
     assert_int_equal(stream_get_result(world.probes[0].stream), ECONNREFUSED);
     end();
@@ -610,8 +584,7 @@ int main(void)
         cmocka_unit_test(each_probe_passes_on_a_bad_link),
         cmocka_unit_test(an_earlier_connection_costs_only_a_round_trip),
         cmocka_unit_test(a_handshake_resets_only_what_has_its_ends),
-        cmocka_unit_test(a_refused_probe_goes_on_with_the_ttl_that_old_nodes_admit),
-        cmocka_unit_test(a_refusal_from_behind_routers_stands),
+        cmocka_unit_test(a_refusal_ends_the_handshake_at_once),
         cmocka_unit_test(a_reset_waits_for_the_data_that_it_has_overtaken),
         cmocka_unit_test(a_greeting_may_come_after_a_later_acknowledgement),
     };
