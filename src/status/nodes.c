@@ -91,8 +91,8 @@ static struct search_node make_node(const struct status_facts *facts,
     };
 
     /* No holder answers on a link for an address behind BGP. */
-    for (size_t i = 0; i < facts->routed.n; i++) {
-        const struct traffic_holding *holding = &facts->routed.all[i].holding;
+    for (size_t i = 0; i < facts->bgp.n; i++) {
+        const struct traffic_holding *holding = &facts->bgp.all[i].holding;
 
         if (holding->member_id == member->id) {
             node.n_assigned--;

@@ -76,10 +76,10 @@ static void check_holder(struct problem_search *search, const struct search_node
     struct traffic_problem *last = NULL;
     int64_t n_explained = 0;
 
-    for (size_t i = 0;
-         i < holdings.n + search->facts->routed.n && n_explained < STATUS_EVACUATED_MAX; i++) {
+    for (size_t i = 0; i < holdings.n + search->facts->bgp.n && n_explained < STATUS_EVACUATED_MAX;
+         i++) {
         const struct traffic_holding *holding =
-            i < holdings.n ? &holdings.all[i] : &search->facts->routed.all[i - holdings.n].holding;
+            i < holdings.n ? &holdings.all[i] : &search->facts->bgp.all[i - holdings.n].holding;
 
         if (keeps(holder, holding)) {
             last = warn(search, holder, holding->place.address);

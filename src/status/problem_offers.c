@@ -37,7 +37,7 @@ static const struct lease_offer_route *find_route(const struct search_node *node
 }
 
 /* The route of ADDRESS works at NODE. False: its lease doesn't tell. */
-static bool find_rank(const struct search_node *node, const struct routed_address *routed,
+static bool find_rank(const struct search_node *node, const struct bgp_address *bgp,
                       const struct ip *address, enum offer_rank *ret_rank)
 {
     const struct lease_body *body = node->body;
@@ -50,8 +50,8 @@ static bool find_rank(const struct search_node *node, const struct routed_addres
     }
     if (!body->omits_exceptions) {
         *ret_rank = offer_usual_rank(
-            (struct offer_facts){.is_holder = routed->holding.member_id == node->member->id,
-                                 .is_direct = routed->is_direct,
+            (struct offer_facts){.is_holder = bgp->holding.member_id == node->member->id,
+                                 .is_direct = bgp->is_direct,
                                  .is_willing = !body->offers_only_held,
                                  .is_stale = body->offers_stale});
     }
@@ -65,13 +65,13 @@ static bool is_willing(const struct search_node *node)
 }
 
 /* A node goes on offering without its lbstated, but not without its lbtrafficd. */
-static void survey(const struct problem_search *search, const struct routed_address *routed,
+static void survey(const struct problem_search *search, const struct bgp_address *bgp,
                    struct offerers *out)
 {
     bool is_address;
 
     *out = (struct offerers){0};
-    is_address = ip_parse(routed->holding.place.address, &out->address);
+    is_address = ip_parse(bgp->holding.place.address, &out->address);
     for (size_t i = 0; i < search->n_nodes && is_address; i++) {
         const struct search_node *node = &search->nodes[i];
         bool is_known = node_has_known_daemon(node);
@@ -81,14 +81,14 @@ static void survey(const struct problem_search *search, const struct routed_addr
             node->body->failure[0] == '\0') {
             out->ranks[i] = out->routes[i]->rank;
             is_known =
-                out->routes[i]->is_whole || find_rank(node, routed, &out->address, &out->ranks[i]);
+                out->routes[i]->is_whole || find_rank(node, bgp, &out->address, &out->ranks[i]);
         }
         out->best = MAX(out->best, out->ranks[i]);
         out->unknown = !is_known && out->unknown == NULL ? node : out->unknown;
         if (!is_known && is_willing(node) && out->unknown_willing == NULL) {
             out->unknown_willing = node;
         }
-        if (node->member->id == routed->holding.member_id) {
+        if (node->member->id == bgp->holding.member_id) {
             out->holder = node;
             out->is_holder_unknown = !is_known;
         }
@@ -129,14 +129,13 @@ static struct traffic_problem *add_fault(struct problem_search *search,
 
 /* All nodes probe, so they would repeat what the holder says of the backends. */
 void problem_offers_add_finding(struct problem_search *search, const struct search_node *node,
-                                const struct lease_finding *finding,
-                                const struct routed_address *routed)
+                                const struct lease_finding *finding, const struct bgp_address *bgp)
 {
     struct traffic_problem *problem;
     struct offerers offerers;
     bool fails;
 
-    survey(search, routed, &offerers);
+    survey(search, bgp, &offerers);
     if (offerers.best == OFFER_NONE && offerers.unknown == NULL &&
         lease_finding_has_trait(finding, TRAIT_ENDS_OFFER)) {
         return; /* explain_no_offer() names it. */
@@ -153,13 +152,13 @@ void problem_offers_add_finding(struct problem_search *search, const struct sear
              gets_clients(&offerers, (size_t)(node - search->nodes)));
     problem = fails ? add_fault(search, &offerers, node, finding)
                     : search_add_text(search, PROBLEM_WARNING, node, search_quote(finding));
-    search_add_finding_places(search, problem, node, finding, &routed->holding);
+    search_add_finding_places(search, problem, node, finding, &bgp->holding);
 }
 
 static void check_member(struct problem_search *search, const struct offerers *offerers,
-                         size_t index, const struct routed_address *routed)
+                         size_t index, const struct bgp_address *bgp)
 {
-    const struct held_address *place = &routed->holding.place;
+    const struct held_address *place = &bgp->holding.place;
     const struct lease_offer_route *route = offerers->routes[index];
     const struct search_node *node = &search->nodes[index];
 
@@ -171,7 +170,7 @@ static void check_member(struct problem_search *search, const struct offerers *o
                          place);
     }
     for (size_t i = 0;
-         !routed->is_direct && gets_clients(offerers, index) && i < node->body->n_findings; i++) {
+         !bgp->is_direct && gets_clients(offerers, index) && i < node->body->n_findings; i++) {
         const struct lease_finding *finding = &node->body->findings[i];
 
         if (finding->address[0] != '\0') {
@@ -235,10 +234,10 @@ static struct traffic_problem *explain_no_offer(struct problem_search *search,
 /* A standby gets no clients while the holder may be preferred. Without checks it can't tell how they
  * fare, and without a leader the holder stays. */
 static bool is_out_of_sight(const struct problem_search *search, const struct offerers *offerers,
-                            const struct routed_address *routed)
+                            const struct bgp_address *bgp)
 {
     return offerers->best == OFFER_STANDBY && offerers->is_holder_unknown &&
-           nodes_lack_leader(search->facts) && !routed->is_direct && !routed->is_checked;
+           nodes_lack_leader(search->facts) && !bgp->is_direct && !bgp->is_checked;
 }
 
 /* A session over the other family may carry the address, too, and no node can tell. So this is a warning
@@ -278,19 +277,19 @@ static void check_sessions(struct problem_search *search, const struct offerers 
     }
 }
 
-static void check_address(struct problem_search *search, const struct routed_address *routed)
+static void check_address(struct problem_search *search, const struct bgp_address *bgp)
 {
-    const struct held_address *place = &routed->holding.place;
+    const struct held_address *place = &bgp->holding.place;
     struct offerers offerers;
 
-    survey(search, routed, &offerers);
+    survey(search, bgp, &offerers);
     for (size_t i = 0; i < search->n_nodes; i++) {
-        check_member(search, &offerers, i, routed);
+        check_member(search, &offerers, i, bgp);
     }
     check_sessions(search, &offerers, place);
     if (offerers.best == OFFER_NONE) {
         search_add_place(search, explain_no_offer(search, &offerers, place->address), place);
-    } else if (is_out_of_sight(search, &offerers, routed)) {
+    } else if (is_out_of_sight(search, &offerers, bgp)) {
         search_add_place(search,
                          search_add(search, CODE_OFFER_OF_HOLDER_UNKNOWN, offerers.holder,
                                     FIELDS(.member = offerers.holder->name)),
@@ -306,14 +305,14 @@ void problem_offers_check(struct problem_search *search)
 {
     size_t n_single = 0;
 
-    for (size_t i = 0; i < search->facts->routed.n; i++) {
-        check_address(search, &search->facts->routed.all[i]);
-        n_single += !search->facts->routed.all[i].is_whole;
+    for (size_t i = 0; i < search->facts->bgp.n; i++) {
+        check_address(search, &search->facts->bgp.all[i]);
+        n_single += !search->facts->bgp.all[i].is_whole;
     }
     if (n_single > SINGLE_OFFERS_MAX) {
         search_add(search, CODE_TOO_MANY_SINGLE_OFFERS, NULL, FIELDS(.limit = SINGLE_OFFERS_MAX));
     }
-    for (size_t i = 0; i < search->n_nodes && search->facts->routed.n > 0; i++) {
+    for (size_t i = 0; i < search->n_nodes && search->facts->bgp.n > 0; i++) {
         const struct search_node *node = &search->nodes[i];
 
         if (!node->member->is_online && !search->facts->is_own_view) {
@@ -321,12 +320,12 @@ void problem_offers_check(struct problem_search *search)
         }
     }
     for (size_t i = 0; i < search->facts->n_listed; i++) {
-        const struct routed_address *routed =
-            traffic_routed_find(&search->facts->routed, search->facts->listed[i].place.address);
+        const struct bgp_address *bgp =
+            traffic_bgp_find(&search->facts->bgp, search->facts->listed[i].place.address);
         struct offerers offerers = {0};
 
-        if (routed != NULL) {
-            survey(search, routed, &offerers);
+        if (bgp != NULL) {
+            survey(search, bgp, &offerers);
         }
         for (size_t j = 0; j < search->n_nodes; j++) {
             search->result->listed_ranks[i][j] = (uint8_t)offerers.ranks[j];

@@ -8,9 +8,8 @@
 /* Also fills LISTED_RANKS of the result. */
 void problem_offers_check(struct problem_search *search);
 
-/* Adds FINDING of NODE, which concerns ROUTED. */
+/* Adds FINDING of NODE, which concerns BGP. */
 void problem_offers_add_finding(struct problem_search *search, const struct search_node *node,
-                                const struct lease_finding *finding,
-                                const struct routed_address *routed);
+                                const struct lease_finding *finding, const struct bgp_address *bgp);
 
 #endif

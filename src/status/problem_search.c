@@ -247,11 +247,9 @@ const struct traffic_holding *search_find_named(const struct problem_search *sea
                                           : NULL;
 }
 
-const struct routed_address *search_find_routed(const struct problem_search *search,
-                                                const char *text)
+const struct bgp_address *search_find_bgp(const struct problem_search *search, const char *text)
 {
     char address[IP_TEXT_SIZE];
 
-    return respell_address(text, address) ? traffic_routed_find(&search->facts->routed, address)
-                                          : NULL;
+    return respell_address(text, address) ? traffic_bgp_find(&search->facts->bgp, address) : NULL;
 }

@@ -26,8 +26,7 @@ const struct traffic_holding *search_find_named(const struct problem_search *sea
                                                 const char *text);
 
 /* NULL: the network of the address TEXT has no BGP. */
-const struct routed_address *search_find_routed(const struct problem_search *search,
-                                                const char *text);
+const struct bgp_address *search_find_bgp(const struct problem_search *search, const char *text);
 
 /* True: NODE, which may be NULL, runs, and has a finding with the address, topic and cause of FINDING. */
 bool search_has_finding(const struct search_node *node, const struct lease_finding *finding);

@@ -69,22 +69,22 @@ static bool is_explained(const struct problem_search *search, const struct held_
 static void add_finding(struct problem_search *search, const struct search_node *tester,
                         const struct lease_finding *finding)
 {
-    const struct routed_address *routed = search_find_routed(search, finding->address);
+    const struct bgp_address *bgp = search_find_bgp(search, finding->address);
     const struct traffic_holding *holding =
-        routed != NULL ? &routed->holding : search_find_named(search, finding->address);
+        bgp != NULL ? &bgp->holding : search_find_named(search, finding->address);
     const struct search_node *holder =
         holding == NULL ? NULL : search_find_node(search, holding->member_id);
     bool fails = finding->severity != FINDING_WARNING;
     /* A holder or stand-in doesn't test an address that it serves. It passes on the failure report of a
      * tester. */
     bool is_failure_report =
-        routed != NULL ? tester == holder
-                       : finding->stands_in || (tester == holder && holder->n_covered == 0);
+        bgp != NULL ? tester == holder
+                    : finding->stands_in || (tester == holder && holder->n_covered == 0);
     struct problem_text text = search_quote(finding);
 
     if (holding == NULL || is_explained(search, &holding->place, fails) ||
-        (routed == NULL && holder != NULL && search->fails_all[holder - search->nodes]) ||
-        (routed != NULL && fails && is_excused_elsewhere(search, finding->address))) {
+        (bgp == NULL && holder != NULL && search->fails_all[holder - search->nodes]) ||
+        (bgp != NULL && fails && is_excused_elsewhere(search, finding->address))) {
         return;
     }
     if (!is_failure_report) {
@@ -93,7 +93,7 @@ static void add_finding(struct problem_search *search, const struct search_node 
     search_add_finding_places(
         search,
         search_add_text(search, fails ? PROBLEM_ERROR : PROBLEM_WARNING,
-                        routed == NULL ? find_active(tester, finding, holder) : NULL, text),
+                        bgp == NULL ? find_active(tester, finding, holder) : NULL, text),
         tester, finding, holding);
 }
 

@@ -188,7 +188,7 @@ void problem_unassigned_check(struct problem_search *search)
 {
     const struct status_facts *facts = search->facts;
     struct traffic_problems *problems = &search->result->problems;
-    int64_t n = facts->n_addresses - (int64_t)facts->routed.n;
+    int64_t n = facts->n_addresses - (int64_t)facts->bgp.n;
     struct traffic_problem *problem = NULL;
     struct traffic_problem *shared;
 
@@ -208,7 +208,7 @@ void problem_unassigned_check(struct problem_search *search)
     for (size_t i = 0; i < facts->n_listed; i++) {
         const struct traffic_listed_address *listed = &facts->listed[i];
 
-        if (listed->member[0] == '\0' && !listed->is_routed) {
+        if (listed->member[0] == '\0' && !listed->is_bgp) {
             problem = shared != NULL ? shared : explain_no_holder(search, listed);
             search_add_place(search, problem, &listed->place);
             n--;

@@ -217,13 +217,13 @@ static void check_refusals(struct problem_search *search, const struct search_no
 {
     for (size_t i = 0; i < node->body->n_refused; i++) {
         const struct lease_refusal *refusal = &node->body->refused[i];
-        const struct routed_address *routed = search_find_routed(search, refusal->address);
+        const struct bgp_address *bgp = search_find_bgp(search, refusal->address);
         const struct traffic_holding *holding = search_find_named(search, refusal->address);
-        bool holds = routed == NULL && holding != NULL && holding->member_id == node->member->id &&
+        bool holds = bgp == NULL && holding != NULL && holding->member_id == node->member->id &&
                      !node_is_covered(node);
 
         /* A service that fails also has a finding, unless that didn't fit into the lease. */
-        if (routed != NULL) {
+        if (bgp != NULL) {
             const struct problem_text text =
                 describe_refusal(search, CODE_OFFER_REFUSED, node, refusal);
             const struct lease_finding finding = {.address = refusal->address,
@@ -233,7 +233,7 @@ static void check_refusals(struct problem_search *search, const struct search_no
                                                   .cause = text.cause,
                                                   .remedy = text.remedy};
 
-            problem_offers_add_finding(search, node, &finding, routed);
+            problem_offers_add_finding(search, node, &finding, bgp);
         } else if (holding != NULL &&
                    (!refusal->by_check ||
                     (holds &&
@@ -389,7 +389,7 @@ static void check_findings(struct problem_search *search, const struct search_no
     for (size_t i = 0; i < node->body->n_findings; i++) {
         const struct lease_finding *finding = &node->body->findings[i];
         const struct traffic_holding *holding = search_find_named(search, finding->address);
-        const struct routed_address *routed = search_find_routed(search, finding->address);
+        const struct bgp_address *bgp = search_find_bgp(search, finding->address);
         bool fails = finding->severity != FINDING_WARNING;
         bool fails_on_standby = fails && lease_finding_has_trait(finding, TRAIT_ALSO_ON_STANDBY);
 
@@ -405,9 +405,9 @@ static void check_findings(struct problem_search *search, const struct search_no
             search_add_finding_places(
                 search, search_add_text(search, PROBLEM_ERROR, node, search_quote(finding)), node,
                 finding, holding);
-        } else if (routed != NULL && !repeats_closed_port(node, finding)) {
-            problem_offers_add_finding(search, node, finding, routed);
-        } else if (routed == NULL && holding != NULL) {
+        } else if (bgp != NULL && !repeats_closed_port(node, finding)) {
+            problem_offers_add_finding(search, node, finding, bgp);
+        } else if (bgp == NULL && holding != NULL) {
             add_link_finding(search, node, finding, holding, faults);
         }
     }
@@ -525,7 +525,7 @@ static void add_covered(struct problem_search *search, struct traffic_problem *p
             const struct traffic_holding *holding = search_find_named(search, address);
 
             if (holding != NULL && holding->member_id == node->member->id &&
-                search_find_routed(search, address) == NULL) {
+                search_find_bgp(search, address) == NULL) {
                 search_add_place(search, problem, &holding->place);
             }
         }

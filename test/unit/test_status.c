@@ -431,10 +431,10 @@ static void an_address_without_a_holder_has_a_reason(void **state)
 
 static void behind_bgp_the_offers_decide(void **state)
 {
-    struct routed_address routed[] = {{.holding = holdings[0]}, {.holding = holdings[1]}};
+    struct bgp_address bgp[] = {{.holding = holdings[0]}, {.holding = holdings[1]}};
 
     (void)state;
-    facts.routed = (struct routed_addresses){routed, N_ADDRESSES};
+    facts.bgp = (struct bgp_addresses){bgp, N_ADDRESSES};
     members[N1].addresses.n = 0;
     set_lease(N1, OFFERS(""));
     set_lease(N2, OFFERS("") FINDINGS(BLOCKED(A)));
@@ -448,10 +448,10 @@ static void behind_bgp_the_offers_decide(void **state)
 
 static void a_silent_member_may_have_a_whole_route_unless_it_is_evacuated(void **state)
 {
-    struct routed_address routed = {.holding = holdings[0], .is_whole = true};
+    struct bgp_address bgp = {.holding = holdings[0], .is_whole = true};
 
     (void)state;
-    facts.routed = (struct routed_addresses){&routed, 1};
+    facts.bgp = (struct bgp_addresses){&bgp, 1};
     members[N1].addresses.n = 0;
     set_lease(N1, WHOLE_STANDBY FINDINGS(BLOCKED(A)));
     lose(N2);

@@ -114,7 +114,7 @@ static bool is_stranded(const struct problems_request *found,
 {
     const struct traffic_members *members = &found->summary.summary.members;
 
-    for (size_t i = 0; i < members->n && !address->is_routed; i++) {
+    for (size_t i = 0; i < members->n && !address->is_bgp; i++) {
         if (found->result.members[i].answers_all &&
             strcmp(members->all[i].name, address->member) == 0) {
             return false;
@@ -140,7 +140,7 @@ static void write_addresses(struct json_writer *w, const struct problems_request
         if (address->is_floating) {
             json_write_bool_member(w, "floating", true);
         }
-        if (address->is_routed) {
+        if (address->is_bgp) {
             write_offers(w, &summary->members, found->result.listed_ranks[i]);
         } else {
             write_stand_in(w, found, address);

@@ -4,7 +4,7 @@
 #include "base/clock.h"
 #include "records/cluster/https.h"
 #include "records/traffic/traffic_records.h"
-#include "records/traffic/traffic_routed.h"
+#include "records/traffic/traffic_bgp.h"
 #include "records/traffic/traffic_ties.h"
 
 struct reading {
@@ -69,8 +69,8 @@ static int read_holdings(struct reading *r, struct status_member *member, struct
     int64_t n_on_links = member->n_held + member->n_stranded;
     int rv = ERROR_NONE;
 
-    for (size_t i = 0; i < r->facts.routed.n; i++) {
-        n_on_links -= r->facts.routed.all[i].holding.member_id == member->id;
+    for (size_t i = 0; i < r->facts.bgp.n; i++) {
+        n_on_links -= r->facts.bgp.all[i].holding.member_id == member->id;
     }
     if (n_on_links > 0) {
         rv = held_addresses_of_member(r->tx, member->id, false,
@@ -152,7 +152,7 @@ static int read_misread(struct reading *r, struct error *error)
             r->members[i].lease != NULL && r->members[i].lease->body.level < LEASE_LEVEL;
     }
     for (size_t i = 0; rv == ERROR_NONE && has_outdated && i < summary->n_listed_addresses; i++) {
-        if (summary->addresses[i].member[0] == '\0' && !summary->addresses[i].is_routed) {
+        if (summary->addresses[i].member[0] == '\0' && !summary->addresses[i].is_bgp) {
             rv = find_misread(r->tx, &summary->addresses[i], error);
         }
     }
@@ -226,7 +226,7 @@ static int read_ties(struct reading *r, struct error *error)
 static int read_addresses(struct reading *r, struct error *error)
 {
     const struct traffic_summary *summary = &r->request->summary.summary;
-    int rv = traffic_routed_read(r->tx, summary, &r->facts.routed, error);
+    int rv = traffic_bgp_read(r->tx, summary, &r->facts.bgp, error);
 
     r->facts.n_addresses = summary->n_addresses;
     r->facts.listed = summary->addresses;

@@ -49,7 +49,7 @@ static int add_addresses(struct store_tx *tx, const struct network *network, boo
             .since = row[2].integer,
             .is_stranded = row[3].integer,
             .is_floating = row[4].integer,
-            .is_routed = network_has_bgp(network)};
+            .is_bgp = network_has_bgp(network)};
     }
     return rv;
 }
@@ -68,8 +68,8 @@ static int add_network(struct store_tx *tx, const struct network *network,
     }
     summary->n_addresses += addresses.values[0].integer;
     if (network_has_bgp(network)) {
-        summary->routed_networks[summary->n_routed_networks++] = network;
-        summary->n_routed += addresses.values[0].integer;
+        summary->bgp_networks[summary->n_bgp_networks++] = network;
+        summary->n_bgp += addresses.values[0].integer;
     }
     summary->n_unheld += addresses.values[1].integer;
     if (addresses.values[1].integer > 0) {
@@ -91,9 +91,9 @@ static int add_networks(struct store_tx *tx, struct store_summary_request *r, st
         return rv;
     }
     served = arena_calloc(tx->arena, rows.n_rows + 1, sizeof *served);
-    summary->routed_networks =
+    summary->bgp_networks =
         (const struct network **)arena_calloc(tx->arena, rows.n_rows + 1, sizeof(void *));
-    if (served == NULL || summary->routed_networks == NULL) {
+    if (served == NULL || summary->bgp_networks == NULL) {
         return error_no_memory(error);
     }
     for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {

@@ -40,9 +40,9 @@ struct traffic_summary {
     int64_t n_unheld;               /* Without a holder, or stranded. */
 
     /* The served networks with traffic.announce=bgp, and how many addresses they have. */
-    const struct network **routed_networks;
-    size_t n_routed_networks;
-    int64_t n_routed;
+    const struct network **bgp_networks;
+    size_t n_bgp_networks;
+    int64_t n_bgp;
 
     struct traffic_listed_address addresses[TRAFFIC_LISTED_MAX]; /* Unheld ones first. */
     size_t n_listed_addresses;

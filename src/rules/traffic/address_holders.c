@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A struct routed_address begins with a holding, too. */
+/* A struct bgp_address begins with a holding, too. */
 static int compare_to_holding(const void *address, const void *holding)
 {
     return strcmp(address, ((const struct traffic_holding *)holding)->place.address);
@@ -17,10 +17,8 @@ const struct traffic_holding *traffic_holdings_find(const struct traffic_holding
                                       compare_to_holding);
 }
 
-const struct routed_address *traffic_routed_find(const struct routed_addresses *routed,
-                                                 const char *address)
+const struct bgp_address *traffic_bgp_find(const struct bgp_addresses *bgp, const char *address)
 {
-    return routed->n == 0
-               ? NULL
-               : bsearch(address, routed->all, routed->n, sizeof *routed->all, compare_to_holding);
+    return bgp->n == 0 ? NULL
+                       : bsearch(address, bgp->all, bgp->n, sizeof *bgp->all, compare_to_holding);
 }

@@ -24,7 +24,7 @@ struct traffic_listed_address {
     int64_t since;
     bool is_stranded;
     bool is_floating;
-    bool is_routed; /* Its network has traffic.announce=bgp. */
+    bool is_bgp; /* Its network has traffic.announce=bgp. */
     /* What the lbtrafficd of the previous release would misread in the record; NULL: nothing. It is set only
      * if such a daemon runs, and the address has no holder. */
     const char *misread;
@@ -41,15 +41,15 @@ struct traffic_holdings {
     size_t n;
 };
 
-struct routed_address {
+struct bgp_address {
     struct traffic_holding holding; /* The member's id 0: it has no holder. */
     bool is_direct;
     bool is_checked; /* Its key healthcheck is true, or that of each of its ports. */
     bool is_whole;   /* Its network has bgp-routes. */
 };
 
-struct routed_addresses {
-    struct routed_address *all; /* Ordered by the text of the address. */
+struct bgp_addresses {
+    struct bgp_address *all; /* Ordered by the text of the address. */
     size_t n;
 };
 
@@ -57,8 +57,7 @@ struct routed_addresses {
 const struct traffic_holding *traffic_holdings_find(const struct traffic_holdings *holdings,
                                                     const char *address);
 
-/* NULL: ROUTED lacks the canonical ADDRESS. */
-const struct routed_address *traffic_routed_find(const struct routed_addresses *routed,
-                                                 const char *address);
+/* NULL: BGP lacks the canonical ADDRESS. */
+const struct bgp_address *traffic_bgp_find(const struct bgp_addresses *bgp, const char *address);
 
 #endif

@@ -87,7 +87,7 @@ static bool shares_rank_with_nat(const struct vip *vip, const struct catalog_rec
     const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
 
     return record != NULL && record->is_whole &&
-           (vip->is_routed_nat || (aggregate != NULL && aggregate->n_nat > 0));
+           (vip->is_bgp_nat || (aggregate != NULL && aggregate->n_nat > 0));
 }
 
 static struct vip *get_vip_in_grace_period(const struct queue *link)
@@ -563,7 +563,7 @@ void advertisement_update(struct vip *vip, const struct catalog_record *record,
     enum offer_rank rank;
     bool is_exception;
 
-    if (record == NULL && !advertisement->is_routed) {
+    if (record == NULL && !advertisement->is_bgp) {
         return;
     }
     update_withdrawal(vip, served);
@@ -584,7 +584,7 @@ void advertisement_update(struct vip *vip, const struct catalog_record *record,
     }
     all->n_offered -= advertisement->rank != OFFER_NONE;
     all->n_offered += rank != OFFER_NONE;
-    advertisement->is_routed = record != NULL;
+    advertisement->is_bgp = record != NULL;
     advertisement->rank = rank;
     if (is_hidden(vip, record)) {
         findings_set(vip->findings, OWNER_ADVERTISEMENT, CODE_OFFER_HIDDEN_BY_LO, NULL);

@@ -39,7 +39,7 @@ struct outage {
 
 /* Embedded in struct vip. */
 struct advertisement {
-    bool is_routed;       /* The network has BGP, so the link knows nothing of the address. */
+    bool is_bgp;          /* The network has BGP, so the link knows nothing of the address. */
     enum offer_rank rank; /* The address' rank if addresses are offered singly. */
     struct missing_backends missing_backends;
 

@@ -25,7 +25,7 @@ struct facts {
     const struct route *route;
     bool is_assigned; /* To this node. */
     /* The network has BGP: every node balances the address, and none answers for it. */
-    bool is_routed;
+    bool is_bgp;
     /* The address is assigned and not yielded, or the node stands in for its holder. */
     bool is_mine;
     bool has_rules;   /* The kernel should have rules for the address. */
@@ -198,11 +198,11 @@ static void count_kinds(struct vip *vip, const struct catalog_record *record)
     count(vips, &vips->n_ipv4_nat, &vip->is_ipv4_nat, is_nat && vip->address.family == 4);
 }
 
-static void count_routed_nat(struct vip *vip, const struct facts *facts)
+static void count_bgp_nat(struct vip *vip, const struct facts *facts)
 {
-    vip->vips->n_routed_nat -= vip->is_routed_nat;
-    vip->is_routed_nat = facts->is_routed && facts->has_rules && !vip->is_direct;
-    vip->vips->n_routed_nat += vip->is_routed_nat;
+    vip->vips->n_bgp_nat -= vip->is_bgp_nat;
+    vip->is_bgp_nat = facts->is_bgp && facts->has_rules && !vip->is_direct;
+    vip->vips->n_bgp_nat += vip->is_bgp_nat;
 }
 
 /* Returns why ADDRESS, of RECORD, is that of a machine which this node needs. NULL: it isn't. */
@@ -276,7 +276,7 @@ static struct facts gather(const struct vips *vips, const struct vip *vip)
     if (fault == NULL && vip_needs_host_forwarding(vip, facts.record)) {
         fault = link_find_excused_fault(vips->link, &vip->address, facts.route->parent);
     }
-    facts.is_routed = facts.record->is_bgp;
+    facts.is_bgp = facts.record->is_bgp;
     ban = find_owner(vips, &vip->address, facts.record);
     ban = ban != NULL ? ban : find_trespass(vips, facts.record);
     if (ban == NULL && facts.record->service != NULL) {
@@ -286,10 +286,10 @@ static struct facts gather(const struct vips *vips, const struct vip *vip)
         vips->member_id == 0 ? vip->is_adopted : facts.record->holder == vips->member_id;
     facts.has_rules = facts.record->service != NULL && ban == NULL;
     facts.is_floating =
-        facts.record->is_floating && facts.record->fault == NULL && ban == NULL && !facts.is_routed;
+        facts.record->is_floating && facts.record->fault == NULL && ban == NULL && !facts.is_bgp;
     facts.is_valid = facts.has_rules || facts.is_floating;
     facts.has_interface = fault == NULL;
-    if (facts.record->is_floating && facts.is_routed) {
+    if (facts.record->is_floating && facts.is_bgp) {
         facts.refusal = ANNOUNCE_NO_FLOATING;
     } else if (!facts.is_valid) {
         facts.refusal = ban != NULL ? ban : facts.record->fault;
@@ -356,7 +356,7 @@ static void remove_rules(struct vip *vip)
 
 /* Behind BGP, each node probes an address in one of its subnets. The probes outlast the carrier, and so
  * their result does. A whole route takes its addresses in any case. */
-static void update_routed_conflict_check(struct vip *vip, const struct facts *facts)
+static void update_bgp_conflict_check(struct vip *vip, const struct facts *facts)
 {
     static const struct route by_subnet;
     const struct ip_subnet host = {vip->address, vip->address.family == 4 ? 32 : 128};
@@ -378,8 +378,8 @@ static void update_conflict_check(struct vip *vip, const struct facts *facts)
 {
     bool is_wanted = facts->is_mine && facts->is_valid && facts->has_interface;
 
-    if (facts->is_routed) {
-        update_routed_conflict_check(vip, facts);
+    if (facts->is_bgp) {
+        update_bgp_conflict_check(vip, facts);
         return;
     }
     if (!facts->is_assigned) {
@@ -418,7 +418,7 @@ static void update_after_move(struct vip *vip, const struct facts *facts, bool i
     struct service *service = vip->health->service;
     bool balances_after_move;
 
-    if (vip->is_held && !is_held && !facts->is_routed && barriers_are_needed(service)) {
+    if (vip->is_held && !is_held && !facts->is_bgp && barriers_are_needed(service)) {
         vip->balances_until_us = clock_monotonic_us() + BALANCE_AFTER_MOVE_US;
         queue_push(&vip->vips->after_move, &vip->in_after_move);
     } else if (is_held) {
@@ -446,11 +446,11 @@ static void update_shares(struct vip *vip, bool is_held)
 static void update_rules(struct vip *vip, const struct facts *facts)
 {
     struct vips *vips = vip->vips;
-    bool is_held = facts->is_routed ? facts->route != NULL && !may_be_neighbour(vip)
-                                    : facts->is_mine && vip->conflict_check.usage == USAGE_SERVED;
+    bool is_held = facts->is_bgp ? facts->route != NULL && !may_be_neighbour(vip)
+                                 : facts->is_mine && vip->conflict_check.usage == USAGE_SERVED;
     bool is_probed =
         is_held && facts->has_interface &&
-        (vip_is_answered(vip) || facts->is_routed || facts->record->service->n_checks == 0);
+        (vip_is_answered(vip) || facts->is_bgp || facts->record->service->n_checks == 0);
 
     update_health(vip, facts->record, is_probed);
     if (vip->health->service->closes_missed != advertisement_closes_missed(vip, facts->record)) {
@@ -592,12 +592,12 @@ static void update_failover(struct vip *vip, struct facts *facts)
     bool can_serve = facts->is_valid && facts->refusal == NULL && vips->failure[0] == '\0';
 
     ties_set(vip, facts->record == NULL ? NULL : &facts->record->with);
-    vip_failover_follow(vip, facts->is_routed ? NULL : facts->record,
-                        facts->is_assigned && !facts->is_routed, can_serve);
+    vip_failover_follow(vip, facts->is_bgp ? NULL : facts->record,
+                        facts->is_assigned && !facts->is_bgp, can_serve);
     vips->n_assigned -= vip->is_assigned;
     vips->n_assigned += facts->is_assigned;
     vip->is_assigned = facts->is_assigned;
-    facts->is_mine = facts->is_routed ? facts->is_assigned : vip_is_wanted(vip);
+    facts->is_mine = facts->is_bgp ? facts->is_assigned : vip_is_wanted(vip);
 }
 
 static void update_reach(struct vip *vip, const struct facts *facts)
@@ -652,7 +652,7 @@ static void update_floating(struct vip *vip, struct facts *facts)
 static void update_handover(struct vip *vip, const struct facts *facts)
 {
     const struct interface *interface =
-        facts->is_valid && facts->has_interface && !facts->is_routed
+        facts->is_valid && facts->has_interface && !facts->is_bgp
             ? link_find_place(vip->vips->link, &vip->address, facts->route->parent)
             : NULL;
     enum handover_need need;
@@ -694,7 +694,7 @@ void vip_update(struct vip *vip)
 
     update_floating(vip, &facts);
     count_kinds(vip, facts.record);
-    count_routed_nat(vip, &facts);
+    count_bgp_nat(vip, &facts);
     update_failover(vip, &facts);
     update_conflict_check(vip, &facts);
     if (facts.has_rules) {
@@ -708,8 +708,7 @@ void vip_update(struct vip *vip)
         update_wanted(vip, &facts);
     }
     vip_failover_watch(vip, facts.record,
-                       facts.is_valid && facts.has_interface && !facts.is_routed ? facts.route
-                                                                                 : NULL);
+                       facts.is_valid && facts.has_interface && !facts.is_bgp ? facts.route : NULL);
     update_reach(vip, &facts);
     update_record_warnings(vip, &facts);
     update_refusal(vip, &facts);
@@ -723,7 +722,7 @@ void vip_update(struct vip *vip)
     findings_set_role(vip->findings, (struct findings_role){.is_assigned = facts.is_mine,
                                                             .is_yielded = vip->state == VIP_YIELDED,
                                                             .stands_in = vip_stands_in(vip)});
-    advertisement_update(vip, facts.is_routed ? facts.record : NULL, facts.route,
+    advertisement_update(vip, facts.is_bgp ? facts.record : NULL, facts.route,
                          vip->is_held && facts.refusal == NULL && vips->failure[0] == '\0',
                          facts.has_interface);
     update_source_pool(vip, &facts);

@@ -23,11 +23,11 @@ static void mark_all(struct vips *vips)
     }
 }
 
-static void mark_routed(struct vips *vips)
+static void mark_bgp(struct vips *vips)
 {
     for (struct vip *vip = vips->advertisements.uplinks == NULL ? NULL : vips_next(vips, NULL);
          vip != NULL; vip = vips_next(vips, vip)) {
-        if (vip->advertisement.is_routed) {
+        if (vip->advertisement.is_bgp) {
             vips_mark(vip);
         }
     }
@@ -65,7 +65,7 @@ static void on_adopted(void *data, const struct ip *address, const char *parent)
 {
     struct vip *vip = adopt(data, address, parent);
 
-    vip->advertisement.is_routed = strcmp(parent, SERVICE_PARENT_BGP) == 0;
+    vip->advertisement.is_bgp = strcmp(parent, SERVICE_PARENT_BGP) == 0;
 }
 
 static void on_adopted_source(void *data, const struct ip *address, const struct ip *source)
@@ -88,7 +88,7 @@ static void adopt_rank(struct vip *vip, enum offer_rank rank)
 static void adopt_route(struct vips *vips, struct vip *anchor, const struct exported_address *shown)
 {
     for (struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = vips_next(vips, vip)) {
-        if (vip->advertisement.is_routed && vip->advertisement.rank == OFFER_NONE &&
+        if (vip->advertisement.is_bgp && vip->advertisement.rank == OFFER_NONE &&
             ip_subnet_contains(&shown->subnet, &vip->address)) {
             adopt_rank(vip, shown->rank);
         }
@@ -106,7 +106,7 @@ static bool adopts_offer(void *data, const struct exported_address *shown)
     if (vip == NULL) {
         return source_pools_adopt_offer(vips, &shown->subnet.address);
     }
-    if (!vip->advertisement.is_routed) {
+    if (!vip->advertisement.is_bgp) {
         return false;
     }
     adopt_rank(vip, shown->rank);
@@ -122,8 +122,8 @@ static void on_unfit(void *data, const struct ip *address)
     struct vip *vip = address == NULL ? NULL : vips_find(vips, address);
 
     if (address == NULL) {
-        mark_routed(vips);
-    } else if (vip != NULL && vip->advertisement.is_routed) {
+        mark_bgp(vips);
+    } else if (vip != NULL && vip->advertisement.is_bgp) {
         vips_mark(vip);
     }
 }
@@ -285,7 +285,7 @@ static void on_usage(void *data, const struct frame *frame)
         }
         return;
     }
-    if (vip->advertisement.is_routed) {
+    if (vip->advertisement.is_bgp) {
         return;
     }
     if (frame->kind == FRAME_ROUTER_REPORT) {
@@ -476,7 +476,7 @@ int vips_settle(struct vips *vips, struct error *error)
     }
     update_marked(vips);
     if (advertisement_review(vips)) {
-        mark_routed(vips);
+        mark_bgp(vips);
     }
     update_marked(vips);
     vip_failover_grant(vips);
@@ -539,7 +539,7 @@ void vips_set_evacuated(struct vips *vips, bool is_evacuated)
 {
     if (is_evacuated != vips->is_evacuated) {
         vips->is_evacuated = is_evacuated;
-        mark_routed(vips);
+        mark_bgp(vips);
     }
 }
 
@@ -547,7 +547,7 @@ void vips_leave(struct vips *vips)
 {
     vips->is_leaving = true;
     vips->has_news = true;
-    mark_routed(vips);
+    mark_bgp(vips);
 }
 
 void vips_confirm(struct vips *vips, uint64_t until_us)
@@ -630,7 +630,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
     rv = rv != ERROR_NONE ? rv : second_try_open(vips, &vips->second_try, error);
     for (struct vip *vip = vips_next(vips, NULL); vip != NULL && rv == ERROR_NONE;
          vip = vips_next(vips, vip)) {
-        if (!vip->advertisement.is_routed) {
+        if (!vip->advertisement.is_bgp) {
             vip_resume(vip);
         }
     }

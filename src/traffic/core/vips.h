@@ -74,7 +74,7 @@ struct vip {
     bool is_direct;                 /* The VIP counts in N_DIRECT. */
     bool counts_as_floating;        /* In N_FLOATING. */
     bool is_ipv4_nat;               /* It counts in N_IPV4_NAT. */
-    bool is_routed_nat;             /* The same for N_ROUTED_NAT. */
+    bool is_bgp_nat;                /* The same for N_BGP_NAT. */
     char parent[ROUTE_PARENT_SIZE]; /* With which an earlier run has held the address. */
     enum refusal_code refusal_code; /* Of REFUSAL, unless that is NULL. */
     char *refusal;                  /* Why this node can't serve the address. */
@@ -129,13 +129,13 @@ struct vips {
     bool has_committed;                 /* The kernel has taken or refused the first commit. */
     char failure[ERROR_MESSAGE_SIZE];   /* Why the kernel refuses the table; "": it doesn't. */
     size_t n_assigned;
-    size_t n_logged;     /* vips_count_answered() as the log has last said it. */
-    size_t n_refused;    /* Without the VIPs that only a check refuses. */
-    size_t n_direct;     /* VIPs whose records have direct return. */
-    size_t n_floating;   /* VIPs whose records are floating addresses. */
-    size_t n_ipv4_nat;   /* IPv4 VIPs whose records have NAT. */
-    size_t n_routed_nat; /* VIPs whose records have NAT behind BGP. */
-    size_t n_tied;       /* VIPs whose records have traffic.with. */
+    size_t n_logged;   /* vips_count_answered() as the log has last said it. */
+    size_t n_refused;  /* Without the VIPs that only a check refuses. */
+    size_t n_direct;   /* VIPs whose records have direct return. */
+    size_t n_floating; /* VIPs whose records are floating addresses. */
+    size_t n_ipv4_nat; /* IPv4 VIPs whose records have NAT. */
+    size_t n_bgp_nat;  /* VIPs whose records have NAT behind BGP. */
+    size_t n_tied;     /* VIPs whose records have traffic.with. */
 
     /* Set by the owner. */
     bool is_stopping;        /* The daemon expects to be back soon. */

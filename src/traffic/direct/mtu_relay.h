@@ -12,7 +12,7 @@ struct mnl_socket;
 /* True: a router may spread the translated clients of an address over several nodes. */
 static inline bool mtu_relay_is_needed(const struct vips *vips)
 {
-    return vips->n_routed_nat > 0;
+    return vips->n_bgp_nat > 0;
 }
 
 /* Writes an array of the recent errors. *SOCKET is opened if it is NULL, and the caller closes it with

@@ -646,7 +646,7 @@ void host_path_follow(struct host_path *host_path, struct vip *vip, const char *
     struct host_path_vip *entry = vip->host_path != NULL ? vip->host_path : add_vip(host_path, vip);
     int64_t version = vip->traced != NULL ? vip->traced_version : vip->health->version;
     bool is_held =
-        vip->traced != NULL || vip->advertisement.is_routed ? vip_attracts(vip) : vip->is_held;
+        vip->traced != NULL || vip->advertisement.is_bgp ? vip_attracts(vip) : vip->is_held;
 
     if (entry->version != version) {
         entry->has_dropped_clients = false;

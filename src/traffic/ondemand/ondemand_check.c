@@ -32,7 +32,7 @@ struct ondemand_check {
     bool announced; /* The node offered the address through BGP at the start. */
     bool stood_in;
     bool is_floating;
-    bool is_routed;   /* Behind BGP each member balances, so a visit includes a check. */
+    bool is_bgp;      /* Behind BGP each member balances, so a visit includes a check. */
     bool is_visitor;  /* The RPC was a visit. */
     size_t n_pending; /* Running parts: probes, the visit, the lookup and the timer. */
     size_t n_attempts;
@@ -93,10 +93,10 @@ static void write_answer(const struct ondemand_check *e)
         json_write_integer_member(w, "revision", e->revision);
         json_write_bool_member(w, "ready", e->was_ready);
     }
-    if (e->is_routed) {
+    if (e->is_bgp) {
         json_write_bool_member(w, "reached", e->announced);
     }
-    if (e->is_routed && uplinks != NULL) {
+    if (e->is_bgp && uplinks != NULL) {
         advertisement_write_sessions(w, uplinks, e->options.address.family);
     }
     json_write_bool_member(w, "judges_excuses", true);
@@ -119,7 +119,7 @@ static bool ask_about_clients(struct ondemand_check *e)
     return e->visit.has_begun && vip != NULL && record != NULL &&
            visit_ask_about_clients(&e->visit, e->options.client_evidence, address,
                                    client_evidence_choose_member(vip, record),
-                                   !e->is_routed && e->lookup.n_macs == 0);
+                                   !e->is_bgp && e->lookup.n_macs == 0);
 }
 
 static void release(struct ondemand_check *e)
@@ -150,7 +150,7 @@ static void on_visited(void *data)
     struct ondemand_check *e = data;
     struct uplinks *uplinks = e->options.vips->advertisements.uplinks;
 
-    if (e->is_routed && uplinks != NULL && visit_has_reached(&e->visit)) {
+    if (e->is_bgp && uplinks != NULL && visit_has_reached(&e->visit)) {
         uplinks_note_delivery(uplinks, e->options.address.family);
     }
     release(e);
@@ -218,7 +218,7 @@ static int probe_targets(struct ondemand_check *e, const struct vip *vip,
     int rv;
 
     if (service == NULL || vip->health == NULL ||
-        !(vip_is_answered(vip) || (e->is_routed && vip->is_held))) {
+        !(vip_is_answered(vip) || (e->is_bgp && vip->is_held))) {
         return ERROR_NONE;
     }
     rv = ondemand_probes_prepare_targets(&e->probes, service, record->backends, error);
@@ -260,8 +260,8 @@ static bool can_visit(const struct ondemand_check *e, const struct vip *vip)
     if (vip->health == NULL && vip->floating == NULL) {
         return false;
     }
-    return e->is_routed || (!vip->is_held && !vip_is_answered(vip) && lookup_has_link(&e->lookup) &&
-                            (link == NULL || link->severity != FINDING_UNFIT));
+    return e->is_bgp || (!vip->is_held && !vip_is_answered(vip) && lookup_has_link(&e->lookup) &&
+                         (link == NULL || link->severity != FINDING_UNFIT));
 }
 
 static int start_probes(struct ondemand_check *e, const struct vip *vip,
@@ -293,12 +293,12 @@ int ondemand_check_start(const struct ondemand_check_options *options,
     }
     e->options = *options;
     e->revision = record == NULL ? 0 : record->revision;
-    e->is_routed = vip != NULL && vip->advertisement.is_routed;
-    e->announced = e->is_routed && advertisement_get_obstacle(vip, &remedy) == NULL;
+    e->is_bgp = vip != NULL && vip->advertisement.is_bgp;
+    e->announced = e->is_bgp && advertisement_get_obstacle(vip, &remedy) == NULL;
     e->is_visitor = options->kind == ONDEMAND_CHECK_VISIT;
     e->visit.data = e;
     e->visit.done = on_visited;
-    e->options.kind = e->is_routed ? ONDEMAND_CHECK_CHECK : options->kind;
+    e->options.kind = e->is_bgp ? ONDEMAND_CHECK_CHECK : options->kind;
     e->was_ready = vip != NULL && vip_attracts(vip);
     e->stood_in = vip != NULL && vip_stands_in(vip) && vip_is_answered(vip);
     e->is_floating = record != NULL && record->is_floating;
@@ -310,7 +310,7 @@ int ondemand_check_start(const struct ondemand_check_options *options,
         e->n_pending++;
         uv_timer_start(&e->timer, on_tick, 0, TICK_MS);
     }
-    e->lookup = (struct lookup){.data = e, .done = on_looked_up, .only_locates = e->is_routed};
+    e->lookup = (struct lookup){.data = e, .done = on_looked_up, .only_locates = e->is_bgp};
     link_look_up(vips->link, &e->lookup, &options->address,
                  route == NULL ? NULL : route_parent(routes_resolve(&vips->routes, route)));
     if (vip != NULL && record != NULL) {

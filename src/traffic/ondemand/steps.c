@@ -120,7 +120,7 @@ static void write_link(struct json_writer *w, const struct vip *vip, const struc
     if (!lookup_has_link(lookup) && fault != NULL) {
         say(&step, FAILED, "Repair the interface, or correct the network's routes or parent", "%s",
             fault);
-    } else if (vip->advertisement.is_routed) {
+    } else if (vip->advertisement.is_bgp) {
         write_offer(&step, vip);
     } else if (!vip_is_answered(vip) && !has_conflict) {
         say(&step, FAILED, "Correct what the other steps name",
@@ -215,7 +215,7 @@ static const struct vip *find_held(struct json_writer *w, const struct vips *vip
 
     *ret_fault = NULL;
     if (record == NULL || vip == NULL ||
-        !(vip->is_assigned || vip_stands_in(vip) || vip->advertisement.is_routed)) {
+        !(vip->is_assigned || vip_stands_in(vip) || vip->advertisement.is_bgp)) {
         say(&(struct step){w, .name = "holder"}, FAILED, "See `lbctl status`",
             "Its lbtrafficd doesn't know that it holds the address");
         return NULL;

@@ -225,7 +225,7 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
         refuse(rpc, RPC_CODE_BUSY, "Its lbtrafficd is out of memory");
         return;
     }
-    if (vip->advertisement.is_routed) {
+    if (vip->advertisement.is_bgp) {
         write_offer(&rpc->writer, vip, record);
     }
     write_totals(&rpc->writer, vip, counts);

@@ -215,12 +215,12 @@ struct search {
     bool is_found;
 };
 
-static void note_routed(void *data, const struct ip *address)
+static void note_bgp(void *data, const struct ip *address)
 {
     struct search *search = data;
     const struct vip *vip = vips_find(search->vips, address);
 
-    search->is_found |= vip != NULL && vip->advertisement.is_routed;
+    search->is_found |= vip != NULL && vip->advertisement.is_bgp;
 }
 
 static void note_family(void *data, const struct route *route, const char *fault)
@@ -230,16 +230,16 @@ static void note_family(void *data, const struct route *route, const char *fault
     has_routes[route->subnet.address.family == 6] |= fault == NULL;
 }
 
-bool client_evidence_has_routed_client(const struct client_evidence *client_evidence, int family,
-                                       unsigned age_ms)
+bool client_evidence_has_bgp_client(const struct client_evidence *client_evidence, int family,
+                                    unsigned age_ms)
 {
     struct search search = {.vips = client_evidence->vips};
     bool has_routes[2] = {false};
     struct error error;
 
     routes_visit_bgp(&client_evidence->vips->routes, note_family, has_routes);
-    if (has_routes[family == 6] && served_visit(client_evidence->socket, family, age_ms,
-                                                note_routed, &search, &error) != ERROR_NONE) {
+    if (has_routes[family == 6] && served_visit(client_evidence->socket, family, age_ms, note_bgp,
+                                                &search, &error) != ERROR_NONE) {
         log_event(LOG_LEVEL_DEBUG, "traffic", "Can't find out whether clients are served",
                   LOG_TEXT("error", error.message));
     }

@@ -60,8 +60,8 @@ bool client_evidence_lacks_excuse(const struct client_evidence *client_evidence,
                                   const struct vip *vip, uint8_t protocol, uint16_t port);
 
 /* True: this node has served a client of an address of FAMILY behind BGP within AGE_MS. */
-bool client_evidence_has_routed_client(const struct client_evidence *client_evidence, int family,
-                                       unsigned age_ms);
+bool client_evidence_has_bgp_client(const struct client_evidence *client_evidence, int family,
+                                    unsigned age_ms);
 
 /* Writes the member "served": the ports of ADDRESS that have a self-test, and whose clients this node
  * has served within SERVED_MEMORY_MS. "failing" has those with CLIENTS_FAILING instead. "gateway" is that of

@@ -18,7 +18,7 @@ static bool is_current(const struct vip *vip, const struct speaker *tester)
 /* True: this node is the one that testers ask about the real clients. */
 static bool is_active(const struct vip *vip)
 {
-    return vip->advertisement.is_routed ? vip->is_assigned : vip->state >= VIP_HOLDER;
+    return vip->advertisement.is_bgp ? vip->is_assigned : vip->state >= VIP_HOLDER;
 }
 
 static void hear(void *data, struct vip *vip, const struct frame *frame)

@@ -106,7 +106,7 @@ static bool find_ports(const struct router_test *test, const struct ip *address,
     struct vip *vip = vips_find(test->vips, address);
     struct try_plan plan;
 
-    if (vip == NULL || record == NULL || !record->has_self_test || vip->advertisement.is_routed) {
+    if (vip == NULL || record == NULL || !record->has_self_test || vip->advertisement.is_bgp) {
         return false;
     }
     try_plan_make(record, vip_service(vip, record), false, &plan);
@@ -502,7 +502,7 @@ static bool send_report(const struct vip *vip)
     const struct frame frame = router_reports_make(vip, clock_monotonic_us());
     const struct interface *front = frame.minutes == 0 ? NULL : host_path_get_front(vip);
 
-    if (front == NULL || !front->is_ethernet || vip->advertisement.is_routed) {
+    if (front == NULL || !front->is_ethernet || vip->advertisement.is_bgp) {
         return false;
     }
     link_send_router_report(vip->vips->link, front, &frame);

@@ -153,7 +153,7 @@ static bool is_tester(const struct vip *vip)
     const struct liveness_group *group = vip->monitored.group;
     struct silence silence;
 
-    if (vip->advertisement.is_routed) {
+    if (vip->advertisement.is_bgp) {
         return !vip->is_assigned;
     }
     /* In a pair, only the holder that has yielded can test its stand-in. */
@@ -184,7 +184,7 @@ static bool find_subject(const struct self_test *test, const struct ip *address,
     try_plan_make(record, vip_service(vip, record), is_served_without_records(vip),
                   &ret_subject->plan);
     return ret_subject->plan.n_ports > 0 &&
-           (record->is_floating ? !vip->advertisement.is_routed : vip->health != NULL);
+           (record->is_floating ? !vip->advertisement.is_bgp : vip->health != NULL);
 }
 
 static bool has_listen_source(const struct subject *subject)
@@ -421,7 +421,7 @@ static void note_delivery(const struct self_test *test, const struct try_series 
 {
     struct uplinks *uplinks = test->vips->advertisements.uplinks;
 
-    if (uplinks != NULL && series->is_routed && series->tally.n_answered > 0) {
+    if (uplinks != NULL && series->is_bgp && series->tally.n_answered > 0) {
         uplinks_note_delivery(uplinks, series->address.family);
     }
 }
@@ -646,11 +646,11 @@ static void test_link(struct self_test *test, uint64_t now_us)
 
         link->address = *get_address(test, link->next++ % count_addresses(test));
         vip = vips_find(test->vips, &link->address);
-        if (vip != NULL && !vip->advertisement.is_routed) {
+        if (vip != NULL && !vip->advertisement.is_bgp) {
             break;
         }
     }
-    if (find_subject(test, &link->address, &subject) && !subject.vip->advertisement.is_routed) {
+    if (find_subject(test, &link->address, &subject) && !subject.vip->advertisement.is_bgp) {
         link->is_looking = true;
         link->lookup = (struct lookup){.data = test, .done = on_looked_up, .is_routine = true};
         link_look_up(test->vips->link, &link->lookup, &link->address,
@@ -671,7 +671,7 @@ static void look_for_clients(struct self_test *test, uint64_t now_us)
     test->clients_due_us = now_us + CLIENTS_PAUSE_US;
     for (int family = 4; family <= 6; family += 2) {
         if (uplinks_await_delivery(uplinks, family) &&
-            client_evidence_has_routed_client(test->client_evidence, family, CLIENT_AGE_MS)) {
+            client_evidence_has_bgp_client(test->client_evidence, family, CLIENT_AGE_MS)) {
             uplinks_note_delivery(uplinks, family);
         }
     }

@@ -32,10 +32,10 @@ static void finish(struct try_series *series)
     if (series->expects_answer && tally->n_silent == tally->n_tries) {
         tally->n_failed = tally->n_tries;
     }
-    if (series->detour.is_answered && series->is_routed && loses_only_source(series)) {
+    if (series->detour.is_answered && series->is_bgp && loses_only_source(series)) {
         tally->lost_source = series->suspected_way.source;
     }
-    if (series->detour.is_answered && !series->is_routed && tally->n_failed == tally->n_tries &&
+    if (series->detour.is_answered && !series->is_bgp && tally->n_failed == tally->n_tries &&
         tally->result.outcome == TRY_SILENT) {
         tally->gateway = series->detour.way.router;
     }
@@ -116,7 +116,7 @@ int try_series_start(struct try_series *series, struct tries *tries, const struc
         .done = series->done,
         .wants_detour = series->wants_detour,
         .address = vip->address,
-        .is_routed = vip->advertisement.is_routed,
+        .is_bgp = vip->advertisement.is_bgp,
         .tally.n_tries = n,
         .n_open = n,
         .may_refuse = port->may_refuse,
@@ -150,7 +150,7 @@ int try_series_start(struct try_series *series, struct tries *tries, const struc
 
 bool try_series_is_split(const struct try_series *series)
 {
-    for (size_t i = 0; series->is_routed && series->tally.n_failed > 0 && i < series->tally.n_tries;
+    for (size_t i = 0; series->is_bgp && series->tally.n_failed > 0 && i < series->tally.n_tries;
          i++) {
         if (series->slots[i].is_answered &&
             ip_compare(&series->slots[i].way.router, &series->tally.router) == 0) {

@@ -37,7 +37,7 @@ struct try_series {
 
     /* Read-only. */
     struct ip address;
-    bool is_routed;    /* The tries go to routers. */
+    bool is_bgp;       /* The tries go to routers. */
     bool has_shortcut; /* See try_ways_have_shortcut(). */
     bool has_detour;
     struct try_way suspected_way; /* Which the detour replaces. */

@@ -77,15 +77,14 @@ static enum try_obstacle find_holder(const struct vip *vip, struct try_way *way)
 enum try_obstacle try_ways_find(const struct vip *vip, unsigned turn, struct try_way *ret_way)
 {
     *ret_way = (struct try_way){0};
-    return vip->advertisement.is_routed ? find_router(vip, turn, ret_way)
-                                        : find_holder(vip, ret_way);
+    return vip->advertisement.is_bgp ? find_router(vip, turn, ret_way) : find_holder(vip, ret_way);
 }
 
 void try_ways_report_failure(const struct vip *vip, uint8_t protocol, uint16_t port)
 {
     struct uplink_router routers[UPLINK_ROUTERS_MAX];
     struct link *link = vip->vips->link;
-    size_t n = vip->advertisement.is_routed ? list_routers(vip, routers) : 0;
+    size_t n = vip->advertisement.is_bgp ? list_routers(vip, routers) : 0;
 
     if (vip->monitored.group != NULL) {
         link_send_failure_report(link, &vip->address, vip->monitored.group->key.interface, protocol,

@@ -207,7 +207,7 @@ static void update_on_link(struct pool_address *source, const struct route *rout
 
 /* The rank is that of the VIP, so a holder without the store gives way to its successor. Until the node
  * knows its member, it keeps what it has adopted. */
-static void update_routed(struct pool_address *source, struct finding_text *finding)
+static void update_bgp(struct pool_address *source, struct finding_text *finding)
 {
     const struct vip *vip = source->vip;
     const struct ip_subnet host = host_of(&source->address);
@@ -230,9 +230,9 @@ static uint16_t update_addresses(struct vip *vip, const struct source_pool_facts
                                  struct finding_text *finding)
 {
     const struct service_source_pool *pool = &vip->health->service->source_pool;
-    const bool is_routed = vip->advertisement.is_routed;
-    const bool is_wanted = facts->route != NULL &&
-                           (is_routed ? vip->is_assigned && vip->is_held : vip_is_answered(vip));
+    const bool is_bgp = vip->advertisement.is_bgp;
+    const bool is_wanted =
+        facts->route != NULL && (is_bgp ? vip->is_assigned && vip->is_held : vip_is_answered(vip));
     uint16_t held = 0;
 
     for (size_t i = 0; i < pool->n; i++) {
@@ -247,8 +247,8 @@ static uint16_t update_addresses(struct vip *vip, const struct source_pool_facts
         }
         if (!is_wanted || ban != NULL) {
             release(source);
-        } else if (is_routed) {
-            update_routed(source, finding);
+        } else if (is_bgp) {
+            update_bgp(source, finding);
         } else {
             update_on_link(source, facts->route, finding);
         }
@@ -358,7 +358,7 @@ static void update_pool(struct vip *vip, const struct source_pool_facts *facts)
 
     prepare(vip);
     pool->held = update_addresses(vip, facts, &finding);
-    pool->is_elsewhere = vip->advertisement.is_routed && !vip->is_assigned;
+    pool->is_elsewhere = vip->advertisement.is_bgp && !vip->is_assigned;
     update_probes(vip);
     pool->used = choose_used(vip, &finding);
     if (pool->held != before.held || pool->used != before.used ||
@@ -426,7 +426,7 @@ bool source_pools_adopt_offer(struct vips *vips, const struct ip *address)
 {
     struct pool_address *source = find(vips, address);
 
-    if (source == NULL || !source->vip->advertisement.is_routed) {
+    if (source == NULL || !source->vip->advertisement.is_bgp) {
         return false;
     }
     source->state = SOURCE_OFFERED;

@@ -487,7 +487,7 @@ static void check_together(const struct address *address)
 
 /* -- Behind BGP ------------------------------------------------------------ */
 
-static bool is_routed(const struct address *address)
+static bool is_bgp(const struct address *address)
 {
     unsigned hops = 0;
 
@@ -641,7 +641,7 @@ static void check_routed(const struct address *address)
     uint64_t *served_ms = &judge.addresses[address->index].served_ms;
     const char *refusal = NULL;
 
-    if (hop == NULL && is_routed(address)) {
+    if (hop == NULL && is_bgp(address)) {
         *served_ms = world.now_ms;
         judge.addresses[address->index].refusal = NULL;
         return;

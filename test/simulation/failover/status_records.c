@@ -5,7 +5,7 @@
 #include "records/cluster/https.h"
 #include "records/traffic/held_addresses.h"
 #include "records/traffic/traffic_records.h"
-#include "records/traffic/traffic_routed.h"
+#include "records/traffic/traffic_bgp.h"
 #include "records/traffic/traffic_ties.h"
 #include "rules/traffic/closed_ports.h"
 #include "test/simulation/failover/backends.h"
@@ -48,7 +48,7 @@ static void *take_list(struct store_tx *tx, size_t item_size)
     return list;
 }
 
-/* Also for struct routed_address, which begins with a holding. */
+/* Also for struct bgp_address, which begins with a holding. */
 static int compare_holdings(const void *a, const void *b)
 {
     return strcmp(((const struct traffic_holding *)a)->place.address,
@@ -86,7 +86,7 @@ static void list_addresses(struct traffic_summary *summary, bool are_unheld)
                                                 .member = holder == NULL ? "" : holder->name,
                                                 .is_stranded = holding.is_stranded,
                                                 .is_floating = address->is_floating,
-                                                .is_routed = address->network == NETWORK_BGP};
+                                                .is_bgp = address->network == NETWORK_BGP};
         }
     }
 }
@@ -111,20 +111,20 @@ int store_traffic_summarize(struct store_request *request, struct store_tx *tx, 
 
 /* -- Addresses ------------------------------------------------------------- */
 
-int traffic_routed_read(struct store_tx *tx, const struct traffic_summary *summary,
-                        struct routed_addresses *ret_routed, struct error *error)
+int traffic_bgp_read(struct store_tx *tx, const struct traffic_summary *summary,
+                     struct bgp_addresses *ret_bgp, struct error *error)
 {
-    struct routed_addresses routed = {.all = take_list(tx, sizeof *routed.all)};
+    struct bgp_addresses bgp = {.all = take_list(tx, sizeof *bgp.all)};
 
     FOR_ADDRESSES(address) {
         if (record_of(address)->exists && address->network == NETWORK_BGP) {
-            routed.all[routed.n++] = (struct routed_address){.holding = holding_of(address),
-                                                             .is_checked = address->is_checked,
-                                                             .is_whole = world.has_whole_routes};
+            bgp.all[bgp.n++] = (struct bgp_address){.holding = holding_of(address),
+                                                    .is_checked = address->is_checked,
+                                                    .is_whole = world.has_whole_routes};
         }
     }
-    qsort(routed.all, routed.n, sizeof *routed.all, compare_holdings);
-    *ret_routed = routed;
+    qsort(bgp.all, bgp.n, sizeof *bgp.all, compare_holdings);
+    *ret_bgp = bgp;
     return ERROR_NONE;
 }
 

@@ -187,7 +187,7 @@ static int add_bgp_members(struct survey *survey, const struct inventory_entry *
 
 static int find_members(struct survey *survey, struct lbstate_error *error)
 {
-    const struct inventory_entry *routed = NULL;
+    const struct inventory_entry *bgp = NULL;
 
     for (size_t i = 0; i < survey->uses->n; i++) {
         struct host_use *use = &survey->uses->all[i];
@@ -200,13 +200,13 @@ static int find_members(struct survey *survey, struct lbstate_error *error)
         }
         xjson_set(survey->projects, entry->network->project, json_null());
         if (entry->network->is_bgp) {
-            routed = entry;
+            bgp = entry;
         } else if (find_server(entry) != NULL) {
             xjson_set(survey->names, find_server(entry), json_null());
         }
     }
     survey->asks_each_project = json_object_size(survey->projects) == 1;
-    return routed != NULL ? add_bgp_members(survey, routed, error) : LBSTATE_OK;
+    return bgp != NULL ? add_bgp_members(survey, bgp, error) : LBSTATE_OK;
 }
 
 static int add_open(struct survey *survey, struct member *member,

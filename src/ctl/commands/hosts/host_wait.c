@@ -99,7 +99,7 @@ static int ask_members(struct waiter *waiter, struct lbstate_error *error)
     struct ctl *ctl = waiter->inventory->ctl;
     struct host_connections connections = {0};
     int rv = host_connections_read(ctl, &waiter->uses, &connections, error);
-    int64_t n_routed = 0;
+    int64_t n_bgp = 0;
     int64_t n_open = 0;
     bool is_known = true;
 
@@ -108,12 +108,12 @@ static int ask_members(struct waiter *waiter, struct lbstate_error *error)
 
         is_known &= use->count != HOST_COUNT_UNKNOWN;
         n_open += use->n_open;
-        n_routed += use->entry->network->is_bgp ? use->n_open : 0;
+        n_bgp += use->entry->network->is_bgp ? use->n_open : 0;
     }
     waiter->asked_us = clock_monotonic_us();
-    waiter->is_drained = rv == LBSTATE_OK && waiter->n_pending == 0 && n_routed == 0 &&
+    waiter->is_drained = rv == LBSTATE_OK && waiter->n_pending == 0 && n_bgp == 0 &&
                          !connections.has_busy && connections.revision >= waiter->bgp_revision;
-    waiter->count.has_open = (waiter->n_pending > 0 ? n_open : n_routed) > 0;
+    waiter->count.has_open = (waiter->n_pending > 0 ? n_open : n_bgp) > 0;
     drain_count_name_silent(
         &waiter->count, waiter->n_pending > 0 || connections.has_busy ? &connections.silent : NULL);
     if (waiter->is_drained) {

@@ -1,4 +1,4 @@
-#include "records/traffic/traffic_routed.h"
+#include "records/traffic/traffic_bgp.h"
 
 #include "entity/network.h"
 #include "records/frontends/frontend_stmt.h"
@@ -30,7 +30,7 @@ enum {
 /* The casts are for rows that an administrator's SQL has written. A user's text can't match the
  * pattern, because its quotes are escaped. */
 static struct frontend_stmt list_addresses = {
-    .template = {"traffic_routed.addresses",
+    .template = {"traffic_bgp.addresses",
                  "SELECT CAST(r.listen_address AS TEXT), CAST(coalesce(h.member_id, 0) AS INTEGER),"
                  " h.stranded IS TRUE, instr(r.config, '\"" MODE_KEY "\":\"direct\"') > 0 IS TRUE,"
                  " (" IS_CHECKED " OR " CHECKS_EACH_PORT ") IS TRUE"
@@ -41,34 +41,34 @@ static struct frontend_stmt list_addresses = {
 
 static int compare(const void *left, const void *right)
 {
-    const struct routed_address *a = left;
-    const struct routed_address *b = right;
+    const struct bgp_address *a = left;
+    const struct bgp_address *b = right;
 
     return strcmp(a->holding.place.address, b->holding.place.address);
 }
 
-int traffic_routed_read(struct store_tx *tx, const struct traffic_summary *summary,
-                        struct routed_addresses *ret_routed, struct error *error)
+int traffic_bgp_read(struct store_tx *tx, const struct traffic_summary *summary,
+                     struct bgp_addresses *ret_bgp, struct error *error)
 {
-    struct routed_addresses routed = {
-        .all = arena_calloc(tx->arena, (size_t)summary->n_routed + 1, sizeof *routed.all)};
+    struct bgp_addresses bgp = {
+        .all = arena_calloc(tx->arena, (size_t)summary->n_bgp + 1, sizeof *bgp.all)};
     int rv = ERROR_NONE;
 
-    if (routed.all == NULL) {
+    if (bgp.all == NULL) {
         return error_no_memory(error);
     }
-    for (size_t i = 0; rv == ERROR_NONE && i < summary->n_routed_networks; i++) {
-        const struct network *network = summary->routed_networks[i];
+    for (size_t i = 0; rv == ERROR_NONE && i < summary->n_bgp_networks; i++) {
+        const struct network *network = summary->bgp_networks[i];
         const struct db_value id = db_integer(network->id);
         bool is_whole = announce_is_whole(string_map_get_or_empty(&network->config, ANNOUNCE_KEY));
         struct db_rows rows;
 
         rv = frontend_query(tx->db, tx->schema, &list_addresses, &id, tx->arena, &rows, error);
-        for (size_t j = 0;
-             rv == ERROR_NONE && j < rows.n_rows && routed.n < (size_t)summary->n_routed; j++) {
+        for (size_t j = 0; rv == ERROR_NONE && j < rows.n_rows && bgp.n < (size_t)summary->n_bgp;
+             j++) {
             const struct db_value *row = &rows.values[j * N_COLUMNS];
 
-            routed.all[routed.n++] = (struct routed_address){
+            bgp.all[bgp.n++] = (struct bgp_address){
                 .holding = {{network->project_name, network->name, row[COLUMN_ADDRESS].bytes.data},
                             row[COLUMN_MEMBER_ID].integer,
                             row[COLUMN_STRANDED].integer},
@@ -78,8 +78,8 @@ int traffic_routed_read(struct store_tx *tx, const struct traffic_summary *summa
         }
     }
     if (rv == ERROR_NONE) {
-        qsort(routed.all, routed.n, sizeof *routed.all, compare);
-        *ret_routed = routed;
+        qsort(bgp.all, bgp.n, sizeof *bgp.all, compare);
+        *ret_bgp = bgp;
     }
     return rv;
 }
