@@ -10,7 +10,7 @@
 #include "traffic/balance/single_target_file.h"
 #include "traffic/host/filter_check.h"
 #include "traffic/flows/flow_copies.h"
-#include "traffic/direct/gateway_check.h"
+#include "traffic/direct/transit_check.h"
 #include "traffic/flows/floods.h"
 #include "traffic/host/own_forwarding.h"
 #include "traffic/flows/reconnect_watch.h"
@@ -59,7 +59,7 @@ struct run {
     struct reconnect_watch *reconnect_watch;
     struct metrics metrics;
     struct near_targets near_targets;
-    struct gateway_check gateway_check;
+    struct transit_check transit_check;
     struct filter_check filter_check;
     struct reply_check reply_check;
     struct transfer_check transfer_check;
@@ -218,7 +218,7 @@ static void serve(struct run *run)
         uv_timer_start(&run->watchdog, on_watchdog, 0, limit_us / 4000 + 1);
     }
     near_targets_start(&run->near_targets, &run->loop, &run->vips);
-    gateway_check_start(&run->gateway_check, &run->loop, &run->vips);
+    transit_check_start(&run->transit_check, &run->loop, &run->vips);
     filter_check_start(&run->filter_check, &run->loop, &run->vips);
     reply_check_start(&run->reply_check, &run->loop, &run->vips, &run->answered_ports);
     transfer_check_start(&run->transfer_check, &run->loop, &run->vips, &run->answered_ports);
@@ -246,7 +246,7 @@ static void finish(struct run *run)
     floods_close(run->floods);
     reconnect_watch_close(run->reconnect_watch);
     near_targets_stop(&run->near_targets);
-    gateway_check_stop(&run->gateway_check);
+    transit_check_stop(&run->transit_check);
     filter_check_stop(&run->filter_check);
     reply_check_stop(&run->reply_check);
     transfer_check_stop(&run->transfer_check);

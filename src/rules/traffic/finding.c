@@ -57,7 +57,7 @@ const char *finding_topic_name(enum finding_topic topic)
         [FINDING_OFFER] = "offer",
         [FINDING_CONNECTIONS] = "connections",
         [FINDING_CAPACITY] = "capacity",
-        [FINDING_GATEWAY] = "gateway",
+        [FINDING_TRANSIT] = "gateway",
         [FINDING_SELF_TEST] = "self_test",
         [FINDING_NOTIFY] = "notify",
         [FINDING_METRICS] = "metrics",

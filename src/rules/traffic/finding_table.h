@@ -624,22 +624,22 @@ ROW(DSR_FLUSH_TOO_MANY_ADDRESSES, "dsr_flush_too_many_addresses", FINDING_CONNEC
 
 /* -- A node as the gateway of backends with direct return ------------------ */
 
-ROW(DSR_GATEWAY_FORWARDING_OFF, "dsr_gateway_forwarding_off", FINDING_GATEWAY, SEVERITY_ERROR,
+ROW(DSR_GATEWAY_FORWARDING_OFF, "dsr_gateway_forwarding_off", FINDING_TRANSIT, SEVERITY_ERROR,
     TRAIT_ALSO_ON_STANDBY, "reference/dsr.md#a-node-as-the-backends-gateway",
     "The node is the gateway of backends with direct return, and drops their answers on "
     "{interface}: it doesn't forward them",
     "Run \"sysctl -w net/ipv{family}/conf/{setting}/forwarding=1\" on the node")
-ROW(DSR_GATEWAY_HAS_ADDRESS, "dsr_gateway_has_address", FINDING_GATEWAY, SEVERITY_ERROR,
+ROW(DSR_GATEWAY_HAS_ADDRESS, "dsr_gateway_has_address", FINDING_TRANSIT, SEVERITY_ERROR,
     TRAIT_ALSO_ON_STANDBY, "reference/dsr.md#a-node-as-the-backends-gateway",
     "The node is the gateway of backends with direct return, and drops their answers on "
     "{interface}: it has the listen address itself",
     "Run \"sysctl -w net/ipv4/conf/{interface}/accept_local=1\" on the node")
-ROW(DSR_GATEWAY_RP_FILTER, "dsr_gateway_rp_filter", FINDING_GATEWAY, SEVERITY_ERROR,
+ROW(DSR_GATEWAY_RP_FILTER, "dsr_gateway_rp_filter", FINDING_TRANSIT, SEVERITY_ERROR,
     TRAIT_ALSO_ON_STANDBY, "reference/dsr.md#a-node-as-the-backends-gateway",
     "The node is the gateway of backends with direct return, and drops their answers on "
     "{interface}: its rp_filter is strict",
     "Run \"sysctl -w net/ipv4/conf/{interface}/rp_filter=2\" on the node")
-ROW(DSR_GATEWAY_DROPS, "dsr_gateway_drops", FINDING_GATEWAY, SEVERITY_ERROR, TRAIT_ALSO_ON_STANDBY,
+ROW(DSR_GATEWAY_DROPS, "dsr_gateway_drops", FINDING_TRANSIT, SEVERITY_ERROR, TRAIT_ALSO_ON_STANDBY,
     "reference/dsr.md#a-node-as-the-backends-gateway",
     "The node is the gateway of backends with direct return, and drops their answers on "
     "{interface}: its firewall or its routes don't pass them",

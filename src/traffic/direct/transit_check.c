@@ -1,4 +1,4 @@
-#include "traffic/direct/gateway_check.h"
+#include "traffic/direct/transit_check.h"
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -19,7 +19,7 @@ struct dropped {
 };
 
 struct reading {
-    const struct gateway_check *check;
+    const struct transit_check *check;
     struct route_lookup *routes; /* NULL: no answer has needed it yet. */
     uint64_t now_us;
     struct buffer losses;
@@ -99,17 +99,17 @@ static void take_answer(void *data, const struct lost_answer *lost)
     /* The margin is for the kernel's coarse clock. */
     if (reading->now_us - loss.since_us > (lost->age_ms + UINT64_C(50)) * 1000) {
         findings_set(
-            vip->findings, OWNER_GATEWAY_CHECK, loss.cause,
+            vip->findings, OWNER_TRANSIT_CHECK, loss.cause,
             FIELDS(.interface = interface->name, .family = vip->address.family,
                    .setting = vip->address.family == 4 && interface->tag != INTERFACE_OWN_TAG
                                   ? interface->name
                                   : "all"));
     } else {
-        findings_clear(vip->findings, OWNER_GATEWAY_CHECK);
+        findings_clear(vip->findings, OWNER_TRANSIT_CHECK);
     }
 }
 
-static void end_findings(const struct gateway_check *check, const struct buffer *staying)
+static void end_findings(const struct transit_check *check, const struct buffer *staying)
 {
     const struct dropped *all = (const void *)check->losses.data;
 
@@ -117,12 +117,12 @@ static void end_findings(const struct gateway_check *check, const struct buffer 
         struct vip *vip = vips_find(check->vips, &all[i].address);
 
         if (vip != NULL && find_loss(staying, &all[i].address) == NULL) {
-            findings_clear(vip->findings, OWNER_GATEWAY_CHECK);
+            findings_clear(vip->findings, OWNER_TRANSIT_CHECK);
         }
     }
 }
 
-static int read_losses(struct gateway_check *check, struct reading *reading)
+static int read_losses(struct transit_check *check, struct reading *reading)
 {
     int rv = check->socket != NULL ? ERROR_NONE : nfnetlink_open(&check->socket, &reading->error);
 
@@ -137,7 +137,7 @@ static int read_losses(struct gateway_check *check, struct reading *reading)
 
 static void on_timer(uv_timer_t *timer)
 {
-    struct gateway_check *check = timer->data;
+    struct transit_check *check = timer->data;
     struct reading reading = {.check = check, .now_us = clock_monotonic_us()};
     bool has_failed = check->vips->n_direct > 0 && read_losses(check, &reading) != ERROR_NONE;
 
@@ -153,15 +153,15 @@ static void on_timer(uv_timer_t *timer)
     check->losses = reading.losses;
 }
 
-void gateway_check_start(struct gateway_check *check, uv_loop_t *loop, struct vips *vips)
+void transit_check_start(struct transit_check *check, uv_loop_t *loop, struct vips *vips)
 {
-    *check = (struct gateway_check){.vips = vips};
+    *check = (struct transit_check){.vips = vips};
     uv_timer_init(loop, &check->timer);
     check->timer.data = check;
     uv_timer_start(&check->timer, on_timer, PAUSE_MS, PAUSE_MS);
 }
 
-void gateway_check_stop(struct gateway_check *check)
+void transit_check_stop(struct transit_check *check)
 {
     if (check->vips != NULL) {
         check->vips = NULL;

@@ -1,12 +1,12 @@
-/* gateway_check.h - the findings of a node that is the gateway of backends with direct return, and loses
+/* transit_check.h - the findings of a node that is the gateway of backends with direct return, and loses
  * their answers (direct/transit.h). All functions run on the loop. */
-#ifndef LBSTATE_TRAFFIC_GATEWAY_CHECK_H
-#define LBSTATE_TRAFFIC_GATEWAY_CHECK_H
+#ifndef LBSTATE_TRAFFIC_TRANSIT_CHECK_H
+#define LBSTATE_TRAFFIC_TRANSIT_CHECK_H
 
 #include "traffic/core/vips.h"
 
 /* Private. */
-struct gateway_check {
+struct transit_check {
     struct vips *vips; /* NULL: it doesn't run. */
     uv_timer_t timer;
     struct mnl_socket *socket;
@@ -15,9 +15,9 @@ struct gateway_check {
 };
 
 /* Reads the kernel's notes once a second while there is a direct record. VIPS is borrowed. */
-void gateway_check_start(struct gateway_check *check, uv_loop_t *loop, struct vips *vips);
+void transit_check_start(struct transit_check *check, uv_loop_t *loop, struct vips *vips);
 
 /* CHECK may be zeroed. It must live until the loop has ended. */
-void gateway_check_stop(struct gateway_check *check);
+void transit_check_stop(struct transit_check *check);
 
 #endif
