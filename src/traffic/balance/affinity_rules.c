@@ -28,7 +28,7 @@ static_assert(AFFINITY_TABLE_SIZE == 131072 && AFFINITY_GROUP_SHIFT == 24 &&
 
 /* In a statement, nft reads a mask only in the first field of a key. */
 #define TABLE     "@" AFFINITY_TABLE_MAP "_$"
-#define FIND_POOL "meta priority set meta priority & ff:ffff . $ daddr map @affinity_pools_$"
+#define FIND_SLOT_TABLE "meta priority set meta priority & ff:ffff . $ daddr map @affinity_pools_$"
 
 /* nft 1.0.6 can't update a map whose key has more than 16 bytes. See direct_key_address(). */
 #define SHORT(FIELD) "jhash " FIELD " mod 4294967295 seed 1"
@@ -52,7 +52,7 @@ static_assert(AFFINITY_TABLE_SIZE == 131072 && AFFINITY_GROUP_SHIFT == 24 &&
     "    jump affinity_send_$\n"                                                                   \
     "    delete " TABLE " { " KEY " : meta priority }\n"                                           \
     "    jump affinity_port_$\n"                                                                   \
-    "    " FIND_POOL "\n"                                                                          \
+    "    " FIND_SLOT_TABLE "\n"                                                                          \
     "}\n"                                                                                          \
                                                                                                    \
     "chain affinity_add_$ {\n"                                                                     \
@@ -87,7 +87,7 @@ static const char family_rules[] =
 
     "chain affinity_$ {\n"
     "    % goto affinity_hash_$\n"
-    "    " FIND_POOL " jump affinity_find_$\n"
+    "    " FIND_SLOT_TABLE " jump affinity_find_$\n"
     "    jump affinity_port_$\n"
     "    goto affinity_hash_$\n"
     "}\n";
@@ -151,11 +151,12 @@ static void add_number(const struct service *service, struct element element, ui
     elements_add(out, &element);
 }
 
-static void add_pool(const struct service *service, uint32_t protocol, uint16_t port, uint32_t pool,
-                     struct elements *out)
+static void add_slot_table(const struct service *service, uint32_t protocol, uint16_t port,
+                           uint32_t slot_table, struct elements *out)
 {
-    add_number(service, (struct element){.set = SET_AFFINITY_POOLS, .pool = protocol << 16 | port},
-               pool, out);
+    add_number(service,
+               (struct element){.set = SET_AFFINITY_SLOT_TABLES, .classid = protocol << 16 | port},
+               slot_table, out);
 }
 
 /* The hash places new clients, so that another holder finds the same target for most. Adapted weights
@@ -174,10 +175,10 @@ static void add_slots(const struct service *service, const struct service_port *
     assert(port - service->ports < 1 << PICKER_SHIFT);
     placing.has_affinity = port->targets->adapted_weight == 0;
     picker = slots_choose_picker(&placing, &in_use, slots_per_target * in_use.n_targets);
-    slot.pool = group | picker << PICKER_SHIFT | (uint32_t)(port - service->ports);
-    add_pool(service, port->protocol, port->first, slot.pool, out);
+    slot.classid = group | picker << PICKER_SHIFT | (uint32_t)(port - service->ports);
+    add_slot_table(service, port->protocol, port->first, slot.classid, out);
     if (diversion_leaves_some(service, &in_use)) {
-        add_pool(service, NAT_SPARE_PROTOCOL, port->first, group, out);
+        add_slot_table(service, NAT_SPARE_PROTOCOL, port->first, group, out);
     }
     if (picker == PICKER_NONE) {
         return;
@@ -197,7 +198,7 @@ static void add_translations(const struct service *service, const struct service
     for (uint32_t first = port->first; first <= port->last; first += size) {
         const uint16_t in_network_order = htons((uint16_t)first);
         struct element element = {.address = service->address,
-                                  .pool = id,
+                                  .classid = id,
                                   .target = target->address,
                                   .port = target->port != 0 ? target->port : (uint16_t)first};
 

@@ -2,7 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "traffic/balance/pool_events.h"
+#include "traffic/balance/connection_events.h"
 #include "traffic/balance/shares.h"
 #include "traffic/balance/slots.h"
 #include "traffic/kernel/nat.h"
@@ -112,7 +112,7 @@ static bool choose_scope(struct share_watch *watch)
 static void open_listener(struct share_watch *watch)
 {
     struct error error = ERROR_INIT;
-    int rv = nflog_listen(POOL_EVENTS_GROUP, &watch->listener, &error);
+    int rv = nflog_listen(CONNECTION_EVENTS_GROUP, &watch->listener, &error);
 
     if (rv == ERROR_NONE &&
         uv_poll_init(watch->timer.loop, &watch->poll, mnl_socket_get_fd(watch->listener)) != 0) {
@@ -122,7 +122,7 @@ static void open_listener(struct share_watch *watch)
         log_event(LOG_LEVEL_WARNING, "traffic",
                   "Can't listen to an NFLOG group; least connections reacts later to a pool that "
                   "reconnects",
-                  LOG_INTEGER("group", POOL_EVENTS_GROUP), LOG_TEXT("error", error.message));
+                  LOG_INTEGER("group", CONNECTION_EVENTS_GROUP), LOG_TEXT("error", error.message));
         nfnetlink_close(watch->listener);
         watch->listener = NULL;
     }
@@ -147,7 +147,7 @@ static void take_event(void *data, const struct nlmsghdr *message)
     struct ip address;
     uint16_t port;
 
-    if (pool_events_parse(message, &address, &port)) {
+    if (connection_events_parse(message, &address, &port)) {
         const struct vip *vip = vips_find(watch->vips, &address);
 
         watch->has_burst |=

@@ -16,9 +16,10 @@ struct share_watch {
     struct flows_scope scope;
     struct counters counters;
     struct counters_request request;
-    bool has_listened;           /* It has tried to open LISTENER. */
-    struct mnl_socket *listener; /* For balance/pool_events.h. NULL: there is none, and no POLL. */
-    uv_poll_t poll;              /* It runs only while a burst may begin a round. */
+    bool has_listened; /* It has tried to open LISTENER. */
+    struct mnl_socket
+        *listener;  /* For balance/connection_events.h. NULL: there is none, and no POLL. */
+    uv_poll_t poll; /* It runs only while a burst may begin a round. */
     bool has_burst;
 };
 

@@ -38,7 +38,7 @@
 #define EMPTY_ARRIVALS 10
 
 /* A port with so many open connections is an idle pool until it gets so many new ones between two readings. */
-#define POOL_OPEN_MIN  20
+#define LONG_LIVED_MIN 20
 #define BURST_ARRIVALS 3
 
 /* An idle pool needs a reading when this part of it has opened or closed. Less would hardly change its shares. */
@@ -72,7 +72,7 @@ struct target_share {
 struct port_load {
     bool has_reading;
     bool is_corrected; /* It has had open connections. */
-    bool is_idle_pool;
+    bool is_long_lived;
     uint64_t read_ms;
     uint64_t period_ms;
     double arrivals_per_ms;
@@ -286,13 +286,13 @@ static void learn_arrivals(struct port_load *load, const struct turnover *seen, 
                        load->burst * exp(-elapsed_ms / BURST_MEMORY_MS));
 }
 
-static void follow_pool(struct port_load *load, const struct turnover *seen)
+static void follow_long_lived(struct port_load *load, const struct turnover *seen)
 {
     const double n_gained =
-        load->is_idle_pool ? seen->n_open - seen->n_open_before : seen->n_opened;
+        load->is_long_lived ? seen->n_open - seen->n_open_before : seen->n_opened;
 
     load->n_missing = fmax(load->n_missing - n_gained, 0);
-    load->is_idle_pool = seen->n_open >= POOL_OPEN_MIN && seen->n_opened < BURST_ARRIVALS;
+    load->is_long_lived = seen->n_open >= LONG_LIVED_MIN && seen->n_opened < BURST_ARRIVALS;
     /* A short connection causes two events. */
     load->n_events_left = fmax(BURST_PART * seen->n_open, 2 * BURST_ARRIVALS);
 }
@@ -336,9 +336,9 @@ static void observe_port(struct shares *shares, size_t index, const struct share
         learn_speeds(state, &seen);
         learn_arrivals(load, &seen, (double)(reading->time_ms - load->read_ms));
         load->is_corrected |= seen.n_open > 0;
-        follow_pool(load, &seen);
+        follow_long_lived(load, &seen);
     }
-    load->is_idle_pool &= seen.n_targets > 0;
+    load->is_long_lived &= seen.n_targets > 0;
     load->has_reading = true;
     load->read_ms = reading->time_ms;
     load->period_ms = reading->period_ms;
@@ -360,7 +360,7 @@ bool shares_note_event(struct shares *shares, uint16_t listen_port)
         struct port_load *load = &shares->ports[i].load;
 
         if (shares->ports[i].key == make_key(IPPROTO_TCP, listen_port)) {
-            return load->is_idle_pool && --load->n_events_left <= 0;
+            return load->is_long_lived && --load->n_events_left <= 0;
         }
     }
     return false;
@@ -516,10 +516,10 @@ bool shares_set_weights(struct shares *shares, uint64_t now_ms)
         struct port_shares *state = &shares->ports[i];
         struct service_port *port = &shares->service->ports[i];
         const bool is_lowered = divide_by_weight(shares, i, now_ms);
-        const bool is_idle_pool = state->load.is_idle_pool && port->protocol == IPPROTO_TCP;
+        const bool is_long_lived = state->load.is_long_lived && port->protocol == IPPROTO_TCP;
 
-        has_changed |= port->is_idle_pool != is_idle_pool;
-        port->is_idle_pool = is_idle_pool;
+        has_changed |= port->is_long_lived != is_long_lived;
+        port->is_long_lived = is_long_lived;
         if (state->load.is_corrected) {
             correct_shares(state);
         }

@@ -87,7 +87,8 @@ static struct listing *find_listing(const struct catalog *catalog, const struct 
 }
 
 /* Returns the network that has the routes of NETWORK. NULL: NETWORK isn't served. */
-static const struct network *pool_of(const struct catalog *catalog, const struct network *network)
+static const struct network *route_owner(const struct catalog *catalog,
+                                         const struct network *network)
 {
     if (network->uplink.size > 0) {
         return find_network(catalog, &network->uplink);
@@ -127,7 +128,8 @@ const struct catalog_record *catalog_find(const struct catalog *catalog, const s
     for (struct queue *i = listing->entries.next; i != &listing->entries; i = i->next) {
         const struct entry *entry = queue_object(i, struct entry, in_listing);
 
-        if (pool_of(catalog, entry->network) != NULL && (best == NULL || precedes(entry, best))) {
+        if (route_owner(catalog, entry->network) != NULL &&
+            (best == NULL || precedes(entry, best))) {
             best = entry;
         }
     }
@@ -136,7 +138,7 @@ const struct catalog_record *catalog_find(const struct catalog *catalog, const s
     }
     if (ret_route != NULL) {
         size_t n;
-        const struct route *routes = routes_of(pool_of(catalog, best->network), &n);
+        const struct route *routes = routes_of(route_owner(catalog, best->network), &n);
 
         for (size_t i = 0; i < n && *ret_route == NULL; i++) {
             *ret_route = ip_subnet_contains(&routes[i].subnet, address) ? &routes[i] : NULL;
@@ -171,9 +173,9 @@ void catalog_visit_routes(const struct catalog *catalog,
 {
     for (const struct network *network = next_network(catalog, NULL); network != NULL;
          network = next_network(catalog, network)) {
-        const struct network *pool = pool_of(catalog, network);
+        const struct network *owner = route_owner(catalog, network);
         size_t n = 0;
-        const struct route *routes = pool == NULL ? NULL : routes_of(pool, &n);
+        const struct route *routes = owner == NULL ? NULL : routes_of(owner, &n);
 
         for (size_t i = 0; i < n; i++) {
             struct route route = routes[i];
@@ -200,7 +202,7 @@ unsigned catalog_get_extra_failover_ms(const struct catalog *catalog)
 
     for (const struct network *network = next_network(catalog, NULL); network != NULL;
          network = next_network(catalog, network)) {
-        if (pool_of(catalog, network) != NULL && network->failover_ms > longest_ms) {
+        if (route_owner(catalog, network) != NULL && network->failover_ms > longest_ms) {
             longest_ms = network->failover_ms;
         }
     }
@@ -456,21 +458,21 @@ static void change_project(struct catalog *catalog, const char *name,
 static void change_network(struct catalog *catalog, struct network *network,
                            const struct lbstate_network *record)
 {
-    catalog->routes_changed |= pool_of(catalog, network) != NULL;
+    catalog->routes_changed |= route_owner(catalog, network) != NULL;
     buffer_close(&network->uplink);
     buffer_close(&network->routes);
     network->exists = record != NULL;
     if (record != NULL) {
         read_network(network, record);
     }
-    catalog->routes_changed |= pool_of(catalog, network) != NULL;
+    catalog->routes_changed |= route_owner(catalog, network) != NULL;
     update_entries(catalog, network);
     if (network->type == LBSTATE_NETWORK_TYPE_OVN) {
         return;
     }
     for (const struct network *other = next_network(catalog, NULL); other != NULL;
          other = next_network(catalog, other)) {
-        if (other != network && pool_of(catalog, other) == network) {
+        if (other != network && route_owner(catalog, other) == network) {
             catalog->routes_changed = true;
             note_entries(catalog, other);
         }

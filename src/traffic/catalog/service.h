@@ -55,10 +55,10 @@ struct service_port {
     uint8_t protocol; /* IPPROTO_TCP or IPPROTO_UDP. */
     uint16_t first;
     uint16_t last;
-    bool continues;    /* The range of the one before, which leads to other target ports. */
-    bool is_first;     /* FIRST is the first port that its port entry names. */
-    uint8_t balance;   /* An enum balance. */
-    bool is_idle_pool; /* Of TCP. It is set with the adapted weights (shares.h). */
+    bool continues;     /* The range of the one before, which leads to other target ports. */
+    bool is_first;      /* FIRST is the first port that its port entry names. */
+    uint8_t balance;    /* An enum balance. */
+    bool is_long_lived; /* Of TCP. It is set with the adapted weights (shares.h). */
     /* With BALANCE_SINGLE, the owner of the service sets these two (single_target_sync.h). */
     bool is_switching;   /* No target is in use, until only the chosen one has flows. */
     uint32_t generation; /* Of its struct single_target. */

@@ -84,24 +84,24 @@ static struct ip as_number(uint32_t number)
     return field;
 }
 
-static uint32_t make_pool(unsigned picker, const struct service_port *port, enum level level)
+static uint32_t make_slot_table(unsigned picker, const struct service_port *port, enum level level)
 {
     return picker << NAT_PICKER_SHIFT | (uint32_t)port->first << 8 | level;
 }
 
 /* Fills the slots as for PORT, and returns the pool. TARGETS are those of PORT with their true states:
  * the slots of those that aren't usable stay empty. */
-static uint32_t add_pool(const struct service *service, const struct service_port *port,
-                         const struct target *targets, size_t max_slots, enum level level,
-                         struct elements *out)
+static uint32_t add_slot_table(const struct service *service, const struct service_port *port,
+                               const struct target *targets, size_t max_slots, enum level level,
+                               struct elements *out)
 {
     unsigned number = slots_choose_picker(service, port, max_slots);
-    uint32_t pool = make_pool(number, port, level);
+    uint32_t slot_table = make_slot_table(number, port, level);
     uint32_t owners[SLOTS_MAX];
     struct picker picker;
 
     if (number == PICKER_NONE) {
-        return pool;
+        return slot_table;
     }
     picker = picker_get(number);
     slots_fill(service, port, picker, owners);
@@ -111,19 +111,19 @@ static uint32_t add_pool(const struct service *service, const struct service_por
         if (service_target_gets_clients(service, target)) {
             add(service,
                 (struct element){.set = SET_DIRECT_SLOTS,
-                                 .pool = pool,
+                                 .classid = slot_table,
                                  .slot = slot,
                                  .target = as_number(direct_target_id(&target->address))},
                 out);
         }
     }
-    return pool;
+    return slot_table;
 }
 
 /* Returns the first pool. PORT is a result of service_port_in_use(). SCRATCH has room for its
  * targets. The slots by client need no spare pool, because affinity.h keeps them stable. */
-static uint32_t add_pools(const struct service *service, const struct service_port *port,
-                          size_t max_slots, struct target *scratch, struct elements *out)
+static uint32_t add_slot_tables(const struct service *service, const struct service_port *port,
+                                size_t max_slots, struct target *scratch, struct elements *out)
 {
     struct service_port all_active = *port;
     size_t n_usable = 0;
@@ -138,13 +138,14 @@ static uint32_t add_pools(const struct service *service, const struct service_po
         scratch[i].check = SERVICE_NO_CHECK;
     }
     if (service->has_affinity || n_usable <= 1 || n_usable == port->n_targets) {
-        return add_pool(service, port, port->targets, max_slots, LEVEL_FIRST, out);
+        return add_slot_table(service, port, port->targets, max_slots, LEVEL_FIRST, out);
     }
     all_active.targets = scratch;
-    first = add_pool(service, &all_active, port->targets, max_slots, LEVEL_FIRST, out);
-    spare = add_pool(service, port, port->targets, max_slots, LEVEL_SPARE, out);
+    first = add_slot_table(service, &all_active, port->targets, max_slots, LEVEL_FIRST, out);
+    spare = add_slot_table(service, port, port->targets, max_slots, LEVEL_SPARE, out);
     add(service,
-        (struct element){.set = SET_DIRECT_SPARES, .pool = first, .target = as_number(spare)}, out);
+        (struct element){.set = SET_DIRECT_SPARES, .classid = first, .target = as_number(spare)},
+        out);
     return first;
 }
 
@@ -164,15 +165,15 @@ static void add_host(const struct service *service, const struct host *host, str
     if (target->is_own || target->interface == 0) {
         add(service,
             (struct element){.set = target->is_own ? SET_DIRECT_OWN : SET_DIRECT_AWAY,
-                             .pool = host->id},
+                             .classid = host->id},
             out);
         return;
     }
     add(service,
-        (struct element){.set = SET_DIRECT_HOSTS, .pool = host->id, .target = target->address},
+        (struct element){.set = SET_DIRECT_HOSTS, .classid = host->id, .target = target->address},
         out);
     add(service,
-        (struct element){.set = SET_DIRECT_DEVICES, .pool = host->id, .slot = target->interface},
+        (struct element){.set = SET_DIRECT_DEVICES, .classid = host->id, .slot = target->interface},
         out);
 }
 
@@ -211,7 +212,7 @@ static uint32_t get_flags(const struct service *service)
 void direct_add_hold_elements(const struct service *service, bool is_held, struct elements *out)
 {
     if (is_held) {
-        add(service, (struct element){.set = SET_DIRECT_HELD, .pool = get_flags(service)}, out);
+        add(service, (struct element){.set = SET_DIRECT_HELD, .classid = get_flags(service)}, out);
     } else if (service->has_own_target || service->is_local) {
         add(service, (struct element){.set = SET_DIRECT_STANDBY}, out);
     }
@@ -243,10 +244,10 @@ void direct_add_elements(const struct service *service, bool is_held, struct ele
         add_hosts(service, hosts, out);
         for (size_t i = 0; i < service->n_ports; i++) {
             const struct service_port port = service_port_in_use(service, &service->ports[i]);
-            uint32_t pool =
-                add_pools(service, &port, slots_per_target * port.n_targets, scratch, out);
+            uint32_t slot_table =
+                add_slot_tables(service, &port, slots_per_target * port.n_targets, scratch, out);
 
-            nat_add_range(service, &port, pool, true, out);
+            nat_add_range(service, &port, slot_table, true, out);
             if (diversion_helps(service, &port)) {
                 add(service, (struct element){.set = SET_DIRECT_RETRIED, .port = port.first}, out);
             }
@@ -274,7 +275,7 @@ struct element direct_counter(const struct element *counter)
         assert(counter->set == SET_SENT_PORTS || counter->set == SET_SENT_HOSTS);
         element.set =
             counter->set == SET_SENT_PORTS ? SET_DIRECT_SENT_PORTS : SET_DIRECT_SENT_HOSTS;
-        element.pool = direct_target_id(&counter->target);
+        element.classid = direct_target_id(&counter->target);
     }
     return element;
 }
@@ -285,7 +286,7 @@ static bool has_target(const struct elements *elements, uint32_t id)
     for (size_t i = 0; i < elements_count(elements); i++) {
         const struct element *element = elements_at(elements, i);
 
-        if (element->pool == id &&
+        if (element->classid == id &&
             (element->set == SET_DIRECT_HOSTS || element->set == SET_DIRECT_OWN ||
              element->set == SET_DIRECT_AWAY)) {
             return true;
@@ -307,7 +308,7 @@ void direct_add_former(const struct elements *deleted, size_t first, const struc
         } else if (element.set == SET_DIRECT_OWN) {
             element.set = SET_FORMER_OWN;
         }
-        if (set_is_former(element.set) && !has_target(staying, element.pool)) {
+        if (set_is_former(element.set) && !has_target(staying, element.classid)) {
             elements_add(out, &element);
         }
     }

@@ -194,7 +194,7 @@ static void add_elements(const struct removed_target *removed, const struct link
 {
     const struct ip_subnet host = {removed->target, removed->target.family == 4 ? 32 : 128};
     const struct interface *interface = link_locate(link, &host, "");
-    const struct element key = {.address = removed->name.address, .pool = removed->name.target};
+    const struct element key = {.address = removed->name.address, .classid = removed->name.target};
     struct element element = key;
 
     if (link_is_own_address(link, &removed->target)) {

@@ -44,22 +44,22 @@ enum set_id {
     SET_FLOATING,      /* Floating addresses, for trace.h. */
     SET_TRIED,         /* The checked UDP ports, whose answers may be for a try. */
     SET_PASSED,        /* Addresses with direct return. */
-    SET_IDLE_TIMEOUTS, /* For timeouts.h: to the rounded seconds, in POOL. */
+    SET_IDLE_TIMEOUTS, /* For timeouts.h: to the rounded seconds, in CLASSID. */
     SET_LONG_DNS,      /* The addresses whose UDP on port 53 keeps the host's timeouts. */
-    SET_IDLE_POOLS,    /* For pool_events.h. */
+    SET_LONG_LIVED,    /* For connection_events.h. */
     SET_USABLE_PORTS, /* For reconnects.h: the targets of single TCP ports, with the listen port in SLOT, */
     SET_USABLE_HOSTS, /* and the hosts of ranges and default targets. */
 
     /* For affinity_rules.h. */
-    SET_AFFINITY_POOLS, /* A pool without its highest byte, to its affinity pool. */
-    SET_AFFINITY_SLOTS, /* A slot of that, to the id of a target. */
-    SET_AFFINITY_TCP,   /* A listen port in SLOT and an id in POOL, to an address and a port. */
+    SET_AFFINITY_SLOT_TABLES, /* A pool without its highest byte, to its affinity pool. */
+    SET_AFFINITY_SLOTS,       /* A slot of that, to the id of a target. */
+    SET_AFFINITY_TCP, /* A listen port in SLOT and an id in CLASSID, to an address and a port. */
     SET_AFFINITY_UDP,
     SET_AFFINITY_INTERVALS, /* The same as SET_INTERVALS and an id, to an address. */
     SET_AFFINITY_TIMEOUTS,  /* The rounded seconds, in SLOT. */
 
     /* The table for direct return has the others. Those that have a namesake above are like it. A
-     * target is named by its id, in POOL. */
+     * target is named by its id, in CLASSID. */
     SET_DIRECT_HELD, /* To the flags of direct.h. */
     SET_DIRECT_CONNECTIONS,
     SET_DIRECT_REFUSED,
@@ -104,7 +104,7 @@ enum element_field {
     FIELD_ADDRESS,
     FIELD_PROTOCOL,
     FIELD_PORT,
-    FIELD_POOL,
+    FIELD_CLASSID,
     FIELD_SLOT,
     FIELD_TARGET,
     FIELD_PARENT, /* The name of an interface, in the bytes of TARGET. */
@@ -126,7 +126,7 @@ extern const struct set_layout set_layouts[SET_ID_MAX];
 struct element {
     struct ip address;
     struct ip target;
-    uint32_t pool;
+    uint32_t classid; /* A number that the rules keep in the packet's priority. */
     uint32_t slot;
     uint16_t port;
     uint8_t protocol;

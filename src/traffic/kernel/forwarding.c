@@ -54,13 +54,13 @@ struct forwarding {
     bool has_new_entrances;
     struct timeouts timeouts;
     bool clamps;
-    bool has_own_targets;  /* A service has had one. */
-    bool has_bgp;          /* The same. */
-    bool has_barriers;     /* A service has needed one. */
-    bool has_source_pools; /* A service has had one. */
-    bool has_affinity;     /* A service has had an affinity timeout. */
-    bool has_pool_events;  /* A service has had least connections. */
-    size_t n_floating;     /* Of the noted services. */
+    bool has_own_targets;       /* A service has had one. */
+    bool has_bgp;               /* The same. */
+    bool has_barriers;          /* A service has needed one. */
+    bool has_source_pools;      /* A service has had one. */
+    bool has_affinity;          /* A service has had an affinity timeout. */
+    bool has_connection_events; /* A service has had least connections. */
+    size_t n_floating;          /* Of the noted services. */
     struct mute mute;
     bool needs_mute;
     bool has_mute; /* The last rebuild has loaded its rules. */
@@ -367,12 +367,12 @@ void forwarding_set(struct forwarding *forwarding, const struct service *service
         (service->is_bgp && !forwarding->has_bgp) ||
         (service->source_pool.n > 0 && !forwarding->has_source_pools) ||
         (service->affinity_timeout_s != 0 && !forwarding->has_affinity) ||
-        (!forwarding->has_pool_events && service_has_least_connections(service)) ||
+        (!forwarding->has_connection_events && service_has_least_connections(service)) ||
         (barriers_are_needed(service) && !forwarding->has_barriers)) {
         forwarding->has_barriers |= barriers_are_needed(service);
         forwarding->has_own_targets |= service->has_own_target;
         forwarding->has_affinity |= service->affinity_timeout_s != 0;
-        forwarding->has_pool_events |= service_has_least_connections(service);
+        forwarding->has_connection_events |= service_has_least_connections(service);
         forwarding->has_bgp |= service->is_bgp;
         forwarding->has_source_pools |= service->source_pool.n > 0;
         forwarding->needs_rebuild = true;
@@ -779,7 +779,7 @@ static void start_job(struct forwarding *forwarding)
                    .has_source_pools = forwarding->has_source_pools,
                    .has_affinity = forwarding->has_affinity,
                    .own_forwarding = &job->own_forwarding,
-                   .has_pool_events = forwarding->has_pool_events,
+                   .has_connection_events = forwarding->has_connection_events,
                    .timeouts = &job->timeouts},
         .keeps_alive = forwarding->needs_keep_alive && !rebuilds,
         .sets_clamp = forwarding->has_bgp && forwarding->last_number != 0 &&

@@ -14,8 +14,8 @@
 
 #define INTERVAL_SIZE 256
 
-void nat_add_range(const struct service *service, const struct service_port *port, uint32_t pool,
-                   bool is_direct, struct elements *out)
+void nat_add_range(const struct service *service, const struct service_port *port,
+                   uint32_t slot_table, bool is_direct, struct elements *out)
 {
     uint8_t intervals = is_direct ? SET_DIRECT_INTERVALS : SET_INTERVALS;
     uint8_t ports = is_direct ? SET_DIRECT_PORTS : SET_PORTS;
@@ -27,7 +27,7 @@ void nat_add_range(const struct service *service, const struct service_port *por
             .set = is_interval ? intervals : ports,
             .protocol = is_direct ? 0 : port->protocol,
             .port = (uint16_t)first,
-            .pool = pool,
+            .classid = slot_table,
         };
 
         elements_add(out, &element);
@@ -35,8 +35,8 @@ void nat_add_range(const struct service *service, const struct service_port *por
     }
 }
 
-static uint32_t make_pool(const struct service *service, unsigned picker, uint8_t protocol,
-                          uint16_t port)
+static uint32_t make_slot_table(const struct service *service, unsigned picker, uint8_t protocol,
+                                uint16_t port)
 {
     static_assert(PICKER_LAST < NAT_REMEMBERS, "a pool has the picker and the flags in one byte");
     picker += service->allowed.n_subnets > 0 ? NAT_GUARDED : 0;
@@ -44,18 +44,18 @@ static uint32_t make_pool(const struct service *service, unsigned picker, uint8_
 }
 
 /* Appends the slots of PORT, and returns their pool, which has PROTOCOL. */
-static uint32_t add_pool(const struct service *service, const struct service_port *port,
-                         uint8_t protocol, size_t max_slots, struct elements *out)
+static uint32_t add_slot_table(const struct service *service, const struct service_port *port,
+                               uint8_t protocol, size_t max_slots, struct elements *out)
 {
     unsigned number = slots_choose_picker(service, port, max_slots);
     unsigned flag = affinity_is_remembered(service, port) ? NAT_REMEMBERS : 0;
-    uint32_t pool = make_pool(service, number + flag, protocol, port->first);
+    uint32_t slot_table = make_slot_table(service, number + flag, protocol, port->first);
     uint8_t set = port->protocol == IPPROTO_TCP ? SET_TCP_TARGETS : SET_UDP_TARGETS;
     uint32_t targets[SLOTS_MAX];
     struct picker picker;
 
     if (number == PICKER_NONE) {
-        return pool;
+        return slot_table;
     }
     picker = picker_get(number);
     slots_fill(service, port, picker, targets);
@@ -64,7 +64,7 @@ static uint32_t add_pool(const struct service *service, const struct service_por
         struct element element = {
             .address = service->address,
             .set = target->port == 0 ? SET_HOSTS : set,
-            .pool = pool,
+            .classid = slot_table,
             .slot = slot,
             .target = target->address,
             .port = target->port,
@@ -72,7 +72,7 @@ static uint32_t add_pool(const struct service *service, const struct service_por
 
         elements_add(out, &element);
     }
-    return pool;
+    return slot_table;
 }
 
 static void add_address(const struct service *service, enum set_id set, const struct ip *target,
@@ -87,12 +87,13 @@ static void add_address(const struct service *service, enum set_id set, const st
 }
 
 /* Gives the repeated SYNs of POOL, which is that of PORT, to the targets that aren't silent. */
-static void add_spare(const struct service *service, const struct service_port *port, uint32_t pool,
-                      size_t max_slots, struct elements *out)
+static void add_spare(const struct service *service, const struct service_port *port,
+                      uint32_t slot_table, size_t max_slots, struct elements *out)
 {
-    struct element element = {.address = service->address, .set = SET_SPARES, .pool = pool};
+    struct element element = {
+        .address = service->address, .set = SET_SPARES, .classid = slot_table};
     struct service_port spare = *port;
-    uint32_t spare_pool;
+    uint32_t spare_table;
 
     spare.targets = calloc(port->n_targets, sizeof *spare.targets);
     if (spare.targets == NULL) {
@@ -104,9 +105,9 @@ static void add_spare(const struct service *service, const struct service_port *
         spare.targets[i].is_diverted |=
             service_target_symptom(service, &port->targets[i]) == SYMPTOM_SILENT;
     }
-    spare_pool = add_pool(service, &spare, NAT_SPARE_PROTOCOL, max_slots, out);
+    spare_table = add_slot_table(service, &spare, NAT_SPARE_PROTOCOL, max_slots, out);
     free(spare.targets);
-    memcpy(element.target.bytes, &spare_pool, sizeof spare_pool);
+    memcpy(element.target.bytes, &spare_table, sizeof spare_table);
     elements_add(out, &element);
     add_address(service, SET_SPARED, NULL, out);
 }
@@ -114,12 +115,13 @@ static void add_spare(const struct service *service, const struct service_port *
 static void add_port(const struct service *service, const struct service_port *port,
                      size_t max_slots, struct elements *out)
 {
-    uint32_t pool = add_pool(service, port, port->protocol, max_slots, out);
+    uint32_t slot_table = add_slot_table(service, port, port->protocol, max_slots, out);
     const bool refuses = service->is_over_flow_limit && !service->is_direct;
 
     /* The slots of a service over its flow limit stay, so that few elements change. */
     nat_add_range(service, port,
-                  refuses ? make_pool(service, PICKER_NONE, port->protocol, port->first) : pool,
+                  refuses ? make_slot_table(service, PICKER_NONE, port->protocol, port->first)
+                          : slot_table,
                   false, out);
     if (port->protocol == IPPROTO_UDP && !port->continues &&
         service_port_is_checked(service, port)) {
@@ -129,7 +131,7 @@ static void add_port(const struct service *service, const struct service_port *p
                                             .port = port->first});
     }
     if (diversion_leaves_some(service, port)) {
-        add_spare(service, port, pool, max_slots, out);
+        add_spare(service, port, slot_table, max_slots, out);
     }
 }
 
@@ -168,7 +170,7 @@ static void add_guarded_default(const struct service *service, struct elements *
 {
     struct element element = {.address = service->address,
                               .set = SET_GUARDED_DEFAULTS,
-                              .pool = make_pool(service, PICKER_SINGLE, 0, 0)};
+                              .classid = make_slot_table(service, PICKER_SINGLE, 0, 0)};
 
     elements_add(out, &element);
     element.set = SET_HOSTS;

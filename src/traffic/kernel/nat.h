@@ -41,8 +41,8 @@ void nat_add_hold_elements(const struct service *service, bool is_held, struct e
 
 /* These append the elements that lead from the listen ports of PORT to POOL, and those of the allowed
  * subnets. */
-void nat_add_range(const struct service *service, const struct service_port *port, uint32_t pool,
-                   bool is_direct, struct elements *out);
+void nat_add_range(const struct service *service, const struct service_port *port,
+                   uint32_t slot_table, bool is_direct, struct elements *out);
 void nat_add_allowed(const struct service *service, enum set_id set, struct elements *out);
 
 /* True: SERVICE has allowed subnets, and admits the node's own clients whatever their source is. */

@@ -8,7 +8,7 @@
 #include "traffic/kernel/nat.h"
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/host/own_forwarding.h"
-#include "traffic/balance/pool_events.h"
+#include "traffic/balance/connection_events.h"
 #include "traffic/flows/reconnects.h"
 #include "traffic/clients/replies.h"
 #include "traffic/sources/port_ranges.h"
@@ -398,8 +398,8 @@ static void write_admission(struct buffer *text, const struct rule_family *famil
 }
 
 /* Ends a chain that has found no picker for a pool. */
-static void write_other_pools(struct buffer *text, const struct rule_family *family,
-                              bool has_affinity)
+static void write_other_slot_tables(struct buffer *text, const struct rule_family *family,
+                                    bool has_affinity)
 {
     if (has_affinity) {
         buffer_printf(text, "    meta priority & %x:0 != 0:0 goto affinity_%s\n",
@@ -419,13 +419,13 @@ static void write_family(struct buffer *text, const struct rule_family *family, 
     rule_text_dispatch(text, family, 0);
     buffer_printf(text, "    meta priority & %x:0 != 0:0", NAT_GUARDED << (NAT_PICKER_SHIFT - 16));
     rule_text_expand(text, family, " goto guard_$\n");
-    write_other_pools(text, family, has_affinity);
+    write_other_slot_tables(text, family, has_affinity);
 
     write_admission(text, family);
     rule_text_expand(text, family,
                      "chain guard_$ {\n    jump admit_$\n    jump trace_admitted_$\n");
     rule_text_dispatch(text, family, NAT_GUARDED);
-    write_other_pools(text, family, has_affinity);
+    write_other_slot_tables(text, family, has_affinity);
 
     rule_text_expand(text, family, "chain translate_$ {\n");
     buffer_printf(text, "    %s type echo-request redirect\n", family->icmp);
@@ -468,8 +468,8 @@ static void write_table(struct buffer *text, const struct ruleset *ruleset,
     if (extras.has_affinity) {
         affinity_rules_write(text);
     }
-    if (extras.has_pool_events && ruleset->has_log) {
-        pool_events_write_rules(text);
+    if (extras.has_connection_events && ruleset->has_log) {
+        connection_events_write_rules(text);
     }
     transit_write_rules(text);
     waiting_targets_write_rules(text, extras.has_source_pools);
@@ -675,7 +675,7 @@ static int check(bool is_direct, const struct timeouts *timeouts, struct error *
                                           .has_barriers = true,
                                           .has_source_pools = true,
                                           .has_affinity = true,
-                                          .has_pool_events = true,
+                                          .has_connection_events = true,
                                           .timeouts = timeouts};
     struct ruleset *ruleset = NULL;
     int code = ruleset_open(&ruleset, error);

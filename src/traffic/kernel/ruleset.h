@@ -40,7 +40,7 @@ struct ruleset_extras {
     bool has_barriers;     /* Those of barriers.h. */
     bool has_source_pools; /* Those of source_slots.h. */
     bool has_affinity;     /* Those of affinity_rules.h. */
-    bool has_pool_events;  /* Those of pool_events.h. */
+    bool has_connection_events; /* Those of connection_events.h. */
 
     const struct own_forwarding *own_forwarding; /* Borrowed for a load. May be NULL. */
 

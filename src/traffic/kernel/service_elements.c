@@ -2,7 +2,7 @@
 
 #include "rules/keys/idle_timeout.h"
 #include "traffic/balance/affinity_rules.h"
-#include "traffic/balance/pool_events.h"
+#include "traffic/balance/connection_events.h"
 #include "traffic/direct/direct.h"
 #include "traffic/flows/reconnects.h"
 #include "traffic/flows/timeouts.h"
@@ -16,11 +16,12 @@ void service_elements(const struct service *service, bool is_held, struct elemen
     }
     nat_add_elements(service, is_held, out);
     affinity_rules_add_elements(service, out);
-    pool_events_add_elements(service, out);
+    connection_events_add_elements(service, out);
     if (service->idle_timeout_s != 0) {
-        elements_add(out, &(struct element){.address = service->address,
-                                            .set = SET_IDLE_TIMEOUTS,
-                                            .pool = idle_timeout_round(service->idle_timeout_s)});
+        elements_add(out,
+                     &(struct element){.address = service->address,
+                                       .set = SET_IDLE_TIMEOUTS,
+                                       .classid = idle_timeout_round(service->idle_timeout_s)});
     }
     if (service->has_long_dns && (service->has_default || nat_has_datagrams(service))) {
         elements_add(out, &(struct element){.address = service->address, .set = SET_LONG_DNS});

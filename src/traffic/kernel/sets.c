@@ -62,9 +62,9 @@ static void *locate(struct element *element, enum element_field field, size_t *r
     case FIELD_PORT:
         *ret_size = sizeof(element->port);
         return &element->port;
-    case FIELD_POOL:
-        *ret_size = sizeof(element->pool);
-        return &element->pool;
+    case FIELD_CLASSID:
+        *ret_size = sizeof(element->classid);
+        return &element->classid;
     case FIELD_SLOT:
         *ret_size = sizeof(element->slot);
         return &element->slot;
@@ -271,7 +271,7 @@ static int compare_places(const void *left, const void *right)
     int order = ip_compare(&a->address, &b->address);
 
     order = order != 0 ? order : a->set - b->set;
-    return order != 0 ? order : (a->pool > b->pool) - (a->pool < b->pool);
+    return order != 0 ? order : (a->classid > b->classid) - (a->classid < b->classid);
 }
 
 /* Deletes the kernel's elements that have the keys of FORMER, and adds those. */

@@ -136,7 +136,7 @@ static void connect_client(double now_s)
 
     server->count.n_total++;
     server->count.n_open++;
-    world.n_events += world.port.is_idle_pool;
+    world.n_events += world.port.is_long_lived;
     if (end_s / TICK_S < N_TICKS_MAX) {
         server->n_ending[(size_t)(end_s / TICK_S)]++;
     }
@@ -145,7 +145,7 @@ static void connect_client(double now_s)
 static void close_connections(struct server *server, uint32_t n)
 {
     server->count.n_open -= n;
-    world.n_events += world.port.is_idle_pool ? n : 0;
+    world.n_events += world.port.is_long_lived ? n : 0;
 }
 
 static struct target_count count_target(const void *data, const struct service *service,

@@ -84,7 +84,7 @@ static void a_plain_service_has_few_elements(void **state)
         {own, .set = SET_CONNECTIONS},
         {own, .set = SET_REFUSED},
         {own, .set = SET_SECOND_TRIES},
-        {own, .set = SET_PORTS, .protocol = IPPROTO_TCP, .port = 80, .pool = pool},
+        {own, .set = SET_PORTS, .protocol = IPPROTO_TCP, .port = 80, .classid = pool},
         {own, address(0), .port = 8080, IPPROTO_TCP, SET_SENT_PORTS},
         {own, address(0), 0, listen_port, 8080, .set = SET_USABLE_PORTS},
         {own, address(0), pool, 0, 8080, .set = SET_TCP_TARGETS},
@@ -775,7 +775,7 @@ static size_t find_key(const struct elements *kernel, const struct element *elem
 
         if (other->set == element->set && other->slot == element->slot &&
             (is_port ? other->port == element->port && other->protocol == element->protocol
-                     : other->pool == element->pool) &&
+                     : other->classid == element->classid) &&
             (set_layouts[element->set].value[0] != FIELD_NONE ||
              memcmp(other, element, sizeof(*element)) == 0)) {
             break;

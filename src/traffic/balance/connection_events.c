@@ -1,4 +1,4 @@
-#include "traffic/balance/pool_events.h"
+#include "traffic/balance/connection_events.h"
 
 #include "traffic/kernel/rule_text.h"
 #include "traffic/net/ip_packet.h"
@@ -7,7 +7,7 @@
 #include <assert.h>
 #include <linux/netfilter/nfnetlink_log.h>
 
-static_assert(POOL_EVENTS_GROUP == 27747, "the rules have this number");
+static_assert(CONNECTION_EVENTS_GROUP == 27747, "the rules have this number");
 
 // clang-format off
 
@@ -34,25 +34,26 @@ static const char hooks[] =
 
 // clang-format on
 
-void pool_events_write_rules(struct buffer *text)
+void connection_events_write_rules(struct buffer *text)
 {
     rule_text_expand(text, &rule_families[0], family_rules);
     rule_text_expand(text, &rule_families[1], family_rules);
     buffer_append_string(text, hooks);
 }
 
-void pool_events_add_elements(const struct service *service, struct elements *out)
+void connection_events_add_elements(const struct service *service, struct elements *out)
 {
     for (size_t i = 0; i < service->n_ports; i++) {
-        if (service->ports[i].is_idle_pool) {
+        if (service->ports[i].is_long_lived) {
             elements_add(out, &(struct element){.address = service->address,
-                                                .set = SET_IDLE_POOLS,
+                                                .set = SET_LONG_LIVED,
                                                 .port = service->ports[i].first});
         }
     }
 }
 
-bool pool_events_parse(const struct nlmsghdr *message, struct ip *ret_address, uint16_t *ret_port)
+bool connection_events_parse(const struct nlmsghdr *message, struct ip *ret_address,
+                             uint16_t *ret_port)
 {
     const struct nlattr *payload = nfnetlink_find(message, NFULA_PAYLOAD);
     struct ip_packet packet;

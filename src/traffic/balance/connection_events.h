@@ -1,23 +1,24 @@
-/* pool_events.h - tells the daemon at once when a target opens or closes a connection of an idle pool
+/* connection_events.h - tells the daemon at once when a target opens or closes a connection of an idle pool
  * (balance/shares.h). The rules log those segments to an NFLOG group.
  *
  * Events of connection tracking would cost each flow of the host some time, not only those of idle pools. */
-#ifndef LBSTATE_TRAFFIC_POOL_EVENTS_H
-#define LBSTATE_TRAFFIC_POOL_EVENTS_H
+#ifndef LBSTATE_TRAFFIC_CONNECTION_EVENTS_H
+#define LBSTATE_TRAFFIC_CONNECTION_EVENTS_H
 
 #include "traffic/catalog/service.h"
 #include "traffic/kernel/element.h"
 #include "traffic/kernel/nflog.h"
 
-#define POOL_EVENTS_GROUP 27747
+#define CONNECTION_EVENTS_GROUP 27747
 
 /* Appends the chains, for the body of the table inet. Pure. */
-void pool_events_write_rules(struct buffer *text);
+void connection_events_write_rules(struct buffer *text);
 
 /* Appends the elements to OUT, unsorted. Check elements_failed(). Pure. */
-void pool_events_add_elements(const struct service *service, struct elements *out);
+void connection_events_add_elements(const struct service *service, struct elements *out);
 
 /* Gets the listen address and port from a MESSAGE of that group. False: it has none. Pure. */
-bool pool_events_parse(const struct nlmsghdr *message, struct ip *ret_address, uint16_t *ret_port);
+bool connection_events_parse(const struct nlmsghdr *message, struct ip *ret_address,
+                             uint16_t *ret_port);
 
 #endif
