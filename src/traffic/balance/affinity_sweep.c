@@ -327,7 +327,7 @@ static void apply_share(struct affinity_sweep *sweep, const struct address *addr
 
     if (n_owned >= usage_counts_bound(size, usage->n_entries)) {
         buffer_append(&sweep->full, &address->ip, sizeof address->ip);
-        if (usage->n_entries > size - size / USAGE_COUNTS_SHARES &&
+        if (usage->n_entries > size - size / USAGE_COUNTS_QUOTAS &&
             n_owned == usage->n_of_largest) {
             delete_newest_half(address->entries);
         }

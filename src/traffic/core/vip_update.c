@@ -245,10 +245,10 @@ static const char *find_trespass(const struct vips *vips, const struct catalog_r
         return NULL;
     }
     is_shared =
-        service->has_default && interfaces_share_address(interfaces, &service->default_target);
+        service->has_default && interfaces_is_broadcast(interfaces, &service->default_target);
     for (size_t i = 0; i < service->n_ports; i++) {
         for (size_t k = 0; !is_shared && k < service->ports[i].n_targets; k++) {
-            is_shared = interfaces_share_address(interfaces, &service->ports[i].targets[k].address);
+            is_shared = interfaces_is_broadcast(interfaces, &service->ports[i].targets[k].address);
         }
     }
     return is_shared ? "A target is the broadcast or anycast address of a subnet of this node"

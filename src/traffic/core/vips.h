@@ -147,7 +147,7 @@ struct vips {
     bool is_leaving;
 
     /* For sync_peers.h. */
-    bool shares_flows; /* Somebody calls vips_note_flows(). */
+    bool syncs_flows; /* Somebody calls vips_note_flows(). */
     bool lacks_flows;
     unsigned n_flow_resyncs;
 
@@ -293,7 +293,7 @@ static inline bool vips_is_willing(const struct vips *vips)
  * those connections, so it begins to attract no direct address until vips_note_flows(). */
 static inline void vips_resync_flows(struct vips *vips)
 {
-    vips->lacks_flows = vips->shares_flows;
+    vips->lacks_flows = vips->syncs_flows;
     vips->n_flow_resyncs++;
 }
 

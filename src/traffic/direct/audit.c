@@ -98,7 +98,7 @@ static void count_entry(void *data, struct sync_table_entry *entry)
     struct audited *service = audit_find(pass->services, pass->n_services, &entry->note);
 
     if (service != NULL && !entry->note.is_closed) {
-        pass->has_excess |= ++service->n_entries > AUDIT_SHARE;
+        pass->has_excess |= ++service->n_entries > AUDIT_QUOTA;
     }
 }
 
@@ -116,7 +116,7 @@ bool audit_count(const struct sync_table *sync_table, struct audited *const *ser
 
 static size_t limit_for(const struct audited *service)
 {
-    return service != NULL && service->n_entries > AUDIT_SHARE ? AUDIT_OVER_LIMIT
+    return service != NULL && service->n_entries > AUDIT_QUOTA ? AUDIT_OVER_LIMIT
                                                                : SYNC_TABLE_OPEN_MAX;
 }
 
@@ -341,7 +341,7 @@ static void visit(void *data, struct sync_table_entry *entry)
     }
     entry->is_served = true;
     if (!is_recent && pass->sync_table->n_open > AUDIT_TIGHT &&
-        (!pass->has_excess || pass->services[group->first]->n_entries > AUDIT_SHARE)) {
+        (!pass->has_excess || pass->services[group->first]->n_entries > AUDIT_QUOTA)) {
         forget(pass, entry);
     } else if (group->is_ended || silence_s >= NOTE_LIFETIME_S) {
         cut(pass, entry, group->is_ended && group->is_held);

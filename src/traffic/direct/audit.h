@@ -18,10 +18,10 @@
 /* Another node may get a record first. The revision in its answers shows that within this time. */
 #define AUDIT_RECORD_WAIT_S 10
 
-/* Anybody can forge connections. So an address that has over AUDIT_SHARE of them gets no more once the
+/* Anybody can forge connections. So an address that has over AUDIT_QUOTA of them gets no more once the
  * sync table has AUDIT_OVER_LIMIT. The rest of its room is for the other addresses. */
 #define AUDIT_OVER_LIMIT 262144
-#define AUDIT_SHARE      16384
+#define AUDIT_QUOTA      16384
 
 /* Beyond this, connections that don't count as open make room, the oldest first. Those of an address
  * within its share stay while another one exceeds it. */

@@ -415,7 +415,7 @@ int sync_peers_open(struct sync_peers *peers, uv_loop_t *loop, const char *socke
         .vips = vips, .conn_sync = conn_sync, .answered_ports = answered_ports, .socket = socket};
     queue_init(&peers->all);
     uv_timer_init(loop, &peers->timer);
-    vips->shares_flows = true;
+    vips->syncs_flows = true;
     vips_resync_flows(vips);
     return caller_open(&peers->lister, &lister, error);
 }

@@ -7,25 +7,25 @@
 #include <string.h>
 
 /* A backend, and the index of one of its counts. */
-struct share {
+struct backend_count {
     size_t backend;
     size_t count;
 };
 
-static int compare_shares(const void *a, const void *b)
+static int compare_pairs(const void *a, const void *b)
 {
-    return memcmp(a, b, sizeof(struct share));
+    return memcmp(a, b, sizeof(struct backend_count));
 }
 
 /* Several listen ports may lead to one target, whose count must be added only once. */
-static void add_shares(struct tally *tallies, struct share *shares, size_t n_shares,
+static void add_counts(struct tally *tallies, struct backend_count *pairs, size_t n_pairs,
                        const struct counts *counts)
 {
-    qsort(shares, n_shares, sizeof *shares, compare_shares);
-    for (size_t i = 0; i < n_shares; i++) {
-        if (i == 0 || compare_shares(&shares[i - 1], &shares[i]) != 0) {
-            tallies[shares[i].backend].n_open += counts->all[shares[i].count].n_open;
-            tallies[shares[i].backend].n_total += counts->all[shares[i].count].n_total;
+    qsort(pairs, n_pairs, sizeof *pairs, compare_pairs);
+    for (size_t i = 0; i < n_pairs; i++) {
+        if (i == 0 || compare_pairs(&pairs[i - 1], &pairs[i]) != 0) {
+            tallies[pairs[i].backend].n_open += counts->all[pairs[i].count].n_open;
+            tallies[pairs[i].backend].n_total += counts->all[pairs[i].count].n_total;
         }
     }
 }
@@ -34,7 +34,7 @@ struct tally *tally_backends(const struct service *service, size_t n_backends,
                              const struct counts *counts)
 {
     struct tally *tallies = calloc(n_backends + 1, sizeof *tallies);
-    struct buffer shares = {0};
+    struct buffer pairs = {0};
 
     for (size_t i = 0; tallies != NULL && i < service->n_ports; i++) {
         const struct service_port *port = &service->ports[i];
@@ -55,19 +55,19 @@ struct tally *tally_backends(const struct service *service, size_t n_backends,
                                                                           : check->status] = true;
             }
             if (count != NULL) {
-                const struct share share = {target->backend, (size_t)(count - counts->all)};
+                const struct backend_count pair = {target->backend, (size_t)(count - counts->all)};
 
-                buffer_append(&shares, &share, sizeof share);
+                buffer_append(&pairs, &pair, sizeof pair);
             }
         }
     }
-    if (buffer_failed(&shares)) {
+    if (buffer_failed(&pairs)) {
         free(tallies);
         tallies = NULL;
-    } else if (shares.size > 0) {
-        add_shares(tallies, (void *)shares.data, shares.size / sizeof(struct share), counts);
+    } else if (pairs.size > 0) {
+        add_counts(tallies, (void *)pairs.data, pairs.size / sizeof(struct backend_count), counts);
     }
-    buffer_close(&shares);
+    buffer_close(&pairs);
     return tallies;
 }
 

@@ -349,7 +349,7 @@ bool interfaces_loop_back(const struct interfaces *interfaces, const struct ip *
             inventory_compare_addresses(found + 1, found) != 0);
 }
 
-bool interfaces_share_address(const struct interfaces *interfaces, const struct ip *address)
+bool interfaces_is_broadcast(const struct interfaces *interfaces, const struct ip *address)
 {
     for (size_t i = 0; i < interfaces->now.n_addresses; i++) {
         const struct ip_subnet *subnet = &interfaces->now.addresses[i].subnet;

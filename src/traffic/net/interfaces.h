@@ -125,7 +125,7 @@ bool interfaces_loop_back(const struct interfaces *interfaces, const struct ip *
 
 /* True: ADDRESS is the first address of an interface's subnet, or the last one of IPv4. The kernel
  * delivers its packets to this machine or to the whole link, as broadcast or anycast. */
-bool interfaces_share_address(const struct interfaces *interfaces, const struct ip *address);
+bool interfaces_is_broadcast(const struct interfaces *interfaces, const struct ip *address);
 
 bool interfaces_have_address(const struct interfaces *interfaces, const struct ip *address);
 bool interfaces_have_mac(const struct interfaces *interfaces, const struct mac *mac);

@@ -14,7 +14,7 @@
 #define LEAD_US 32000
 
 struct line {
-    struct share *share;
+    struct quota *quota;
     enum queue_kind kind;
     struct queue waiting;
     struct queue in_busy;
@@ -22,7 +22,7 @@ struct line {
     size_t n_running;
 };
 
-struct share {
+struct quota {
     struct hash_entry entry;
     uint64_t tenant;
     size_t n_checks;
@@ -32,18 +32,18 @@ struct share {
     struct line lines[QUEUES];
 };
 
-static struct share *find_share(const struct probe_queues *queues, uint64_t tenant)
+static struct quota *find_quota(const struct probe_queues *queues, uint64_t tenant)
 {
-    return hash_table_object(hash_table_find(&queues->shares, &tenant, sizeof tenant), struct share,
+    return hash_table_object(hash_table_find(&queues->quotas, &tenant, sizeof tenant), struct quota,
                              entry);
 }
 
-static struct share *get_share(const struct probe_queues *queues, uint64_t tenant)
+static struct quota *get_quota(const struct probe_queues *queues, uint64_t tenant)
 {
-    struct share *share = find_share(queues, tenant);
+    struct quota *quota = find_quota(queues, tenant);
 
-    assert(share != NULL);
-    return share;
+    assert(quota != NULL);
+    return quota;
 }
 
 void probe_queues_init(struct probe_queues *queues, size_t n_connections)
@@ -59,78 +59,78 @@ void probe_queues_init(struct probe_queues *queues, size_t n_connections)
 
 void probe_queues_close(struct probe_queues *queues)
 {
-    assert(queues->shares.n_entries == 0 && queue_empty(&queues->busy));
-    hash_table_close(&queues->shares);
+    assert(queues->quotas.n_entries == 0 && queue_empty(&queues->busy));
+    hash_table_close(&queues->quotas);
 }
 
 void probe_queues_join(struct probe_queues *queues, const struct check_settings *settings)
 {
-    struct share *share = find_share(queues, settings->tenant);
+    struct quota *quota = find_quota(queues, settings->tenant);
 
-    if (share == NULL) {
-        share = xcalloc(1, sizeof *share);
-        share->tenant = settings->tenant;
+    if (quota == NULL) {
+        quota = xcalloc(1, sizeof *quota);
+        quota->tenant = settings->tenant;
         for (enum queue_kind kind = 0; kind < QUEUES; kind++) {
-            share->lines[kind] = (struct line){.share = share, .kind = kind};
-            queue_init(&share->lines[kind].waiting);
-            queue_init(&share->lines[kind].in_busy);
+            quota->lines[kind] = (struct line){.quota = quota, .kind = kind};
+            queue_init(&quota->lines[kind].waiting);
+            queue_init(&quota->lines[kind].in_busy);
         }
-        hash_table_add(&queues->shares, &share->entry, &share->tenant, sizeof share->tenant);
+        hash_table_add(&queues->quotas, &quota->entry, &quota->tenant, sizeof quota->tenant);
     }
-    share->n_checks++;
-    share->load += probe_timing_load(settings);
+    quota->n_checks++;
+    quota->load += probe_timing_load(settings);
 }
 
 void probe_queues_leave(struct probe_queues *queues, const struct check_settings *settings)
 {
-    struct share *share = get_share(queues, settings->tenant);
+    struct quota *quota = get_quota(queues, settings->tenant);
 
-    share->load -= probe_timing_load(settings);
-    if (--share->n_checks > 0) {
+    quota->load -= probe_timing_load(settings);
+    if (--quota->n_checks > 0) {
         return;
     }
-    assert(share->load == 0 && share->sources.table.n_entries == 0);
-    for (struct line *line = share->lines; line < share->lines + QUEUES; line++) {
+    assert(quota->load == 0 && quota->sources.table.n_entries == 0);
+    for (struct line *line = quota->lines; line < quota->lines + QUEUES; line++) {
         assert(line->n_running == 0 && queue_empty(&line->waiting));
         queue_remove(&line->in_busy);
     }
-    usage_counts_close(&share->sources);
-    hash_table_remove(&queues->shares, &share->entry);
-    free(share);
+    usage_counts_close(&quota->sources);
+    hash_table_remove(&queues->quotas, &quota->entry);
+    free(quota);
 }
 
 uint32_t probe_queues_interval_ms(const struct probe_queues *queues,
                                   const struct check_settings *settings)
 {
-    const struct share *share = find_share(queues, settings->tenant);
+    const struct quota *quota = find_quota(queues, settings->tenant);
 
-    return probe_timing_interval_ms(settings, share == NULL ? 0 : share->load);
+    return probe_timing_interval_ms(settings, quota == NULL ? 0 : quota->load);
 }
 
 void probe_queues_add_source(struct probe_queues *queues, uint64_t tenant, const struct ip *source)
 {
-    usage_counts_add(&get_share(queues, tenant)->sources,
+    usage_counts_add(&get_quota(queues, tenant)->sources,
                      fnv_add(FNV_START, source, sizeof *source), 1);
 }
 
 void probe_queues_remove_source(struct probe_queues *queues, uint64_t tenant,
                                 const struct ip *source)
 {
-    usage_counts_remove_one(&get_share(queues, tenant)->sources,
+    usage_counts_remove_one(&get_quota(queues, tenant)->sources,
                             fnv_add(FNV_START, source, sizeof *source));
 }
 
 size_t probe_queues_count_sources(const struct probe_queues *queues, uint64_t tenant)
 {
-    const struct share *share = find_share(queues, tenant);
+    const struct quota *quota = find_quota(queues, tenant);
 
-    return share == NULL ? 0 : share->sources.table.n_entries;
+    return quota == NULL ? 0 : quota->sources.table.n_entries;
 }
 
 void probe_queues_push(struct probe_queues *queues, uint64_t tenant, enum queue_kind kind,
                        struct queue *link, uint64_t now_ms)
 {
-    struct line *line = &get_share(queues, tenant)->lines[kind];
+    struct line *line = &get_quota(queues, tenant)->lines[kind];
 
     if (queue_empty(&line->waiting)) {
         line->busy_since_ms = now_ms;
@@ -141,7 +141,7 @@ void probe_queues_push(struct probe_queues *queues, uint64_t tenant, enum queue_
     }
 }
 
-/* While half of the places are free, a tenant may take more than its share. */
+/* While half of the places are free, a tenant may take more than its quota. */
 static bool has_spare_places(const struct probe_queues *queues, enum queue_kind kind)
 {
     return queues->n_running[kind] < queues->limits[kind] / 2;
@@ -152,8 +152,8 @@ static bool has_room(const struct probe_queues *queues, const struct line *line)
     const size_t limit = queues->limits[line->kind];
 
     return queues->n_running[line->kind] < limit &&
-           (line->share->tenant == 0 || has_spare_places(queues, line->kind) ||
-            line->n_running < MAX(limit / USAGE_COUNTS_SHARES, 1));
+           (line->quota->tenant == 0 || has_spare_places(queues, line->kind) ||
+            line->n_running < MAX(limit / USAGE_COUNTS_QUOTAS, 1));
 }
 
 struct queue *probe_queues_pop(struct probe_queues *queues, uint64_t now_ms, bool *ret_is_paced)
@@ -166,7 +166,7 @@ struct queue *probe_queues_pop(struct probe_queues *queues, uint64_t now_ms, boo
 
         if (queue_empty(&line->waiting)) {
             queue_remove(at);
-        } else if (line->share->paced_us >= now_ms * 1000 + LEAD_US) {
+        } else if (line->quota->paced_us >= now_ms * 1000 + LEAD_US) {
             is_paced = true;
         } else if (has_room(queues, line)) {
             queue_remove(at);
@@ -185,9 +185,9 @@ void probe_queues_charge(struct probe_queues *queues, uint64_t tenant, bool is_h
     const uint64_t cost_us = 1000000 / PROBE_QUEUES_TENANT_PER_S;
 
     if (tenant != 0) {
-        struct share *share = get_share(queues, tenant);
+        struct quota *quota = get_quota(queues, tenant);
 
-        share->paced_us = MAX(share->paced_us, now_ms * 1000) +
+        quota->paced_us = MAX(quota->paced_us, now_ms * 1000) +
                           (is_heavy ? PROBE_QUEUES_HEAVY * cost_us : cost_us);
     }
 }
@@ -195,18 +195,18 @@ void probe_queues_charge(struct probe_queues *queues, uint64_t tenant, bool is_h
 bool probe_queues_have_room(const struct probe_queues *queues, uint64_t tenant,
                             enum queue_kind kind)
 {
-    return has_room(queues, &get_share(queues, tenant)->lines[kind]);
+    return has_room(queues, &get_quota(queues, tenant)->lines[kind]);
 }
 
 bool probe_queues_have_waiting(const struct probe_queues *queues, uint64_t tenant,
                                enum queue_kind kind)
 {
-    return !queue_empty(&get_share(queues, tenant)->lines[kind].waiting);
+    return !queue_empty(&get_quota(queues, tenant)->lines[kind].waiting);
 }
 
 void probe_queues_occupy(struct probe_queues *queues, uint64_t tenant, enum queue_kind kind)
 {
-    struct line *line = &get_share(queues, tenant)->lines[kind];
+    struct line *line = &get_quota(queues, tenant)->lines[kind];
 
     assert(has_room(queues, line));
     line->n_running++;
@@ -215,7 +215,7 @@ void probe_queues_occupy(struct probe_queues *queues, uint64_t tenant, enum queu
 
 bool probe_queues_vacate(struct probe_queues *queues, uint64_t tenant, enum queue_kind kind)
 {
-    struct line *line = &get_share(queues, tenant)->lines[kind];
+    struct line *line = &get_quota(queues, tenant)->lines[kind];
     const bool was_full = !has_room(queues, line);
     const bool had_spare_places = has_spare_places(queues, kind);
 
@@ -231,9 +231,9 @@ void probe_queues_find_behind(const struct probe_queues *queues, uint64_t now_ms
     for (struct queue *at = queues->busy.next; at != &queues->busy; at = at->next) {
         const struct line *line = queue_object(at, struct line, in_busy);
 
-        if (line->share->tenant != 0 && !queue_empty(&line->waiting) &&
+        if (line->quota->tenant != 0 && !queue_empty(&line->waiting) &&
             now_ms - line->busy_since_ms >= PROBE_QUEUES_BEHIND_MS) {
-            usage_counts_add(out, line->share->tenant, 1);
+            usage_counts_add(out, line->quota->tenant, 1);
         }
     }
 }

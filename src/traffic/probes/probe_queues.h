@@ -1,6 +1,6 @@
 /* probe_queues.h - which of the waiting probes may start. No I/O.
  *
- * Each tenant (tenants/usage_counts.h) has queues of its own, with a share of the node's places and of its pace. All
+ * Each tenant (tenants/usage_counts.h) has queues of its own, with a quota of the node's places and of its pace. All
  * other checks count as the tenant 0, which has only the node's limits. The queues take turns. A TENANT that
  * is passed to a function must have joined, unless its comment says otherwise. */
 #ifndef LBSTATE_TRAFFIC_PROBE_QUEUES_H
@@ -24,7 +24,7 @@ enum queue_kind { QUEUE_QUICK, QUEUE_SLOW, QUEUE_TLS, QUEUE_UDP, QUEUES };
 
 /* All members are private. */
 struct probe_queues {
-    struct hash_table shares;
+    struct hash_table quotas;
     struct queue busy; /* The queues that may have a waiting probe. */
     size_t n_running[QUEUES];
     size_t limits[QUEUES];

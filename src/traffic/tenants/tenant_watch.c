@@ -114,7 +114,7 @@ static uint64_t find_largest(const struct tenant_watch *watch, size_t n_flows)
 static bool plan_trimming(struct tenant_watch *watch)
 {
     struct counted *all = (void *)watch->addresses.data;
-    const size_t reserve = watch->table_size / USAGE_COUNTS_SHARES;
+    const size_t reserve = watch->table_size / USAGE_COUNTS_QUOTAS;
     const size_t n_usable = watch->table_size - reserve;
     const uint64_t tenant = watch->n_assured > n_usable ? find_largest(watch, reserve) : 0;
     size_t n_open = 0;

@@ -67,5 +67,5 @@ const struct usage_counts_item *usage_counts_next(const struct usage_counts *usa
 
 size_t usage_counts_bound(size_t size, size_t n_used)
 {
-    return MAX(size / USAGE_COUNTS_SHARES, size - MIN(size, n_used));
+    return MAX(size / USAGE_COUNTS_QUOTAS, size - MIN(size, n_used));
 }

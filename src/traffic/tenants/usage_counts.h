@@ -10,7 +10,7 @@
 
 #include <stdbool.h>
 
-#define USAGE_COUNTS_SHARES 16
+#define USAGE_COUNTS_QUOTAS 16
 
 struct usage_counts_item {
     uint64_t key;
@@ -40,7 +40,7 @@ const struct usage_counts_item *usage_counts_next(const struct usage_counts *usa
                                                   const struct usage_counts_item *count);
 
 /* Returns how many of SIZE places a tenant may have, while all users together have N_USED: as many as are
- * free, but at least one of USAGE_COUNTS_SHARES. So one tenant gets a half, two get a third each, and room is left. */
+ * free, but at least one of USAGE_COUNTS_QUOTAS. So one tenant gets a half, two get a third each, and room is left. */
 size_t usage_counts_bound(size_t size, size_t n_used);
 
 #endif

@@ -220,7 +220,7 @@ struct ip interfaces_find_own(const struct interfaces *interfaces,
     return *near;
 }
 
-bool interfaces_share_address(const struct interfaces *interfaces, const struct ip *address)
+bool interfaces_is_broadcast(const struct interfaces *interfaces, const struct ip *address)
 {
     (void)interfaces;
     (void)address;

@@ -425,7 +425,7 @@ static void test_flood_spares_others(void **state)
 
     /* Nor does one that brings its address back within its share. */
     quiet.seen_s = NOW_S;
-    for (uint32_t i = 1; i <= AUDIT_SHARE; i++) {
+    for (uint32_t i = 1; i <= AUDIT_QUOTA; i++) {
         memcpy(quiet.key.client, &i, sizeof i);
         merge(sync_table, quiet);
     }
