@@ -520,14 +520,14 @@ int trace_read(uint64_t since_us, struct buffer *traces, struct error *error)
     return code == ERROR_NONE && buffer_failed(traces) ? error_no_memory(error) : code;
 }
 
-struct detour_reader {
+struct asymmetric_reader {
     void (*visit)(void *data, const char *entry, const struct ip *client);
     void *data;
 };
 
-static void read_detour(void *data, const struct raw_element *element)
+static void read_asymmetric(void *data, const struct raw_element *element)
 {
-    const struct detour_reader *reader = data;
+    const struct asymmetric_reader *reader = data;
     struct ip client = {.family = 4};
     char entry[IF_NAMESIZE];
 
@@ -539,10 +539,10 @@ static void read_detour(void *data, const struct raw_element *element)
     }
 }
 
-int trace_read_detours(struct mnl_socket *socket,
-                       void (*visit)(void *data, const char *entry, const struct ip *client),
-                       void *data, struct error *error)
+int trace_read_asymmetric(struct mnl_socket *socket,
+                          void (*visit)(void *data, const char *entry, const struct ip *client),
+                          void *data, struct error *error)
 {
-    return sets_read_raw(socket, false, "trace_detours", read_detour,
-                         &(struct detour_reader){visit, data}, error);
+    return sets_read_raw(socket, false, "trace_detours", read_asymmetric,
+                         &(struct asymmetric_reader){visit, data}, error);
 }

@@ -59,9 +59,9 @@ struct mnl_socket;
 
 /* Calls VISIT for up to 256 IPv4 clients that have arrived on the interface ENTRY within 10 s, while
  * no route to them took ENTRY. This doesn't block, and has the errors of nfnetlink.h. */
-MUST_CHECK int trace_read_detours(struct mnl_socket *socket,
-                                  void (*visit)(void *data, const char *entry,
-                                                const struct ip *client),
-                                  void *data, struct error *error);
+MUST_CHECK int trace_read_asymmetric(struct mnl_socket *socket,
+                                     void (*visit)(void *data, const char *entry,
+                                                   const struct ip *client),
+                                     void *data, struct error *error);
 
 #endif

@@ -17,7 +17,7 @@
 /* By then the traces have named a filter that drops all clients of a port. */
 #define SETTLING_US UINT64_C(5000000)
 
-#define CLIENTS_MAX 256 /* As many as trace_read_detours() has. */
+#define CLIENTS_MAX 256 /* As many as trace_read_asymmetric() has. */
 
 /* How sure it is that a filter drops real clients, and not just forged sources. */
 enum evidence {
@@ -64,7 +64,7 @@ static void note(struct reading *reading, enum evidence evidence, const struct h
 }
 
 /* The filter is right to drop a source of the node's other links, which is probably forged. */
-static void take_detour(void *data, const char *entry, const struct ip *client)
+static void take_asymmetric(void *data, const char *entry, const struct ip *client)
 {
     struct reading *reading = data;
     struct hop hop;
@@ -104,12 +104,13 @@ static void take_attempt(void *data, const struct open_attempt *attempt)
     }
 }
 
-static int read_detours(struct filter_check *check, struct reading *reading)
+static int read_asymmetric(struct filter_check *check, struct reading *reading)
 {
     struct error *error = &reading->error;
     int rv = check->socket != NULL ? ERROR_NONE : nfnetlink_open(&check->socket, error);
 
-    rv = rv != ERROR_NONE ? rv : trace_read_detours(check->socket, take_detour, reading, error);
+    rv = rv != ERROR_NONE ? rv
+                          : trace_read_asymmetric(check->socket, take_asymmetric, reading, error);
     if (rv == ERROR_NONE && error->code == ERROR_NONE && reading->n_dropped > 0) {
         rv = replies_read(check->socket, take_attempt, reading, error);
     }
@@ -165,7 +166,7 @@ static void on_timer(uv_timer_t *timer)
     struct vips *vips = check->vips;
     struct reading reading = {.uplinks = vips->advertisements.uplinks};
     bool has_failed = (reading.uplinks != NULL || vips_attract(vips)) &&
-                      read_detours(check, &reading) != ERROR_NONE;
+                      read_asymmetric(check, &reading) != ERROR_NONE;
     uint64_t now_us = clock_monotonic_us();
 
     if (has_failed && !check->has_failed) {

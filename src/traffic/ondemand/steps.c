@@ -406,7 +406,7 @@ static enum try_excuse find_excuse(const struct vips *vips, const struct ip *add
         .is_guarded = real->question.is_guarded,
         .is_unused = real->question.is_unused,
         .has_wrong_source = tally != NULL && tally->result.outcome == TRY_WRONG_SOURCE,
-        .has_detour = tally != NULL && try_tally_has_detour(tally),
+        .has_other_way = tally != NULL && try_tally_has_other_way(tally),
         .hits_clients = finding != NULL && finding->severity != FINDING_WARNING});
 }
 

@@ -45,7 +45,7 @@ static void add_port(struct visit *visit, struct tries *tries, const struct vip 
     try_port_format(port.protocol, port.number, visited->text);
     visited->needs_answer = planned != NULL || port.protocol == IPPROTO_TCP;
     visited->series =
-        (struct try_series){.data = visit, .done = on_part_done, .wants_detour = true};
+        (struct try_series){.data = visit, .done = on_part_done, .wants_other_way = true};
     visit->n_open += try_series_start(&visited->series, tries, vip, &visited->port,
                                       (unsigned)n_tries, turn, &visited->error) == ERROR_NONE;
 }

@@ -57,7 +57,7 @@ static bool find_way(const struct vip *vip, struct try_way *ret_way)
     } else if (try_ways_find(vip, 0, &way) != TRY_POSSIBLE) {
         return false;
     }
-    return way.source.family == vip->address.family && try_ways_find_detour(vip, &way, ret_way);
+    return way.source.family == vip->address.family && try_ways_find_other_way(vip, &way, ret_way);
 }
 
 /* The holder's try needs no backend, and so no health check. */

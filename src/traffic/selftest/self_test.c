@@ -66,7 +66,7 @@ struct fault {
     bool is_set;
     enum try_excuse excuse; /* Makes it a warning. */
     unsigned n_inexcusable; /* What is left of SPLIT_SERIES. */
-    bool has_detour;        /* See try_tally_has_detour(). */
+    bool has_other_way;     /* See try_tally_has_other_way(). */
     bool has_wrong_source;
     struct try_way lost_way; /* Whose source gets no answers. The interface 0: there is none. */
     unsigned n_excuses;
@@ -270,7 +270,7 @@ static bool passes_routed_clients(const struct fault *fault, const struct vip *v
 {
     const struct ip *gateway = &fault->question.gateway;
 
-    return fault->has_detour &&
+    return fault->has_other_way &&
            (fault->lost_way.interface == 0 || gateway->family == 0 || vip == NULL ||
             !try_ways_share_link(vip, &fault->lost_way, gateway));
 }
@@ -283,7 +283,7 @@ static enum try_excuse find_excuse(const struct fault *fault, const struct vip *
         .is_guarded = answer->is_guarded,
         .is_unused = answer->is_unused,
         .has_wrong_source = fault->has_wrong_source,
-        .has_detour = passes_routed_clients(fault, vip),
+        .has_other_way = passes_routed_clients(fault, vip),
         .was_singled_out = fault->n_excuses == LASTING_EXCUSES && vip != NULL && !vip->was_reached,
         .hits_clients = fault->n_inexcusable > 0});
 }
@@ -387,7 +387,7 @@ static void blame_port(struct port_test *port, const struct subject *subject)
         (struct finding_fields){.port = port->text,
                                 .reason = port->fault.text,
                                 .advice = failure_level_advise(tally, subject->record->service)};
-    port->fault.has_detour = try_tally_has_detour(tally);
+    port->fault.has_other_way = try_tally_has_other_way(tally);
     port->fault.has_wrong_source = tally->result.outcome == TRY_WRONG_SOURCE;
     port->fault.lost_way =
         tally->lost_source.family != 0 ? port->series.suspected_way : (struct try_way){0};
@@ -465,9 +465,9 @@ static int begin_series(struct port_test *port, const struct subject *subject,
     struct error error;
     int rv;
 
-    port->series.wants_detour = port->failure_level != FAILURE_LEVEL_NONE;
+    port->series.wants_other_way = port->failure_level != FAILURE_LEVEL_NONE;
     rv = try_series_start(&port->series, test->tries, subject->vip, planned, n, port->turn, &error);
-    n += port->series.has_detour;
+    n += port->series.has_other_way;
     port->turn += n;
     if (rv != ERROR_NONE && rv != ERROR_UNAVAILABLE && !test->has_logged) {
         log_event(LOG_LEVEL_WARNING, "traffic", "Can't run the self-test",

@@ -11,7 +11,7 @@ static const struct {
                         "The firewall admits only other clients. Let it admit the members, too"},
     [EXCUSE_UNUSED] = {". No client is known to use that port, and traffic.ports isn't set",
                        "No client is known to use that port. Name their ports in traffic.ports"},
-    [EXCUSE_DETOUR] = {". So routed clients get through", NULL},
+    [EXCUSE_OTHER_WAY] = {". So routed clients get through", NULL},
 };
 
 enum try_excuse try_excuse_find(const struct try_evidence *evidence)
@@ -31,7 +31,7 @@ enum try_excuse try_excuse_find(const struct try_evidence *evidence)
     if (evidence->is_unused && !evidence->has_wrong_source) {
         return EXCUSE_UNUSED;
     }
-    return evidence->has_detour ? EXCUSE_DETOUR : EXCUSE_NONE;
+    return evidence->has_other_way ? EXCUSE_OTHER_WAY : EXCUSE_NONE;
 }
 
 const char *try_excuse_describe(enum try_excuse excuse)

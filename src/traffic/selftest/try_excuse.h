@@ -6,11 +6,11 @@
 #include "traffic/clients/served.h"
 
 enum try_excuse {
-    EXCUSE_NONE,    /* Clients fail. */
-    EXCUSE_SERVED,  /* Real clients are served. */
-    EXCUSE_GUARDED, /* The holder's firewall admits only other clients. */
-    EXCUSE_UNUSED,  /* No client is known to use the port. */
-    EXCUSE_DETOUR,  /* A try on the way of routed clients was answered. */
+    EXCUSE_NONE,      /* Clients fail. */
+    EXCUSE_SERVED,    /* Real clients are served. */
+    EXCUSE_GUARDED,   /* The holder's firewall admits only other clients. */
+    EXCUSE_UNUSED,    /* No client is known to use the port. */
+    EXCUSE_OTHER_WAY, /* A try on the way of routed clients was answered. */
 };
 
 /* What is known beside the failed tries of one port, or the unanswered requests of ARP. */
@@ -19,7 +19,7 @@ struct try_evidence {
     bool is_guarded;       /* See host_path_shuts_members_out(). */
     bool is_unused;        /* See host_path_is_port_unused(). */
     bool has_wrong_source; /* Of the answers. Nobody closes a port in that way. */
-    bool has_detour;
+    bool has_other_way;
     bool was_singled_out; /* Earlier clients have shown that this node is no ordinary one. */
     bool hits_clients;    /* Some real clients must be failing, also if others are served. */
 };

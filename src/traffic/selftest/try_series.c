@@ -2,7 +2,7 @@
 
 #include <assert.h>
 
-static void on_detour_result(void *data, const struct try_result *result)
+static void on_other_way_result(void *data, const struct try_result *result)
 {
     struct try_slot *slot = data;
 
@@ -24,7 +24,7 @@ static bool loses_only_source(const struct try_series *series)
     return true;
 }
 
-/* Silent tries take the longest time, so the detour has had its chance where it counts. */
+/* Silent tries take the longest time, so the other way has had its chance where it counts. */
 static void finish(struct try_series *series)
 {
     struct try_tally *tally = &series->tally;
@@ -32,12 +32,12 @@ static void finish(struct try_series *series)
     if (series->expects_answer && tally->n_silent == tally->n_tries) {
         tally->n_failed = tally->n_tries;
     }
-    if (series->detour.is_answered && series->is_bgp && loses_only_source(series)) {
+    if (series->other_way.is_answered && series->is_bgp && loses_only_source(series)) {
         tally->lost_source = series->suspected_way.source;
     }
-    if (series->detour.is_answered && !series->is_bgp && tally->n_failed == tally->n_tries &&
+    if (series->other_way.is_answered && !series->is_bgp && tally->n_failed == tally->n_tries &&
         tally->result.outcome == TRY_SILENT) {
-        tally->gateway = series->detour.way.router;
+        tally->gateway = series->other_way.way.router;
     }
     try_series_cancel(series);
     series->done(series->data);
@@ -82,7 +82,7 @@ static int start_one(struct try_slot *slot, struct tries *tries, const struct tr
         .turn = turn,
         .is_passed_on = series->is_passed_on,
         .data = slot,
-        .done = slot == &series->detour ? on_detour_result : on_result};
+        .done = slot == &series->other_way ? on_other_way_result : on_result};
 
     return tries_start(tries, &options, &slot->trial, error);
 }
@@ -114,7 +114,7 @@ int try_series_start(struct try_series *series, struct tries *tries, const struc
     *series = (struct try_series){
         .data = series->data,
         .done = series->done,
-        .wants_detour = series->wants_detour,
+        .wants_other_way = series->wants_other_way,
         .address = vip->address,
         .is_bgp = vip->advertisement.is_bgp,
         .tally.n_tries = n,
@@ -123,7 +123,7 @@ int try_series_start(struct try_series *series, struct tries *tries, const struc
         .is_passed_on = passes_on(vip),
         /* Flows of UDP outlast their tries, so the holder may change the port of each. */
         .expects_answer = port->protocol == IPPROTO_TCP && vip->was_heard,
-        .detour.series = series};
+        .other_way.series = series};
     for (unsigned i = 0; i < n && rv == ERROR_NONE; i++) {
         struct try_slot *slot = &series->slots[i];
 
@@ -134,11 +134,12 @@ int try_series_start(struct try_series *series, struct tries *tries, const struc
     }
     series->suspected_way = *find_way(series, &suspected_router);
     /* Each search has the kernel ask for the gateway, so its MAC address is known before it is needed. */
-    series->has_detour = rv == ERROR_NONE &&
-                         try_ways_find_detour(vip, &series->suspected_way, &series->detour.way) &&
-                         series->wants_detour;
-    if (series->has_detour) {
-        rv = start_one(&series->detour, tries, port, turn + n, error);
+    series->has_other_way =
+        rv == ERROR_NONE &&
+        try_ways_find_other_way(vip, &series->suspected_way, &series->other_way.way) &&
+        series->wants_other_way;
+    if (series->has_other_way) {
+        rv = start_one(&series->other_way, tries, port, turn + n, error);
     }
     if (rv != ERROR_NONE) {
         try_series_cancel(series);
@@ -166,7 +167,7 @@ void try_series_cancel(struct try_series *series)
         tries_cancel(series->slots[i].trial);
         series->slots[i].trial = NULL;
     }
-    tries_cancel(series->detour.trial);
-    series->detour.trial = NULL;
+    tries_cancel(series->other_way.trial);
+    series->other_way.trial = NULL;
     series->n_open = 0;
 }

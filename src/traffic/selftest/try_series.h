@@ -23,8 +23,8 @@ struct try_tally {
     struct ip lost_source;
 };
 
-/* True: tries have failed, but the detour was answered. */
-static inline bool try_tally_has_detour(const struct try_tally *tally)
+/* True: tries have failed, but the other way was answered. */
+static inline bool try_tally_has_other_way(const struct try_tally *tally)
 {
     return tally->gateway.family != 0 || tally->lost_source.family != 0;
 }
@@ -33,14 +33,14 @@ static inline bool try_tally_has_detour(const struct try_tally *tally)
 struct try_series {
     void *data;
     void (*done)(void *data); /* It may free the series, or start it again. */
-    bool wants_detour;        /* One further try takes try_ways_find_detour(), if it can. */
+    bool wants_other_way;     /* One further try takes try_ways_find_other_way(), if it can. */
 
     /* Read-only. */
     struct ip address;
     bool is_bgp;       /* The tries go to routers. */
     bool has_shortcut; /* See try_ways_have_shortcut(). */
-    bool has_detour;
-    struct try_way suspected_way; /* Which the detour replaces. */
+    bool has_other_way;
+    struct try_way suspected_way; /* Which the other way replaces. */
     struct try_tally tally;
     unsigned n_open;
 
@@ -54,7 +54,7 @@ struct try_series {
         struct try_way way;
         bool is_answered;
         bool is_silent;
-    } slots[TRY_SERIES_MAX], detour;
+    } slots[TRY_SERIES_MAX], other_way;
 };
 
 /* Begins N tries of PORT at VIP, with the turns from TURN on. SERIES must have none open. After an error

@@ -123,12 +123,12 @@ static bool find_gateway(const struct vip *vip, struct try_way *way)
            route_lookup_find_neighbour(routes, way->interface, &hop.gateway, way->receiver.bytes);
 }
 
-bool try_ways_find_detour(const struct vip *vip, const struct try_way *way,
-                          struct try_way *ret_detour)
+bool try_ways_find_other_way(const struct vip *vip, const struct try_way *way,
+                             struct try_way *ret_other_way)
 {
-    *ret_detour = *way;
-    return way->router.family == 0 ? find_gateway(vip, ret_detour)
-                                   : find_other_source(vip, ret_detour);
+    *ret_other_way = *way;
+    return way->router.family == 0 ? find_gateway(vip, ret_other_way)
+                                   : find_other_source(vip, ret_other_way);
 }
 
 static bool is_beside(const struct vip *vip, const struct try_way *way, const struct ip *target)

@@ -23,8 +23,8 @@ void try_ways_report_failure(const struct vip *vip, uint8_t protocol, uint16_t p
 /* Finds a second way, whose answers return differently from those of WAY. On the link it leads through the
  * default gateway, if the MAC address of that is known yet. Behind BGP it leads through the same router,
  * from the node's address on another uplink. False: there is none. */
-bool try_ways_find_detour(const struct vip *vip, const struct try_way *way,
-                          struct try_way *ret_detour);
+bool try_ways_find_other_way(const struct vip *vip, const struct try_way *way,
+                             struct try_way *ret_other_way);
 
 /* True: ADDRESS is the router of WAY, or another machine on its link. */
 bool try_ways_share_link(const struct vip *vip, const struct try_way *way,

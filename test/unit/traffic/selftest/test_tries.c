@@ -234,11 +234,11 @@ static void only_the_fate_of_real_clients_excuses_failed_tries(void **state)
         {{.clients = CLIENTS_SERVED, .is_guarded = true}, EXCUSE_SERVED},
         {{.clients = CLIENTS_SERVED, .hits_clients = true}, EXCUSE_NONE},
         {{.was_singled_out = true}, EXCUSE_SERVED},
-        {{.is_guarded = true, .has_detour = true}, EXCUSE_GUARDED},
+        {{.is_guarded = true, .has_other_way = true}, EXCUSE_GUARDED},
         {{.is_unused = true}, EXCUSE_UNUSED},
         {{.is_unused = true, .has_wrong_source = true}, EXCUSE_NONE},
-        {{.has_detour = true}, EXCUSE_DETOUR},
-        {{.clients = CLIENTS_FAILING, .is_guarded = true, .has_detour = true}, EXCUSE_NONE},
+        {{.has_other_way = true}, EXCUSE_OTHER_WAY},
+        {{.clients = CLIENTS_FAILING, .is_guarded = true, .has_other_way = true}, EXCUSE_NONE},
     };
 
     (void)state;
