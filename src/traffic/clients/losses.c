@@ -6,7 +6,7 @@
 #define NEAR_PERCENT 95
 
 /* One sample may have the answer to another client, who has arrived in the previous one. */
-#define STRANDED_REFUTATIONS 2
+#define UNROUTED_REFUTATIONS 2
 
 #define BACKOFF_US        UINT64_C(600000000)
 #define BACKOFF_DOUBLINGS 4
@@ -81,26 +81,28 @@ bool loss_is_certain(const struct loss *loss, uint64_t now_us)
     return loss->n_samples >= LOSS_SAMPLES && now_us - loss->last_us <= LOSS_MEMORY_US;
 }
 
-void stranded_add_sample(struct stranded *stranded, unsigned stages, uint64_t now_us)
+void unrouted_clients_add_sample(struct unrouted_clients *unrouted, unsigned stages,
+                                 uint64_t now_us)
 {
-    if (!has(stages, TRACE_UNROUTED) || stranded->n_served == STRANDED_REFUTATIONS ||
-        now_us == stranded->last_us) {
+    if (!has(stages, TRACE_UNROUTED) || unrouted->n_served == UNROUTED_REFUTATIONS ||
+        now_us == unrouted->last_us) {
         return;
     }
     /* If only such clients have come and are served, policy routing has a way to them. */
     if (has(stages, TRACE_DELIVERED) && !has(stages, TRACE_ARRIVED)) {
-        *stranded = (struct stranded){.n_served = stranded->n_served + 1, .last_us = now_us};
+        *unrouted =
+            (struct unrouted_clients){.n_served = unrouted->n_served + 1, .last_us = now_us};
     } else {
-        stranded->n_served = 0;
-        stranded->n_samples =
-            now_us - stranded->last_us > STRANDED_MEMORY_US ? 1 : stranded->n_samples + 1;
-        stranded->last_us = now_us;
+        unrouted->n_served = 0;
+        unrouted->n_samples =
+            now_us - unrouted->last_us > UNROUTED_MEMORY_US ? 1 : unrouted->n_samples + 1;
+        unrouted->last_us = now_us;
     }
 }
 
-bool stranded_is_certain(const struct stranded *stranded, uint64_t now_us)
+bool unrouted_clients_is_certain(const struct unrouted_clients *unrouted, uint64_t now_us)
 {
-    return stranded->n_samples >= LOSS_SAMPLES && now_us - stranded->last_us <= STRANDED_MEMORY_US;
+    return unrouted->n_samples >= LOSS_SAMPLES && now_us - unrouted->last_us <= UNROUTED_MEMORY_US;
 }
 
 static bool is_same_port(const struct known_port *a, const struct known_port *b)

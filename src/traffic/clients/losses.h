@@ -38,20 +38,21 @@ bool loss_add_sample(struct loss *loss, uint8_t protocol, unsigned stages, uint6
 bool loss_is_certain(const struct loss *loss, uint64_t now_us);
 
 /* A client repeats its SYN within this time. */
-#define STRANDED_MEMORY_US UINT64_C(10000000)
+#define UNROUTED_MEMORY_US UINT64_C(10000000)
 
 /* The TCP clients of an address to which the node has no route. Unlike a loss, they count while other
  * clients are served. A zeroed one has seen none. */
-struct stranded {
+struct unrouted_clients {
     unsigned n_samples;
     unsigned n_served; /* Samples in a row that show a way to them. Enough of those are final. */
     uint64_t last_us;
 };
 
 /* STAGES are those of one TCP port. */
-void stranded_add_sample(struct stranded *stranded, unsigned stages, uint64_t now_us);
+void unrouted_clients_add_sample(struct unrouted_clients *unrouted, unsigned stages,
+                                 uint64_t now_us);
 
-bool stranded_is_certain(const struct stranded *stranded, uint64_t now_us);
+bool unrouted_clients_is_certain(const struct unrouted_clients *unrouted, uint64_t now_us);
 
 #define SUSPECTS_MAX 8
 

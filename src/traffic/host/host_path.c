@@ -90,7 +90,7 @@ static void forget_losses(struct host_path_vip *entry)
 {
     free(entry->losses);
     entry->losses = NULL;
-    entry->stranded = (struct stranded){0};
+    entry->unrouted = (struct unrouted_clients){0};
     forget_suspects(entry);
 }
 
@@ -222,20 +222,22 @@ static bool routes_answers(const struct host_path *host_path, const struct servi
 }
 
 /* The same for clients without a route. A node with a default route lacks one only on purpose. */
-static bool name_stranded(const struct host_path *host_path, const struct host_path_vip *entry,
-                          uint64_t now_us, bool is_found, struct obstacle *obstacle)
+static bool name_unrouted_clients(const struct host_path *host_path,
+                                  const struct host_path_vip *entry, uint64_t now_us, bool is_found,
+                                  struct obstacle *obstacle)
 {
     int family = entry->vip->address.family;
-    struct obstacle stranded;
+    struct obstacle unrouted;
 
     if (host_path->has_default_route[family == 6] ||
-        !stranded_is_certain(&entry->stranded, now_us) ||
+        !unrouted_clients_is_certain(&entry->unrouted, now_us) ||
         routes_answers(host_path, get_service(entry))) {
         return is_found;
     }
-    obstacles_name_stranded(family, host_path->has_lost_default_route[family == 6], &stranded);
-    if (!is_found || stranded.finding.severity > obstacle->finding.severity) {
-        *obstacle = stranded;
+    obstacles_name_unrouted_clients(family, host_path->has_lost_default_route[family == 6],
+                                    &unrouted);
+    if (!is_found || unrouted.finding.severity > obstacle->finding.severity) {
+        *obstacle = unrouted;
     }
     return true;
 }
@@ -311,7 +313,7 @@ static void examine(struct host_path *host_path, struct host_path_vip *entry)
         if (!is_found || obstacle.finding.severity == FINDING_WARNING) {
             is_found |= name_suspect(entry, &scene, now_us, &obstacle);
         }
-        is_found = name_stranded(host_path, entry, now_us, is_found, &obstacle);
+        is_found = name_unrouted_clients(host_path, entry, now_us, is_found, &obstacle);
         waits = is_found;
         is_found = name_symptom(entry, is_found, &obstacle);
     }
@@ -365,10 +367,10 @@ static void add_sample(struct host_path *host_path, struct host_path_vip *entry,
         own_service_hurry(&entry->vip->floating->service);
     }
     if (protocol == IPPROTO_TCP) {
-        stranded_add_sample(&entry->stranded, stages, host_path->readings->started_us);
+        unrouted_clients_add_sample(&entry->unrouted, stages, host_path->readings->started_us);
     }
     if (is_news || loss->n_samples >= LOSS_SAMPLES ||
-        stranded_is_certain(&entry->stranded, host_path->readings->started_us)) {
+        unrouted_clients_is_certain(&entry->unrouted, host_path->readings->started_us)) {
         mark(host_path, entry);
     }
 }
@@ -545,7 +547,7 @@ static void follow_default_route(struct host_path *host_path, int family)
     for (struct queue *i = host_path->all.next; has && !had && i != &host_path->all; i = i->next) {
         struct host_path_vip *entry = queue_object(i, struct host_path_vip, in_all);
 
-        entry->stranded = (struct stranded){0};
+        entry->unrouted = (struct unrouted_clients){0};
         for (size_t k = 0; entry->losses != NULL && k <= get_service(entry)->n_ports; k++) {
             if (entry->losses[k].kind == LOSS_UNROUTED && entry->vip->address.family == family) {
                 entry->losses[k] = (struct loss){0};

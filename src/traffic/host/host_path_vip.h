@@ -25,7 +25,7 @@ struct host_path_vip {
 
     struct loss *losses; /* One for each port index. NULL: no client has come. */
     uint64_t losses_epoch;
-    struct stranded stranded;
+    struct unrouted_clients unrouted;
     struct wide_ports *wide;  /* Of port_learning.c. NULL: no port is known or shared. */
     struct suspect *suspects; /* SUSPECTS_MAX of them. NULL: no target has failed a client. */
 

@@ -648,7 +648,7 @@ static bool name_unrouted(const struct path *path, const struct loss *loss,
     return true;
 }
 
-void obstacles_name_stranded(int family, bool had_route, struct obstacle *ret_obstacle)
+void obstacles_name_unrouted_clients(int family, bool had_route, struct obstacle *ret_obstacle)
 {
     blame(ret_obstacle, had_route ? CODE_DEFAULT_ROUTE_LOST : CODE_DEFAULT_ROUTE_MISSING,
           FIELDS(.family = family));

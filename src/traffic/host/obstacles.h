@@ -61,9 +61,9 @@ bool obstacles_single_clients_out(const struct obstacle_scene *scene, uint8_t pr
  * port. Such rules may be meant for administrators. */
 bool obstacles_admit_without_port(const struct obstacle_scene *scene, size_t port_index);
 
-/* Names the missing default route, for which clients are certainly stranded. Their sources may be forged,
+/* Names the missing default route, for whose lack clients certainly fail. Their sources may be forged,
  * so it is an error only if the node has HAD_ROUTE. */
-void obstacles_name_stranded(int family, bool had_route, struct obstacle *ret_obstacle);
+void obstacles_name_unrouted_clients(int family, bool had_route, struct obstacle *ret_obstacle);
 
 /* Names a target whose loss is certain. False: the target gets no connections, or nothing explains why its
  * answers don't leave the node. */

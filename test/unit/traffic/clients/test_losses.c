@@ -58,15 +58,15 @@ static void udp_needs_no_answer(void **state)
 /* SAMPLES end with 0, and are a second apart. */
 static bool are_stranded(const unsigned *samples, uint64_t later_us)
 {
-    struct stranded stranded = {0};
+    struct unrouted_clients unrouted = {0};
     uint64_t now_us = MINUTE_US;
 
     for (size_t i = 0; samples[i] != 0; i++) {
         now_us += SECOND_US;
-        stranded_add_sample(&stranded, samples[i], now_us);
-        stranded_add_sample(&stranded, samples[i], now_us); /* A second port. */
+        unrouted_clients_add_sample(&unrouted, samples[i], now_us);
+        unrouted_clients_add_sample(&unrouted, samples[i], now_us); /* A second port. */
     }
-    return stranded_is_certain(&stranded, now_us + later_us);
+    return unrouted_clients_is_certain(&unrouted, now_us + later_us);
 }
 
 static void served_clients_dont_hide_those_without_a_route(void **state)
@@ -75,8 +75,8 @@ static void served_clients_dont_hide_those_without_a_route(void **state)
 
     (void)state;
     assert_false(are_stranded(SAMPLES(both, both, DELIVERED), 0));
-    assert_true(are_stranded(SAMPLES(both, both, DELIVERED, both), STRANDED_MEMORY_US));
-    assert_false(are_stranded(SAMPLES(both, both, both), STRANDED_MEMORY_US + 1));
+    assert_true(are_stranded(SAMPLES(both, both, DELIVERED, both), UNROUTED_MEMORY_US));
+    assert_false(are_stranded(SAMPLES(both, both, both), UNROUTED_MEMORY_US + 1));
     /* Policy routing serves them. */
     assert_false(are_stranded(SAMPLES(both & ~ARRIVED, both & ~ARRIVED, both, both, both), 0));
     assert_true(are_stranded(SAMPLES(both & ~ARRIVED, both, both, both), 0));
