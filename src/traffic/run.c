@@ -50,7 +50,7 @@ struct run {
     struct answered_ports answered_ports;
     struct answered_file answered_file;
     struct single_target_file single_target_file;
-    struct tries *tries;
+    struct trials *trials;
     struct client_evidence client_evidence;
     struct self_test *self_test;
     struct router_test router_test;
@@ -152,8 +152,8 @@ static int share_flows(struct run *run, const char *socket, struct error *error)
 
 static int answer_questions(struct run *run, const char *socket, struct error *error)
 {
-    const struct rpc_sources sources = {&run->vips, &run->counters,        run->conn_sync,
-                                        run->tries, &run->client_evidence, &run->answered_ports};
+    const struct rpc_sources sources = {&run->vips,  &run->counters,        run->conn_sync,
+                                        run->trials, &run->client_evidence, &run->answered_ports};
 
     return rpcs_open(&run->rpcs, &run->loop, socket, &sources, error);
 }
@@ -229,8 +229,8 @@ static void serve(struct run *run)
     flow_copies_start(&run->flow_copies, &run->loop, &run->vips);
     capacity_watch_start(&run->capacity_watch, &run->loop, &run->vips, &run->counters);
     share_watch_start(&run->share_watch, &run->loop, &run->vips);
-    run->self_test = self_test_open(&run->loop, &run->vips, run->tries, &run->client_evidence);
-    router_test_start(&run->router_test, &run->loop, &run->vips, run->tries);
+    run->self_test = self_test_open(&run->loop, &run->vips, run->trials, &run->client_evidence);
+    router_test_start(&run->router_test, &run->loop, &run->vips, run->trials);
     run->prepare.data = run;
     uv_prepare_start(&run->prepare, on_prepare);
     log_event(LOG_LEVEL_INFO, "daemon", "Serving",
@@ -262,7 +262,7 @@ static void finish(struct run *run)
     self_test_close(run->self_test);
     router_test_stop(&run->router_test);
     client_evidence_close(&run->client_evidence);
-    tries_close(run->tries);
+    trials_close(run->trials);
     sync_peers_close(&run->peers);
     run->counters.add_open = NULL;
     conn_sync_close(run->conn_sync);
@@ -313,7 +313,7 @@ int traffic_run(const struct traffic_options *options, int metrics_fd,
     }
     answered_ports_init(&run.answered_ports, &run.vips.catalog);
     counters_init(&run.counters, &run.loop);
-    run.tries = tries_open(&run.loop);
+    run.trials = trials_open(&run.loop);
     uv_prepare_init(&run.loop, &run.prepare);
     uv_timer_init(&run.loop, &run.watchdog);
     xalloc_set_end(on_no_memory, &run);

@@ -21,7 +21,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 /* An address becomes a URL, in which it must name nothing but a host and a port. */
-static void try_address(const char *text)
+static void trial_address(const char *text)
 {
     char address[REMOTE_ADDRESS_SIZE];
     char again[REMOTE_ADDRESS_SIZE];
@@ -49,7 +49,7 @@ static void try_token(const char *text)
 
         CHECK(json_string_length(json_object_get(remote, "fingerprint")) == 64);
         CHECK(json_array_size(addresses) <= LBSTATE_REMOTE_ADDRESSES_MAX);
-        try_address(json_string_value(json_array_get(addresses, 0)));
+        trial_address(json_string_value(json_array_get(addresses, 0)));
     }
     json_decref(remote);
 }
@@ -61,7 +61,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     CHECK(text != NULL);
     memcpy(text, data, size);
     text[size] = '\0';
-    try_address(text);
+    trial_address(text);
     try_token(text);
     EVP_EncodeBlock((unsigned char *)text, data, (int)size);
     try_token(text);

@@ -2,7 +2,7 @@
 
 #include "traffic/kernel/rule_text.h"
 #include "traffic/net/ip_packet.h"
-#include "traffic/net/try_mark.h"
+#include "traffic/net/trial_mark.h"
 
 #include <assert.h>
 #include <linux/netfilter/nfnetlink_log.h>
@@ -16,7 +16,7 @@ static_assert(CONNECTION_EVENTS_GROUP == 27747, "the rules have this number");
 /* The limit bounds the cost of a flood, until a reading finds that the pool isn't idle. */
 static const char family_rules[] =
     "chain pool_event {\n"
-    "    $ saddr . tcp sport @idle_pools_$ tcp dport != " TRY_PORTS_TEXT
+    "    $ saddr . tcp sport @idle_pools_$ tcp dport != " TRIAL_PORTS_TEXT
     " limit rate 1000/second burst 1000 packets log group 27747 queue-threshold 1\n"
     "}\n";
 

@@ -3,7 +3,7 @@
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/kernel/rule_text.h"
 #include "traffic/kernel/ruleset.h"
-#include "traffic/net/try_mark.h"
+#include "traffic/net/trial_mark.h"
 
 #include <assert.h>
 #include <endian.h>
@@ -29,8 +29,8 @@ static const char family_rules[] =
     "set echoed_$ { type ~ . inet_service; flags dynamic, timeout; timeout 4s; size 65536; }\n"
 
     "chain served_answer {\n"
-    "    udp dport " TRY_PORTS_TEXT " update @echoed_$ { $ saddr . udp sport } return\n"
-    "    tcp dport != " TRY_PORTS_TEXT " add @greeted_$ { $ saddr . tcp sport . $ daddr . tcp dport }\n"
+    "    udp dport " TRIAL_PORTS_TEXT " update @echoed_$ { $ saddr . udp sport } return\n"
+    "    tcp dport != " TRIAL_PORTS_TEXT " add @greeted_$ { $ saddr . tcp sport . $ daddr . tcp dport }\n"
     "    $ saddr . udp sport != @echoed_$ update @served_$ { $ saddr . meta l4proto . th sport }\n"
     "}\n"
 

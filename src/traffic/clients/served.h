@@ -1,6 +1,6 @@
 /* served.h - the ports at which real clients have just been served. A TCP client counts once it has
  * acknowledged the SYN-ACK, so an answer that is lost behind this node proves nothing. For UDP an answer
- * that leaves is enough, but only while no answer to a try leaves. Tries (try_mark.h) and the node's own clients don't count. */
+ * that leaves is enough, but only while no answer to a try leaves. Tries (trial_mark.h) and the node's own clients don't count. */
 #ifndef LBSTATE_TRAFFIC_SERVED_H
 #define LBSTATE_TRAFFIC_SERVED_H
 

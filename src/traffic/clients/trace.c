@@ -7,7 +7,7 @@
 #include "traffic/kernel/rule_text.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/sets.h"
-#include "traffic/net/try_mark.h"
+#include "traffic/net/trial_mark.h"
 
 #include <endian.h>
 #include <linux/netfilter.h>
@@ -84,7 +84,7 @@ static const char chains[] =
     "    meta l4proto tcp ct direction original jump trace_segment\n"
     "    ct status assured accept\n"
     "    tcp flags & rst == rst jump replies_reset\n"
-    "    th sport " TRY_PORTS_TEXT " jump trace_returned\n"
+    "    th sport " TRIAL_PORTS_TEXT " jump trace_returned\n"
     "    ct status dnat ct direction reply goto trace_answer\n"
     "    meta l4proto udp ct status & confirmed == 0 goto trace_arrival\n"
     "}\n"
@@ -107,10 +107,10 @@ static const char chains[] =
     "chain trace_returned {\n"
     "    meta iiftype loopback return\n"
     "    fib saddr type != local return\n"
-    "    ip id " TRY_MARK_TEXT " ip daddr @held_ip drop\n"
-    "    ip id " TRY_MARK_TEXT " ip daddr @floating_hosts_ip drop\n"
-    "    ip6 flowlabel " TRY_MARK_TEXT " ip6 daddr @held_ip6 drop\n"
-    "    ip6 flowlabel " TRY_MARK_TEXT " ip6 daddr @floating_hosts_ip6 drop\n"
+    "    ip id " TRIAL_MARK_TEXT " ip daddr @held_ip drop\n"
+    "    ip id " TRIAL_MARK_TEXT " ip daddr @floating_hosts_ip drop\n"
+    "    ip6 flowlabel " TRIAL_MARK_TEXT " ip6 daddr @held_ip6 drop\n"
+    "    ip6 flowlabel " TRIAL_MARK_TEXT " ip6 daddr @floating_hosts_ip6 drop\n"
     "}\n"
 
     /* The set has names, because saved rules with an interface's index load only while that
@@ -121,7 +121,7 @@ static const char chains[] =
     /* Only IPv4 has rp_filter. Its usual client costs one lookup of a route. */
     "chain trace_arrival {\n"
     "    meta iiftype loopback accept\n"
-    "    th sport " TRY_PORTS_TEXT " accept\n"
+    "    th sport " TRIAL_PORTS_TEXT " accept\n"
     "    jump replies_request\n"
     "    ip daddr @held_ip fib saddr . iif oif exists"
     " update @trace_arrived_ip { ip daddr . meta l4proto . th dport } accept\n"
@@ -179,7 +179,7 @@ static const char chains[] =
 
     /* A try isn't traced, so it must not let a client skip the traces. */
     "chain trace_acceptance {\n"
-    "    tcp dport " TRY_PORTS_TEXT " goto doubts_answer_own\n"
+    "    tcp dport " TRIAL_PORTS_TEXT " goto doubts_answer_own\n"
     "    jump replies_syn_ack\n"
     "    jump doubts_skip\n"
     "    jump trace_delivered\n"
@@ -222,8 +222,8 @@ static const char proven_udp_rules[] =
     "}\n"
 
     "chain trace_delivered {\n"
-    OF_UDP "udp dport != " TRY_PORTS_TEXT " " WAY " @proven_udp_$ goto replies_client_datagram\n"
-    OF_UDP "udp dport != " TRY_PORTS_TEXT " ct original $ daddr @held_$"
+    OF_UDP "udp dport != " TRIAL_PORTS_TEXT " " WAY " @proven_udp_$ goto replies_client_datagram\n"
+    OF_UDP "udp dport != " TRIAL_PORTS_TEXT " ct original $ daddr @held_$"
     " add @proven_udp_$ { " WAY " }\n"
     "}\n";
 
@@ -308,9 +308,10 @@ static void write_rule(struct buffer *text, const char *stage, const struct fami
 
 static void skip_tries(struct buffer *text, const struct family *family, const char *protocol)
 {
-    buffer_printf(
-        text, "    %s version %d ct protocol %s ct original proto-src " TRY_PORTS_TEXT " return\n",
-        family->protocol, family->number, protocol);
+    buffer_printf(text,
+                  "    %s version %d ct protocol %s ct original proto-src " TRIAL_PORTS_TEXT
+                  " return\n",
+                  family->protocol, family->number, protocol);
 }
 
 /* The kernel's time for listing a set grows with the square of its size. So the TCP targets that quick
@@ -345,7 +346,7 @@ static void write_verdict(struct buffer *text, const char *stage)
         buffer_printf(
             text,
             "chain trace_%s_%s {\n"
-            "    meta iiftype != loopback meta l4proto { tcp, udp } th sport != " TRY_PORTS_TEXT
+            "    meta iiftype != loopback meta l4proto { tcp, udp } th sport != " TRIAL_PORTS_TEXT
             " update @trace_%s_%s { %s daddr . meta l4proto . th dport }\n"
             "}\n",
             stage, ip, stage, ip, ip);
@@ -376,7 +377,7 @@ static void write_floating_stage(struct buffer *text, enum trace_stage stage)
         buffer_append_string(text, "    ip saddr @floating_hosts_ip jump served_answer\n"
                                    "    ip6 saddr @floating_hosts_ip6 jump served_answer\n");
     }
-    buffer_printf(text, "    th %cport " TRY_PORTS_TEXT " return\n",
+    buffer_printf(text, "    th %cport " TRIAL_PORTS_TEXT " return\n",
                   stage == TRACE_PASSED ? 's' : 'd');
     for (size_t i = 0; i < N_FAMILIES; i++) {
         const char *ip = families[i].protocol;

@@ -56,7 +56,7 @@ static bool includes(const struct flow_copies *copies, const struct due *due,
                      const struct flow *flow)
 {
     if (flow->protocol != IPPROTO_TCP) {
-        /* IS_OPEN would leave out the sessions of clients that have a port of try_mark.h. */
+        /* IS_OPEN would leave out the sessions of clients that have a port of trial_mark.h. */
         return due->has_udp && flow->protocol == IPPROTO_UDP;
     }
     return flow->is_open &&

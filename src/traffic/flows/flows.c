@@ -1,7 +1,7 @@
 #include "traffic/flows/flows.h"
 
 #include "traffic/kernel/nfnetlink.h"
-#include "traffic/net/try_mark.h"
+#include "traffic/net/trial_mark.h"
 
 #include <arpa/inet.h>
 #include <libnetfilter_conntrack/libnetfilter_conntrack.h>
@@ -40,7 +40,7 @@ static struct flow get_flow(const struct nf_conntrack *entry)
 {
     uint8_t state = nfct_get_attr_u8(entry, ATTR_TCP_STATE);
     uint16_t client_port = ntohs(nfct_get_attr_u16(entry, ATTR_ORIG_PORT_SRC));
-    bool is_try = try_has_port(client_port) && state < TCP_CONNTRACK_ESTABLISHED;
+    bool is_try = trial_has_port(client_port) && state < TCP_CONNTRACK_ESTABLISHED;
 
     return (struct flow){
         .protocol = nfct_get_attr_u8(entry, ATTR_L4PROTO),

@@ -5,7 +5,7 @@
 #include "traffic/kernel/rule_text.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/sets.h"
-#include "traffic/net/try_mark.h"
+#include "traffic/net/trial_mark.h"
 
 #include <endian.h>
 #include <linux/netfilter.h>
@@ -120,7 +120,7 @@ static const char family_rules[] =
     "}\n"
 
     "chain doubts_hide {\n"
-    OF_TCP "tcp flags & rst == rst tcp dport != " TRY_PORTS_TEXT " " LISTEN " @second_tries_$"
+    OF_TCP "tcp flags & rst == rst tcp dport != " TRIAL_PORTS_TEXT " " LISTEN " @second_tries_$"
     " jump doubts_count_$\n"
     "}\n"
 

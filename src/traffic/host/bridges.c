@@ -2,7 +2,7 @@
 
 #include "traffic/direct/direct_rules.h"
 #include "traffic/kernel/rule_text.h"
-#include "traffic/net/try_mark.h"
+#include "traffic/net/trial_mark.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -57,8 +57,8 @@ static const char chains[] =
     /* br_netfilter calls the hook prerouting before the daemon can read the answer to its try. */
     "chain bridges_input {\n"
     "    type filter hook input priority -190; policy accept;\n"
-    "    th dport " TRY_PORTS_TEXT " ct status ! dnat ct direction original goto screen_try\n"
-    "    tcp dport " TRY_PORTS_TEXT " ct state invalid goto screen_try\n"
+    "    th dport " TRIAL_PORTS_TEXT " ct status ! dnat ct direction original goto screen_try\n"
+    "    tcp dport " TRIAL_PORTS_TEXT " ct state invalid goto screen_try\n"
     "}\n";
 // clang-format on
 

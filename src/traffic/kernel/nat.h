@@ -75,7 +75,7 @@ struct flow {
     bool awaits_client; /* A TCP connection whose client hasn't completed the handshake. */
     bool is_unanswered;
     bool is_assured;   /* The kernel doesn't give its place to a new flow. */
-    bool is_try;       /* It has a port of try_mark.h, and is no established TCP connection. */
+    bool is_try;       /* It has a port of trial_mark.h, and is no established TCP connection. */
     uint32_t left_s;   /* Until it expires. */
     bool is_offloaded; /* To a flowtable, so its packets don't change LEFT_S. */
     bool is_admitted;  /* By nat_admits_own_clients(). Only the sweeper knows that. */

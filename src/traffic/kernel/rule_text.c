@@ -3,9 +3,9 @@
 #include "traffic/balance/slots.h"
 #include "traffic/kernel/element.h"
 #include "traffic/kernel/nat.h"
-#include "traffic/net/try_mark.h"
+#include "traffic/net/trial_mark.h"
 
-#define IS_TRY TRY_MARK_TEXT " th sport " TRY_PORTS_TEXT
+#define IS_TRY TRIAL_MARK_TEXT " th sport " TRIAL_PORTS_TEXT
 
 const struct rule_family rule_families[2] = {
     {4, "ip", "ipv4_addr", "icmp", "icmp type 3 icmp code 4", "ip id " IS_TRY},

@@ -17,7 +17,7 @@ struct rule_family {
 extern const struct rule_family rule_families[2];
 
 /* In TEMPLATE, $ is the protocol, # its version, ~ the type of an address, ^ matches "packet too big",
- * * is the TTL, and % matches a request of a try (try_mark.h). */
+ * * is the TTL, and % matches a request of a try (trial_mark.h). */
 void rule_text_expand(struct buffer *text, const struct rule_family *family, const char *template);
 
 /* Declares the sets of element.h that are in the table for direct return, or in the other one. */

@@ -23,7 +23,7 @@
 #include "traffic/clients/transfers.h"
 #include "traffic/direct/transit.h"
 #include "traffic/net/export_routes.h"
-#include "traffic/net/try_mark.h"
+#include "traffic/net/trial_mark.h"
 
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
@@ -251,7 +251,7 @@ static const char shared_chains[] =
      * A reply is a backend's answer to another holder: this table may have outlived its daemon. */
     "chain screen {\n"
     "    ct direction reply accept\n"
-    "    th dport " TRY_PORTS_TEXT " fib daddr type local jump screen_answer\n"
+    "    th dport " TRIAL_PORTS_TEXT " fib daddr type local jump screen_answer\n"
     "    ip daddr @held_ip goto refuse\n"
     "    ip6 daddr @held_ip6 goto refuse\n"
     "    ct state invalid ip saddr . tcp sport @direct_ip drop\n"
@@ -321,7 +321,7 @@ static const char shared_chains[] =
     "chain screen_prerouting {\n"
     "    type filter hook prerouting priority -90; policy accept;\n"
     "    ct status dnat accept\n"
-    "    th sport " TRY_PORTS_TEXT " jump screen_early\n"
+    "    th sport " TRIAL_PORTS_TEXT " jump screen_early\n"
     "    goto screen\n"
     "}\n"
 
@@ -329,8 +329,8 @@ static const char shared_chains[] =
      * br_netfilter, a try for a guest comes here unchanged. */
     "chain screen_early {\n"
     "    meta iifkind \"bridge\" return\n"
-    "    ip ttl " TRY_HOPS_TEXT " ip daddr != @held_ip goto screen_early_ip\n"
-    "    ip6 hoplimit " TRY_HOPS_TEXT " ip6 daddr != @held_ip6 goto screen_early_ip6\n"
+    "    ip ttl " TRIAL_HOPS_TEXT " ip daddr != @held_ip goto screen_early_ip\n"
+    "    ip6 hoplimit " TRIAL_HOPS_TEXT " ip6 daddr != @held_ip6 goto screen_early_ip6\n"
     "}\n"
 
     /* While nobody has an address, the node that still gets its clients finds no neighbour, or an outdated

@@ -268,7 +268,7 @@ static int start_probes(struct ondemand_check *e, const struct vip *vip,
                         const struct catalog_record *record, struct error *error)
 {
     if (e->is_visitor && can_visit(e, vip)) {
-        e->n_pending += visit_start(&e->visit, e->options.tries, vip, record);
+        e->n_pending += visit_start(&e->visit, e->options.trials, vip, record);
     }
     if (record->is_floating) {
         return vip->floating == NULL ? ERROR_NONE : probe_floating(e, vip, record, error);

@@ -13,7 +13,7 @@
 #ifndef LBSTATE_TRAFFIC_ONDEMAND_CHECK_H
 #define LBSTATE_TRAFFIC_ONDEMAND_CHECK_H
 
-#include "traffic/selftest/tries.h"
+#include "traffic/selftest/trials.h"
 #include "traffic/selftest/client_evidence.h"
 
 struct ondemand_check;
@@ -26,7 +26,7 @@ enum ondemand_check_kind {
 struct ondemand_check_options {
     uv_loop_t *loop;
     const struct vips *vips;
-    struct tries *tries;
+    struct trials *trials;
     struct client_evidence *client_evidence;
     enum ondemand_check_kind kind;
     struct ip address;

@@ -3,7 +3,7 @@
 #include "base/traffic_rpc.h"
 #include "traffic/host/host_path.h"
 #include "traffic/selftest/failure_level.h"
-#include "traffic/selftest/try_excuse.h"
+#include "traffic/selftest/trial_excuse.h"
 
 #include <netinet/in.h>
 #include <stdarg.h>
@@ -394,32 +394,33 @@ void steps_write_targets(struct json_writer *w, const struct ondemand_probes *pr
 
 /* The self-test has seen more than one visit can, so its finding decides if there is one. TALLY
  * is NULL for the step `link`. */
-static enum try_excuse find_excuse(const struct vips *vips, const struct ip *address,
-                                   const struct real_clients *real, const struct try_tally *tally)
+static enum trial_excuse find_excuse(const struct vips *vips, const struct ip *address,
+                                     const struct real_clients *real,
+                                     const struct trial_tally *tally)
 {
     const struct vip *vip = vips_find(vips, address);
     const struct finding *finding =
         vip == NULL ? NULL : findings_get(vip->findings, FINDING_SELF_TEST);
 
-    return try_excuse_find(&(struct try_evidence){
+    return trial_excuse_find(&(struct trial_evidence){
         .clients = real->clients,
         .is_guarded = real->question.is_guarded,
         .is_unused = real->question.is_unused,
-        .has_wrong_source = tally != NULL && tally->result.outcome == TRY_WRONG_SOURCE,
-        .has_other_way = tally != NULL && try_tally_has_other_way(tally),
+        .has_wrong_source = tally != NULL && tally->result.outcome == TRIAL_WRONG_SOURCE,
+        .has_other_way = tally != NULL && trial_tally_has_other_way(tally),
         .hits_clients = finding != NULL && finding->severity != FINDING_WARNING});
 }
 
-static const char *advise(enum try_excuse excuse, const char *usual)
+static const char *advise(enum trial_excuse excuse, const char *usual)
 {
-    return try_excuse_advise(excuse) != NULL ? try_excuse_advise(excuse) : usual;
+    return trial_excuse_advise(excuse) != NULL ? trial_excuse_advise(excuse) : usual;
 }
 
 void steps_write_heard(struct json_writer *w, const struct vips *vips, const struct ip *address,
                        const struct lookup *lookup, const struct visit *visit)
 {
     const struct step step = {w, .name = "link"};
-    enum try_excuse excuse = find_excuse(vips, address, &visit->at_any_port, NULL);
+    enum trial_excuse excuse = find_excuse(vips, address, &visit->at_any_port, NULL);
     char macs[MACS_SIZE];
 
     format_macs(lookup, macs);
@@ -439,26 +440,27 @@ void steps_write_heard(struct json_writer *w, const struct vips *vips, const str
 /* SERVICE is NULL for a floating address, whose checked port needn't be open to clients. Failed
  * connections are only a warning with an EXCUSE, or if this member IS_UNUSUAL as a client. */
 static void write_connection(const struct step *step, const struct visited_port *visited,
-                             const struct service *service, enum try_excuse excuse, bool is_unusual)
+                             const struct service *service, enum trial_excuse excuse,
+                             bool is_unusual)
 {
-    const struct try_tally *tally = &visited->series.tally;
-    enum try_outcome outcome = tally->result.outcome;
+    const struct trial_tally *tally = &visited->series.tally;
+    enum trial_outcome outcome = tally->result.outcome;
     char what[160];
 
     if (visited->error.code != ERROR_NONE) {
         say(step, UNKNOWN, "Try again", "It couldn't connect: %s", visited->error.message);
-    } else if (tally->n_failed > 0 && (visited->needs_answer || outcome != TRY_SILENT)) {
+    } else if (tally->n_failed > 0 && (visited->needs_answer || outcome != TRIAL_SILENT)) {
         failure_level_describe(tally, what, sizeof what);
         say(step, excuse != EXCUSE_NONE || is_unusual ? WARNING : FAILED,
             advise(excuse, failure_level_advise(tally, service)),
             "%u of %u connections to the listen address failed: %s", tally->n_failed,
-            tally->n_tries, what);
-    } else if (outcome == TRY_REFUSED) {
+            tally->n_trials, what);
+    } else if (outcome == TRIAL_REFUSED) {
         say(step, WARNING, "If clients use that port, see the service and its firewall", "%s",
             service == NULL ? "The holder refuses the port of the health check"
                             : "The first port of the range is refused");
-    } else if (visited->series.has_shortcut && tally->n_answered < tally->n_tries &&
-               outcome != TRY_RETURNED && (visited->needs_answer || outcome != TRY_SILENT)) {
+    } else if (visited->series.has_shortcut && tally->n_answered < tally->n_trials &&
+               outcome != TRIAL_RETURNED && (visited->needs_answer || outcome != TRIAL_SILENT)) {
         say(step, WARNING,
             "If this subnet has clients, route the backends' answers to them through the holder, "
             "or change traffic.source",
@@ -468,9 +470,9 @@ static void write_connection(const struct step *step, const struct visited_port 
         say(step, OK, NULL, "The service answers at the floating address");
     } else if (tally->n_answered > 0) {
         say(step, OK, NULL, "%u of %u connections to the listen address were answered%s",
-            tally->n_answered, tally->n_tries,
-            outcome == TRY_RETURNED ? ", and the others came back to this member" : "");
-    } else if (outcome == TRY_RETURNED) {
+            tally->n_answered, tally->n_trials,
+            outcome == TRIAL_RETURNED ? ", and the others came back to this member" : "");
+    } else if (outcome == TRIAL_RETURNED) {
         say(step, OK, NULL, "Its connections to the listen address come back to this member");
     } else {
         say(step, UNKNOWN, NULL, "An empty datagram got neither an answer nor an error");
@@ -482,20 +484,20 @@ static bool say_obstacle(const struct step *step, const struct visit *visit)
 {
     char address[IP_TEXT_SIZE];
 
-    if (!visit->has_begun || visit->obstacle == TRY_NO_LINK) {
+    if (!visit->has_begun || visit->obstacle == TRIAL_NO_LINK) {
         say(step, UNKNOWN, "See `lbctl status`",
             "It can't be a client: it lacks the record or a working link, hasn't heard the holder, "
             "or has the address");
-    } else if (visit->obstacle == TRY_NO_ROUTER) {
+    } else if (visit->obstacle == TRIAL_NO_ROUTER) {
         say(step, UNKNOWN, "See `lbctl status`", "It can't be a client: it reaches no router");
-    } else if (visit->obstacle == TRY_NO_SOURCE) {
+    } else if (visit->obstacle == TRIAL_NO_SOURCE) {
         say(step, UNKNOWN, NULL, "It can't be a client: it has no address of that family there");
-    } else if (visit->obstacle == TRY_DENIED) {
+    } else if (visit->obstacle == TRIAL_DENIED) {
         ip_format(&visit->source, address);
         say(step, UNKNOWN, NULL, "It can't be a client: " ALLOW_KEY " doesn't have its address %s",
             address);
     }
-    return !visit->has_begun || visit->obstacle != TRY_POSSIBLE;
+    return !visit->has_begun || visit->obstacle != TRIAL_POSSIBLE;
 }
 
 void steps_write_connections(struct json_writer *w, const struct vips *vips,
@@ -530,7 +532,7 @@ void steps_write_connections(struct json_writer *w, const struct vips *vips,
             is_unusual);
     }
     if (visit->has_more) {
-        say(&all, UNKNOWN, NULL, "Only the first %d ports are tried", TRY_PLAN_PORTS_MAX);
+        say(&all, UNKNOWN, NULL, "Only the first %d ports are tried", TRIAL_PLAN_PORTS_MAX);
     } else if (visit->n_ports == 0 && service == NULL) {
         say(&all, UNKNOWN, NULL,
             "It tries no port: that takes a health check, or " CLIENT_PORTS_KEY);

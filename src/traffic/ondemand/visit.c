@@ -7,7 +7,7 @@
 #include <sys/param.h>
 
 /* With so many connections per target, at most 1 of 100 visits misses one of a few equal targets. */
-#define TRIES_PER_TARGET 4
+#define TRIALS_PER_TARGET 4
 
 static void on_part_done(void *data)
 {
@@ -18,10 +18,10 @@ static void on_part_done(void *data)
     }
 }
 
-static size_t count_tries(const struct service *service, const struct service_port *port)
+static size_t count_trials(const struct service *service, const struct service_port *port)
 {
     size_t n = service_port_count_usable(service, port);
-    size_t n_least = service->is_bgp ? TRIES_PER_SERIES : 1;
+    size_t n_least = service->is_bgp ? TRIALS_PER_SERIES : 1;
 
     if (n == 0 || port->continues) {
         return 0;
@@ -29,57 +29,58 @@ static size_t count_tries(const struct service *service, const struct service_po
     if (n == 1 || port->protocol != IPPROTO_TCP) {
         return n_least;
     }
-    return MIN(MAX(n * TRIES_PER_TARGET, n_least), TRY_SERIES_MAX);
+    return MIN(MAX(n * TRIALS_PER_TARGET, n_least), TRIAL_SERIES_MAX);
 }
 
-/* A port that the self-test tries, too, is judged by the same rules. */
-static void add_port(struct visit *visit, struct tries *tries, const struct vip *vip,
-                     const struct try_plan *plan, struct try_port port, size_t n_tries)
+/* A port that the self-test trials, too, is judged by the same rules. */
+static void add_port(struct visit *visit, struct trials *trials, const struct vip *vip,
+                     const struct trial_plan *plan, struct trial_port port, size_t n_trials)
 {
-    const struct try_port *planned = try_plan_find(plan, port.protocol, port.number);
+    const struct trial_port *planned = trial_plan_find(plan, port.protocol, port.number);
     struct visited_port *visited = &visit->ports[visit->n_ports++];
     /* Each visit takes other source ports. */
     unsigned turn = (unsigned)clock_monotonic_us();
 
     visited->port = planned != NULL ? *planned : port;
-    try_port_format(port.protocol, port.number, visited->text);
+    trial_port_format(port.protocol, port.number, visited->text);
     visited->needs_answer = planned != NULL || port.protocol == IPPROTO_TCP;
     visited->series =
-        (struct try_series){.data = visit, .done = on_part_done, .wants_other_way = true};
-    visit->n_open += try_series_start(&visited->series, tries, vip, &visited->port,
-                                      (unsigned)n_tries, turn, &visited->error) == ERROR_NONE;
+        (struct trial_series){.data = visit, .done = on_part_done, .wants_other_way = true};
+    visit->n_open += trial_series_start(&visited->series, trials, vip, &visited->port,
+                                        (unsigned)n_trials, turn, &visited->error) == ERROR_NONE;
 }
 
-bool visit_start(struct visit *visit, struct tries *tries, const struct vip *vip,
+bool visit_start(struct visit *visit, struct trials *trials, const struct vip *vip,
                  const struct catalog_record *record)
 {
     const struct service *service = vip_service(vip, record);
     const struct client_ports floating = own_service_list_ports(record);
-    struct try_plan plan;
-    struct try_way way;
+    struct trial_plan plan;
+    struct trial_way way;
 
     visit->has_begun = true;
-    visit->obstacle = try_ways_find(vip, 0, &way);
+    visit->obstacle = trial_ways_find(vip, 0, &way);
     visit->source = way.source;
-    if (visit->obstacle != TRY_POSSIBLE) {
+    if (visit->obstacle != TRIAL_POSSIBLE) {
         return false;
     }
-    try_plan_make(record, service, false, &plan);
+    trial_plan_make(record, service, false, &plan);
     for (size_t i = 0; i < floating.n; i++) {
-        const struct try_port port = {.protocol = floating.all[i].protocol,
-                                      .number = floating.all[i].number,
-                                      .may_refuse = record->client_ports == NULL};
+        const struct trial_port port = {.protocol = floating.all[i].protocol,
+                                        .number = floating.all[i].number,
+                                        .may_refuse = record->client_ports == NULL};
 
-        add_port(visit, tries, vip, &plan, port, 1);
+        add_port(visit, trials, vip, &plan, port, 1);
     }
     for (size_t i = 0; service != NULL && i < service->n_ports && !visit->has_more; i++) {
         const struct service_port *port = &service->ports[i];
-        size_t n_tries = count_tries(service, port);
+        size_t n_trials = count_trials(service, port);
 
-        visit->has_more = n_tries > 0 && visit->n_ports == TRY_PLAN_PORTS_MAX;
-        if (n_tries > 0 && !visit->has_more) {
-            add_port(visit, tries, vip, &plan,
-                     (struct try_port){.protocol = port->protocol, .number = port->first}, n_tries);
+        visit->has_more = n_trials > 0 && visit->n_ports == TRIAL_PLAN_PORTS_MAX;
+        if (n_trials > 0 && !visit->has_more) {
+            add_port(visit, trials, vip, &plan,
+                     (struct trial_port){.protocol = port->protocol, .number = port->first},
+                     n_trials);
         }
     }
     return visit->n_open > 0;
@@ -137,7 +138,7 @@ void visit_cancel(struct visit *visit)
 {
     cancel_question(&visit->at_any_port);
     for (size_t i = 0; i < visit->n_ports; i++) {
-        try_series_cancel(&visit->ports[i].series);
+        trial_series_cancel(&visit->ports[i].series);
         cancel_question(&visit->ports[i].real);
     }
 }

@@ -3,7 +3,7 @@
 #ifndef LBSTATE_TRAFFIC_VISIT_H
 #define LBSTATE_TRAFFIC_VISIT_H
 
-#include "traffic/selftest/try_series.h"
+#include "traffic/selftest/trial_series.h"
 #include "traffic/selftest/client_evidence.h"
 
 /* The holder's answer on whether real clients are served. Zeroed unless the visit has failed. */
@@ -14,11 +14,11 @@ struct real_clients {
 };
 
 struct visited_port {
-    struct try_port port;
+    struct trial_port port;
     bool needs_answer; /* False: the port gets an empty datagram, and may stay silent. */
-    struct try_series series;
+    struct trial_series series;
     struct error error; /* Why the test connections couldn't start. */
-    char text[TRY_PORT_TEXT_SIZE];
+    char text[TRIAL_PORT_TEXT_SIZE];
     struct real_clients real;
 };
 
@@ -29,9 +29,9 @@ struct visit {
 
     /* Read-only. */
     bool has_begun;
-    enum try_obstacle obstacle;
-    struct ip source; /* With TRY_DENIED: this node's address, which traffic.allow lacks. */
-    struct visited_port ports[TRY_PLAN_PORTS_MAX];
+    enum trial_obstacle obstacle;
+    struct ip source; /* With TRIAL_DENIED: this node's address, which traffic.allow lacks. */
+    struct visited_port ports[TRIAL_PLAN_PORTS_MAX];
     size_t n_ports;
     bool has_more; /* Further ports aren't tried. */
     struct real_clients at_any_port;
@@ -40,8 +40,8 @@ struct visit {
 };
 
 /* Connects to each port of RECORD, which is VIP's, that has a usable target. True: DONE is called
- * within TRY_LIMIT_MS. False: the visit has ended already. */
-bool visit_start(struct visit *visit, struct tries *tries, const struct vip *vip,
+ * within TRIAL_LIMIT_MS. False: the visit has ended already. */
+bool visit_start(struct visit *visit, struct trials *trials, const struct vip *vip,
                  const struct catalog_record *record);
 
 /* After the test connections: asks MEMBER_ID whether real clients are served at each failed port;

@@ -282,7 +282,7 @@ static void start_check(struct rpc *rpc, enum ondemand_check_kind kind)
     struct rpcs *rpcs = rpc->rpcs;
     const struct ondemand_check_options options = {.loop = rpcs->timer.loop,
                                                    .vips = rpcs->sources.vips,
-                                                   .tries = rpcs->sources.tries,
+                                                   .trials = rpcs->sources.trials,
                                                    .client_evidence = rpcs->sources.client_evidence,
                                                    .kind = kind,
                                                    .address = rpc->address,

@@ -22,7 +22,7 @@
 #include "traffic/core/vips.h"
 #include "traffic/flows/counters.h"
 #include "traffic/session/caller.h"
-#include "traffic/selftest/tries.h"
+#include "traffic/selftest/trials.h"
 #include "traffic/selftest/client_evidence.h"
 #include "traffic/direct/conn_sync.h"
 
@@ -31,7 +31,7 @@ struct rpc_sources {
     const struct vips *vips;
     struct counters *counters;
     struct conn_sync *conn_sync;
-    struct tries *tries;
+    struct trials *trials;
     struct client_evidence *client_evidence;
     struct answered_ports *answered_ports;
 };

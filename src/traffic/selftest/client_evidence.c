@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/net/route_lookup.h"
-#include "traffic/selftest/try_plan.h"
+#include "traffic/selftest/trial_plan.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -17,9 +17,9 @@ static const char *const keys[] = {[CLIENTS_SERVED] = "served", [CLIENTS_FAILING
 #define UNUSED_KEY  "unused"
 
 struct served_ports {
-    struct try_plan plan;
-    char texts[TRY_PLAN_PORTS_MAX][TRY_PORT_TEXT_SIZE];
-    enum clients clients[TRY_PLAN_PORTS_MAX];
+    struct trial_plan plan;
+    char texts[TRIAL_PLAN_PORTS_MAX][TRIAL_PORT_TEXT_SIZE];
+    enum clients clients[TRIAL_PLAN_PORTS_MAX];
 };
 
 static struct served_ports read_served(const struct client_evidence *client_evidence,
@@ -31,13 +31,13 @@ static struct served_ports read_served(const struct client_evidence *client_evid
     struct served_ports served = {.plan.n_ports = 0};
 
     if (record != NULL && vip != NULL) {
-        try_plan_make(record, vip_service(vip, record), false, &served.plan);
+        trial_plan_make(record, vip_service(vip, record), false, &served.plan);
     }
     for (size_t i = 0; i < served.plan.n_ports; i++) {
-        const struct try_port *port = &served.plan.ports[i];
+        const struct trial_port *port = &served.plan.ports[i];
         struct error error;
 
-        try_port_format(port->protocol, port->number, served.texts[i]);
+        trial_port_format(port->protocol, port->number, served.texts[i]);
         if (served_find(client_evidence->socket, vip->is_direct, address, port->protocol,
                         port->number, &served.clients[i], &error) != ERROR_NONE) {
             log_event(LOG_LEVEL_DEBUG, "traffic", "Can't find out whether clients are served",

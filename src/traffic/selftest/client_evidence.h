@@ -1,4 +1,4 @@
-/* client_evidence.h - finds out whether real clients of a port are served, after failed tries. It reads this
+/* client_evidence.h - finds out whether real clients of a port are served, after failed trials. It reads this
  * node's kernel, and asks the holder by an RPC, which needs no leader. On the loop. */
 #ifndef LBSTATE_TRAFFIC_CLIENT_EVIDENCE_H
 #define LBSTATE_TRAFFIC_CLIENT_EVIDENCE_H
@@ -54,7 +54,7 @@ void client_evidence_ask(struct client_evidence *client_evidence,
 void client_evidence_cancel(struct client_evidence *client_evidence,
                             struct client_evidence_question *question);
 
-/* True: that port of VIP has a self-test, and this node's answer wouldn't excuse failed tries there.
+/* True: that port of VIP has a self-test, and this node's answer wouldn't excuse failed trials there.
  * The PORT 0: any. */
 bool client_evidence_lacks_excuse(const struct client_evidence *client_evidence,
                                   const struct vip *vip, uint8_t protocol, uint16_t port);

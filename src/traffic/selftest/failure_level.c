@@ -2,32 +2,32 @@
 
 #include <stdio.h>
 
-unsigned failure_level_count_tries(enum failure_level failure_level, size_t n_failing_ports)
+unsigned failure_level_count_trials(enum failure_level failure_level, size_t n_failing_ports)
 {
     if (failure_level == FAILURE_LEVEL_NONE || failure_level == FAILURE_LEVEL_TOTAL) {
         return 1;
     }
-    return n_failing_ports > MANY_FAILING_PORTS ? TRIES_PER_SERIES / 2 : TRIES_PER_SERIES;
+    return n_failing_ports > MANY_FAILING_PORTS ? TRIALS_PER_SERIES / 2 : TRIALS_PER_SERIES;
 }
 
 enum failure_level failure_level_advance(enum failure_level failure_level,
-                                         const struct try_tally *tally)
+                                         const struct trial_tally *tally)
 {
     if (tally->n_failed == 0) {
-        return failure_level == FAILURE_LEVEL_PARTIAL && tally->n_tries == TRIES_PER_SERIES
+        return failure_level == FAILURE_LEVEL_PARTIAL && tally->n_trials == TRIALS_PER_SERIES
                    ? FAILURE_LEVEL_FADING
                    : FAILURE_LEVEL_NONE;
     }
-    /* A link that loses a tenth of its packets fails one try in 150. */
+    /* A link that loses a tenth of its packets fails one trial in 150. */
     if (!failure_level_is_fault(failure_level) && tally->n_failed == 1) {
         return FAILURE_LEVEL_RAISED;
     }
-    return tally->n_failed == tally->n_tries ? FAILURE_LEVEL_TOTAL : FAILURE_LEVEL_PARTIAL;
+    return tally->n_failed == tally->n_trials ? FAILURE_LEVEL_TOTAL : FAILURE_LEVEL_PARTIAL;
 }
 
-void failure_level_describe(const struct try_tally *tally, char *out, size_t size)
+void failure_level_describe(const struct trial_tally *tally, char *out, size_t size)
 {
-    const struct try_result *result = &tally->result;
+    const struct trial_result *result = &tally->result;
     const struct ip *router = &tally->router;
     char sender[IP_TEXT_SIZE] = "";
     char through[IP_TEXT_SIZE + sizeof " through the router "] = "";
@@ -50,13 +50,13 @@ void failure_level_describe(const struct try_tally *tally, char *out, size_t siz
         return;
     }
     switch (result->outcome) {
-    case TRY_REFUSED:
+    case TRIAL_REFUSED:
         snprintf(out, size, "they are refused");
         break;
-    case TRY_UNREACHABLE:
+    case TRIAL_UNREACHABLE:
         snprintf(out, size, "%s reports that the destination is unreachable", sender);
         break;
-    case TRY_WRONG_SOURCE:
+    case TRIAL_WRONG_SOURCE:
         snprintf(out, size, "the answers come from %s, and clients drop those of another source",
                  sender);
         break;
@@ -65,9 +65,9 @@ void failure_level_describe(const struct try_tally *tally, char *out, size_t siz
     }
 }
 
-const char *failure_level_advise(const struct try_tally *tally, const struct service *service)
+const char *failure_level_advise(const struct trial_tally *tally, const struct service *service)
 {
-    const struct try_result *result = &tally->result;
+    const struct trial_result *result = &tally->result;
 
     if (tally->gateway.family != 0) {
         return "Clients on this link fail, too. If there are any, let the router pass answers "
@@ -78,17 +78,18 @@ const char *failure_level_advise(const struct try_tally *tally, const struct ser
         return "See the cable and the switch port that connect the holder to that link. Its route "
                "to the clients must leave a dead uplink; doc/how-to/bgp.md says how";
     }
-    if (service == NULL && result->outcome == TRY_REFUSED) {
+    if (service == NULL && result->outcome == TRIAL_REFUSED) {
         return "Check that the holder's service listens on that port at the floating address, and "
                "that no firewall rejects it";
     }
     if (service == NULL) {
-        return result->outcome == TRY_WRONG_SOURCE
+        return result->outcome == TRIAL_WRONG_SOURCE
                    ? "Let the service answer from the address that was asked; for Unbound set "
                      "`interface-automatic: yes`"
                    : "See the switch, and the holder's firewall and `ip rule`";
     }
-    if (service->is_bgp && (result->outcome == TRY_SILENT || result->outcome == TRY_UNREACHABLE)) {
+    if (service->is_bgp &&
+        (result->outcome == TRIAL_SILENT || result->outcome == TRIAL_UNREACHABLE)) {
         return "See the router's route to the address, the filters of the router and of BIRD or "
                "FRR, "
                "and the way to each of its next hops; doc/how-to/bgp.md has the commands";

@@ -2,7 +2,7 @@
 
 #include "base/clock.h"
 
-/* A tester reports after each series. One of silent tries takes 5 s with its pause and its question. */
+/* A tester reports after each series. One of silent trials takes 5 s with its pause and its question. */
 #define MEMORY_US UINT64_C(7000000)
 
 /* A tester without the store goes on with its last records, and may try what is closed to it by now. */

@@ -10,7 +10,7 @@
 
 #define ROUTER_REPORT_MINUTES (24 * 60)
 
-/* This node holds VIP, and has seen both with its tries of PORT. */
+/* This node holds VIP, and has seen both with its trials of PORT. */
 void router_reports_renew(struct vip *vip, uint8_t protocol, uint16_t port, uint64_t now_us);
 
 /* Takes a FRAME_ROUTER_REPORT about VIP. One of another cluster, or of an older record, is ignored. */

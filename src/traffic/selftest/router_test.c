@@ -8,13 +8,13 @@
 #include "traffic/net/route_lookup.h"
 #include "traffic/selftest/router_reports.h"
 #include "traffic/selftest/router_way.h"
-#include "traffic/selftest/try_plan.h"
-#include "traffic/selftest/try_ways.h"
+#include "traffic/selftest/trial_plan.h"
+#include "traffic/selftest/trial_ways.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* One try follows the other after this pause. Each makes the router and a backend ask by ARP. */
+/* One trial follows the other after this pause. Each makes the router and a backend ask by ARP. */
 #define PAUSE_MS 1000
 
 #define REPORT_MS 1000 /* For one address after the other. */
@@ -32,37 +32,38 @@ struct tried_address {
     uint64_t suspected_ms;     /* When the way last became ROUTER_SUSPECT. */
 };
 
-/* An address that this node can try through its gateway. */
+/* An address that this node can trial through its gateway. */
 struct subject {
     struct vip *vip;
-    struct try_port port;
-    struct try_way way;
-    uint16_t
-        tcp_ports[TRY_PLAN_PORTS_MAX]; /* The first ones, at which routed clients are looked for. */
+    struct trial_port port;
+    struct trial_way way;
+    uint16_t tcp_ports
+        [TRIAL_PLAN_PORTS_MAX]; /* The first ones, at which routed clients are looked for. */
     size_t n_tcp_ports;
 };
 
 static void on_tick(uv_timer_t *timer);
 
-/* The holder's try needs no answer, so traffic.allow doesn't concern it. */
-static bool find_way(const struct vip *vip, struct try_way *ret_way)
+/* The holder's trial needs no answer, so traffic.allow doesn't concern it. */
+static bool find_way(const struct vip *vip, struct trial_way *ret_way)
 {
     const struct interface *front = host_path_get_front(vip);
-    struct try_way way = {0};
+    struct trial_way way = {0};
 
     if (front != NULL && vip_is_answered(vip)) {
         way.interface = (uint32_t)front->index;
         way.source = interfaces_find_source(link_get_interfaces(vip->vips->link), front->index,
                                             vip->address.family);
-    } else if (try_ways_find(vip, 0, &way) != TRY_POSSIBLE) {
+    } else if (trial_ways_find(vip, 0, &way) != TRIAL_POSSIBLE) {
         return false;
     }
-    return way.source.family == vip->address.family && try_ways_find_other_way(vip, &way, ret_way);
+    return way.source.family == vip->address.family &&
+           trial_ways_find_other_way(vip, &way, ret_way);
 }
 
-/* The holder's try needs no backend, and so no health check. */
+/* The holder's trial needs no backend, and so no health check. */
 static bool find_unchecked_port(const struct vip *vip, const struct catalog_record *record,
-                                struct try_port *ret_port)
+                                struct trial_port *ret_port)
 {
     const struct service *service = record->service;
 
@@ -70,7 +71,7 @@ static bool find_unchecked_port(const struct vip *vip, const struct catalog_reco
         if (service->ports[i].protocol == IPPROTO_TCP &&
             !service_port_is_checked(service, &service->ports[i])) {
             *ret_port =
-                (struct try_port){.protocol = IPPROTO_TCP, .number = service->ports[i].first};
+                (struct trial_port){.protocol = IPPROTO_TCP, .number = service->ports[i].first};
             return true;
         }
     }
@@ -79,13 +80,13 @@ static bool find_unchecked_port(const struct vip *vip, const struct catalog_reco
 
 static void add_tcp_port(struct subject *subject, uint8_t protocol, uint16_t port)
 {
-    if (protocol == IPPROTO_TCP && subject->n_tcp_ports < TRY_PLAN_PORTS_MAX) {
+    if (protocol == IPPROTO_TCP && subject->n_tcp_ports < TRIAL_PLAN_PORTS_MAX) {
         subject->tcp_ports[subject->n_tcp_ports++] = port;
     }
 }
 
 static void list_tcp_ports(struct subject *subject, const struct catalog_record *record,
-                           const struct try_plan *plan)
+                           const struct trial_plan *plan)
 {
     const struct service *service = record->service;
 
@@ -104,12 +105,12 @@ static bool find_ports(const struct router_test *test, const struct ip *address,
 {
     const struct catalog_record *record = catalog_find(&test->vips->catalog, address, NULL);
     struct vip *vip = vips_find(test->vips, address);
-    struct try_plan plan;
+    struct trial_plan plan;
 
     if (vip == NULL || record == NULL || !record->has_self_test || vip->advertisement.is_bgp) {
         return false;
     }
-    try_plan_make(record, vip_service(vip, record), false, &plan);
+    trial_plan_make(record, vip_service(vip, record), false, &plan);
     if (plan.n_ports > 0) {
         ret_subject->port = plan.ports[0];
     } else if (!find_unchecked_port(vip, record, &ret_subject->port)) {
@@ -203,7 +204,7 @@ static bool had_routed_clients_at_any_port(struct router_test *test, const struc
 static bool has_only_link_clients(struct router_test *test, const struct tried_address *tried,
                                   const struct subject *subject)
 {
-    const struct try_port *port = &subject->port;
+    const struct trial_port *port = &subject->port;
 
     return tried->has_passed_as_holder && port->protocol == IPPROTO_TCP &&
            is_served(test, subject->vip, IPPROTO_TCP, port->number, false) &&
@@ -241,9 +242,9 @@ static void note(struct router_test *test, enum router_event event)
         tried->suspected_ms = uv_now(test->timer.loop);
     }
     tried->way = router_way_advance(tried->way, event);
-    tried->has_passed |= event == ROUTER_TRY_PASSED;
+    tried->has_passed |= event == ROUTER_TRIAL_PASSED;
     tried->has_passed_as_holder = vip != NULL && vip_is_answered(vip) &&
-                                  (tried->has_passed_as_holder || event == ROUTER_TRY_PASSED);
+                                  (tried->has_passed_as_holder || event == ROUTER_TRIAL_PASSED);
     if (tried->way.state != ROUTER_FAILS && vip != NULL) {
         findings_clear(vip->findings, OWNER_ROUTER_TEST);
     }
@@ -252,7 +253,7 @@ static void note(struct router_test *test, enum router_event event)
     }
 }
 
-/* -- Tries ----------------------------------------------------------------- */
+/* -- Trials ----------------------------------------------------------------- */
 
 /* The first failure has the kernel ask for the router, so that the next one knows whether it is there. */
 static enum router_event judge_failure(const struct router_test *test,
@@ -262,20 +263,20 @@ static enum router_event judge_failure(const struct router_test *test,
     enum router_state state = test->current->way.state;
 
     if (state < ROUTER_PASSES) {
-        return ROUTER_TRY_FAILED;
+        return ROUTER_TRIAL_FAILED;
     }
     if (!vip_is_answered(subject->vip) ||
         (state == ROUTER_SUSPECT && route_lookup_awaits_neighbour(routes, &subject->way.router))) {
-        return ROUTER_TRIES_VOID;
+        return ROUTER_TRIALS_VOID;
     }
     if (state == ROUTER_PASSES) {
         (void)route_lookup_recheck_neighbour(routes, &subject->way.router);
     }
-    return ROUTER_TRY_FAILED;
+    return ROUTER_TRIAL_FAILED;
 }
 
-/* A filter may stop one port. But tries that have never passed may mean nothing, so less contradicts those. */
-static bool contradicts_tries(struct router_test *test, const struct subject *subject)
+/* A filter may stop one port. But trials that have never passed may mean nothing, so less contradicts those. */
+static bool contradicts_trials(struct router_test *test, const struct subject *subject)
 {
     if (test->current->has_passed) {
         return has_routed_client(test, subject);
@@ -289,7 +290,7 @@ static void take_failure(struct router_test *test, const struct subject *subject
 {
     const struct tried_address *tried = test->current;
 
-    if (tried->way.state >= ROUTER_SUSPECT && contradicts_tries(test, subject)) {
+    if (tried->way.state >= ROUTER_SUSPECT && contradicts_trials(test, subject)) {
         /* Until then the client may have come before the fault. */
         if (tried->way.state == ROUTER_FAILS ||
             uv_now(test->timer.loop) - tried->suspected_ms >= SERVED_MEMORY_MS) {
@@ -304,7 +305,7 @@ static void take_failure(struct router_test *test, const struct subject *subject
     }
 }
 
-static void on_result(void *data, const struct try_result *result)
+static void on_result(void *data, const struct trial_result *result)
 {
     struct router_test *test = data;
     struct subject subject;
@@ -312,19 +313,19 @@ static void on_result(void *data, const struct try_result *result)
     test->trial = NULL;
     if (!find_subject(test, &test->current->address, &subject) ||
         !is_about(test->current, &subject)) {
-        note(test, ROUTER_TRIES_VOID);
-    } else if (result->outcome == TRY_ANSWERED || result->outcome == TRY_RETURNED) {
-        note(test, ROUTER_TRY_PASSED);
+        note(test, ROUTER_TRIALS_VOID);
+    } else if (result->outcome == TRIAL_ANSWERED || result->outcome == TRIAL_RETURNED) {
+        note(test, ROUTER_TRIAL_PASSED);
     } else {
         take_failure(test, &subject);
     }
     uv_timer_start(&test->timer, on_tick, PAUSE_MS, 0);
 }
 
-/* False: the try couldn't begin. */
-static bool start_try(struct router_test *test, const struct subject *subject)
+/* False: the trial couldn't begin. */
+static bool start_trial(struct router_test *test, const struct subject *subject)
 {
-    const struct try_options options = {
+    const struct trial_options options = {
         .way = subject->way,
         .to = {subject->vip->address, subject->port.number},
         .protocol = subject->port.protocol,
@@ -334,7 +335,7 @@ static bool start_try(struct router_test *test, const struct subject *subject)
         .done = on_result};
     struct error error;
 
-    if (tries_start(test->tries, &options, &test->trial, &error) != ERROR_NONE) {
+    if (trials_start(test->trials, &options, &test->trial, &error) != ERROR_NONE) {
         log_event(LOG_LEVEL_DEBUG, "traffic", "Can't try an address through the router",
                   LOG_TEXT("error", error.message));
         return false;
@@ -421,8 +422,8 @@ static struct tried_address *get_tried(struct router_test *test, const struct su
     return tried;
 }
 
-/* NULL: ADDRESS isn't due. Routed clients prove more than a try. Without tries, their packets needn't pass the
- * socket for those. But only a holder whose try has passed can report the way. */
+/* NULL: ADDRESS isn't due. Routed clients prove more than a trial. Without trials, their packets needn't pass the
+ * socket for those. But only a holder whose trial has passed can report the way. */
 static struct tried_address *find_due(struct router_test *test, const struct ip *address)
 {
     struct tried_address *tried = find_tried(test, address);
@@ -467,10 +468,10 @@ static void on_tick(uv_timer_t *timer)
     }
     if (test->current != NULL) {
         if (find_subject(test, &test->current->address, &subject) &&
-            is_about(test->current, &subject) && start_try(test, &subject)) {
+            is_about(test->current, &subject) && start_trial(test, &subject)) {
             return;
         }
-        note(test, ROUTER_TRIES_VOID);
+        note(test, ROUTER_TRIALS_VOID);
     }
     uv_timer_start(timer, on_tick, PAUSE_MS, 0);
 }
@@ -509,7 +510,7 @@ static bool send_report(const struct vip *vip)
     return true;
 }
 
-/* Reports have a timer of their own, because the tries stay with an address that fails. */
+/* Reports have a timer of their own, because the trials stay with an address that fails. */
 static void on_report_tick(uv_timer_t *timer)
 {
     struct router_test *test = timer->data;
@@ -531,9 +532,9 @@ static void on_report_tick(uv_timer_t *timer)
 /* -- Interface ------------------------------------------------------------- */
 
 void router_test_start(struct router_test *test, uv_loop_t *loop, struct vips *vips,
-                       struct tries *tries)
+                       struct trials *trials)
 {
-    *test = (struct router_test){.vips = vips, .tries = tries};
+    *test = (struct router_test){.vips = vips, .trials = trials};
     uv_timer_init(loop, &test->timer);
     test->timer.data = test;
     uv_timer_start(&test->timer, on_tick, PAUSE_MS, 0);
@@ -546,7 +547,7 @@ void router_test_start(struct router_test *test, uv_loop_t *loop, struct vips *v
 void router_test_stop(struct router_test *test)
 {
     if (test->vips != NULL) {
-        tries_cancel(test->trial);
+        trials_cancel(test->trial);
         forget_addresses(test, true);
         hash_table_close(&test->ways);
         buffer_close(&test->addresses);

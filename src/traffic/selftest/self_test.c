@@ -6,7 +6,7 @@
 #include "rules/keys/self_test.h"
 #include "traffic/selftest/failure_reports.h"
 #include "traffic/selftest/failure_level.h"
-#include "traffic/selftest/try_excuse.h"
+#include "traffic/selftest/trial_excuse.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -17,9 +17,9 @@
 
 #define ROUND_US (2 * 1000 * 1000) /* At least. */
 
-/* In each tick: 25 addresses and 100 tries a second for the rounds, and as many tries for series. */
+/* In each tick: 25 addresses and 100 trials a second for the rounds, and as many trials for series. */
 #define ADDRESSES_PER_TICK 5
-#define TRIES_PER_TICK     20
+#define TRIALS_PER_TICK    20
 
 /* A backend has no entry for a listen address from which no health check comes. So it asks by ARP,
  * and the holder answers. Such an address takes the place of so many others: one comes in a second. */
@@ -41,7 +41,7 @@
  * excuse outlasts those clients. */
 #define LASTING_EXCUSES 16
 
-/* A router that spreads the tries over good and bad ways does so with real clients, too. That rules out an excuse
+/* A router that spreads the trials over good and bad ways does so with real clients, too. That rules out an excuse
  * for so many failed series, because the next ones may miss the good ways by chance. A route that changes
  * during a series looks the same, but only once. */
 #define SPLIT_SERIES 3
@@ -64,11 +64,11 @@ struct answer {
 /* The fault of a port, or of the answers on the link. */
 struct fault {
     bool is_set;
-    enum try_excuse excuse; /* Makes it a warning. */
-    unsigned n_inexcusable; /* What is left of SPLIT_SERIES. */
-    bool has_other_way;     /* See try_tally_has_other_way(). */
+    enum trial_excuse excuse; /* Makes it a warning. */
+    unsigned n_inexcusable;   /* What is left of SPLIT_SERIES. */
+    bool has_other_way;       /* See trial_tally_has_other_way(). */
     bool has_wrong_source;
-    struct try_way lost_way; /* Whose source gets no answers. The interface 0: there is none. */
+    struct trial_way lost_way; /* Whose source gets no answers. The interface 0: there is none. */
     unsigned n_excuses;
     bool is_asking;
     struct client_evidence_question question;
@@ -78,18 +78,18 @@ struct fault {
     char text[160]; /* That of one field. */
 };
 
-/* It exists while the port has a try, or a failure level. */
+/* It exists while the port has a trial, or a failure level. */
 struct port_test {
     struct queue link;
     struct self_test *test;
     struct ip address;
     uint8_t protocol;
     uint16_t number;
-    char text[TRY_PORT_TEXT_SIZE];
+    char text[TRIAL_PORT_TEXT_SIZE];
     enum failure_level failure_level;
     unsigned turn;
     uint64_t due_us; /* Of the next series. */
-    struct try_series series;
+    struct trial_series series;
     struct fault fault;
 };
 
@@ -106,7 +106,7 @@ struct link_test {
 struct self_test {
     uv_timer_t timer;
     struct vips *vips;
-    struct tries *tries;
+    struct trials *trials;
     struct client_evidence *client_evidence;
 
     struct buffer addresses; /* Of the round. */
@@ -132,7 +132,7 @@ struct self_test {
 struct subject {
     struct vip *vip;
     const struct catalog_record *record;
-    struct try_plan plan;
+    struct trial_plan plan;
 };
 
 /* Such a holder or stand-in checks no backend, so it can't report a port that has none. It may not
@@ -181,8 +181,8 @@ static bool find_subject(const struct self_test *test, const struct ip *address,
     }
     ret_subject->vip = vip;
     ret_subject->record = record;
-    try_plan_make(record, vip_service(vip, record), is_served_without_records(vip),
-                  &ret_subject->plan);
+    trial_plan_make(record, vip_service(vip, record), is_served_without_records(vip),
+                    &ret_subject->plan);
     return ret_subject->plan.n_ports > 0 &&
            (record->is_floating ? !vip->advertisement.is_bgp : vip->health != NULL);
 }
@@ -244,7 +244,7 @@ static void publish(struct self_test *test, const struct ip *address)
         return;
     }
     fields = fault->fields;
-    fields.details = try_excuse_describe(fault->excuse);
+    fields.details = trial_excuse_describe(fault->excuse);
     fields.command = vip->floating != NULL ? "address" : "lb";
     finding_describe(fault->code, &fields, &text);
     text.severity = is_excused(fault) ? FINDING_WARNING : text.severity;
@@ -272,13 +272,13 @@ static bool passes_routed_clients(const struct fault *fault, const struct vip *v
 
     return fault->has_other_way &&
            (fault->lost_way.interface == 0 || gateway->family == 0 || vip == NULL ||
-            !try_ways_share_link(vip, &fault->lost_way, gateway));
+            !trial_ways_share_link(vip, &fault->lost_way, gateway));
 }
 
-static enum try_excuse find_excuse(const struct fault *fault, const struct vip *vip,
-                                   const struct answer *answer)
+static enum trial_excuse find_excuse(const struct fault *fault, const struct vip *vip,
+                                     const struct answer *answer)
 {
-    return try_excuse_find(&(struct try_evidence){
+    return trial_excuse_find(&(struct trial_evidence){
         .clients = answer->clients,
         .is_guarded = answer->is_guarded,
         .is_unused = answer->is_unused,
@@ -315,7 +315,7 @@ static void take_testimony(struct self_test *test, struct fault *fault, enum cli
     }
     publish(test, address);
     if (lacks_answer && vip != NULL) {
-        try_ways_report_failure(vip, protocol, port);
+        trial_ways_report_failure(vip, protocol, port);
     }
 }
 
@@ -342,7 +342,7 @@ static void set_failure_level(struct port_test *port, enum failure_level failure
 
 static void end_port(struct port_test *port)
 {
-    try_series_cancel(&port->series);
+    trial_series_cancel(&port->series);
     end_fault(port->test, &port->fault, &port->address);
     set_failure_level(port, FAILURE_LEVEL_NONE);
     queue_remove(&port->link);
@@ -350,11 +350,11 @@ static void end_port(struct port_test *port)
 }
 
 /* NULL: this node no longer tests PORT. */
-static const struct try_port *find_planned(const struct port_test *port,
-                                           struct subject *ret_subject)
+static const struct trial_port *find_planned(const struct port_test *port,
+                                             struct subject *ret_subject)
 {
     return find_subject(port->test, &port->address, ret_subject)
-               ? try_plan_find(&ret_subject->plan, port->protocol, port->number)
+               ? trial_plan_find(&ret_subject->plan, port->protocol, port->number)
                : NULL;
 }
 
@@ -378,7 +378,7 @@ static bool admits_this_node(const struct service *service)
 
 static void blame_port(struct port_test *port, const struct subject *subject)
 {
-    const struct try_tally *tally = &port->series.tally;
+    const struct trial_tally *tally = &port->series.tally;
 
     failure_level_describe(tally, port->fault.text, sizeof port->fault.text);
     port->fault.code = port->failure_level == FAILURE_LEVEL_TOTAL ? CODE_SELF_TEST_FAILS
@@ -387,11 +387,11 @@ static void blame_port(struct port_test *port, const struct subject *subject)
         (struct finding_fields){.port = port->text,
                                 .reason = port->fault.text,
                                 .advice = failure_level_advise(tally, subject->record->service)};
-    port->fault.has_other_way = try_tally_has_other_way(tally);
-    port->fault.has_wrong_source = tally->result.outcome == TRY_WRONG_SOURCE;
+    port->fault.has_other_way = trial_tally_has_other_way(tally);
+    port->fault.has_wrong_source = tally->result.outcome == TRIAL_WRONG_SOURCE;
     port->fault.lost_way =
-        tally->lost_source.family != 0 ? port->series.suspected_way : (struct try_way){0};
-    if (try_series_is_split(&port->series) && admits_this_node(subject->vip->health->service)) {
+        tally->lost_source.family != 0 ? port->series.suspected_way : (struct trial_way){0};
+    if (trial_series_is_split(&port->series) && admits_this_node(subject->vip->health->service)) {
         port->fault.n_inexcusable = SPLIT_SERIES;
     } else if (port->fault.n_inexcusable > 0) {
         port->fault.n_inexcusable--;
@@ -417,7 +417,7 @@ static bool make_room(struct self_test *test)
 }
 
 /* This shows that a session over the other family carries that of the address, too. */
-static void note_delivery(const struct self_test *test, const struct try_series *series)
+static void note_delivery(const struct self_test *test, const struct trial_series *series)
 {
     struct uplinks *uplinks = test->vips->advertisements.uplinks;
 
@@ -430,7 +430,7 @@ static void on_series_done(void *data)
 {
     struct port_test *port = data;
     struct self_test *test = port->test;
-    const struct try_tally *tally = &port->series.tally;
+    const struct trial_tally *tally = &port->series.tally;
     enum failure_level next = failure_level_advance(port->failure_level, tally);
     struct vip *vip = vips_find(test->vips, &port->address);
     struct subject subject;
@@ -438,7 +438,7 @@ static void on_series_done(void *data)
     note_delivery(test, &port->series);
     if (vip != NULL) {
         vip->was_reached |= tally->n_answered > 0 || tally->gateway.family != 0;
-        vip->was_heard |= tally->n_silent < tally->n_tries;
+        vip->was_heard |= tally->n_silent < tally->n_trials;
     }
     if (next == FAILURE_LEVEL_NONE || find_planned(port, &subject) == NULL ||
         (port->failure_level == FAILURE_LEVEL_NONE && !make_room(test))) {
@@ -456,17 +456,18 @@ static void on_series_done(void *data)
     }
 }
 
-/* Ends PORT if it can't be tried. Returns the number of tries. */
+/* Ends PORT if it can't be tried. Returns the number of trials. */
 static int begin_series(struct port_test *port, const struct subject *subject,
-                        const struct try_port *planned)
+                        const struct trial_port *planned)
 {
     struct self_test *test = port->test;
-    unsigned n = failure_level_count_tries(port->failure_level, test->n_failing_ports);
+    unsigned n = failure_level_count_trials(port->failure_level, test->n_failing_ports);
     struct error error;
     int rv;
 
     port->series.wants_other_way = port->failure_level != FAILURE_LEVEL_NONE;
-    rv = try_series_start(&port->series, test->tries, subject->vip, planned, n, port->turn, &error);
+    rv = trial_series_start(&port->series, test->trials, subject->vip, planned, n, port->turn,
+                            &error);
     n += port->series.has_other_way;
     port->turn += n;
     if (rv != ERROR_NONE && rv != ERROR_UNAVAILABLE && !test->has_logged) {
@@ -485,7 +486,7 @@ static void follow_failing_ports(struct self_test *test, uint64_t now_us)
 {
     for (struct port_test *port = next_port(test, NULL), *next; port != NULL; port = next) {
         struct subject subject;
-        const struct try_port *planned;
+        const struct trial_port *planned;
 
         next = next_port(test, port);
         if (port->failure_level == FAILURE_LEVEL_NONE) {
@@ -501,7 +502,7 @@ static void follow_failing_ports(struct self_test *test, uint64_t now_us)
 }
 
 static bool is_under_test(const struct self_test *test, const struct ip *address,
-                          const struct try_port *planned)
+                          const struct trial_port *planned)
 {
     for (struct port_test *port = next_port(test, NULL); port != NULL;
          port = next_port(test, port)) {
@@ -513,11 +514,11 @@ static bool is_under_test(const struct self_test *test, const struct ip *address
     return false;
 }
 
-/* A series follows no sooner than a try can end, so that a short refusal is no fault. */
-static void try_address(struct self_test *test, const struct subject *subject, uint64_t now_us)
+/* A series follows no sooner than a trial can end, so that a short refusal is no fault. */
+static void trial_address(struct self_test *test, const struct subject *subject, uint64_t now_us)
 {
     for (size_t i = 0; i < subject->plan.n_ports; i++) {
-        const struct try_port *planned = &subject->plan.ports[i];
+        const struct trial_port *planned = &subject->plan.ports[i];
         struct port_test *port;
 
         if (is_under_test(test, &subject->vip->address, planned)) {
@@ -530,10 +531,10 @@ static void try_address(struct self_test *test, const struct subject *subject, u
             .protocol = planned->protocol,
             .number = planned->number,
             .turn = test->n_rounds,
-            .due_us = now_us + TRY_LIMIT_MS * UINT64_C(1000),
+            .due_us = now_us + TRIAL_LIMIT_MS * UINT64_C(1000),
             .series = {.data = port, .done = on_series_done},
             .fault.question = {.port = port->text, .data = port, .done = on_port_testimony}};
-        try_port_format(port->protocol, port->number, port->text);
+        trial_port_format(port->protocol, port->number, port->text);
         queue_push(&test->ports, &port->link);
         test->round_credit -= begin_series(port, subject, planned);
     }
@@ -584,7 +585,7 @@ static void continue_round(struct self_test *test, uint64_t now_us)
         if (find_subject(test, get_address(test, test->next++), &subject)) {
             test->address_credit -=
                 test->lacks_neighbours && has_listen_source(&subject) ? NEIGHBOUR_COST : 1;
-            try_address(test, &subject, now_us);
+            trial_address(test, &subject, now_us);
         }
     }
 }
@@ -628,7 +629,7 @@ static void on_looked_up(struct lookup *lookup)
     }
 }
 
-/* Tries go to the MAC address that answers pings, so they don't show whether a client learns it. */
+/* Trials go to the MAC address that answers pings, so they don't show whether a client learns it. */
 static void test_link(struct self_test *test, uint64_t now_us)
 {
     struct link_test *link = &test->link;
@@ -685,8 +686,8 @@ static void on_tick(uv_timer_t *timer)
     uint64_t now_us = clock_monotonic_us();
 
     test->address_credit = MIN(test->address_credit, 0) + ADDRESSES_PER_TICK;
-    test->round_credit = MIN(test->round_credit, 0) + TRIES_PER_TICK;
-    test->series_credit = MIN(test->series_credit, 0) + TRIES_PER_TICK;
+    test->round_credit = MIN(test->round_credit, 0) + TRIALS_PER_TICK;
+    test->series_credit = MIN(test->series_credit, 0) + TRIALS_PER_TICK;
     follow_failing_ports(test, now_us);
     continue_round(test, now_us);
     test_link(test, now_us);
@@ -694,13 +695,13 @@ static void on_tick(uv_timer_t *timer)
     failure_reports_expire(&test->failure_reports, now_us);
 }
 
-struct self_test *self_test_open(uv_loop_t *loop, struct vips *vips, struct tries *tries,
+struct self_test *self_test_open(uv_loop_t *loop, struct vips *vips, struct trials *trials,
                                  struct client_evidence *client_evidence)
 {
     struct self_test *test = xcalloc(1, sizeof *test);
 
     test->vips = vips;
-    test->tries = tries;
+    test->trials = trials;
     test->client_evidence = client_evidence;
     test->link.fault.question =
         (struct client_evidence_question){.data = test, .done = on_link_testimony};

@@ -1,18 +1,18 @@
-/* self_test.h - regularly tries the checked addresses of other holders as a client would, and sets the
+/* self_test.h - regularly trials the checked addresses of other holders as a client would, and sets the
  * findings of the topic `self_test` (doc/reference/self-test.md). They move no address. On the
  * loop.
  *
- * A *round* gives each port one try. A port whose try fails gets series of tries until one passes. */
+ * A *round* gives each port one trial. A port whose trial fails gets series of trials until one passes. */
 #ifndef LBSTATE_TRAFFIC_SELF_TEST_H
 #define LBSTATE_TRAFFIC_SELF_TEST_H
 
-#include "traffic/selftest/tries.h"
+#include "traffic/selftest/trials.h"
 #include "traffic/selftest/client_evidence.h"
 
 struct self_test;
 
 /* All arguments must outlive the self-test. */
-struct self_test *self_test_open(uv_loop_t *loop, struct vips *vips, struct tries *tries,
+struct self_test *self_test_open(uv_loop_t *loop, struct vips *vips, struct trials *trials,
                                  struct client_evidence *client_evidence);
 
 /* TEST may be NULL. The loop must run afterwards. */

@@ -1,6 +1,6 @@
 #include "test/simulation/failover/faults.h"
 
-#include "test/simulation/failover/tries.h"
+#include "test/simulation/failover/trials.h"
 #include "test/simulation/failover/bgp.h"
 #include "test/simulation/failover/exports.h"
 #include "test/simulation/failover/routes.h"
@@ -269,7 +269,7 @@ static void apply(void)
     for (unsigned link = 0; link < world.n_links; link++) {
         apply_to_link(link);
     }
-    tries_are_filtered = has(PORT_FILTERED, NULL);
+    trials_are_filtered = has(PORT_FILTERED, NULL);
     backends.is_down[0] = has(FIRST_BACKEND_DOWN, NULL);
     backends.is_down[1] = has(SECOND_BACKEND_DOWN, NULL);
     FOR_NODES(node) {

@@ -8,7 +8,7 @@
 #include "test/simulation/failover/kernel.h"
 #include "test/simulation/failover/leader.h"
 #include "test/simulation/failover/store.h"
-#include "test/simulation/failover/tries.h"
+#include "test/simulation/failover/trials.h"
 #include "test/simulation/failover/wire.h"
 
 #include <string.h>
@@ -130,7 +130,7 @@ static bool check_missing(bool is_overdue)
         }
     }
     FOR_ADDRESSES(address) {
-        if (tries_are_filtered && faults_count() == 1 && is_tested(address) &&
+        if (trials_are_filtered && faults_count() == 1 && is_tested(address) &&
             !fails_self_test(address)) {
             if (is_overdue && world.now_ms >= holders[address->index].since_ms + RETESTED_MS) {
                 world_fail("missing finding: no self-test of %s fails", address->text);

@@ -8,7 +8,7 @@
 #include "test/simulation/failover/rules.h"
 #include "test/simulation/failover/status.h"
 #include "test/simulation/failover/store.h"
-#include "test/simulation/failover/tries.h"
+#include "test/simulation/failover/trials.h"
 #include "test/simulation/failover/watch.h"
 #include "test/simulation/failover/wire.h"
 
@@ -132,7 +132,7 @@ static void try_node(struct outcome *outcome, const struct address *address,
                watch_record(node, address)->has_wrong_backend) {
         note_failure(outcome, address, "a port has no backend", unless_checked(address));
     }
-    if (tries_are_filtered) {
+    if (trials_are_filtered) {
         note_failure(outcome, address, "a port is dropped",
                      excuse_dropped_port(address, node, link));
     }

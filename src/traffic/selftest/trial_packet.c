@@ -1,6 +1,6 @@
-#include "traffic/selftest/try_packet.h"
+#include "traffic/selftest/trial_packet.h"
 
-#include "traffic/net/try_mark.h"
+#include "traffic/net/trial_mark.h"
 #include "traffic/probes/tcp_segment.h"
 
 #include <assert.h>
@@ -12,36 +12,36 @@
 #define TCP_FLAGS_AT    13
 #define FRAGMENT_SIZE   8 /* IPv6's extension header. */
 
-static_assert(TRY_PACKET_SIZE_MAX >= TCP_SEGMENT_SIZE_MAX, "a segment is written in place");
+static_assert(TRIAL_PACKET_SIZE_MAX >= TCP_SEGMENT_SIZE_MAX, "a segment is written in place");
 
-static size_t write_segment(const struct try_ends *ends, uint8_t flags, uint32_t sequence,
+static size_t write_segment(const struct trial_ends *ends, uint8_t flags, uint32_t sequence,
                             uint8_t *out)
 {
     const struct tcp_segment segment = {.from = ends->from,
                                         .to = ends->to,
                                         .sequence = sequence,
                                         .flags = flags,
-                                        .hops = TRY_HOPS,
-                                        .mark = TRY_MARK};
+                                        .hops = TRIAL_HOPS,
+                                        .mark = TRIAL_MARK};
 
     return tcp_segment_write(&segment, out);
 }
 
-size_t try_packet_write_request(const struct try_ends *ends, const char *payload, size_t size,
-                                uint8_t out[TRY_PACKET_SIZE_MAX])
+size_t trial_packet_write_request(const struct trial_ends *ends, const char *payload, size_t size,
+                                  uint8_t out[TRIAL_PACKET_SIZE_MAX])
 {
     const struct ip_packet packet = {.from = ends->from.address,
                                      .to = ends->to.address,
                                      .protocol = IPPROTO_UDP,
-                                     .hops = TRY_HOPS,
-                                     .mark = TRY_MARK,
+                                     .hops = TRIAL_HOPS,
+                                     .mark = TRIAL_MARK,
                                      .size = UDP_SIZE + size};
     uint8_t *udp = out + ip_packet_header_size(packet.to.family);
 
     if (ends->protocol == IPPROTO_TCP) {
         return write_segment(ends, TH_SYN, ends->sequence, out);
     }
-    assert(size <= TRY_PAYLOAD_MAX);
+    assert(size <= TRIAL_PAYLOAD_MAX);
     memset(udp, 0, packet.size + 1);
     ip_packet_put_16(udp, ends->from.port);
     ip_packet_put_16(udp + 2, ends->to.port);
@@ -52,7 +52,7 @@ size_t try_packet_write_request(const struct try_ends *ends, const char *payload
     return ip_packet_finish(&packet, UDP_CHECKSUM_AT, out);
 }
 
-size_t try_packet_write_reset(const struct try_ends *ends, uint8_t out[TRY_PACKET_SIZE_MAX])
+size_t trial_packet_write_reset(const struct trial_ends *ends, uint8_t out[TRIAL_PACKET_SIZE_MAX])
 {
     assert(ends->protocol == IPPROTO_TCP);
     return write_segment(ends, TH_RST, ends->sequence + 1, out);
@@ -64,7 +64,7 @@ static bool is_end(const struct probe_target *end, const struct ip *address, con
 }
 
 /* NAT may have changed the destination of a SYN, which its sequence number identifies anyway. */
-static bool is_request(const struct try_ends *ends, const struct ip_packet *packet)
+static bool is_request(const struct trial_ends *ends, const struct ip_packet *packet)
 {
     if (packet->protocol != ends->protocol || packet->size < UDP_SIZE ||
         !is_end(&ends->from, &packet->from, packet->payload)) {
@@ -74,13 +74,13 @@ static bool is_request(const struct try_ends *ends, const struct ip_packet *pack
                                          : is_end(&ends->to, &packet->to, packet->payload + 2);
 }
 
-static bool is_translated_datagram(const struct try_ends *ends, const struct ip_packet *packet)
+static bool is_translated_datagram(const struct trial_ends *ends, const struct ip_packet *packet)
 {
     return ends->protocol == IPPROTO_UDP && packet->protocol == IPPROTO_UDP &&
-           packet->mark == TRY_MARK && is_end(&ends->from, &packet->from, packet->payload);
+           packet->mark == TRIAL_MARK && is_end(&ends->from, &packet->from, packet->payload);
 }
 
-static enum try_outcome judge_error(const struct try_ends *ends, const struct ip_packet *packet)
+static enum trial_outcome judge_error(const struct trial_ends *ends, const struct ip_packet *packet)
 {
     bool is_ipv4 = packet->to.family == 4;
     uint8_t type = packet->payload[0];
@@ -89,55 +89,57 @@ static enum try_outcome judge_error(const struct try_ends *ends, const struct ip
 
     if (!ip_packet_parse(packet->payload + UDP_SIZE, packet->size - UDP_SIZE, &quote) ||
         !is_request(ends, &quote)) {
-        return TRY_SILENT;
+        return TRIAL_SILENT;
     }
     if (type == (is_ipv4 ? ICMP_DEST_UNREACH : ICMP6_DST_UNREACH)) {
-        return code == (is_ipv4 ? ICMP_PORT_UNREACH : ICMP6_DST_UNREACH_NOPORT) ? TRY_REFUSED
-                                                                                : TRY_UNREACHABLE;
+        return code == (is_ipv4 ? ICMP_PORT_UNREACH : ICMP6_DST_UNREACH_NOPORT) ? TRIAL_REFUSED
+                                                                                : TRIAL_UNREACHABLE;
     }
-    return type == (is_ipv4 ? ICMP_TIME_EXCEEDED : ICMP6_TIME_EXCEEDED) ? TRY_UNREACHABLE
-                                                                        : TRY_SILENT;
+    return type == (is_ipv4 ? ICMP_TIME_EXCEEDED : ICMP6_TIME_EXCEEDED) ? TRIAL_UNREACHABLE
+                                                                        : TRIAL_SILENT;
 }
 
-static enum try_outcome judge_segment(const struct try_ends *ends, const struct ip_packet *packet)
+static enum trial_outcome judge_segment(const struct trial_ends *ends,
+                                        const struct ip_packet *packet)
 {
     uint8_t flags = packet->size > TCP_FLAGS_AT ? packet->payload[TCP_FLAGS_AT] : 0;
 
     if ((flags & TH_ACK) == 0 || (flags & (TH_SYN | TH_RST)) == 0 ||
         ip_packet_get_32(packet->payload + 8) != ends->sequence + 1) {
-        return TRY_SILENT;
+        return TRIAL_SILENT;
     }
     if ((flags & TH_RST) != 0) {
-        return TRY_REFUSED;
+        return TRIAL_REFUSED;
     }
-    return is_end(&ends->to, &packet->from, packet->payload) ? TRY_ANSWERED : TRY_WRONG_SOURCE;
+    return is_end(&ends->to, &packet->from, packet->payload) ? TRIAL_ANSWERED : TRIAL_WRONG_SOURCE;
 }
 
-static enum try_outcome judge(const struct try_ends *ends, const struct ip_packet *packet)
+static enum trial_outcome judge(const struct trial_ends *ends, const struct ip_packet *packet)
 {
     if (packet->size < UDP_SIZE) {
-        return TRY_SILENT;
+        return TRIAL_SILENT;
     }
     if (packet->protocol == (packet->to.family == 4 ? IPPROTO_ICMP : IPPROTO_ICMPV6)) {
         return judge_error(ends, packet);
     }
     if (is_request(ends, packet) || is_translated_datagram(ends, packet)) {
-        return TRY_RETURNED;
+        return TRIAL_RETURNED;
     }
     if (packet->protocol != ends->protocol ||
         !is_end(&ends->from, &packet->to, packet->payload + 2)) {
-        return TRY_SILENT;
+        return TRIAL_SILENT;
     }
     if (ends->protocol == IPPROTO_TCP) {
         return judge_segment(ends, packet);
     }
-    return is_end(&ends->to, &packet->from, packet->payload) ? TRY_ANSWERED : TRY_WRONG_SOURCE;
+    return is_end(&ends->to, &packet->from, packet->payload) ? TRIAL_ANSWERED : TRIAL_WRONG_SOURCE;
 }
 
-struct try_result try_packet_judge(const struct try_ends *ends, const struct ip_packet *packet)
+struct trial_result trial_packet_judge(const struct trial_ends *ends,
+                                       const struct ip_packet *packet)
 {
     struct ip_packet inner = *packet;
-    enum try_outcome outcome;
+    enum trial_outcome outcome;
 
     /* The first fragment of a large answer is enough. */
     if (inner.to.family == 6 && inner.protocol == IPPROTO_FRAGMENT && inner.size >= FRAGMENT_SIZE &&
@@ -147,5 +149,5 @@ struct try_result try_packet_judge(const struct try_ends *ends, const struct ip_
         inner.size -= FRAGMENT_SIZE;
     }
     outcome = judge(ends, &inner);
-    return (struct try_result){outcome, outcome == TRY_SILENT ? (struct ip){0} : packet->from};
+    return (struct trial_result){outcome, outcome == TRIAL_SILENT ? (struct ip){0} : packet->from};
 }

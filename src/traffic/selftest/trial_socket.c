@@ -1,7 +1,7 @@
-#include "traffic/selftest/try_socket.h"
+#include "traffic/selftest/trial_socket.h"
 
-#include "traffic/net/try_mark.h"
-#include "traffic/selftest/try_packet.h"
+#include "traffic/net/trial_mark.h"
+#include "traffic/selftest/trial_packet.h"
 
 #include <linux/filter.h>
 #include <linux/if_ether.h>
@@ -42,11 +42,11 @@ static void write_part(struct sock_filter out[NEXT_PART], bool is_ipv4)
         [SEGMENT] = BPF_STMT(BPF_LD | BPF_B | BPF_IND, 13),
         JUMP(16, BPF_JSET, TH_SYN | TH_RST, PORT, DROP),
         [PORT] = BPF_STMT(BPF_LD | BPF_H | BPF_IND, 2),
-        JUMP(18, BPF_JGE, TRY_PORT_FIRST, 19, MARK),
-        JUMP(19, BPF_JGE, TRY_PORT_FIRST + TRY_PORTS, MARK, PASS),
+        JUMP(18, BPF_JGE, TRIAL_PORT_FIRST, 19, MARK),
+        JUMP(19, BPF_JGE, TRIAL_PORT_FIRST + TRIAL_PORTS, MARK, PASS),
         [MARK] = BPF_STMT(BPF_LD | BPF_H | BPF_ABS, is_ipv4 ? 4 : 2),
-        JUMP(21, BPF_JEQ, TRY_MARK, PASS, DROP),
-        [PASS] = BPF_STMT(BPF_RET | BPF_K, TRY_PACKET_READ_SIZE),
+        JUMP(21, BPF_JEQ, TRIAL_MARK, PASS, DROP),
+        [PASS] = BPF_STMT(BPF_RET | BPF_K, TRIAL_PACKET_READ_SIZE),
         [DROP] = BPF_STMT(BPF_RET | BPF_K, 0),
     };
 
@@ -67,7 +67,7 @@ static bool attach_filter(int fd)
 
 /* A socket for all protocols gets a packet before IP does. One for IP alone gets it afterwards on newer
  * kernels, which must then copy each packet that they forward. */
-int try_socket_open(int *ret_fd, struct error *error)
+int trial_socket_open(int *ret_fd, struct error *error)
 {
     const struct sockaddr_ll address = {.sll_family = AF_PACKET, .sll_protocol = htons(ETH_P_ALL)};
     const int on = 1;
@@ -88,8 +88,8 @@ int try_socket_open(int *ret_fd, struct error *error)
     return ERROR_NONE;
 }
 
-void try_socket_send(int fd, uint32_t interface, const struct mac *receiver, const uint8_t *packet,
-                     size_t size)
+void trial_socket_send(int fd, uint32_t interface, const struct mac *receiver,
+                       const uint8_t *packet, size_t size)
 {
     struct sockaddr_ll address = {.sll_family = AF_PACKET,
                                   .sll_protocol =

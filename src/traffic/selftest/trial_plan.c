@@ -1,13 +1,13 @@
-#include "traffic/selftest/try_plan.h"
+#include "traffic/selftest/trial_plan.h"
 
 #include "traffic/floating/own_service.h"
 #include "traffic/probes/exchange.h"
 
 #include <stdio.h>
 
-_Static_assert(CLIENT_PORTS_MAX <= TRY_PLAN_PORTS_MAX, "Each named port has room");
+_Static_assert(CLIENT_PORTS_MAX <= TRIAL_PLAN_PORTS_MAX, "Each named port has room");
 
-static void add(struct try_plan *plan, struct try_port port)
+static void add(struct trial_plan *plan, struct trial_port port)
 {
     uint8_t protocol = check_settings_resolve(&port.check, port.protocol);
 
@@ -29,7 +29,7 @@ static const struct target *find_target(const struct service *service,
     return with_closed && port->n_targets > 0 ? &port->targets[0] : NULL;
 }
 
-static void add_listen_port(struct try_plan *plan, const struct service *service, size_t index,
+static void add_listen_port(struct trial_plan *plan, const struct service *service, size_t index,
                             bool with_closed)
 {
     const struct service_port *port = &service->ports[index];
@@ -39,21 +39,21 @@ static void add_listen_port(struct try_plan *plan, const struct service *service
     const struct service_check *check = target == NULL ? NULL : service_check_of(service, target);
 
     if (check != NULL && (port->protocol == IPPROTO_TCP || !check->is_elsewhere)) {
-        add(plan, (struct try_port){.protocol = port->protocol,
-                                    .number = port->first,
-                                    .may_refuse = is_range && check->is_elsewhere,
-                                    .check = service->settings[check->settings]});
+        add(plan, (struct trial_port){.protocol = port->protocol,
+                                      .number = port->first,
+                                      .may_refuse = is_range && check->is_elsewhere,
+                                      .check = service->settings[check->settings]});
     }
 }
 
-static void add_floating_ports(struct try_plan *plan, const struct catalog_record *record)
+static void add_floating_ports(struct trial_plan *plan, const struct catalog_record *record)
 {
     const struct client_ports ports = own_service_list_ports(record);
 
     for (size_t i = 0; i < ports.n; i++) {
-        struct try_port port = {.protocol = ports.all[i].protocol,
-                                .number = ports.all[i].number,
-                                .may_refuse = record->client_ports == NULL};
+        struct trial_port port = {.protocol = ports.all[i].protocol,
+                                  .number = ports.all[i].number,
+                                  .may_refuse = record->client_ports == NULL};
 
         if (record->own_check != NULL && record->own_check->port == port.number &&
             own_service_protocol(record) == port.protocol) {
@@ -63,21 +63,22 @@ static void add_floating_ports(struct try_plan *plan, const struct catalog_recor
     }
 }
 
-void try_plan_make(const struct catalog_record *record, const struct service *service,
-                   bool with_closed, struct try_plan *ret_plan)
+void trial_plan_make(const struct catalog_record *record, const struct service *service,
+                     bool with_closed, struct trial_plan *ret_plan)
 {
     ret_plan->n_ports = 0;
     if (record->is_floating) {
         add_floating_ports(ret_plan, record);
     }
     for (size_t i = 0; service != NULL && service->n_checks > 0 && i < service->n_ports &&
-                       ret_plan->n_ports < TRY_PLAN_PORTS_MAX;
+                       ret_plan->n_ports < TRIAL_PLAN_PORTS_MAX;
          i++) {
         add_listen_port(ret_plan, service, i, with_closed);
     }
 }
 
-const struct try_port *try_plan_find(const struct try_plan *plan, uint8_t protocol, uint16_t number)
+const struct trial_port *trial_plan_find(const struct trial_plan *plan, uint8_t protocol,
+                                         uint16_t number)
 {
     for (size_t i = 0; i < plan->n_ports; i++) {
         if (plan->ports[i].protocol == protocol && plan->ports[i].number == number) {
@@ -87,7 +88,7 @@ const struct try_port *try_plan_find(const struct try_plan *plan, uint8_t protoc
     return NULL;
 }
 
-void try_port_format(uint8_t protocol, uint16_t number, char out[TRY_PORT_TEXT_SIZE])
+void trial_port_format(uint8_t protocol, uint16_t number, char out[TRIAL_PORT_TEXT_SIZE])
 {
-    snprintf(out, TRY_PORT_TEXT_SIZE, "%s/%u", protocol == IPPROTO_TCP ? "tcp" : "udp", number);
+    snprintf(out, TRIAL_PORT_TEXT_SIZE, "%s/%u", protocol == IPPROTO_TCP ? "tcp" : "udp", number);
 }

@@ -1,4 +1,4 @@
-#include "traffic/selftest/try_ways.h"
+#include "traffic/selftest/trial_ways.h"
 
 #include "traffic/net/route_lookup.h"
 
@@ -18,14 +18,14 @@ static bool is_loopback(const struct ip *ip)
     return ip->family == 4 ? ip->bytes[0] == 127 : memcmp(ip->bytes, ipv6, sizeof ipv6) == 0;
 }
 
-static enum try_obstacle check_source(const struct vip *vip, const struct ip *source)
+static enum trial_obstacle check_source(const struct vip *vip, const struct ip *source)
 {
     const struct service *service = get_service(vip);
 
     if (source->family != vip->address.family || is_loopback(source)) {
-        return TRY_NO_SOURCE;
+        return TRIAL_NO_SOURCE;
     }
-    return service == NULL || allow_has(&service->allowed, source) ? TRY_POSSIBLE : TRY_DENIED;
+    return service == NULL || allow_has(&service->allowed, source) ? TRIAL_POSSIBLE : TRIAL_DENIED;
 }
 
 static size_t list_routers(const struct vip *vip, struct uplink_router out[UPLINK_ROUTERS_MAX])
@@ -40,33 +40,33 @@ static size_t list_routers(const struct vip *vip, struct uplink_router out[UPLIN
     return uplinks_get_routers(uplinks, vip->address.family, route->parent, out);
 }
 
-static enum try_obstacle find_router(const struct vip *vip, unsigned turn, struct try_way *way)
+static enum trial_obstacle find_router(const struct vip *vip, unsigned turn, struct trial_way *way)
 {
     struct uplink_router routers[UPLINK_ROUTERS_MAX];
-    enum try_obstacle obstacle = TRY_NO_ROUTER;
+    enum trial_obstacle obstacle = TRIAL_NO_ROUTER;
     size_t n = list_routers(vip, routers);
 
-    for (size_t i = 0; i < n && obstacle != TRY_POSSIBLE; i++) {
+    for (size_t i = 0; i < n && obstacle != TRIAL_POSSIBLE; i++) {
         const struct uplink_router *router = &routers[(turn + i) % n];
 
-        *way = (struct try_way){
+        *way = (struct trial_way){
             .interface = router->interface, .source = router->source, .router = router->next_hop};
         obstacle = route_lookup_find_neighbour(host_path_get_routes(vip->vips->host_path),
                                                way->interface, &way->router, way->receiver.bytes)
                        ? check_source(vip, &way->source)
-                       : TRY_NO_ROUTER;
+                       : TRIAL_NO_ROUTER;
     }
     return obstacle;
 }
 
-static enum try_obstacle find_holder(const struct vip *vip, struct try_way *way)
+static enum trial_obstacle find_holder(const struct vip *vip, struct trial_way *way)
 {
     const struct liveness_group *group = vip->monitored.group;
     const struct link *link = vip->vips->link;
     struct silence silence;
 
     if (group == NULL || !link_get_silence(link, group->pinged, &silence) || !silence.has_mac) {
-        return TRY_NO_LINK;
+        return TRIAL_NO_LINK;
     }
     way->interface = (uint32_t)group->key.interface;
     way->receiver = silence.mac;
@@ -74,13 +74,13 @@ static enum try_obstacle find_holder(const struct vip *vip, struct try_way *way)
     return check_source(vip, &way->source);
 }
 
-enum try_obstacle try_ways_find(const struct vip *vip, unsigned turn, struct try_way *ret_way)
+enum trial_obstacle trial_ways_find(const struct vip *vip, unsigned turn, struct trial_way *ret_way)
 {
-    *ret_way = (struct try_way){0};
+    *ret_way = (struct trial_way){0};
     return vip->advertisement.is_bgp ? find_router(vip, turn, ret_way) : find_holder(vip, ret_way);
 }
 
-void try_ways_report_failure(const struct vip *vip, uint8_t protocol, uint16_t port)
+void trial_ways_report_failure(const struct vip *vip, uint8_t protocol, uint16_t port)
 {
     struct uplink_router routers[UPLINK_ROUTERS_MAX];
     struct link *link = vip->vips->link;
@@ -98,14 +98,14 @@ void try_ways_report_failure(const struct vip *vip, uint8_t protocol, uint16_t p
     }
 }
 
-static bool find_other_source(const struct vip *vip, struct try_way *way)
+static bool find_other_source(const struct vip *vip, struct trial_way *way)
 {
     struct uplink_router routers[UPLINK_ROUTERS_MAX];
     size_t n = list_routers(vip, routers);
 
     for (size_t i = 0; i < n; i++) {
         if (ip_compare(&routers[i].source, &way->source) != 0 &&
-            check_source(vip, &routers[i].source) == TRY_POSSIBLE) {
+            check_source(vip, &routers[i].source) == TRIAL_POSSIBLE) {
             way->source = routers[i].source;
             return true;
         }
@@ -113,7 +113,7 @@ static bool find_other_source(const struct vip *vip, struct try_way *way)
     return false;
 }
 
-static bool find_gateway(const struct vip *vip, struct try_way *way)
+static bool find_gateway(const struct vip *vip, struct trial_way *way)
 {
     struct route_lookup *routes = host_path_get_routes(vip->vips->host_path);
     struct hop hop = route_lookup_find_default(routes, vip->address.family);
@@ -123,15 +123,15 @@ static bool find_gateway(const struct vip *vip, struct try_way *way)
            route_lookup_find_neighbour(routes, way->interface, &hop.gateway, way->receiver.bytes);
 }
 
-bool try_ways_find_other_way(const struct vip *vip, const struct try_way *way,
-                             struct try_way *ret_other_way)
+bool trial_ways_find_other_way(const struct vip *vip, const struct trial_way *way,
+                               struct trial_way *ret_other_way)
 {
     *ret_other_way = *way;
     return way->router.family == 0 ? find_gateway(vip, ret_other_way)
                                    : find_other_source(vip, ret_other_way);
 }
 
-static bool is_beside(const struct vip *vip, const struct try_way *way, const struct ip *target)
+static bool is_beside(const struct vip *vip, const struct trial_way *way, const struct ip *target)
 {
     struct hop hop = route_lookup_find(host_path_get_routes(vip->vips->host_path), target);
 
@@ -139,12 +139,13 @@ static bool is_beside(const struct vip *vip, const struct try_way *way, const st
                                      hop.interface.index == way->interface);
 }
 
-bool try_ways_share_link(const struct vip *vip, const struct try_way *way, const struct ip *address)
+bool trial_ways_share_link(const struct vip *vip, const struct trial_way *way,
+                           const struct ip *address)
 {
     return ip_compare(address, &way->router) == 0 || is_beside(vip, way, address);
 }
 
-bool try_ways_have_shortcut(const struct vip *vip, const struct try_way *way)
+bool trial_ways_have_shortcut(const struct vip *vip, const struct trial_way *way)
 {
     const struct service *service = get_service(vip);
 

@@ -1,10 +1,10 @@
 /* The packets of tries, and when failed tries are a fault. */
 #include "traffic/net/checksum.h"
-#include "traffic/net/try_mark.h"
+#include "traffic/net/trial_mark.h"
 #include "traffic/probes/tcp_segment.h"
 #include "traffic/selftest/failure_level.h"
 #include "traffic/selftest/router_way.h"
-#include "traffic/selftest/try_excuse.h"
+#include "traffic/selftest/trial_excuse.h"
 
 #include <netinet/tcp.h>
 #include <setjmp.h>
@@ -34,16 +34,16 @@ static struct probe_target end_of(const char *text, uint32_t port)
     return end;
 }
 
-static struct try_ends ends_of(const struct family *family, uint8_t protocol)
+static struct trial_ends ends_of(const struct family *family, uint8_t protocol)
 {
-    return (struct try_ends){end_of(family->own, TRY_PORT_FIRST), end_of(family->listen, 80),
-                             protocol, UINT32_MAX};
+    return (struct trial_ends){end_of(family->own, TRIAL_PORT_FIRST), end_of(family->listen, 80),
+                               protocol, UINT32_MAX};
 }
 
 /* Also judges each beginning of the packet from a copy of that size, for the sanitizers. */
-static enum try_outcome judge(const struct try_ends *ends, const uint8_t *data, size_t size)
+static enum trial_outcome judge(const struct trial_ends *ends, const uint8_t *data, size_t size)
 {
-    struct try_result result = {0};
+    struct trial_result result = {0};
 
     for (size_t n = 1; n <= size; n++) {
         uint8_t *copy = malloc(n);
@@ -51,16 +51,16 @@ static enum try_outcome judge(const struct try_ends *ends, const uint8_t *data, 
 
         assert_non_null(copy);
         memcpy(copy, data, n);
-        result = ip_packet_parse(copy, n, &packet) ? try_packet_judge(ends, &packet)
-                                                   : (struct try_result){0};
+        result = ip_packet_parse(copy, n, &packet) ? trial_packet_judge(ends, &packet)
+                                                   : (struct trial_result){0};
         free(copy);
     }
-    assert_int_equal(result.sender.family != 0, result.outcome != TRY_SILENT);
+    assert_int_equal(result.sender.family != 0, result.outcome != TRIAL_SILENT);
     return result.outcome;
 }
 
-static enum try_outcome answer(const struct try_ends *ends, struct probe_target from, uint8_t flags,
-                               uint32_t acknowledged)
+static enum trial_outcome answer(const struct trial_ends *ends, struct probe_target from,
+                                 uint8_t flags, uint32_t acknowledged)
 {
     const struct tcp_segment segment = {
         .from = from, .to = ends->from, .flags = flags, .acknowledged = acknowledged};
@@ -73,80 +73,80 @@ static void test_segments(void **state)
 {
     (void)state;
     for (size_t i = 0; i < 2; i++) {
-        const struct try_ends ends = ends_of(&families[i], IPPROTO_TCP);
+        const struct trial_ends ends = ends_of(&families[i], IPPROTO_TCP);
         const struct probe_target other = end_of(families[i].other, 8080);
-        struct try_ends translated = ends;
-        uint8_t data[TRY_PACKET_SIZE_MAX];
+        struct trial_ends translated = ends;
+        uint8_t data[TRIAL_PACKET_SIZE_MAX];
 
-        assert_int_equal(answer(&ends, ends.to, TH_SYN | TH_ACK, 0), TRY_ANSWERED);
-        assert_int_equal(answer(&ends, ends.to, TH_RST | TH_ACK, 0), TRY_REFUSED);
-        assert_int_equal(answer(&ends, other, TH_SYN | TH_ACK, 0), TRY_WRONG_SOURCE);
+        assert_int_equal(answer(&ends, ends.to, TH_SYN | TH_ACK, 0), TRIAL_ANSWERED);
+        assert_int_equal(answer(&ends, ends.to, TH_RST | TH_ACK, 0), TRIAL_REFUSED);
+        assert_int_equal(answer(&ends, other, TH_SYN | TH_ACK, 0), TRIAL_WRONG_SOURCE);
         /* These belong to earlier tries, or are forged. */
-        assert_int_equal(answer(&ends, ends.to, TH_SYN | TH_ACK, 1), TRY_SILENT);
-        assert_int_equal(answer(&ends, ends.to, TH_RST, 0), TRY_SILENT);
-        assert_int_equal(answer(&ends, ends.to, TH_ACK, 0), TRY_SILENT);
+        assert_int_equal(answer(&ends, ends.to, TH_SYN | TH_ACK, 1), TRIAL_SILENT);
+        assert_int_equal(answer(&ends, ends.to, TH_RST, 0), TRIAL_SILENT);
+        assert_int_equal(answer(&ends, ends.to, TH_ACK, 0), TRIAL_SILENT);
 
         translated.to = other;
-        assert_int_equal(judge(&ends, data, try_packet_write_request(&translated, NULL, 0, data)),
-                         TRY_RETURNED);
-        assert_int_equal(judge(&ends, data, try_packet_write_reset(&ends, data)), TRY_SILENT);
+        assert_int_equal(judge(&ends, data, trial_packet_write_request(&translated, NULL, 0, data)),
+                         TRIAL_RETURNED);
+        assert_int_equal(judge(&ends, data, trial_packet_write_reset(&ends, data)), TRIAL_SILENT);
     }
 }
 
 static void test_datagrams(void **state)
 {
-    static char payload[TRY_PAYLOAD_MAX] = "odd";
+    static char payload[TRIAL_PAYLOAD_MAX] = "odd";
 
     (void)state;
     for (size_t i = 0; i < 2; i++) {
-        const struct try_ends ends = ends_of(&families[i], IPPROTO_UDP);
-        struct try_ends back;
-        uint8_t data[TRY_PACKET_SIZE_MAX];
-        size_t size = try_packet_write_request(&ends, payload, 3, data);
+        const struct trial_ends ends = ends_of(&families[i], IPPROTO_UDP);
+        struct trial_ends back;
+        uint8_t data[TRIAL_PACKET_SIZE_MAX];
+        size_t size = trial_packet_write_request(&ends, payload, 3, data);
         size_t addresses_size = i == 0 ? 8 : 32;
         struct ip_packet packet;
         uint8_t rest[2];
 
         assert_true(ip_packet_parse(data, size, &packet));
-        assert_int_equal(packet.mark, TRY_MARK);
+        assert_int_equal(packet.mark, TRIAL_MARK);
         assert_memory_equal(packet.payload + 8, "odd", 3);
         checksum_put(
             checksum_add(IPPROTO_UDP + 11, packet.payload - addresses_size, addresses_size + 12),
             rest);
         assert_int_equal(ip_packet_get_16(rest), 0);
-        assert_int_equal(judge(&ends, data, size), TRY_RETURNED);
+        assert_int_equal(judge(&ends, data, size), TRIAL_RETURNED);
         back = ends;
         back.to = end_of(families[i].other, 8080);
-        assert_int_equal(judge(&ends, data, try_packet_write_request(&back, NULL, 0, data)),
-                         TRY_RETURNED);
+        assert_int_equal(judge(&ends, data, trial_packet_write_request(&back, NULL, 0, data)),
+                         TRIAL_RETURNED);
 
-        back = (struct try_ends){ends.to, ends.from, IPPROTO_UDP, 0};
-        size = try_packet_write_request(&back, payload, sizeof payload, data);
+        back = (struct trial_ends){ends.to, ends.from, IPPROTO_UDP, 0};
+        size = trial_packet_write_request(&back, payload, sizeof payload, data);
         assert_int_equal(size, ip_packet_header_size(ends.to.address.family) + 8 + sizeof payload);
-        assert_int_equal(judge(&ends, data, TRY_PACKET_READ_SIZE), TRY_ANSWERED);
+        assert_int_equal(judge(&ends, data, TRIAL_PACKET_READ_SIZE), TRIAL_ANSWERED);
         back.from = end_of(families[i].other, 80);
-        assert_int_equal(judge(&ends, data, try_packet_write_request(&back, NULL, 0, data)),
-                         TRY_WRONG_SOURCE);
+        assert_int_equal(judge(&ends, data, trial_packet_write_request(&back, NULL, 0, data)),
+                         TRIAL_WRONG_SOURCE);
         back.to.port++;
-        assert_int_equal(judge(&ends, data, try_packet_write_request(&back, NULL, 0, data)),
-                         TRY_SILENT);
+        assert_int_equal(judge(&ends, data, trial_packet_write_request(&back, NULL, 0, data)),
+                         TRIAL_SILENT);
     }
 }
 
 /* The error quotes only the first eight bytes of the request of QUOTED. */
-static enum try_outcome report(const struct family *family, const struct try_ends *ends,
-                               const struct try_ends *quoted, uint8_t type, uint8_t code)
+static enum trial_outcome report(const struct family *family, const struct trial_ends *ends,
+                                 const struct trial_ends *quoted, uint8_t type, uint8_t code)
 {
     size_t header_size = ip_packet_header_size(ends->to.address.family);
     const struct ip_packet packet = {.from = end_of(family->other, 0).address,
                                      .to = ends->from.address,
                                      .protocol = family->icmp,
                                      .size = 8 + header_size + 8};
-    uint8_t data[IP_PACKET_HEADER_MAX + 8 + TRY_PACKET_SIZE_MAX] = {0};
+    uint8_t data[IP_PACKET_HEADER_MAX + 8 + TRIAL_PACKET_SIZE_MAX] = {0};
 
     data[header_size] = type;
     data[header_size + 1] = code;
-    try_packet_write_request(quoted, NULL, 0, data + header_size + 8);
+    trial_packet_write_request(quoted, NULL, 0, data + header_size + 8);
     return judge(ends, data, ip_packet_finish(&packet, 2, data));
 }
 
@@ -155,15 +155,15 @@ static void test_errors(void **state)
     (void)state;
     for (size_t i = 0; i < 4; i++) {
         const struct family *f = &families[i % 2];
-        const struct try_ends ends = ends_of(f, i < 2 ? IPPROTO_TCP : IPPROTO_UDP);
-        struct try_ends other = ends;
+        const struct trial_ends ends = ends_of(f, i < 2 ? IPPROTO_TCP : IPPROTO_UDP);
+        struct trial_ends other = ends;
 
         other.from.port++;
-        assert_int_equal(report(f, &ends, &ends, f->unreachable, f->no_port), TRY_REFUSED);
-        assert_int_equal(report(f, &ends, &ends, f->unreachable, 0), TRY_UNREACHABLE);
-        assert_int_equal(report(f, &ends, &ends, f->exceeded, 0), TRY_UNREACHABLE);
-        assert_int_equal(report(f, &ends, &ends, f->too_big, 0), TRY_SILENT);
-        assert_int_equal(report(f, &ends, &other, f->unreachable, 0), TRY_SILENT);
+        assert_int_equal(report(f, &ends, &ends, f->unreachable, f->no_port), TRIAL_REFUSED);
+        assert_int_equal(report(f, &ends, &ends, f->unreachable, 0), TRIAL_UNREACHABLE);
+        assert_int_equal(report(f, &ends, &ends, f->exceeded, 0), TRIAL_UNREACHABLE);
+        assert_int_equal(report(f, &ends, &ends, f->too_big, 0), TRIAL_SILENT);
+        assert_int_equal(report(f, &ends, &other, f->unreachable, 0), TRIAL_SILENT);
     }
 }
 
@@ -176,11 +176,11 @@ static const char *advance(const char *failures, size_t n_failing_ports)
     size_t n = 0;
 
     for (; failures[n] != '\0'; n++) {
-        const struct try_tally tally = {
-            .n_tries = failure_level_count_tries(failure_level, n_failing_ports),
+        const struct trial_tally tally = {
+            .n_trials = failure_level_count_trials(failure_level, n_failing_ports),
             .n_failed = (unsigned)(failures[n] - '0')};
 
-        assert_true(tally.n_failed <= tally.n_tries);
+        assert_true(tally.n_failed <= tally.n_trials);
         failure_level = failure_level_advance(failure_level, &tally);
         states[n] = "-rTPF"[failure_level];
     }
@@ -204,31 +204,31 @@ static void test_only_the_first_ports_are_tried(void **state)
     struct check_settings settings = {0};
     struct service_check check = {0};
     struct target target = {.state = TARGET_ACTIVE};
-    struct service_port ports[TRY_PLAN_PORTS_MAX + 1];
+    struct service_port ports[TRIAL_PLAN_PORTS_MAX + 1];
     const struct service service = {.ports = ports,
-                                    .n_ports = TRY_PLAN_PORTS_MAX + 1,
+                                    .n_ports = TRIAL_PLAN_PORTS_MAX + 1,
                                     .checks = &check,
                                     .n_checks = 1,
                                     .settings = &settings};
-    struct try_plan plan;
+    struct trial_plan plan;
 
     (void)state;
-    for (uint16_t i = 0; i <= TRY_PLAN_PORTS_MAX; i++) {
+    for (uint16_t i = 0; i <= TRIAL_PLAN_PORTS_MAX; i++) {
         ports[i] =
             (struct service_port){.protocol = IPPROTO_TCP, .targets = &target, .n_targets = 1};
         ports[i].first = ports[i].last = (uint16_t)(80 + i);
     }
-    try_plan_make(&(struct catalog_record){0}, &service, false, &plan);
+    trial_plan_make(&(struct catalog_record){0}, &service, false, &plan);
     assert_int_equal(plan.n_ports, 16);
-    assert_non_null(try_plan_find(&plan, IPPROTO_TCP, 95));
-    assert_null(try_plan_find(&plan, IPPROTO_TCP, 96));
+    assert_non_null(trial_plan_find(&plan, IPPROTO_TCP, 95));
+    assert_null(trial_plan_find(&plan, IPPROTO_TCP, 96));
 }
 
-static void only_the_fate_of_real_clients_excuses_failed_tries(void **state)
+static void only_the_fate_of_real_clients_excuses_failed_trials(void **state)
 {
     static const struct {
-        struct try_evidence evidence;
-        enum try_excuse excuse;
+        struct trial_evidence evidence;
+        enum trial_excuse excuse;
     } cases[] = {
         {{.clients = CLIENTS_UNKNOWN}, EXCUSE_NONE},
         {{.clients = CLIENTS_SERVED, .is_guarded = true}, EXCUSE_SERVED},
@@ -243,7 +243,7 @@ static void only_the_fate_of_real_clients_excuses_failed_tries(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        assert_int_equal(try_excuse_find(&cases[i].evidence), cases[i].excuse);
+        assert_int_equal(trial_excuse_find(&cases[i].evidence), cases[i].excuse);
     }
 }
 
@@ -282,7 +282,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_a_way_through_the_router_that_has_worked_can_fail),
-        cmocka_unit_test(only_the_fate_of_real_clients_excuses_failed_tries),
+        cmocka_unit_test(only_the_fate_of_real_clients_excuses_failed_trials),
         cmocka_unit_test(test_segments),
         cmocka_unit_test(test_datagrams),
         cmocka_unit_test(test_errors),

@@ -1,4 +1,4 @@
-#include "traffic/selftest/try_excuse.h"
+#include "traffic/selftest/trial_excuse.h"
 
 static const struct {
     const char *details;
@@ -14,7 +14,7 @@ static const struct {
     [EXCUSE_OTHER_WAY] = {". So routed clients get through", NULL},
 };
 
-enum try_excuse try_excuse_find(const struct try_evidence *evidence)
+enum trial_excuse trial_excuse_find(const struct trial_evidence *evidence)
 {
     if (evidence->hits_clients) {
         return EXCUSE_NONE;
@@ -34,12 +34,12 @@ enum try_excuse try_excuse_find(const struct try_evidence *evidence)
     return evidence->has_other_way ? EXCUSE_OTHER_WAY : EXCUSE_NONE;
 }
 
-const char *try_excuse_describe(enum try_excuse excuse)
+const char *trial_excuse_describe(enum trial_excuse excuse)
 {
     return texts[excuse].details;
 }
 
-const char *try_excuse_advise(enum try_excuse excuse)
+const char *trial_excuse_advise(enum trial_excuse excuse)
 {
     return texts[excuse].advice;
 }

@@ -1,0 +1,28 @@
+/* trial_mark.h - how a node recognizes the trials of another member (selftest/trials.h), which it neither
+ * counts nor traces.
+ *
+ * A trial has a source port above those that Linux gives its clients. A few clients of other systems have
+ * such a port too, so what must be exact also tests the mark: IPv4's identification, or IPv6's flow
+ * label. Answers lack the mark. */
+#ifndef LBSTATE_TRAFFIC_TRIAL_MARK_H
+#define LBSTATE_TRAFFIC_TRIAL_MARK_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define TRIAL_PORT_FIRST 61000
+#define TRIAL_PORTS      64
+#define TRIAL_MARK       27746
+#define TRIAL_HOPS       64
+
+/* The same for nft. */
+#define TRIAL_PORTS_TEXT "61000-61063"
+#define TRIAL_MARK_TEXT  "27746"
+#define TRIAL_HOPS_TEXT  "64"
+
+static inline bool trial_has_port(uint32_t port)
+{
+    return port >= TRIAL_PORT_FIRST && port < TRIAL_PORT_FIRST + TRIAL_PORTS;
+}
+
+#endif

@@ -1,0 +1,174 @@
+#include "traffic/selftest/trial_series.h"
+
+#include <assert.h>
+
+static void on_other_way_result(void *data, const struct trial_result *result)
+{
+    struct trial_slot *slot = data;
+
+    slot->trial = NULL;
+    slot->is_answered = result->outcome == TRIAL_ANSWERED;
+}
+
+static bool loses_only_source(const struct trial_series *series)
+{
+    for (size_t i = 0; i < series->tally.n_trials; i++) {
+        const struct trial_slot *slot = &series->slots[i];
+
+        if (ip_compare(&slot->way.source, &series->suspected_way.source) == 0
+                ? !slot->is_silent
+                : !slot->is_answered) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Silent trials take the longest time, so the other way has had its chance where it counts. */
+static void finish(struct trial_series *series)
+{
+    struct trial_tally *tally = &series->tally;
+
+    if (series->expects_answer && tally->n_silent == tally->n_trials) {
+        tally->n_failed = tally->n_trials;
+    }
+    if (series->other_way.is_answered && series->is_bgp && loses_only_source(series)) {
+        tally->lost_source = series->suspected_way.source;
+    }
+    if (series->other_way.is_answered && !series->is_bgp && tally->n_failed == tally->n_trials &&
+        tally->result.outcome == TRIAL_SILENT) {
+        tally->gateway = series->other_way.way.router;
+    }
+    trial_series_cancel(series);
+    series->done(series->data);
+}
+
+static void on_result(void *data, const struct trial_result *result)
+{
+    struct trial_slot *slot = data;
+    struct trial_series *series = slot->series;
+    struct trial_tally *tally = &series->tally;
+    /* The holder may have changed the port, and then a direct answer isn't even seen. */
+    bool is_bypassed = series->has_shortcut &&
+                       (result->outcome == TRIAL_WRONG_SOURCE || result->outcome == TRIAL_SILENT);
+    bool fails = !is_bypassed && trial_outcome_fails(result->outcome, series->may_refuse);
+
+    slot->trial = NULL;
+    slot->is_answered = result->outcome == TRIAL_ANSWERED || result->outcome == TRIAL_RETURNED;
+    slot->is_silent = result->outcome == TRIAL_SILENT;
+    if (result->outcome != TRIAL_ANSWERED &&
+        (tally->n_failed == 0 || (fails && tally->result.outcome == TRIAL_SILENT))) {
+        tally->result = *result;
+        tally->router = slot->way.router;
+    }
+    tally->n_answered += result->outcome == TRIAL_ANSWERED;
+    tally->n_failed += fails;
+    tally->n_silent += result->outcome == TRIAL_SILENT;
+    if (--series->n_open == 0) {
+        finish(series);
+    }
+}
+
+/* SLOT has its way. */
+static int start_one(struct trial_slot *slot, struct trials *trials, const struct trial_port *port,
+                     unsigned turn, struct error *error)
+{
+    struct trial_series *series = slot->series;
+    const struct trial_options options = {
+        .way = slot->way,
+        .to = {series->address, port->number},
+        .protocol = port->protocol,
+        .check = port->check.type == CHECK_DEFAULT ? NULL : &port->check,
+        .turn = turn,
+        .is_passed_on = series->is_passed_on,
+        .data = slot,
+        .done = slot == &series->other_way ? on_other_way_result : on_result};
+
+    return trials_start(trials, &options, &slot->trial, error);
+}
+
+/* NAT, and a backend on this node, would answer where no packet socket sees it. */
+static bool passes_on(const struct vip *vip)
+{
+    return vip->is_direct && vip->health != NULL && !vip->health->service->has_own_target;
+}
+
+/* Returns a way of SERIES through ROUTER, or else its first one. */
+static const struct trial_way *find_way(const struct trial_series *series, const struct ip *router)
+{
+    for (size_t i = 0; i < series->tally.n_trials; i++) {
+        if (ip_compare(&series->slots[i].way.router, router) == 0) {
+            return &series->slots[i].way;
+        }
+    }
+    return &series->slots[0].way;
+}
+
+int trial_series_start(struct trial_series *series, struct trials *trials, const struct vip *vip,
+                       const struct trial_port *port, unsigned n, unsigned turn,
+                       struct error *error)
+{
+    const struct ip suspected_router = series->tally.router; /* Of the series before. */
+    int rv = ERROR_NONE;
+
+    assert(series->n_open == 0 && n > 0 && n <= TRIAL_SERIES_MAX);
+    *series = (struct trial_series){
+        .data = series->data,
+        .done = series->done,
+        .wants_other_way = series->wants_other_way,
+        .address = vip->address,
+        .is_bgp = vip->advertisement.is_bgp,
+        .tally.n_trials = n,
+        .n_open = n,
+        .may_refuse = port->may_refuse,
+        .is_passed_on = passes_on(vip),
+        /* Flows of UDP outlast their trials, so the holder may change the port of each. */
+        .expects_answer = port->protocol == IPPROTO_TCP && vip->was_heard,
+        .other_way.series = series};
+    for (unsigned i = 0; i < n && rv == ERROR_NONE; i++) {
+        struct trial_slot *slot = &series->slots[i];
+
+        slot->series = series;
+        rv = trial_ways_find(vip, turn + i, &slot->way) == TRIAL_POSSIBLE
+                 ? start_one(slot, trials, port, turn + i, error)
+                 : error_set(error, ERROR_UNAVAILABLE, "The node can't be a client");
+    }
+    series->suspected_way = *find_way(series, &suspected_router);
+    /* Each search has the kernel ask for the gateway, so its MAC address is known before it is needed. */
+    series->has_other_way =
+        rv == ERROR_NONE &&
+        trial_ways_find_other_way(vip, &series->suspected_way, &series->other_way.way) &&
+        series->wants_other_way;
+    if (series->has_other_way) {
+        rv = start_one(&series->other_way, trials, port, turn + n, error);
+    }
+    if (rv != ERROR_NONE) {
+        trial_series_cancel(series);
+        return rv;
+    }
+    series->has_shortcut = trial_ways_have_shortcut(vip, &series->slots[0].way);
+    return ERROR_NONE;
+}
+
+bool trial_series_is_split(const struct trial_series *series)
+{
+    for (size_t i = 0; series->is_bgp && series->tally.n_failed > 0 && i < series->tally.n_trials;
+         i++) {
+        if (series->slots[i].is_answered &&
+            ip_compare(&series->slots[i].way.router, &series->tally.router) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void trial_series_cancel(struct trial_series *series)
+{
+    for (size_t i = 0; i < TRIAL_SERIES_MAX; i++) {
+        trials_cancel(series->slots[i].trial);
+        series->slots[i].trial = NULL;
+    }
+    trials_cancel(series->other_way.trial);
+    series->other_way.trial = NULL;
+    series->n_open = 0;
+}

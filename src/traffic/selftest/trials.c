@@ -1,0 +1,277 @@
+#include "traffic/selftest/trials.h"
+
+#include "base/random.h"
+#include "base/xalloc.h"
+#include "traffic/net/trial_mark.h"
+#include "traffic/probes/exchange.h"
+#include "traffic/selftest/trial_socket.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+/* The socket is read with each tick, so a flood of its packets can't keep the loop busy. */
+#define TICK_MS   50
+#define READS_MAX 2048
+
+#define REPEAT_MS 1000
+
+/* The socket costs each packet of the node a little time, and its closing takes milliseconds. */
+#define IDLE_MS 30000
+
+struct trial {
+    struct queue link;
+    struct trials *trials;
+    struct trial_ends ends;
+    struct trial_way way;
+    struct trial_result result;
+    bool is_passed_on;
+    bool is_decided;
+    unsigned waited_ms;
+    struct buffer payload;
+    void *data;
+    void (*done)(void *data, const struct trial_result *result);
+};
+
+struct trials {
+    uv_timer_t timer;
+    int fd; /* -1: it isn't open. */
+    struct queue open;
+    bool is_ticking;
+};
+
+static void send_request(const struct trial *trial)
+{
+    uint8_t packet[TRIAL_PACKET_SIZE_MAX];
+    size_t size =
+        trial_packet_write_request(&trial->ends, trial->payload.data, trial->payload.size, packet);
+
+    trial_socket_send(trial->trials->fd, trial->way.interface, &trial->way.receiver, packet, size);
+}
+
+/* Without an answer, too, a reset ends what the holder and the backend keep of the SYN. */
+static void end(struct trial *trial)
+{
+    uint8_t packet[TRIAL_PACKET_SIZE_MAX];
+
+    if (trial->ends.protocol == IPPROTO_TCP && trial->result.outcome != TRIAL_REFUSED) {
+        size_t size = trial_packet_write_reset(&trial->ends, packet);
+
+        trial_socket_send(trial->trials->fd, trial->way.interface, &trial->way.receiver, packet,
+                          size);
+    }
+    queue_remove(&trial->link);
+    buffer_close(&trial->payload);
+    free(trial);
+}
+
+/* A datagram from another address may be a stray one, or the answer to another trial from the same
+ * port. So it counts only if no trial expects it, and only if nothing better follows. */
+static void take_packet(struct trials *trials, const struct ip_packet *packet)
+{
+    for (struct queue *i = trials->open.next; i != &trials->open; i = i->next) {
+        struct trial *trial = queue_object(i, struct trial, link);
+        struct trial_result result = trial_packet_judge(&trial->ends, packet);
+
+        if (result.outcome == TRIAL_RETURNED && trial->is_passed_on) {
+            return;
+        }
+        if (result.outcome != TRIAL_SILENT &&
+            (result.outcome != TRIAL_WRONG_SOURCE || trial->ends.protocol == IPPROTO_TCP)) {
+            trial->result = trial->is_decided ? trial->result : result;
+            trial->is_decided = true;
+            return;
+        }
+    }
+    for (struct queue *i = trials->open.next; i != &trials->open; i = i->next) {
+        struct trial *trial = queue_object(i, struct trial, link);
+        struct trial_result result = trial_packet_judge(&trial->ends, packet);
+
+        if (result.outcome == TRIAL_WRONG_SOURCE && !trial->is_decided) {
+            trial->result = result;
+        }
+    }
+}
+
+static void read_packets(struct trials *trials)
+{
+    for (unsigned i = 0; i < READS_MAX && trials->fd >= 0; i++) {
+        uint8_t data[TRIAL_PACKET_READ_SIZE];
+        ssize_t size = recv(trials->fd, data, sizeof data, 0);
+        struct ip_packet packet;
+
+        if (size < 0) {
+            break;
+        }
+        if (ip_packet_parse(data, (size_t)size, &packet)) {
+            take_packet(trials, &packet);
+        }
+    }
+}
+
+static void close_socket(uv_timer_t *timer)
+{
+    struct trials *trials = timer->data;
+
+    if (trials->fd >= 0) {
+        close(trials->fd);
+        trials->fd = -1;
+    }
+}
+
+/* A callback may start and cancel trials, so those that end wait in a queue of their own. */
+static void on_tick(uv_timer_t *timer)
+{
+    struct trials *trials = timer->data;
+    struct queue ended;
+    struct queue *link;
+
+    queue_init(&ended);
+    read_packets(trials);
+    for (struct queue *i = trials->open.next, *next = i->next; i != &trials->open;
+         i = next, next = i->next) {
+        struct trial *trial = queue_object(i, struct trial, link);
+
+        trial->waited_ms += TICK_MS;
+        if (trial->is_decided || trial->waited_ms >= TRIAL_LIMIT_MS) {
+            queue_remove(i);
+            queue_push(&ended, i);
+        } else if (trial->waited_ms % REPEAT_MS == 0) {
+            send_request(trial);
+        }
+    }
+    while ((link = queue_pop(&ended)) != NULL) {
+        struct trial *trial = queue_object(link, struct trial, link);
+        const struct trial copy = *trial;
+
+        end(trial);
+        copy.done(copy.data, &copy.result);
+    }
+    if (queue_empty(&trials->open)) {
+        trials->is_ticking = false;
+        uv_timer_start(timer, close_socket, IDLE_MS, 0);
+    }
+}
+
+struct trials *trials_open(uv_loop_t *loop)
+{
+    struct trials *trials = xcalloc(1, sizeof *trials);
+
+    trials->fd = -1;
+    queue_init(&trials->open);
+    uv_timer_init(loop, &trials->timer);
+    trials->timer.data = trials;
+    return trials;
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    free(handle->data);
+}
+
+void trials_close(struct trials *trials)
+{
+    if (trials != NULL) {
+        assert(queue_empty(&trials->open));
+        close_socket(&trials->timer);
+        uv_close((uv_handle_t *)&trials->timer, on_closed);
+    }
+}
+
+/* Only its port tells to which trial a datagram from another address belongs. And a holder changes a port
+ * that two trials have towards one backend. So a port is shared only if it must be. Returns 0 if all are in
+ * use for that destination. */
+static uint32_t choose_port(const struct trials *trials, const struct trial_options *options)
+{
+    bool is_taken[TRIAL_PORTS] = {false};
+    bool is_shared[TRIAL_PORTS] = {false};
+    uint32_t shared = 0;
+
+    for (const struct queue *i = trials->open.next; i != &trials->open; i = i->next) {
+        const struct trial_ends *ends = &queue_object(i, struct trial, link)->ends;
+        uint32_t index = ends->from.port - TRIAL_PORT_FIRST;
+
+        if (ends->protocol == options->protocol) {
+            is_taken[index] |= memcmp(&ends->to, &options->to, sizeof ends->to) == 0;
+            is_shared[index] = true;
+        }
+    }
+    for (unsigned i = 0; i < TRIAL_PORTS; i++) {
+        uint32_t index = (options->turn + i) % TRIAL_PORTS;
+
+        if (!is_taken[index] && !is_shared[index]) {
+            return TRIAL_PORT_FIRST + index;
+        }
+        if (!is_taken[index] && shared == 0) {
+            shared = TRIAL_PORT_FIRST + index;
+        }
+    }
+    return shared;
+}
+
+static int write_payload(struct trial *trial, const struct check_settings *check,
+                         struct error *error)
+{
+    const struct exchange exchange = {
+        .settings = check, .is_datagram = true, .id = (uint16_t)trial->ends.sequence};
+
+    if (!exchange_write_request(&exchange, &trial->ends.to, &trial->payload) ||
+        trial->payload.size > TRIAL_PAYLOAD_MAX) {
+        return error_set(error, ERROR_INVALID, PROBE_INVALID_KEY);
+    }
+    return buffer_failed(&trial->payload) ? error_no_memory(error) : ERROR_NONE;
+}
+
+static int prepare(struct trial *trial, const struct trial_options *options, struct error *error)
+{
+    int *fd = &trial->trials->fd;
+    int rv = random_bytes(&trial->ends.sequence, sizeof trial->ends.sequence, error);
+
+    if (rv == ERROR_NONE && trial->ends.from.port == 0) {
+        rv = error_set(error, ERROR_UNAVAILABLE, "Too many tries are open for that port");
+    }
+    if (rv == ERROR_NONE && options->protocol == IPPROTO_UDP && options->check != NULL) {
+        rv = write_payload(trial, options->check, error);
+    }
+    return rv == ERROR_NONE && *fd < 0 ? trial_socket_open(fd, error) : rv;
+}
+
+int trials_start(struct trials *trials, const struct trial_options *options,
+                 struct trial **ret_trial, struct error *error)
+{
+    struct trial *trial = calloc(1, sizeof *trial);
+
+    assert(options->way.source.family == options->to.address.family);
+    if (trial == NULL) {
+        return error_no_memory(error);
+    }
+    *trial = (struct trial){.trials = trials,
+                            .ends = {.from = {options->way.source, choose_port(trials, options)},
+                                     .to = options->to,
+                                     .protocol = options->protocol},
+                            .way = options->way,
+                            .is_passed_on = options->is_passed_on,
+                            .data = options->data,
+                            .done = options->done};
+    if (prepare(trial, options, error) != ERROR_NONE) {
+        buffer_close(&trial->payload);
+        free(trial);
+        return (int)error->code;
+    }
+    if (!trials->is_ticking) {
+        read_packets(trials); /* These have come for earlier trials. */
+        trials->is_ticking = true;
+        uv_timer_start(&trials->timer, on_tick, TICK_MS, TICK_MS);
+    }
+    queue_push(&trials->open, &trial->link);
+    send_request(trial);
+    *ret_trial = trial;
+    return ERROR_NONE;
+}
+
+void trials_cancel(struct trial *trial)
+{
+    if (trial != NULL) {
+        end(trial);
+    }
+}
