@@ -241,8 +241,8 @@ test_unit_traffic_probes_test_prober_sources_SOURCES = test/unit/traffic/probes/
 	$(prober_fixture_sources)
 test_unit_traffic_probes_test_prober_sources_LDADD = $(traffic_test_libraries)
 $(test_unit_traffic_probes_test_prober_sources_OBJECTS): $(client_header)
-test_unit_traffic_selftest_test_tries_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_selftest_test_tries_OBJECTS): $(client_header)
+test_unit_traffic_selftest_test_trials_LDADD = $(traffic_test_libraries)
+$(test_unit_traffic_selftest_test_trials_OBJECTS): $(client_header)
 test_unit_traffic_catalog_test_service_LDADD = $(traffic_test_libraries)
 test_unit_traffic_kernel_test_forwarding_SOURCES = test/unit/traffic/kernel/test_forwarding.c \
 	test/unit/traffic/forwarding_fixture.c test/unit/traffic/forwarding_fixture.h
