@@ -2,8 +2,8 @@
 
 #define PROBE_GAP_US UINT64_C(1000000)
 
-/* Missed probes after which a backend counts as gone. A backend that has never answered needs more
- * time to speak. */
+/* A backend counts as gone after so many unanswered probes. A backend that has only sent requests
+ * gets the higher limit, because its next request may take longer. */
 #define GONE_AFTER      3
 #define MUTE_GONE_AFTER 10
 

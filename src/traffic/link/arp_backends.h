@@ -1,9 +1,9 @@
-/* arp_backends.h - backends of direct server return (DSR) that take their listen address on the
- * link, by ARP or neighbour discovery.
+/* arp_backends.h - tracks the backends of direct server return (DSR) that wrongly answer ARP or
+ * neighbour discovery for their listen address.
  *
- * Such a backend has the address by right, so it is no conflicting host (conflicts.h). The backend
- * lacks a setting, which concerns all its addresses. So each backend is probed for only one
- * address, until it no longer answers. The module has no socket and no clock. */
+ * Such a backend must have the address, so it is no conflicting host (conflicts.h). It lacks a
+ * sysctl that concerns all its addresses. So each backend is probed for only one address, until it
+ * no longer answers. The module has no socket and no clock. */
 #ifndef LBSTATE_TRAFFIC_ARP_BACKENDS_H
 #define LBSTATE_TRAFFIC_ARP_BACKENDS_H
 
@@ -13,32 +13,32 @@
 
 struct arp_backend {
     struct mac mac;
-    struct ip address; /* The address that the backend has taken last. */
+    struct ip address; /* The listen address that the backend has last used on the link. */
 
     /* Private. */
     int interface;
-    bool has_answered; /* Ever. False: the backend has only asked from the address. */
-    unsigned n_missed; /* Probes in a row. */
+    bool has_answered; /* False: the backend has only sent requests from ADDRESS. */
+    unsigned n_missed; /* Unanswered probes in a row. */
     uint64_t due_us;
 };
 
-/* A zeroed struct is empty. Read-only. */
+/* The known backends. A zeroed struct is empty. Read-only for other modules. */
 struct arp_backends {
     uint64_t used;
     struct arp_backend all[ARP_BACKENDS_MAX];
 };
 
-/* Returns the set with the sender of FRAME. The set is empty if the sender isn't known for the
- * frame's family. */
+/* Returns a set that holds only the sender of FRAME. The set is empty if the sender is no known
+ * backend in the frame's address family. */
 uint64_t arp_backends_find(const struct arp_backends *arp_backends, const struct frame *frame);
 
-/* The machine with MAC has answered for the address of PLACE, or has taken the address otherwise.
- * Returns the set with that machine. The set is empty if there is no room. */
+/* Notes that the backend with MAC has answered for the address of PLACE, or has sent from it.
+ * Returns a set that holds only that backend, or an empty set if the table is full. */
 uint64_t arp_backends_note(struct arp_backends *arp_backends, const struct place *place,
                            const struct mac *mac, bool is_answer, uint64_t now_us);
 
-/* Probes one backend that is due, as far as the pace allows. Returns the set of the backends that
- * have left. */
+/* Probes one backend that is due, if the ARP rate limit allows. Returns the set of the backends
+ * that were removed, because they no longer answer or their interface is gone. */
 uint64_t arp_backends_turn(struct arp_backends *arp_backends, const struct interfaces *interfaces,
                            const struct outlet *outlet, uint64_t now_us);
 

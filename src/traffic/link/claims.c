@@ -9,12 +9,12 @@
 #define MS     UINT64_C(1000)
 #define SECOND (1000 * MS)
 
-#define DEFENCE_GAP_US         SECOND        /* For each address. */
+#define DEFENCE_GAP_US         SECOND        /* Between two defences of one address. */
 #define FOREIGN_DEFENCE_GAP_US (10 * SECOND) /* RFC 5227, 2.4. */
 #define CHALLENGE_GAP_US       SECOND
-#define REMINDER_GAP_US        (10 * MS) /* For all resting addresses together. */
+#define REMINDER_GAP_US        (10 * MS) /* Between two periodic announcements of any addresses. */
 
-/* The least time between two refreshes of all addresses. Strangers can cause refreshes. */
+/* The least time between two refreshes of all addresses. Any host on the link can cause one. */
 #define REFRESH_GAP_US           SECOND
 #define REFRESH_GAP_PER_CLAIM_US (4 * MS)
 
@@ -22,16 +22,16 @@
 #define ROUND_GAP_US           (200 * MS)
 #define ROUND_GAP_PER_CLAIM_US (MS / 4)
 
-/* Frames that may go ahead of the pace. A reaction may do so during a backlog, too. */
+/* So many frames may be sent at once. A reaction to a frame gets one more, to pass a backlog. */
 #define BURST          3
 #define REACTION_BURST 4
 
-/* More frames than this in a second show that the switch doesn't limit ARP, or that it is too late
- * to keep its limit. */
+/* After more first announcements than this in one second, the rate limit no longer helps: either
+ * the switch doesn't limit ARP, or its limit is exceeded already. */
 #define FLOOD 15
 
 static const struct {
-    uint64_t delay_us; /* Before the step. */
+    uint64_t delay_us; /* The wait before the step is taken. */
     enum claim_step next;
 } steps[CLAIM_STEPS] = {
     [CLAIM_ANNOUNCE] = {0, CLAIM_REPEAT_SOON},
@@ -94,7 +94,8 @@ static void take_all(struct claims *claims, struct queue *all)
     }
 }
 
-/* Only an announcement for which clients wait may go ahead of the pace. */
+/* CLAIM_ANNOUNCE is exempt from the rate limit, so it is only for addresses that clients wait
+ * for. */
 static enum claim_step first_announcement(const struct claim *claim)
 {
     return claim->is_announced ? CLAIM_REFRESH : CLAIM_ANNOUNCE;
@@ -205,8 +206,8 @@ void claims_verify_again(struct claims *claims, uint64_t now_us)
     }
 }
 
-/* The answer to a ping directs no traffic here. The answer to a probe would keep the rightful
- * holder from the address, which only a stand-in should do. */
+/* A ping is always answered, because that attracts no traffic. An answer to a probe keeps the
+ * stored holder from the address, so only a stand-in or a confirmed holder gives it. */
 bool claims_may_answer(const struct claims *claims, const struct claim *claim,
                        const struct frame *frame, uint64_t now_us)
 {
@@ -233,9 +234,9 @@ static bool may_react(const struct claims *claims, uint64_t now_us)
     return now_us >= pace_due_us(&claims->pace, REACTION_BURST);
 }
 
-/* Beyond the pace a challenge is sent as a private frame, which only some links drop. The challenge
- * of an unverified claim is urgent. Any other challenge must leave room for the announcements, or
- * frequent requests would hold those up for ever. */
+/* Above the rate limit, a challenge is sent as a private frame, which some links drop. The
+ * challenge of an unverified claim is urgent. Other challenges must leave room for announcements,
+ * or frequent requests would delay the announcements for ever. */
 static bool challenge(struct claims *claims, struct claim *claim, uint64_t now_us)
 {
     unsigned burst = claims_is_unverified(claim) ? REACTION_BURST : BURST - 1;
@@ -251,8 +252,8 @@ void claims_answered(struct claims *claims, struct claim *claim, const struct fr
 {
     if (frame->kind != FRAME_PING && !is_backed(claims, claim, now_us) &&
         now_us >= claim->next_challenge_us) {
-        /* Another holder can't see the answer. But that holder sees the challenge, and its reaction
-         * corrects what the neighbour has learnt. */
+        /* A second holder doesn't see the unicast answer. It does see a challenge, and its reaction
+         * corrects the cache of the neighbour that has asked. */
         challenge(claims, claim, now_us);
     }
 }
@@ -301,7 +302,7 @@ static void defend(struct claims *claims, struct claim *claim, uint64_t now_us)
     claims_repeat(claims, claim, now_us);
 }
 
-/* Neighbours may have learnt the loser, so clients wait for the announcement. */
+/* Neighbours may have cached the loser's MAC address, so the winner announces at once. */
 static void win(struct claims *claims, struct claim *claim, enum claim_priority loser,
                 uint64_t now_us)
 {
@@ -311,7 +312,7 @@ static void win(struct claims *claims, struct claim *claim, enum claim_priority 
     }
 }
 
-/* Both daemons of a contest come to the same result. False: this node has lost. */
+/* Decides a contest by priority, then by MAC address, as the other daemon does. False: lost. */
 static bool compare_priorities(struct claims *claims, struct claim *claim,
                                const struct frame *frame, const struct contest *contest,
                                uint64_t now_us)
@@ -322,7 +323,7 @@ static bool compare_priorities(struct claims *claims, struct claim *claim,
         defend(claims, claim, now_us); /* The store is about to drop one of the two holders. */
         return true;
     }
-    /* The sender hears nobody, so its clients fail. This node goes on, and outranks it once it is verified. */
+    /* The sender hears nobody, so its clients fail. Once verified, this claim outranks it. */
     if (claims_is_unverified(claim) && contest->is_deaf &&
         (frame->priority == PRIORITY_ISOLATED_STAND_IN ||
          frame->priority == PRIORITY_ISOLATED_HOLDER)) {
@@ -334,15 +335,14 @@ static bool compare_priorities(struct claims *claims, struct claim *claim,
         return true;
     }
     if (!claims_is_unverified(claim)) {
-        claims->send(claims->data, claim, FRAME_CHALLENGE, true); /* The winner may not know yet. */
+        claims->send(claims->data, claim, FRAME_CHALLENGE, true); /* Tell the winner. */
     }
     return false;
 }
 
-/* An announcement has no priority, so this node challenges the announcer. An announcer that doesn't
- * answer the challenge can't hear this node. So this node announces the address unless it loses
- * before. False: the node yields, because the link carries no private frames or the claim is
- * unverified. */
+/* An announcement carries no priority, so this node challenges the announcer to learn it. An
+ * announcer that doesn't answer can't hear this node, so this node then announces the address.
+ * False: this node yields, because the claim is unverified or no private frames arrive. */
 static bool ask_for_priority(struct claims *claims, struct claim *claim,
                              const struct contest *contest, uint64_t now_us)
 {
@@ -356,9 +356,9 @@ static bool ask_for_priority(struct claims *claims, struct claim *claim,
     return true;
 }
 
-/* True: the private FRAME may be older than this stand-in's announcement, to which its sender yields. That
- * goes for the answer to a ping, and for any frame of the predecessor. A sender that keeps the address meets
- * the announcement's repetition. */
+/* True: FRAME may have been sent before this stand-in's announcement arrived, so it is ignored.
+ * Such frames are answers to pings, and all frames of the predecessor. If the sender does keep the
+ * address, the repeated announcement starts a new contest. */
 static bool may_be_outdated(const struct claim *claim, const struct frame *frame)
 {
     return claim->is_stand_in &&
@@ -377,8 +377,8 @@ bool claims_contest(struct claims *claims, struct claim *claim, const struct fra
         return may_be_outdated(claim, frame) ||
                compare_priorities(claims, claim, frame, contest, now_us);
     }
-    /* The sender takes this node for dead, and may hear no client either. If instead this node's
-     * frames get lost, its announcements do no harm. */
+    /* The sender doesn't hear this node, and may hear no client either, so this node keeps the
+     * address. If instead this node's frames get lost, its announcements do no harm. */
     if (frame->kind == FRAME_CLAIM && contest->is_deaf && !claims_is_unverified(claim)) {
         claims->send(claims->data, claim, FRAME_CLAIM, true);
         schedule(claims, claim, CLAIM_ANNOUNCE, now_us);
@@ -400,8 +400,8 @@ bool claims_contest(struct claims *claims, struct claim *claim, const struct fra
     return true;
 }
 
-/* Clients wait for a first announcement. A burst of announcements may overflow a queue, so in a
- * flood the first repetition doesn't wait either. challenge() keeps the pace by itself. */
+/* True: STEP doesn't wait for the rate limit. Clients wait for first announcements, and a flood of
+ * them may overflow a queue, so it is repeated at once. challenge() limits its own rate. */
 static bool is_rushed(const struct claims *claims, size_t step, uint64_t due_us)
 {
     return step <= CLAIM_CHALLENGE ||
@@ -419,7 +419,8 @@ static void count_rush(struct claims *claims, uint64_t now_us)
     }
 }
 
-/* A node that can only send would take the clients from a machine that it can't hear. */
+/* A node that sends but hears nothing must not announce: it may take clients from another
+ * holder. */
 static bool must_stay_quiet(const struct claims *claims, const struct claim *claim, uint64_t now_us)
 {
     return claim->step == CLAIM_REST && !is_backed(claims, claim, now_us) &&
@@ -469,8 +470,8 @@ static uint64_t step_due_us(const struct claims *claims, size_t step)
                  step == CLAIM_REST ? claims->next_reminder_us : 0);
 }
 
-/* Claims that don't rest will be announced soon anyway. The round of challenges removes a claim
- * with the lower priority before that claim is announced. */
+/* Reschedules only resting claims, because the others will be announced soon anyway. The round of
+ * challenges removes a claim with the lower priority before it is announced. */
 static void refresh(struct claims *claims, uint64_t now_us)
 {
     struct claim *claim;

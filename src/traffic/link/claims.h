@@ -8,18 +8,18 @@
 #include "traffic/link/frame.h"
 #include "traffic/link/pace.h"
 
-/* claims_run() sends at most CLAIMS_BURST frames at a time, and wants one call in each period. */
+/* claims_run() sends at most CLAIMS_BURST frames, and should run once in each period. */
 #define CLAIMS_BURST     32
 #define CLAIMS_PERIOD_MS 4
 
-/* What is done next for a claim. The first steps of the list are the most urgent. */
+/* The next action for a claim. The most urgent steps come first. */
 enum claim_step {
     CLAIM_ANNOUNCE,
-    CLAIM_TRUST, /* Nobody has met the challenges. */
+    CLAIM_TRUST, /* No daemon has answered the challenges, so the claim becomes verified. */
     CLAIM_CHALLENGE_AGAIN,
     CLAIM_CHALLENGE,
     CLAIM_REPEAT_SOON,
-    CLAIM_DEFEND, /* Against a foreign machine. */
+    CLAIM_DEFEND, /* Announce the address again, because a foreign machine has claimed it. */
     CLAIM_REFRESH,
     CLAIM_REPEAT,
     CLAIM_REPEAT_LAST,
@@ -27,63 +27,64 @@ enum claim_step {
     CLAIM_STEPS
 };
 
-/* How a node comes to answer for an address. */
+/* The circumstances under which this node begins to answer for an address. */
 struct claim_terms {
-    bool is_stand_in;  /* The store names another holder, and doesn't confirm the claim. */
-    bool is_announced; /* An earlier run has announced the address, so usually no client waits. */
-    bool is_urgent;    /* The holder has just fallen silent, so nobody is challenged. */
-    bool is_pulled;    /* For a stand-in: see PRIORITY_PULLED. */
-    /* For a stand-in: the daemon that has requested a successor. Zeroed: none. */
+    bool is_stand_in;  /* The store names another holder, so it doesn't confirm the claim. */
+    bool is_announced; /* An earlier run has announced the address, so announcing isn't urgent. */
+    bool is_urgent;    /* The holder has just fallen silent, so the challenges are skipped. */
+    bool is_pulled;    /* The stand-in claims with PRIORITY_PULLED. */
+    /* For a stand-in: the daemon that has asked to hand the address over. Zeroed: none. */
     struct mac predecessor;
 };
 
-/* A held address that has a working interface. Embedded in its owner. All members are private. */
+/* This node's claim to a held address that has a working interface. Embedded in its owner.
+ * Private. */
 struct claim {
     struct queue link;
     struct queue in_round;
     enum claim_step step;
     bool is_stand_in;
     bool is_pulled;
-    struct mac predecessor; /* Until the announcement is repeated. */
+    struct mac predecessor; /* Cleared when the announcement is first repeated. */
     bool is_announced;
     uint64_t due_us;
-    uint64_t next_defence_us; /* Each of these three is an earliest time. */
+    uint64_t next_defence_us; /* The earliest times for the next frame of each kind. */
     uint64_t next_foreign_defence_us;
     uint64_t next_challenge_us;
 };
 
-/* The claims of one family. */
+/* All claims of one address family. */
 struct claims {
     void *data;
-    /* Sends an announcement (FRAME_CLAIM) or a challenge to all. False: the frame wasn't sent. */
+    /* Broadcasts an announcement (FRAME_CLAIM) or a challenge. False: the frame wasn't sent. */
     bool (*send)(void *data, struct claim *claim, enum frame_kind kind, bool is_private);
-    /* True: this node asks on the link of CLAIM, and nobody answers. NULL: that never happens. */
+    /* True: nobody answers this node's requests on the link of CLAIM. May be NULL. */
     bool (*is_unanswered)(void *data, const struct claim *claim);
-    /* CLAIM is new, or claims_is_unverified() has another result for it. May be NULL. */
+    /* Called when CLAIM is added, and when claims_is_unverified() changes. May be NULL. */
     void (*on_verification_changed)(void *data, struct claim *claim);
-    bool is_paced; /* The frames are ARP. */
+    bool is_paced; /* The public frames are ARP, so their rate is limited (pace.h). */
 
     /* Private. */
     struct queue steps[CLAIM_STEPS]; /* Each queue is ordered by its claims' due times. */
     size_t n_claims;
     uint64_t confirmed_until_us;
     bool wants_refresh;
-    uint64_t next_refresh_us; /* This and the next are earliest times. */
+    uint64_t next_refresh_us; /* The earliest times for the next refresh and the next reminder. */
     uint64_t next_reminder_us;
     struct pace pace;
     uint64_t rush_start_us; /* The start of the second that N_RUSHED counts. */
-    unsigned n_rushed;      /* Frames that were sent regardless of the pace. */
+    unsigned n_rushed;      /* First announcements, which are exempt from the rate limit. */
     uint64_t flood_until_us;
-    struct queue round; /* The claims that claims_compare() has yet to name. */
+    struct queue round; /* The claims for which claims_compare() has yet to send a challenge. */
     bool wants_round;
     uint64_t next_round_us;
 };
 
-/* What a contest depends on, besides the frame. */
+/* The facts that decide between two daemons that claim one address, besides the other's frame. */
 struct contest {
-    struct mac own;      /* The address of the interface. */
-    bool is_isolated;    /* See segments_is_isolated(). */
-    bool tells_priority; /* The sender knows private frames. */
+    struct mac own;      /* The MAC address of this node's interface. */
+    bool is_isolated;    /* This node is isolated; see segments_is_isolated(). */
+    bool tells_priority; /* The sender's private frames arrive, and they carry its priority. */
     bool is_deaf;        /* The sender doesn't hear this node. */
 };
 
@@ -94,52 +95,53 @@ void claims_add(struct claims *claims, struct claim *claim, struct claim_terms t
                 uint64_t now_us);
 void claims_remove(struct claims *claims, struct claim *claim);
 
-/* Changes only the term IS_STAND_IN of CLAIM. */
+/* Changes whether CLAIM is that of a stand-in, and keeps its other terms. */
 void claims_set_stand_in(struct claim *claim, bool is_stand_in);
 
 enum claim_priority claims_get_priority(const struct claims *claims, const struct claim *claim,
                                         bool is_isolated, uint64_t now_us);
 
-/* Another daemon may have some of the addresses, too. Soon sends a private challenge for each
- * address that isn't confirmed. */
+/* Schedules a private challenge for each address that the store doesn't confirm. Call it when
+ * another daemon may have some of this node's addresses, too. */
 void claims_compare(struct claims *claims);
 
-/* Neighbours may remember another holder. Soon announces all addresses again. An address that isn't
- * confirmed gets a challenge a second before. */
+/* Schedules a new announcement of all addresses, for neighbours that may remember another holder.
+ * An address that the store doesn't confirm gets a challenge a second earlier. */
 void claims_refresh(struct claims *claims);
 
-/* See link_confirm(). */
+/* Notes that the store confirms this node's addresses until UNTIL_US; see link_confirm(). */
 void claims_confirm(struct claims *claims, uint64_t until_us, uint64_t now_us);
 
-/* The process hasn't run for so long that its addresses may have moved. */
+/* Makes all claims unverified, unless the store confirms them. Call it after the process was
+ * frozen. */
 void claims_verify_again(struct claims *claims, uint64_t now_us);
 
-/* True: the node answers FRAME, which is a request, a probe or a ping for the address of CLAIM. The
- * caller sends the answer, and then calls claims_answered(). */
+/* True: the node should answer FRAME, which is a request, a probe or a ping for the address of
+ * CLAIM. The caller sends the answer, and then calls claims_answered(). */
 bool claims_may_answer(const struct claims *claims, const struct claim *claim,
                        const struct frame *frame, uint64_t now_us);
 void claims_answered(struct claims *claims, struct claim *claim, const struct frame *frame,
                      uint64_t now_us);
 
-/* True: the claim waits for another holder to meet its challenges. */
+/* True: the claim still waits whether another holder answers its challenges. */
 bool claims_is_unverified(const struct claim *claim);
 
-/* A foreign machine has told the neighbours that it has the address of CLAIM. */
+/* Announces the address of CLAIM again, because a foreign machine has claimed it. */
 void claims_defend(struct claims *claims, struct claim *claim, uint64_t now_us);
 
-/* The machine of claims_defend() has turned out to be a daemon, so no defence has to wait. */
+/* Ends the wait of claims_defend(). Call it when the foreign machine turns out to be a daemon. */
 void claims_hurry_defences(struct claims *claims, uint64_t now_us);
 
-/* No foreign machine has the address now, but neighbours may remember such a machine. Announces the
- * address soon. */
+/* Schedules one more announcement of CLAIM. Call it when a foreign machine has given the address
+ * up, because neighbours may still remember that machine. */
 void claims_repeat(struct claims *claims, struct claim *claim, uint64_t now_us);
 
-/* Another lbtrafficd has sent FRAME for the address of CLAIM: an announcement, a challenge, or a private
- * answer. False: the node must yield, and remove CLAIM. */
+/* Handles another daemon's FRAME for the address of CLAIM: an announcement, a challenge, or a
+ * private answer. False: this node has lost the address, and the caller must remove CLAIM. */
 bool claims_contest(struct claims *claims, struct claim *claim, const struct frame *frame,
                     const struct contest *contest, uint64_t now_us);
 
-/* Sends what is due. The caller should read the waiting frames before. */
+/* Sends the frames that are due. The caller should first read the frames that have arrived. */
 void claims_run(struct claims *claims, uint64_t now_us);
 
 /* Returns when claims_run() has work, or CLOCK_NEVER_US if there is none. */

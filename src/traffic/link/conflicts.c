@@ -8,18 +8,17 @@
 
 #define MS UINT64_C(1000)
 
-#define ROUND_GAP_US      (1000 * MS) /* For all resting addresses together. */
-#define MOVE_US           (3000 * MS)
-#define RECHECKS_PER_TURN 32
-#define QUESTIONS_PER_TURN                                                                         \
-    32 /* Each asks the kernel for the MAC addresses of a record's backends. */
+#define ROUND_GAP_US       (1000 * MS) /* Between two periodic probes of any addresses. */
+#define MOVE_US            (3000 * MS)
+#define RECHECKS_PER_TURN  32
+#define QUESTIONS_PER_TURN 32 /* Calls of is_backend(), each of which asks the kernel. */
 
-/* Missed probes after which a conflicting host counts as gone. A host that has never answered needs
- * more time to speak. */
+/* A conflicting host counts as gone after so many unanswered probes. A host that has never answered
+ * gets the higher limit, because its next request may take longer. */
 #define GONE_AFTER      3
 #define MUTE_GONE_AFTER 6
 
-#define DECOYS_AGAIN_AFTER 10 /* Answered probes: a frame may have been lost. */
+#define DECOYS_AGAIN_AFTER 10 /* Answered probes until the test for a proxy is repeated. */
 
 static const uint64_t delays_us[ACD_STEPS] = {[ACD_PROBE_AGAIN] = FAILOVER_PROBE_GAP_MS * MS,
                                               [ACD_DECIDE] = FAILOVER_PROBE_GAP_MS * MS,
@@ -27,9 +26,9 @@ static const uint64_t delays_us[ACD_STEPS] = {[ACD_PROBE_AGAIN] = FAILOVER_PROBE
                                               [ACD_RECHECK] = 1000 * MS,
                                               [ACD_REST] = 3000 * MS};
 
-/* These masks change the last byte of an IPv4 address into that of a decoy. One decoy is near the
- * address, and the other is far from it. A proxy answers for both decoys, and an owner hardly has
- * both. */
+/* A decoy is an address that is probed only to recognize an ARP proxy. These masks change the last
+ * byte of an IPv4 address into a near and a far decoy. A proxy answers for both, but a real owner
+ * of the address hardly has both. */
 static const uint8_t decoy_masks[] = {0x05, 0x55};
 #define N_DECOYS   (sizeof decoy_masks)
 #define ALL_DECOYS ((1U << N_DECOYS) - 1)
@@ -149,8 +148,8 @@ static bool probe(const struct conflicts *conflicts, const struct acd *acd, bool
     return send_frame(conflicts, acd, place_make_frame(&acd->place, FRAME_PROBE), is_paced);
 }
 
-/* A router may be a proxy for other addresses, and own the probed address. Such a router answers
- * the echo. */
+/* A router may be a proxy for the decoys, and still own the probed address. Then it answers the
+ * echo request. */
 static void test_for_proxy(const struct conflicts *conflicts, const struct acd *acd)
 {
     place_send_echo(&acd->place, &acd->conflict.mac, &conflicts->outlet);
@@ -184,8 +183,8 @@ static void note_arp_backend(struct conflicts *conflicts, struct acd *acd, const
     }
 }
 
-/* A daemon may answer for itself, and not as a backend. The difference shows only when the daemon
- * stays in conflict. */
+/* True: FRAME is from a backend of the address. A sender that runs lbtrafficd may answer as a
+ * holder instead, so it is taken for a backend only if its conflict lasts. */
 static bool is_from_arp_backend(struct conflicts *conflicts, struct acd *acd,
                                 const struct frame *frame, bool is_daemon)
 {
@@ -212,8 +211,8 @@ static void note_conflict(struct conflicts *conflicts, struct acd *acd, const st
         note_arp_backend(conflicts, acd, &frame->sender, is_answer, now_us);
         return;
     }
-    /* Daemons settle their announcements among themselves. On a link that drops the private
-     * frames, the former holder isn't known as a daemon. */
+    /* claims.c settles the announcements of daemons. If the link drops private frames, the former
+     * holder isn't known as a daemon, so all announcements are ignored just after a move. */
     if (is_answer ? mac_equal(&frame->sender, &acd->proxy)
                   : frame->kind == FRAME_CLAIM && (is_daemon || now_us < acd->moved_until_us)) {
         return;
@@ -269,7 +268,7 @@ static void set_free(struct conflicts *conflicts, struct acd *acd, uint64_t now_
     }
 }
 
-/* Of two daemons with the same address, the daemon that isn't confirmed yields. */
+/* True: FRAME shows that the other host is a daemon, with which claims.c settles the conflict. */
 static bool is_settled_by_claims(const struct conflicts *conflicts, const struct acd *acd,
                                  const struct frame *frame, uint64_t now_us)
 {
@@ -299,7 +298,7 @@ void conflicts_hear(struct conflicts *conflicts, const struct received_frame *re
     if (frame->kind == FRAME_CLAIM && !frame->is_private && !frame->is_by_proxy) {
         note_conflict(conflicts, acd, frame, is_daemon, now_us);
     } else if (frame->kind == FRAME_REQUEST && acd->arp_backends != 0) {
-        /* The backends' answers aren't heard here. */
+        /* The asker may cache a backend, whose answer this node doesn't see. */
         conflicts->on_changed(conflicts->outlet.data, acd);
     } else if (frame->kind == FRAME_ECHO_REPLY) {
         acd->conflict.is_owner = true;
@@ -319,8 +318,7 @@ static bool waits_for_link(const struct conflicts *conflicts, const struct acd *
     return !acd->is_free && segments_are_silent(conflicts->segments, acd->place.interface->index);
 }
 
-/* Judges the conflicting host by what it has done since the last probe. False: the conflict has
- * ended. */
+/* Judges the conflicting host by its frames since the last probe. False: the conflict has ended. */
 static bool keeps_conflict(struct conflicts *conflicts, struct acd *acd, uint64_t now_us)
 {
     struct conflict *conflict = &acd->conflict;
@@ -330,8 +328,8 @@ static bool keeps_conflict(struct conflicts *conflicts, struct acd *acd, uint64_
         acd->proxy = conflict->mac;
         return false;
     }
-    /* A node that is cut off hears no conflicting host either, and would keep the address after the
-     * repair. */
+    /* A node that is cut off doesn't hear the conflicting host, so the silence doesn't count.
+     * Otherwise the node would take the address, and keep it after the repair. */
     if ((!acd->is_free && now_us >= conflicts->confirmed_until_us &&
          segments_is_isolated(conflicts->segments, acd->place.interface->index)) ||
         waits_for_link(conflicts, acd)) {
@@ -358,8 +356,7 @@ static bool keeps_conflict(struct conflicts *conflicts, struct acd *acd, uint64_
     return true;
 }
 
-/* An ARP backend may have hidden a true conflicting host, so the probes of a new address begin
- * anew. */
+/* An ARP backend may have hidden a real conflict, so a new address is probed from the start. */
 static void end_conflict(struct conflicts *conflicts, struct acd *acd, uint64_t now_us)
 {
     if (acd->has_conflict && acd->conflict.is_arp_backend && !acd->is_free) {
@@ -371,10 +368,10 @@ static void end_conflict(struct conflicts *conflicts, struct acd *acd, uint64_t 
     }
 }
 
-/* Clients wait for an address that a node releases, and get errors if ARP finds nobody for 3 s.
+/* Rechecks sooner if a node may have just released the address: clients fail after 3 s without ARP.
  * - A daemon that has answered only once may be the former holder.
- * - A host that misses a probe while its daemon answers is neither frozen nor cut off. So it has released
- *   the address, as keepalived does in a migration. */
+ * - A host that misses a probe while its daemon answers is neither frozen nor cut off. So it has
+ *   released the address, as keepalived does in a migration. */
 static enum acd_step choose_recheck(const struct conflicts *conflicts, const struct acd *acd)
 {
     const struct conflict *conflict = &acd->conflict;
@@ -396,14 +393,15 @@ static bool take_step(struct conflicts *conflicts, struct acd *acd, uint64_t now
         }
         schedule(conflicts, acd, ACD_PROBE_AGAIN, now_us);
     } else if (acd->step == ACD_PROBE_AGAIN) {
-        /* Thousands of second probes would take the whole pace, and make a link seem silent. */
+        /* Thousands of second probes would use up the ARP rate, so that the neighbours couldn't be
+         * asked. */
         if (acd->place.address.family == 6 ||
             !segments_are_asking(conflicts->segments, acd->place.interface->index)) {
             probe(conflicts, acd, true);
         }
         schedule(conflicts, acd, ACD_DECIDE, now_us);
     } else if (acd->has_conflict && keeps_conflict(conflicts, acd, now_us)) {
-        /* The next judgement needs a probe, too. */
+        /* If the rate limit stops the probe, the host's silence must not count. */
         acd->conflict.was_heard = !probe(conflicts, acd, true);
         schedule(conflicts, acd, choose_recheck(conflicts, acd), now_us);
     } else if (!acd->has_conflict && waits_for_link(conflicts, acd)) {
@@ -438,7 +436,7 @@ uint64_t conflicts_due_us(const struct conflicts *conflicts)
     return due_us;
 }
 
-/* Each judgement goes with the next probe, so a probe that the pace delays isn't missed. */
+/* A host is judged only when the next probe is sent, so a delayed probe doesn't count as missed. */
 void conflicts_turn(struct conflicts *conflicts, uint64_t now_us)
 {
     struct acd *acd;
@@ -448,7 +446,7 @@ void conflicts_turn(struct conflicts *conflicts, uint64_t now_us)
     while ((acd = first_due(conflicts, ACD_RECHECK_SOON, now_us)) != NULL ||
            (acd = first_due(conflicts, ACD_RECHECK, now_us)) != NULL) {
         if (!acd->has_conflict) {
-            /* The address starts again as a new address, for which the pace would be too slow. */
+            /* Start again as a new address, whose first probe is exempt from the rate limit. */
             schedule(conflicts, acd, waits_for_link(conflicts, acd) ? ACD_RECHECK : ACD_PROBE,
                      now_us);
         } else if (n++ == RECHECKS_PER_TURN || !probe(conflicts, acd, true)) {
@@ -480,7 +478,7 @@ void conflicts_hurry(struct conflicts *conflicts, const struct ip *address)
     hurry(conflicts, find(conflicts, address));
 }
 
-/* An ARP backend may have given up only the address for which it was probed. */
+/* A backend that is gone may have given up only one address, so its other ones are probed again. */
 void conflicts_watch_arp_backends(struct conflicts *conflicts, const struct interfaces *interfaces,
                                   uint64_t now_us)
 {

@@ -2,13 +2,14 @@
  * is assigned to this node (RFC 5227, RFC 4862; doc/development/traffic-protocol.md). The module
  * has no socket and no clock.
  *
- * A conflicting host answers a probe, announces the address, or asks from it. These don't count:
- * - A backend of the address, if that has direct return (arp_backends.h).
- * - A proxy. In IPv6 its answers lack the flag Override. In IPv4 it also answers for two other
- *   addresses, and doesn't answer an echo request.
+ * A host conflicts if it answers a probe, announces the address, or asks from it. These don't:
+ * - A backend of the address, if the address has direct return (arp_backends.h).
+ * - An ARP or ND proxy. In IPv6 its answers lack the flag Override. In IPv4 it also answers for two
+ *   other addresses (the decoys), and doesn't answer an echo request.
  * - An lbtrafficd that announces the address, or answers only one probe. It may be giving it up.
  *
- * A lone daemon that starts behind a dead port, and knows no machine to ask, finds no conflict. */
+ * A lone daemon that starts behind a dead switch port, and knows no neighbour, finds no
+ * conflict. */
 #ifndef LBSTATE_TRAFFIC_CONFLICTS_H
 #define LBSTATE_TRAFFIC_CONFLICTS_H
 
@@ -19,7 +20,7 @@
 
 /* What ACD does next for an address. */
 enum acd_step {
-    ACD_PROBE, /* The first three are for a new address. */
+    ACD_PROBE, /* A new address passes the first three steps. */
     ACD_PROBE_AGAIN,
     ACD_DECIDE,
     ACD_RECHECK_SOON, /* The conflicting host lives, and may have released the address. */
@@ -31,17 +32,17 @@ enum acd_step {
 /* A conflicting host: a machine that seems to have the address. */
 struct conflict {
     struct mac mac;
-    bool is_named; /* The host is reported. */
+    bool is_named; /* The conflict is certain enough to be reported. */
 
     /* Private. */
     bool is_daemon;      /* The host runs lbtrafficd, and may just be giving the address up. */
-    bool is_owner;       /* The host is no proxy. */
+    bool is_owner;       /* The host itself has the address, so it is no proxy. */
     bool is_arp_backend; /* The host has turned out to be a backend (arp_backends.h). */
     unsigned decoys;     /* A bit for each decoy that the host has answered for. */
-    bool was_heard;      /* The host has spoken since the last probe. */
+    bool was_heard;      /* The host has used the address since the last probe. */
     bool has_answered;   /* The host has answered since the last probe. */
-    unsigned n_answered; /* Probes. */
-    unsigned n_missed;   /* Probes in a row. */
+    unsigned n_answered; /* The probes that the host has answered. */
+    unsigned n_missed;   /* Probes in a row after which the host was silent. */
 };
 
 /* The state of ACD for an address that is assigned to this node. Read-only. */
@@ -50,12 +51,12 @@ struct acd {
     bool is_free; /* The node may use the address. Once true, this stays true. */
     bool has_conflict;
     struct conflict conflict;
-    struct mac proxy;      /* A machine whose answers are ignored. All zeros: none is known. */
-    uint64_t arp_backends; /* The set of the backends that take this address. */
+    struct mac proxy;      /* A known proxy, whose answers are ignored. Zeroed: none. */
+    uint64_t arp_backends; /* The set of the backends that wrongly answer for this address. */
 
     /* Private. */
     struct hash_entry entry;
-    struct queue link; /* In the queue of its step, while it has an interface. */
+    struct queue link; /* In the queue of STEP, while the address has an interface. */
     enum acd_step step;
     uint64_t due_us;
     uint64_t moved_until_us; /* Until then the former holder may still announce the address. */
@@ -64,27 +65,29 @@ struct acd {
 struct conflicts {
     struct outlet outlet;
     const struct segments *segments; /* Borrowed. */
-    /* IS_FREE, the named conflicting host or the ARP backends have changed, or a neighbour may have
-     * learnt such a machine. The callback gets the data of OUTLET, and may remove no address. */
+    /* Called when IS_FREE, the reported conflict or the ARP backends have changed, and when a
+     * neighbour may have cached such a host. It gets the data of OUTLET, and may remove no
+     * address. */
     void (*on_changed)(void *data, const struct acd *acd);
-    /* As in struct link_options, with the data of OUTLET. May be NULL. */
+    /* True: MAC is a backend of ADDRESS with direct return. Gets the data of OUTLET. May be
+     * NULL. */
     bool (*is_backend)(void *data, const struct ip *address, const struct mac *mac);
-    uint64_t confirmed_until_us; /* See link_confirm(). */
+    uint64_t confirmed_until_us; /* Until then the store confirms this node's addresses. */
 
     struct arp_backends arp_backends; /* Read-only. */
 
     /* Private. */
-    unsigned n_questions; /* Calls of IS_BACKEND for frames, in this turn. */
+    unsigned n_questions; /* Calls of IS_BACKEND for received frames, in this turn. */
     struct hash_table acds;
     struct queue steps[ACD_STEPS]; /* Each queue is ordered by its entries' due times. */
-    uint64_t next_round_us;        /* The earliest time of a probe of a resting address. */
+    uint64_t next_round_us;        /* The earliest time to probe the next address in ACD_REST. */
 };
 
 /* The caller has set the public members of CONFLICTS, and zeroed the others. */
 void conflicts_init(struct conflicts *conflicts);
 void conflicts_close(struct conflicts *conflicts);
 
-/* See link_start_acd(). */
+/* Starts ACD for ADDRESS; see link_start_acd(). */
 void conflicts_add(struct conflicts *conflicts, const struct interfaces *interfaces,
                    const struct ip *address, const char *parent, bool is_new, uint64_t now_us);
 void conflicts_remove(struct conflicts *conflicts, const struct ip *address);
@@ -92,29 +95,29 @@ void conflicts_remove(struct conflicts *conflicts, const struct ip *address);
 /* NULL: ADDRESS isn't under ACD. */
 const struct acd *conflicts_find(const struct conflicts *conflicts, const struct ip *address);
 
-/* The interfaces have changed. */
+/* Finds the interface of each address again. Call it after the interfaces have changed. */
 void conflicts_locate(struct conflicts *conflicts, const struct interfaces *interfaces,
                       uint64_t now_us);
 
-/* RECEIVED is from another machine. IS_DAEMON: that machine runs lbtrafficd. */
+/* Handles a frame from another machine. IS_DAEMON: that machine runs lbtrafficd. */
 void conflicts_hear(struct conflicts *conflicts, const struct received_frame *received,
                     bool is_daemon, uint64_t now_us);
 
-/* Takes at most BURST steps of new addresses. The caller should read the waiting frames before. */
+/* Advances at most BURST new addresses in each step. Read the frames that have arrived first. */
 void conflicts_run(struct conflicts *conflicts, unsigned burst, uint64_t now_us);
 
 /* Returns when conflicts_run() has work, or CLOCK_NEVER_US if there is none. */
 uint64_t conflicts_due_us(const struct conflicts *conflicts);
 
-/* Probes the addresses that aren't new, as far as the pace allows. To be called several times a
- * second. */
+/* Probes the addresses that aren't new, as far as the ARP rate limit allows. Call it in each
+ * turn. */
 void conflicts_turn(struct conflicts *conflicts, uint64_t now_us);
 
-/* Probes the ARP backends. To be called as often as conflicts_turn(). */
+/* Checks whether the ARP backends still answer. Call it in each turn. */
 void conflicts_watch_arp_backends(struct conflicts *conflicts, const struct interfaces *interfaces,
                                   uint64_t now_us);
 
-/* Makes ADDRESS the next resting address that is probed. ADDRESS must be under ACD. */
+/* Moves ADDRESS to the front of the periodic probes. ADDRESS must be under ACD. */
 void conflicts_hurry(struct conflicts *conflicts, const struct ip *address);
 
 #endif

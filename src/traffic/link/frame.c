@@ -45,7 +45,7 @@ enum {
 
     AT_PRIVATE_KIND = 18,
     AT_PRIVATE_FAMILY = 19,
-    AT_PRIVATE_SENDER = 20, /* A bond may replace the sender in the header. */
+    AT_PRIVATE_SENDER = 20, /* Repeated here, because a bond may rewrite the Ethernet header. */
     AT_PRIVATE_ADDRESS = 26,
     AT_PRIVATE_FLAGS = 42,
     AT_PRIVATE_PRIORITY = 43,
@@ -61,7 +61,7 @@ enum {
     AT_ROUTER_REPORT_MINUTES = 79,
     AT_ROUTER_REPORT_END = 81,
 
-    AT_CHOICE_TARGET_PORT = 79, /* The listen port and the protocol are those of a report. */
+    AT_CHOICE_TARGET_PORT = 79, /* A choice has its listen port and protocol at AT_REPORT_*. */
     AT_CHOICE_TARGET = 81,
     AT_CHOICE_GENERATION = 97,
     AT_CHOICE_END = 101,
@@ -85,14 +85,14 @@ enum {
 #define ND_OPTION_NONCE 14
 #define ND_OPTION_UNIT  8
 
-/* The header of the C library for these constants has another struct ip. */
+/* <netinet/ip_icmp.h> has these constants, but its struct ip clashes with ours. */
 #define IP_DF          0x4000
 #define ICMP_ECHOREPLY 0
 #define ICMP_ECHO      8
 
 #define ECHO_SIZE 12
 
-/* Other protocols may use the EtherType, too. */
+/* Begins each private frame, because other protocols may use the same EtherType. */
 static const uint8_t private_header[] = {'l', 'b', 's', 't'};
 
 /* The numbers of the kinds in private frames. 0: the kind is never private. */
@@ -103,16 +103,16 @@ static const uint8_t private_kinds[] = {
     [FRAME_SINGLE_TARGET] = 10,
 };
 
-/* The identifier, the sequence number and the data. They never change, so that all echoes of a node
- * are one flow to the kernel. */
+/* An echo's identifier, sequence number and data. They never change, so that all echoes between two
+ * addresses are one conntrack entry. */
 static const uint8_t echo_end[] = {'l', 'b', 0, 0, 'l', 'b', 's', 't'};
 
-/* Ethernet, IPv4, and the sizes of their addresses. */
+/* The start of ARP for IPv4 on Ethernet: the two address types, and their sizes. */
 static const uint8_t arp_header[] = {0, ARPHRD_ETHER, 0x08, 0x00, MAC_SIZE, 4};
 
 static const struct ip all_nodes = {.family = 6, .bytes = {0xff, 0x02, [15] = 1}};
 
-/* As MAC addresses, the marks are unicast and locally administered. */
+/* The marks of pings, challenges and probes. Each is a valid, locally administered MAC address. */
 static const struct mac marks[] = {
     [FRAME_REQUEST] = {{0}},
     [FRAME_PING] = {{0x02, 'l', 'b', 's', 't', 1}},
@@ -190,7 +190,7 @@ static unsigned checksum(size_t sum, const uint8_t *data, size_t size)
     return (unsigned)~sum & 0xffff;
 }
 
-/* SIZE is even. The result is 0 if the frame has the right checksum. */
+/* Returns the ICMPv6 checksum, or 0 if the frame has the right one already. SIZE is even. */
 static unsigned nd_checksum(const uint8_t *data, size_t size)
 {
     return checksum(size - AT_ND_TYPE + IPPROTO_ICMPV6, data + AT_IP_SOURCE, size - AT_IP_SOURCE);
@@ -243,7 +243,7 @@ static bool parse_nd_options(const uint8_t *data, size_t size, struct frame *fra
     return true;
 }
 
-/* The checks are those of RFC 4861, 7.1. */
+/* Validates a neighbour solicitation or advertisement as RFC 4861, 7.1 demands. */
 static bool parse_nd(const uint8_t *data, size_t size, struct frame *frame)
 {
     struct ip destination;
@@ -426,8 +426,8 @@ static void finish_icmpv6(uint8_t *out, size_t size, const struct ip *source,
     put_16(out + AT_ND_CHECKSUM, nd_checksum(out, size));
 }
 
-/* A request goes to the group even in a unicast frame (RFC 6085). The receiver's kernel would try
- * to forward a request that is sent to the address itself. */
+/* A solicitation goes to the solicited-node group even in a unicast frame (RFC 6085). The
+ * receiver's kernel would try to forward one that is sent to the address itself. */
 static size_t write_nd(const struct frame *frame, uint8_t *out)
 {
     const struct ip *source = &frame->asker;
@@ -459,8 +459,8 @@ static size_t write_nd(const struct frame *frame, uint8_t *out)
     return size;
 }
 
-/* An echo request has one hop. So a receiver that doesn't translate the address doesn't forward the
- * request. */
+/* The echo request has a TTL of 1, so that a receiver that doesn't hold the address doesn't forward
+ * it. */
 static size_t write_echo(const struct frame *frame, uint8_t *out)
 {
     size_t at = frame->address.family == 4 ? AT_IPV4_END : AT_ND_TYPE;
@@ -560,7 +560,7 @@ struct frame frame_answer(const struct frame *request, const struct mac *own)
         .address = request->address,
         .asker = request->asker,
         .sender = *own,
-        /* IPv6's duplicate detection is answered to all nodes. */
+        /* IPv6's duplicate address detection gets its answer by multicast. */
         .is_unicast =
             request->is_private || request->address.family == 4 || frame_has_asker(request),
         .receiver = request->sender,

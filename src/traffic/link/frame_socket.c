@@ -25,8 +25,8 @@
 
 #define RAW_ICMP_FILTER 1 /* ICMP_FILTER of linux/icmp.h, which clashes with the C library. */
 
-/* Newer kernels serve a socket for IPv6 after IPv6 itself, and must then copy each packet that they
- * forward. A socket for all protocols gets a packet before. */
+/* SOCKET_ND uses ETH_P_ALL, which gets a packet before the IPv6 stack. Newer kernels serve
+ * ETH_P_IPV6 after the stack, and must then copy each packet that they forward. */
 static const uint16_t protocols[N_PACKET_SOCKETS] = {
     [SOCKET_ARP] = ETH_P_ARP, [SOCKET_ND] = ETH_P_ALL, [SOCKET_PRIVATE] = FRAME_PRIVATE_TYPE};
 
@@ -37,9 +37,9 @@ union source {
     struct sockaddr_in6 ipv6;
 };
 
-/* The kernel marks as PACKET_OTHERHOST both what a promiscuous interface overhears and the frames
- * of a VLAN that has no interface here. A socket for all protocols gets a frame before that, while
- * it still has its tag. The VLAN 0 only gives a priority. */
+/* Drops frames for other hosts, and those of VLANs without an interface here: the kernel marks both
+ * as PACKET_OTHERHOST. An ETH_P_ALL socket gets a frame earlier, with its VLAN tag, so the filter
+ * for ND checks the tag itself. A tag with the VLAN 0 only carries a priority. */
 static int attach_filter(int fd, enum socket_kind kind)
 {
     struct sock_filter all[] = {LOAD_PACKET_TYPE, DROP_IF(BPF_JGE, PACKET_OTHERHOST), ACCEPT};
@@ -68,7 +68,7 @@ static int attach_filter(int fd, enum socket_kind kind)
     return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program);
 }
 
-/* In a user namespace the system's limit applies. */
+/* SO_RCVBUFFORCE fails in a user namespace, so net.core.rmem_max applies there. */
 static int enlarge_queue(int fd)
 {
     int size = QUEUE_SIZE;
@@ -83,7 +83,7 @@ static int open_packet_socket(enum socket_kind kind, int *ret_fd, struct error *
 {
     struct sockaddr_ll address = {.sll_family = AF_PACKET, .sll_protocol = htons(protocols[kind])};
     const int on = 1;
-    /* Without a protocol the socket receives nothing, until it has its filter and is bound. */
+    /* With the protocol 0 the socket receives nothing until bind(), which follows the filter. */
     int fd = socket(AF_PACKET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
     if (fd < 0 && errno == EPERM) {
@@ -107,7 +107,7 @@ static int open_packet_socket(enum socket_kind kind, int *ret_fd, struct error *
 
 static int pass_only_echo_replies(int fd, bool is_ipv4)
 {
-    uint32_t blocked = ~UINT32_C(1); /* A bit for each type; a reply has the type 0. */
+    uint32_t blocked = ~UINT32_C(1); /* A bit for each ICMP type; an echo reply has the type 0. */
     struct icmp6_filter filter;
 
     if (is_ipv4) {

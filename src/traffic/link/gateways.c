@@ -6,15 +6,16 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* In turns. The second is for all gateways together. They don't use the pace, so that they delay no
- * failover. */
+/* The turns between two requests to one gateway, and between two ARP requests to any gateways.
+ * These requests bypass pace.h, so that they delay no failover. */
 #define REQUEST_GAP (1000 / PINGS_INTERVAL_MS)
 #define ARP_GAP     (500 / PINGS_INTERVAL_MS)
 
-/* A gateway may lose a request, or ignore each unicast one. */
+/* One lost request is no fault: a gateway may lose one, or ignore all unicast requests. */
 #define LOST_MAX 1
 
-/* In turns. The nodes notice one by one that the last better daemon is gone. */
+/* The turns for which PEERS_BETTER outlasts its cause, which the nodes see end at different
+ * times. */
 #define BETTER_LINGERS (500 / PINGS_INTERVAL_MS)
 
 _Static_assert(LOST_MAX + 2 < GATEWAY_MOVE_AFTER,
@@ -86,7 +87,7 @@ static void forget_requests(struct gateway *gateway)
     gateway->n_missed = gateway->n_worse = gateway->n_excused = gateway->n_lingering = 0;
 }
 
-/* An announcement doesn't show that the gateway hears this node. */
+/* Only a unicast answer counts: an announcement doesn't show that the gateway hears this node. */
 void gateways_hear(struct gateways *gateways, const struct received_frame *received)
 {
     const struct frame *frame = &received->frame;
@@ -119,7 +120,7 @@ static void follow_default_routes(struct gateways *gateways)
     }
 }
 
-/* The loss of a carrier has its own finding, and the silence before it says nothing of the time after. */
+/* A lost carrier has its own finding. Requests from before the loss don't count after it. */
 static void follow_interface(struct gateway *gateway, const struct interface *interface)
 {
     bool is_asked = (gateway->n_users > 0 || gateway->is_default) && interface != NULL &&
@@ -132,7 +133,7 @@ static void follow_interface(struct gateway *gateway, const struct interface *in
     }
 }
 
-/* True: the result has changed. */
+/* Updates the state of GATEWAY. True: STATE, PEERS or HAS_CLIENTS has changed. */
 static bool judge(struct gateway *gateway, const struct gateways_turn *turn)
 {
     const struct gateway before = *gateway;
@@ -159,8 +160,8 @@ static bool judge(struct gateway *gateway, const struct gateways_turn *turn)
            gateway->has_clients != before.has_clients;
 }
 
-/* Some routers ignore a request without an asker. The first lost request may have met a failover to
- * a router with another MAC address, so the next ones go to all. False: nothing was sent. */
+/* The request carries the node's address, because some routers ignore it otherwise. After a lost
+ * request the next ones are broadcast, in case another router has taken over. False: not sent. */
 static bool ask(const struct gateway *gateway, const struct interface *interface,
                 const struct gateways_turn *turn)
 {
@@ -176,8 +177,8 @@ static bool ask(const struct gateway *gateway, const struct interface *interface
            turn->outlet->send(turn->outlet->data, interface, &frame, false);
 }
 
-/* Some routers limit their answers. A client counts only if it came after a lost request, so the clients
- * before a router's death delay no move. */
+/* Some routers limit their ARP answers, so served clients excuse the silence. Only clients after a
+ * lost request count, so that those from before a router's death delay no move. */
 static void look_for_clients(const struct gateways *gateways, struct gateway *gateway)
 {
     gateway->n_excused -= gateway->n_excused > 0;
@@ -187,7 +188,8 @@ static void look_for_clients(const struct gateways *gateways, struct gateway *ga
     }
 }
 
-/* A missing route counts as an unanswered request, so that its replacement moves nothing. */
+/* A missing route counts as one unanswered request, so that replacing the route moves no
+ * address. */
 static void begin_request(struct gateways *gateways, struct gateway *gateway,
                           const struct gateways_turn *turn)
 {
@@ -224,7 +226,7 @@ static void begin_request(struct gateways *gateways, struct gateway *gateway,
 
 bool gateways_turn(struct gateways *gateways, const struct gateways_turn *turn)
 {
-    struct gateway *longest = NULL; /* Of IPv4, that has waited for its request. */
+    struct gateway *longest = NULL; /* The IPv4 gateway that has waited longest for its request. */
     struct gateway **at = &gateways->all;
     bool has_return = gateways->has_return;
 

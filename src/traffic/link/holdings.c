@@ -8,9 +8,9 @@
 struct held {
     struct hash_entry entry;
     struct place place;
-    struct claim claim;            /* In the claims while the address has an interface. */
-    struct membership *membership; /* IPv6: from the first frame on, which paces the joins. */
-    struct claim_terms terms;      /* Of the address' next claim. */
+    struct claim claim;            /* Valid while the address has an interface. */
+    struct membership *membership; /* IPv6: joined at the first frame, which spreads the joins. */
+    struct claim_terms terms;      /* The terms for the next claim to the address. */
 };
 
 static struct held *find(const struct holdings *holdings, const struct ip *address)
@@ -69,7 +69,7 @@ static bool send_for_claim(void *data, struct claim *claim, enum frame_kind kind
                                  : place_make_frame(&held->place, kind));
 }
 
-/* A node that knows nobody to ask wouldn't notice the repair of its port. */
+/* Only a node that has neighbours to ask may go quiet: no other would notice its link's repair. */
 static bool is_unanswered(void *data, const struct claim *claim)
 {
     const struct segments *segments = ((const struct holdings *)data)->segments;
@@ -198,8 +198,8 @@ static void answer(struct holdings *holdings, struct held *held, const struct fr
     struct claims *claims = claims_of(holdings, held);
     struct frame reply = frame_answer(frame, &held->place.interface->mac);
 
-    /* The sender's private ping is answered. Public pings may have gathered while this process was
-     * frozen. */
+    /* This sender's private pings are answered, so its public ones need no answer. Many of them may
+     * have queued up while this process was frozen. */
     if (frame->kind == FRAME_PING && !frame->is_private && sender == SENDER_REACHED) {
         return;
     }
@@ -208,18 +208,18 @@ static void answer(struct holdings *holdings, struct held *held, const struct fr
         return;
     }
     if (frame->kind == FRAME_PROBE) {
-        reply.is_private = true; /* This copy tells the asker that no kernel has answered. */
+        reply.is_private = true; /* The private copy tells the asker that a daemon has answered. */
         send_frame(holdings, held, reply);
     }
     claims_answered(claims, &held->claim, frame, now_us);
-    /* A member that pings all has lost touch with this node, and so may its neighbours. */
+    /* A member broadcasts its pings when it has lost this node. The neighbours may have, too. */
     if (frame->kind == FRAME_PING && !frame->is_unicast) {
         holdings_refresh(holdings);
     }
 }
 
-/* An announcement that meets this node's first challenges may be from a daemon of release 0.2.0.
- * Such a daemon has had no other cause to show itself. A kernel would have answered by unicast. */
+/* An unknown machine that announces in reaction to this node's first challenges counts as a daemon:
+ * release 0.2.0 sends no other sign. A kernel would have answered by unicast. */
 static bool is_from_daemon(const struct held *held, enum sender sender)
 {
     return sender == SENDER_UNKNOWN ? claims_is_unverified(&held->claim) : sender != SENDER_FOREIGN;
@@ -239,7 +239,8 @@ bool holdings_hear(struct holdings *holdings, const struct received_frame *recei
         claims_hurry_defences(&holdings->claims[0], now_us);
         claims_hurry_defences(&holdings->claims[1], now_us);
     }
-    /* Neighbours learn from the sender of a request, too. */
+    /* Neighbours also cache the sender of a request, so a request from a held address is a
+     * claim. */
     if (held != NULL && place_is_on(&held->place, received->interface)) {
         claims_defend(claims_of(holdings, held), &held->claim, now_us);
     }
@@ -255,7 +256,7 @@ bool holdings_hear(struct holdings *holdings, const struct received_frame *recei
             .tells_priority = sender >= SENDER_PRIVATE,
             .is_deaf = segments_is_deaf(holdings->segments, received->interface, &frame->sender)};
 
-        /* The cause of one contest has usually caused contests for other addresses. */
+        /* If two daemons claim one address, they usually both claim further addresses. */
         if (frame->is_private) {
             holdings_compare(holdings);
         }

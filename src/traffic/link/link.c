@@ -21,8 +21,8 @@
 #define BURST_PERIOD_US (CLAIMS_PERIOD_MS * UINT64_C(1000))
 #define LATENESS_MAX_US (3 * BURST_PERIOD_US)
 
-/* Batches that are read at a time, so that a flood leaves time for other work. Before silence is
- * judged, the limit is high enough for a full queue. */
+/* The most batches of frames that one call reads, so that a flood leaves time for other work.
+ * Before a turn judges silence, the limit is high enough to empty a full queue. */
 #define BATCHES_MAX         8
 #define BATCHES_BEFORE_TURN 256
 
@@ -30,7 +30,8 @@ struct link {
     struct link_options options;
     struct interfaces *interfaces;
     int fds[N_FRAME_SOCKETS];
-    struct pace pace; /* Of all ARP requests but those of the claims. */
+    /* Limits all ARP requests except those of the claims, which have their own. */
+    struct pace pace;
 
     struct holdings holdings;
     struct conflicts conflicts;
@@ -40,15 +41,15 @@ struct link {
     struct speaker speaker;
     bool excuses_forwarding[2]; /* For IPv4 and IPv6. */
 
-    /* The timer ticks several times in a turn while pings are quick. */
+    /* The time until the next turn. With quick pings, the timer ticks several times in a turn. */
     unsigned turn_left_ms;
     bool has_missed[N_FRAME_SOCKETS]; /* In this turn, a frame wasn't read in time. */
 
     uint64_t last_awake_us;
-    uint64_t next_burst_us; /* This and the next are earliest times. */
+    uint64_t next_burst_us; /* The earliest times for the next burst and the next warning. */
     uint64_t next_warning_us;
 
-    uv_poll_t polls[N_PACKET_SOCKETS]; /* Echo replies wait for the timers. */
+    uv_poll_t polls[N_PACKET_SOCKETS]; /* The echo sockets are read only by the timers. */
     uv_poll_t notifications;
     uv_timer_t reload_timer;
     uv_timer_t burst_timer;
@@ -60,7 +61,7 @@ struct link {
     void *closed_data;
 };
 
-/* Strangers and broken interfaces could cause a warning for each frame. */
+/* Limits the rate of warnings, because any host or a broken interface could cause one per frame. */
 static void warn(struct link *link, const char *message, struct log_field field)
 {
     uint64_t now_us = clock_monotonic_us();
@@ -99,8 +100,8 @@ static bool send_frame(void *data, const struct interface *interface, const stru
     if (code != ERROR_NONE && code != ERROR_UNAVAILABLE) {
         warn(link, "Could not send on the link", LOG_TEXT("error", error.message));
     }
-    /* Hellos and requests test the link. A link that refuses them is as dead as a link that loses
-     * them. */
+    /* Hellos and requests test the link. They count as sent if the interface refuses them, so that
+     * it counts as dead. */
     return code == ERROR_NONE || frame->kind == FRAME_HELLO || frame->kind == FRAME_REQUEST;
 }
 
@@ -151,7 +152,7 @@ static bool is_listen_address(void *data, const struct ip *address)
            link->options.is_listen_address(link->options.data, address);
 }
 
-/* Returns the time. Requests that have waited for a frozen process must not be answered blindly. */
+/* Returns the time. After a freeze, the claims are verified before queued requests get answers. */
 static uint64_t wake_up(struct link *link)
 {
     uint64_t now_us = clock_monotonic_us();
@@ -163,7 +164,7 @@ static uint64_t wake_up(struct link *link)
     return now_us;
 }
 
-/* Gives a public frame the member's id of its sender, if the id is known. */
+/* Classifies the sender of a frame, and adds its member id to a public frame if that is known. */
 static enum sender identify(const struct link *link, struct received_frame *received)
 {
     const struct mac *mac = &received->frame.sender;
@@ -185,7 +186,7 @@ static enum sender identify(const struct link *link, struct received_frame *rece
                                                                                   : SENDER_UNKNOWN;
 }
 
-/* A unicast answer doesn't count: it may come from the kernel of the daemon's machine. */
+/* A public unicast answer doesn't count: it may come from the kernel of the daemon's machine. */
 static void note_usage(struct link *link, const struct frame *frame)
 {
     if (frame->kind == FRAME_BLOCKED || frame->kind == FRAME_HANDOVER ||
@@ -196,8 +197,8 @@ static void note_usage(struct link *link, const struct frame *frame)
     }
 }
 
-/* The asker may not know yet that the address has left. A hello reply keeps the asker from taking
- * this machine for dead. */
+/* Answers a ping for an address that has left this node, which the asker may not know yet. The
+ * hello reply keeps the asker from taking this node for dead. */
 static void excuse(struct link *link, const struct interface *interface, const struct frame *ping)
 {
     const struct frame hello = {
@@ -242,7 +243,7 @@ static void handle_frame(struct link *link, struct received_frame *received, uin
     }
 }
 
-/* True: no frame is left waiting. */
+/* Reads and handles up to N_BATCHES batches of frames from FD. True: the socket is empty. */
 static bool receive(struct link *link, int fd, unsigned n_batches)
 {
     struct frame_batch batch = {.is_last = fd < 0};
@@ -311,7 +312,7 @@ static void on_frames(uv_poll_t *poll, int status, int events)
 
     (void)events;
     if (status < 0) {
-        uv_poll_start(poll, UV_READABLE, on_frames); /* Reading reports and clears the error. */
+        uv_poll_start(poll, UV_READABLE, on_frames); /* A read clears the socket's error. */
     }
     receive(link, link->fds[poll - link->polls], BATCHES_MAX);
     schedule_burst(link);
@@ -327,7 +328,7 @@ static void ask_gateways(struct link *link, bool has_heard_all)
     }
 }
 
-/* The modules share the pace, so those that run first here send first. */
+/* The modules share one ARP rate limit, so their order here is their priority. */
 static void on_tick(uv_timer_t *timer)
 {
     struct link *link = timer->data;
@@ -361,7 +362,7 @@ static void on_tick(uv_timer_t *timer)
         ask_gateways(link, has_heard_all[SOCKET_ARP] && has_heard_all[SOCKET_ND]);
     }
     if (segments_take_reunion(&link->segments) || have_faults_changed) {
-        holdings_refresh(&link->holdings); /* A stand-in that isn't heard here may have given up. */
+        holdings_refresh(&link->holdings); /* Neighbours may have cached a stand-in. */
     }
     schedule_burst(link);
     uv_update_time(link->options.loop);

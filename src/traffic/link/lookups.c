@@ -65,7 +65,8 @@ void lookups_hear(struct queue *lookups, const struct received_frame *received)
     }
 }
 
-/* False: the turn doesn't count. */
+/* Sends the request of this turn. False: a routine lookup couldn't send, so it waits another
+ * turn. */
 static bool ask(const struct lookup *lookup, const struct outlet *outlet)
 {
     struct frame frame = place_make_frame(&lookup->place, FRAME_REQUEST);
@@ -75,8 +76,7 @@ static bool ask(const struct lookup *lookup, const struct outlet *outlet)
            !lookup->is_routine;
 }
 
-/* A callback may add and cancel lookups, so the lookups of this turn wait in a queue of their
- * own. */
+/* A callback may add and cancel lookups, so those of this turn first move to a local queue. */
 void lookups_turn(struct queue *lookups, const struct outlet *outlet)
 {
     struct queue waiting;

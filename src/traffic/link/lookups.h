@@ -8,33 +8,33 @@
 
 #define LOOKUP_MACS_MAX 4
 
-/* Belongs to the caller, who sets the first four members. */
+/* One lookup. The caller owns the struct, and sets the first four members. */
 struct lookup {
     void *data;
     void (*done)(struct lookup *lookup);
-    bool only_locates; /* The lookup finds the interface, and asks nobody. */
-    bool is_routine;   /* It asks once, and waits until the pace allows that. */
+    bool only_locates; /* Only find the interface, and send no request. */
+    bool is_routine;   /* Send only one request, and keep to the ARP rate limit. */
 
     /* The result. */
     char interface[INTERFACE_NAME_SIZE];       /* "": the address has no working interface. */
-    char own_mac[MAC_TEXT_SIZE];               /* Of INTERFACE. */
+    char own_mac[MAC_TEXT_SIZE];               /* The MAC address of INTERFACE. */
     bool is_answered;                          /* This node answers for the address. */
     bool is_cut_off;                           /* INTERFACE is cut off from the other members. */
-    char macs[LOOKUP_MACS_MAX][MAC_TEXT_SIZE]; /* Of the other machines that have answered. */
+    char macs[LOOKUP_MACS_MAX][MAC_TEXT_SIZE]; /* The other machines that have answered. */
     size_t n_macs;
 
     /* Private. */
     struct queue link;
     struct place place;
     unsigned n_turns;
-    struct mac proxy; /* A machine whose answers are ignored. */
+    struct mac proxy; /* A known ARP proxy, whose answers are ignored. */
 };
 
-/* LOOKUPS is a queue of struct lookup, here and below. */
+/* Starts LOOKUP. In all these functions, LOOKUPS is a queue of struct lookup. */
 void lookups_add(struct queue *lookups, struct lookup *lookup, const struct interfaces *interfaces,
                  const struct ip *address, const char *parent);
 
-/* The interfaces have changed. */
+/* Finds the interface of each lookup again. Call it after the interfaces have changed. */
 void lookups_locate(struct queue *lookups, const struct interfaces *interfaces);
 
 void lookups_hear(struct queue *lookups, const struct received_frame *received);

@@ -18,7 +18,7 @@ struct multicast_socket {
 
 struct membership {
     struct hash_entry entry;
-    struct ipv6_mreq request; /* The key. */
+    struct ipv6_mreq request; /* The key in the hash table. */
     struct multicast_socket *socket;
     size_t n_users;
 };
@@ -42,7 +42,7 @@ void multicast_close(struct multicast *multicast)
     }
 }
 
-/* The sockets have no port, so they receive nothing. NULL: errno says why. */
+/* Finds or opens a socket. It has no port, so it receives nothing. NULL: errno says why. */
 static struct multicast_socket *socket_with_room(struct multicast *multicast)
 {
     struct multicast_socket *found = multicast->sockets;

@@ -18,7 +18,7 @@ struct multicast {
     struct multicast_socket *sockets;
 };
 
-/* Also ends the memberships that are left. */
+/* Closes the sockets, which ends all remaining memberships. */
 void multicast_close(struct multicast *multicast);
 
 /* Joins GROUP on the interface with that index. Callers that join the same group there get the same
@@ -26,7 +26,7 @@ void multicast_close(struct multicast *multicast);
 MUST_CHECK int multicast_join(struct multicast *multicast, int interface, const struct ip *group,
                               struct membership **ret_membership, struct error *error);
 
-/* MEMBERSHIP may be NULL. */
+/* Releases MEMBERSHIP, which may be NULL. The last user's call leaves the group. */
 void multicast_leave(struct multicast *multicast, struct membership *membership);
 
 #endif

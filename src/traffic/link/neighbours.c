@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#define ROUND_MIN          10 /* Turns, so that two members have seen the same second. */
+#define ROUND_MIN          10 /* In turns. So long that two members' rounds overlap. */
 #define ROUND_REQUESTS_MIN 4
 #define ROUND_HINTS_MAX    2
 
@@ -121,7 +121,8 @@ bool neighbours_ask(struct neighbours *all, const struct interface *interface,
 
         end_round(all, has_asked ? NEIGHBOURS_SILENT : NEIGHBOURS_NONE);
     } else if (all->result == NEIGHBOURS_NONE || all->result == NEIGHBOURS_SILENT) {
-        /* If a switch has returned, the other members get a round to notice its return, too. */
+        /* After a switch's return, report no result for one round, until all members have
+         * noticed. */
         end_round(all, NEIGHBOURS_UNASKED);
     } else {
         end_round(all, NEIGHBOURS_ANSWERING);

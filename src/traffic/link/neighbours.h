@@ -1,5 +1,5 @@
-/* neighbours.h - the other machines on one link, and whether they answer. They are asked in rounds of a
- * second or more. A part of segments.h. The module has no socket and no clock. */
+/* neighbours.h - tests one link by asking its other machines with ARP or neighbour discovery, in
+ * rounds of a second or more. Only segments.c uses it. The module has no socket and no clock. */
 #ifndef LBSTATE_TRAFFIC_NEIGHBOURS_H
 #define LBSTATE_TRAFFIC_NEIGHBOURS_H
 
@@ -14,19 +14,19 @@ struct neighbour {
     struct ip address;
 };
 
-/* Zeroed at first. */
+/* The machines that this node knows on one link. A zeroed struct is empty. */
 struct neighbours {
     /* Read-only. */
-    struct neighbour known[NEIGHBOURS_MAX]; /* The last one heard comes first. */
+    struct neighbour known[NEIGHBOURS_MAX]; /* The most recently heard comes first. */
     size_t n_known;
-    enum lease_neighbours result; /* Of the last round. */
+    enum lease_neighbours result; /* The result of the last round. */
 
     /* Set by the owner. */
     bool has_round_answer;
-    struct ip hint; /* The family 0: no hint is left to ask for. */
+    struct ip hint; /* An address from the leader to ask for. The family 0: none. */
 
     /* Private. */
-    struct ip expected[NEIGHBOURS_EXPECTED_MAX]; /* The last one named comes first. */
+    struct ip expected[NEIGHBOURS_EXPECTED_MAX]; /* The most recently added comes first. */
     size_t n_expected;
     /* Requests for EXPECTED and for hints, since the last answer of any neighbour. */
     size_t n_expected_requests;
@@ -39,19 +39,19 @@ struct neighbours {
 void neighbours_add(struct neighbours *all, const struct mac *mac, const struct ip *address);
 void neighbours_remove(struct neighbours *all, const struct mac *mac);
 
-/* See segments_expect(). */
+/* Notes that a machine with ADDRESS should answer on the link; see segments_expect(). */
 void neighbours_expect(struct neighbours *all, const struct ip *address);
 
 /* True: FRAME is the answer of an expected machine. */
 bool neighbours_is_from_expected(const struct neighbours *all, const struct frame *frame);
 
-/* The first goes on with the round for one turn, and returns true if it has sent a request. The second
- * is for a turn in which nobody needs a result. */
+/* In each turn, call one of these. neighbours_ask() continues the round, and returns true if it has
+ * sent a request. neighbours_rest() ends the round, because nobody needs a result. */
 bool neighbours_ask(struct neighbours *all, const struct interface *interface,
                     const struct outlet *outlet);
 void neighbours_rest(struct neighbours *all);
 
-/* True: they were asked, and none has answered lately. */
+/* True: the neighbours were asked, and none has answered lately. */
 bool neighbours_are_silent(const struct neighbours *all);
 
 /* True: the round has requests left to send. */

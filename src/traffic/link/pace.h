@@ -1,5 +1,5 @@
-/* pace.h - limits the rate of ARP frames. Switches that inspect ARP shut a port that sends more than
- * 15 a second. A node has two paces, so that neither kind of work starves the other.
+/* pace.h - limits the rate of ARP frames. Switches that inspect ARP shut a port that sends more
+ * than 15 a second. Claims and all other requests each have a pace, so that neither starves.
  *
  * What a client waits for is exempt: answers, the first probe of a new address, the first public
  * ping to a holder that has never answered, and the first announcement of a new or moved address.
@@ -12,9 +12,9 @@
 #define PACE_GAP_US      UINT64_C(250000)
 #define PACE_DEBT_MAX_US UINT64_C(1500000)
 
-/* Valid when zeroed. */
+/* One rate limit. A zeroed struct allows a frame at once. */
 struct pace {
-    uint64_t free_us; /* When the frames that were sent have had their gaps. */
+    uint64_t free_us; /* Each sent frame moves this time PACE_GAP_US into the future. */
 };
 
 /* Returns the earliest time of the next frame, if BURST frames may be sent at once. */
@@ -25,7 +25,7 @@ static inline uint64_t pace_due_us(const struct pace *pace, unsigned burst)
     return pace->free_us > ahead_us ? pace->free_us - ahead_us : 0;
 }
 
-/* A frame was sent, perhaps before it was due. */
+/* Counts a frame that was sent, even if it was sent before pace_due_us(). */
 static inline void pace_count(struct pace *pace, uint64_t now_us)
 {
     pace->free_us = (pace->free_us > now_us ? pace->free_us : now_us) + PACE_GAP_US;

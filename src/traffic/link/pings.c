@@ -5,27 +5,27 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* Times without an answer. */
-#define PUBLIC_AFTER_MS      200  /* The holder may not know private frames. */
-#define ASK_ALL_AFTER_MS     500  /* The holder's MAC address may have changed. */
+/* After these times without an answer, the pings change. */
+#define PUBLIC_AFTER_MS      200  /* Add public pings: the holder may get no private frames. */
+#define ASK_ALL_AFTER_MS     500  /* Broadcast: the holder's MAC address may have changed. */
 #define PUBLIC_GAP_MS        1000 /* Between two public pings to a holder that stays silent. */
-#define KERNEL_RARE_AFTER_MS 3000 /* A firewall may log each echo request. */
+#define KERNEL_RARE_AFTER_MS 3000 /* Send fewer echo requests: a firewall may log each. */
 #define KERNEL_RARE_GAP_MS   5000
 
-/* In echo requests. */
-#define KERNEL_PROOF    8 /* Answered in a row: more than a firewall's usual burst. */
-#define KERNEL_FILTERED 3 /* Unanswered while the daemon speaks. */
+/* Limits that decide whether the holder's kernel answers echo requests reliably. */
+#define KERNEL_PROOF    8 /* Reliable after so many replies in a row, above a firewall's burst. */
+#define KERNEL_FILTERED 3 /* Filtered after so many lost replies while the daemon answers. */
 
-#define KERNEL_LACKING 200 /* Answered quick pings without that proof. */
+#define KERNEL_LACKING 200 /* Reported after so many answered quick pings without reliability. */
 
-/* So many nodes ask each holder's kernel. That kernel checks the MAC addresses of all askers by ARP
- * in the same second. */
+/* Only so many nodes send echo requests to each holder, because the holder's kernel checks the MAC
+ * addresses of all askers by ARP in the same second. */
 #define KERNEL_ASKERS 2
 
 struct question {
-    unsigned awaited_ms;   /* The time that the last request has for its answer. 0: none is open. */
-    uint64_t n_unanswered; /* In a row. */
-    uint64_t silent_ms;    /* The time that the unanswered requests had. */
+    unsigned awaited_ms;   /* How long the last request waits for its answer. 0: none is open. */
+    uint64_t n_unanswered; /* Unanswered requests in a row. */
+    uint64_t silent_ms;    /* The sum of the waits of the unanswered requests. */
 };
 
 enum way {
@@ -47,15 +47,15 @@ struct pinged {
 
     struct question daemon;
     struct question voice;  /* As DAEMON, but any private frame is an answer. */
-    enum way way;           /* On which the daemon has last answered. */
+    enum way way;           /* How the daemon has last answered. */
     struct speaker speaker; /* From the daemon's last answer. */
     bool was_asked_publicly;
-    uint64_t next_public_ms; /* The silence at which a public ping is due. */
+    uint64_t next_public_ms; /* The next public ping is due when the silence reaches this. */
 
     struct question kernel;
-    bool is_translated;  /* The daemon has said that it answers for the address. */
-    uint64_t n_echoes;   /* Replies in a row. */
-    uint64_t skipped_ms; /* Since the last request. */
+    bool is_translated;  /* The daemon has said that it holds the address, so its kernel answers. */
+    uint64_t n_echoes;   /* Echo replies in a row. */
+    uint64_t skipped_ms; /* The time since the last echo request. */
     unsigned n_unproven; /* Answered quick pings since the kernel last answered reliably. */
 };
 
@@ -83,7 +83,7 @@ void pings_close(struct pings *pings)
     queue_init(&pings->all);
 }
 
-/* The new holder of a former address may have answered. */
+/* The pinged address has changed, and earlier answers may be from its new holder. */
 static void forget_answers(struct pinged *pinged)
 {
     pinged->has_mac = false;
@@ -136,7 +136,7 @@ void pings_remove(struct pinged *pinged)
     }
 }
 
-/* A holder that has begun another history was recovered or restored. */
+/* A holder with another history was recovered or restored, so this node's records are outdated. */
 static struct line get_line(const struct pings *pings, const struct pinged *pinged)
 {
     int index = pinged->place.interface->index;
@@ -199,7 +199,8 @@ static void hear_kernel(struct pinged *pinged)
     pinged->kernel = (struct question){0};
 }
 
-/* Only an answer ends a stop: a daemon that has just started sends other frames first. */
+/* IS_STOPPING lasts until a ping is answered, because a starting daemon sends other frames
+ * first. */
 static void hear_voice(struct pinged *pinged, const struct frame *frame)
 {
     pinged->voice = (struct question){0};
@@ -213,7 +214,7 @@ static void hear_daemon(struct pinged *pinged, const struct frame *frame, uint64
 {
     uint64_t member_id = frame->speaker.member_id;
 
-    /* A stand-in, a proxy, or a foreign owner of the address must not hide that the holder is dead. */
+    /* An answer of a stand-in, a proxy or a foreign owner must not hide that the holder is dead. */
     if ((member_id != 0 && member_id != pinged->member_id && pinged->member_id <= INT64_MAX) ||
         (!frame->is_private && pinged->way == WAY_PRIVATE &&
          !mac_equal(&frame->sender, &pinged->mac))) {
@@ -259,9 +260,9 @@ void pings_hear(struct pings *pings, const struct received_frame *received, uint
     }
 }
 
-/* The machine that answers public pings may not be the holder, and the holder must get a private
- * ping. A holder without private frames tells its stand-in that it is back only after a ping to
- * all. */
+/* Chooses unicast or broadcast. A private ping is broadcast until it is answered, because the
+ * public answers may be from another machine. A stand-in broadcasts its public pings, because only
+ * those make a holder without private frames announce that it is back. */
 static bool send_ping(const struct pinged *pinged, struct frame frame, bool is_paced,
                       const struct outlet *outlet)
 {
@@ -271,8 +272,8 @@ static bool send_ping(const struct pinged *pinged, struct frame frame, bool is_p
     return outlet->send(outlet->data, pinged->place.interface, &frame, is_paced);
 }
 
-/* A daemon that answers only public pings sends ten of them a second itself. So the link allows
- * that rate. */
+/* Public pings to a daemon that answers only those aren't paced: it sends ten a second itself, so
+ * the switch allows that rate. */
 static void ask_publicly(struct pinged *pinged, const struct outlet *outlet)
 {
     uint64_t silent_ms = pinged->daemon.silent_ms;
@@ -280,8 +281,8 @@ static void ask_publicly(struct pinged *pinged, const struct outlet *outlet)
     bool is_due =
         silent_ms >= pinged->next_public_ms &&
         (pinged->way == WAY_UNKNOWN ? pinged->daemon.awaited_ms > 0 : silent_ms >= PUBLIC_AFTER_MS);
-    /* Silence counts only after the first public ping, and a dead link can use up the pace for
-     * ever. */
+    /* The first public ping isn't paced: silence counts only after it, and requests on a dead link
+     * could use up the rate for ever. */
     bool is_paced = !is_usual && (pinged->was_asked_publicly || pinged->way != WAY_UNKNOWN);
 
     if ((is_usual || is_due) && !(pinged->is_floating && pinged->way == WAY_PRIVATE) &&
@@ -293,7 +294,7 @@ static void ask_publicly(struct pinged *pinged, const struct outlet *outlet)
     }
 }
 
-/* The interval may have changed since the request. */
+/* Counts an open request as unanswered. The interval may have changed since it was sent. */
 static void count_silence(struct question *question, unsigned interval_ms)
 {
     question->n_unanswered += question->awaited_ms > 0;
@@ -306,7 +307,7 @@ static void ask_daemon(struct pinged *pinged, unsigned interval_ms, const bool *
     enum socket_kind public = pinged->place.address.family == 4 ? SOCKET_ARP : SOCKET_ND;
     bool is_sent;
 
-    /* A holder that was never heard isn't silent before it has got both a private and a public
+    /* A holder that was never heard counts as silent only after both a private and a public
      * ping. */
     if (has_heard_all[SOCKET_PRIVATE] &&
         (pinged->way == WAY_PRIVATE || (pinged->was_asked_publicly && has_heard_all[public]))) {

@@ -9,48 +9,48 @@
 #include "traffic/link/segments.h"
 
 struct pings {
-    const struct segments *segments; /* Borrowed, as is the next. */
+    const struct segments *segments; /* SEGMENTS and OWN are borrowed. */
     const struct speaker *own;
 
     struct queue all; /* Private. */
 };
 
-/* One member on one link. */
+/* The state of the pings to one member on one link. */
 struct pinged;
 
 struct ping_order {
-    uint64_t member_id; /* Above INT64_MAX: whoever answers for the address. */
+    uint64_t member_id; /* The expected holder. Above INT64_MAX: whoever has the address. */
     struct ip address;
-    const char *parent; /* May be NULL. */
-    bool is_quick;      /* The first stand-ins ask every PINGS_QUICK_MS. */
-    bool is_taken;      /* This node stands in for some of the member's addresses. */
-    bool restarts;      /* The member has just claimed the address, so its silence is over. */
-    bool is_floating;   /* The member's kernel answers public pings, even without its daemon. */
+    const char *parent; /* The name of the interface. NULL: chosen by subnet. */
+    bool is_quick;    /* Ping every PINGS_QUICK_MS, if this node is among the first two in line. */
+    bool is_taken;    /* This node stands in for some of the member's addresses. */
+    bool restarts;    /* The member has just claimed the address, so its silence is over. */
+    bool is_floating; /* The member's kernel answers public pings, even without its daemon. */
 };
 
 struct silence {
-    uint64_t daemon_ms; /* For so long the daemon hasn't answered for the address. */
-    uint64_t voice_ms;  /* For so long the daemon has sent no private frame. */
+    uint64_t daemon_ms; /* How long the daemon hasn't answered for the address. */
+    uint64_t voice_ms;  /* How long the daemon has sent no private frame at all. */
 
-    /* The kernel has answered reliably, so its silence isn't that of a firewall. */
+    /* The holder's kernel has answered reliably, so no firewall explains its silence. */
     bool asks_kernel;
-    uint64_t kernel_ms; /* Only if ASKS_KERNEL. */
+    uint64_t kernel_ms; /* With ASKS_KERNEL: how long the kernel hasn't answered. */
     bool lacks_kernel;  /* For seconds, only the daemon has answered quick pings reliably. */
 
     bool is_private; /* The last answer was private, and came after the last loss of the carrier. */
-    struct speaker speaker; /* Only if IS_PRIVATE. */
+    struct speaker speaker; /* With IS_PRIVATE: what the last answer said of the holder. */
     struct line line;
 
     bool has_mac;
-    struct mac mac; /* Only if HAS_MAC: from which the daemon has last answered. */
+    struct mac mac; /* With HAS_MAC: the sender of the daemon's last answer. */
 };
 
 /* The caller has set the public members of PINGS. */
 void pings_init(struct pings *pings);
 void pings_close(struct pings *pings);
 
-/* See link_observe(), link_unobserve(), link_get_silence() and link_get_heard_us().
- * pings_get_silence() returns false if the node can't ask. */
+/* These implement link_observe(), link_unobserve(), link_get_silence() and link_get_heard_us().
+ * pings_get_silence() returns false if the address has no working interface. */
 void pings_set(struct pings *pings, const struct interfaces *interfaces, struct pinged **pinged,
                const struct ping_order *order);
 void pings_remove(struct pinged *pinged);
@@ -58,7 +58,7 @@ bool pings_get_silence(const struct pings *pings, const struct pinged *pinged,
                        struct silence *ret_silence);
 uint64_t pings_get_heard_us(const struct pings *pings, uint64_t member_id);
 
-/* The interfaces have changed. */
+/* Finds the interface of each address again. Call it after the interfaces have changed. */
 void pings_locate(struct pings *pings, const struct interfaces *interfaces);
 
 void pings_hear(struct pings *pings, const struct received_frame *received, uint64_t now_us);

@@ -7,21 +7,22 @@
 
 struct place {
     struct ip address;
-    char parent[INTERFACE_NAME_SIZE + 1]; /* A name that was cut is still too long to match. */
-    const struct interface *interface;    /* NULL: the address has no working interface. */
-    uint64_t epoch;                       /* Of INTERFACE, or 0. */
+    /* One byte longer, so that a truncated name matches none. */
+    char parent[INTERFACE_NAME_SIZE + 1];
+    const struct interface *interface; /* NULL: the address has no working interface. */
+    uint64_t epoch;                    /* The epoch of INTERFACE, or 0. */
 };
 
-/* The way to the link. */
+/* The callback through which the modules of this folder send their frames. */
 struct outlet {
     void *data;
-    /* False: the frame wasn't sent. With IS_PACED, no ARP is sent beyond the pace. A hello or
-     * request that the interface refuses counts as sent. */
+    /* False: the frame wasn't sent. With IS_PACED, ARP is sent only within the rate limit. A hello
+     * or request that the interface refuses counts as sent. */
     bool (*send)(void *data, const struct interface *interface, const struct frame *frame,
                  bool is_paced);
 };
 
-/* PARENT may be NULL. */
+/* Sets the name of the interface. PARENT may be NULL: the subnet then decides. */
 void place_set_parent(struct place *place, const char *parent);
 
 /* Finds the interface. To be called after each change of the place or of INTERFACES. True: the
@@ -35,13 +36,13 @@ bool place_is_on(const struct place *place, int interface);
  * may come on any interface. */
 bool place_has_frame(const struct place *place, const struct received_frame *received);
 
-/* Returns a frame to all. The place must have an interface. */
+/* Returns a public broadcast frame about the address. PLACE must have an interface. */
 struct frame place_make_frame(const struct place *place, enum frame_kind kind);
 
 /* As place_make_frame(), but the frame is private. */
 struct frame place_make_private(const struct place *place, enum frame_kind kind);
 
-/* Asks the kernel of RECEIVER for an echo from the address. False: the request wasn't sent. */
+/* Sends an ICMP echo request for the address of PLACE to RECEIVER. False: it wasn't sent. */
 bool place_send_echo(const struct place *place, const struct mac *receiver,
                      const struct outlet *outlet);
 

@@ -10,30 +10,29 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* In turns. */
+/* In turns: the gaps between hellos and between broadcast hellos, and the life of a verdict. */
 #define HELLO_GAP     2
 #define BROADCAST_GAP 4
 #define VERDICT_LIFE  20 /* Longer than an election. */
 
-/* A bit for each turn that counts. The lowest bit is the present turn. */
+/* The bits of UNANSWERED_TURNS that must all be set for the node to be isolated. */
 #define ISOLATED_TURNS                                                                             \
     (((UINT32_C(1) << FAILOVER_ISOLATED_MS / PINGS_INTERVAL_MS) - 1)                               \
      << FAILOVER_ISOLATED_SKIP_MS / PINGS_INTERVAL_MS)
 
-/* In unanswered hellos. */
-#define DEAF_AFTER   2 /* The repair of a link may fall between one hello and the next frame. */
+/* A daemon counts as deaf, silent, quiet or gone after so many hellos without an answer. */
+#define DEAF_AFTER   2 /* One hello isn't enough: the link may have been repaired just after it. */
 #define SILENT_AFTER (FAILOVER_SILENT_MS / (HELLO_GAP * PINGS_INTERVAL_MS))
-#define QUIET_AFTER                                                                                \
-    (BROADCAST_GAP / HELLO_GAP + 1) /* A daemon that hears nobody only broadcasts its hellos. */
-#define GONE_AFTER 50               /* Then only broadcast hellos reach the daemon. */
+#define QUIET_AFTER  (BROADCAST_GAP / HELLO_GAP + 1) /* A deaf daemon only broadcasts. */
+#define GONE_AFTER   50 /* A gone daemon gets only the broadcast hellos. */
 
 struct daemon {
     struct mac mac;
     bool is_private;        /* The daemon has sent a private frame. */
     struct speaker speaker; /* From its last private frame. */
     bool awaits_answer;
-    unsigned n_unanswered; /* In a row. */
-    /* The time of the unanswered hellos. UINT64_MAX: the daemon has never answered. */
+    unsigned n_unanswered; /* Unanswered hellos in a row. */
+    /* How long the hellos have gone unanswered. UINT64_MAX: the daemon has never answered. */
     uint64_t silent_ms;
     unsigned n_quiet; /* Hellos since the daemon's last private frame, up to QUIET_AFTER. */
     /* Hellos that the daemon hasn't answered, although it has spoken after each. */
@@ -48,23 +47,23 @@ struct segment {
     /* A bit for each turn without an answer. The lowest bit is the present turn. */
     uint32_t unanswered_turns;
 
-    /* The first of its routes names the segment, on each member alike. IPv4 sorts first. */
+    /* The segment is named after its first route, IPv4 first, so that all members use one name. */
     bool has_route;
     char name[LEASE_LINK_NAME_SIZE];
-    /* The name without a route. "": the segment has led to no backend. */
+    /* The name of a segment that has no route, but backends. "": it has had no backends. */
     char back_name[LEASE_LINK_NAME_SIZE];
-    bool has_address; /* See segments_add_address(). */
+    bool has_address; /* The node answers for an address here, or the interface is an uplink. */
 
     struct daemon daemons[LEASE_HEARD_MAX];
     size_t n_daemons;
     bool has_lost_daemon;       /* A daemon has fallen silent, and nobody has answered since. */
-    bool has_answer_after_loss; /* Until segments_take_reunion(). */
+    bool has_answer_after_loss; /* The next result of segments_take_reunion(). */
 
     enum split_status verdict;
-    unsigned verdict_life; /* Turns. */
+    unsigned verdict_life; /* Turns until VERDICT lapses. */
     enum segment_fault fault;
 
-    /* They are asked while there is a verdict or a fault, or no other daemon. */
+    /* The neighbours are asked while the link has a verdict or a fault, or no daemon answers. */
     struct neighbours neighbours;
 };
 
@@ -127,7 +126,7 @@ void segments_clear_routes(struct segments *segments)
     }
 }
 
-/* Without memory the node is only quiet until it has its routes. */
+/* Running out of memory only means that the node sends no hellos here until it has its routes. */
 void segments_add_address(struct segments *segments, const struct interface *interface)
 {
     struct segment *segment = find_or_add(segments, interface);
@@ -242,7 +241,7 @@ static struct daemon *add_daemon(struct segment *segment, const struct mac *mac)
     return daemon;
 }
 
-/* A daemon or a neighbour has answered. */
+/* Notes that a daemon or a neighbour has answered, so the link works. */
 static void note_contact(struct segment *segment)
 {
     segment->unanswered_turns &= ~UINT32_C(1);
@@ -256,8 +255,8 @@ static void note_answer(struct segment *segment)
     note_contact(segment);
 }
 
-/* A node's kernel speaks for a floating address without its daemon. The address then moves, and the
- * silence of that kernel says nothing about the link. So a listen address is no neighbour. */
+/* A listen address never counts as a neighbour. A node's kernel answers for a floating address even
+ * without its daemon. The address then moves, so its silence says nothing about the link. */
 static void hear_neighbour(const struct segments *segments, struct segment *segment,
                            const struct frame *frame, const struct outlet *outlet)
 {
@@ -276,7 +275,7 @@ static void hear_neighbour(const struct segments *segments, struct segment *segm
     neighbours_add(&segment->neighbours, &frame->sender, address);
 }
 
-/* True: DAEMON is reached again. */
+/* Notes a private frame of DAEMON. True: DAEMON answers hellos again. */
 static bool hear_daemon(struct segment *segment, struct daemon *daemon, const struct frame *frame)
 {
     bool has_returned = frame->kind == FRAME_HELLO_REPLY && !is_reached(daemon);
@@ -289,7 +288,7 @@ static bool hear_daemon(struct segment *segment, struct daemon *daemon, const st
     }
     segment->has_answer_after_loss |= has_returned && daemon->silent_ms != UINT64_MAX;
     if (frame->kind == FRAME_HELLO_REPLY) {
-        /* The verdict was about a link that has changed since. */
+        /* The leader's verdict was about the link without this daemon, so it lapses. */
         if (has_returned && segment->verdict != SPLIT_ASK) {
             segment->verdict_life = 0;
         }
@@ -299,12 +298,12 @@ static bool hear_daemon(struct segment *segment, struct daemon *daemon, const st
         daemon->n_ignored = 0;
         note_contact(segment);
     } else {
-        daemon->n_unanswered = MIN(daemon->n_unanswered, SILENT_AFTER); /* The daemon isn't gone. */
+        daemon->n_unanswered = MIN(daemon->n_unanswered, SILENT_AFTER); /* Unicast hellos resume. */
     }
     return has_returned;
 }
 
-/* Without memory a daemon stays unknown until its next frame. */
+/* If memory runs out, a new daemon stays unknown until its next frame. */
 bool segments_hear(struct segments *segments, const struct interface *interface,
                    const struct frame *frame, const struct outlet *outlet)
 {
@@ -335,7 +334,7 @@ bool segments_hear(struct segments *segments, const struct interface *interface,
     if (daemon == NULL || !daemon->is_private) {
         hear_neighbour(segments, segment, frame, outlet);
     } else if (neighbours_is_from_expected(&segment->neighbours, frame)) {
-        note_answer(segment); /* A backend on a node whose lbtrafficd may be stopped. */
+        note_answer(segment); /* A backend on a node; its lbtrafficd may be stopped. */
     }
     return false;
 }
@@ -380,7 +379,7 @@ const struct speaker *segments_find_speaker(const struct segments *segments, int
     return daemon != NULL && daemon->is_private ? &daemon->speaker : NULL;
 }
 
-/* A node with two interfaces on the link answers from both. */
+/* True: an earlier daemon in the list is the same member, which has two interfaces on the link. */
 static bool repeats_member(const struct segment *segment, size_t index)
 {
     const struct speaker *speaker = &segment->daemons[index].speaker;
@@ -414,7 +413,7 @@ struct line segments_get_line(const struct segments *segments, int interface, ui
         line.is_behind |= other->revision > own->revision;
         if (!is_holder && other->member_id != own->member_id && !repeats_member(segment, i)) {
             line.n_others++;
-            /* The differences wrap around, which closes the circle. */
+            /* The unsigned differences wrap around, so the lowest id follows the highest. */
             line.n_before += other->member_id - holder_id < own->member_id - holder_id;
         }
     }
@@ -443,7 +442,7 @@ struct link_survey segments_survey(const struct segments *segments, uint64_t his
 
     for (const struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
         survey.n_isolated += i->back_name[0] != '\0' && segments_is_isolated(segments, i->index);
-        /* Without hellos, a daemon's last word may be of any age. */
+        /* On a link without hellos, what is known of the daemons may be outdated. */
         for (size_t k = 0; k < i->n_daemons && needs_hellos(i); k++) {
             const struct speaker *other = &i->daemons[k].speaker;
 
@@ -536,8 +535,8 @@ static bool reaches_a_daemon(const struct segment *segment)
     return false;
 }
 
-/* Only the neighbours can tell a node that reaches no daemon that its link to the clients is
- * dead. */
+/* True: no daemon answers on this link to the clients, so only the neighbours can show that the
+ * link is dead. */
 static bool is_alone(const struct segment *segment)
 {
     return segment->has_route && !reaches_a_daemon(segment);
@@ -587,7 +586,8 @@ bool segments_turn(struct segments *segments, const bool has_heard_all[N_FRAME_S
         i->unanswered_turns = i->unanswered_turns << 1 | 1;
         i->n_turns = sends_hellos ? i->n_turns + 1 : 0;
     }
-    /* The links share the pace. */
+    /* The link that has sent a request moves to the end, so that all links get a part of the ARP
+     * rate. */
     if (asker != NULL) {
         queue_remove(&asker->link);
         queue_push(&segments->all, &asker->link);

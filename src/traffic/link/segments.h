@@ -18,19 +18,21 @@ enum segment_fault {
     SEGMENT_CUT_OFF, /* Another member is better connected. */
 };
 
-/* This node among the daemons that could stand in for a holder on a link. */
+/* This node's position in the line of daemons that could stand in for a holder on a link. */
 struct line {
     unsigned n_others; /* The daemons that answer and are willing, without the holder. */
-    /* Those of N_OTHERS between the holder and this node, in the circle of member ids. */
+    /* How many of N_OTHERS come before this node. Member ids count up from the holder's, and
+     * wrap. */
     unsigned n_before;
-    bool is_behind;   /* One of the others, or the holder, has newer records. */
+    bool is_behind;   /* The holder or another willing daemon has newer records than this node. */
     bool is_split;    /* The link has the fault SEGMENT_SPLIT. */
-    bool is_isolated; /* See segments_is_isolated(). */
+    bool is_isolated; /* Nobody on the link has answered this node for two seconds. */
 };
 
 struct segments {
     unsigned extra_failover_ms; /* Set by the owner: see link_set_extra_failover_ms(). */
-    /* Set by the owner. Gets the data of the outlet. NULL: no address is a listen address. */
+    /* True: ADDRESS has a record. Set by the owner, and may be NULL. Gets the data of the
+     * outlet. */
     bool (*is_listen_address)(void *data, const struct ip *address);
     struct queue all; /* Private. */
 };
@@ -42,8 +44,8 @@ void segments_close(struct segments *segments);
  * address or backends. */
 void segments_clear_routes(struct segments *segments);
 
-/* Notes that the node answers for an address on INTERFACE, or needs hellos on that uplink. A
- * daemon without records knows no route. */
+/* Makes the node send hellos on INTERFACE, because it answers for an address there, or the
+ * interface is an uplink. A daemon without records knows no route, so it needs this call. */
 void segments_add_address(struct segments *segments, const struct interface *interface);
 
 /* Notes that ROUTE with PARENT, which may be "", is on INTERFACE. False: out of memory. */
@@ -60,18 +62,18 @@ MUST_CHECK bool segments_add_backends(struct segments *segments, const struct in
  * route is ignored. */
 void segments_expect(struct segments *segments, int index, const struct ip *address);
 
-/* The interfaces have changed. */
+/* Updates the segments' interfaces. Call it after the interfaces have changed. */
 void segments_locate(struct segments *segments, const struct interfaces *interfaces);
 
-/* FRAME is from another machine, and has arrived on INTERFACE. Answers a hello. True: the sender is
- * a daemon that answers again, or for the first time. */
+/* Handles a FRAME that another machine has sent to INTERFACE, and answers a hello. True: the sender
+ * is a daemon that answers again, or for the first time. */
 bool segments_hear(struct segments *segments, const struct interface *interface,
                    const struct frame *frame, const struct outlet *outlet);
 
 /* True: MAC has sent a frame that only lbtrafficd sends. */
 bool segments_know_daemon(const struct segments *segments, int interface, const struct mac *mac);
 
-/* Returns what the last private frame of MAC has said. NULL: MAC has sent no private frame. */
+/* Returns the sender's state in the last private frame from MAC. NULL: MAC has sent none. */
 const struct speaker *segments_find_speaker(const struct segments *segments, int interface,
                                             const struct mac *mac);
 
@@ -81,33 +83,33 @@ bool segments_reach_daemon(const struct segments *segments, int interface, const
 /* True: the daemon with MAC keeps sending private frames, but answers no hello. */
 bool segments_is_deaf(const struct segments *segments, int interface, const struct mac *mac);
 
-/* OWN is this node. Only daemons with its history count. */
+/* Returns the position of OWN, this node, in the line for HOLDER_ID. Other clusters don't count. */
 struct line segments_get_line(const struct segments *segments, int interface, uint64_t holder_id,
                               const struct speaker *own);
 
-/* True: another willing daemon with the history of OWN answers on INTERFACE, and says that its default
+/* True: another willing daemon of OWN's cluster answers on INTERFACE, and says that its default
  * gateway of FAMILY answers there. */
 bool segments_reach_gateway(const struct segments *segments, int interface, int family,
                             const struct speaker *own);
 
-/* What all links say together. */
+/* A summary of the daemons that answer on any link. */
 struct link_survey {
-    uint64_t whole_revision; /* The highest of the daemons that answer, or 0. */
-    size_t n_daemons;        /* That answer, once for each link. */
-    bool has_confirmed;      /* The store confirms one of them. */
-    size_t n_isolated;       /* Of the interfaces of segments_add_backends(). */
+    uint64_t whole_revision; /* The highest WHOLE_REVISION of those daemons, or 0. */
+    size_t n_daemons;        /* A daemon counts once for each link on which it answers. */
+    bool has_confirmed;      /* The store confirms at least one of the daemons. */
+    size_t n_isolated;       /* The links to backends on which this node is isolated. */
     /* The highest revision of the willing daemons that have backends and aren't confirmed, or 0. */
     uint64_t serving_revision;
 };
 
-/* Only the daemons with HISTORY count. */
+/* Summarizes the daemons whose records have HISTORY, which are those of one cluster. */
 struct link_survey segments_survey(const struct segments *segments, uint64_t history);
 
 /* True: nobody has answered on INTERFACE for two seconds. The last half second doesn't count, so
  * after a repair the result still tells whose link was dead. */
 bool segments_is_isolated(const struct segments *segments, int interface);
 
-/* Sends a hello to all daemons at once, so that they learn what private frames say of this node. */
+/* Broadcasts a hello on each link now, so that all daemons learn this node's struct speaker. */
 void segments_broadcast_hello(const struct segments *segments, const struct outlet *outlet);
 
 /* Takes the leader's verdict on the link with that NAME. The verdict lapses unless it is repeated.
@@ -115,12 +117,12 @@ void segments_broadcast_hello(const struct segments *segments, const struct outl
 void segments_judge(struct segments *segments, const char *name, enum split_status verdict,
                     const struct ip *hint);
 
-/* To be called every PINGS_INTERVAL_MS; see pings_tick(). True: a fault has changed. */
+/* Call it in each turn. HAS_HEARD_ALL is as for pings_tick(). True: a link's fault has changed. */
 bool segments_turn(struct segments *segments, const bool has_heard_all[N_FRAME_SOCKETS],
                    const struct outlet *outlet);
 
-/* True: a daemon has fallen silent, and since the last call it has returned, or some machine has been
- * the first to answer. That daemon may have stood in for this node meanwhile, and may never say so. */
+/* True: since the last call, a silent daemon has returned, or a first machine has answered after a
+ * daemon fell silent. That daemon may have stood in for this node, and may never say so. */
 bool segments_take_reunion(struct segments *segments);
 
 enum segment_fault segments_fault(const struct segments *segments, int interface);
@@ -128,8 +130,8 @@ enum segment_fault segments_fault(const struct segments *segments, int interface
 /* True: the node has asked its neighbours on INTERFACE, and none has answered lately. */
 bool segments_are_silent(const struct segments *segments, int interface);
 
-/* True: the node needs the pace to ask a neighbour. Otherwise some link will count as silent, or
- * the link of INTERFACE will stay silent. */
+/* True: requests to neighbours wait for the ARP rate limit. If other frames use the rate up, some
+ * link will count as silent, or the link of INTERFACE will stay silent. */
 bool segments_are_asking(const struct segments *segments, int interface);
 
 /* Writes the array "links" of a lease. */
