@@ -77,7 +77,7 @@ function checkText(port, checks, isOwnView) {
         `${check.type.toUpperCase()} ${check.role ? "role check" : "check"}` +
             (check.type.startsWith("http") ? ` of ${port.path || "/"}` : "") +
             (check.port ? ` on port ${check.port}` : "") + ` every ${seconds(check.interval_ms)}`,
-        `timeout ${seconds(check.probe_timeout_ms || check.timeout_ms)}`,
+        `timeout ${seconds(check.probe_timeout_ms)}`,
         `out after ${check.failure_count}, back after ${check.success_count}`,
         silenceText(check),
         port.protocol === "tcp" && `second try ${check.second_try ? "on" : "off"}`,

@@ -537,7 +537,7 @@ def test_takes_problems_and_sorts_once(page, severity):
         }
         const own = all.allProblems().map(each => [each.addresses, each.places[0].listen_address]);
         Array.prototype.sort = sort;
-        all.setStatus({problems: [{member: "n2", members: ["n2", "n1"]}, {member: "n3"}].map(
+        all.setStatus({problems: [{members: ["n2", "n1"]}, {members: ["n3"]}].map(
             found => ({...found, severity: "SEVERITY", cause: "c", addresses: 1,
                        places: [{...place, listen_address: "192.0.2.1"}]}))});
         return [nSorts, own, all.allProblems().map(each => [each.severity, each.members]),
