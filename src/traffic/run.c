@@ -225,11 +225,13 @@ static void serve(struct run *run)
     answered_file_start(&run->answered_file, &run->loop, &run->answered_ports, &run->vips.catalog);
     single_target_file_start(&run->single_target_file, &run->loop, &run->vips.single_targets);
     boot_check_start(&run->boot_check, &run->loop, run->vips.findings);
-    tenant_watch_start(&run->tenant_watch, &run->loop, &run->vips);
+    tenant_watch_start(&run->tenant_watch, &run->loop, &run->vips, &run->vips.tenants);
     flow_copies_start(&run->flow_copies, &run->loop, &run->vips);
     capacity_watch_start(&run->capacity_watch, &run->loop, &run->vips, &run->counters);
     share_watch_start(&run->share_watch, &run->loop, &run->vips);
     run->self_test = self_test_open(&run->loop, &run->vips, run->trials, &run->client_evidence);
+    run->vips.on_report = self_test_hear;
+    run->vips.report_data = run->self_test;
     router_test_start(&run->router_test, &run->loop, &run->vips, run->trials);
     run->prepare.data = run;
     uv_prepare_start(&run->prepare, on_prepare);

@@ -1,5 +1,5 @@
-"""The files of a folder of src/ must not call each other in a circle, and a subfolder may include only
-the neighbours that its README names.
+"""The files of a folder of src/ must not call each other in a circle, and a subfolder may include
+only the neighbours that its README names. lbtrafficd's observers must not change its VIPs.
 
 Run it in a build folder. A file calls another one if its object needs a symbol of the other's."""
 import collections
@@ -13,6 +13,13 @@ import pytest
 TOP = pathlib.Path(__file__).resolve().parents[2]
 FOLDERS = ["api", "cluster", "ctl", "db", "node", "records", "status", "store", "traffic"]
 SORTED_FOLDERS = ["ctl/commands", "records", "rules", "traffic"]
+
+# These parts of src/traffic may change struct vips and struct vip. Each other file is an observer.
+VIP_WRITERS = ("run.c", "core/", "failover/", "floating/", "bgp/", "balance/", "health/",
+               "sources/", "direct/conn_sync.", "direct/dsr_backends.", "direct/sync_peers.",
+               "tenants/tenants.", "session/own_copy.", "session/session.")
+# An observer may pass the members of these types to their functions. It reads all other members.
+OBSERVERS_USE = "findings|vip_notes|host_path|host_path_vip|link|prober"
 
 
 def read_calls(objects):
@@ -82,3 +89,47 @@ def test_each_readme_names_what_its_folder_uses(prefix):
     assert folders
     assert {folder.name: read_included(folder, prefix) for folder in folders} == {
         folder.name: read_allowed(folder) for folder in folders}
+
+
+def compile_as_observers(folder, sources):
+    """C's const ends at a pointer. So this checks SOURCES with a copy of vips.h in FOLDER, in which
+    the members and the results point to constants. Returns the compiler's errors."""
+    header = folder / "traffic/core/vips.h"
+    header.parent.mkdir(parents=True)
+    header.write_text("#pragma GCC system_header\n" + re.sub(
+        rf"^(    |static inline )(?=(struct (?!({OBSERVERS_USE}) )\w+|char) \*)", r"\1const ",
+        (TOP / "src/traffic/core/vips.h").read_text(), flags=re.M))
+    names = " ".join(map(str, sources))
+    result = subprocess.run(
+        ["make", "-s", f"--eval=view: ; $(COMPILE) -iquote {folder} -Werror -fsyntax-only {names}",
+         "view"], stderr=subprocess.PIPE, text=True, check=False)
+    return result.stderr if result.returncode != 0 else ""
+
+
+@pytest.mark.parametrize("statement, is_allowed", [
+    ("findings_clear(vip->findings, OWNER_SELF_TEST)", True),
+    ("vip->notes->was_heard = true", True),
+    ("vip->vips->has_news = true", False),
+    ("vip->health->version++", False),
+    ("vips_find(vip->vips, &vip->address)->is_held = true", False),
+    ("forwarding_remove(vip->vips->forwarding, &vip->address)", False),
+])
+def test_what_an_observer_may_do(tmp_path, statement, is_allowed):
+    source = tmp_path / "observer.c"
+    source.write_text('#include "traffic/core/vips.h"\nvoid observe(const struct vip *vip);\n'
+                      f"void observe(const struct vip *vip) {{ {statement}; }}\n")
+    errors = compile_as_observers(tmp_path, [source])
+    assert errors == "" if is_allowed else re.search("read-only|const", errors), errors
+
+
+def test_observers_change_no_vip(tmp_path):
+    folder = TOP / "src/traffic"
+    texts = {path: path.read_text() for path in sorted(folder.rglob("*.[ch]"))
+             if not str(path.relative_to(folder)).startswith(VIP_WRITERS)}
+    assert [path for path, text in texts.items()
+            if re.search(r"(?<!const )struct vips? \*", text)] == []
+    sources = [path for path, text in texts.items()
+               if path.suffix == ".c" and re.search(r"\bvips?(->|_)", text)]
+    assert folder / "selftest/self_test.c" in sources
+    errors = compile_as_observers(tmp_path, sources)
+    assert not errors, errors

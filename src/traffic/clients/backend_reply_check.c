@@ -37,14 +37,14 @@ struct port {
 };
 
 struct backend_reply_check {
-    struct vips *vips;
+    const struct vips *vips;
     const struct answered_ports *answered_ports;
     uint64_t read_us; /* The time of the last reading. */
     struct port *ports[PORTS_MAX];
     unsigned n_ports;
 };
 
-struct backend_reply_check *backend_reply_check_new(struct vips *vips,
+struct backend_reply_check *backend_reply_check_new(const struct vips *vips,
                                                     const struct answered_ports *answered_ports)
 {
     struct backend_reply_check *check = xcalloc(1, sizeof *check);
@@ -380,7 +380,8 @@ static const struct failing_backend *find_lost(const struct port *port)
     return found;
 }
 
-static void report(struct vip *vip, const struct port *port, const struct failing_backend *way)
+static void report(const struct vip *vip, const struct port *port,
+                   const struct failing_backend *way)
 {
     const bool is_tcp = port->key.protocol == IPPROTO_TCP;
     char words[sizeof "TCP port 65535"];
@@ -395,7 +396,7 @@ static void report(struct vip *vip, const struct port *port, const struct failin
 /* An address has one finding, which names its first port with a loss. */
 static void publish(const struct backend_reply_check *check, const struct ip *address)
 {
-    struct vip *vip = vips_find(check->vips, address);
+    const struct vip *vip = vips_find(check->vips, address);
 
     if (vip == NULL) {
         return;

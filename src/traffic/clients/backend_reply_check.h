@@ -10,7 +10,7 @@
 struct backend_reply_check;
 
 /* VIPS and ANSWERED_PORTS are borrowed. */
-struct backend_reply_check *backend_reply_check_new(struct vips *vips,
+struct backend_reply_check *backend_reply_check_new(const struct vips *vips,
                                                     const struct answered_ports *answered_ports);
 void backend_reply_check_free(struct backend_reply_check *check);
 

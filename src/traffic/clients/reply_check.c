@@ -79,10 +79,10 @@ static void end_port(struct reply_check *check, struct failing_port *port)
 }
 
 /* NULL: this node gets no clients of ADDRESS, or the operator has switched the judgement off. */
-static struct vip *find_vip(const struct reply_check *check, const struct ip *address,
-                            const struct catalog_record **ret_record)
+static const struct vip *find_vip(const struct reply_check *check, const struct ip *address,
+                                  const struct catalog_record **ret_record)
 {
-    struct vip *vip = vips_find(check->vips, address);
+    const struct vip *vip = vips_find(check->vips, address);
 
     *ret_record = catalog_find(&check->vips->catalog, address, NULL);
     return vip != NULL && *ret_record != NULL && (*ret_record)->has_self_test && vip_attracts(vip)
@@ -412,7 +412,8 @@ static enum finding_code choose_code(const struct vip *vip, const struct open_at
     return attempt->stage == ATTEMPT_REPLIED ? CODE_HANDSHAKES_ENDED : CODE_DSR_HANDSHAKES_ENDED;
 }
 
-static void report(struct vip *vip, const struct open_attempt *attempt, enum reply_verdict verdict)
+static void report(const struct vip *vip, const struct open_attempt *attempt,
+                   enum reply_verdict verdict)
 {
     const struct hop hop = find_route(vip, &attempt->client);
     char port[sizeof "TCP port 65535"];
@@ -428,7 +429,7 @@ static void report(struct vip *vip, const struct open_attempt *attempt, enum rep
 /* An address has one finding, which names the first port with the worst verdict. */
 static void publish(struct reply_check *check, const struct failing_port *first)
 {
-    struct vip *vip = vips_find(check->vips, &first->key.address);
+    const struct vip *vip = vips_find(check->vips, &first->key.address);
     const struct open_attempt *example = NULL;
     enum reply_verdict worst = REPLY_NO_FAULT;
 
@@ -520,7 +521,7 @@ static void on_timer(uv_timer_t *timer)
     }
 }
 
-void reply_check_start(struct reply_check *check, uv_loop_t *loop, struct vips *vips,
+void reply_check_start(struct reply_check *check, uv_loop_t *loop, const struct vips *vips,
                        struct answered_ports *answered_ports)
 {
     *check = (struct reply_check){.vips = vips,

@@ -9,7 +9,7 @@
 
 /* Private. */
 struct reply_check {
-    struct vips *vips; /* NULL: it doesn't run. */
+    const struct vips *vips; /* NULL: it doesn't run. */
     struct answered_ports *answered_ports;
     uv_timer_t timer;
     struct mnl_socket *socket;
@@ -23,7 +23,7 @@ struct reply_check {
 
 /* Reads the kernel's open attempts once a second while the node gets clients. VIPS and ANSWERED_PORTS are
  * borrowed. The check keeps the UDP clients of ANSWERED_PORTS up to date. */
-void reply_check_start(struct reply_check *check, uv_loop_t *loop, struct vips *vips,
+void reply_check_start(struct reply_check *check, uv_loop_t *loop, const struct vips *vips,
                        struct answered_ports *answered_ports);
 
 /* CHECK may be zeroed. It must live until the loop has ended. */

@@ -241,7 +241,7 @@ static enum finding_code choose_code(const struct transfer_fault *fault)
     }
 }
 
-static void report(struct vip *vip, const struct answered_port *port,
+static void report(const struct vip *vip, const struct answered_port *port,
                    const struct transfer_fault *fault)
 {
     char words[sizeof "TCP port 65535 at the backend " + IP_TEXT_SIZE];
@@ -274,7 +274,7 @@ static void age_port(struct transfer_check *check, struct answered_port *port)
 {
     const struct ip *address = &port->key.address;
     const struct catalog_record *record = catalog_find(&check->vips->catalog, address, NULL);
-    struct vip *vip = vips_find(check->vips, address);
+    const struct vip *vip = vips_find(check->vips, address);
     const bool is_over = is_obsolete(check, port, record);
     struct transfer_fault fault;
 
@@ -310,7 +310,7 @@ static void publish(struct transfer_check *check, struct answered_port *port)
     struct transfer_fault fault;
 
     if (transfer_history_find_fault(&port->history, check->now_us, &fault)) {
-        struct vip *vip = vips_find(check->vips, &port->key.address);
+        const struct vip *vip = vips_find(check->vips, &port->key.address);
         const struct finding *finding = findings_get(vip->findings, FINDING_TRANSFERS);
 
         if (finding == NULL) {
@@ -355,7 +355,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
     }
 }
 
-void transfer_check_start(struct transfer_check *check, uv_loop_t *loop, struct vips *vips,
+void transfer_check_start(struct transfer_check *check, uv_loop_t *loop, const struct vips *vips,
                           struct answered_ports *ports)
 {
     struct error error = ERROR_INIT;

@@ -9,7 +9,7 @@
 
 /* Private. */
 struct transfer_check {
-    struct vips *vips; /* NULL: it doesn't run. */
+    const struct vips *vips; /* NULL: it doesn't run. */
     uv_timer_t timer;
     uv_poll_t poll;
     struct mnl_socket *listener;
@@ -22,7 +22,7 @@ struct transfer_check {
 };
 
 /* VIPS and PORTS are borrowed. If the kernel can't pass on segments, this logs a warning and checks nothing. */
-void transfer_check_start(struct transfer_check *check, uv_loop_t *loop, struct vips *vips,
+void transfer_check_start(struct transfer_check *check, uv_loop_t *loop, const struct vips *vips,
                           struct answered_ports *ports);
 
 /* CHECK may be zeroed. It must live until the loop has ended. */

@@ -3,7 +3,7 @@
  * (doc/development/traffic-protocol.md).
  *
  * Each owner sets and clears its own finding, and needn't know the other owners. An address *shows* one
- * finding of each topic, which the table in findings.c chooses. Only shown findings are logged, sent and
+ * finding of each topic, which the table in finding_owners.h chooses. Only shown findings are logged, sent and
  * returned. No I/O but the log; on the loop. */
 #ifndef LBSTATE_TRAFFIC_FINDINGS_H
 #define LBSTATE_TRAFFIC_FINDINGS_H
@@ -15,45 +15,10 @@
 
 #define FINDINGS_SENT_MAX 256
 
-/* Of two equally severe findings of one topic, an address shows that of the earlier owner. */
 enum finding_owner {
-    /* These have a finding for each address. */
-    OWNER_LINK_REPORT,
-    OWNER_GATEWAY_REACH,
-    OWNER_CONFLICT_CHECK,
-    OWNER_HOST_PATH,
-    OWNER_REPLY_CHECK,
-    OWNER_BACKEND_REPLY_CHECK,
-    OWNER_TRANSFER_CHECK,
-    OWNER_REACH,
-    OWNER_FLOATS,
-    OWNER_OPEN_PORTS,
-    OWNER_NEAR_TARGETS,
-    OWNER_SOURCE_POOLS,
-    OWNER_RECORD_WARNINGS,
-    OWNER_ADVERTISEMENT,
-    OWNER_TENANTS,
-    OWNER_SOURCE_PORTS,
-    OWNER_TRANSIT_CHECK,
-    OWNER_FAILURE_REPORTS,
-    OWNER_SELF_TEST,
-    OWNER_ROUTER_TEST,
-
-    /* These have one finding for the host. */
-    OWNER_ECHO,
-    OWNER_CONNTRACK_PRESSURE,
-    OWNER_BRIDGES,
-    OWNER_CONN_SYNC,
-    OWNER_CONNTRACK_CAPACITY,
-    OWNER_NOTIFIER,
-    OWNER_METRICS,
-    OWNER_BONDS,
-    OWNER_HOST_GATEWAY,
-    OWNER_FILTER_CHECK,
-    OWNER_BOOT_CHECK,
-    OWNER_RELOADS,
-    OWNER_UPLINKS,
-    OWNER_BARRIERS,
+#define ROW(owner, ...) OWNER_##owner,
+#include "traffic/core/finding_owners.h"
+#undef ROW
     FINDING_OWNERS
 };
 

@@ -65,6 +65,7 @@ struct vip *vip_add(struct vips *vips, const struct ip *address)
 
     vip->address = *address;
     vip->findings = findings_add(vips->findings, address);
+    vip->notes = xcalloc(1, sizeof *vip->notes);
     vip->vips = vips;
     vip->reach.service_routes.data = vip;
     vip->reach.service_routes.on_changed = on_vip_changed;
@@ -118,6 +119,7 @@ void vip_remove(struct vip *vip)
     free(vip->traced);
     free(vip->kernel_refusal);
     free(vip->refusal);
+    free(vip->notes);
     free(vip);
 }
 

@@ -274,23 +274,15 @@ static void on_announcing(void *data, const struct ip *address)
 
 static void on_usage(void *data, const struct frame *frame)
 {
-    struct vip *vip = vips_find(data, &frame->address);
+    struct vips *vips = data;
+    struct vip *vip = vips_find(vips, &frame->address);
 
-    if (vip == NULL) {
+    if (vip == NULL || (vip->advertisement.is_bgp && frame->kind != FRAME_FAILURE_REPORT)) {
         return;
     }
-    if (frame->kind == FRAME_FAILURE_REPORT) {
-        if (vip->vips->on_failure_report != NULL) {
-            vip->vips->on_failure_report(vip->vips->failure_report_data, vip, frame);
-        }
-        return;
-    }
-    if (vip->advertisement.is_bgp) {
-        return;
-    }
-    if (frame->kind == FRAME_ROUTER_REPORT) {
-        if (vip->vips->on_router_report != NULL) {
-            vip->vips->on_router_report(vip, frame, clock_monotonic_us());
+    if (frame->kind == FRAME_FAILURE_REPORT || frame->kind == FRAME_ROUTER_REPORT) {
+        if (vips->on_report != NULL) {
+            vips->on_report(vips->report_data, vip, frame);
         }
         return;
     }

@@ -4,7 +4,11 @@
  *
  * An event only marks the VIPs that it concerns. vips_settle() then derives for each marked VIP
  * what should be from what is known, and changes the difference. So the order of events is
- * irrelevant, and a delivery of all records disturbs nothing. */
+ * irrelevant, and a delivery of all records disturbs nothing.
+ *
+ * An *observer* is a module that only watches, such as the self-test. It has constant pointers. It changes
+ * only its findings and its notes, and may send frames and probes. test/shell/circles.py names the
+ * files that may change more. */
 #ifndef LBSTATE_TRAFFIC_VIPS_H
 #define LBSTATE_TRAFFIC_VIPS_H
 
@@ -37,6 +41,15 @@ struct router_report {
     uint8_t protocol;
 };
 
+/* What observers remember of a VIP. It ends with the VIP, and no other module reads it. */
+struct vip_notes {
+    struct host_path_vip *host_path; /* Owned by host_path.c. */
+    struct router_report router_report;
+    uint32_t shortest_idle_s; /* For flow_copies.c. 0: the VIP has had no idle timeout. */
+    bool was_reached;         /* By this node's self-test. */
+    bool was_heard;           /* The self-test has got any answer, maybe from another address. */
+};
+
 /* A node may have 10,000 VIPs, so the order of the fields leaves few gaps. */
 struct vip {
     struct hash_entry entry;
@@ -49,10 +62,7 @@ struct vip {
     bool is_assigned;  /* To this node, by the store. */
     bool was_cut_off;  /* The VIP is direct, and had no interface at the last update. */
     bool awaits_flows; /* See vips_resync_flows(). */
-    bool had_source_pool; /* With some version of its record. */
-    bool was_reached;     /* By a try of this node's self-test. */
-    bool was_heard;       /* Such a try has got any answer, maybe from another address. */
-    struct router_report router_report;
+    bool had_source_pool;  /* With some version of its record. */
     struct health *health; /* NULL: the kernel has no rules for the address. */
     struct shares *shares; /* NULL: the weights of its service aren't adapted. */
     struct vip_failover failover;
@@ -80,17 +90,18 @@ struct vip {
     char *refusal;                  /* Why this node can't serve the address. */
     struct advertisement advertisement;
     struct liveness_address monitored;
-    struct findings *findings;
     struct reach reach;
     struct gateway *gateway;    /* Of its link. NULL: it is on no working link. */
     bool was_wanted_with_route; /* While the node last had a default route. For gateway_reach.c. */
     int64_t probed_version; /* Of the record for which dsr_backends.h has had the link probed. */
-    struct host_path_vip *host_path;            /* Owned by host_path.c. */
     struct suspected_target *suspected_targets; /* Owned by second_try.c. */
     struct vip_source_pool *source_pool;        /* Owned by source_pools.c. */
     struct vip_single_ports *single_ports;      /* Owned by single_target_sync.c, or NULL. */
-    uint32_t shortest_idle_s;                   /* Owned by flow_copies.c. 0: it has had none. */
     uint64_t n_diverted; /* Clients that have waited for a diverted target. */
+
+    /* Observers may change these. */
+    struct findings *findings;
+    struct vip_notes *notes;
 
     struct queue in_marked;
     struct queue in_commit;
@@ -151,12 +162,9 @@ struct vips {
     bool lacks_flows;
     unsigned n_flow_resyncs;
 
-    /* For failure_reports.h. NULL: nobody listens. */
-    void (*on_failure_report)(void *data, struct vip *vip, const struct frame *frame);
-    void *failure_report_data;
-
-    /* For router_reports.h. NULL: nobody listens. */
-    void (*on_router_report)(struct vip *vip, const struct frame *frame, uint64_t now_us);
+    /* Set by the owner, or NULL. Another node has sent a FRAME_FAILURE_REPORT or a FRAME_ROUTER_REPORT. */
+    void (*on_report)(void *data, const struct vip *vip, const struct frame *frame);
+    void *report_data;
 
     /* For gateway_reach.h. NULL until a gateway misses requests. */
     struct mnl_socket *clients_socket;
@@ -239,6 +247,12 @@ static inline void vips_mark(struct vip *vip)
     if (queue_empty(&vip->in_marked)) {
         queue_push(&vip->vips->marked, &vip->in_marked);
     }
+}
+
+/* As own_service_hurry(). VIP must float. An observer may call this. */
+static inline void vip_hurry_service(const struct vip *vip)
+{
+    own_service_hurry(&vip->floating->service);
 }
 
 /* True: this node should have the address of VIP on its link. */

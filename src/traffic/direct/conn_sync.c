@@ -316,7 +316,7 @@ static void judge_tenants(const struct conn_sync *conn_sync)
             usage_counts_add(&counts, audited->shared->service->tenant, audited->n_open);
         }
     }
-    tenants_judge(conn_sync->vips, BOUND_DIRECT, &counts, AUDIT_TIGHT, n_open);
+    tenants_judge(&conn_sync->vips->tenants, BOUND_DIRECT, &counts, AUDIT_TIGHT, n_open);
     usage_counts_close(&counts);
 }
 

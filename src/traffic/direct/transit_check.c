@@ -77,8 +77,8 @@ static enum finding_code find_cause(struct route_lookup *routes, const struct ip
 static void take_answer(void *data, const struct lost_answer *lost)
 {
     struct reading *reading = data;
-    struct vips *vips = reading->check->vips;
-    struct vip *vip = vips_find(vips, &lost->address);
+    const struct vips *vips = reading->check->vips;
+    const struct vip *vip = vips_find(vips, &lost->address);
     const struct interface *interface = link_get_interface(vips->link, (int)lost->interface);
     const struct dropped *before = find_loss(&reading->check->losses, &lost->address);
     struct dropped loss = {.address = lost->address, .since_us = reading->now_us};
@@ -114,7 +114,7 @@ static void end_findings(const struct transit_check *check, const struct buffer 
     const struct dropped *all = (const void *)check->losses.data;
 
     for (size_t i = 0; i < check->losses.size / sizeof *all; i++) {
-        struct vip *vip = vips_find(check->vips, &all[i].address);
+        const struct vip *vip = vips_find(check->vips, &all[i].address);
 
         if (vip != NULL && find_loss(staying, &all[i].address) == NULL) {
             findings_clear(vip->findings, OWNER_TRANSIT_CHECK);
@@ -153,7 +153,7 @@ static void on_timer(uv_timer_t *timer)
     check->losses = reading.losses;
 }
 
-void transit_check_start(struct transit_check *check, uv_loop_t *loop, struct vips *vips)
+void transit_check_start(struct transit_check *check, uv_loop_t *loop, const struct vips *vips)
 {
     *check = (struct transit_check){.vips = vips};
     uv_timer_init(loop, &check->timer);

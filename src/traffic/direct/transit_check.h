@@ -7,7 +7,7 @@
 
 /* Private. */
 struct transit_check {
-    struct vips *vips; /* NULL: it doesn't run. */
+    const struct vips *vips; /* NULL: it doesn't run. */
     uv_timer_t timer;
     struct mnl_socket *socket;
     struct buffer losses; /* Of the last reading. */
@@ -15,7 +15,7 @@ struct transit_check {
 };
 
 /* Reads the kernel's notes once a second while there is a direct record. VIPS is borrowed. */
-void transit_check_start(struct transit_check *check, uv_loop_t *loop, struct vips *vips);
+void transit_check_start(struct transit_check *check, uv_loop_t *loop, const struct vips *vips);
 
 /* CHECK may be zeroed. It must live until the loop has ended. */
 void transit_check_stop(struct transit_check *check);

@@ -182,7 +182,7 @@ static bool has_address(const struct buffer *addresses, const struct ip *address
     return false;
 }
 
-static void warn_of_port(struct vip *vip, const struct watched_port *port)
+static void warn_of_port(const struct vip *vip, const struct watched_port *port)
 {
     const struct port_use *use = &port->use;
 
@@ -203,7 +203,7 @@ static void report_ports(struct capacity_watch *watch)
     struct buffer warned = {0};
 
     for (struct watched_port *i = next_port(watch, NULL); i != NULL; i = next_port(watch, i)) {
-        struct vip *vip = i->capacity.warns ? vips_find(watch->vips, &i->use.address) : NULL;
+        const struct vip *vip = i->capacity.warns ? vips_find(watch->vips, &i->use.address) : NULL;
 
         if (vip != NULL && vip->is_held && !has_address(&warned, &vip->address)) {
             warn_of_port(vip, i);
@@ -212,7 +212,7 @@ static void report_ports(struct capacity_watch *watch)
     }
     xalloc_check_buffer(&warned);
     for (size_t i = 0; i < watch->warned.size / sizeof *before; i++) {
-        struct vip *vip = vips_find(watch->vips, &before[i]);
+        const struct vip *vip = vips_find(watch->vips, &before[i]);
 
         if (vip != NULL && !has_address(&warned, &before[i])) {
             findings_clear(vip->findings, OWNER_SOURCE_PORTS);
@@ -340,7 +340,7 @@ static void on_tick(uv_timer_t *timer)
     report_ports(watch);
 }
 
-void capacity_watch_start(struct capacity_watch *watch, uv_loop_t *loop, struct vips *vips,
+void capacity_watch_start(struct capacity_watch *watch, uv_loop_t *loop, const struct vips *vips,
                           struct counters *counters)
 {
     *watch = (struct capacity_watch){.vips = vips,

@@ -15,7 +15,7 @@
 
 /* Private. Times are of the monotonic clock. */
 struct capacity_watch {
-    struct vips *vips; /* NULL: it doesn't run. */
+    const struct vips *vips; /* NULL: it doesn't run. */
     uv_timer_t timer;
 
     struct counters totals;
@@ -40,7 +40,7 @@ struct capacity_watch {
 };
 
 /* VIPS and COUNTERS are borrowed. */
-void capacity_watch_start(struct capacity_watch *watch, uv_loop_t *loop, struct vips *vips,
+void capacity_watch_start(struct capacity_watch *watch, uv_loop_t *loop, const struct vips *vips,
                           struct counters *counters);
 
 /* WATCH may be zeroed. The loop must run between these two. */

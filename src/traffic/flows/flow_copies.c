@@ -143,13 +143,13 @@ static uint32_t read_timeout(const char *name, uint32_t default_s)
 }
 
 /* A flow keeps the idle timeout with which it began. So the shortest one that VIP has had counts. */
-static void note_idle_timeout(struct vip *vip, const struct service *service)
+static void note_idle_timeout(const struct vip *vip, const struct service *service)
 {
     if (service->idle_timeout_s != 0) {
         const uint32_t idle_s = idle_timeout_round(service->idle_timeout_s);
 
-        vip->shortest_idle_s =
-            vip->shortest_idle_s == 0 ? idle_s : MIN(vip->shortest_idle_s, idle_s);
+        vip->notes->shortest_idle_s =
+            vip->notes->shortest_idle_s == 0 ? idle_s : MIN(vip->notes->shortest_idle_s, idle_s);
     }
 }
 
@@ -160,7 +160,7 @@ static void list_addresses(struct flow_copies *copies)
 
     copies->established_s = read_timeout("tcp_timeout_established", 432000);
     is_lasting_due = is_due(copies, copies->established_s, LASTING_PERIOD_MAX_MS);
-    for (struct vip *vip = vips_next(copies->vips, NULL); vip != NULL;
+    for (const struct vip *vip = vips_next(copies->vips, NULL); vip != NULL;
          vip = vips_next(copies->vips, vip)) {
         const struct service *service = get_service(vip);
         struct due due = {.address = vip->address, .has_lasting_tcp = is_lasting_due};
@@ -169,8 +169,8 @@ static void list_addresses(struct flow_copies *copies)
             continue;
         }
         note_idle_timeout(vip, service);
-        due.has_tcp =
-            vip->shortest_idle_s != 0 && is_due(copies, vip->shortest_idle_s, PERIOD_MAX_MS);
+        due.has_tcp = vip->notes->shortest_idle_s != 0 &&
+                      is_due(copies, vip->notes->shortest_idle_s, PERIOD_MAX_MS);
         due.has_udp = nat_has_datagrams(service) && (due.has_tcp || is_udp_due);
         if (due.has_udp || due.has_tcp || due.has_lasting_tcp) {
             buffer_append(&copies->addresses, &due, sizeof due);
@@ -221,7 +221,7 @@ static void on_tick(uv_timer_t *timer)
     }
 }
 
-void flow_copies_start(struct flow_copies *copies, uv_loop_t *loop, struct vips *vips)
+void flow_copies_start(struct flow_copies *copies, uv_loop_t *loop, const struct vips *vips)
 {
     *copies = (struct flow_copies){.vips = vips, .work.data = copies};
     uv_timer_init(loop, &copies->timer);

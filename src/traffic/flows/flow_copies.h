@@ -16,7 +16,7 @@
 
 /* Private. */
 struct flow_copies {
-    struct vips *vips; /* NULL: it doesn't run. */
+    const struct vips *vips; /* NULL: it doesn't run. */
     uv_timer_t timer;
     uint64_t listed_ms; /* When the due addresses were last listed. */
     uint64_t rested_ms;
@@ -35,7 +35,7 @@ struct flow_copies {
 };
 
 /* VIPS is borrowed. */
-void flow_copies_start(struct flow_copies *copies, uv_loop_t *loop, struct vips *vips);
+void flow_copies_start(struct flow_copies *copies, uv_loop_t *loop, const struct vips *vips);
 
 /* COPIES may be zeroed. It must live until the loop has ended. */
 void flow_copies_stop(struct flow_copies *copies);

@@ -163,7 +163,7 @@ static void report(struct filter_check *check, const struct reading *reading, bo
 static void on_timer(uv_timer_t *timer)
 {
     struct filter_check *check = timer->data;
-    struct vips *vips = check->vips;
+    const struct vips *vips = check->vips;
     struct reading reading = {.uplinks = vips->advertisements.uplinks};
     bool has_failed = (reading.uplinks != NULL || vips_attract(vips)) &&
                       read_asymmetric(check, &reading) != ERROR_NONE;
@@ -192,7 +192,7 @@ static void on_timer(uv_timer_t *timer)
     }
 }
 
-void filter_check_start(struct filter_check *check, uv_loop_t *loop, struct vips *vips)
+void filter_check_start(struct filter_check *check, uv_loop_t *loop, const struct vips *vips)
 {
     *check = (struct filter_check){.vips = vips, .n_dropped = -1, .quiet_us = clock_monotonic_us()};
     uv_timer_init(loop, &check->timer);

@@ -8,7 +8,7 @@
 
 /* Private. */
 struct filter_check {
-    struct vips *vips; /* NULL: it doesn't run. */
+    const struct vips *vips; /* NULL: it doesn't run. */
     uv_timer_t timer;
     struct mnl_socket *socket;
     bool has_failed;
@@ -20,7 +20,7 @@ struct filter_check {
 
 /* Reads the kernel's notes once a second while the node gets clients, or a network has BGP.
  * VIPS is borrowed. */
-void filter_check_start(struct filter_check *check, uv_loop_t *loop, struct vips *vips);
+void filter_check_start(struct filter_check *check, uv_loop_t *loop, const struct vips *vips);
 
 /* CHECK may be zeroed. It must live until the loop has ended. */
 void filter_check_stop(struct filter_check *check);

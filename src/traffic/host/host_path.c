@@ -25,7 +25,7 @@
 #define SETTLING_US 1500000
 
 struct host_path {
-    struct vips *vips;
+    const struct vips *vips;
     struct route_lookup *route_lookup;
     struct host_readings *readings;
     uv_timer_t slice_timer;
@@ -364,7 +364,7 @@ static void add_sample(struct host_path *host_path, struct host_path_vip *entry,
     }
     entry->has_dropped_clients |= loss->kind == LOSS_REQUESTS && loss->n_samples >= LOSS_SAMPLES;
     if (entry->vip->floating != NULL && loss->kind >= LOSS_SILENCE) {
-        own_service_hurry(&entry->vip->floating->service);
+        vip_hurry_service(entry->vip);
     }
     if (protocol == IPPROTO_TCP) {
         unrouted_clients_add_sample(&entry->unrouted, stages, host_path->readings->started_us);
@@ -453,7 +453,7 @@ static void add_target_samples(struct host_path *host_path, struct host_path_vip
 static void add_samples(struct host_path *host_path, const struct trace *traces, size_t n)
 {
     const struct vip *vip = vips_find(host_path->vips, &traces->address);
-    struct host_path_vip *entry = vip == NULL ? NULL : vip->host_path;
+    struct host_path_vip *entry = vip == NULL ? NULL : vip->notes->host_path;
     const struct trace *first = NULL;
     unsigned default_stages = 0;
     unsigned stages = 0;
@@ -514,7 +514,7 @@ static void take_traces(struct host_path *host_path, const struct buffer *buffer
 /* A node that has lost its addresses has room again, but would fill up as before. */
 static void take_tracking(struct host_path *host_path, const struct tracking_sample *sample)
 {
-    struct vips *vips = host_path->vips;
+    const struct vips *vips = host_path->vips;
     struct findings *findings = vips->findings;
     uint64_t now_us = host_path->readings->started_us;
 
@@ -593,7 +593,7 @@ static bool wants_traces(void *data)
     return vips_attract(host_path->vips);
 }
 
-int host_path_open(uv_loop_t *loop, struct vips *vips, struct host_path **ret_host_path,
+int host_path_open(uv_loop_t *loop, const struct vips *vips, struct host_path **ret_host_path,
                    struct error *error)
 {
     struct host_path *host_path = xcalloc(1, sizeof(*host_path));
@@ -631,7 +631,7 @@ void host_path_close(struct host_path *host_path)
     uv_close((uv_handle_t *)&host_path->slice_timer, on_timer_closed);
 }
 
-static struct host_path_vip *add_vip(struct host_path *host_path, struct vip *vip)
+static struct host_path_vip *add_vip(struct host_path *host_path, const struct vip *vip)
 {
     struct host_path_vip *entry = xcalloc(1, sizeof(*entry));
 
@@ -639,13 +639,14 @@ static struct host_path_vip *add_vip(struct host_path *host_path, struct vip *vi
     queue_init(&entry->in_stale);
     queue_init(&entry->in_waiting);
     queue_push(&host_path->all, &entry->in_all);
-    vip->host_path = entry;
+    vip->notes->host_path = entry;
     return entry;
 }
 
-void host_path_follow(struct host_path *host_path, struct vip *vip, const char *parent)
+void host_path_follow(struct host_path *host_path, const struct vip *vip, const char *parent)
 {
-    struct host_path_vip *entry = vip->host_path != NULL ? vip->host_path : add_vip(host_path, vip);
+    struct host_path_vip *entry =
+        vip->notes->host_path != NULL ? vip->notes->host_path : add_vip(host_path, vip);
     int64_t version = vip->traced != NULL ? vip->traced_version : vip->health->version;
     bool is_held =
         vip->traced != NULL || vip->advertisement.is_bgp ? vip_attracts(vip) : vip->is_held;
@@ -671,9 +672,9 @@ void host_path_follow(struct host_path *host_path, struct vip *vip, const char *
     }
 }
 
-void host_path_forget(struct vip *vip)
+void host_path_forget(const struct vip *vip)
 {
-    struct host_path_vip *entry = vip->host_path;
+    struct host_path_vip *entry = vip->notes->host_path;
 
     if (entry != NULL) {
         findings_clear(vip->findings, OWNER_HOST_PATH);
@@ -683,7 +684,7 @@ void host_path_forget(struct vip *vip)
         port_learning_forget(&vip->vips->host_path->ports, entry);
         forget_losses(entry);
         free(entry);
-        vip->host_path = NULL;
+        vip->notes->host_path = NULL;
     }
 }
 
@@ -696,7 +697,8 @@ const struct finding *host_path_get_finding(const struct vip *vip)
     if (of_host != NULL || own == NULL) {
         return of_host;
     }
-    return !vip->host_path->blames_backends || get_service(vip->host_path)->source == SOURCE_CLIENT
+    return !vip->notes->host_path->blames_backends ||
+                   get_service(vip->notes->host_path)->source == SOURCE_CLIENT
                ? own
                : NULL;
 }
@@ -710,7 +712,7 @@ static bool drops_all_clients(const struct loss *loss)
 bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16_t port)
 {
     const struct link *link = vip->vips->link;
-    const struct host_path_vip *entry = vip->host_path;
+    const struct host_path_vip *entry = vip->notes->host_path;
     const struct interface *front = host_path_get_front(vip);
     size_t n_members;
     const struct ip *members =
@@ -741,29 +743,29 @@ bool host_path_singles_clients_out(const struct vip *vip, uint8_t protocol, uint
 {
     struct obstacle_scene scene;
 
-    if (vip->host_path == NULL) {
+    if (vip->notes->host_path == NULL) {
         return false;
     }
-    scene = get_scene(vip->vips->host_path, vip->host_path);
+    scene = get_scene(vip->vips->host_path, vip->notes->host_path);
     return obstacles_single_clients_out(&scene, protocol, port);
 }
 
 const struct interface *host_path_get_front(const struct vip *vip)
 {
-    return vip->host_path == NULL
+    return vip->notes->host_path == NULL
                ? NULL
-               : link_find_place(vip->vips->link, &vip->address, vip->host_path->parent);
+               : link_find_place(vip->vips->link, &vip->address, vip->notes->host_path->parent);
 }
 
 bool host_path_is_port_unused(const struct vip *vip)
 {
-    return vip->host_path != NULL && port_learning_is_guess_unused(vip->host_path);
+    return vip->notes->host_path != NULL && port_learning_is_guess_unused(vip->notes->host_path);
 }
 
 bool host_path_catch_up(const struct vip *vip, uint64_t since_us)
 {
     struct host_path *host_path = vip->vips->host_path;
-    const struct host_path_vip *entry = vip->host_path;
+    const struct host_path_vip *entry = vip->notes->host_path;
 
     if (host_path->readings->taken_us >= since_us) {
         /* Without a finding, a VIP waits only while a firewall settles. */

@@ -21,18 +21,18 @@ struct vip;
 struct vips;
 
 /* ERROR_IO, ERROR_NO_MEMORY. */
-MUST_CHECK int host_path_open(uv_loop_t *loop, struct vips *vips, struct host_path **ret_host_path,
-                              struct error *error);
+MUST_CHECK int host_path_open(uv_loop_t *loop, const struct vips *vips,
+                              struct host_path **ret_host_path, struct error *error);
 
 /* All VIPs must be forgotten. The loop must run afterwards, to free the memory. */
 void host_path_close(struct host_path *host_path);
 
 /* To be called after each change of VIP, which must have rules or a floating address. PARENT is that of
  * its route. */
-void host_path_follow(struct host_path *host_path, struct vip *vip, const char *parent);
+void host_path_follow(struct host_path *host_path, const struct vip *vip, const char *parent);
 
 /* Ends the finding of VIP, too. VIP needn't have been followed. */
-void host_path_forget(struct vip *vip);
+void host_path_forget(const struct vip *vip);
 
 /* Returns what stops the packets of VIP on this host, whether the host holds the address or not.
  * NULL: no obstacle is known. The finding is about a second old, and is valid until the loop goes

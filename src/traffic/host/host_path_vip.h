@@ -8,7 +8,7 @@
 #include "traffic/core/vips.h"
 
 struct host_path_vip {
-    struct vip *vip;
+    const struct vip *vip;
     char parent[ROUTE_PARENT_SIZE];
     int64_t version; /* Of the service. With another version the diagnosis begins anew. */
     struct queue in_all;

@@ -129,7 +129,7 @@ struct near_target {
     bool is_avoided; /* The second try gives its clients another target. */
 };
 
-static void report(struct vips *vips, struct vip *vip, const struct near_target *near)
+static void report(const struct vips *vips, const struct vip *vip, const struct near_target *near)
 {
     struct finding_text text;
 
@@ -162,10 +162,10 @@ static struct near_target describe(const struct vip *vip, const struct service_p
     return near;
 }
 
-static void visit_vip(struct round *round, struct vip *vip)
+static void visit_vip(struct round *round, const struct vip *vip)
 {
     const struct service *service = vip->health == NULL ? NULL : vip->health->service;
-    struct vips *vips = round->near->vips;
+    const struct vips *vips = round->near->vips;
     struct near_target worst = {.target = NULL, .is_avoided = true};
 
     round->has_node_source[vip->address.family == 6] |=
@@ -202,7 +202,7 @@ static void visit_vip(struct round *round, struct vip *vip)
     }
 }
 
-static void check_bridges(struct vips *vips)
+static void check_bridges(const struct vips *vips)
 {
     const bool drops = forwarding_lacks_bridges(vips->forwarding) &&
                        (sysctl_read("bridge/bridge-nf-call-iptables") > 0 ||
@@ -211,7 +211,7 @@ static void check_bridges(struct vips *vips)
     findings_set(vips->findings, OWNER_BRIDGES, drops ? CODE_BR_NETFILTER_DROPS : CODE_NONE, NULL);
 }
 
-static void check_barriers(struct vips *vips)
+static void check_barriers(const struct vips *vips)
 {
     static const enum finding_code codes[] = {
         [BARRIERS_COMPLETE] = CODE_NONE,
@@ -230,11 +230,12 @@ static void check_barriers(struct vips *vips)
 static void check_reloads(const struct round *round)
 {
     struct near_targets *near = round->near;
-    struct vips *vips = near->vips;
+    const struct vips *vips = near->vips;
     const bool *has_nat = host_path_get_readings(vips->host_path)->firewall.has_nat;
     const bool *needs_nat = round->has_node_source;
 
-    near->was_flushed |= forwarding_take_flush(vips->forwarding);
+    near->was_flushed |= near->n_flushes != forwarding_count_flushes(vips->forwarding);
+    near->n_flushes = forwarding_count_flushes(vips->forwarding);
     near->was_flushed &= needs_nat[0] || needs_nat[1];
     if (near->was_flushed && ((needs_nat[0] && !has_nat[0]) || (needs_nat[1] && !has_nat[1]))) {
         findings_set(vips->findings, OWNER_RELOADS, CODE_RELOAD_RESETS_CONNECTIONS, NULL);
@@ -246,13 +247,14 @@ static void check_reloads(const struct round *round)
 static void on_timer(uv_timer_t *timer)
 {
     struct near_targets *near = timer->data;
-    struct vips *vips = near->vips;
+    const struct vips *vips = near->vips;
     struct round round = {.near = near};
     uint64_t start_us = clock_thread_cpu_us();
 
     /* Without the rules, the packets would reach their targets. */
     if (vips->has_committed && vips->failure[0] == '\0') {
-        for (struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = vips_next(vips, vip)) {
+        for (const struct vip *vip = vips_next(vips, NULL); vip != NULL;
+             vip = vips_next(vips, vip)) {
             visit_vip(&round, vip);
         }
     }
@@ -268,7 +270,7 @@ static void on_timer(uv_timer_t *timer)
                    MAX(PAUSE_MS, (clock_thread_cpu_us() - start_us) * PAUSE_FACTOR / 1000), 0);
 }
 
-void near_targets_start(struct near_targets *near, uv_loop_t *loop, struct vips *vips)
+void near_targets_start(struct near_targets *near, uv_loop_t *loop, const struct vips *vips)
 {
     *near = (struct near_targets){.vips = vips};
     uv_timer_init(loop, &near->timer);

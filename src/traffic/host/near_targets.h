@@ -22,15 +22,16 @@
 
 struct near_targets {
     /* Private. */
-    struct vips *vips;
+    const struct vips *vips;
     uv_timer_t timer;
     struct detours detours;
     bool has_failed;
-    bool was_flushed; /* While the node has had a record with the source node. */
+    unsigned n_flushes; /* As the last round has seen them. */
+    bool was_flushed;   /* While the node has had a record with the source node. */
 };
 
 /* VIPS is borrowed. */
-void near_targets_start(struct near_targets *near, uv_loop_t *loop, struct vips *vips);
+void near_targets_start(struct near_targets *near, uv_loop_t *loop, const struct vips *vips);
 
 /* NEAR may be zeroed. It must live until the loop has ended. */
 void near_targets_stop(struct near_targets *near);

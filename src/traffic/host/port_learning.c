@@ -49,7 +49,7 @@ bool port_learning_is_guess_unused(const struct host_path_vip *entry)
                                         entry->has_dropped_clients);
 }
 
-void port_learning_take_traces(const struct shared_ports *shared, struct vips *vips,
+void port_learning_take_traces(const struct shared_ports *shared, const struct vips *vips,
                                const struct buffer *buffer, uint64_t now_us,
                                void (*on_change)(struct host_path_vip *entry))
 {
@@ -58,7 +58,7 @@ void port_learning_take_traces(const struct shared_ports *shared, struct vips *v
     for (size_t i = 0; i < buffer->size / sizeof(*traces); i++) {
         const struct vip *vip =
             traces[i].stage == TRACE_DELIVERED ? vips_find(vips, &traces[i].address) : NULL;
-        struct host_path_vip *entry = vip == NULL ? NULL : vip->host_path;
+        struct host_path_vip *entry = vip == NULL ? NULL : vip->notes->host_path;
 
         if (entry != NULL && get_service(entry)->is_guessed &&
             shared_ports_learn(shared, port_learning_get_ports(entry), get_service(entry),

@@ -25,7 +25,7 @@ bool port_learning_is_guess_unused(const struct host_path_vip *entry);
 /* Finds the ports of floating addresses that have served a client, under whatever firewall. BUFFER has
  * the traces of the reading at NOW_US. Calls ON_CHANGE whenever port_learning_is_guess_unused() gets
  * another result. */
-void port_learning_take_traces(const struct shared_ports *shared, struct vips *vips,
+void port_learning_take_traces(const struct shared_ports *shared, const struct vips *vips,
                                const struct buffer *buffer, uint64_t now_us,
                                void (*on_change)(struct host_path_vip *entry));
 

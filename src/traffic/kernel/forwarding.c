@@ -72,7 +72,7 @@ struct forwarding {
     bool needs_keep_alive;
     bool trusts_adopted;
     bool has_failed;
-    bool was_flushed; /* Since forwarding_take_flush(). */
+    unsigned n_flushes;
     bool is_running;
     struct ruleset_job job;
     struct barriers barriers;       /* While a job runs, the thread owns them. */
@@ -473,12 +473,9 @@ bool forwarding_lacks_bridges(const struct forwarding *forwarding)
     return forwarding->lacks_bridges;
 }
 
-bool forwarding_take_flush(struct forwarding *forwarding)
+unsigned forwarding_count_flushes(const struct forwarding *forwarding)
 {
-    bool was_flushed = forwarding->was_flushed;
-
-    forwarding->was_flushed = false;
-    return was_flushed;
+    return forwarding->n_flushes;
 }
 
 bool forwarding_keeps_losing_rules(const struct forwarding *forwarding)
@@ -622,7 +619,7 @@ static void finish_job(uv_work_t *work, int status)
             forwarding->reported_number != 0 && !loader_has_found_table(forwarding->loader);
 
         forwarding->lacks_bridges = optional->bridges.code != ERROR_NONE;
-        forwarding->was_flushed |= was_flushed;
+        forwarding->n_flushes += was_flushed;
         /* The loader may have missed that event. After a failure, the table may never have existed. */
         if (was_flushed && forwarding->n_failed_rebuilds == 0) {
             foreign_changes_note_missing_table(&forwarding->foreign_changes);

@@ -98,8 +98,8 @@ void forwarding_clamp(struct forwarding *forwarding, bool clamps);
 /* True: the kernel has refused the rules for the bridges. The log says why. */
 bool forwarding_lacks_bridges(const struct forwarding *forwarding);
 
-/* True: another program has deleted the table since the last call. */
-bool forwarding_take_flush(struct forwarding *forwarding);
+/* Returns how often another program has deleted the table. */
+unsigned forwarding_count_flushes(const struct forwarding *forwarding);
 
 /* True: another program keeps changing or deleting the tables, and clients fail until each rebuild. */
 bool forwarding_keeps_losing_rules(const struct forwarding *forwarding);

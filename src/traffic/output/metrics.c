@@ -235,7 +235,8 @@ static void on_retry(uv_timer_t *timer)
 }
 
 void metrics_start(struct metrics *metrics, uv_loop_t *loop, const char *address, int fd,
-                   struct vips *vips, const struct session *session, struct counters *counters)
+                   const struct vips *vips, const struct session *session,
+                   struct counters *counters)
 {
     *metrics = (struct metrics){.vips = vips,
                                 .session = session,

@@ -9,7 +9,7 @@
 struct metrics {
     /* Private. */
     struct http_server *server;
-    struct vips *vips;
+    const struct vips *vips;
     const struct session *session;
     struct counters *counters;
 
@@ -28,7 +28,8 @@ int metrics_listen(const char *address, struct error *error);
 /* Takes FD, the result of metrics_listen() for ADDRESS. The other arguments are borrowed. Without a
  * socket, it sets a finding, and tries to listen again each second. */
 void metrics_start(struct metrics *metrics, uv_loop_t *loop, const char *address, int fd,
-                   struct vips *vips, const struct session *session, struct counters *counters);
+                   const struct vips *vips, const struct session *session,
+                   struct counters *counters);
 
 /* METRICS may be zeroed. It must live until the loop has ended. */
 void metrics_stop(struct metrics *metrics);

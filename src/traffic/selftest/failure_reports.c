@@ -21,10 +21,9 @@ static bool is_active(const struct vip *vip)
     return vip->advertisement.is_bgp ? vip->is_assigned : vip->state >= VIP_HOLDER;
 }
 
-static void hear(void *data, struct vip *vip, const struct frame *frame)
+void failure_reports_hear(struct failure_reports *failure_reports, const struct vip *vip,
+                          const struct frame *frame)
 {
-    struct failure_reports *failure_reports = data;
-
     if (!is_active(vip) || !is_current(vip, &frame->speaker) ||
         (failure_reports->until_us != 0 &&
          ip_compare(&failure_reports->address, &vip->address) != 0) ||
@@ -37,24 +36,11 @@ static void hear(void *data, struct vip *vip, const struct frame *frame)
     failure_reports->until_us = clock_monotonic_us() + MEMORY_US;
 }
 
-void failure_reports_start(struct failure_reports *failure_reports, struct vips *vips,
-                           const struct client_evidence *client_evidence)
-{
-    *failure_reports = (struct failure_reports){.vips = vips, .client_evidence = client_evidence};
-    vips->on_failure_report = hear;
-    vips->failure_report_data = failure_reports;
-}
-
-void failure_reports_stop(struct failure_reports *failure_reports)
-{
-    failure_reports->vips->on_failure_report = NULL;
-}
-
 void failure_reports_expire(struct failure_reports *failure_reports, uint64_t now_us)
 {
-    struct vips *vips = failure_reports->vips;
-    struct vip *vip =
-        failure_reports->until_us == 0 ? NULL : vips_find(vips, &failure_reports->address);
+    const struct vip *vip = failure_reports->until_us == 0
+                                ? NULL
+                                : vips_find(failure_reports->vips, &failure_reports->address);
 
     if (vip == NULL) {
         failure_reports->until_us = 0;

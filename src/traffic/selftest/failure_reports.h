@@ -6,18 +6,17 @@
 
 #include "traffic/selftest/client_evidence.h"
 
-/* Private. */
+/* The owner zeroes it, and sets the first two members, which are borrowed. */
 struct failure_reports {
-    struct vips *vips;
+    const struct vips *vips;
     const struct client_evidence *client_evidence;
     struct ip address;
     uint64_t until_us; /* The end of the finding on ADDRESS. 0: there is none. */
 };
 
-/* VIPS and CLIENT_EVIDENCE are borrowed until failure_reports_stop(). */
-void failure_reports_start(struct failure_reports *failure_reports, struct vips *vips,
-                           const struct client_evidence *client_evidence);
-void failure_reports_stop(struct failure_reports *failure_reports);
+/* Takes a FRAME_FAILURE_REPORT about VIP. */
+void failure_reports_hear(struct failure_reports *failure_reports, const struct vip *vip,
+                          const struct frame *frame);
 
 /* Ends a finding that no failure report has renewed. To be called several times a second. NOW_US is
  * monotonic. */

@@ -7,13 +7,13 @@ static uint32_t get_seconds(uint64_t time_us)
     return (uint32_t)(time_us / 1000000);
 }
 
-void router_reports_renew(struct vip *vip, uint8_t protocol, uint16_t port, uint64_t now_us)
+void router_reports_renew(const struct vip *vip, uint8_t protocol, uint16_t port, uint64_t now_us)
 {
-    vip->router_report =
+    vip->notes->router_report =
         (struct router_report){get_seconds(now_us) + ROUTER_REPORT_MINUTES * 60, port, protocol};
 }
 
-void router_reports_hear(struct vip *vip, const struct frame *frame, uint64_t now_us)
+void router_reports_hear(const struct vip *vip, const struct frame *frame, uint64_t now_us)
 {
     const struct catalog *catalog = &vip->vips->catalog;
     const struct catalog_record *record = catalog_find(catalog, &vip->address, NULL);
@@ -22,14 +22,14 @@ void router_reports_hear(struct vip *vip, const struct frame *frame, uint64_t no
 
     if (record != NULL && record->has_self_test && frame->speaker.history == catalog->history &&
         frame->speaker.revision >= (uint64_t)record->revision &&
-        until_s > vip->router_report.until_s) {
-        vip->router_report = (struct router_report){until_s, frame->port, frame->protocol};
+        until_s > vip->notes->router_report.until_s) {
+        vip->notes->router_report = (struct router_report){until_s, frame->port, frame->protocol};
     }
 }
 
 bool router_reports_cover(const struct vip *vip, uint8_t protocol, uint16_t port, uint64_t now_us)
 {
-    const struct router_report *report = &vip->router_report;
+    const struct router_report *report = &vip->notes->router_report;
 
     return report->until_s > get_seconds(now_us) && report->protocol == protocol &&
            report->port == port;
@@ -38,7 +38,7 @@ bool router_reports_cover(const struct vip *vip, uint8_t protocol, uint16_t port
 /* The time is rounded down, so that nodes which repeat each other's reports don't prolong them. */
 struct frame router_reports_make(const struct vip *vip, uint64_t now_us)
 {
-    const struct router_report *report = &vip->router_report;
+    const struct router_report *report = &vip->notes->router_report;
     uint32_t left_s = report->until_s - MIN(report->until_s, get_seconds(now_us) + 1);
 
     return (struct frame){.kind = FRAME_ROUTER_REPORT,
@@ -48,7 +48,7 @@ struct frame router_reports_make(const struct vip *vip, uint64_t now_us)
                           .minutes = (uint16_t)(left_s / 60)};
 }
 
-void router_reports_forget(struct vip *vip)
+void router_reports_forget(const struct vip *vip)
 {
-    vip->router_report = (struct router_report){0};
+    vip->notes->router_report = (struct router_report){0};
 }

@@ -11,10 +11,10 @@
 #define ROUTER_REPORT_MINUTES (24 * 60)
 
 /* This node holds VIP, and has seen both with its trials of PORT. */
-void router_reports_renew(struct vip *vip, uint8_t protocol, uint16_t port, uint64_t now_us);
+void router_reports_renew(const struct vip *vip, uint8_t protocol, uint16_t port, uint64_t now_us);
 
 /* Takes a FRAME_ROUTER_REPORT about VIP. One of another cluster, or of an older record, is ignored. */
-void router_reports_hear(struct vip *vip, const struct frame *frame, uint64_t now_us);
+void router_reports_hear(const struct vip *vip, const struct frame *frame, uint64_t now_us);
 
 /* True: a report counts for that port of VIP. The router may treat other ports differently. */
 bool router_reports_cover(const struct vip *vip, uint8_t protocol, uint16_t port, uint64_t now_us);
@@ -22,6 +22,6 @@ bool router_reports_cover(const struct vip *vip, uint8_t protocol, uint16_t port
 /* Returns the report that this node can send. Its MINUTES are 0 if there is none. */
 struct frame router_reports_make(const struct vip *vip, uint64_t now_us);
 
-void router_reports_forget(struct vip *vip);
+void router_reports_forget(const struct vip *vip);
 
 #endif

@@ -34,7 +34,7 @@ struct tried_address {
 
 /* An address that this node can trial through its gateway. */
 struct subject {
-    struct vip *vip;
+    const struct vip *vip;
     struct trial_port port;
     struct trial_way way;
     uint16_t tcp_ports
@@ -104,7 +104,7 @@ static bool find_ports(const struct router_test *test, const struct ip *address,
                        struct subject *ret_subject)
 {
     const struct catalog_record *record = catalog_find(&test->vips->catalog, address, NULL);
-    struct vip *vip = vips_find(test->vips, address);
+    const struct vip *vip = vips_find(test->vips, address);
     struct trial_plan plan;
 
     if (vip == NULL || record == NULL || !record->has_self_test || vip->advertisement.is_bgp) {
@@ -217,7 +217,7 @@ static bool has_only_link_clients(struct router_test *test, const struct tried_a
 static bool report(struct router_test *test, const struct tried_address *tried,
                    const struct subject *subject)
 {
-    struct vip *vip = subject->vip;
+    const struct vip *vip = subject->vip;
     bool is_harmless = has_only_link_clients(test, tried, subject);
     struct finding_text text;
 
@@ -236,7 +236,7 @@ static bool report(struct router_test *test, const struct tried_address *tried,
 static void note(struct router_test *test, enum router_event event)
 {
     struct tried_address *tried = test->current;
-    struct vip *vip = vips_find(test->vips, &tried->address);
+    const struct vip *vip = vips_find(test->vips, &tried->address);
 
     if (tried->way.state < ROUTER_SUSPECT) {
         tried->suspected_ms = uv_now(test->timer.loop);
@@ -479,7 +479,7 @@ static void on_tick(uv_timer_t *timer)
 /* -- Reports --------------------------------------------------------------- */
 
 /* Any client of UDP may be routed. False: this node can't judge the address, so the kernel wasn't asked. */
-static bool renew_report(struct router_test *test, struct vip *vip)
+static bool renew_report(struct router_test *test, const struct vip *vip)
 {
     const struct tried_address *tried = find_tried(test, &vip->address);
     struct subject subject;
@@ -517,7 +517,7 @@ static void on_report_tick(uv_timer_t *timer)
     bool has_worked = false;
 
     for (size_t n = 0; !has_worked && n < MIN(count_addresses(test), ADDRESSES_PER_TICK); n++) {
-        struct vip *vip =
+        const struct vip *vip =
             vips_find(test->vips, get_address(test, test->next_report++ % count_addresses(test)));
 
         if (vip != NULL && !has_self_test(vip)) {
@@ -531,7 +531,7 @@ static void on_report_tick(uv_timer_t *timer)
 
 /* -- Interface ------------------------------------------------------------- */
 
-void router_test_start(struct router_test *test, uv_loop_t *loop, struct vips *vips,
+void router_test_start(struct router_test *test, uv_loop_t *loop, const struct vips *vips,
                        struct trials *trials)
 {
     *test = (struct router_test){.vips = vips, .trials = trials};
@@ -541,7 +541,6 @@ void router_test_start(struct router_test *test, uv_loop_t *loop, struct vips *v
     uv_timer_init(loop, &test->report_timer);
     test->report_timer.data = test;
     uv_timer_start(&test->report_timer, on_report_tick, REPORT_MS, REPORT_MS);
-    vips->on_router_report = router_reports_hear;
 }
 
 void router_test_stop(struct router_test *test)
@@ -554,7 +553,6 @@ void router_test_stop(struct router_test *test)
         nfnetlink_close(test->socket);
         uv_close((uv_handle_t *)&test->timer, NULL);
         uv_close((uv_handle_t *)&test->report_timer, NULL);
-        test->vips->on_router_report = NULL;
         test->vips = NULL;
     }
 }

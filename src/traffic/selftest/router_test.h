@@ -12,7 +12,7 @@
 
 /* Private. */
 struct router_test {
-    struct vips *vips; /* NULL: it doesn't run. */
+    const struct vips *vips; /* NULL: it doesn't run. */
     struct trials *trials;
     struct mnl_socket *socket; /* NULL: it isn't open. */
     uv_timer_t timer;
@@ -27,7 +27,7 @@ struct router_test {
 };
 
 /* VIPS and TRIES are borrowed. */
-void router_test_start(struct router_test *test, uv_loop_t *loop, struct vips *vips,
+void router_test_start(struct router_test *test, uv_loop_t *loop, const struct vips *vips,
                        struct trials *trials);
 
 /* TEST may be zeroed. It must live until the loop has ended. */

@@ -6,6 +6,7 @@
 #include "rules/keys/self_test.h"
 #include "traffic/selftest/failure_reports.h"
 #include "traffic/selftest/failure_level.h"
+#include "traffic/selftest/router_reports.h"
 #include "traffic/selftest/trial_excuse.h"
 
 #include <assert.h>
@@ -105,7 +106,7 @@ struct link_test {
 
 struct self_test {
     uv_timer_t timer;
-    struct vips *vips;
+    const struct vips *vips;
     struct trials *trials;
     struct client_evidence *client_evidence;
 
@@ -130,7 +131,7 @@ struct self_test {
 
 /* An address that this node tests. */
 struct subject {
-    struct vip *vip;
+    const struct vip *vip;
     const struct catalog_record *record;
     struct trial_plan plan;
 };
@@ -169,7 +170,7 @@ static bool find_subject(const struct self_test *test, const struct ip *address,
                          struct subject *ret_subject)
 {
     const struct vips *vips = test->vips;
-    struct vip *vip = vips_find(vips, address);
+    const struct vip *vip = vips_find(vips, address);
     const struct catalog_record *record;
 
     if (vip == NULL || vips->member_id == 0 || !is_tester(vip)) {
@@ -231,7 +232,7 @@ static const struct fault *find_worst(const struct self_test *test, const struct
 
 static void publish(struct self_test *test, const struct ip *address)
 {
-    struct vip *vip = vips_find(test->vips, address);
+    const struct vip *vip = vips_find(test->vips, address);
     const struct fault *fault = find_worst(test, address);
     struct finding_fields fields;
     struct finding_text text;
@@ -278,14 +279,15 @@ static bool passes_routed_clients(const struct fault *fault, const struct vip *v
 static enum trial_excuse find_excuse(const struct fault *fault, const struct vip *vip,
                                      const struct answer *answer)
 {
-    return trial_excuse_find(&(struct trial_evidence){
-        .clients = answer->clients,
-        .is_guarded = answer->is_guarded,
-        .is_unused = answer->is_unused,
-        .has_wrong_source = fault->has_wrong_source,
-        .has_other_way = passes_routed_clients(fault, vip),
-        .was_singled_out = fault->n_excuses == LASTING_EXCUSES && vip != NULL && !vip->was_reached,
-        .hits_clients = fault->n_inexcusable > 0});
+    return trial_excuse_find(
+        &(struct trial_evidence){.clients = answer->clients,
+                                 .is_guarded = answer->is_guarded,
+                                 .is_unused = answer->is_unused,
+                                 .has_wrong_source = fault->has_wrong_source,
+                                 .has_other_way = passes_routed_clients(fault, vip),
+                                 .was_singled_out = fault->n_excuses == LASTING_EXCUSES &&
+                                                    vip != NULL && !vip->notes->was_reached,
+                                 .hits_clients = fault->n_inexcusable > 0});
 }
 
 /* The PORT 0: the fault is that of the link.
@@ -432,13 +434,13 @@ static void on_series_done(void *data)
     struct self_test *test = port->test;
     const struct trial_tally *tally = &port->series.tally;
     enum failure_level next = failure_level_advance(port->failure_level, tally);
-    struct vip *vip = vips_find(test->vips, &port->address);
+    const struct vip *vip = vips_find(test->vips, &port->address);
     struct subject subject;
 
     note_delivery(test, &port->series);
     if (vip != NULL) {
-        vip->was_reached |= tally->n_answered > 0 || tally->gateway.family != 0;
-        vip->was_heard |= tally->n_silent < tally->n_trials;
+        vip->notes->was_reached |= tally->n_answered > 0 || tally->gateway.family != 0;
+        vip->notes->was_heard |= tally->n_silent < tally->n_trials;
     }
     if (next == FAILURE_LEVEL_NONE || find_planned(port, &subject) == NULL ||
         (port->failure_level == FAILURE_LEVEL_NONE && !make_room(test))) {
@@ -695,7 +697,7 @@ static void on_tick(uv_timer_t *timer)
     failure_reports_expire(&test->failure_reports, now_us);
 }
 
-struct self_test *self_test_open(uv_loop_t *loop, struct vips *vips, struct trials *trials,
+struct self_test *self_test_open(uv_loop_t *loop, const struct vips *vips, struct trials *trials,
                                  struct client_evidence *client_evidence)
 {
     struct self_test *test = xcalloc(1, sizeof *test);
@@ -706,11 +708,23 @@ struct self_test *self_test_open(uv_loop_t *loop, struct vips *vips, struct tria
     test->link.fault.question =
         (struct client_evidence_question){.data = test, .done = on_link_testimony};
     queue_init(&test->ports);
-    failure_reports_start(&test->failure_reports, vips, client_evidence);
+    test->failure_reports =
+        (struct failure_reports){.vips = vips, .client_evidence = client_evidence};
     uv_timer_init(loop, &test->timer);
     test->timer.data = test;
     uv_timer_start(&test->timer, on_tick, TICK_MS, TICK_MS);
     return test;
+}
+
+void self_test_hear(void *data, const struct vip *vip, const struct frame *frame)
+{
+    struct self_test *test = data;
+
+    if (frame->kind == FRAME_FAILURE_REPORT) {
+        failure_reports_hear(&test->failure_reports, vip, frame);
+    } else {
+        router_reports_hear(vip, frame, clock_monotonic_us());
+    }
 }
 
 static void on_closed(uv_handle_t *handle)
@@ -723,7 +737,6 @@ void self_test_close(struct self_test *test)
     if (test == NULL) {
         return;
     }
-    failure_reports_stop(&test->failure_reports);
     end_link_fault(test);
     for (struct port_test *port = next_port(test, NULL), *next; port != NULL; port = next) {
         next = next_port(test, port);

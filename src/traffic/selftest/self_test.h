@@ -12,8 +12,11 @@
 struct self_test;
 
 /* All arguments must outlive the self-test. */
-struct self_test *self_test_open(uv_loop_t *loop, struct vips *vips, struct trials *trials,
+struct self_test *self_test_open(uv_loop_t *loop, const struct vips *vips, struct trials *trials,
                                  struct client_evidence *client_evidence);
+
+/* For on_report() of struct vips. DATA is the self-test. */
+void self_test_hear(void *data, const struct vip *vip, const struct frame *frame);
 
 /* TEST may be NULL. The loop must run afterwards. */
 void self_test_close(struct self_test *test);

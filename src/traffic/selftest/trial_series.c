@@ -123,7 +123,7 @@ int trial_series_start(struct trial_series *series, struct trials *trials, const
         .may_refuse = port->may_refuse,
         .is_passed_on = passes_on(vip),
         /* Flows of UDP outlast their trials, so the holder may change the port of each. */
-        .expects_answer = port->protocol == IPPROTO_TCP && vip->was_heard,
+        .expects_answer = port->protocol == IPPROTO_TCP && vip->notes->was_heard,
         .other_way.series = series};
     for (unsigned i = 0; i < n && rv == ERROR_NONE; i++) {
         struct trial_slot *slot = &series->slots[i];

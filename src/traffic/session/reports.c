@@ -70,7 +70,7 @@ static const char *find_failure(const struct vips *vips)
     return vips->failure[0] != '\0' ? vips->failure : routes_failure(&vips->routes);
 }
 
-uint64_t reports_write_lease(struct vips *vips, const char *phase, struct buffer *body)
+uint64_t reports_write_lease(const struct vips *vips, const char *phase, struct buffer *body)
 {
     const char *failure = find_failure(vips);
     struct json_writer w;
@@ -95,7 +95,6 @@ uint64_t reports_write_lease(struct vips *vips, const char *phase, struct buffer
     /* The member keeps its released name. */
     json_write_integer_member(&w, "patience_ms", vips->liveness.extra_failover_ms);
     json_write_object_end(&w);
-    vips->has_news = false;
     return left_ms;
 }
 
@@ -109,7 +108,8 @@ static void write_report(struct json_writer *w, const struct vip *vip,
     health_report_write(vip->health, record, w);
 }
 
-void reports_write_health(struct vips *vips, struct queue *sent, struct buffer *body)
+void reports_write_health(const struct vips *vips, struct queue *due, struct queue *sent,
+                          struct buffer *body)
 {
     struct json_writer w;
 
@@ -118,15 +118,15 @@ void reports_write_health(struct vips *vips, struct queue *sent, struct buffer *
     json_write_key(&w, "reports");
     json_write_array_begin(&w);
     for (size_t n = 0;
-         n < REPORTS_BATCH_MAX && body->size < REPORTS_BATCH_SIZE && !queue_empty(&vips->reports);
-         n++) {
-        struct vip *vip = queue_object(queue_pop(&vips->reports), struct vip, in_reports);
+         n < REPORTS_BATCH_MAX && body->size < REPORTS_BATCH_SIZE && !queue_empty(due); n++) {
+        struct queue *link = queue_pop(due);
+        const struct vip *vip = queue_object(link, struct vip, in_reports);
         const struct catalog_record *record = catalog_find(&vips->catalog, &vip->address, NULL);
 
         json_write_object_begin(&w);
         write_report(&w, vip, record);
         json_write_object_end(&w);
-        queue_push(sent, &vip->in_reports);
+        queue_push(sent, link);
     }
     json_write_array_end(&w);
     json_write_object_end(&w);

@@ -23,12 +23,13 @@
 /* The answer to RPC_HEALTH ends with the report that passes this size. */
 #define REPORTS_UNSTORED_SIZE ((size_t)896 * 1024)
 
-/* Writes a lease, and clears vips->has_news. Returns the milliseconds of liveness_write(). */
-uint64_t reports_write_lease(struct vips *vips, const char *phase, struct buffer *body);
+/* Writes a lease. Returns the milliseconds of liveness_write(). */
+uint64_t reports_write_lease(const struct vips *vips, const char *phase, struct buffer *body);
 
-/* Writes a batch of reports for the first VIPs in vips->reports, and moves those VIPs to SENT. One
- * that changes leaves SENT, and returns to vips->reports if its health differs from the stored one. */
-void reports_write_health(struct vips *vips, struct queue *sent, struct buffer *body);
+/* Writes a batch of reports for the first VIPs in DUE, which is vips->reports, and moves them to SENT.
+ * One that changes leaves SENT, and returns to vips->reports if its health differs from the stored one. */
+void reports_write_health(const struct vips *vips, struct queue *due, struct queue *sent,
+                          struct buffer *body);
 
 /* Writes the members of the answer to RPC_HEALTH: a report for each address whose probes on this node
  * differ from the stored health. VIPS needn't be settled. */

@@ -177,6 +177,7 @@ static int renew_lease(struct session *session, uint64_t now_us, struct error *e
     }
     /* The next lease is due earlier if a silent holder reaches its time limit before then. */
     left_ms = reports_write_lease(session->vips, phase_of(session), &session->lease.body);
+    session->vips->has_news = false;
     session->lease_due_us = after_ms(now_us, MIN(left_ms + 1, LEASE_INTERVAL_MS));
     return caller_send(&session->lease, error);
 }
@@ -262,7 +263,8 @@ int session_advance(struct session *session, struct error *error)
     rv = rv != ERROR_NONE ? rv : confirm(session, now_us, error);
     rv = rv != ERROR_NONE ? rv : renew_lease(session, now_us, error);
     if (rv == ERROR_NONE && has_reports(session) && now_us >= session->health_due_us) {
-        reports_write_health(session->vips, &session->reported, &session->health.body);
+        reports_write_health(session->vips, &session->vips->reports, &session->reported,
+                             &session->health.body);
         rv = caller_send(&session->health, error);
     }
     if (is_leaving(session)) {

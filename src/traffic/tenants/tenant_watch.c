@@ -161,7 +161,7 @@ static void take_counts(struct tenant_watch *watch)
     struct usage_counts counts = {0};
 
     count_tenants(watch, &counts);
-    tenants_judge(watch->vips, BOUND_FLOWS, &counts, watch->table_size, watch->n_assured);
+    tenants_judge(watch->tenants, BOUND_FLOWS, &counts, watch->table_size, watch->n_assured);
     usage_counts_close(&counts);
 }
 
@@ -215,7 +215,7 @@ static void list_addresses(struct tenant_watch *watch)
 /* Begins a count if one is due. */
 static void watch_flows(struct tenant_watch *watch, size_t size, size_t n_flows)
 {
-    const bool has_over_limit = watch->vips->tenants.at[BOUND_FLOWS].table.n_entries > 0;
+    const bool has_over_limit = watch->tenants->at[BOUND_FLOWS].table.n_entries > 0;
     const bool is_urgent = n_flows >= watch->alarming_flows || watch->n_deleted > 0;
 
     if (!has_over_limit && n_flows <= size / 2) {
@@ -228,7 +228,7 @@ static void watch_flows(struct tenant_watch *watch, size_t size, size_t n_flows)
     list_addresses(watch);
     watch->n_deleted = 0;
     if (count_addresses(watch) == 0) {
-        tenants_set(watch->vips, BOUND_FLOWS, &(struct usage_counts){0});
+        tenants_set(watch->tenants, BOUND_FLOWS, &(struct usage_counts){0});
         return;
     }
     watch->alarming_flows = n_flows + usage_counts_bound(size, n_flows) / 4;
@@ -244,7 +244,7 @@ static void on_tick(uv_timer_t *timer)
     struct usage_counts behind = {0};
 
     prober_find_behind(watch->vips->prober, &behind);
-    tenants_set(watch->vips, BOUND_PROBES, &behind);
+    tenants_set(watch->tenants, BOUND_PROBES, &behind);
     if (watch->vips->catalog.n_tenants > 0) {
         const long size = sysctl_read("netfilter/nf_conntrack_max");
         const long n_flows = sysctl_read("netfilter/nf_conntrack_count");
@@ -255,12 +255,13 @@ static void on_tick(uv_timer_t *timer)
             return;
         }
     }
-    tenants_set(watch->vips, BOUND_FLOWS, &(struct usage_counts){0});
+    tenants_set(watch->tenants, BOUND_FLOWS, &(struct usage_counts){0});
 }
 
-void tenant_watch_start(struct tenant_watch *watch, uv_loop_t *loop, struct vips *vips)
+void tenant_watch_start(struct tenant_watch *watch, uv_loop_t *loop, const struct vips *vips,
+                        struct tenants *tenants)
 {
-    *watch = (struct tenant_watch){.vips = vips, .work.data = watch};
+    *watch = (struct tenant_watch){.vips = vips, .tenants = tenants, .work.data = watch};
     uv_timer_init(loop, &watch->timer);
     watch->timer.data = watch;
     uv_timer_start(&watch->timer, on_tick, TICK_MS, TICK_MS);

@@ -15,8 +15,9 @@
 
 /* Private. */
 struct tenant_watch {
-    struct vips *vips; /* NULL: it doesn't run. */
-    uv_timer_t timer;  /* Isn't active while flows are counted. */
+    const struct vips *vips; /* NULL: it doesn't run. */
+    struct tenants *tenants;
+    uv_timer_t timer; /* Isn't active while flows are counted. */
     uint64_t rested_ms;
     size_t alarming_flows; /* So many end the rest. */
     bool has_failed;
@@ -32,8 +33,9 @@ struct tenant_watch {
     struct error error;
 };
 
-/* VIPS is borrowed. */
-void tenant_watch_start(struct tenant_watch *watch, uv_loop_t *loop, struct vips *vips);
+/* VIPS and its TENANTS are borrowed. */
+void tenant_watch_start(struct tenant_watch *watch, uv_loop_t *loop, const struct vips *vips,
+                        struct tenants *tenants);
 
 /* WATCH may be zeroed. It must live until the loop has ended. */
 void tenant_watch_stop(struct tenant_watch *watch);

@@ -14,9 +14,10 @@ static bool has(const struct usage_counts *at, uint64_t tenant)
     return usage_counts_get(at, tenant) > 0;
 }
 
-void tenants_set(struct vips *vips, enum tenant_bound bound, struct usage_counts *at)
+void tenants_set(struct tenants *tenants, enum tenant_bound bound, struct usage_counts *at)
 {
-    struct usage_counts *before = &vips->tenants.at[bound];
+    const struct vips *vips = queue_object(tenants, struct vips, tenants);
+    struct usage_counts *before = &tenants->at[bound];
     bool has_changed = before->table.n_entries != at->table.n_entries;
 
     for (const struct usage_counts_item *i = usage_counts_next(at, NULL); i != NULL;
@@ -36,19 +37,19 @@ void tenants_set(struct vips *vips, enum tenant_bound bound, struct usage_counts
     *at = (struct usage_counts){0};
 }
 
-void tenants_judge(struct vips *vips, enum tenant_bound bound, const struct usage_counts *counts,
-                   size_t size, size_t n_used)
+void tenants_judge(struct tenants *tenants, enum tenant_bound bound,
+                   const struct usage_counts *counts, size_t size, size_t n_used)
 {
     const size_t most = usage_counts_bound(size, n_used);
     struct usage_counts at = {0};
 
     for (const struct usage_counts_item *i = usage_counts_next(counts, NULL); i != NULL;
          i = usage_counts_next(counts, i)) {
-        if (i->n > (has(&vips->tenants.at[bound], i->key) ? most - most / 8 : most)) {
+        if (i->n > (has(&tenants->at[bound], i->key) ? most - most / 8 : most)) {
             usage_counts_add(&at, i->key, 1);
         }
     }
-    tenants_set(vips, bound, &at);
+    tenants_set(tenants, bound, &at);
 }
 
 void tenants_follow(struct vip *vip, bool is_held)

@@ -10,7 +10,6 @@
 #include "traffic/tenants/usage_counts.h"
 
 struct vip;
-struct vips;
 
 enum tenant_bound {
     BOUND_FLOWS,  /* The kernel's connection tracking. */
@@ -19,7 +18,7 @@ enum tenant_bound {
     TENANT_BOUNDS
 };
 
-/* A zeroed one has no tenant. */
+/* Embedded in struct vips. A zeroed one has no tenant. */
 struct tenants {
     struct usage_counts at[TENANT_BOUNDS]; /* Read-only: the tenants that are at each bound. */
 };
@@ -27,11 +26,11 @@ struct tenants {
 void tenants_close(struct tenants *tenants);
 
 /* Takes over AT, the tenants that are at BOUND now, and marks the VIPs that this concerns. */
-void tenants_set(struct vips *vips, enum tenant_bound bound, struct usage_counts *at);
+void tenants_set(struct tenants *tenants, enum tenant_bound bound, struct usage_counts *at);
 
 /* The same for a table with SIZE places, of which N_USED are taken. COUNTS has the flows of each tenant. */
-void tenants_judge(struct vips *vips, enum tenant_bound bound, const struct usage_counts *counts,
-                   size_t size, size_t n_used);
+void tenants_judge(struct tenants *tenants, enum tenant_bound bound,
+                   const struct usage_counts *counts, size_t size, size_t n_used);
 
 /* Sets IS_OVER_FLOW_LIMIT of the service of VIP, which has rules, and the VIP's finding. IS_HELD: by this node. */
 void tenants_follow(struct vip *vip, bool is_held);

@@ -39,10 +39,10 @@ bool protected_addresses_has_port(const struct protected_addresses *protected_ad
                                   const struct ip *address, uint16_t port) { return false; }
 void protected_addresses_close(struct protected_addresses *protected_addresses) {}
 
-int host_path_open(uv_loop_t *loop, struct vips *vips, struct host_path **ret_host_path,
+int host_path_open(uv_loop_t *loop, const struct vips *vips, struct host_path **ret_host_path,
                    struct error *error) { return ERROR_NONE; }
-void host_path_follow(struct host_path *host_path, struct vip *vip, const char *parent) {}
-void host_path_forget(struct vip *vip) {}
+void host_path_follow(struct host_path *host_path, const struct vip *vip, const char *parent) {}
+void host_path_forget(const struct vip *vip) {}
 const struct host_readings *host_path_get_readings(const struct host_path *host_path) { static const struct host_readings none; return &none; }
 struct route_lookup *host_path_get_routes(const struct host_path *host_path) { return NULL; }
 bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16_t port) { return false; }

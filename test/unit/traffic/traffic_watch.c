@@ -107,6 +107,7 @@ void assert_lease_has(const char *part)
     struct buffer body = {0};
 
     reports_write_lease(&vips, "serving", &body);
+    vips.has_news = false;
     assert_has(&body, part);
 }
 

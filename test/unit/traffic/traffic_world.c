@@ -124,7 +124,7 @@ uint64_t forwarding_commit(struct forwarding *forwarding)
     return ++world.n_commits;
 }
 
-int host_path_open(uv_loop_t *loop, struct vips *vips, struct host_path **ret_host_path,
+int host_path_open(uv_loop_t *loop, const struct vips *vips, struct host_path **ret_host_path,
                    struct error *error)
 {
     (void)loop;
@@ -139,7 +139,7 @@ void host_path_close(struct host_path *host_path)
     (void)host_path;
 }
 
-void host_path_follow(struct host_path *host_path, struct vip *vip, const char *parent)
+void host_path_follow(struct host_path *host_path, const struct vip *vip, const char *parent)
 {
     (void)host_path;
     (void)vip;
@@ -158,7 +158,7 @@ struct route_lookup *host_path_get_routes(const struct host_path *host_path)
     return NULL;
 }
 
-void host_path_forget(struct vip *vip)
+void host_path_forget(const struct vip *vip)
 {
     (void)vip;
 }

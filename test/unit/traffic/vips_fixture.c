@@ -18,7 +18,7 @@ void assert_report_has(const char *part)
     struct queue sent;
 
     queue_init(&sent);
-    reports_write_health(&vips, &sent, &body);
+    reports_write_health(&vips, &vips.reports, &sent, &body);
     assert_non_null(queue_pop(&sent));
     assert_true(queue_empty(&sent));
     assert_has(&body, part);

@@ -167,7 +167,7 @@ static void test_reports_have_limits(void **state)
     world_probe("10.0.0.1", CHECK_OFFLINE, "Refused");
     expect(NULL);
     queue_init(&sent);
-    reports_write_health(&vips, &sent, &body);
+    reports_write_health(&vips, &vips.reports, &sent, &body);
     for (const char *i = buffer_string(&body); (i = strstr(i, "offline")) != NULL; i++) {
         n++;
     }

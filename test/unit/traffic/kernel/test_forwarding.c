@@ -690,7 +690,7 @@ static void a_reload_counts_once_if_its_rebuild_ends_in_the_next_tick(void **sta
         uv_walk(&fixture.loop, tick, fixture.forwarding);
         fixture_commit();
         uv_walk(&fixture.loop, tick, fixture.forwarding);
-        assert_true(forwarding_take_flush(fixture.forwarding));
+        assert_int_equal(forwarding_count_flushes(fixture.forwarding), n_reloads + 1);
         assert_false(forwarding_keeps_losing_rules(fixture.forwarding));
     }
 }

@@ -13,22 +13,28 @@ bool client_evidence_lacks_excuse(const struct client_evidence *client_evidence,
     return true;
 }
 
+static void hear(void *data, const struct vip *vip, const struct frame *frame)
+{
+    failure_reports_hear(data, vip, frame);
+}
+
 /* True: a tester whose records have REVISION causes a finding. */
 static bool is_heard(uint64_t revision)
 {
     struct frame frame = frame_from(2, 0);
     const struct vip *vip = vips_find(&vips, &frame.address);
-    struct failure_reports failure_reports;
+    struct failure_reports failure_reports = {.vips = &vips};
     bool has_finding;
 
     frame.kind = FRAME_FAILURE_REPORT;
     frame.speaker.history = vips.catalog.history;
     frame.speaker.revision = revision;
-    failure_reports_start(&failure_reports, &vips, NULL);
+    vips.on_report = hear;
+    vips.report_data = &failure_reports;
     world.link.on_usage(&vips, &frame);
     has_finding = findings_get(vip->findings, FINDING_SELF_TEST) != NULL;
     failure_reports_expire(&failure_reports, UINT64_MAX);
-    failure_reports_stop(&failure_reports);
+    vips.on_report = NULL;
     return has_finding;
 }
 
