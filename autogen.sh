@@ -39,6 +39,7 @@ export LC_ALL
     list entity_mapper_headers $(ls src/entity/*.h | sed -n '/\.mapper\.h$/d; s/h$/mapper.h/p')
     list schema_files src/schema/checksums src/schema/released/*.sql src/schema/schema.sql \
         src/schema/update-*.sql
+    list nft_files src/traffic/*/*.nft
     list failover_sources test/simulation/failover/*.[ch]
     list unit_tests $(unnamed $(find test/unit -name 'test_*.c' | sort))
     list integration_tests $(unnamed test/integration/test_*.c)

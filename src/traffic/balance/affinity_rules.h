@@ -1,4 +1,4 @@
-/* affinity_rules.h - the rules and elements that remember a client's target, for
+/* affinity_rules.h - the elements with which affinity.nft remembers a client's target, for
  * traffic.affinity_timeout. Pure functions.
  *
  * The packets fill the affinity table. An entry leads from a listen address, a client and a group of ports
@@ -16,9 +16,11 @@
 
 #define AFFINITY_TABLE_SIZE 131072
 
-/* Appends the sets and chains, for the body of the table inet. The chain affinity_$ takes a packet whose
- * priority is a pool with NAT_REMEMBERS. */
-void affinity_rules_write(struct buffer *text);
+/* The sweeps must renew the entries of open connections in time. */
+#define AFFINITY_TIMEOUT_MIN_S 5U
+
+/* In the number of a slot table for new clients, this byte is the picker. */
+#define AFFINITY_PICKER_SHIFT 16
 
 /* Appends the elements to OUT, unsorted. Check elements_failed(). */
 void affinity_rules_add_elements(const struct service *service, struct elements *out);

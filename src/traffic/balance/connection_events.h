@@ -11,9 +11,6 @@
 
 #define CONNECTION_EVENTS_GROUP 27747
 
-/* Appends the chains, for the body of the table inet. Pure. */
-void connection_events_write_rules(struct buffer *text);
-
 /* Appends the elements to OUT, unsorted. Check elements_failed(). Pure. */
 void connection_events_add_elements(const struct service *service, struct elements *out);
 

@@ -74,14 +74,6 @@ static unsigned find_picker(unsigned first, unsigned last, size_t n_wanted, size
     return number;
 }
 
-unsigned picker_find_random(uint32_t n_slots)
-{
-    unsigned number = find_picker(1, FIRST_BY_CLIENT - 1, n_slots, SLOTS_MAX);
-
-    assert(picker_get(number).n_slots == n_slots);
-    return number;
-}
-
 unsigned slots_choose_picker(const struct service *service, const struct service_port *port,
                              size_t max_slots)
 {

@@ -21,9 +21,6 @@ struct picker {
 
 struct picker picker_get(unsigned number);
 
-/* Returns the number of the random picker with the N_SLOTS of some other picker. */
-unsigned picker_find_random(uint32_t n_slots);
-
 /* Below, PORT is a result of service_port_in_use(). A diverted target doesn't count as usable. */
 
 /* Returns the number of the picker for PORT, with at most MAX_SLOTS slots. MAX_SLOTS is at least

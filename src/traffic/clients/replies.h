@@ -10,7 +10,6 @@
 #ifndef LBSTATE_TRAFFIC_REPLIES_H
 #define LBSTATE_TRAFFIC_REPLIES_H
 
-#include "base/buffer.h"
 #include "base/error.h"
 #include "rules/ip.h"
 
@@ -44,20 +43,6 @@ struct known_udp_client {
     struct ip client;
     uint32_t left_ms;
 };
-
-/* Appends the sets and chains, for the body of the table inet. trace.c and served.c lead packets to these
- * chains, which return:
- *
- *     replies_request     takes the first packet of a client, before the filters and the translation
- *     replies_syn_ack     takes a SYN-ACK on its way from a listen address to a client
- *     replies_datagram    takes an answer of UDP on that way; replies_client_datagram notes only its client
- *     replies_completion  takes the segment with ACK that ends a handshake, before its translation
- *     replies_reset       takes a reset in its place */
-void replies_write_rules(struct buffer *text);
-
-/* The same for the table for direct return, which sees no replies. It has replies_request,
- * replies_completion and replies_reset. replies_ack takes the ACK only if its attempt is followed. */
-void replies_write_direct_rules(struct buffer *text);
 
 /* Calls VISIT for each open attempt of both tables; a table may be missing. There are at most a few
  * thousand, so this may run on the loop. It has the errors of nfnetlink.h. */

@@ -1,11 +1,8 @@
 #include "traffic/clients/served.h"
 
 #include "traffic/kernel/nfnetlink.h"
-#include "traffic/kernel/rule_text.h"
 #include "traffic/kernel/ruleset.h"
-#include "traffic/net/trial_mark.h"
 
-#include <assert.h>
 #include <endian.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
@@ -13,58 +10,6 @@
 #include <stdalign.h>
 #include <stdio.h>
 #include <string.h>
-
-static_assert(SERVED_MEMORY_MS == 8000, "SERVED_SET has this number");
-
-// clang-format off
-
-static const char family_rules[] =
-    SERVED_SET("served")
-
-    /* The clients that were sent a SYN-ACK. */
-    "set greeted_$ { type ~ . inet_service . ~ . inet_service; flags dynamic, timeout; timeout 2s;"
-    " size 65536; }\n"
-
-    /* The UDP ports from which the answer to a try has left. If that is lost, the others may be. */
-    "set echoed_$ { type ~ . inet_service; flags dynamic, timeout; timeout 4s; size 65536; }\n"
-
-    "chain served_answer {\n"
-    "    udp dport " TRIAL_PORTS_TEXT " update @echoed_$ { $ saddr . udp sport } return\n"
-    "    tcp dport != " TRIAL_PORTS_TEXT " add @greeted_$ { $ saddr . tcp sport . $ daddr . tcp dport }\n"
-    "    $ saddr . udp sport != @echoed_$ update @served_$ { $ saddr . meta l4proto . th sport }\n"
-    "}\n"
-
-    /* The element goes, so that the client's further ACKs cost only the lookup. */
-    "chain served_request {\n"
-    "    $ daddr . tcp dport . $ saddr . tcp sport @greeted_$"
-    " delete @greeted_$ { $ daddr . tcp dport . $ saddr . tcp sport } goto served_completion\n"
-    "}\n"
-
-    "chain served_completion {\n"
-    "    update @served_$ { $ daddr . meta l4proto . th dport }\n"
-    "}\n";
-
-static const char last_rules[] =
-    "chain served_answer {\n"
-    "    meta l4proto udp jump backends_datagram\n"
-    "    meta l4proto udp goto replies_datagram\n"
-    "}\n"
-
-    "chain served_completion {\n"
-    "    jump transfers_begin\n"
-    "    jump backends_completion\n"
-    "    jump replies_completion\n"
-    "    accept\n"
-    "}\n";
-
-// clang-format on
-
-void served_write_rules(struct buffer *text)
-{
-    rule_text_expand(text, &rule_families[0], family_rules);
-    rule_text_expand(text, &rule_families[1], family_rules);
-    buffer_append_string(text, last_rules);
-}
 
 /* The key ends with REST, which has up to 16 bytes. It is NULL for a set of ports. */
 static int find_in(struct mnl_socket *socket, bool is_direct, const char *set,
@@ -80,7 +25,7 @@ static int find_in(struct mnl_socket *socket, bool is_direct, const char *set,
     struct nlattr *nests[3];
     char name[32];
 
-    snprintf(name, sizeof name, "%s_%s", set, rule_families[address->family == 6].protocol);
+    snprintf(name, sizeof name, "%s_%s", set, address->family == 4 ? "ip" : "ip6");
     memcpy(key, address->bytes, size);
     key[size] = protocol;
     key[size + 4] = (uint8_t)(port >> 8);

@@ -4,25 +4,12 @@
 #ifndef LBSTATE_TRAFFIC_SERVED_H
 #define LBSTATE_TRAFFIC_SERVED_H
 
-#include "base/buffer.h"
 #include "base/error.h"
 #include "rules/ip.h"
 
 struct mnl_socket;
 
 #define SERVED_MEMORY_MS 8000
-
-/* The declaration of a set of ports, for both tables. */
-#define SERVED_SET(NAME)                                                                           \
-    "set " NAME "_$ { type ~ . inet_proto . inet_service; flags dynamic, timeout; timeout 8s;"     \
-    " gc-interval 8s; size 65536; }\n"
-
-/* Appends the sets and chains, for the body of the table inet. trace.c leads packets to these chains:
- *
- *     served_answer   takes a SYN-ACK or a datagram on its way from a listen address to a client
- *     served_request  takes a client's TCP segment with ACK and without SYN, before its translation. It
- *                     ends the hook if it has waited for that segment, and else returns */
-void served_write_rules(struct buffer *text);
 
 /* What real clients have met at a port. */
 enum clients {

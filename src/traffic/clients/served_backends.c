@@ -2,7 +2,6 @@
 
 #include "traffic/direct/direct.h"
 #include "traffic/kernel/nfnetlink.h"
-#include "traffic/kernel/rule_text.h"
 #include "traffic/kernel/ruleset.h"
 
 #include <endian.h>
@@ -12,70 +11,6 @@
 #include <stdalign.h>
 #include <stdio.h>
 #include <string.h>
-
-#define MEMORY_MS UINT64_C(3600000)
-
-// clang-format off
-
-#define SET(NAME, REST)                                                                            \
-    "set " NAME "_$ { type ~ . inet_proto . inet_service . " REST "; flags dynamic, timeout;"      \
-    " timeout 1h; gc-interval 1m; size 65536; }\n"
-
-#define SETS(BACKEND)                                                                              \
-    SET("backends_served", BACKEND)                                                                \
-    SET("backends_routed", BACKEND)                                                                \
-    SET("backends_clients", BACKEND " . ~")
-
-/* As in replies.c. */
-#define IS_ROUTED "* != { 64, 128, 255 }"
-
-/* trace.c says why nft needs the first two tests. */
-#define IS_HELD(PROTOCOL) "    $ version # ct protocol " PROTOCOL " ct original $ daddr @held_$"
-
-#define TRANSLATED "ct original $ daddr . ct protocol . ct original proto-dst . ct reply $ saddr"
-#define DIRECT     "$ daddr . meta l4proto . tcp dport . meta priority"
-
-/* A statement that finds its set full ends the rule, so each has its own. */
-static const char translated_rules[] =
-    SETS("~")
-
-    "chain backends_completion {\n"
-    IS_HELD("tcp") " update @backends_served_$ { " TRANSLATED " }\n"
-    IS_HELD("tcp") " " IS_ROUTED " update @backends_routed_$ { " TRANSLATED " }\n"
-    IS_HELD("tcp") " update @backends_clients_$ { " TRANSLATED " . ct original $ saddr }\n"
-    "}\n"
-
-    "set backends_refused_$ { type ~ . inet_proto . inet_service . ~ . ~; flags dynamic, timeout;"
-    " timeout 3s; size 4096; }\n"
-
-    "chain backends_refusal {\n"
-    IS_HELD("tcp") " update @backends_refused_$ { " TRANSLATED " . ct original $ saddr }\n"
-    "}\n"
-
-    "chain backends_datagram {\n"
-    IS_HELD("udp") " update @backends_served_$ { " TRANSLATED " }\n"
-    "}\n"
-
-    "chain backends_known {\n"
-    IS_HELD("udp") " update @backends_clients_$ { " TRANSLATED " . ct original $ saddr }\n"
-    "}\n";
-
-static const char direct_rules[] =
-    SETS("classid")
-
-    "chain backends_completion {\n"
-    "    update @backends_served_$ { " DIRECT " }\n"
-    "    " IS_ROUTED " update @backends_routed_$ { " DIRECT " }\n"
-    "    update @backends_clients_$ { " DIRECT " . $ saddr }\n"
-    "}\n";
-
-// clang-format on
-
-void served_backends_write_rules(struct buffer *text, bool is_direct)
-{
-    rule_text_expand(text, &rule_families[0], is_direct ? direct_rules : translated_rules);
-    rule_text_expand(text, &rule_families[1], is_direct ? direct_rules : translated_rules);
-}
 
 #define KEY_SIZE_MAX (16 + 8 + 16 + 16)
 
@@ -109,7 +44,8 @@ static void read_age(void *data, const struct nlmsghdr *message)
     if (left != NULL) {
         uint64_t left_ms = be64toh(mnl_attr_get_u64(left));
 
-        *(uint64_t *)data = left_ms < MEMORY_MS ? MEMORY_MS - left_ms : 0;
+        *(uint64_t *)data =
+            left_ms < SERVED_BACKENDS_MEMORY_MS ? SERVED_BACKENDS_MEMORY_MS - left_ms : 0;
     }
 }
 
@@ -126,7 +62,7 @@ static int get_age(struct mnl_socket *socket, const char *set, const struct port
     char name[32];
     int rv;
 
-    snprintf(name, sizeof name, "%s_%s", set, rule_families[of->address.family == 6].protocol);
+    snprintf(name, sizeof name, "%s_%s", set, of->address.family == 4 ? "ip" : "ip6");
     mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
     mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_SET, name);
     nests[0] = mnl_attr_nest_start(request, NFTA_SET_ELEM_LIST_ELEMENTS);

@@ -7,19 +7,12 @@
 #ifndef LBSTATE_TRAFFIC_SERVED_BACKENDS_H
 #define LBSTATE_TRAFFIC_SERVED_BACKENDS_H
 
-#include "base/buffer.h"
 #include "base/error.h"
 #include "rules/ip.h"
 
 struct mnl_socket;
 
-/* Appends the sets and chains, for the body of either table. The chains return:
- *
- *     backends_completion  takes the segment that ends a handshake, before its translation
- *     backends_refusal     takes a reset or an ICMP error in place of a SYN-ACK; not for direct return
- *     backends_datagram    takes an answer of UDP on its way to a client; not for direct return
- *     backends_known       takes such an answer for a known client, too */
-void served_backends_write_rules(struct buffer *text, bool is_direct);
+#define SERVED_BACKENDS_MEMORY_MS 3600000
 
 struct port_backend {
     bool is_direct;

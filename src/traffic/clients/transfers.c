@@ -2,7 +2,6 @@
 
 #include "traffic/direct/direct.h"
 #include "traffic/kernel/nflog.h"
-#include "traffic/kernel/rule_text.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/net/ip_packet.h"
 
@@ -17,78 +16,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#define GROUP 27746 /* "lb" */
-
-static_assert(GROUP == 27746 && TRANSFERS_RATE == 200 && TRANSFERS_FOLLOW_MS == 40000 &&
-                  TRANSFER_SEGMENTS_MAX < 50,
-              "the rules have these numbers");
-
-#define PORT   "$ daddr . tcp dport"
-#define CLIENT PORT " . $ saddr"
-#define FLOW   CLIENT " . tcp sport"
-
-// clang-format off
-
-/* A lookup in `transfers` fails once the element's limit is used up. */
-static const char sets[] =
-    "set transfers_$ { type ~ . inet_service . ~ . inet_service; flags dynamic, timeout;"
-    " timeout 40s; gc-interval 5s; size 16384; }\n"
-    "set transfer_clients_$ { type ~ . inet_service . ~; flags dynamic, timeout; timeout 300ms;"
-    " size 1024; }\n"
-    "set transfer_ports_$ { type ~ . inet_service; flags dynamic, timeout; timeout 2s;"
-    " size 4096; }\n";
-
-static const char chains[] =
-    "chain transfers_begin {\n}\n"
-    "chain transfers_request {\n}\n"
-    "chain transfers_reply {\n}\n";
-
-/* One busy client mustn't use up the share of its port, nor one port that of the node. */
-static const char begin_rules[] =
-    "chain transfers_begin {\n"
-    "    " CLIENT " != @transfer_clients_$ " FLOW " != @transfers_$"
-    " update @transfer_ports_$ { " PORT " limit rate 10/second burst 10 packets }"
-    " goto transfers_choose\n"
-    "}\n"
-
-    "chain transfers_follow {\n"
-    "    add @transfer_clients_$ { " CLIENT " }"
-    " add @transfers_$ { " FLOW " limit rate 1/hour burst 50 packets }"
-    " log prefix \"first\" group 27746\n"
-    "}\n";
-
-static const char log_rules[] =
-    "chain transfers_choose {\n"
-    "    limit rate 200/second burst 200 packets goto transfers_follow\n"
-    "}\n"
-
-    "chain transfers_request {\n"
-    "    log prefix \"request\" group 27746\n"
-    "}\n"
-
-    "chain transfers_reply {\n"
-    "    log prefix \"reply\" group 27746\n"
-    "}\n";
-
-// clang-format on
-
-void transfers_write_rules(struct buffer *text, bool has_log)
-{
-    rule_text_expand(text, &rule_families[0], sets);
-    rule_text_expand(text, &rule_families[1], sets);
-    buffer_append_string(text, chains);
-    if (has_log) {
-        rule_text_expand(text, &rule_families[0], begin_rules);
-        rule_text_expand(text, &rule_families[1], begin_rules);
-        buffer_append_string(text, log_rules);
-    }
-}
+static_assert(TRANSFER_SEGMENTS_MAX < TRANSFERS_LOGGED_MAX, "The rules must log enough");
 
 /* -- Segments -------------------------------------------------------------- */
 
 int transfers_listen(struct mnl_socket **ret_socket, struct error *error)
 {
-    return nflog_listen(GROUP, ret_socket, error);
+    return nflog_listen(TRANSFERS_GROUP, ret_socket, error);
 }
 
 bool transfers_parse(const struct nlmsghdr *message, struct followed_segment *ret_followed)
@@ -177,7 +111,7 @@ static void read_target_id(void *data, const struct nlmsghdr *message)
     }
 }
 
-/* MAP is one of the maps of flows in direct_rules.c. */
+/* MAP is one of the maps of flows in netdev.nft. */
 static int find_in_map(struct mnl_socket *socket, const char *map, const struct transfer_key *key,
                        uint32_t *ret_id, struct error *error)
 {
@@ -190,7 +124,7 @@ static int find_in_map(struct mnl_socket *socket, const char *map, const struct 
     struct nlattr *nests[3];
     char name[32];
 
-    snprintf(name, sizeof name, "%s_%s", map, rule_families[key->address.family == 6].protocol);
+    snprintf(name, sizeof name, "%s_%s", map, key->address.family == 4 ? "ip" : "ip6");
     mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
     mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_SET, name);
     nests[0] = mnl_attr_nest_start(request, NFTA_SET_ELEM_LIST_ELEMENTS);

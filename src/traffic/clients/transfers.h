@@ -7,7 +7,6 @@
 #ifndef LBSTATE_TRAFFIC_TRANSFERS_H
 #define LBSTATE_TRAFFIC_TRANSFERS_H
 
-#include "base/buffer.h"
 #include "base/error.h"
 #include "rules/ip.h"
 #include "traffic/clients/transfer_segment.h"
@@ -19,14 +18,9 @@ struct nlmsghdr;
 #define TRANSFERS_RATE      200
 #define TRANSFERS_FOLLOW_MS 40000
 
-/* These match the segments of followed connections, which are for the chains transfers_request and
- * transfers_reply. They come before the rule that leads to transfers_begin. Each match counts against the
- * connection's limit, and none follows once that is used up. */
-#define TRANSFERS_FROM_CLIENT(IP) IP " daddr . tcp dport . " IP " saddr . tcp sport @transfers_" IP
-#define TRANSFERS_TO_CLIENT(IP)   IP " saddr . tcp sport . " IP " daddr . tcp dport @transfers_" IP
-
-/* A rule that a kernel refuses if it lacks what HAS_LOG needs. */
-#define TRANSFERS_TEST_RULE "limit rate 1/second log group 27746"
+/* They log so many segments of each connection, to this group of NFLOG. */
+#define TRANSFERS_LOGGED_MAX 50
+#define TRANSFERS_GROUP      27746 /* "lb" */
 
 /* It has no padding. */
 struct transfer_key {
@@ -43,10 +37,6 @@ struct followed_segment {
     bool is_routed; /* A router has lowered its TTL. */
     struct transfer_segment segment;
 };
-
-/* Appends the sets and chains, for the body of either table. The chain transfers_begin takes the segment
- * that ends a client's handshake, before its translation. Without HAS_LOG no connection is followed. */
-void transfers_write_rules(struct buffer *text, bool has_log);
 
 /* Opens the socket that gets the segments. ERROR_FORBIDDEN also means that another program has the group. */
 MUST_CHECK int transfers_listen(struct mnl_socket **ret_socket, struct error *error);

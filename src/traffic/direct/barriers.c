@@ -1,11 +1,10 @@
 #include "traffic/direct/barriers.h"
 
+#include "base/buffer.h"
 #include "base/log.h"
 #include "base/xalloc.h"
-#include "traffic/direct/direct_rules.h"
 #include "traffic/direct/entrances.h"
 #include "traffic/kernel/loader.h"
-#include "traffic/kernel/rule_text.h"
 #include "traffic/net/rtnetlink.h"
 #include "traffic/net/sysctl.h"
 
@@ -16,9 +15,6 @@
 
 /* It tells a barrier from the policies of other programs. */
 #define PRIORITY 27746 /* "lb" */
-
-#define MARK      0x08000000U
-#define MARK_TEXT "0x08000000"
 
 /* The errno of a kernel without XFRM. Each further try would run modprobe. */
 #define UNSUPPORTED EPROTONOSUPPORT
@@ -34,32 +30,6 @@ struct policies {
     struct buffer barriers; /* Of struct ip. */
     bool read_mark;         /* That of another program depends on the bit. */
 };
-
-/* The hook comes last, so that neither firewalls nor policy routing see the bit. */
-static const char chains[] = "chain pass_barrier {\n"
-                             "    meta mark set meta mark | " MARK_TEXT "\n"
-                             "}\n"
-
-                             "chain barriers_input {\n"
-                             "    type filter hook input priority 2000000000; policy accept;\n"
-                             "    meta priority " DIRECT_RULES_LOCAL " goto pass_barrier\n"
-                             "}\n";
-
-/* The address alone isn't enough: a packet may have passed the other hooks just before the rules came
- * back. A policy judges a translated packet by its former destination. */
-static const char family_rules[] =
-    "chain barriers_input {\n"
-    "    $ daddr @passed_$ iiftype loopback goto pass_barrier\n"
-    "    meta nfproto ipv# ct status dnat ct original $ daddr @passed_$ goto pass_barrier\n"
-    "    meta nfproto ipv# ct direction reply ct reply $ daddr @passed_$ goto pass_barrier\n"
-    "}\n";
-
-void barriers_write_rules(struct buffer *text)
-{
-    buffer_append_string(text, chains);
-    rule_text_expand(text, &rule_families[0], family_rules);
-    rule_text_expand(text, &rule_families[1], family_rules);
-}
 
 /* Returns 0, or an errno, as do the next functions. *SOCKET is as for rtnetlink_ask(). */
 static int ask(struct mnl_socket **socket, union rtnetlink_buffer *buffer, mnl_cb_t take,
@@ -82,7 +52,7 @@ static void close_socket(struct mnl_socket *socket)
 static int ask_about(struct mnl_socket **socket, union rtnetlink_buffer *buffer,
                      struct xfrm_selector *selector, const struct ip *address)
 {
-    const struct xfrm_mark unmarked = {.v = 0, .m = MARK};
+    const struct xfrm_mark unmarked = {.v = 0, .m = BARRIERS_MARK};
 
     selector->family = address->family == 4 ? AF_INET : AF_INET6;
     selector->prefixlen_d = address->family == 4 ? 32 : 128;
@@ -151,7 +121,7 @@ static bool reads_mark(const struct nlmsghdr *message)
             memcpy(&mark, mnl_attr_get_payload(attribute), sizeof mark);
         }
     }
-    return (mark.m & MARK) != 0;
+    return (mark.m & BARRIERS_MARK) != 0;
 }
 
 static int collect(const struct nlmsghdr *message, void *data)

@@ -10,12 +10,13 @@
 #ifndef LBSTATE_TRAFFIC_BARRIERS_H
 #define LBSTATE_TRAFFIC_BARRIERS_H
 
-#include "base/buffer.h"
 #include "base/error.h"
 #include "base/hash_table.h"
 
 /* Each renewal of an IPv6 barrier makes the kernel visit all IPv6 routes. */
 #define BARRIERS_MAX 256
+
+#define BARRIERS_MARK 0x08000000U /* The bit. */
 
 struct entrances;
 struct load_change;
@@ -41,14 +42,11 @@ enum barriers_gap {
     BARRIERS_TOO_MANY,
 };
 
-/* Appends the chains that mark packets to the body of the table of the family inet. */
-void barriers_write_rules(struct buffer *text);
-
 /* True: this node may have the address of SERVICE, which needs a barrier while it is held. */
 bool barriers_are_needed(const struct service *service);
 
 /* Call it after the kernel has taken CHANGES. RENEWS restarts the lifetimes, and reads the host's
- * settings again. HAS_RULES: the kernel has those above. Clients are served without barriers, so a
+ * settings again. HAS_RULES: the kernel has the chain barriers_input. Clients are served without barriers, so a
  * failure is only a gap. */
 void barriers_follow(struct barriers *barriers, const struct load_change *changes, size_t n_changes,
                      const struct entrances *entrances, bool has_rules, bool renews);

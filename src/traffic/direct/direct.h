@@ -1,4 +1,4 @@
-/* direct.h - the elements that a service with direct return needs in the table of direct_rules.h.
+/* direct.h - the elements that a service with direct return needs in the table of netdev.nft.
  * Pure functions. The result depends only on the record and the health, so all nodes agree. Only the
  * interfaces are those of this node.
  *

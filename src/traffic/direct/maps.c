@@ -1,6 +1,5 @@
 #include "traffic/direct/maps.h"
 
-#include "traffic/direct/direct_rules.h"
 #include "traffic/kernel/ruleset.h"
 
 #include <endian.h>
@@ -231,7 +230,7 @@ int maps_end_restoring(const struct maps *maps, struct error *error)
     int rv;
 
     mnl_attr_put_strz(message, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
-    mnl_attr_put_strz(message, NFTA_SET_ELEM_LIST_SET, DIRECT_RULES_RESTORING_SET);
+    mnl_attr_put_strz(message, NFTA_SET_ELEM_LIST_SET, MAPS_RESTORING_SET);
     put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
     buffer_append(&batch, message, message->nlmsg_len);
     put_mark(&batch, NFNL_MSG_BATCH_END);

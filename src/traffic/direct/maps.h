@@ -7,6 +7,9 @@
 #include "traffic/kernel/loader.h"
 #include "traffic/kernel/nfnetlink.h"
 
+/* Each load of the rules fills this set, because the maps may lack connections then (netdev.nft). */
+#define MAPS_RESTORING_SET "restoring"
+
 enum map {
     MAP_FLOWS,   /* The rules add the connections that MAP_KEPT lacks. */
     MAP_KEPT,    /* Only lbtrafficd adds to it. Each packet renews its element. */
@@ -23,7 +26,7 @@ struct maps {
 /* Gets a number that differs for each table that has had the maps. */
 MUST_CHECK int maps_identify(const struct maps *maps, uint64_t *ret_table, struct error *error);
 
-/* Tells the rules that the maps have all connections (DIRECT_RULES_RESTORING_SET). */
+/* Tells the rules that the maps have all connections (MAPS_RESTORING_SET). */
 MUST_CHECK int maps_end_restoring(const struct maps *maps, struct error *error);
 
 struct map_reading {

@@ -1,6 +1,5 @@
 #include "traffic/direct/too_big.h"
 
-#include "traffic/kernel/rule_text.h"
 #include "traffic/kernel/sets.h"
 #include "traffic/net/checksum.h"
 #include "traffic/net/probe_target.h"
@@ -15,38 +14,6 @@
 /* netinet/ip_icmp.h has another struct ip. */
 #define ICMP_DEST_UNREACH 3
 #define ICMP_FRAG_NEEDED  4
-
-static const char *const keys[] = {"@th,32,128 . @th,160,128",
-                                   "@th,32,128 . @th,160,128 . @th,288,128 . @th,416,32"};
-
-/* The kernel never raises an MSS. A hook for translation would miss a repeated SYN. */
-static const char clamp_rules[] =
-    "set " TOO_BIG_CLAMP_SET " { type nf_proto; }\n"
-    "chain clamp {\n"
-    "    ip daddr @held_ip tcp option maxseg size set 1240\n"
-    "    ip6 daddr @held_ip6 tcp option maxseg size set 1220\n"
-    "}\n"
-    "chain clamp_prerouting {\n"
-    "    type filter hook prerouting priority -111; policy accept;\n"
-    "    tcp flags & (syn | ack) == syn meta nfproto @" TOO_BIG_CLAMP_SET " goto clamp\n"
-    "}\n";
-
-/* The node's own packets have no interface, so what too_big_send() has sent isn't noted again. */
-void too_big_write_rules(struct buffer *text)
-{
-    for (size_t i = 0; i < 2; i++) {
-        const struct rule_family *family = &rule_families[i];
-
-        buffer_printf(text,
-                      "set too_big_%s { typeof %s; flags dynamic, timeout; timeout 1s; size %d; }\n"
-                      "chain refuse {\n"
-                      "    %s iiftype != loopback add @too_big_%s { %s }\n"
-                      "}\n",
-                      family->protocol, keys[i], TOO_BIG_MAX, family->too_big, family->protocol,
-                      keys[i]);
-    }
-    buffer_append_string(text, clamp_rules);
-}
 
 struct reader {
     void (*visit)(void *data, const struct too_big *too_big);

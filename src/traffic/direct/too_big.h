@@ -6,7 +6,6 @@
 #ifndef LBSTATE_TRAFFIC_TOO_BIG_H
 #define LBSTATE_TRAFFIC_TOO_BIG_H
 
-#include "base/buffer.h"
 #include "base/error.h"
 #include "rules/ip.h"
 
@@ -25,9 +24,6 @@ struct too_big {
     size_t size; /* One of those two. */
     uint8_t bytes[TOO_BIG_SIZE_6];
 };
-
-/* Appends the sets and rules, for the body of the table. They must come before the chain refuse. */
-void too_big_write_rules(struct buffer *text);
 
 /* Calls VISIT for each noted error. The errors are those of nfnetlink.h. */
 MUST_CHECK int too_big_read(struct mnl_socket *socket,

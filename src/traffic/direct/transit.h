@@ -5,11 +5,11 @@
 #ifndef LBSTATE_TRAFFIC_TRANSIT_H
 #define LBSTATE_TRAFFIC_TRANSIT_H
 
-#include "base/buffer.h"
 #include "base/error.h"
 #include "rules/ip.h"
 
-#define TRANSIT_MAX 256 /* Of each family. */
+#define TRANSIT_MEMORY_MS 30000U
+#define TRANSIT_MAX       256 /* Of each family. */
 
 struct mnl_socket;
 
@@ -18,10 +18,6 @@ struct lost_answer {
     uint32_t interface; /* The index of that on which it has arrived. */
     uint32_t age_ms;    /* Of the last one. It is below 30 s, and 0 for one that is on its way. */
 };
-
-/* Appends the sets and chains, for the body of the table. They must come after the chain screen. The
- * last hook jumps to the chain transit_exit for packets without a flow. */
-void transit_write_rules(struct buffer *text);
 
 /* Calls VISIT for each note. The errors are those of nfnetlink.h. */
 MUST_CHECK int transit_read(struct mnl_socket *socket,

@@ -1,10 +1,8 @@
 #include "traffic/failover/syn_pause.h"
 
-#include "traffic/kernel/rule_text.h"
 #include "traffic/net/ip_packet.h"
 #include "traffic/net/socket_marks.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/udp.h>
@@ -12,32 +10,6 @@
 #include <unistd.h>
 
 #define DISCARD_PORT 9
-
-static_assert(SYN_PAUSE_MS == 2000 && SYN_PAUSE_GROUP == 27748, "the rules have these numbers");
-
-/* A try isn't logged, because it may come from the next holder. */
-static const char family_rules[] =
-    "set paused_$ { type ~; flags dynamic, timeout; timeout 2s; size 65536; }\n"
-
-    "chain own_packet {\n"
-    "    meta priority fffc:4 update @paused_$ { $ daddr }\n"
-    "}\n"
-
-    "chain pause {\n"
-    "    % drop\n"
-    "}\n";
-
-void syn_pause_write_rules(struct buffer *text, bool has_log)
-{
-    rule_text_expand(text, &rule_families[0], family_rules);
-    rule_text_expand(text, &rule_families[1], family_rules);
-    buffer_append_string(text, "chain pause {\n");
-    if (has_log) {
-        buffer_append_string(text,
-                             "    tcp flags & (fin | syn | rst | ack) == syn log group 27748\n");
-    }
-    buffer_append_string(text, "    drop\n}\n");
-}
 
 /* The node may have no route to ADDRESS, so only the header names it. The rules drop the datagram, which its
  * sender sees as EPERM. */

@@ -8,16 +8,11 @@
 #ifndef LBSTATE_TRAFFIC_SYN_PAUSE_H
 #define LBSTATE_TRAFFIC_SYN_PAUSE_H
 
-#include "base/buffer.h"
 #include "base/error.h"
 #include "rules/ip.h"
 
 #define SYN_PAUSE_MS    2000
 #define SYN_PAUSE_GROUP 27748 /* For nflog.h. */
-
-/* Appends to the body of the table inet. It must precede the other rules of own_packet.
- * The first packet of a TCP flow must go to the chain `pause` if paused_ip or paused_ip6 has its destination. */
-void syn_pause_write_rules(struct buffer *text, bool has_log);
 
 /* Drops the SYNs to ADDRESS for SYN_PAUSE_MS, if the rules are loaded. Doesn't block. ERROR_IO. */
 MUST_CHECK int syn_pause_begin(const struct ip *address, struct error *error);

@@ -8,58 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/* The high bits of a packet's priority, beside those of socket_marks.h, direct_rules.h and bridges.c. The
- * low ones have the seconds. Only a process with capabilities can set such a priority. */
-#define VOUCH 0xfffaU
-
 #define LOOPBACK_INDEX 1
 #define DISCARD_PORT   9
-
-static const struct {
-    const char *type;
-    const char *vouched; /* Where the daemon's packet has the address. */
-    const char *source;  /* The same for the kernel's. */
-    const char *hooks;
-} families[2] = {
-    {"ipv4_addr", "arp daddr ip", "arp saddr ip",
-     "chain mute_input {\n"
-     "    type filter hook input priority -310; policy accept;\n"
-     "    iiftype loopback meta priority & ffff:0 == fffa:0 goto vouch\n"
-     "}\n"
-     "chain mute_output {\n"
-     "    type filter hook output priority -310; policy accept;\n"
-     "    goto mute\n"
-     "}\n"},
-    /* The source of the kernel's advertisement is its target. */
-    {"ipv6_addr", "ip6 daddr", "ip6 saddr",
-     "chain mute_output {\n"
-     "    type filter hook output priority -310; policy accept;\n"
-     "    meta priority & ffff:0 == fffa:0 goto vouch\n"
-     "    icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } goto mute\n"
-     "}\n"},
-};
-
-void mute_write_rules(struct buffer *text, int family)
-{
-    const char *type = families[family == 6].type;
-    const char *vouched = families[family == 6].vouched;
-    const char *source = families[family == 6].source;
-
-    buffer_printf(text, "set placed { type %s; flags dynamic, timeout; size 65536; }\n", type);
-    buffer_printf(text, "set vouched { type %s; flags dynamic, timeout; size 65536; }\n", type);
-    buffer_printf(text, "chain mute {\n    %s @placed %s != @vouched drop\n}\n", source, source);
-    buffer_printf(text, "chain vouch {\n    meta priority %x:0 delete @placed { %s }\n", VOUCH,
-                  vouched);
-    /* A rule can't take a timeout from the packet. */
-    for (unsigned s = MUTE_VOUCH_MIN_S; s <= MUTE_VOUCH_MAX_S; s++) {
-        buffer_printf(text,
-                      "    meta priority %x:%x update @vouched { %s timeout %us }"
-                      " update @placed { %s timeout %us }\n",
-                      VOUCH, s, vouched, s, vouched, s + MUTE_S);
-    }
-    buffer_append_string(text, "    drop\n}\n");
-    buffer_append_string(text, families[family == 6].hooks);
-}
 
 /* The message has no operation, so a kernel without the rules ignores it. */
 static bool send_ipv4(int fd, const struct ip *address)
@@ -89,7 +39,7 @@ static bool send_ipv6(int fd, const struct ip *address)
 /* The sockets stay open, because closing a packet socket takes milliseconds. */
 bool mute_vouch(struct mute *mute, const struct ip *address, unsigned vouch_s)
 {
-    const uint32_t priority = VOUCH << 16 | vouch_s;
+    const uint32_t priority = MUTE_VOUCH_PRIORITY | vouch_s;
     bool is_ipv6 = address->family == 6;
     int *fd = &mute->fds[is_ipv6];
 

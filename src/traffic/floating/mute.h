@@ -11,8 +11,10 @@
 #ifndef LBSTATE_TRAFFIC_MUTE_H
 #define LBSTATE_TRAFFIC_MUTE_H
 
-#include "base/buffer.h"
 #include "rules/ip.h"
+
+/* The priority of a packet that vouches, plus the seconds. Only a process with capabilities can set it. */
+#define MUTE_VOUCH_PRIORITY 0xfffa0000U
 
 /* The times for which an address can be vouched for. */
 #define MUTE_VOUCH_MIN_S 2
@@ -26,9 +28,6 @@ struct mute {
     bool is_open[2]; /* For IPv4 and IPv6. */
     int fds[2];
 };
-
-/* Appends the sets and chains for FAMILY: for 4 those of a table of the family arp, for 6 of inet. */
-void mute_write_rules(struct buffer *text, int family);
 
 /* Lets the kernel claim ADDRESS for VOUCH_S from now. With 0, the rules forget ADDRESS. False: they
  * haven't got that. True doesn't prove that there are any. */

@@ -1,50 +1,7 @@
 #include "traffic/flows/reconnects.h"
 
-#include "traffic/kernel/rule_text.h"
-#include "traffic/kernel/ruleset.h"
-
-#include <assert.h>
 #include <netinet/in.h>
 #include <string.h>
-
-static_assert(RECONNECTS_NOTED_MS == 600, "the set has this number");
-
-/* nft 1.0.6 knows the type of a flow's port only behind these tests. */
-#define OF_TCP "    $ version # ct protocol tcp "
-
-#define LISTEN "ct original $ daddr"
-#define TARGET "ct reply $ saddr . ct reply proto-src"
-
-// clang-format off
-
-/* The sweeper deletes the flows that have no reply yet. Without the daemon nobody would delete a flow, so
- * its SYNs pass. */
-static const char first_rules[] =
-    "chain reconnects_request {\n"
-    "    tcp flags & (fin | syn | rst | ack) == syn ct status seen-reply ct direction original"
-    " ct status dnat meta nfproto @" RULESET_ALIVE_SET " goto reconnects_syn\n"
-    "}\n";
-
-static const char family_rules[] =
-    "set " RECONNECTS_SET "_$ { type ~ . inet_service . ~ . inet_service; flags dynamic, timeout;"
-    " timeout 600ms; size 1024; }\n"
-
-    "chain reconnects_syn {\n"
-    OF_TCP LISTEN " . ct original proto-dst . " TARGET " @usable_ports_$ return\n"
-    OF_TCP LISTEN " . ct reply $ saddr @usable_hosts_$ return\n"
-    OF_TCP LISTEN " @held_$"
-    " add @" RECONNECTS_SET "_$ { " TARGET " . ct reply $ daddr . ct reply proto-dst }\n"
-    OF_TCP LISTEN " @held_$ drop\n"
-    "}\n";
-
-// clang-format on
-
-void reconnects_write_rules(struct buffer *text)
-{
-    buffer_append_string(text, first_rules);
-    rule_text_expand(text, &rule_families[0], family_rules);
-    rule_text_expand(text, &rule_families[1], family_rules);
-}
 
 static void add_host(const struct service *service, const struct ip *host, struct elements *out)
 {

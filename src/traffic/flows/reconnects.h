@@ -16,10 +16,6 @@
 /* The key is the source and the destination of the flow's replies, each with its port. */
 #define RECONNECTS_SET "reconnects"
 
-/* Appends the sets and chains, for the body of the table inet. The chain reconnects_request takes any
- * tracked packet, and returns unless it drops that. Pure. */
-void reconnects_write_rules(struct buffer *text);
-
 /* Appends the elements for the targets that get new TCP connections to OUT, unsorted. Check
  * elements_failed(). Pure. */
 void reconnects_add_elements(const struct service *service, struct elements *out);

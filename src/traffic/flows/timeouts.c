@@ -18,9 +18,6 @@
  * two seconds, so this time must hold for unanswered queries, too. */
 #define DNS_S 6
 
-/* nft 1.0.6 knows the type of a flow's port only behind these tests. */
-#define IS_DNS "$ version # ct protocol udp ct original proto-dst 53"
-
 enum state {
     STATE_SYN_SENT,
     STATE_SYN_RECV,
@@ -157,91 +154,42 @@ static bool is_listed(const char *names, const char *name)
     return false;
 }
 
-static void write_object(struct buffer *text, const char *existing, struct policy policy)
+static void append_if_new(struct buffer *values, const char *existing, struct policy policy)
 {
     const struct object_name name = get_name(policy);
 
     if (is_listed(existing, name.text)) {
         return;
     }
-    buffer_printf(text, "ct timeout %s", name.text);
-    buffer_printf(text, " { protocol %s; policy = {", policy.kind == KIND_TCP ? "tcp" : "udp");
+    buffer_printf(values, "%s %s ", name.text, policy.kind == KIND_TCP ? "tcp" : "udp");
     for (enum state state = policy.first; state <= policy.last; state++) {
-        buffer_printf(text, "%s %s : %" PRIu32, state == policy.first ? "" : ",",
-                      states[state].name, policy.times_s[state]);
+        buffer_printf(values, "%s:%" PRIu32 "%c", states[state].name, policy.times_s[state],
+                      state == policy.last ? ' ' : ',');
     }
-    buffer_append_string(text, " }; }\n");
 }
 
-/* nft 1.0.6 has no named maps of such objects. So the packet's priority carries the seconds from
- * SET_IDLE_TIMEOUTS to a map in the rule. */
-static void write_idle_chain(const struct timeouts *timeouts, const char *existing, enum kind kind,
-                             struct buffer *text)
-{
-    const char *separator = "";
-
-    for (size_t i = 0; i < N_IDLE_TIMEOUTS; i++) {
-        if (timeouts->has_idle[i]) {
-            write_object(text, existing, make_policy(timeouts, kind, idle_timeouts_s[i]));
-        }
-    }
-    buffer_printf(text, "chain idle_%s {\n    ct timeout set meta priority map {",
-                  kind_names[kind]);
-    for (size_t i = 0; i < N_IDLE_TIMEOUTS; i++) {
-        const uint32_t idle_s = idle_timeouts_s[i];
-
-        if (timeouts->has_idle[i]) {
-            const struct object_name name = get_name(make_policy(timeouts, kind, idle_s));
-
-            buffer_printf(text, "%s %" PRIx32 ":%" PRIx32 " : \"%s\"", separator, idle_s >> 16,
-                          idle_s & 0xffff, name.text);
-            separator = ",";
-        }
-    }
-    buffer_append_string(text, " }\n}\n");
-}
-
-/* These take the place of the other rules, because newer kernels keep the first object of a flow. Port 53
- * is like any other here, so that the key restores the time for sessions on it. */
-static void write_idle_rules(const struct timeouts *timeouts, const char *existing,
-                             struct buffer *text)
-{
-    static const char family_rules[] =
-        "chain timeouts_$ {\n"
-        "    meta priority set ct original $ daddr map @idle_timeouts_$ goto idle_$\n"
-        "}\n"
-        "chain idle_$ {\n"
-        "    meta l4proto tcp goto idle_tcp\n"
-        "    meta l4proto udp goto idle_udp\n"
-        "}\n";
-
-    write_idle_chain(timeouts, existing, KIND_TCP, text);
-    write_idle_chain(timeouts, existing, KIND_UDP, text);
-    rule_text_expand(text, &rule_families[0], family_rules);
-    rule_text_expand(text, &rule_families[1], family_rules);
-}
-
-void timeouts_write_rules(const struct timeouts *timeouts, const char *existing,
-                          struct buffer *text)
+void timeouts_define(const struct timeouts *timeouts, const char *existing, struct buffer *values)
 {
     const struct policy tcp = make_policy(timeouts, KIND_TCP, 0);
     const struct policy dns = make_policy(timeouts, KIND_DNS, 0);
-    const struct object_name tcp_name = get_name(tcp);
-    const struct object_name dns_name = get_name(dns);
 
-    write_object(text, existing, tcp);
-    write_object(text, existing, dns);
-    if (memchr(timeouts->has_idle, true, sizeof timeouts->has_idle) != NULL) {
-        write_idle_rules(timeouts, existing, text);
+    rule_text_define(values, "new_timeout_objects", "");
+    append_if_new(values, existing, tcp);
+    append_if_new(values, existing, dns);
+    for (size_t i = 0; i < N_IDLE_TIMEOUTS; i++) {
+        if (timeouts->has_idle[i]) {
+            append_if_new(values, existing, make_policy(timeouts, KIND_TCP, idle_timeouts_s[i]));
+            append_if_new(values, existing, make_policy(timeouts, KIND_UDP, idle_timeouts_s[i]));
+        }
     }
-    for (size_t i = 0; i < 2; i++) {
-        const struct rule_family *family = &rule_families[i];
-
-        rule_text_expand(text, family, "chain timeouts_$ {\n    meta l4proto tcp ct timeout set ");
-        buffer_append_string(text, tcp_name.text);
-        rule_text_expand(text, family,
-                         "\n    " IS_DNS " ct original $ daddr != @long_dns_$ ct timeout set ");
-        buffer_append_string(text, dns_name.text);
-        rule_text_expand(text, family, "\n}\nchain source_$ {\n    jump timeouts_$\n}\n");
+    rule_text_define(values, "tcp_object", get_name(tcp).text);
+    rule_text_define(values, "dns_object", get_name(dns).text);
+    rule_text_define(values, "idle_objects", "");
+    for (size_t i = 0; i < N_IDLE_TIMEOUTS; i++) {
+        if (timeouts->has_idle[i]) {
+            buffer_printf(values, "%" PRIu32 " %s %s ", idle_timeouts_s[i],
+                          get_name(make_policy(timeouts, KIND_TCP, idle_timeouts_s[i])).text,
+                          get_name(make_policy(timeouts, KIND_UDP, idle_timeouts_s[i])).text);
+        }
     }
 }

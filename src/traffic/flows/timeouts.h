@@ -33,12 +33,8 @@ bool timeouts_read_host(struct timeouts *timeouts);
 /* Makes the rules know an idle timeout, for the elements of SET_IDLE_TIMEOUTS. True: it is new. Pure. */
 bool timeouts_add_idle(struct timeouts *timeouts, uint32_t idle_s);
 
-/* Appends the objects and their rules, for the body of the table inet. They begin the chains source_ip
- * and source_ip6, so they must precede those in TEXT. They may change the packet's priority.
- *
- * EXISTING has the names of the objects that the table has already, each with a space behind it. It may be
- * NULL. Pure. */
-void timeouts_write_rules(const struct timeouts *timeouts, const char *existing,
-                          struct buffer *text);
+/* Adds the placeholders of timeouts.nft to VALUES (rule_text.h). EXISTING has the names of the objects that the
+ * table has already, each with a space behind it. It may be NULL. Pure. */
+void timeouts_define(const struct timeouts *timeouts, const char *existing, struct buffer *values);
 
 #endif

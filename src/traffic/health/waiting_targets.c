@@ -2,10 +2,8 @@
 
 #include "traffic/kernel/nat.h"
 #include "traffic/kernel/nfnetlink.h"
-#include "traffic/kernel/rule_text.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/sets.h"
-#include "traffic/net/trial_mark.h"
 
 #include <endian.h>
 #include <linux/netfilter.h>
@@ -13,147 +11,6 @@
 #include <linux/netfilter/nfnetlink.h>
 #include <stdalign.h>
 #include <string.h>
-
-#define WAITING_MS 2000 /* As in WAITING_TARGETS_SET. */
-
-/* nft 1.0.6 knows the type of a flow's port only behind these tests. */
-#define OF_TCP "    $ version # ct protocol tcp "
-
-#define LISTEN "ct original $ daddr"
-#define PORT   LISTEN " . ct original proto-dst"
-#define WAY    PORT " . ct reply $ saddr . ct reply proto-src"
-#define FLOW   PORT " . ct original $ saddr . ct original proto-src"
-#define CLIENT LISTEN " . ct original $ saddr . ct original proto-src"
-
-#define SOURCE     "ct reply $ daddr"
-#define SOURCE_WAY SOURCE " . ct original proto-dst . ct reply $ saddr . ct reply proto-src"
-
-// clang-format off
-
-/* OF begins the rules for the flows whose target is noted as KEY. */
-#define PROOF_CHAINS(SUFFIX, OF, KEY)                                                              \
-    "chain doubts_skip" SUFFIX " {\n"                                                              \
-    OF KEY " @proven" SUFFIX "_$ accept\n"                                                         \
-    "}\n"                                                                                          \
-    "chain doubts_answer" SUFFIX " {\n"                                                            \
-    OF LISTEN " @held_$ add @proven" SUFFIX "_$ { " KEY " }\n"                                     \
-    OF "delete @doubted_$ { " KEY " }\n"                                                           \
-    OF "delete @unanswered_$ { " FLOW " }\n"                                                       \
-    OF LISTEN " @retried_ranges_$ update @open_$ { " PORT " }\n"                                   \
-    "}\n"
-
-#define TARGET_RULES(OF, KEY)                                                                      \
-    PROOF_CHAINS("", OF, KEY)                                                                      \
-    PROOF_CHAINS("_own", OF, KEY)                                                                  \
-    "chain doubts_note {\n"                                                                        \
-    OF "add @doubted_$ { " KEY " }\n"                                                              \
-    "}\n"
-
-static const char plain_rules[] = TARGET_RULES(OF_TCP, WAY);
-
-/* A node with source pools has these two instead. */
-static const char usual_source_rules[] = TARGET_RULES(OF_TCP SOURCE " != @source_addresses_$ ", WAY);
-static const char pool_source_rules[] = TARGET_RULES(OF_TCP SOURCE " @source_addresses_$ ", SOURCE_WAY);
-
-/* These come before the rules of the families, which are appended to their chains.
- *
- * A reset that has ended its flow lets the repeated SYN choose anew. After an ICMP error the flow
- * stays until its target is diverted. An error for an unconfirmed flow is this node's own: it is a
- * target's fault only if there is no route, and otherwise the word of a firewall. */
-static const char first_rules[] =
-    "chain doubts_select {\n}\n"
-    "chain doubts_note {\n}\n"
-    "chain doubts_hide {\n}\n"
-    "chain doubts_unanswered {\n}\n"
-
-    "chain doubts_request {\n"
-    "    jump doubts_unanswered\n"
-    "    jump doubts_select\n"
-    "    jump doubts_note\n"
-    "}\n"
-
-    "chain doubts_refusal {\n"
-    "    meta l4proto tcp ct status ! dying accept\n"
-    "    ct status ! confirmed icmp code > 1 accept\n"
-    "    ct status ! confirmed icmpv6 code != { 0, 3 } accept\n"
-    "    jump doubts_select\n"
-    "    jump doubts_note\n"
-    "}\n";
-
-static const char family_rules[] =
-    WAITING_TARGETS_SET("~ . inet_service")
-    PROVEN_TARGETS_SET("proven", "~ . inet_service")
-    PROVEN_TARGETS_SET("proven_own", "~ . inet_service")
-
-    /* The ports of ranges that have served a client. Any other may rightly be closed. */
-    "set open_$ { type ~ . inet_service; flags dynamic, timeout; timeout 1h; size 65536; }\n"
-
-    /* A client's refusals are hidden for 1.5 s, which covers its first two SYNs. So it gets the third
-     * one, unless the daemon has just diverted a target: the client may have met a further one. */
-    "set hiding_$ { type ~ . ~ . inet_service; flags dynamic, timeout; timeout 1500ms;"
-    " size 65536; }\n"
-    "set hidden_$ { type ~ . ~ . inet_service; flags dynamic, timeout; timeout 5s; size 65536; }\n"
-
-    /* The SYNs for targets that aren't proven, as no silent one is. Clients pause for up to 4 s
-     * between the first SYNs. */
-    "set unanswered_$ { type ~ . inet_service . ~ . inet_service; flags dynamic, timeout;"
-    " timeout 5s; size 65536; }\n"
-
-    "chain doubts_unanswered {\n"
-    OF_TCP LISTEN " @held_$ update @unanswered_$ { " FLOW " }\n"
-    "}\n"
-
-    "chain doubts_repeat_$ {\n"
-    "    $ daddr . tcp dport . $ saddr . tcp sport @unanswered_$"
-    " meta priority set $ daddr . meta priority map @spares_$\n"
-    "}\n"
-
-    /* Returns only for a port with the second try. */
-    "chain doubts_select {\n"
-    OF_TCP PORT " @retried_$ return\n"
-    OF_TCP LISTEN " @retried_ranges_$ " PORT " @open_$ return\n"
-    "}\n"
-
-    "chain doubts_count_$ {\n"
-    OF_TCP LISTEN " . ct reply $ saddr . ct reply proto-src @reset_ports_$ return\n"
-    OF_TCP LISTEN " . ct reply $ saddr @reset_hosts_$\n"
-    "}\n"
-
-    "chain doubts_hide {\n"
-    OF_TCP "tcp flags & rst == rst tcp dport != " TRIAL_PORTS_TEXT " " LISTEN " @second_tries_$"
-    " jump doubts_count_$\n"
-    "}\n"
-
-    /* A statement that finds its set full ends the rule, and then the refusal passes. */
-    "chain doubts_refusal {\n"
-    OF_TCP CLIENT " @hiding_$ goto doubts_hide\n"
-    OF_TCP CLIENT " @hidden_$ " LISTEN " @excused_$ goto doubts_hide\n"
-    OF_TCP CLIENT " @hidden_$ delete @open_$ { " PORT " } accept\n"
-    OF_TCP "add @hidden_$ { " CLIENT " } add @hiding_$ { " CLIENT " } goto doubts_hide\n"
-    "}\n";
-
-static const char last_rules[] =
-    "chain doubts_select {\n    accept\n}\n"
-    "chain doubts_hide {\n    drop\n}\n";
-
-// clang-format on
-
-void waiting_targets_write_rules(struct buffer *text, bool has_source_pools)
-{
-    buffer_append_string(text, first_rules);
-    for (size_t i = 0; i < 2; i++) {
-        const struct rule_family *family = &rule_families[i];
-
-        rule_text_expand(text, family, family_rules);
-        if (has_source_pools) {
-            rule_text_expand(text, family, usual_source_rules);
-            rule_text_expand(text, family, pool_source_rules);
-        } else {
-            rule_text_expand(text, family, plain_rules);
-        }
-    }
-    buffer_append_string(text, last_rules);
-}
 
 struct reader {
     int family;
@@ -206,7 +63,9 @@ static void read_elements(void *data, const struct nlmsghdr *message)
         if (left != NULL && key != NULL && read_key(reader, key, &waiting)) {
             uint64_t left_ms = be64toh(mnl_attr_get_u64(left));
 
-            waiting.waited_ms = left_ms < WAITING_MS ? (uint32_t)(WAITING_MS - left_ms) : 0;
+            waiting.waited_ms = left_ms < WAITING_TARGETS_MEMORY_MS
+                                    ? (uint32_t)(WAITING_TARGETS_MEMORY_MS - left_ms)
+                                    : 0;
             reader->visit(reader->data, &waiting);
         }
     }
@@ -223,7 +82,7 @@ int waiting_targets_read(struct mnl_socket *socket, bool is_direct,
         struct nlmsghdr *request =
             nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETSETELEM,
                             is_direct ? NFPROTO_NETDEV : NFPROTO_INET, NLM_F_DUMP);
-        struct reader reader = {rule_families[i].number, is_direct, visit, data};
+        struct reader reader = {i == 0 ? 4 : 6, is_direct, visit, data};
 
         mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
         mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_SET,

@@ -17,13 +17,7 @@
 
 struct mnl_socket;
 
-/* The declarations of the sets, for both tables. KEY names the target. */
-#define PROVEN_TARGETS_SET(NAME, KEY)                                                              \
-    "set " NAME "_$ { type ~ . inet_service . " KEY "; flags dynamic, timeout; timeout 100ms;"     \
-    " gc-interval 500ms; size 65536; }\n"
-#define WAITING_TARGETS_SET(KEY)                                                                   \
-    "set doubted_$ { type ~ . inet_service . " KEY "; flags dynamic, timeout; timeout 2s;"         \
-    " gc-interval 500ms; size 8192; }\n"
+#define WAITING_TARGETS_MEMORY_MS 2000
 
 struct waiting_target {
     struct ip
@@ -35,18 +29,6 @@ struct waiting_target {
     uint16_t target_port;
     uint32_t waited_ms; /* Since the first client that wasn't accepted; at most 2 s. */
 };
-
-/* Appends the sets and chains, for the body of the table inet. The chains doubts_repeat_ip and
- * doubts_repeat_ip6 replace the pool of a repeated SYN by its spare one. trace.c leads TCP's first packets to
- * these chains:
- *
- *     doubts_skip, doubts_skip_own      end the hook for a proven target, and else return
- *     doubts_request                    takes a SYN on its way to the target
- *     doubts_answer, doubts_answer_own  take the target's SYN-ACK on its way to the client
- *     doubts_refusal                    takes a reset or an ICMP error on that way
- *
- * The node's own clients aren't traced, so their connections prove a target only for each other. */
-void waiting_targets_write_rules(struct buffer *text, bool has_source_pools);
 
 /* Calls VISIT for each waiting target of the table inet, or of that for direct return. This waits for
  * no transaction, and takes some milliseconds at worst, so it may run on the loop. It has the errors

@@ -1,14 +1,13 @@
-/* bridges.h - the rules for listen addresses on a Linux bridge. Pure functions.
+/* bridges.h - the Linux bridges that need the rules of bridges.nft. Pure functions.
  *
  * With br_netfilter, translation happens while a frame is still in the bridge. If the new destination
  * is on the same link, the bridge doesn't route the packet but switches it, and drops it because it
- * would leave by the port on which it came. So these rules hide the translation from the bridge: they
+ * would leave by the port on which it came. So those rules hide the translation from the bridge: they
  * put the old destination back, and set the new one again when the packet has reached the bridge's own
  * interface. Each packet shows whether br_netfilter is on, so it may be switched at any time. */
 #ifndef LBSTATE_TRAFFIC_BRIDGES_H
 #define LBSTATE_TRAFFIC_BRIDGES_H
 
-#include "base/buffer.h"
 #include "traffic/net/interfaces.h"
 
 #define BRIDGES_MAX 256 /* The kernel allows 1,024 base chains for a hook. */
@@ -40,12 +39,5 @@ void bridges_add_crossing(struct bridges *bridges, const struct interface *bridg
 
 bool bridges_have(const struct bridges *bridges, int index);
 bool bridges_have_crossing(const struct bridges *bridges, int index);
-
-/* Appends the rules that leave the packets for direct return and the answers to tries alone while they are in
- * BRIDGES. They must come before all other rules of the table. */
-void bridges_write_exceptions(const struct bridges *bridges, struct buffer *text);
-
-/* Appends the chains for BRIDGES to the body of the table; nothing if there are none. */
-void bridges_write_chains(const struct bridges *bridges, struct buffer *text);
 
 #endif

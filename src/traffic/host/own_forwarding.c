@@ -57,29 +57,6 @@ bool own_forwarding_plan(struct own_forwarding *list, const struct interface *in
     return !interface->forwards_ipv4;
 }
 
-/* A former holder still delivers the answers of its flows. It also passes on the clients of a router that
- * is slow to learn of the move. */
-void own_forwarding_write_rules(const struct own_forwarding *list, struct buffer *text)
-{
-    if (list->n == 0) {
-        return;
-    }
-    buffer_append_string(text, "chain " CHAIN " {\n"
-                               "    type filter hook forward priority -10; policy accept;\n"
-                               "    meta nfproto ipv6 accept\n"
-                               "    ct status dnat ct original ip daddr @forwarded_ip accept\n"
-                               "    ip daddr @forwarded_ip accept\n");
-    for (size_t i = 0; i < list->n; i++) {
-        buffer_printf(text, "    iifname \"%s\"", list->all[i].name);
-        if (list->all[i].is_bridge) {
-            /* With br_netfilter, the frames between its ports pass this hook, too. */
-            buffer_printf(text, " oifname != \"%s\"", list->all[i].name);
-        }
-        buffer_append_string(text, " drop\n");
-    }
-    buffer_append_string(text, "}\n");
-}
-
 /* The caller closes INVENTORY in any case. */
 static int read_interfaces(struct inventory *inventory, struct error *error)
 {

@@ -18,7 +18,6 @@
 #ifndef LBSTATE_TRAFFIC_OWN_FORWARDING_H
 #define LBSTATE_TRAFFIC_OWN_FORWARDING_H
 
-#include "base/buffer.h"
 #include "traffic/net/interfaces.h"
 
 #define OWN_FORWARDING_MAX 1024 /* Further interfaces stay off. */
@@ -36,9 +35,6 @@ struct own_forwarding {
  * settings must change, by one of the functions that block. Pure. */
 bool own_forwarding_plan(struct own_forwarding *list, const struct interface *interface,
                          bool is_wanted);
-
-/* Appends the filter to the body of the table of the family inet; nothing if LIST is empty. Pure. */
-void own_forwarding_write_rules(const struct own_forwarding *list, struct buffer *text);
 
 /* The following functions block, on any thread. They need CAP_NET_ADMIN, but no writable /proc/sys.
  * ERROR_UNAVAILABLE: the interfaces keep changing. ERROR_IO, ERROR_NO_MEMORY. */

@@ -1,6 +1,6 @@
 /* element.h - the sets and maps of the nftables tables, and their elements as values.
  *
- * Each set exists once for each family. The key of every element has a listen address, or
+ * sets.nft declares each set once for each family. The key of every element has a listen address, or
  * one of its source pool. So the elements of a service don't depend on other services. */
 #ifndef LBSTATE_TRAFFIC_ELEMENT_H
 #define LBSTATE_TRAFFIC_ELEMENT_H
@@ -115,7 +115,6 @@ enum element_field {
 
 struct set_layout {
     const char *name;
-    const char *declaration; /* In nft's syntax, with the placeholders of rule_text.h. */
     enum element_field key[SET_FIELDS_MAX + 1]; /* Both end with FIELD_NONE. */
     enum element_field value[SET_FIELDS_MAX + 1];
 };

@@ -126,7 +126,7 @@ struct forwarding_observer {
     int (*on_loaded)(void *data, const struct ip *address, struct shared_service *shared,
                      bool is_held, struct error *error);
     /* Follows those calls if the table for direct return may be new. Its rules wait for the observer
-     * (DIRECT_RULES_RESTORING_SET). */
+     * (MAPS_RESTORING_SET). */
     void (*on_direct_rules)(void *data);
 };
 

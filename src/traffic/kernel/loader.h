@@ -77,7 +77,7 @@ bool loader_has_postponed(const struct loader *loader);
 /* False: the table of the family inet was missing when the last rebuild began. */
 bool loader_has_found_table(const struct loader *loader);
 
-/* True: the rules for direct return were loaded since the last call. See DIRECT_RULES_RESTORING_SET. */
+/* True: the rules for direct return were loaded since the last call. See MAPS_RESTORING_SET. */
 bool loader_take_direct_load(struct loader *loader);
 
 /* They belong to LOADER. It may be called while another thread loads. */

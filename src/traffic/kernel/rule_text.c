@@ -1,98 +1,215 @@
 #include "traffic/kernel/rule_text.h"
 
-#include "traffic/balance/slots.h"
-#include "traffic/kernel/element.h"
-#include "traffic/kernel/nat.h"
-#include "traffic/net/trial_mark.h"
+#include <string.h>
 
-#define IS_TRY TRIAL_MARK_TEXT " th sport " TRIAL_PORTS_TEXT
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyz_0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
-const struct rule_family rule_families[2] = {
-    {4, "ip", "ipv4_addr", "icmp", "icmp type 3 icmp code 4", "ip id " IS_TRY},
-    {6, "ip6", "ipv6_addr", "icmpv6", "icmpv6 type 2", "ip6 flowlabel " IS_TRY},
+struct word {
+    const char *start;
+    size_t size;
 };
 
-void rule_text_expand(struct buffer *text, const struct rule_family *family, const char *template)
+/* A name from `define` or `for`. It hides the same name in OUTER. */
+struct scope {
+    const struct scope *outer;
+    struct word name;
+    const struct rule_line *definition; /* NULL: the name stands for VALUE. */
+    struct word value;
+};
+
+struct expansion {
+    const struct buffer *values;
+    struct buffer *out;
+    int family;          /* 4 or 6. 0: no outer line has chosen one. */
+    bool needs_family;   /* The current line does, and has none. */
+    struct word unknown; /* START is NULL while all names were known. */
+};
+
+static void write_lines(struct expansion *expansion, const struct scope *scope,
+                        const struct rule_line *line, int outer_depth);
+
+void rule_text_define(struct buffer *values, const char *name, const char *text)
 {
-    for (const char *c = template; *c != '\0'; c++) {
-        if (*c == '$') {
-            buffer_append_string(text, family->protocol);
-        } else if (*c == '~') {
-            buffer_append_string(text, family->type);
-        } else if (*c == '#') {
-            buffer_printf(text, "%d", family->number);
-        } else if (*c == '^') {
-            buffer_append_string(text, family->too_big);
-        } else if (*c == '*') {
-            buffer_append_string(text, family->number == 4 ? "ip ttl" : "ip6 hoplimit");
-        } else if (*c == '%') {
-            buffer_append_string(text, family->is_try);
+    buffer_printf(values, "%c%s%c%s", '\0', name, '\0', text);
+}
+
+static struct word to_word(const char *text)
+{
+    return (struct word){text, strlen(text)};
+}
+
+/* One space ends a word, so a word may be empty. */
+static struct word take_word(const char **text)
+{
+    const struct word word = {*text, strcspn(*text, " ")};
+
+    *text += word.size + ((*text)[word.size] == ' ');
+    return word;
+}
+
+static bool are_equal(struct word a, struct word b)
+{
+    return a.size == b.size && memcmp(a.start, b.start, a.size) == 0;
+}
+
+static const struct scope *find_scope(const struct scope *scope, struct word name)
+{
+    while (scope != NULL && !are_equal(scope->name, name)) {
+        scope = scope->outer;
+    }
+    return scope;
+}
+
+/* Returns the text from rule_text_define(). */
+static const char *find_value(struct expansion *expansion, struct word name)
+{
+    for (size_t at = 1; at < expansion->values->size;) {
+        const struct word found = to_word(expansion->values->data + at);
+        const char *text = found.start + found.size + 1;
+
+        if (are_equal(found, name)) {
+            return text;
+        }
+        at += found.size + strlen(text) + 2;
+    }
+    expansion->unknown = name;
+    return "";
+}
+
+static void write_constant(struct expansion *expansion, struct word name)
+{
+    for (const struct rule_number *number = rule_numbers; number->expression != NULL; number++) {
+        if (are_equal(to_word(number->expression), name)) {
+            buffer_printf(expansion->out, "%lld", number->value);
+            return;
+        }
+    }
+    buffer_append_string(expansion->out, find_value(expansion, name));
+}
+
+static void substitute(struct expansion *expansion, const struct scope *scope, const char *text)
+{
+    for (const char *dollar; (dollar = strchr(text, '$')) != NULL;) {
+        const bool has_braces = dollar[1] == '{';
+        const char *start = dollar + 1 + has_braces;
+        const struct word name = {start, has_braces ? strcspn(start, "}")
+                                                    : strspn(start, NAME_CHARACTERS)};
+        const struct scope *found = find_scope(scope, name);
+        const struct rule_line *line = found == NULL ? NULL : found->definition;
+
+        buffer_append(expansion->out, text, (size_t)(dollar - text));
+        text = start + name.size + (has_braces && start[name.size] == '}');
+        if (found == NULL) {
+            write_constant(expansion, name);
+        } else if (line == NULL) {
+            buffer_append(expansion->out, found->value.start, found->value.size);
+        } else if (line->ipv6_text == NULL || expansion->family == 4) {
+            substitute(expansion, scope, line->text);
+        } else if (expansion->family == 6) {
+            substitute(expansion, scope, line->ipv6_text);
         } else {
-            buffer_append_char(text, *c);
+            expansion->needs_family = true;
         }
     }
+    buffer_append_string(expansion->out, text);
 }
 
-void rule_text_sets(struct buffer *text, const struct rule_family *family, bool is_direct)
+/* Gives each of NAMES the next of *WORDS, and writes the body of LINE. */
+static void write_round(struct expansion *expansion, const struct scope *scope,
+                        const struct rule_line *line, const char *names, const char **words)
 {
-    for (enum set_id set = 0; set < SET_ID_MAX; set++) {
-        const struct set_layout *layout = &set_layouts[set];
-
-        if (set_is_direct(set) == is_direct) {
-            buffer_printf(text, "%s %s_%s { ", layout->value[0] == FIELD_NONE ? "set" : "map",
-                          layout->name, family->protocol);
-            rule_text_expand(text, family, layout->declaration);
-            buffer_append_string(text, " }\n");
-        }
-    }
-}
-
-void rule_text_picker(struct buffer *text, const struct rule_family *family, unsigned number)
-{
-    struct picker picker = picker_get(number);
-
-    buffer_printf(text, "%s_%u_%s", picker.is_by_client ? "by_client" : "random", picker.n_slots,
-                  family->protocol);
-}
-
-void rule_text_slot(struct buffer *text, const struct rule_family *family, unsigned number)
-{
-    struct picker picker = picker_get(number);
-
-    rule_text_expand(text, family, "$ daddr . meta priority . ");
-    if (picker.is_by_client) {
-        /* Without a seed, each kernel would choose its own. */
-        buffer_printf(text, "jhash %s saddr mod %u seed 1", family->protocol, picker.n_slots);
+    if (*names == '\0') {
+        write_lines(expansion, scope, line + 1, line->depth);
     } else {
-        buffer_printf(text, "numgen random mod %u", picker.n_slots);
+        const struct scope inner = {scope, take_word(&names), NULL, take_word(words)};
+
+        write_round(expansion, &inner, line, names, words);
     }
 }
 
-void rule_text_dispatch(struct buffer *text, const struct rule_family *family, unsigned flag)
+/* For `for` and `include`. */
+static void write_repetition(struct expansion *expansion, const struct scope *scope,
+                             const struct rule_line *line)
 {
-    buffer_append_string(text, "    meta priority & ff00:0 vmap {");
-    for (unsigned number = 1; number <= PICKER_LAST; number++) {
-        buffer_printf(text, "%s %x:0 : goto ", number == 1 ? "" : ",",
-                      (number + flag) << (NAT_PICKER_SHIFT - 16));
-        rule_text_picker(text, family, number);
+    const char *words =
+        line->text[0] == '$' ? find_value(expansion, to_word(line->text + 1)) : line->text;
+    const size_t size = expansion->out->size;
+    const bool is_empty = *words == '\0';
+    const struct scope *found;
+
+    if (line->kind == RULE_FOR) {
+        do {
+            write_round(expansion, scope, line, line->names, &words);
+        } while (*words != '\0');
+        expansion->out->size = is_empty ? size : expansion->out->size;
+    } else if ((found = find_scope(scope, to_word(words))) != NULL && found->definition != NULL) {
+        write_lines(expansion, scope, found->definition + 1, found->definition->depth);
+    } else {
+        expansion->unknown = to_word(line->text);
     }
-    buffer_append_string(text, " }\n");
 }
 
-/* A key can't have a constant, so a number modulo 1 stands for the length. */
-void rule_text_allowed(struct buffer *text, const struct rule_family *family)
+/* For text and `if`. */
+static void write_line(struct expansion *expansion, const struct scope *scope,
+                       const struct rule_line *line)
 {
-    struct ip mask = {.family = family->number};
+    struct buffer *out = expansion->out;
+    const size_t size = out->size;
+    bool is_wanted = true;
 
-    for (unsigned n_bits = 1; n_bits <= (family->number == 4 ? 32U : 128U); n_bits++) {
-        char digits[IP_TEXT_SIZE];
+    substitute(expansion, scope, line->text);
+    if (expansion->needs_family) {
+        expansion->needs_family = false;
+        out->size = size;
+        for (expansion->family = 4; expansion->family <= 6; expansion->family += 2) {
+            write_line(expansion, scope, line);
+        }
+        expansion->family = 0;
+        return;
+    }
+    if (line->kind == RULE_TEXT) {
+        buffer_append_char(out, '\n');
+    } else {
+        is_wanted = (out->size > size) == (line->kind == RULE_IF);
+        out->size = size;
+    }
+    write_lines(expansion, scope, line + 1, line->depth);
+    out->size = is_wanted ? out->size : size;
+}
 
-        mask.bytes[(n_bits - 1) / 8] |= (uint8_t)(0x80U >> (n_bits - 1) % 8);
-        if (n_bits % NAT_PREFIX_STEP == 0) {
-            ip_format(&mask, digits);
-            rule_text_expand(text, family, "    $ daddr . $ saddr");
-            buffer_printf(text, " & %s . numgen random mod 1 offset %u", digits, n_bits);
-            rule_text_expand(text, family, " @allowed_$ return\n");
+/* Writes LINE and the following ones, as long as they are deeper than OUTER_DEPTH. */
+static void write_lines(struct expansion *expansion, const struct scope *scope,
+                        const struct rule_line *line, int outer_depth)
+{
+    for (const struct rule_line *next; line->depth > outer_depth; line = next) {
+        for (next = line + 1; next->depth > line->depth; next++) {
+        }
+        if (line->kind == RULE_DEFINE) {
+            const struct scope inner = {scope, to_word(line->names), line, {0}};
+
+            write_lines(expansion, &inner, next, outer_depth);
+            return;
+        }
+        if (line->kind == RULE_FOR || line->kind == RULE_INCLUDE) {
+            write_repetition(expansion, scope, line);
+        } else {
+            write_line(expansion, scope, line);
         }
     }
+}
+
+int rule_text_expand(const struct rule_line *lines, struct buffer *values, struct buffer *out,
+                     struct error *error)
+{
+    struct expansion expansion = {.values = values, .out = out};
+
+    if (buffer_string(values) == NULL) {
+        return error_no_memory(error);
+    }
+    write_lines(&expansion, NULL, lines, -1);
+    if (expansion.unknown.start != NULL) {
+        return error_set(error, ERROR_NOT_FOUND, "The rules have the unknown name %.*s",
+                         (int)expansion.unknown.size, expansion.unknown.start);
+    }
+    return buffer_failed(out) ? error_no_memory(error) : ERROR_NONE;
 }

@@ -1,38 +1,48 @@
-/* rule_text.h - the parts of nft's text that both tables have. Pure functions, which append to TEXT. */
+/* rule_text.h - expands the .nft files of src/traffic to text for nft. Pure functions.
+ *
+ * An .nft file is in nft's syntax, with these additions. A line's *body* is the lines that are indented
+ * below it.
+ *
+ *     $name, ${name}       a placeholder, from `define`, from `for`, or from rule_text_define()
+ *     $NAME, ${NAME + 1}   a number, from the macros of the headers in src/traffic
+ *     define name = TEXT   defines a placeholder for the rest of the body or file, and for what that includes.
+ *                          TEXT is expanded at each use
+ *     define name = A || B the same with A for IPv4, and B for IPv6
+ *     define name:         gives its body a name
+ *     include name         writes such a body, or a "folder/file.nft"
+ *     if $name:            writes its body unless the placeholder is empty; `if not` does the opposite
+ *     for a b in WORDS:    writes its body for each two words. WORDS may be one placeholder from C
+ *     for each family:     writes its body for IPv4, and then for IPv6
+ *
+ * Any other line that depends on the family is also written twice, with its body, unless an outer line has
+ * chosen the family. So `chain count_$ip {` makes two chains.
+ *
+ * A body that isn't written is still expanded. So any test that expands a table finds each unknown name in it. */
 #ifndef LBSTATE_TRAFFIC_RULE_TEXT_H
 #define LBSTATE_TRAFFIC_RULE_TEXT_H
 
 #include "base/buffer.h"
+#include "base/error.h"
 
-struct rule_family {
-    int number;
-    const char *protocol;
-    const char *type;
-    const char *icmp;
-    const char *too_big;
-    const char *is_try;
-};
+/* embed_rules.sh writes both arrays. Each file becomes a definition, and a last line includes tables.nft. */
+extern const struct rule_line {
+    int depth; /* The indentation. -1 ends the array. */
+    enum { RULE_TEXT, RULE_DEFINE, RULE_INCLUDE, RULE_IF, RULE_IF_NOT, RULE_FOR } kind;
+    const char *names; /* Those that `define` or `for` introduces. */
+    const char *text;
+    const char *ipv6_text; /* NULL: TEXT is for both families. */
+} rule_lines[];
 
-/* IPv4, then IPv6. */
-extern const struct rule_family rule_families[2];
+extern const struct rule_number {
+    const char *expression; /* NULL ends the array. */
+    long long value;
+} rule_numbers[];
 
-/* In TEMPLATE, $ is the protocol, # its version, ~ the type of an address, ^ matches "packet too big",
- * * is the TTL, and % matches a request of a try (trial_mark.h). */
-void rule_text_expand(struct buffer *text, const struct rule_family *family, const char *template);
+/* Adds a placeholder to VALUES. What the caller appends next continues TEXT. It is never expanded. */
+void rule_text_define(struct buffer *values, const char *name, const char *text);
 
-/* Declares the sets of element.h that are in the table for direct return, or in the other one. */
-void rule_text_sets(struct buffer *text, const struct rule_family *family, bool is_direct);
-
-/* Names the chain of the picker with NUMBER. */
-void rule_text_picker(struct buffer *text, const struct rule_family *family, unsigned number);
-
-/* Writes the key of the slot that this picker chooses. The priority has the pool. */
-void rule_text_slot(struct buffer *text, const struct rule_family *family, unsigned number);
-
-/* Writes the rule that goes to the picker of a pool. FLAG has those of nat.h. */
-void rule_text_dispatch(struct buffer *text, const struct rule_family *family, unsigned flag);
-
-/* Writes the rules that return from a chain for a client in the set "allowed". */
-void rule_text_allowed(struct buffer *text, const struct rule_family *family);
+/* Appends the expansion of LINES to OUT. ERROR_NOT_FOUND: a name is unknown. ERROR_NO_MEMORY. */
+MUST_CHECK int rule_text_expand(const struct rule_line *lines, struct buffer *values,
+                                struct buffer *out, struct error *error);
 
 #endif

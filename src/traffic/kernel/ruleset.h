@@ -1,4 +1,4 @@
-/* ruleset.h - the chains and rules of the nftables tables, through libnftables.
+/* ruleset.h - loads the chains and rules of the .nft files (tables.h), through libnftables.
  *
  * They are the same for all records, which are only elements (element.h). Only the values of idle timeouts
  * come from records (timeouts.h). The functions block.
@@ -45,7 +45,7 @@ struct ruleset_extras {
     const struct own_forwarding *own_forwarding; /* Borrowed for a load. May be NULL. */
 
     const struct timeouts *timeouts; /* Borrowed for a load. NULL: flows get those of the host. */
-    const char *timeout_objects;     /* The same. The existing ones, for timeouts_write_rules(). */
+    const char *timeout_objects;     /* The same. The existing ones, for timeouts_define(). */
 };
 
 struct mnl_socket;

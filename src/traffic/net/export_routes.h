@@ -16,7 +16,6 @@ struct mnl_socket;
 
 /* The near end of each single IPv4 offer, and the source of the node's own IPv4 clients. */
 extern const struct ip export_routes_source;
-#define EXPORT_ROUTES_SOURCE_TEXT "169.254.76.1"
 
 /* Follows each addition and renewal of OFFERED on the bridge. False: the kernel had no local route for it.
  * For a new IPv6 address, it makes one a moment later. */

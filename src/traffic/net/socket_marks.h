@@ -1,4 +1,4 @@
-/* socket_marks.h - how the rules of kernel/ruleset.h recognize the packets of this process. */
+/* socket_marks.h - how the rules of kernel/inet.nft recognize the packets of this process. */
 #ifndef LBSTATE_TRAFFIC_SOCKET_MARKS_H
 #define LBSTATE_TRAFFIC_SOCKET_MARKS_H
 
@@ -12,6 +12,9 @@
 #define RULESET_QUESTION    0xfffd0000U
 
 #define RULESET_PAUSE 0xfffc0004U /* See failover/syn_pause.h. */
+
+/* The packet is for a backend of direct return on this node, so the table inet lets it pass. */
+#define RULESET_DIRECT_LOCAL 0xfffb0000U
 
 /* A backend that lacks the listen address may route a probe of direct return back to a node, which must
  * not pass it to another backend. A probe begins with this TTL, which is far from those of all common

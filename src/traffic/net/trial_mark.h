@@ -15,11 +15,6 @@
 #define TRIAL_MARK       27746
 #define TRIAL_HOPS       64
 
-/* The same for nft. */
-#define TRIAL_PORTS_TEXT "61000-61063"
-#define TRIAL_MARK_TEXT  "27746"
-#define TRIAL_HOPS_TEXT  "64"
-
 static inline bool trial_has_port(uint32_t port)
 {
     return port >= TRIAL_PORT_FIRST && port < TRIAL_PORT_FIRST + TRIAL_PORTS;

@@ -1,7 +1,6 @@
 #include "traffic/probes/probe_connection.h"
 
 #include "base/clock.h"
-#include "traffic/direct/direct_rules.h"
 #include "traffic/probes/exchange.h"
 
 #include <errno.h>
@@ -111,7 +110,7 @@ static bool set_tcp_options(const struct probe_connection *c)
 static struct probe_result open_socket(struct probe_connection *c, uv_loop_t *loop,
                                        const struct probe_source *source, bool is_local)
 {
-    const uint32_t local = DIRECT_RULES_LOCAL_NUMBER;
+    const uint32_t local = RULESET_DIRECT_LOCAL;
     const union socket_address address = probe_target_to_socket(&c->flow.target);
     const int type = c->exchange.is_datagram ? SOCK_DGRAM : SOCK_STREAM;
     int status;

@@ -1,4 +1,4 @@
-/* source_slots.h - the rules and elements that spread new connections over the addresses of a source
+/* source_slots.h - the elements with which sources.nft spreads new connections over the addresses of a source
  * pool. Pure functions.
  *
  * A service has SOURCE_SLOTS slots, which its usual source and the pool's addresses take in turn. A
@@ -6,7 +6,7 @@
  * data connection from the address of the control connection. The slots of an address that isn't in use
  * have the usual source, so the other clients keep theirs.
  *
- * Such a service is in SET_NODE_SOURCE, and these rules follow the test of that set. So the services with
+ * Such a service is in SET_NODE_SOURCE, and its rules follow the test of that set. So the services with
  * the sources listen and client never reach them. */
 #ifndef LBSTATE_TRAFFIC_SOURCE_SLOTS_H
 #define LBSTATE_TRAFFIC_SOURCE_SLOTS_H
@@ -15,9 +15,6 @@
 #include "traffic/kernel/element.h"
 
 #define SOURCE_SLOTS 240 /* Most numbers of sources divide it. */
-
-/* Appends to the chains source_ip, source_ip6 and screen, which TEXT must have. */
-void source_slots_write_rules(struct buffer *text);
 
 /* Appends the elements of the service's pool, if it has one, to OUT. */
 void source_slots_add_elements(const struct service *service, struct elements *out);

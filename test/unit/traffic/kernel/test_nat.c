@@ -5,6 +5,7 @@
 #include "traffic/flows/drain_probes.h"
 #include "traffic/flows/timeouts.h"
 #include "traffic/kernel/nat.h"
+#include "traffic/kernel/tables.h"
 #include "traffic/kernel/service_elements.h"
 
 #include <netinet/in.h>
@@ -509,12 +510,16 @@ static void idle_timeouts_are_rounded_up_to_few_values(void **state)
 static unsigned declare_objects(const struct timeouts *timeouts, struct buffer *names)
 {
     static const char declaration[] = "ct timeout ";
+    const struct table_variant variant = {
+        .extras = {.timeouts = timeouts, .timeout_objects = buffer_string(names)}};
+    struct error error = ERROR_INIT;
     struct buffer text = {0};
     unsigned n = 0;
 
-    timeouts_write_rules(timeouts, buffer_string(names), &text);
+    assert_int_equal(tables_write(TABLE_INET, &variant, &text, &error), ERROR_NONE);
     for (const char *line = buffer_string(&text); *line != '\0'; line = strchr(line, '\n') + 1) {
-        if (strncmp(line, declaration, strlen(declaration)) == 0) {
+        if (strncmp(line, declaration, strlen(declaration)) == 0 &&
+            strncmp(line + strlen(declaration), "set ", 4) != 0) {
             const char *name = line + strlen(declaration);
 
             buffer_append(names, name, strcspn(name, " ") + 1);

@@ -1,0 +1,151 @@
+#include "traffic/kernel/tables.h"
+
+#include "traffic/balance/affinity_rules.h"
+#include "traffic/balance/slots.h"
+#include "traffic/floating/mute.h"
+#include "traffic/host/own_forwarding.h"
+#include "traffic/kernel/nat.h"
+#include "traffic/kernel/rule_text.h"
+#include "traffic/net/export_routes.h"
+
+static void define_flag(struct buffer *values, const char *name, bool is_set)
+{
+    rule_text_define(values, name, is_set ? "yes" : "");
+}
+
+/* For each picker: its number with FLAGS in the highest byte, and its chain. */
+static void define_pickers(struct buffer *values, const char *name, unsigned flags)
+{
+    rule_text_define(values, name, "");
+    for (unsigned number = 1; number <= PICKER_LAST; number++) {
+        const struct picker picker = picker_get(number);
+
+        buffer_printf(values, "%u %s_%u ", (number + flags) << NAT_PICKER_SHIFT,
+                      picker.is_by_client ? "by_client" : "random", picker.n_slots);
+    }
+}
+
+/* For each picker of a kind, the largest first: its slots, and its number for affinity.nft. */
+static void define_sizes(struct buffer *values, const char *name, bool is_by_client)
+{
+    rule_text_define(values, name, "");
+    for (unsigned number = PICKER_LAST; number != PICKER_NONE; number--) {
+        if (picker_get(number).is_by_client == is_by_client) {
+            buffer_printf(values, "%u %u ", picker_get(number).n_slots,
+                          number << AFFINITY_PICKER_SHIFT);
+        }
+    }
+}
+
+/* For each prefix length in the set `allowed`: the length, and its mask. */
+static void define_prefixes(struct buffer *values, const char *name, int family)
+{
+    struct ip mask = {.family = family};
+    char text[IP_TEXT_SIZE];
+
+    rule_text_define(values, name, "");
+    for (unsigned n_bits = 1; n_bits <= (family == 4 ? 32U : 128U); n_bits++) {
+        mask.bytes[(n_bits - 1) / 8] |= (uint8_t)(0x80U >> (n_bits - 1) % 8);
+        if (n_bits % NAT_PREFIX_STEP == 0) {
+            ip_format(&mask, text);
+            buffer_printf(values, "%u %s ", n_bits, text);
+        }
+    }
+}
+
+static void define_constants(struct buffer *values)
+{
+    char source[IP_TEXT_SIZE];
+
+    ip_format(&export_routes_source, source);
+    rule_text_define(values, "export_routes_source", source);
+    define_pickers(values, "plain_pickers", 0);
+    define_pickers(values, "guarded_pickers", NAT_GUARDED);
+    define_pickers(values, "affinity_pickers", NAT_REMEMBERS);
+    define_pickers(values, "guarded_affinity_pickers", NAT_GUARDED + NAT_REMEMBERS);
+    define_sizes(values, "random_sizes", false);
+    define_sizes(values, "client_sizes", true);
+    define_prefixes(values, "ipv4_prefixes", 4);
+    define_prefixes(values, "ipv6_prefixes", 6);
+    rule_text_define(values, "affinity_timeouts", "");
+    for (size_t i = idle_timeout_index(AFFINITY_TIMEOUT_MIN_S); i < N_IDLE_TIMEOUTS; i++) {
+        buffer_printf(values, "%u ", idle_timeouts_s[i]);
+    }
+    rule_text_define(values, "vouch_times", "");
+    for (unsigned s = MUTE_VOUCH_MIN_S; s <= MUTE_VOUCH_MAX_S; s++) {
+        buffer_printf(values, "%u %u %u ", MUTE_VOUCH_PRIORITY | s, s, s + MUTE_S);
+    }
+}
+
+/* Appends the end of the name of an interface's chain, and the interface's name. A chain can't change its
+ * interface, so its name has the index and the name's bytes. */
+static void append_hook(struct buffer *values, int index, const char *name)
+{
+    buffer_printf(values, "%d_", index);
+    for (const char *c = name; *c != '\0'; c++) {
+        buffer_printf(values, "%02x", (unsigned char)*c);
+    }
+    buffer_printf(values, " %s ", name);
+}
+
+/* The lists have only names that interface_has_plain_name() accepts. */
+static void define_interfaces(struct buffer *values, const struct bridges *bridges,
+                              const struct entrances *entrances, const struct own_forwarding *own)
+{
+    rule_text_define(values, "bridges", "");
+    for (size_t i = 0; bridges != NULL && i < bridges->n; i++) {
+        append_hook(values, bridges->all[i].index, bridges->all[i].name);
+    }
+    rule_text_define(values, "bridge_names", "");
+    for (size_t i = 0; bridges != NULL && i < bridges->n; i++) {
+        buffer_printf(values, "%s\"%s\"", i == 0 ? "" : ", ", bridges->all[i].name);
+    }
+    rule_text_define(values, "crossings", "");
+    for (size_t i = 0; bridges != NULL && i < bridges->n_crossings; i++) {
+        buffer_printf(values, "%s %s ", bridges->crossings[i].name, bridges->crossings[i].mac);
+    }
+    rule_text_define(values, "entrances", "");
+    for (size_t i = 0; entrances != NULL && i < entrances->n; i++) {
+        append_hook(values, entrances->all[i].index, entrances->all[i].name);
+        buffer_printf(values, "%s ", entrances->all[i].is_bridge ? "yes" : "");
+    }
+    rule_text_define(values, "own_forwarding", "");
+    for (size_t i = 0; own != NULL && i < own->n; i++) {
+        buffer_printf(values, "%s %s ", own->all[i].name, own->all[i].is_bridge ? "yes" : "");
+    }
+}
+
+int tables_write(enum table table, const struct table_variant *variant, struct buffer *out,
+                 struct error *error)
+{
+    static const char *const files[] = {[TABLE_INET] = "\"kernel/inet.nft\"",
+                                        [TABLE_NETDEV] = "\"direct/netdev.nft\"",
+                                        [TABLE_ARP] = "\"floating/arp.nft\"",
+                                        [TABLE_FEATURES] = "\"kernel/features.nft\""};
+    const struct ruleset_extras *extras = &variant->extras;
+    struct buffer values = {0};
+    int code;
+
+    rule_text_define(&values, "table", files[table]);
+    define_flag(&values, "is_direct", table == TABLE_NETDEV);
+    define_flag(&values, "has_log", variant->has_log);
+    define_flag(&values, "has_labels", variant->has_labels);
+    define_flag(&values, "has_plain_key", variant->has_plain_key);
+    define_flag(&values, "has_own_targets", extras->has_own_targets);
+    define_flag(&values, "has_floating", extras->has_floating);
+    define_flag(&values, "has_bgp", extras->has_bgp);
+    define_flag(&values, "has_mute", extras->has_mute);
+    define_flag(&values, "has_barriers", extras->has_barriers);
+    define_flag(&values, "has_source_pools", extras->has_source_pools);
+    define_flag(&values, "has_affinity", extras->has_affinity);
+    define_flag(&values, "has_connection_events",
+                extras->has_connection_events && variant->has_log);
+    define_flag(&values, "has_timeouts", extras->timeouts != NULL);
+    timeouts_define(extras->timeouts != NULL ? extras->timeouts : &(struct timeouts){0},
+                    extras->timeout_objects, &values);
+    define_interfaces(&values, variant->bridges, variant->entrances, extras->own_forwarding);
+    define_constants(&values);
+    code = rule_text_expand(rule_lines, &values, out, error);
+    buffer_close(&values);
+    return code;
+}

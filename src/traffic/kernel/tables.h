@@ -1,0 +1,23 @@
+/* tables.h - the text of the nftables tables for one node: gives the .nft files their values. Pure. */
+#ifndef LBSTATE_TRAFFIC_TABLES_H
+#define LBSTATE_TRAFFIC_TABLES_H
+
+#include "traffic/kernel/ruleset.h"
+
+enum table { TABLE_INET, TABLE_NETDEV, TABLE_ARP, TABLE_FEATURES /* See features.nft. */ };
+
+/* What the rules depend on. The pointers are borrowed, and may be NULL. */
+struct table_variant {
+    struct ruleset_extras extras;
+    const struct bridges *bridges;
+    const struct entrances *entrances;
+    bool has_log;       /* The kernel has NFLOG and limits. */
+    bool has_labels;    /* It has conntrack labels. */
+    bool has_plain_key; /* Only for TABLE_FEATURES. */
+};
+
+/* Appends the body of TABLE to OUT. The errors are those of rule_text_expand(). */
+MUST_CHECK int tables_write(enum table table, const struct table_variant *variant,
+                            struct buffer *out, struct error *error);
+
+#endif
