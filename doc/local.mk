@@ -14,6 +14,7 @@ nobase_dist_doc_DATA = \
 	doc/development/direct-return.md \
 	doc/development/engine.md \
 	doc/development/generate-database.md \
+	doc/development/packets.md \
 	doc/development/terms.md \
 	doc/development/threads.md \
 	doc/development/traffic-protocol.md \
