@@ -8,6 +8,8 @@ EXTRA_DIST += \
 	contrib/checks/README.md \
 	contrib/checks/budget.py \
 	contrib/checks/builds.py \
+	contrib/checks/changed_code.py \
+	contrib/checks/comments.py \
 	contrib/checks/folders.py \
 	contrib/checks/jobs.py \
 	contrib/checks/kept.py \

@@ -1,5 +1,6 @@
 """Chooses the tests that CI runs besides its core."""
 import bisect
+import functools
 import hashlib
 import pathlib
 from collections.abc import Sequence
@@ -20,13 +21,15 @@ def of_changes(tests: Sequence[Job], changed: Sequence[str], sources: Sources) -
     """
     table = folders.read_table()
     used = {job: sources.used_by([job.test, f"{job.test}.c"]) for job in tests}
+    of_folder = functools.cache(lambda name: set(
+        folders.matching((job.test for job in tests), table.get(name, []))))
     groups = []
     for file in changed:
         folder = str(pathlib.PurePath(file).parent)
         group = [job for job in tests if file in used[job]]
         if file.startswith(("src/", "include/")):
-            row = table.get("client" if file.startswith("include/") else folder[len("src/"):], [])
-            group += [job for job in tests if folders.matching([job.test], row)]
+            row = of_folder("client" if file.startswith("include/") else folder[len("src/"):])
+            group += [job for job in tests if job.test in row]
         elif not group and file.endswith((".c", ".h")):  # The tests of its folder may share it.
             group = [job for job in tests if job.test.startswith(f"{folder}/")]
         groups.append(group)

@@ -137,7 +137,7 @@ class Build:
             f"{self.source}/{test}" if is_script else f"./{test}"],
             self.basics if is_in_core else self.tools, *([] if is_script else [self.programs]),
             *map(self.release, self.plan.releases_of(test)),
-            reads=["*"] if self.plan.has("read_all", test) else [test, f"{test}.c"])
+            reads=[test, f"{test}.c", *self.plan.read_by(test)])
         job.test = test
         job.maker = None if is_script else self.programs
         job.env = {"srcdir": self.source}

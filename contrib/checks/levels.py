@@ -1,4 +1,4 @@
-"""The packages and the checks of each level, and of each part of --all."""
+"""The packages and the checks of each level, and of each part of --all and --release."""
 import functools
 import platform
 import re
@@ -15,6 +15,7 @@ HAS_DQLITE = CODENAME == "trixie"  # Only Debian 13 has its checked version.
 SYSTEMS = ("bookworm", "trixie", "forky")  # From old to new.
 NEWEST_SETUP = "--tools --clang --linters"  # The options of contrib/setup for Debian 13.
 TSAN_ONLY = "test/tsan/test_reports"  # Other builds don't list it.
+C_FILES = ("*.c", "*.h")
 
 
 class Checks:
@@ -64,18 +65,20 @@ class Checks:
         def lint(name: str, build: Build, option: str, *reads: str) -> Job:
             job = build.job(name + ("-changed" if since else ""), Kind.COMPILING, [
                 self.top / "contrib/lint", *(["--since", since] if since else []), option, "."],
-                build.basics, reads=reads)
+                build.basics, reads=["contrib/lint", *reads])
             if since:
                 job.part_of = (1 if option == "--scripts" else fraction, name)
             return job
 
         return [
-            Job("includes", Kind.COMPILING, ["contrib/check-includes"], self.top, reads=()),
-            Job("format", Kind.COMPILING, ["contrib/check-format"], self.top, reads=["*.c"]),
-            *([lint("lint-cowsql", self.gcc, "--engine", "contrib/lint", "*.c")]
+            Job("includes", Kind.COMPILING, ["contrib/check-includes"], self.top,
+                reads=[*C_FILES, "doc/architecture.md"]),
+            Job("format", Kind.COMPILING, ["contrib/check-format"], self.top, reads=C_FILES),
+            *([lint("lint-cowsql", self.gcc, "--engine", *C_FILES)]
               if newest.prefix else []),
-            lint("lint-c", newest, "--c", "contrib/lint", "*.c"),
-            lint("lint-scripts", newest, "--scripts", "*", "!*.md", "!test/times"),
+            lint("lint-c", newest, "--c", *C_FILES),
+            lint("lint-scripts", newest, "--scripts", "*", "!*.md", "!doc/*", "!*.[ch]", "!*.nft",
+                 "!test/times"),
             newest.job("lint-test", Kind.COMPILING, [f"{newest.source}/test/shell/lint.sh"],
                        newest.basics, reads=["test/shell/lint.sh"])]
 
@@ -121,7 +124,7 @@ class Checks:
     def short_torture(self) -> Job:
         return self.make("torture-short", "gcc", Kind.TIMED, ["torture", "SEED=1", "TIME=40"])
 
-    # -- Parts of --all
+    # -- Parts
 
     def all_linters(self) -> list[Job]:
         return [*self.linters(self.builds["asan-dqlite"]), self.distcheck(), self.install()]
@@ -149,7 +152,8 @@ class Checks:
 
     def packages(self) -> list[Job]:
         work = self.archive.work
-        reads = ["contrib/package", "contrib/package-*", "contrib/lab/packages.py"]
+        reads = ["contrib/package", "contrib/package-*", "contrib/lab/packages.py", "doc/*",
+                 "README.md", "contrib/haproxy/README.md"]
         return [Job(f"package-test-{codename}", Kind.TIMED, [
             "contrib/package-test", "--on", codename, "--systemd", "--previous",
             work / "package-previous", work / "package", work / f"package-test-{codename}"],
@@ -166,14 +170,16 @@ class Checks:
                "PYTHONDONTWRITEBYTECODE": "1", "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
         return [Job(f"machines-{path.stem}", Kind.TIMED, ["pytest-3", path], self.top,
                     [root, *self.package_builds], env,
-                    reads=[f"test/machines/{path.name}", "contrib/package", "contrib/package-*"])
+                    reads=[f"test/machines/{path.name}", "contrib/package",
+                           "contrib/package-steps/*"])
                 for path in sorted(self.top.glob("test/machines/*.py"))
                 if "\ndef test_" in path.read_text()]
 
     def old_libraries(self) -> list[Job]:
         return [self.gcc.job("old-libraries", Kind.TIMED, [
             "make", "check-old-libraries", f"LBSTATE_PACKAGES={self.archive.work}/package"],
-            self.gcc.tools, self.package_builds[0])]
+            self.gcc.tools, self.package_builds[0],
+            reads=["test/tarball/old_libraries.py", "contrib/package"])]
 
     def systems(self) -> list[Job]:
         """Each has its own compilers, and its own tests with timers."""
@@ -258,10 +264,6 @@ for name in ("gcc", "asan", "tsan"):
                                        f"--check {ROOT_SETUP}")
 PARTS |= {
     "releases": Part(Checks.releases, f"--tools --clang {ROOT_SETUP}"),
-    "packages": Part(Checks.packages, "--tools --packaging --roots"),
-    "machines": Part(Checks.machines, "--tools --packaging --roots --ansible"),
-    "systems": Part(Checks.systems, "--check --roots"),
-    "kernels": Part(Checks.kernels, "--tools --kernels"),
     "patroni": Part(Checks.patroni, "--patroni --clang"),
     "galera": Part(Checks.galera, "--galera --clang"),
     "openapi": Part(Checks.openapi, "--check --clang"),
@@ -269,5 +271,13 @@ PARTS |= {
     "power": Part(Checks.power, f"--tools {ROOT_SETUP}"),
     "promises": Part(Checks.promises, "--tools"),
 }
+ALL_PARTS = list(PARTS)
+PARTS |= {
+    "packages": Part(Checks.packages, "--tools --packaging --roots"),
+    "machines": Part(Checks.machines, "--tools --packaging --roots --ansible"),
+    "systems": Part(Checks.systems, "--check --roots"),
+    "kernels": Part(Checks.kernels, "--tools --kernels"),
+}
 if CODENAME == "bookworm":  # The tarball of a later Debian needs a later glibc.
     PARTS["old-libraries"] = Part(Checks.old_libraries, "--tools --servers --packaging")
+RELEASE_PARTS = [name for name in PARTS if name not in ALL_PARTS]

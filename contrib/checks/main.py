@@ -11,12 +11,13 @@ import subprocess
 import sys
 
 import budget
+import changed_code
 import levels
 import work_folder
 from builds import Archive, list_tests
 from jobs import Job, with_needs
 from kept import Kept
-from levels import PARTS, Checks
+from levels import ALL_PARTS, PARTS, RELEASE_PARTS, Checks
 from plan import Plan
 from run import Run
 from schedule import estimate_s
@@ -42,9 +43,13 @@ def parse() -> argparse.Namespace:
                        "changes, then others; needs root and git's history")
     group.add_argument("--all", nargs="*", metavar="PART", help="all tests, and more; takes hours, "
                        "and goes on where it stopped; needs root and git's history. "
-                       f"Parts: {', '.join(PARTS)}")
+                       f"Parts: {', '.join(ALL_PARTS)}")
+    group.add_argument("--release", nargs="*", metavar="PART", help="what a release needs besides "
+                       "--all: the tests with packages, and on other systems and kernels; works as "
+                       f"--all does. Parts: {', '.join(RELEASE_PARTS)}")
     group.add_argument("--renew-times", nargs="*", metavar="PART",
-                       help="as --all, and then writes the measured times to test/times")
+                       help="as --all, and then writes the measured times to test/times; a PART "
+                       "may also be one of --release")
     group.add_argument("--quick", action="store_true", help="the linters, and all tests with gcc; "
                        "no sanitizers, but not quicker than --ci")
     group.add_argument("--torture", action="store_true",
@@ -55,11 +60,15 @@ def parse() -> argparse.Namespace:
     arguments.ci |= arguments.torture
     if arguments.since and not arguments.ci:
         parser.error("--since needs --ci")
-    named = arguments.all if arguments.renew_times is None else arguments.renew_times
+    named = next((names for names in (arguments.all, arguments.release, arguments.renew_times)
+                  if names is not None), None)
     for name in named or []:
         if name not in PARTS:
             parser.error(f"there is no part {name!r}, but: {', '.join(PARTS)}")
-    arguments.parts = [] if named is None else [name for name in PARTS if name in (named or PARTS)]
+    level = ALL_PARTS if arguments.release is None else RELEASE_PARTS
+    arguments.parts = [] if named is None else [name for name in PARTS if name in (named or level)]
+    # The run says what is missing of these. A release needs all parts.
+    arguments.reported = list(PARTS) if set(arguments.parts) - set(ALL_PARTS) else ALL_PARTS
     return arguments
 
 
@@ -89,9 +98,10 @@ def run_ci(run: Run, checks: Checks, sources: Sources, since: str, extra: list[J
     """Returns the closing sentence, as the functions below do."""
     plan, times, commit = checks.plan, run.queue.times, sources.git("rev-parse", "HEAD")[0]
     files = sources.changed_since(since)
-    n_c_files = sum(file.endswith(".c") for file in sources.hashes)
-    core = [*checks.core(since, sum(file.endswith((".c", ".h")) for file in files) / n_c_files),
-            *extra]
+    n_c_files = sum(file.endswith(".c") for file in sources.files)
+    # clang-tidy sees a header through a C file, mostly that of the same name.
+    n_linted = len({file[:-2] for file in changed_code.since(TOP, since)})
+    core = [*checks.core(since, n_linted / n_c_files), *extra]
     others = budget.shuffled(checks.beside_core(with_tsan=int(commit, 16) % 3 == 0), commit)
     changed = [job for job in budget.of_changes(others, files, sources) if job not in core]
     chosen = budget.choose(core, changed, others, times, plan.budget_s - plan.setup_s)
@@ -165,7 +175,10 @@ def run_level(arguments: argparse.Namespace, run: Run, checks: Checks,
                       [checks.short_torture()] if arguments.torture else [])
     assert run.kept
     parts = {name: part.checks(checks) for name, part in PARTS.items()}
-    closing = run_parts(run, parts, arguments.parts, run.kept)
+    closing = run_parts(run, {name: parts[name] for name in arguments.reported}, arguments.parts,
+                        run.kept)
+    if arguments.reported == ALL_PARTS:
+        closing += " A release also needs contrib/check --release."
     if arguments.renew_times is not None:
         jobs = with_needs([*itertools.chain(*parts.values()), checks.short_torture()])
         # Debian 13 lacks the jobs of the other engine, so it can't tell which lines are stale.
@@ -192,7 +205,7 @@ def main() -> int:
     if sources and arguments.since and not sources.has_commit(arguments.since):
         sys.exit(f"contrib/check: {arguments.since} is no commit of this checkout")
 
-    builds_hash = sources.common_hash + sources.hashes[FLAGS_FILE] if sources else ""
+    builds_hash = sources.common_hash + sources.files[FLAGS_FILE].code_hash if sources else ""
     work = work_folder.prepare(TOP, builds_hash, keeps_builds=bool(arguments.parts))
     for name in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "LBSTATE_GIT_DIR"):
         os.environ.pop(name, None)

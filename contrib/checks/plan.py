@@ -7,7 +7,7 @@ from jobs import Kind
 from sources import matches
 
 SETS = ("first", "core_gcc", "core_asan", "tsan", "unsanitized", "one_engine", "servers",
-        "alone", "compiling", "untimed", "read_all")
+        "alone", "compiling", "untimed")
 
 
 class Plan:
@@ -16,6 +16,7 @@ class Plan:
         self.budget_s: int = 60 * content.pop("budget_minutes")
         self.setup_s: int = 60 * content.pop("setup_minutes")
         self.releases: dict[str, list[str]] = content.pop("releases")
+        self.reads: dict[str, list[str]] = content.pop("reads", {})
         self.skips: list[dict[str, str]] = content.pop("skips", [])
         self.sets: dict[str, list[str]] = content
         assert sorted(self.sets) == sorted(SETS), f"the plan must have the lists {SETS}"
@@ -27,6 +28,10 @@ class Plan:
     def releases_of(self, test: str) -> list[str]:
         """Returns the arguments of build-release for each release that TEST needs."""
         return [arguments for arguments, tests in self.releases.items() if matches(tests, test)]
+
+    def read_by(self, test: str) -> list[str]:
+        """Returns the patterns of the files that TEST reads without naming them."""
+        return [pattern for pattern, tests in self.reads.items() if matches(tests, test)]
 
     def needs_older_release(self, test: str) -> bool:
         return any(self.releases_of(test))
@@ -66,7 +71,7 @@ class Plan:
     def stale_patterns(self, top: pathlib.Path) -> list[str]:
         """Returns the patterns that match no file of the source folder TOP."""
         files = [str(path.relative_to(top)).removesuffix(".c") for path in top.glob("test/**/*")]
-        patterns = [each for tests in [*self.sets.values(), *self.releases.values()]
-                    for each in tests]
+        patterns = [each for tests in [*self.sets.values(), *self.releases.values(),
+                                       *self.reads.values()] for each in tests]
         patterns += [skip["test"] for skip in self.skips if "/" in skip["test"]]
         return [each for each in patterns if not fnmatch.filter(files, each.removeprefix("!"))]

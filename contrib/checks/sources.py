@@ -1,18 +1,35 @@
 """The files of a git checkout: which of them a test uses, their hash, and the newest changes."""
 import fnmatch
+import functools
 import hashlib
 import pathlib
 import re
 import subprocess
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
+from typing import NamedTuple
 
-# Each of these concerns only the jobs that name it. All other files concern all jobs.
-SEPARATE = ("test/*.py", "test/*.md", "test/*.bash", "test/*.patch", "test/promises/run",
+import comments
+
+DOCUMENTS = ("*.md", "doc/*", "!doc/local.mk")
+# Each of these concerns only the jobs that name it. The code of all other files concerns all jobs.
+SEPARATE = (*DOCUMENTS, "test/*.py", "test/*.bash", "test/*.patch", "test/promises/run",
             "test/plan.toml", "test/times", "test/*.sh", "!test/simulation/*.sh",
             "contrib/checks/*", "contrib/lint", "contrib/package", "contrib/package-*",
             "contrib/lab/packages.py", "contrib/lab/machine*.py", "contrib/source-test",
             "test/unit/test_*.c", "test/integration/test_*.c")
-SCRIPTS = (".py", ".sh", ".bash", ".patch")  # The head of a patch names its test.
+SCRIPTS = ("*.py", "*.sh", "*.bash", "*.patch")  # The head of a patch names its test.
+# Only the imports of these count as used. They name other files to build or lint them, or in their
+# messages. Or their jobs list what they read.
+TOOLS = ("autogen.sh", "bench/run", "contrib/check", "contrib/checks/*", "contrib/demo",
+         "contrib/lint", "contrib/package", "contrib/package-steps/*", "contrib/setup",
+         "contrib/tarball/make", "src/engine/link.sh", "test/integration/conftest.py",
+         "test/promises/patches.py", "test/promises/runner.py", "test/upgrade/build-release")
+# Comments and docstrings name files that aren't read, and a compiler's -I reads only code.
+UNREAD = re.compile(r'^ *(#[^\n]*|""".*?""")$| -I\S+', re.M | re.S)
+# A path with a slash, a quoted word, or README. "doc" before a variable doesn't count, because the
+# script names its pages elsewhere, as in "how-to/backup".
+PATH = re.compile(r"""(?<![\w./-])[\w.-]*/[\w./-]*(?![\w./-])(?!(?<=doc/)[${])|"""
+                  r"""(?!['"]doc['"] / )['"][\w-]+['"]|\bREADME\b(?!\.md)""")
 NEWEST_HOURS = 12
 NEWEST_COUNT = 20
 
@@ -25,69 +42,113 @@ def matches(patterns: Sequence[str], name: str) -> bool:
     return False
 
 
+def has_wildcard(pattern: str) -> bool:
+    return bool(re.search(r"[*?\[!]", pattern))
+
+
+def digest(value: object) -> str:
+    return hashlib.sha256(repr(value).encode()).hexdigest()
+
+
+def path_names(file: str) -> set[str]:
+    """Returns the paths by which a script may read the document or source FILE, or its folder."""
+    if not file.startswith(("doc/", "include/", "src/")) and not file.endswith(".md"):
+        return set()
+    paths = {file, file.removesuffix(".md")}
+    if file.startswith(("doc/", "include/", "src/")):
+        paths |= {str(folder) for folder in pathlib.PurePath(file).parents[:-1]}
+    return paths | {path.removeprefix("doc/") for path in paths if path.count("/") > 1}
+
+
+class File(NamedTuple):
+    text_hash: str
+    code_hash: str  # It is the same after an edit of a comment.
+    script: str  # The lines in which a script may name the files that it uses.
+
+
+@functools.cache
+def read(file: str, text: bytes, is_executable: bool) -> File:
+    code = comments.code(file, text)
+    script = ""
+    if matches(SCRIPTS, file) or text.startswith(b"#!"):
+        script = UNREAD.sub("", code.decode(errors="replace"))
+    if matches(TOOLS, file):
+        script = "\n".join(re.findall(r"^ *(?:from|import) \w+", script, re.M))
+    return File(digest((text, is_executable)), digest((code, is_executable)), script)
+
+
 class Sources:
     """Files are named by their paths below TOP. Changes that aren't committed count, too."""
 
     def __init__(self, top: pathlib.Path) -> None:
         self.top = top
         listed = self.git("ls-files", "--cached", "--others", "--exclude-standard")
-        self.hashes = {file: self.hash_file(file) for file in sorted(listed)
-                       if (top / file).is_file()}
-        self.separate = [file for file in self.hashes if matches(SEPARATE, file)]
+        self.files = {file: read(file, path.read_bytes(), bool(path.stat().st_mode & 0o100))
+                      for file in sorted(listed) if (path := top / file).is_file()}
         self.by_name: dict[str, list[str]] = {}
-        for file in self.hashes:
+        self.by_path: dict[str, list[str]] = {}  # How a script may name documents and sources.
+        for file in self.files:
             self.by_name.setdefault(file.rpartition("/")[2], []).append(file)
-        self.common_hash = self.hash_files(set(self.hashes) - set(self.separate))
-        self.named = {file: self.find_named(file) for file in self.hashes}
+            for path_name in path_names(file):
+                self.by_path.setdefault(path_name, []).append(file)
+        self.common_hash = digest([(file, each.code_hash) for file, each in self.files.items()
+                                   if not matches(SEPARATE, file)])
+        self.named = functools.cache(self.find_named)
 
     def git(self, *arguments: str) -> list[str]:
         return subprocess.check_output(["git", "-c", "core.quotePath=false", *arguments],
                                        cwd=self.top, text=True).splitlines()
 
-    def hash_file(self, file: str) -> str:
-        path = self.top / file
-        return hashlib.sha256(path.read_bytes()).hexdigest() + "x" * (path.stat().st_mode >> 6 & 1)
-
-    def hash_files(self, files: Iterable[str]) -> str:
-        return hashlib.sha256(
-            repr([(file, self.hashes[file]) for file in sorted(files)]).encode()).hexdigest()
-
     def find_named(self, file: str) -> set[str]:
         """Returns the files that the script FILE imports or names, and maybe some more."""
-        if not file.endswith(SCRIPTS):
-            return set()
-        text = (self.top / file).read_text(errors="replace")
-        names = set(re.findall(r"[\w-]+\.(?:py|sh|bash|md|patch|yml|rules|conf)\b", text))
-        if file.endswith(".py"):
-            modules = re.findall(r"^ *(?:from|import) (\w+)", text, re.M)
-            names |= {f"{module}.py" for module in modules}
-        found = set(re.findall(r"\b(?:contrib|test)/[\w/-]+", text)) & self.hashes.keys()
+        text = self.files[file].script
+        names = set(re.findall(r"[\w-]+\.(?:py|sh|bash|md|patch|yml|rules|conf|[ch]|nft)\b", text))
+        names |= {f"{module}.py" for module in re.findall(r"^ *(?:from|import) (\w+)", text, re.M)}
+        found = set(re.findall(r"\b(?:contrib|test)/[\w/-]+", text)) & self.files.keys()
         for name in names:
             same = self.by_name.get(name, [])
             beside = str(pathlib.PurePath(file).with_name(name))
             if name == "README.md":
-                found.add(name)
+                found.update({name, beside} & set(same))
             else:
                 found.update([beside] if beside in same else same)
-        return found
+        for path in PATH.findall(text):
+            parts = path.strip("'\"/.").split("/")
+            for first in range(len(parts)):
+                found.update(self.by_path.get("/".join(parts[first:]), []))
+        # Who reads a folder of sources doesn't read its READMEs without saying so.
+        return found if ".md" in text else {
+            name for name in found if not (name.startswith("src/") and name.endswith(".md"))}
+
+    def matching(self, patterns: Sequence[str]) -> set[str]:
+        return {file for file in (self.files if any(map(has_wildcard, patterns)) else patterns)
+                if file in self.files and matches(patterns, file)}
 
     def used_by(self, patterns: Sequence[str]) -> set[str]:
         """Returns the files that match PATTERNS, and those that they use in turn."""
-        is_plain = not any(re.search(r"[*?\[!]", pattern) for pattern in patterns)
-        todo = [file for file in (patterns if is_plain else self.hashes)
-                if file in self.hashes and matches(patterns, file)]
+        todo = list(self.matching(patterns))
         used: set[str] = set()
         while todo:
-            if (file := todo.pop()) in self.hashes and file not in used:
+            if (file := todo.pop()) in self.files and file not in used:
                 used.add(file)
-                todo += self.named[file]
+                todo += self.named(file)
                 if file.endswith(".py"):
                     todo += [f"{folder}/conftest.py" for folder in pathlib.PurePath(file).parents]
-        return used
+        unread = [pattern[1:] for pattern in patterns if pattern.startswith("!")]
+        return {file for file in used if not matches(unread, file)}
 
     def hash(self, patterns: Sequence[str]) -> str:
-        """The hash of all files, without those SEPARATE ones that PATTERNS don't lead to."""
-        return self.common_hash + self.hash_files(self.used_by(patterns) & set(self.separate))
+        """The hash of the code of all files but the SEPARATE ones, and of what PATTERNS lead to.
+
+        Comments count in the files that a job may read as text. Those are the files that match a
+        wildcard, and those that a script names, except modules of Python.
+        """
+        used = self.used_by(patterns)
+        texts = self.matching([pattern for pattern in patterns if has_wildcard(pattern)])
+        texts |= {name for file in used for name in self.named(file) if not name.endswith(".py")}
+        return self.common_hash + digest([
+            (file, self.files[file].text_hash if file in texts else self.files[file].code_hash)
+            for file in sorted(used)])
 
     def has_commit(self, name: str) -> bool:
         return subprocess.run(["git", "rev-parse", "--verify", "--end-of-options",
@@ -106,4 +167,4 @@ class Sources:
         files = [*self.git("ls-files", "--others", "--exclude-standard"),
                  *self.git("diff", "--name-only", "HEAD"),
                  *self.git("log", "--first-parent", "--format=", "--name-only", f"{commit}..")]
-        return [file for file in dict.fromkeys(files) if file in self.hashes]
+        return [file for file in dict.fromkeys(files) if file in self.files]

@@ -1,11 +1,13 @@
 """Each test runs where test/plan.toml promises, and CI keeps its budget."""
 import os
 import pathlib
+import re
 import subprocess
 
 import pytest
 
 import budget
+import main
 from builds import Archive, list_tests
 from check_parts import TOP, shell, small_plan
 from jobs import Kind, with_needs
@@ -105,6 +107,25 @@ def test_all_runs_each_test_under_address_sanitizer_unless_it_has_a_reason(check
 def test_the_jobs_of_all_have_names_of_their_own(checks):
     jobs = with_needs(job for part in PARTS.values() for job in part.checks(checks))
     assert len({job.name for job in jobs}) == len(jobs)
+
+
+@pytest.mark.parametrize("options, has_gcc, has_kernels, has_systems", [
+    ("--all", True, False, False), ("--release", False, True, True),
+    ("--all kernels", False, True, False), ("--release kernels gcc", True, True, False),
+    ("--renew-times", True, False, False), ("--ci", False, False, False)])
+def test_the_parts_for_a_release_are_a_level_of_their_own(monkeypatch, options, has_gcc,
+                                                          has_kernels, has_systems):
+    monkeypatch.setattr("sys.argv", ["check", *options.split()])
+    parts = main.parse().parts
+    assert [name in parts for name in ("gcc", "kernels", "systems", "packages", "machines")] == [
+        has_gcc, has_kernels, *[has_systems] * 3]
+
+
+def test_the_plan_has_the_documents_that_tests_in_c_read(checks):
+    paths = [path for file in TOP.glob("test/*/local.mk")
+             for path in re.findall(r"-D\w+=\S*srcdir\)/(\S*\.md)", file.read_text())]
+    assert paths and set(paths) <= set(PLAN.reads)
+    assert "doc/how-to/backup.md" in checks.gcc.test("test/integration/test_backup").reads
 
 
 def test_a_release_is_built_before_its_test_begins(checks):

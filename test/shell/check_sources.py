@@ -1,21 +1,29 @@
 """contrib/check knows what a change concerns: CI runs those tests, and --all runs them again."""
 import os
+import re
 import shutil
 import subprocess
 
 import pytest
 
 import budget
+import changed_code
+import comments
 import main
 import work_folder
-from check_parts import make_run, shell, small_plan
+from check_parts import TOP, make_run, shell, small_plan
 from kept import Kept
 from sources import NEWEST_COUNT, Sources
 
 FILES = {
     ".gitignore": "/build-check/\n",
     "src/store/store.c": "",
+    "src/store/rules.nft": "",
+    "src/store/README.md": "",
+    "src/entity/record.h": "",
     "doc/guide.md": "",
+    "doc/how-to/pair.md": "",
+    "doc/local.mk": "",
     "test/README.md": "",
     "test/conftest.py": "",
     "test/x/a.py": "from helper import one\n",
@@ -108,13 +116,151 @@ def test_all_goes_on_where_it_stopped(top, capsys):
 
 
 @pytest.mark.parametrize("file, expected", [
-    ("src/store/store.c", "abc"), ("src/new.h", "abc"), ("doc/guide.md", "abc"),
+    ("src/store/store.c", "abc"), ("src/new.h", "abc"), ("doc/guide.md", "a"),
     ("test/x/helper.py", "a"), ("test/lib/test.bash", "b"), ("test/unit/test_store.c", "c"),
     ("test/unit/fixture.h", "abc"), ("test/README.md", "")])
 def test_all_runs_again_what_a_change_concerns(top, file, expected):
     run_all(top)
-    (top / file).write_text("# changed\n")
+    (top / file).write_text("changed\n")
     assert run_all(top)[0] == expected
+
+
+@pytest.mark.parametrize("script, file, text, expected", [
+    ("", "src/store/store.c", "/* why */", ""),
+    ("", "test/unit/fixture.h", "// why", ""),
+    ("", "test/unit/test_store.c", "// why", ""),
+    ("", "test/y/helper.py", "# why", ""),
+    ("", "test/conftest.py", "# why", ""),
+    ("", "src/store/rules.nft", "  # why\n", ""),
+    ("", "src/store/rules.nft", "drop\n", "abc"),
+    ("", "src/entity/record.h", "/* A doc comment. */", "abc"),
+    ("", "src/store/README.md", "new", ""),
+    ("", "doc/how-to/pair.md", "new", ""),
+    ("", "doc/local.mk", "new", "abc"),
+    ("# See doc/how-to/pair.md.", "doc/how-to/pair.md", "new", ""),
+    ("cat $top/doc/how-to/pair.md", "doc/how-to/pair.md", "new", "b"),
+    ("cat $top/doc/how-to/pair.md", "doc/guide.md", "new", "a"),
+    ("cat $top/doc/$1.md; run how-to/pair", "doc/how-to/pair.md", "new", "b"),
+    ("cat $top/doc/$1.md; run how-to/pair", "doc/guide.md", "new", "a"),
+    ("cat $top/doc/how-to/$1.md", "doc/how-to/pair.md", "new", "b"),
+    ("cat $top/doc/*/*", "doc/how-to/pair.md", "new", "b"),
+    ("find $top/doc", "doc/how-to/pair.md", "new", "b"),
+    ("grep x $top/src/store/store.c", "src/store/store.c", "/* why */", "b"),
+    ("cat $top/src/store/*.c", "src/store/store.c", "/* why */", "b"),
+    ("cat $top/src/store/*.c", "src/store/README.md", "new", ""),
+    ("cat $top/src/*/README.md", "src/store/README.md", "new", "b"),
+    ("grep -r x 'src'", "src/store/rules.nft", "# why\n", "b")])
+def test_a_document_or_comment_concerns_only_its_readers(top, script, file, text, expected):
+    (top / "test/x/b.sh").write_text(script)
+    run_all(top)
+    builds_hash = Sources(top).common_hash
+    (top / file).write_text(text)
+    assert run_all(top)[0] == expected
+    assert (Sources(top).common_hash != builds_hash) == (expected == "abc")
+
+
+@pytest.mark.parametrize("reads, file, is_read", [
+    (["*.h"], "test/unit/fixture.h", True), (["*.c"], "test/unit/fixture.h", False),
+    (["*"], "doc/how-to/pair.md", True), (["*", "!*.md"], "doc/guide.md", False)])
+def test_a_linter_reads_comments(top, reads, file, is_read):
+    before = Sources(top).hash(reads)
+    (top / file).write_text("/* why */")
+    assert (Sources(top).hash(reads) != before) == is_read
+
+
+@pytest.mark.parametrize("file, old, new, is_same", [
+    ("a.c", "int a; /* x */\nint b;", "/* y\n z */\nint a;  // w\n\nint b;", True),
+    ("a.c", "f(a, /* it's */\n  b); /* b's */", "f(a, b);", True),
+    ("a.c", "#define A 1 /* x */ \\\n + 2\n", "#define A 1 + 2\n", True),
+    ("a.c", "c = '\"'; /* \" */", "c = '\"';", True),
+    ("a.c", "a/**/b", "ab", False),
+    ("a.c", 's = "/* x */";', 's = "/* y */";', False),
+    ("a.c", 's = "\\" // x";', 's = "\\" // y";', False),
+    ("a.c", 's = "a b";', 's = "a  b";', False),
+    ("a.c", "#define A\nint a;", "#define A int a;", False),
+    ("a.c", "#define A(x)", "#define A (x)", False),
+    ("a.c", "// x\nint a;", "// x \\\nint a;", False),
+    ("a.c", "/* x */", "/* src/*.c */", False),
+    ("a.c", "/* Falls through. */", "", False),
+    ("a.h", "//generate-database:mapper a", "//generate-database:mapper b", False),
+    ("src/entity/a.h", '/* db:"omit" */', '/* api:"x" */', False),
+    ("test/golden/right/a/input.h", "/* x */", "/* y */", False),
+    ("src/a.nft", "# x\ndrop\n", "drop\n    # y\n", True),
+    ("src/a.nft", 'comment "# x"\n', 'comment "# y"\n', False),
+    ("test/a.nft", "# x\n", "# y\n", False),
+    ("a.py", "a = 1  # x", "# y\na = 1", True),
+    ("a.py", "a = '# x'", "a = '# y'", False),
+    ("a.py", '"""Help."""', '"""Other help."""', False),
+    ("a.py", "#!/bin/a\n", "#!/bin/b\n", False),
+    ("a.sh", "# x", "# y", False)])
+def test_only_comments_are_left_out_of_the_code(file, old, new, is_same):
+    assert (comments.code(file, old.encode()) == comments.code(file, new.encode())) == is_same
+
+
+def test_the_generator_reads_no_header_whose_comments_are_left_out():
+    headers = [str(path.relative_to(TOP)) for folder in ("src", "test")
+               for path in (TOP / folder).rglob("*.h")
+               if b"\n//generate-database:" in path.read_bytes()]
+    assert "src/entity/project.h" in headers
+    assert [file for file in headers if comments.code(file, b"/* x */") != b"/* x */"] == []
+
+
+CODE = '#include "old/a.h"\n#include <stdio.h>\n/* x */\nint a;\n'
+
+
+@pytest.mark.parametrize("old, new, is_linted", [
+    ("", "", False), ("/* x */", "/* y */", False), ("old/a.h", "new/b.h", False),
+    ("int a", "int b", True), ("stdio", "stdlib", True), ("/* x */", "/* NOLINT */", True)])
+@pytest.mark.parametrize("file", ["src/store/store.c", "src/entity/moved.c"])
+def test_clang_tidy_sees_only_changed_code(top, file, old, new, is_linted):
+    (top / "src/store/store.c").write_text(CODE)
+    commit(top)
+    (top / "src/store/store.c").unlink()
+    (top / file).write_text(CODE.replace(old, new))
+    assert changed_code.since(top, "HEAD") == [file] * is_linted
+    commit(top)
+    assert changed_code.since(top, "HEAD~") == [file] * is_linted
+
+
+def test_lint_follows_moved_files_beyond_the_rename_limit(top, tmp_path):
+    def git(*arguments):
+        return subprocess.check_output(["git", *arguments], cwd=top, text=True).strip()
+
+    def write(folder, word, comment=""):
+        for name in "ab":
+            (top / f"src/{folder}/{folder}_{name}.c").write_text(
+                "".join(f"int {word * 9}{name * 9}{i};\n" for i in range(9)) + comment)
+
+    def lint(*options):
+        """Returns the files that would get the analyzer, and those that would get less."""
+        lines = subprocess.check_output(
+            ["bash", "contrib/lint", *options, "--c", tmp_path], cwd=top, text=True,
+            env=os.environ | {"PATH": f"{tmp_path}:{os.environ['PATH']}", "MAKEFLAGS": ""})
+        return [[os.path.basename(word) for line in lines.splitlines() for word in line.split()
+                 if word.endswith(".c") and ("analyzer" in line) == is_added]
+                for is_added in (True, False)]
+
+    (tmp_path / "Makefile").write_text("tidy: ; @echo '$(TIDY_FILES) $(TIDY_CHECKS)'\n")
+    (tmp_path / "clang-tidy").symlink_to(shutil.which("false"))
+    git("config", "diff.renameLimit", "1")
+    write("store", "x")
+    commit(top)
+    (top / "contrib/checks").mkdir(parents=True)
+    for name in ("changed_code.py", "comments.py"):
+        shutil.copy(TOP / "contrib/checks" / name, top / "contrib/checks")
+    (top / "contrib/lint").write_text(re.sub(
+        "(?m)^(baseline|moves_since)=.*", rf"\1={git('rev-parse', 'HEAD')}",
+        (TOP / "contrib/lint").read_text()))
+    write("store", "y")
+    commit(top)
+    git("rm", "src/store/store_a.c", "src/store/store_b.c")
+    write("entity", "y", "// moved\n")
+    (top / "src/new.c").write_text("int added;\n")
+    commit(top)
+    assert lint() == [["new.c"], ["entity_a.c", "entity_b.c", "store.c"]]
+    assert lint("--since", "HEAD~") == [["new.c"], []]
+    (top / "src/entity/entity_a.h").write_text("int declared(void);\n")
+    assert lint("--changed") == [[], ["entity_a.c"]]
 
 
 @pytest.mark.parametrize("builds_hash, keeps_builds, stays", [
@@ -132,7 +278,7 @@ def test_builds_stay_only_for_the_same_sources(top, builds_hash, keeps_builds, s
 def test_a_foreign_link_is_replaced_and_its_folder_stays(top):
     (top / "build-check").symlink_to(top / "doc")
     assert work_folder.prepare(top, "a", False) != top / "doc"
-    assert [path.name for path in (top / "doc").iterdir()] == ["guide.md"]
+    assert sorted(os.listdir(top / "doc")) == ["guide.md", "how-to", "local.mk"]
 
 
 def test_a_result_is_not_kept_if_the_checkout_has_changed_meanwhile(top):
