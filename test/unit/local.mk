@@ -263,6 +263,8 @@ test_unit_traffic_probes_test_streams_LINK = $(LINK) -Wl,--wrap=random_bytes,--w
 	-Wl,--wrap=uv_timer_init,--wrap=uv_timer_start,--wrap=route_lookup_find_neighbour \
 	-Wl,--wrap=wire_open,--wrap=wire_close,--wrap=wire_get_port,--wrap=wire_send
 $(test_unit_traffic_probes_test_streams_OBJECTS): $(client_header)
+test_unit_traffic_probes_test_probe_state_LDADD = $(traffic_test_libraries)
+$(test_unit_traffic_probes_test_probe_state_OBJECTS): $(client_header)
 test_unit_traffic_probes_test_probe_timing_LDADD = $(traffic_test_libraries)
 $(test_unit_traffic_probes_test_probe_timing_OBJECTS): $(client_header)
 test_unit_traffic_probes_test_probe_queues_LDADD = $(traffic_test_libraries)

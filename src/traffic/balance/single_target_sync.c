@@ -300,12 +300,12 @@ static enum single_probe get_probe(const void *data, const struct target *target
     const struct health *health = data;
     const struct probe_subscriber *probe = health_get_subscriber(health, target->check);
 
-    if (probe->is_blocked) {
+    if (probe->freshness == PROBE_BLOCKED) {
         return service_target_has_failed(health->service, target) ? SINGLE_PROBE_FAILED
                                                                   : SINGLE_PROBE_PASSED;
     }
-    if (probe->awaits_result || probe->outcome == PROBE_UNKNOWN) {
-        return probe->is_slow ? SINGLE_PROBE_FAILED : SINGLE_PROBE_PENDING;
+    if (probe->freshness == PROBE_AWAITED || probe->outcome == PROBE_UNKNOWN) {
+        return probe_is_slow(probe->responsiveness) ? SINGLE_PROBE_FAILED : SINGLE_PROBE_PENDING;
     }
     return probe->outcome == PROBE_ANSWERED || probe->outcome == PROBE_SILENT ? SINGLE_PROBE_PASSED
                                                                               : SINGLE_PROBE_FAILED;

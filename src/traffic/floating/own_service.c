@@ -79,25 +79,16 @@ int own_service_look(struct own_service *service, bool has_address, struct error
     return rv;
 }
 
-static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
+static void on_probes_change(struct probe_subscriber *subscriber, const char *reason)
 {
     struct own_service *service = subscriber->data;
 
-    if (subscriber->outcome == PROBE_DOWN && reason[0] != '\0') {
+    if (subscriber->status != service->check.status ||
+        (subscriber->outcome == PROBE_DOWN && reason[0] != '\0')) {
+        service->check.status = subscriber->status;
         service->cause = subscriber->cause;
         snprintf(service->reason, sizeof service->reason, "%s", reason);
     }
-    service->on_changed(service->data);
-}
-
-static void on_status(struct probe_subscriber *subscriber, enum check_status status,
-                      const char *reason)
-{
-    struct own_service *service = subscriber->data;
-
-    service->check.status = status;
-    service->cause = subscriber->cause;
-    snprintf(service->reason, sizeof service->reason, "%s", reason);
     service->on_changed(service->data);
 }
 
@@ -173,8 +164,7 @@ void own_service_follow(struct own_service *service, struct prober *prober,
         service->listens_us = 0;
     }
     settings.port = 0; /* Reasons would begin with the port. */
-    *next = (struct probe_subscriber){
-        .data = service, .on_status = on_status, .on_outcome = on_outcome};
+    *next = (struct probe_subscriber){.data = service, .on_change = on_probes_change};
     prober_add(prober, next, &check, &settings);
     if (is_probed(service)) {
         prober_remove(prober, &service->subscribers[service->current]);

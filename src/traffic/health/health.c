@@ -269,18 +269,6 @@ static void set_status(struct health *health, struct health_target *target,
     log_status(health->service, check, before.status == CHECK_UNKNOWN, reason.text);
 }
 
-static void on_status(struct probe_subscriber *subscriber, enum check_status status,
-                      const char *reason)
-{
-    struct health *health = subscriber->data;
-    struct health_target *target = (struct health_target *)subscriber;
-
-    if (target->bar == CAUSE_NONE) {
-        set_status(health, target, status, (struct probe_reason){subscriber->cause, reason});
-        health->on_changed(health->data);
-    }
-}
-
 void health_bar(struct health *health, size_t check, enum probe_cause bar)
 {
     static const struct probe_result taken = {.cause = CAUSE_ARP,
@@ -324,13 +312,20 @@ int64_t health_get_since_s(const struct health *health, size_t check)
     return health->targets[check].since;
 }
 
-static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
+static void on_probes_change(struct probe_subscriber *subscriber, const char *reason)
 {
     struct health *health = subscriber->data;
     struct health_target *target = (struct health_target *)subscriber;
     const struct service_check *check = &health->service->checks[target - health->targets];
-    const bool had_error = check->has_error;
+    const bool is_slow = probe_is_slow(subscriber->responsiveness);
+    bool had_error;
 
+    if (target->bar == CAUSE_NONE && subscriber->status != check->status) {
+        set_status(health, target, subscriber->status,
+                   (struct probe_reason){subscriber->cause, reason});
+        health->on_changed(health->data);
+    }
+    had_error = check->has_error;
     if (check->status == CHECK_OFFLINE && target->bar == CAUSE_NONE &&
         (subscriber->outcome == PROBE_DOWN || subscriber->outcome == PROBE_NO_WAY_BACK) &&
         subscriber->cause != CAUSE_NONE &&
@@ -338,14 +333,13 @@ static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
         set_status(health, target, CHECK_OFFLINE, (struct probe_reason){subscriber->cause, reason});
     }
     if (subscriber->outcome != PROBE_UNKNOWN) {
-        target->is_late = subscriber->is_late;
+        target->is_late = probe_is_late(subscriber->responsiveness);
     }
     if (check->has_error != had_error) {
         health->on_changed(health->data);
     }
-    if (target->is_slow != subscriber->is_slow &&
-        (subscriber->is_slow || subscriber->outcome != PROBE_UNKNOWN)) {
-        target->is_slow = subscriber->is_slow;
+    if (target->is_slow != is_slow && (is_slow || subscriber->outcome != PROBE_UNKNOWN)) {
+        target->is_slow = is_slow;
         health->on_changed(health->data);
     }
     health->on_outcome(health->data);
@@ -439,8 +433,7 @@ void health_start_probes(struct health *health, struct prober *prober)
             .was_quick = health->targets[i].was_quick,
             /* Otherwise a new holder would let a dead host pass UDP by its silence. */
             .expects_answer = is_offline && cause == CAUSE_DEAD_HOST,
-            .on_status = on_status,
-            .on_outcome = on_outcome,
+            .on_change = on_probes_change,
         };
         prober_add(prober, subscriber, &service->checks[i],
                    &service->settings[service->checks[i].settings]);
@@ -505,7 +498,7 @@ static void find_too_slow(struct health *health)
             const struct target *target = &service->ports[i].targets[k];
 
             if (target->is_diverted && health->targets[target->check].is_slow &&
-                !health->targets[target->check].subscriber.has_given_up) {
+                health->targets[target->check].subscriber.responsiveness != PROBE_GIVEN_UP) {
                 service->checks[target->check].is_too_slow = true;
             }
         }
@@ -538,7 +531,7 @@ static void give_up_in_port(struct health *health, const struct service_port *po
         struct probe_subscriber *subscriber = &health->targets[port->targets[i].check].subscriber;
         const struct probe_history last = prober_get_history(subscriber);
 
-        if (subscriber->is_unresponsive && last.cause != CAUSE_NONE &&
+        if (probe_is_unresponsive(subscriber->responsiveness) && last.cause != CAUSE_NONE &&
             last.started_ms >= answering_ms &&
             !service_target_is_offline(health->service, &port->targets[i])) {
             prober_give_up(subscriber);
@@ -552,7 +545,7 @@ void health_give_up_unresponsive(struct health *health)
     bool has_any = false;
 
     for (size_t i = 0; i < service->n_checks && health->prober != NULL; i++) {
-        has_any |= health->targets[i].subscriber.is_unresponsive;
+        has_any |= probe_is_unresponsive(health->targets[i].subscriber.responsiveness);
     }
     for (size_t i = 0; i < service->n_ports && has_any; i++) {
         if (service_port_is_checked(service, &service->ports[i])) {

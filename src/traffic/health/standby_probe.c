@@ -16,8 +16,7 @@
 #define HOLDER_DELAY_MS 4000
 
 struct standby_target {
-    struct probe_subscriber subscriber; /* First, for on_status(). */
-    bool is_reached;
+    struct probe_subscriber subscriber;
     bool was_stored_offline; /* At the last standby_probe_follow_store(). */
 };
 
@@ -29,13 +28,11 @@ struct standby_probe {
     struct standby_target targets[];
 };
 
-static void on_status(struct probe_subscriber *subscriber, enum check_status status,
-                      const char *reason)
+static void on_probes_change(struct probe_subscriber *subscriber, const char *reason)
 {
     struct standby_probe *standby_probe = subscriber->data;
 
     (void)reason;
-    ((struct standby_target *)subscriber)->is_reached = status == CHECK_ONLINE;
     standby_probe->on_changed(standby_probe->data);
 }
 
@@ -81,7 +78,7 @@ struct standby_probe *standby_probe_new(struct prober *prober, const struct heal
             .data = standby_probe,
             .destination = service->is_direct ? &service->address : NULL,
             .expects_answer = is_asked || check.status == CHECK_OFFLINE,
-            .on_status = on_status,
+            .on_change = on_probes_change,
         };
         check.status =
             !is_prompt && (is_asked || is_stored_offline) ? CHECK_OFFLINE : CHECK_UNKNOWN;
@@ -110,7 +107,8 @@ bool standby_probe_follow_store(struct standby_probe *standby_probe, const struc
         struct standby_target *target = &standby_probe->targets[i];
         bool is_offline = health_is_stored_offline(health, i);
 
-        is_current &= !(target->is_reached && is_offline && !target->was_stored_offline);
+        is_current &=
+            !(standby_probe_reaches(standby_probe, i) && is_offline && !target->was_stored_offline);
         target->was_stored_offline = is_offline;
     }
     return is_current;
@@ -118,5 +116,5 @@ bool standby_probe_follow_store(struct standby_probe *standby_probe, const struc
 
 bool standby_probe_reaches(const struct standby_probe *standby_probe, size_t check)
 {
-    return standby_probe->targets[check].is_reached;
+    return standby_probe->targets[check].subscriber.status == CHECK_ONLINE;
 }

@@ -93,14 +93,9 @@ static uint32_t interval_in_probe_group_ms(const struct probe *probe)
                : own_interval_ms(probe);
 }
 
-static enum probe_timing_state get_lateness(const struct probe *probe)
+static enum probe_responsiveness get_responsiveness(const struct probe *probe)
 {
-    return probe_state_get_lateness(&probe->state, probe->subject.key.settings);
-}
-
-static bool is_slow(const struct probe *probe)
-{
-    return get_lateness(probe) != PROBE_TIMING_PROMPT;
+    return probe_state_get_responsiveness(&probe->state, probe->subject.key.settings);
 }
 
 static void tell_subscribers(struct probe *probe)
@@ -194,8 +189,7 @@ static void count_result(struct probe *probe, const struct probe_result *result)
     enum probe_outcome outcome = probe_result_outcome(result);
     bool has_passed = result->decision == PROBE_PASSED;
     enum check_status before = probe->state.count.status;
-    const enum probe_timing_state lateness = get_lateness(probe);
-    const bool was_late = probe_timing_is_late(&probe->state.timing, settings);
+    const enum probe_responsiveness responsiveness = get_responsiveness(probe);
     uint32_t gap_ms;
     enum probe_group_effect effect = PROBE_GROUP_NONE;
     bool has_changed;
@@ -224,8 +218,7 @@ static void count_result(struct probe *probe, const struct probe_result *result)
         probe->state.count.n_against = settings->n_failures - 1;
     }
     has_changed = probe_count(&probe->state.count, has_passed, settings) ||
-                  get_lateness(probe) != lateness ||
-                  probe_timing_is_late(&probe->state.timing, settings) != was_late;
+                  get_responsiveness(probe) != responsiveness;
     if (probe->subject.key.is_direct) {
         struct probe_group *probe_group = &probe->in_probe_group->members->probe_group;
 
@@ -319,7 +312,7 @@ static void on_side_done(struct probe_subject *subject, const struct probe_resul
     struct probe *probe = side->probe;
     uint64_t started_ms = side->started_ms;
     uint64_t waited_ms = uv_now(probe->scheduler->loop) - probe->started_ms;
-    const enum probe_timing_state lateness = get_lateness(probe);
+    const enum probe_responsiveness before = get_responsiveness(probe);
 
     if (result->decision == PROBE_PASSED) {
         probe_attempt_stop(&probe->subject);
@@ -336,7 +329,8 @@ static void on_side_done(struct probe_subject *subject, const struct probe_resul
                                 waited_ms - MIN(waited_ms, probe_attempt_own_ms(&probe->subject)),
                                 probe->subject.key.settings);
     }
-    if (get_lateness(probe) != lateness || lateness == PROBE_TIMING_UNRESPONSIVE) {
+    if (probe_is_slow(get_responsiveness(probe)) != probe_is_slow(before) ||
+        before == PROBE_UNRESPONSIVE) {
         tell_subscribers(probe);
     }
 }
@@ -412,7 +406,8 @@ static void on_not_quick(struct alarm *alarm)
 /* A control takes time, so it is skipped while a failure would only be counted. */
 static bool needs_explanation(const struct probe *probe)
 {
-    return probe->state.count.status != CHECK_ONLINE || is_learning(probe) || is_slow(probe) ||
+    return probe->state.count.status != CHECK_ONLINE || is_learning(probe) ||
+           probe_is_slow(get_responsiveness(probe)) ||
            probe->state.count.n_against + 1 >= probe->subject.key.settings->n_failures;
 }
 

@@ -11,48 +11,61 @@ void probe_state_close(struct probe_state *state)
     state->reason = NULL;
 }
 
-enum probe_timing_state probe_state_get_lateness(const struct probe_state *state,
-                                                 const struct check_settings *settings)
+enum probe_responsiveness probe_state_get_responsiveness(const struct probe_state *state,
+                                                         const struct check_settings *settings)
 {
-    return state->count.status != CHECK_OFFLINE && probe_timing_is_slow(&state->timing, settings)
-               ? (enum probe_timing_state)state->timing.state
-               : PROBE_TIMING_PROMPT;
+    if (state->count.status != CHECK_OFFLINE && probe_timing_is_slow(&state->timing, settings)) {
+        return state->timing.state == PROBE_TIMING_SLOW ? PROBE_SLOW : PROBE_UNRESPONSIVE;
+    }
+    return probe_timing_is_late(&state->timing, settings) ? PROBE_LATE : PROBE_PROMPT;
+}
+
+void probe_state_introduce(const struct probe_state *state, const struct check_settings *settings,
+                           struct probe_subscriber *subscriber, enum check_status known)
+{
+    /* An edit of the record must not bring back a target that was given up. */
+    const bool is_given_up = known == CHECK_OFFLINE &&
+                             probe_state_get_responsiveness(state, settings) == PROBE_UNRESPONSIVE;
+
+    subscriber->status = known;
+    subscriber->outcome = PROBE_UNKNOWN;
+    subscriber->responsiveness = is_given_up ? PROBE_GIVEN_UP : PROBE_PROMPT;
+    if (subscriber->freshness != PROBE_BLOCKED) {
+        subscriber->freshness = state->is_awaited ? PROBE_AWAITED : PROBE_CURRENT;
+    }
 }
 
 void probe_state_tell(const struct probe_state *state, const struct check_settings *settings,
                       struct probe_subscriber *subscriber)
 {
     const struct probe_subscriber before = *subscriber;
-    const enum probe_timing_state lateness = probe_state_get_lateness(state, settings);
-    enum check_status status = state->count.status;
+    const enum probe_responsiveness found = probe_state_get_responsiveness(state, settings);
+    const bool is_given_up = found == PROBE_UNRESPONSIVE && before.responsiveness == PROBE_GIVEN_UP;
     struct probe_reason reason = {CAUSE_NONE, ""};
 
-    subscriber->is_slow = lateness != PROBE_TIMING_PROMPT;
-    subscriber->is_late = probe_timing_is_late(&state->timing, settings);
-    subscriber->is_unresponsive = lateness == PROBE_TIMING_UNRESPONSIVE;
-    subscriber->has_given_up &= subscriber->is_unresponsive;
-    subscriber->outcome = subscriber->has_given_up ? PROBE_DOWN : state->outcome;
-    if (subscriber->has_given_up) {
-        status = CHECK_OFFLINE;
+    if (is_given_up) {
         reason = (struct probe_reason){CAUSE_TIMEOUT, UNRESPONSIVE_REASON};
-    } else if (status == CHECK_OFFLINE) {
+    } else if (state->count.status == CHECK_OFFLINE) {
         reason = state->reason != NULL
                      ? (struct probe_reason){state->cause, state->reason}
                      : (struct probe_reason){CAUSE_OTHER, "Has not passed enough probes yet"};
     }
     subscriber->cause = reason.cause;
-    subscriber->awaits_result &= state->is_awaited;
-    subscriber->is_blocked = state->n_voids == PROBE_VOIDS_MAX;
-    if (subscriber->known != status && subscriber->outcome != PROBE_UNKNOWN) {
-        subscriber->known = status;
-        subscriber->on_status(subscriber, status, reason.text);
+    subscriber->responsiveness = is_given_up ? PROBE_GIVEN_UP : found;
+    subscriber->outcome = is_given_up ? PROBE_DOWN : state->outcome;
+    if (subscriber->outcome != PROBE_UNKNOWN) {
+        subscriber->status = is_given_up ? CHECK_OFFLINE : state->count.status;
     }
-    if (subscriber->on_outcome != NULL &&
-        (state->has_new_reason || (subscriber->is_unresponsive && !subscriber->has_given_up) ||
-         subscriber->outcome != before.outcome || subscriber->is_slow != before.is_slow ||
-         subscriber->is_blocked != before.is_blocked || subscriber->is_late != before.is_late ||
-         subscriber->awaits_result != before.awaits_result)) {
-        subscriber->on_outcome(subscriber, reason.text);
+    if (state->n_voids == PROBE_VOIDS_MAX) {
+        subscriber->freshness = PROBE_BLOCKED;
+    } else if (!state->is_awaited) {
+        subscriber->freshness = PROBE_CURRENT;
+    }
+    if (state->has_new_reason || subscriber->responsiveness == PROBE_UNRESPONSIVE ||
+        subscriber->status != before.status || subscriber->outcome != before.outcome ||
+        subscriber->responsiveness != before.responsiveness ||
+        subscriber->freshness != before.freshness) {
+        subscriber->on_change(subscriber, reason.text);
     }
 }
 

@@ -10,38 +10,48 @@
 
 struct probe;
 
-/* Embedded in its owner. */
+/* How a target that isn't offline keeps the default timeout. probe_timing.h has the transitions. The
+ * functions below rely on the order. */
+enum probe_responsiveness {
+    PROBE_PROMPT,
+    PROBE_LATE, /* It answers late, but that is no news: it always has, or it is offline anyway. */
+    PROBE_SLOW, /* It has begun to miss the timeout. Its status may still be unknown. */
+    PROBE_UNRESPONSIVE, /* It answered in time, and has stopped answering. */
+    PROBE_GIVEN_UP,     /* Unresponsive, and offline for one subscriber; see prober_give_up(). */
+};
+
+/* Whether a subscriber's outcome is up to date. */
+enum probe_freshness {
+    PROBE_CURRENT,
+    PROBE_AWAITED, /* The outcome is older than the last prober_renew(). */
+    PROBE_BLOCKED, /* This node can't send probes. prober_renew() waits for a result again. */
+};
+
+/* One user of a target's probes. Its owner embeds it, and zeroes all but the first two groups. */
 struct probe_subscriber {
+    /* A read-only member or the reason has changed, or a side probe of an unresponsive target has
+     * failed. REASON says why the target is offline, is "" otherwise, and is valid during the call.
+     * The function must not add or remove a subscriber. */
+    void (*on_change)(struct probe_subscriber *subscriber, const char *reason);
     void *data;
-    /* A listen address that this node answers for. NULL: probes have the node's own address. */
+
+    /* The probes' source: a listen address that this node answers for. NULL: its own address. */
     const struct ip *source;
     /* Instead of a source: the listen address of direct return, which any node can probe. */
     const struct ip *destination;
-
-    /* The status has changed. REASON is "" for CHECK_ONLINE, and is valid during the call. The
-     * function must not add or remove a subscriber. */
-    void (*on_status)(struct probe_subscriber *subscriber, enum check_status status,
-                      const char *reason);
-    /* OUTCOME or the reason has changed. It is called after ON_STATUS, in the same way, and may be NULL. */
-    void (*on_outcome)(struct probe_subscriber *subscriber, const char *reason);
-
-    bool rechecks_status; /* It is probed at once, and the first result decides. */
+    bool rechecks_status; /* The target is probed at once, and the first result decides. */
     bool was_quick;       /* The stored health says that the target answers in time. */
     bool expects_answer;  /* A UDP target fails unless it or its host answers. */
 
-    enum probe_outcome outcome; /* Read-only: that of the last probe. */
-    /* Read-only: the target misses the default timeout, but isn't offline (probe_timing.h). Its status may
-     * still be unknown. ON_OUTCOME follows each change. */
-    bool is_slow;
-    bool is_unresponsive; /* The same for that state. ON_OUTCOME follows each failed side probe. */
-    bool is_late;         /* Read-only: see probe_timing_is_late(). ON_OUTCOME follows a change. */
-    bool has_given_up;    /* Read-only: see prober_give_up(). */
-    bool awaits_result;   /* Read-only: OUTCOME is older than the last prober_renew(). */
-    bool is_blocked;      /* Read-only: this node can't send probes. prober_renew() clears it. */
-    enum probe_cause cause; /* Read-only: that of the callbacks' REASON. */
+    /* Read-only. probe_state_tell() derives them from the probes' state. Before its next call they
+     * show at once what the subscriber has asked for: a new beginning, a renewal or giving up. */
+    enum check_status status;   /* Until the first result, the status that prober_add() got. */
+    enum probe_cause cause;     /* The code of the last REASON. */
+    enum probe_outcome outcome; /* Of the last probe. */
+    enum probe_responsiveness responsiveness;
+    enum probe_freshness freshness;
 
     /* Private. */
-    enum check_status known;
     struct probe *probe;
     struct queue link;
 };
@@ -73,11 +83,31 @@ struct probe_state {
 
 void probe_state_close(struct probe_state *state);
 
-/* Returns the state of the timing for the subscribers. That of an offline target doesn't concern them. */
-enum probe_timing_state probe_state_get_lateness(const struct probe_state *state,
-                                                 const struct check_settings *settings);
+static inline bool probe_is_slow(enum probe_responsiveness responsiveness)
+{
+    return responsiveness >= PROBE_SLOW;
+}
 
-/* Brings SUBSCRIBER up to date, and calls its functions for what has changed. */
+static inline bool probe_is_unresponsive(enum probe_responsiveness responsiveness)
+{
+    return responsiveness >= PROBE_UNRESPONSIVE;
+}
+
+/* True: the next holder must not expect answers in time; see probe_timing_is_late(). */
+static inline bool probe_is_late(enum probe_responsiveness responsiveness)
+{
+    return responsiveness == PROBE_LATE || responsiveness == PROBE_SLOW;
+}
+
+/* Never returns PROBE_GIVEN_UP, which is a subscriber's own decision. */
+enum probe_responsiveness probe_state_get_responsiveness(const struct probe_state *state,
+                                                         const struct check_settings *settings);
+
+/* SUBSCRIBER begins with the status KNOWN and without an outcome. It isn't called. */
+void probe_state_introduce(const struct probe_state *state, const struct check_settings *settings,
+                           struct probe_subscriber *subscriber, enum check_status known);
+
+/* Brings SUBSCRIBER up to date, and calls its ON_CHANGE if anything has changed. */
 void probe_state_tell(const struct probe_state *state, const struct check_settings *settings,
                       struct probe_subscriber *subscriber);
 

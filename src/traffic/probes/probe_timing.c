@@ -13,17 +13,12 @@
 
 #define SHOWN_MAX_MS (UINT64_C(1) << 53) /* Readers of JSON keep such a number exactly. */
 
-static bool was_ever_quick(const struct probe_timing *timing)
-{
-    return timing->was_quick || timing->was_quick_before;
-}
-
 static void count_miss(struct probe_timing *timing, const struct check_settings *settings)
 {
     if (timing->state != PROBE_TIMING_PROMPT) {
         timing->n_against = 0;
     } else if (++timing->n_against >= settings->n_failures) {
-        timing->state = was_ever_quick(timing) && !probe_timing_was_late(timing, settings)
+        timing->state = timing->quickness != QUICK_NEVER && !probe_timing_was_late(timing, settings)
                             ? PROBE_TIMING_UNRESPONSIVE
                             : PROBE_TIMING_SLOW;
         timing->n_against = 0;
@@ -33,7 +28,9 @@ static void count_miss(struct probe_timing *timing, const struct check_settings 
 static void count_in_time(struct probe_timing *timing, bool has_passed,
                           const struct check_settings *settings)
 {
-    timing->was_quick |= has_passed;
+    if (has_passed) {
+        timing->quickness = QUICK_HERE;
+    }
     if (timing->state == PROBE_TIMING_PROMPT || !has_passed) {
         timing->n_against = 0;
     } else if (++timing->n_against >= settings->n_successes) {
@@ -106,13 +103,13 @@ bool probe_timing_was_late(const struct probe_timing *timing, const struct check
 bool probe_timing_is_late(const struct probe_timing *timing, const struct check_settings *settings)
 {
     return timing->state == PROBE_TIMING_SLOW ||
-           (!was_ever_quick(timing) && probe_timing_was_late(timing, settings));
+           (timing->quickness == QUICK_NEVER && probe_timing_was_late(timing, settings));
 }
 
 bool probe_timing_is_slow(const struct probe_timing *timing, const struct check_settings *settings)
 {
     return timing->state != PROBE_TIMING_PROMPT &&
-           (timing->was_quick || !probe_timing_was_late(timing, settings));
+           (timing->quickness == QUICK_HERE || !probe_timing_was_late(timing, settings));
 }
 
 bool probe_timing_is_overdue(const struct probe_timing *timing, uint64_t waited_ms,

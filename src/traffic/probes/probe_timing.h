@@ -23,16 +23,22 @@
 
 enum probe_timing_state { PROBE_TIMING_PROMPT, PROBE_TIMING_UNRESPONSIVE, PROBE_TIMING_SLOW };
 
-/* A zeroed one is that of a new target. */
+/* Whether a target has ever passed a probe within PROMPT_MS. */
+enum probe_quickness {
+    QUICK_NEVER,
+    QUICK_BEFORE, /* Only for an earlier holder or process, as the stored health says. */
+    QUICK_HERE,
+};
+
+/* How quickly one target answers. A zeroed one is that of a new target. */
 struct probe_timing {
-    uint8_t state;             /* An enum probe_timing_state. */
-    bool was_quick_before : 1; /* For an earlier holder or process. The owner sets it. */
+    enum probe_timing_state state : 4;
+    enum probe_quickness quickness : 4; /* The owner may begin with QUICK_BEFORE. */
 
     /* Private. */
-    bool was_quick : 1;  /* A probe has ever passed in time. */
-    bool has_missed : 1; /* The waiting probe is counted already. */
-    uint16_t answer_ms;  /* That the last answer took. 0: a probe has failed since. */
-    uint32_t n_against;  /* Probes in a row that contradict the state. */
+    bool has_missed;    /* The waiting probe has been counted as a miss already. */
+    uint16_t answer_ms; /* That the last answer took. 0: a probe has failed since. */
+    uint32_t n_against; /* Probes in a row that contradict the state. */
 };
 
 /* False: no side probes are sent. */

@@ -71,8 +71,8 @@ bool prober_is_answering(const struct probe_subscriber *subscriber)
 
 void prober_give_up(struct probe_subscriber *subscriber)
 {
-    assert(subscriber->is_unresponsive);
-    subscriber->has_given_up = true;
+    assert(probe_is_unresponsive(subscriber->responsiveness));
+    subscriber->responsiveness = PROBE_GIVEN_UP;
     probe_tell_soon(subscriber->probe);
 }
 
@@ -89,16 +89,11 @@ struct probe_tools *prober_get_tools(struct prober *prober)
 static void introduce(struct probe_subscriber *subscriber, enum check_status known)
 {
     struct probe *probe = subscriber->probe;
-    const enum probe_timing_state lateness =
-        probe_state_get_lateness(&probe->state, probe->subject.key.settings);
+    const struct check_settings *settings = probe->subject.key.settings;
 
-    subscriber->outcome = PROBE_UNKNOWN;
-    subscriber->is_slow = subscriber->is_unresponsive = false;
-    /* An edit of the record must not bring back a target that was given up. */
-    subscriber->has_given_up = known == CHECK_OFFLINE && lateness == PROBE_TIMING_UNRESPONSIVE;
-    subscriber->awaits_result = probe->state.is_awaited;
-    subscriber->known = known;
-    if (probe->state.outcome != PROBE_UNKNOWN || lateness != PROBE_TIMING_PROMPT) {
+    probe_state_introduce(&probe->state, settings, subscriber, known);
+    if (probe->state.outcome != PROBE_UNKNOWN ||
+        probe_is_slow(probe_state_get_responsiveness(&probe->state, settings))) {
         probe_tell_soon(probe);
     }
 }
@@ -115,8 +110,7 @@ void prober_repeat(struct probe_subscriber *subscriber)
 
 void prober_renew(struct probe_subscriber *subscriber)
 {
-    subscriber->awaits_result = true;
-    subscriber->is_blocked = false;
+    subscriber->freshness = PROBE_AWAITED;
     if (!subscriber->probe->state.is_awaited) {
         subscriber->probe->state.is_awaited = true;
         prober_repeat(subscriber);
@@ -142,7 +136,7 @@ void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
     if (probe == NULL) {
         probe = probe_new(&prober->scheduler, &key,
                           subscriber->rechecks_status ? CHECK_UNKNOWN : check->status);
-        probe->state.timing.was_quick_before = subscriber->was_quick;
+        probe->state.timing.quickness = subscriber->was_quick ? QUICK_BEFORE : QUICK_NEVER;
         hash_table_add(&prober->probes, &probe->entry, &probe->subject.key, sizeof key);
     } else {
         probe_settings_release(&prober->scheduler.tools.settings, key.settings);
@@ -160,7 +154,9 @@ void prober_remove(struct prober *prober, struct probe_subscriber *subscriber)
         *probe->subject.key.settings; /* It outlives the probe. */
 
     subscriber->probe = NULL;
-    subscriber->has_given_up = false;
+    if (subscriber->responsiveness == PROBE_GIVEN_UP) {
+        subscriber->responsiveness = PROBE_UNRESPONSIVE;
+    }
     queue_remove(&subscriber->link);
     if (queue_empty(&probe->subscribers)) {
         hash_table_remove(&prober->probes, &probe->entry);

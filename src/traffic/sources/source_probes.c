@@ -16,7 +16,7 @@ static const struct check_settings only_connects = {.type = CHECK_TCP,
 
 /* The probes of one target from one source. */
 struct source_probe {
-    struct probe_subscriber subscriber; /* First, for on_status(). */
+    struct probe_subscriber subscriber; /* First, for on_probes_change(). */
     enum check_status status;
     bool is_running;
     bool lacks_source; /* The prober takes no more sources. */
@@ -151,19 +151,15 @@ void source_probes_free(struct source_probes *probes)
     free(probes);
 }
 
-static void on_outcome(struct probe_subscriber *subscriber, const char *reason)
+static void on_probes_change(struct probe_subscriber *subscriber, const char *reason)
 {
     const struct source_probes *probes = subscriber->data;
 
     (void)reason;
+    if (subscriber->status != CHECK_UNKNOWN) {
+        ((struct source_probe *)subscriber)->status = subscriber->status;
+    }
     probes->on_changed(probes->data);
-}
-
-static void on_status(struct probe_subscriber *subscriber, enum check_status status,
-                      const char *reason)
-{
-    ((struct source_probe *)subscriber)->status = status;
-    on_outcome(subscriber, reason);
 }
 
 /* SOURCE is NULL for the node's own address. The first result decides. */
@@ -184,8 +180,8 @@ static void start(struct source_probes *probes, const struct service *service,
     }
     settings.n_failures = N_FAILURES;
     settings.tenant = service->tenant;
-    probe->subscriber = (struct probe_subscriber){
-        .data = probes, .source = source, .on_status = on_status, .on_outcome = on_outcome};
+    probe->subscriber =
+        (struct probe_subscriber){.data = probes, .source = source, .on_change = on_probes_change};
     probe->is_running = true;
     prober_add(probes->prober, &probe->subscriber, &target->check, &settings);
 }
@@ -257,7 +253,8 @@ void source_probes_update(struct source_probes *probes, const struct health *hea
 static bool ignores_source(const struct health *health, const struct probed_target *target,
                            const struct source_probe *probe)
 {
-    return probe->subscriber.is_unresponsive && is_checked(target) && health->prober != NULL &&
+    return probe_is_unresponsive(probe->subscriber.responsiveness) && is_checked(target) &&
+           health->prober != NULL &&
            prober_is_answering(health_get_subscriber(health, target->health_check));
 }
 

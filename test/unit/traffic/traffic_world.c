@@ -597,6 +597,7 @@ void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
     subscriber->probe = malloc(sizeof *subscriber->probe);
     assert_non_null(subscriber->probe);
     subscriber->probe->target = check->address;
+    subscriber->status = check->status;
     queue_push(&world.subscribers, &subscriber->link);
     note("probe", &check->address, (char[]){"?+-"[check->status], '\0'});
 }
@@ -662,7 +663,8 @@ static void tell(const char *target, enum check_status status, struct probe_reas
             subscriber->outcome = probe_result_outcome(&(struct probe_result){
                 .decision = reason.cause == CAUSE_NONE ? PROBE_PASSED : PROBE_FAILED,
                 .cause = reason.cause});
-            subscriber->on_status(subscriber, status, reason.text);
+            subscriber->status = status;
+            subscriber->on_change(subscriber, reason.text);
         }
     }
 }

@@ -39,7 +39,7 @@ static void renew_record(void)
     record.version++;
     facts.health = health_new(&record, NULL);
     assert_non_null(facts.health);
-    facts.health->on_changed = ignore;
+    facts.health->on_changed = facts.health->on_outcome = ignore;
 }
 
 /* Returns the severity after SECONDS more, or NONE. */

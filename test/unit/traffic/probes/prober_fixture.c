@@ -23,11 +23,17 @@ char request[4096];
 unsigned n_requests;
 int mute_fds[2];
 
-void on_status(struct probe_subscriber *subscriber, enum check_status status, const char *reason)
+void on_change(struct probe_subscriber *subscriber, const char *reason)
 {
     struct check *check = subscriber->data;
+    const enum check_status status = subscriber->status;
 
-    assert_int_not_equal(status, check->status);
+    if (check->observe != NULL) {
+        check->observe(subscriber, reason);
+    }
+    if (status == check->status) {
+        return;
+    }
     assert_int_equal(reason[0] == '\0', status == CHECK_ONLINE);
     assert_int_equal(subscriber->cause == CAUSE_NONE, status == CHECK_ONLINE);
     check->status = status;
@@ -43,7 +49,7 @@ struct check *add_known(struct ip address, uint8_t protocol, unsigned port,
     struct check *check = &checks[n_checks++];
 
     *check =
-        (struct check){.subscriber = {.data = check, .on_status = on_status}, .status = status};
+        (struct check){.subscriber = {.data = check, .on_change = on_change}, .status = status};
     prober_add(prober, &check->subscriber, &target, settings);
     assert_int_equal(check->n_changes, 0);
     return check;

@@ -32,6 +32,7 @@ struct check {
     char reason[PROBE_REASON_SIZE];
     unsigned n_changes;
     unsigned n_slow_outcomes;
+    void (*observe)(struct probe_subscriber *subscriber, const char *reason); /* May be NULL. */
 };
 
 extern const struct check_settings fast;
@@ -56,7 +57,7 @@ int set_up(void **state);
 int tear_down(void **state);
 
 /* The callback of a subscriber whose data is its check. */
-void on_status(struct probe_subscriber *subscriber, enum check_status status, const char *reason);
+void on_change(struct probe_subscriber *subscriber, const char *reason);
 
 struct check *add_known(struct ip address, uint8_t protocol, unsigned port,
                         const struct check_settings *settings, enum check_status status);

@@ -97,7 +97,7 @@ static void a_server_can_finish_its_response(void **state)
     int fd = -1;
 
     (void)state;
-    check->subscriber.on_outcome = on_result_freeze;
+    check->observe = on_result_freeze;
     WIRE_WAIT(fd >= 0 || (fd = accept4(mute_fds[0], NULL, NULL, SOCK_NONBLOCK)) >= 0);
     WIRE_WAIT(n > 0 || (n = read(fd, request, sizeof request)) > 0);
     assert_int_equal(send(fd, head, sizeof head - 1, MSG_NOSIGNAL), sizeof head - 1);

@@ -66,7 +66,8 @@ static void limits_connecting_but_not_the_response(void **state)
 static void count_slowness(struct probe_subscriber *subscriber, const char *reason)
 {
     (void)reason;
-    ((struct check *)subscriber->data)->n_slow_outcomes += subscriber->is_slow;
+    ((struct check *)subscriber->data)->n_slow_outcomes +=
+        probe_is_slow(subscriber->responsiveness);
 }
 
 /* The server never answers the connections of its hang. */
@@ -79,18 +80,18 @@ static void a_hung_target_is_slow_until_a_side_probe_passes(void **state)
     int first;
 
     (void)state;
-    check->subscriber.on_outcome = count_slowness;
-    WIRE_WAIT(check->subscriber.is_slow);
+    check->observe = count_slowness;
+    WIRE_WAIT(probe_is_slow(check->subscriber.responsiveness));
     assert_int_equal(check->n_slow_outcomes, 1);
     late = add(peers[0], IPPROTO_TCP, PORT_MUTE, &settings);
-    WIRE_WAIT(late->subscriber.is_slow);
+    WIRE_WAIT(probe_is_slow(late->subscriber.responsiveness));
     assert_int_equal(late->status, CHECK_UNKNOWN);
 
     first = accept4(mute_fds[0], NULL, NULL, SOCK_CLOEXEC);
     assert_true(first >= 0);
     response = "HTTP/1.0 200 \r\n\r\n";
     serve_response(dup(mute_fds[0]));
-    WIRE_WAIT(!check->subscriber.is_slow);
+    WIRE_WAIT(!probe_is_slow(check->subscriber.responsiveness));
     assert_int_equal(check->n_changes, 0);
     assert_int_equal(late->status, CHECK_ONLINE);
     close(first);
@@ -103,11 +104,11 @@ static void a_late_answer_passes(void **state)
     int first;
 
     (void)state;
-    WIRE_WAIT(check->subscriber.is_slow);
+    WIRE_WAIT(probe_is_slow(check->subscriber.responsiveness));
     first = accept4(mute_fds[0], NULL, NULL, SOCK_CLOEXEC);
     assert_int_equal(send(first, "HTTP/1.0 200 ", 13, MSG_NOSIGNAL), 13);
     expect(check, "");
-    assert_false(check->subscriber.is_slow); /* It has never been quicker. */
+    assert_false(probe_is_slow(check->subscriber.responsiveness)); /* It has never been quicker. */
     close(first);
 }
 
@@ -123,7 +124,7 @@ static void a_slow_target_goes_offline_at_the_whole_timeout(void **state)
     WIRE_WAIT(check->status == CHECK_OFFLINE);
     assert_true(uv_now(&node.loop) - start_ms >= settings.timeout_ms);
     assert_string_equal(check->reason, "Timed out: expected an HTTP status, got nothing");
-    assert_false(check->subscriber.is_slow);
+    assert_false(probe_is_slow(check->subscriber.responsiveness));
 }
 
 /* The kernel would trust its entry for an hour. A host that only drops the packets is slow. */
@@ -146,7 +147,7 @@ static void a_host_that_is_gone_is_not_slow(void **state)
     dropping = add(peers[0], IPPROTO_TCP, PORT_CLOSED, &settings);
     gone = add("198.18.0.3", IPPROTO_TCP, PORT_HTTP, &settings);
     expect(gone, "No route to host");
-    WIRE_WAIT(dropping->subscriber.is_slow);
+    WIRE_WAIT(probe_is_slow(dropping->subscriber.responsiveness));
     assert_int_equal(dropping->status, CHECK_UNKNOWN);
 }
 

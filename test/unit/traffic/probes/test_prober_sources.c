@@ -68,7 +68,7 @@ static struct check *add_from(const struct ip *source, uint16_t port,
     struct check *check = &checks[n_checks++];
 
     *check =
-        (struct check){.subscriber = {.data = check, .source = source, .on_status = on_status}};
+        (struct check){.subscriber = {.data = check, .source = source, .on_change = on_change}};
     prober_add(prober, &check->subscriber, &target, settings);
     return check;
 }
@@ -85,7 +85,7 @@ static void counts_late_errors_of_the_control(void **state)
     allow_sources();
     wire_do(&node, "echo 100 >/proc/sys/net/ipv4/neigh/eth0/retrans_time_ms");
     *check =
-        (struct check){.subscriber = {.data = check, .source = &source, .on_status = on_status}};
+        (struct check){.subscriber = {.data = check, .source = &source, .on_change = on_change}};
     prober_add(prober, &check->subscriber, &target, &settings);
     WIRE_WAIT(check->status == CHECK_OFFLINE);
     assert_string_equal(check->reason, "No route to host");
@@ -124,7 +124,7 @@ static void recovery_before_the_control_is_no_missing_way_back(void **state)
     allow_sources();
     response = "HTTP/1.1 503 \r\n";
     check = add_from(&source, PORT_HTTP, &page);
-    check->subscriber.on_outcome = refuse_blame_of_source;
+    check->observe = refuse_blame_of_source;
     expect(check, "HTTP status 503 instead of 200-399");
     start_ms = uv_now(&node.loop);
     WIRE_WAIT(uv_now(&node.loop) - start_ms > 3500); /* The time to learn a source. */
