@@ -21,7 +21,7 @@ static struct alarm *meld(struct alarm *a, struct alarm *b)
     return root;
 }
 
-/* Melds LIST in pairs, and those from the last to the first. That keeps the cost logarithmic. */
+/* Melds the heaps of LIST in pairs, and then the pairs from last to first. That keeps the cost logarithmic. */
 static struct alarm *meld_all(struct alarm *list)
 {
     struct alarm *pairs = NULL;
@@ -44,8 +44,8 @@ static struct alarm *meld_all(struct alarm *list)
     return root;
 }
 
-/* Its children take its place, since none of them is due before its parent. The timer may then run out
- * for nothing. */
+/* The alarm's children take its place, since none is due before its parent. The libuv timer may
+ * then expire with no alarm due. */
 void alarm_cancel(struct alarm *alarm)
 {
     if (alarm->ring != NULL) {

@@ -1,22 +1,22 @@
-/* alarms.h - many timers on one of libuv, whose own takes four times the memory. A node has a timer
- * for each target that it probes. All functions and callbacks run on the loop, and none can fail. */
+/* alarms.h - many timers on one libuv timer, which takes four times the memory of an alarm. A node has an
+ * alarm for each target that it probes. All functions and callbacks run on the loop, and none can fail. */
 #ifndef LBSTATE_TRAFFIC_ALARMS_H
 #define LBSTATE_TRAFFIC_ALARMS_H
 
 #include <uv.h>
 
-/* Embedded in its owner. A zeroed one isn't set. All members are private. */
+/* One timer, embedded in its owner. A zeroed alarm isn't set. All members are private. */
 struct alarm {
-    void (*ring)(struct alarm *alarm); /* NULL: it isn't set. */
+    void (*ring)(struct alarm *alarm); /* NULL: the alarm isn't set. */
     uint64_t due_ms;
 
-    /* In a pairing heap. */
+    /* The alarm's links in a pairing heap. */
     struct alarm *child;
     struct alarm *next;
-    struct alarm **place; /* The pointer to this one. */
+    struct alarm **place; /* The pointer that points to this alarm. */
 };
 
-/* It must not move. The owner ends it by closing TIMER. */
+/* A set of alarms. It must not move in memory. The owner ends it by closing TIMER. */
 struct alarms {
     uv_timer_t timer;
     struct alarm *first; /* Private. */
@@ -24,8 +24,8 @@ struct alarms {
 
 void alarms_init(struct alarms *alarms, uv_loop_t *loop);
 
-/* Calls RING once, when uv_now() has reached DUE_MS, and not before this returns. That replaces what
- * ALARM was set to. RING may set and cancel any alarm; its own must then be in the future. */
+/* Calls RING once, when uv_now() has reached DUE_MS, and not before this returns. An earlier setting of
+ * ALARM is replaced. RING may set and cancel any alarm, but must set its own to a time in the future. */
 void alarm_set(struct alarms *alarms, struct alarm *alarm, uint64_t due_ms,
                void (*ring)(struct alarm *alarm));
 

@@ -7,7 +7,7 @@ static bool begins_with(const char *data, size_t size, const char *prefix)
     return size >= strlen(prefix) && memcmp(data, prefix, strlen(prefix)) == 0;
 }
 
-/* These errors do tell a role: a replica sends them. */
+/* These errors of Redis do show the server's role: only a replica sends them. */
 static bool is_of_redis_replica(const char *line, size_t size)
 {
     return begins_with(line, size, "-READONLY") || begins_with(line, size, "-MOVED") ||
@@ -35,13 +35,13 @@ static bool is_redis_error(const char *data, size_t size)
     return has_error;
 }
 
-/* After its length, packet number 0 has the error 1040. */
+/* A full MySQL server's first packet has a length, the number 0, and the error 1040. */
 static bool is_full_mysql(const char *data, size_t size)
 {
     return size >= 7 && memcmp(data + 3, "\x00\xff\x10\x04", 4) == 0;
 }
 
-/* An ErrorResponse has the field with the SQLSTATE too_many_connections. */
+/* A full PostgreSQL server sends an ErrorResponse with the SQLSTATE too_many_connections. */
 static bool is_full_postgresql(const char *data, size_t size)
 {
     static const char field[] = "\0C53300";

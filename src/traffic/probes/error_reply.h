@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* DATA is all that the server has sent on a TCP connection. */
+/* True: DATA, which is all that the server has sent on a TCP connection, is such a reply. */
 bool error_reply_is_known(const char *data, size_t size);
 
 #endif

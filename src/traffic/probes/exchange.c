@@ -7,15 +7,15 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-/* With the quotes, the dots of a truncated text and the NUL. */
+/* The expected text in a reason, with its quotes, the dots after a truncation, and the NUL. */
 #define EXPECTED_SIZE 34
 #define RECEIVED_SIZE 60
 
-/* A server that takes one connection at a time and never closes it serves nobody meanwhile. */
+/* The wait for a server to close is short: one that takes a connection at a time serves nobody meanwhile. */
 #define REST_MS      100
 #define HTTP_REST_MS 500 /* For a response that isn't complete. */
 
-/* It fits after the longest list of statuses. */
+/* This hint still fits into a reason after the longest list of statuses. */
 #define TLS_HINT "; for a TLS port set healthcheck.type=https"
 
 #define DNS_HEADER_SIZE 12
@@ -64,7 +64,7 @@ static bool write_http(const struct exchange *exchange, const struct probe_targe
     return strlen(path) <= CHECK_PATH_MAX && (host == NULL || check_host_name(host, name));
 }
 
-/* It asks for an IPv4 address. A name that has none still gets NOERROR. */
+/* The query asks for an IPv4 address. A name that has none still gets NOERROR. */
 static bool write_dns(const struct exchange *exchange, struct buffer *out)
 {
     static const uint8_t type_and_class[] = {0, 1, 0, 1};
@@ -191,7 +191,7 @@ static struct probe_result judge_bytes(const struct exchange *exchange, const ch
 
     if (result.decision == PROBE_FAILED && !exchange->is_datagram &&
         error_reply_is_known(data, size)) {
-        /* END differs between probes, and each new reason is a write to the store. */
+        /* The reason omits END, which varies, because each new reason is a write to the store. */
         result = exchange_refuse("Error reply", data, size);
         result.cause = CAUSE_ERROR;
     }
@@ -213,7 +213,7 @@ static int on_message_complete(llhttp_t *parser)
     return HPE_PAUSED;
 }
 
-/* Returns the size of the head with its empty line. 0: it isn't complete. A line needs no CR. */
+/* Returns the size of the HTTP head with its empty line. 0: it isn't complete. A line needs no CR. */
 static size_t measure_head(const char *data, size_t size)
 {
     for (size_t i = 2; i < size; i++) {
@@ -249,7 +249,7 @@ static const char *read_body(const char *data, size_t size, struct body *body)
     return status == HPE_OK || body->is_complete ? NULL : llhttp_get_error_reason(&parser);
 }
 
-/* DATA begins with the final response. */
+/* Looks for the expected text in the body. DATA begins with the final response, after any 1xx. */
 static struct probe_result search_body(const struct exchange *exchange, const char *data,
                                        size_t size, const char *end)
 {
@@ -262,7 +262,7 @@ static struct probe_result search_body(const struct exchange *exchange, const ch
         return failure(CAUSE_PROTOCOL, "Invalid HTTP response: %s", fault);
     }
     if (result.decision == PROBE_FAILED && body.is_complete) {
-        result.cause = CAUSE_ANSWER; /* Even an empty body is one. */
+        result.cause = CAUSE_ANSWER; /* Even an empty body is an answer. */
     }
     return result;
 }
@@ -276,8 +276,8 @@ static bool matches(char pattern, char c)
     return pattern == '_' ? c == ' ' || c == '\r' || c == '\n' : c == pattern;
 }
 
-/* llhttp judges only responses whose body counts. It would refuse the shell scripts that many health
- * ports are, which may send only a status. */
+/* llhttp parses only responses whose body is checked. Many health ports are shell scripts that send
+ * only a status, and llhttp would refuse those. */
 static struct probe_result judge_http(const struct exchange *exchange, const char *data,
                                       size_t size, const char *end)
 {

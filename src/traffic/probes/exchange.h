@@ -6,9 +6,9 @@
 #include "traffic/net/probe_target.h"
 #include "traffic/probes/probe_rules.h"
 
-#define EXCHANGE_RESPONSE_MAX 16384 /* Bytes. A decision must follow from these. */
+#define EXCHANGE_RESPONSE_MAX 16384 /* Bytes of a response that are read and judged. */
 
-#define EXCHANGE_TIMED_OUT "Timed out" /* An END that the server hasn't caused. */
+#define EXCHANGE_TIMED_OUT "Timed out" /* The END of exchange_judge() after a timeout. */
 
 /* The first byte of a server's first TLS record. */
 #define TLS_ALERT     21
@@ -20,20 +20,20 @@ struct exchange {
     uint16_t id; /* Of a DNS query. */
 };
 
-/* True: a target must send something to pass. */
+/* True: with SETTINGS, a target must send a response to pass. */
 bool exchange_needs_response(const struct check_settings *settings);
 
-/* Appends the request, which may be empty. False: a text is invalid, as only SQL can store it. */
+/* Appends the request, which may be empty. False: a text is invalid, which only direct SQL can cause. */
 bool exchange_write_request(const struct exchange *exchange, const struct probe_target *target,
                             struct buffer *out);
 
-/* Judges all that has come so far, or one datagram. END is NULL while more may follow, and otherwise
- * says why nothing does, as "Timed out". With an END, a datagram or EXCHANGE_RESPONSE_MAX bytes the
- * result isn't PROBE_PENDING. A failure without an answer has CAUSE_CLOSED, whatever END says. */
+/* Judges DATA: the response so far, or one datagram. END is NULL while more may follow, and else
+ * says why it ended, as "Timed out". The result isn't PROBE_PENDING with an END, a datagram or
+ * EXCHANGE_RESPONSE_MAX bytes. A failure without an answer has CAUSE_CLOSED, whatever END says. */
 struct probe_result exchange_judge(const struct exchange *exchange, const char *data, size_t size,
                                    const char *end);
 
-/* DATA has got its result. Returns how long the server gets to send the rest and to close. */
+/* The response DATA has been judged. Returns how long the server gets to send the rest and to close. */
 uint32_t exchange_rest_ms(const struct exchange *exchange, const char *data, size_t size);
 
 /* Returns a failure with the text `WHAT: "DATA"`. DATA is escaped and truncated. */

@@ -12,10 +12,10 @@
 #include <sys/param.h>
 
 #define CONTROL_MS      500
-#define LATENESS_MAX_MS 250 /* A timer that is later shows that this process didn't run. */
+#define LATENESS_MAX_MS 250 /* A timer that rings later shows that this process didn't run. */
 
 #define NEIGHBOUR_LOOK_MS 400
-#define NEIGHBOUR_WAIT_MS 1200 /* The kernel has repeated its request by then. */
+#define NEIGHBOUR_WAIT_MS 1200 /* The kernel has repeated its ARP request by then. */
 
 #define PROBES_PER_LOOKUP 16 /* A target seldom becomes an address of this node. */
 
@@ -23,7 +23,7 @@ _Static_assert(sizeof(struct probe_key) == sizeof(struct probe_target) + sizeof(
                                                sizeof(uint32_t) + sizeof(void *),
                "A key has no padding");
 
-/* What a subject has only for UDP that needs no answer. */
+/* The parts of a subject that only UDP probes without an expected answer need. */
 struct probe_datagrams {
     struct udp_probe *probe;
     struct udp_probe *control; /* NULL: the source is the node's. */
@@ -37,18 +37,18 @@ struct probe_attempt {
     uint64_t started_ms;
     uint64_t due_ms; /* Of TIMER. */
 
-    /* Both are PROBE_PENDING at first. */
+    /* The results of the probe and of its control. Both begin as PROBE_PENDING. */
     struct probe_result result;
     struct probe_result control;
-    bool has_control;       /* It was started. */
-    bool was_established;   /* The probe's connection. */
-    bool takes_own_address; /* A probe of direct return has turned to that of the target. */
+    bool has_control;       /* The control has been started. */
+    bool was_established;   /* The probe's connection was established. */
+    bool takes_own_address; /* Direct return: the probe goes to the target's own address now. */
     bool takes_detour;      /* The probe has passed at the proxy of a published port. */
     bool has_pinged;
 
-    struct probe_connection *connection; /* The probe, and then the control. */
+    struct probe_connection *connection; /* That of the probe, and then of the control. */
     uint64_t connection_started_ms;
-    bool is_overdue; /* Only what the thread of TLS has already can still count. */
+    bool is_overdue; /* The time is up. Only data that the TLS thread has already can count. */
 };
 
 static void set_timer(struct probe_attempt *attempt, uv_timer_cb callback, uint64_t delay_ms)
@@ -80,7 +80,7 @@ void probe_attempt_stop(struct probe_subject *subject)
     subject->attempt = NULL;
 }
 
-/* If the kernel can't be asked, the probe's own result stands. */
+/* Returns false if the kernel can't be asked, so that the probe's own result stands. */
 static bool has_detour(const struct probe_subject *subject)
 {
     struct error error = ERROR_INIT;
@@ -103,7 +103,7 @@ static bool is_published(struct probe_subject *subject)
     return false;
 }
 
-/* The probes of a floating address go to the node's own address. Its clients meet no detour that is only there. */
+/* A floating address is probed at the node's own address. A detour only for that doesn't affect clients. */
 static bool concerns_clients(const struct probe_subject *subject)
 {
     struct error error = ERROR_INIT;
@@ -124,7 +124,7 @@ static bool needs_detour(const struct probe_attempt *attempt)
            is_published(subject) && concerns_clients(subject);
 }
 
-/* A refusal shows that a host has the address. */
+/* Compares a failed probe of direct return with its control. A refusal shows that a host has the address. */
 static enum probe_cause explain_direct(const struct probe_attempt *attempt)
 {
     const struct probe_result *control = &attempt->control;
@@ -175,7 +175,7 @@ static void on_end(uv_timer_t *timer)
     subject->done(subject, &result);
 }
 
-/* Callers of this aren't ready for the subject to be closed. */
+/* Ends the attempt from a timer, because DONE may close the subject while the caller still uses it. */
 static void end_soon(struct probe_attempt *attempt)
 {
     set_timer(attempt, on_end, 0);
@@ -192,8 +192,8 @@ static bool needs_control(const struct probe_attempt *attempt)
            attempt->control.decision == PROBE_PENDING;
 }
 
-/* The refusal has shown that the target has the listen address. No client needs the server behind
- * healthcheck.port to listen there. */
+/* A refusal at healthcheck.port shows that the target has the listen address. Clients don't use
+ * that port, so its server may listen only at the target's own address. */
 static bool needs_own_address(const struct probe_attempt *attempt)
 {
     const struct probe_key *key = &attempt->subject->key;
@@ -263,7 +263,7 @@ static void end_connection(struct probe_attempt *attempt, struct probe_result re
     } else if (needs_detour(attempt)) {
         start_detour(attempt);
     } else if (needs_control(attempt)) {
-        /* It goes as far as the probe came, so a slow page doesn't hide a missing way back. */
+        /* The control goes only as far as the probe came, so a slow page hides no missing route back. */
         attempt->has_control = true;
         start_connection(attempt, NULL,
                          is_established || !is_tcp ? subject->key.settings : &only_connects,
@@ -332,7 +332,7 @@ uint64_t probe_attempt_own_ms(const struct probe_subject *subject)
     return connection == NULL ? 0 : probe_connection_own_ms(connection);
 }
 
-/* The time that TLS takes on this node isn't the target's. */
+/* Returns the connection's deadline. The time that TLS takes on this node doesn't count against it. */
 static uint64_t connection_end_ms(const struct probe_attempt *attempt)
 {
     const struct check_settings *settings = attempt->subject->key.settings;
@@ -368,9 +368,9 @@ static void on_connection_timeout(uv_timer_t *timer)
     }
 }
 
-/* A host that is gone must not get the time of one that is only slow. But the kernel trusts its last
- * answer to ARP for up to 45 s, and its error doesn't reach a probe from the listen address. Where the
- * kernel can't be asked, the probe waits as for a slow host. */
+/* A host that is gone must not get the long timeout of a slow one. But the kernel trusts the host's
+ * last ARP reply for up to 45 s, and the kernel's error doesn't reach a probe from the listen
+ * address. If the kernel can't be asked about the neighbour, the probe waits as for a slow host. */
 static void on_neighbour_look(uv_timer_t *timer)
 {
     struct probe_attempt *attempt = timer->data;
@@ -444,7 +444,7 @@ static void start_connection(struct probe_attempt *attempt, const struct probe_s
     attempt->connection_started_ms = uv_now(options.loop);
     attempt->is_overdue = false;
     if (!resumes && !attempt->has_control) {
-        tls_ticket_close(&subject->ticket); /* That from before the interval was stretched. */
+        tls_ticket_close(&subject->ticket); /* The ticket predates the longer interval. */
     }
     if (result.decision != PROBE_PENDING) {
         end_connection(attempt, result);
@@ -455,7 +455,7 @@ static void start_connection(struct probe_attempt *attempt, const struct probe_s
     }
 }
 
-/* The time that a datagram has for itself, and the least that a ping and a control have. */
+/* Returns how long a datagram waits before a ping and a control follow. Those get at least as long. */
 static uint32_t head_start_ms(const struct probe_key *key)
 {
     return MIN(probe_timing_silence_ms(key->settings) / 2, CONTROL_MS);

@@ -16,23 +16,23 @@
 struct probe_connection {
     uv_poll_t poll;
     int fd;
-    struct stream *stream;   /* Not NULL: it stands for these two. */
+    struct stream *stream;   /* Not NULL: it replaces POLL and FD. */
     struct streams *streams; /* Of STREAM, which may outlive its probe. */
-    int events;              /* That it waits for. */
+    int events;              /* The events that POLL waits for. */
     void (*on_ready)(void *data);
     void *data;
-    struct probe_source source; /* Without a translator, FLOW wasn't made. */
+    struct probe_source source; /* If it has no translator, FLOW wasn't created. */
     struct probe_flow flow;
 
     struct exchange exchange;
-    bool was_writable; /* Without an error. */
+    bool was_writable; /* The socket has been writable without an error. */
     bool is_established;
     bool takes_detour;
     bool has_sent;
-    bool has_ended; /* The server has closed or reset it. */
+    bool has_ended; /* The server has closed or reset the connection. */
     size_t received_size;
     size_t drained_size;
-    struct tls_session *tls; /* NULL: it has none. Otherwise it has the buffers. */
+    struct tls_session *tls; /* NULL: no TLS. A session's buffers replace the next two. */
     struct buffer to_send;
     struct buffer response;
 };
@@ -58,7 +58,7 @@ static void on_stream(void *data)
     }
 }
 
-/* Returns PROBE_PENDING. Without EVENTS it waits for none. */
+/* Polls the socket for EVENTS, or for nothing if that is 0. Returns PROBE_PENDING. */
 static struct probe_result wait_for(struct probe_connection *c, int events)
 {
     if (c->stream != NULL && events == UV_READABLE) {
@@ -94,7 +94,7 @@ static struct probe_result prepare_request(struct probe_connection *c,
     return c->tls != NULL ? pending : probe_result_of_errno(ENOMEM);
 }
 
-/* The last step of the handshake waits for the request or the reset, unless the server speaks first. */
+/* The handshake's last ACK is delayed until the request or the reset, unless the server speaks first. */
 static bool set_tcp_options(const struct probe_connection *c)
 {
     const struct linger reset = {.l_onoff = 1, .l_linger = 0};
@@ -138,7 +138,7 @@ static struct probe_result open_socket(struct probe_connection *c, uv_loop_t *lo
     return status == 0 ? pending : probe_result_of_errno(-status);
 }
 
-/* A backend on this node needs no link. */
+/* Opens a probe of direct return. A backend on this node is reached by a socket, not over a link. */
 static struct probe_result open_direct(struct probe_connection *c,
                                        const struct probe_connection_options *options)
 {
@@ -172,7 +172,7 @@ static struct probe_result open_direct(struct probe_connection *c,
     return pending;
 }
 
-/* The reset still needs the flow. */
+/* The socket is closed before its flow is deleted, because the reset still needs the flow. */
 static void release(struct probe_connection *c)
 {
     if (c->stream != NULL) {
@@ -261,7 +261,7 @@ static struct probe_result finish_connecting(struct probe_connection *c)
     return pending;
 }
 
-/* OUTPUT is that of its TLS session, or NULL. END is as for exchange_judge(). */
+/* OUTPUT is that of the connection's TLS session, or NULL. END is as for exchange_judge(). */
 static struct probe_result judge(const struct probe_connection *c, const struct tls_output *output,
                                  const char *end)
 {
@@ -297,7 +297,7 @@ static ssize_t read_some(struct probe_connection *c, char *out, size_t size)
     return n;
 }
 
-/* It reads once, so that no target can keep the loop here. */
+/* Reads only once, so that no target can keep the loop busy. */
 static struct probe_result receive(struct probe_connection *c, const struct tls_output *output)
 {
     char data[EXCHANGE_RESPONSE_MAX];

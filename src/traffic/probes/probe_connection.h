@@ -14,21 +14,21 @@
 
 struct probe_connection;
 
-/* What the pointers point to is borrowed until the connection is closed. */
+/* The connection borrows what the pointers point to, until it is closed. */
 struct probe_connection_options {
     uv_loop_t *loop;
     struct probe_target target;
     uint8_t protocol;
     const struct probe_source *source;     /* NULL: the node's own address. */
-    struct streams *streams;               /* Not NULL: a TCP connection goes to the target, */
-    struct ip listen;                      /* but has this destination. */
+    struct streams *streams;               /* Not NULL: direct return. TCP goes to TARGET, */
+    struct ip listen;                      /* with this destination address. */
     const struct check_settings *settings; /* After check_settings_resolve(). */
-    struct tls_thread *tls_thread;         /* Only for CHECK_HTTPS, */
-    struct tls_trust *trust;               /* which takes any certificate if this is NULL. */
+    struct tls_thread *tls_thread;         /* Only for CHECK_HTTPS. */
+    struct tls_trust *trust;               /* The same. NULL: any certificate passes. */
     struct tls_ticket *ticket;             /* NULL: the handshake is a full one. */
-    bool takes_detour; /* Other tables may translate it (detours.h). It has no SOURCE then. */
+    bool takes_detour; /* Other tables may translate the target (detours.h). SOURCE is NULL. */
 
-    void (*on_ready)(void *data); /* probe_connection_advance() has work. */
+    void (*on_ready)(void *data); /* The owner should call probe_connection_advance(). */
     void *data;
 };
 
@@ -36,34 +36,34 @@ struct probe_connection_options {
 struct probe_result probe_connection_start(const struct probe_connection_options *options,
                                            struct probe_connection **ret_connection);
 
-/* Does what the socket allows now. After another result than PROBE_PENDING, it must not be
- * called again. */
+/* Sends and receives what the socket allows now. Don't call it again after a result other than
+ * PROBE_PENDING. */
 struct probe_result probe_connection_advance(struct probe_connection *c);
 
-/* RESULT is the last one of probe_connection_advance(). True: it doesn't count, because the ticket may
- * have caused it. That won't happen to the next connection. */
+/* RESULT is the last one of probe_connection_advance(). True: the failure doesn't count, because
+ * the TLS ticket may have caused it. The next connection offers no ticket. */
 bool probe_connection_conclude(struct probe_connection *c, const struct probe_result *result);
 
-/* Returns the failure of a connection that gets no more time. */
+/* Returns the failure for a connection whose time has run out. */
 struct probe_result probe_connection_time_out(struct probe_connection *c);
 
-/* True: its TCP connection was established, and has an exchange. */
+/* True: the TCP connection was established, and the check exchanges data on it. */
 bool probe_connection_is_established(const struct probe_connection *c);
 
-/* True: it waits for the thread of TLS, and not for the target. ON_READY will follow. */
+/* True: the connection waits for the TLS thread, and not for the target. ON_READY will follow. */
 bool probe_connection_is_busy(const struct probe_connection *c);
 
-/* Returns for how long it has been busy in all. */
+/* Returns the total time that the connection has waited for the TLS thread. */
 uint64_t probe_connection_own_ms(const struct probe_connection *c);
 
-/* These two are for an established connection that has its result. */
+/* The next two functions need an established connection that has its result. */
 
-/* Drops what has come. True: the server has closed, or its response is too long. Otherwise ON_READY
- * follows when there is more. */
+/* Discards the received data. True: the server has closed, or its response is too long. Otherwise
+ * ON_READY follows when more arrives. */
 bool probe_connection_drain(struct probe_connection *c);
 
-/* From now on C has this ON_READY and DATA, and borrows only the loop, the translator and the streams.
- * Returns how long its server may need to finish. */
+/* Gives C a new ON_READY and DATA. From now on C borrows only the loop, the translator and the
+ * streams. Returns how long the server may need to finish its response. */
 uint32_t probe_connection_retire(struct probe_connection *c, void (*on_ready)(void *data),
                                  void *data);
 

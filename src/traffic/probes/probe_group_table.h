@@ -7,14 +7,14 @@
 
 struct probe_group_members {
     struct probe_group probe_group;
-    struct queue probes; /* Read-only: the LINK of each place. */
+    struct queue probes; /* Read-only: the LINK of each member's probe_group_place. */
 
     /* Private. */
     struct hash_entry entry;
-    struct probe_key key; /* That of its probes, without their listen address. */
+    struct probe_key key; /* The members' key, without their listen address. */
 };
 
-/* Embedded in a probe. Read-only. */
+/* A probe's membership of its group. Embedded in the probe, and read-only. */
 struct probe_group_place {
     struct probe_group_members *members;
     struct queue link;
@@ -25,7 +25,7 @@ struct probe_group_place {
 void probe_group_table_join(struct hash_table *table, struct probe_group_place *place,
                             struct probe_key key, enum check_status status);
 
-/* STATUS is the probe's present one. The last probe frees its probe group. */
+/* Removes a probe, whose present status is STATUS. The last probe frees its group. */
 void probe_group_table_leave(struct hash_table *table, struct probe_group_place *place,
                              enum check_status status);
 

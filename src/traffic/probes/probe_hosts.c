@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define READS_MAX 4096 /* At a time. */
+#define READS_MAX 4096 /* Replies that are read in one callback. */
 
 /* netinet/ip_icmp.h can't be included, because it has another struct ip. */
 #define ICMP_ECHOREPLY 0
@@ -40,7 +40,7 @@ struct probe_host {
     enum { HOST_UNKNOWN, HOST_SHOULD_REPLY, HOST_IGNORES_PINGS } habit;
     bool owes_reply;
     bool was_rechecked;
-    uint32_t tcp_port; /* The last that has answered. 0: none has. */
+    uint32_t tcp_port; /* The last TCP port that has answered. 0: none has. */
     uint64_t pinged_ms;
     uint64_t heard_ms;
 };
@@ -51,7 +51,7 @@ static struct probe_host *find(const struct probe_hosts *hosts, const struct ip 
                              struct probe_host, entry);
 }
 
-/* The socket gets only echo replies. One to another program is a sign of life, too. */
+/* The socket gets only echo replies. A reply to another program also shows that the host is up. */
 static void read_replies(struct echo_socket *socket)
 {
     for (unsigned n = 0; n < READS_MAX; n++) {
@@ -126,8 +126,8 @@ static int open_socket(struct probe_hosts *hosts, bool is_ipv6)
     return 0;
 }
 
-/* A node that takes over from a dead one has never had a reply from it, so its silence proves nothing.
- * But every host answers on its link. */
+/* A node that has just taken over has never had an echo reply from a dead host, so the host's
+ * silence proves nothing. But every host answers ARP or neighbour discovery on its link. */
 static void recheck(struct probe_host *host)
 {
     struct probe_hosts *hosts = host->hosts;
@@ -157,7 +157,7 @@ int probe_host_ping(struct probe_host *host, uint64_t since_ms)
     if (errno_value != 0) {
         return errno_value;
     }
-    checksum_put(checksum_add(0, request, sizeof request), request + 2); /* IPv6 replaces it. */
+    checksum_put(checksum_add(0, request, sizeof request), request + 2); /* Only IPv4 uses it. */
     if (sendto(hosts->sockets[is_ipv6]->fd, request, sizeof request, 0, &address.any,
                sizeof address) < 0) {
         return errno;

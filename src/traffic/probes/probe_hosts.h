@@ -1,8 +1,8 @@
 /* probe_hosts.h - tells a dead host from one whose UDP port is only silent.
  *
- * The host gets an echo request from the node's address. Many hosts ignore those. So no reply counts
- * only against a host that has replied before, whose TCP ports have fallen silent, too, or that doesn't
- * answer on the link either. */
+ * The host gets an echo request from the node's address. Many hosts ignore those. So a missing reply
+ * counts only if the host has replied before, if its TCP ports have fallen silent, too, or if it
+ * doesn't answer ARP or neighbour discovery either. */
 #ifndef LBSTATE_TRAFFIC_PROBE_HOSTS_H
 #define LBSTATE_TRAFFIC_PROBE_HOSTS_H
 
@@ -23,12 +23,12 @@ void probe_hosts_free(struct probe_hosts *hosts);
 struct probe_host *probe_hosts_take(struct probe_hosts *hosts, const struct ip *address);
 void probe_host_release(struct probe_host *host);
 
-/* A TCP probe has got an answer of any kind, or none. Ignored unless the host is taken. */
+/* Notes whether a TCP probe of TARGET has got any answer. Ignored unless the host has been taken. */
 void probe_hosts_note_tcp(struct probe_hosts *hosts, const struct probe_target *target,
                           bool has_answered);
 
-/* Sends an echo request, unless one was sent after SINCE_MS, by the loop's clock. If nothing is known of
- * HOST, the kernel also asks for it on the link, once. Returns 0 or an errno value. */
+/* Sends an echo request, unless one was sent after SINCE_MS, by the loop's clock. If nothing is
+ * known of HOST, the kernel also resolves its MAC address, once. Returns 0 or an errno value. */
 int probe_host_ping(struct probe_host *host, uint64_t since_ms);
 
 /* True: HOST should have answered after SINCE_MS, and hasn't. IS_EXPECTED: the caller has its own

@@ -15,10 +15,10 @@ struct probe_once_options {
      * address. */
     const struct ip *source;
     const struct ip *destination; /* Instead of a source: the listen address of direct return. */
-    /* Its times and counts are ignored. NULL: it only connects, or sends an empty datagram. */
+    /* The check, whose times and counts are ignored. NULL: only connect, or send an empty datagram. */
     const struct check_settings *settings;
-    uint32_t timeout_ms; /* At least 1. With one of those two, a failure takes up to 0.5 s more, */
-    bool skips_control;  /* unless it needs no advice. */
+    uint32_t timeout_ms; /* At least 1. With SOURCE or DESTINATION, a control adds up to 0.5 s. */
+    bool skips_control;  /* No control follows a failure, so its reason has no advice. */
 
     void *data;
     /* Called once, but not before probe_once_start() returns. The probe is freed by then. REASON's text is
@@ -27,11 +27,11 @@ struct probe_once_options {
 };
 
 /* OPTIONS are copied, with what they point to. The caller limits the number of probes: each takes a
- * descriptor. All must have ended before prober_close(). ERROR_NO_MEMORY. */
+ * descriptor. All must have ended before prober_close(). Fails with ERROR_NO_MEMORY. */
 MUST_CHECK int probe_once_start(struct prober *prober, const struct probe_once_options *options,
                                 struct probe_once **ret_probe, struct error *error);
 
-/* Ends and frees a probe whose DONE wasn't called yet. It won't be called. */
+/* Ends and frees a probe whose DONE hasn't been called yet. DONE won't be called. */
 void probe_once_cancel(struct probe_once *probe);
 
 #endif

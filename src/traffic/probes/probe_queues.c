@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#define TLS_CONNECTIONS_MAX 512 /* Besides the others, and at most a quarter as many. */
+#define TLS_CONNECTIONS_MAX 512 /* In addition to the others, but at most a quarter as many. */
 
-/* A tenant may be so far ahead of its pace, because the timers of probes ring in groups. */
+/* A tenant may be so far ahead of its rate limit, because the timers of probes expire in groups. */
 #define LEAD_US 32000
 
 struct line {
@@ -28,7 +28,7 @@ struct quota {
     size_t n_checks;
     size_t load;                 /* For probe_timing_interval_ms(). */
     uint64_t paced_us;           /* When its pace would have started its last probe. */
-    struct usage_counts sources; /* The probes of each listen address, by a hash of that. */
+    struct usage_counts sources; /* Counts the probes from each listen address, by its hash. */
     struct line lines[QUEUES];
 };
 
@@ -141,7 +141,7 @@ void probe_queues_push(struct probe_queues *queues, uint64_t tenant, enum queue_
     }
 }
 
-/* While half of the places are free, a tenant may take more than its quota. */
+/* While half of the node's places for running probes are free, a tenant may exceed its quota. */
 static bool has_spare_places(const struct probe_queues *queues, enum queue_kind kind)
 {
     return queues->n_running[kind] < queues->limits[kind] / 2;

@@ -9,24 +9,24 @@
 #include <sys/param.h>
 #include <sys/resource.h>
 
-#define BURST          64 /* Probes that are started at a time. */
+#define BURST          64 /* Probes that are started between two pauses. */
 #define BURST_PAUSE_MS 4
 
 /* A datagram from a listen address counts as so many probes. Many of them may go to one host, which
  * sends at most 1,000 ICMP errors a second to all sources together. */
 #define SOURCE_DATAGRAM_WEIGHT 16
 
-/* Neighbours may send the answers for a new or moved address elsewhere until its last announcement.
- * A probe that fails only from that address within this time is repeated. */
+/* Until the last announcement of a new or moved listen address, neighbours may send its answers to
+ * another node. A probe that fails only from that address within this time is repeated. */
 #define LEARNING_MS 3500
 #define REPEAT_MS   100
 
-#define CONNECTIONS_MAX 4096 /* And at most half of the descriptors. */
+#define CONNECTIONS_MAX 4096 /* Of running probes; also at most half of the descriptors. */
 #define QUICK_MS        500  /* A connection that takes longer belongs in the slow queue. */
 #define VOID_RETRY_MS   1000
 #define WARNING_GAP_MS  60000
 
-/* It runs beside an attempt that waits, and counts in the slow queue; see probe_timing.h. */
+/* A side probe runs beside an attempt that waits, and counts in the slow queue; see probe_timing.h. */
 struct side_probe {
     struct probe_subject subject; /* First, for on_side_done(). */
     struct probe *probe;
@@ -142,7 +142,7 @@ static bool is_learning(const struct probe *probe)
     return has_source(probe) && probe_subject_source_age_ms(&probe->subject) < LEARNING_MS;
 }
 
-/* A target that recovers between a probe and its control seems to lack a way back. */
+/* A target that recovers between a probe and its control seems to lack a route back. */
 static bool may_have_recovered(const struct probe *probe)
 {
     return probe->state.count.status == CHECK_OFFLINE && probe->state.outcome == PROBE_DOWN &&
@@ -154,7 +154,7 @@ static bool is_idle(const struct probe *probe)
     return probe->subject.attempt == NULL && queue_empty(&probe->queue_link);
 }
 
-/* PROBE has just changed its status by RESULT. */
+/* Applies EFFECT to the other members of the group. RESULT has just changed the status of PROBE. */
 static void tell_probe_group(const struct probe *probe, const struct probe_result *result,
                              enum probe_group_effect effect)
 {
@@ -227,7 +227,7 @@ static void count_result(struct probe *probe, const struct probe_result *result)
     }
     gap_ms = probe_timing_gap_ms(&probe->state.timing, &probe->state.count,
                                  interval_in_probe_group_ms(probe), settings);
-    /* After a late answer the next turn has passed, but the server needs a rest. */
+    /* After a late answer the next turn has passed already, but the server should get a pause. */
     wait_for_turn(
         probe, probe_timing_was_late(&probe->state.timing, settings)
                    ? uv_now(probe->scheduler->loop) + gap_ms
@@ -305,7 +305,7 @@ static void plan_first_side(struct probe *probe)
                                                                interval_in_probe_group_ms(probe)));
 }
 
-/* A failure doesn't end the waiting attempt: the server may take only one connection at a time. */
+/* A failed side probe doesn't end the waiting attempt: the server may take one connection at a time. */
 static void on_side_done(struct probe_subject *subject, const struct probe_result *result)
 {
     const struct side_probe *side = (struct side_probe *)subject;
@@ -378,7 +378,7 @@ static void on_side_turn(struct alarm *alarm)
     }
 }
 
-/* The connection moves to the slow queue. If that is full, it ends and begins anew there. */
+/* The attempt has taken QUICK_MS, and moves to the slow queue. If that is full, it begins anew there. */
 static void on_not_quick(struct alarm *alarm)
 {
     struct probe *probe = probe_of(alarm);
@@ -403,7 +403,7 @@ static void on_not_quick(struct alarm *alarm)
     }
 }
 
-/* A control takes time, so it is skipped while a failure would only be counted. */
+/* A control takes time, so it is skipped while a failure can't change the target's status. */
 static bool needs_explanation(const struct probe *probe)
 {
     return probe->state.count.status != CHECK_ONLINE || is_learning(probe) ||
@@ -411,7 +411,7 @@ static bool needs_explanation(const struct probe *probe)
            probe->state.count.n_against + 1 >= probe->subject.key.settings->n_failures;
 }
 
-/* Returns its share of a burst. */
+/* Starts an attempt. Returns how much it counts towards BURST. */
 static unsigned start(struct probe *probe)
 {
     const bool is_source_datagram = probe->queue == QUEUE_UDP && has_source(probe);

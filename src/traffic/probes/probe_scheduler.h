@@ -8,7 +8,7 @@
 #include "traffic/probes/probe_group_table.h"
 #include "traffic/probes/probe_state.h"
 
-/* Embedded in its owner. */
+/* The schedule of all probes of a node. Embedded in its owner. */
 struct probe_scheduler {
     uv_loop_t *loop;
     struct probe_tools tools;
@@ -16,45 +16,45 @@ struct probe_scheduler {
     /* Private. */
     struct hash_table probe_groups; /* For probe_group_table.h. */
     uint32_t last_serial;
-    struct queue news; /* Probes with a result that a new subscriber lacks. */
-    uv_timer_t timer;  /* For the queues and the news. */
+    struct queue news; /* Probes whose subscribers must be brought up to date. */
+    uv_timer_t timer;  /* Starts queued probes, and delivers NEWS. */
     struct alarms alarms;
     uint64_t next_warning_ms;
     void (*closed)(struct probe_scheduler *scheduler);
-    unsigned n_closing; /* Of its timers. */
+    unsigned n_closing; /* Timers that haven't closed yet. */
 };
 
-/* The probes with one key. */
+/* The regular probes of one target with one struct probe_key. */
 struct probe {
     struct probe_subject subject; /* First, for on_done(). */
-    struct hash_entry entry;      /* For the owner, */
-    struct queue subscribers;     /* who also adds and removes these. */
+    struct hash_entry entry;      /* For the owner's table. */
+    struct queue subscribers;     /* The owner adds and removes them. */
     struct probe_state state;
 
     /* Private. */
     struct probe_scheduler *scheduler;
-    struct queue news_link;  /* In the scheduler's news. */
-    struct side_probe *side; /* NULL: none runs. */
+    struct queue news_link;  /* In the scheduler's NEWS. */
+    struct side_probe *side; /* NULL: no side probe runs. */
 
-    bool is_repeated; /* Its last result blamed the source, and wasn't counted. */
+    bool is_repeated; /* The last result blamed the source address, and wasn't counted. */
     uint8_t queue;    /* An enum queue_kind. */
     uint32_t serial;
-    struct queue queue_link; /* While it waits for its queue. */
-    struct alarm alarm;      /* For its next turn, or for the next step of its attempt. */
+    struct queue queue_link; /* Linked while the probe waits in QUEUE. */
+    struct alarm alarm;      /* For the next turn, or for the next step of the attempt. */
     uint64_t started_ms;
-    uint64_t next_hurry_ms; /* The earliest time. */
+    uint64_t next_hurry_ms; /* Until then probe_hurry() does nothing. */
 
-    struct probe_group_place in_probe_group[]; /* One with direct return, and else none. */
+    struct probe_group_place in_probe_group[]; /* One element with direct return, else none. */
 };
 
-/* SCHEDULER is zeroed. Without memory the process ends, as in probe_new(). */
+/* SCHEDULER must be zeroed. Without memory the process ends, as in probe_new(). */
 void probe_scheduler_init(struct probe_scheduler *scheduler, uv_loop_t *loop);
 
-/* There must be no probe. CLOSED may free the memory. */
+/* All probes must have been freed. CLOSED may free SCHEDULER. */
 void probe_scheduler_close(struct probe_scheduler *scheduler,
                            void (*closed)(struct probe_scheduler *scheduler));
 
-/* Takes over the settings of KEY. With CHECK_UNKNOWN the first turn comes at once. */
+/* Takes over the settings of KEY. If STATUS is CHECK_UNKNOWN, the first attempt is queued at once. */
 struct probe *probe_new(struct probe_scheduler *scheduler, const struct probe_key *key,
                         enum check_status status);
 void probe_free(struct probe *probe);

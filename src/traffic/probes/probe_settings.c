@@ -17,7 +17,7 @@ struct stored_settings {
     struct check_settings settings;
 };
 
-/* Returns the object that has MEMBER at OFFSET. Only its users see it as constant. */
+/* Returns the object that has MEMBER at OFFSET. It is constant only for this file's callers. */
 static void *owner_of(const void *member, size_t offset)
 {
     union {
@@ -35,8 +35,8 @@ void probe_settings_close(struct probe_settings *all)
     hash_table_close(&all->texts);
 }
 
-/* The targets of a record come in a row. Comparing their certificates with the last ones is many
- * times as fast as hashing them. NULL: out of memory. */
+/* The targets of a record are added one after the other. Comparing TEXT, such as a certificate,
+ * with the last one is many times as fast as hashing it. NULL: out of memory. */
 static const char *take_text(struct probe_settings *all, enum check_text kind, const char *text)
 {
     struct stored_text *stored = all->last[kind];

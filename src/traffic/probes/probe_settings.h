@@ -6,23 +6,23 @@
 #include "base/hash_table.h"
 #include "traffic/probes/tls.h"
 
-/* A zeroed one is empty. All members are private. */
+/* The stored settings of all checks. A zeroed struct is empty. All members are private. */
 struct probe_settings {
     struct hash_table settings;
     struct hash_table texts;
-    struct stored_text *last[N_CHECK_TEXTS]; /* Taken last, or NULL. */
+    struct stored_text *last[N_CHECK_TEXTS]; /* The text of each kind taken last, or NULL. */
 };
 
 /* All settings must be released. */
 void probe_settings_close(struct probe_settings *all);
 
-/* Returns a stored copy of SETTINGS and its texts, until probe_settings_release(). NULL: out of
- * memory. */
+/* Returns a stored copy of SETTINGS and its texts, valid until probe_settings_release(). NULL: out
+ * of memory. */
 const struct check_settings *probe_settings_take(struct probe_settings *all,
                                                  const struct check_settings *settings);
 void probe_settings_release(struct probe_settings *all, const struct check_settings *settings);
 
-/* CA is a text of stored settings, and owns the result. NULL: out of memory. */
+/* Returns the certificates of CA, a text of stored settings, which owns them. NULL: out of memory. */
 struct tls_trust *probe_settings_trust(const char *ca);
 
 #endif

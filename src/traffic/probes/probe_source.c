@@ -9,7 +9,7 @@
 #include <stdalign.h>
 #include <unistd.h>
 
-#define UNUSED_FLOW_S 10 /* Its first packet gives it the usual timeout. */
+#define UNUSED_FLOW_S 10 /* A new flow's timeout, until its first packet sets the usual one. */
 
 void probe_translator_close(struct probe_translator *translator)
 {
@@ -115,8 +115,8 @@ static int find_local_address(const struct probe_target *target, struct ip *ret_
     return errno_value;
 }
 
-/* The socket gets no address, because one for UDP sends to many targets. Returns 0 or an errno
- * value. */
+/* Binds the socket only to a port, because a UDP socket sends to many targets. Returns 0 or an
+ * errno value. */
 static int find_local_end(int fd, struct probe_flow *flow)
 {
     const struct probe_target any = {.address.family = flow->target.address.family};
@@ -135,7 +135,7 @@ static int open_translator(struct probe_translator *translator, struct error *er
     return translator->socket != NULL ? ERROR_NONE : nfnetlink_open(&translator->socket, error);
 }
 
-/* Without a local end, the probe itself fails. */
+/* A failure to find the local end isn't logged here, because the probe itself then fails. */
 void probe_source_forget_own(struct probe_translator *translator, int fd,
                              const struct probe_target *target)
 {

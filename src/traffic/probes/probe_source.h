@@ -1,16 +1,16 @@
 /* probe_source.h - gives the packets of a probe a listen address as their source.
  *
  * No socket can receive for a listen address, because it is on no interface. So a probe is sent from
- * the node's address, and its flow is made beforehand, with a translation of the source. That needs
- * no rule, and so costs other packets nothing. As with a client's flow, no other table translates it
- * again. */
+ * the node's address, and its conntrack flow is created beforehand, with SNAT to the listen
+ * address. That needs no rule, and so costs other packets nothing. As with a client's flow, no other
+ * table translates the flow again. */
 #ifndef LBSTATE_TRAFFIC_PROBE_SOURCE_H
 #define LBSTATE_TRAFFIC_PROBE_SOURCE_H
 
 #include "traffic/net/probe_target.h"
 #include "traffic/probes/probe_rules.h"
 
-/* A zeroed one is ready. */
+/* The netlink socket that creates and deletes the flows. A zeroed struct is ready for use. */
 struct probe_translator {
     struct mnl_socket *socket; /* Private. */
 };
@@ -20,7 +20,7 @@ struct probe_source {
     struct probe_translator *translator;
 };
 
-/* A flow before its translation. */
+/* A probe's flow, with its addresses before the translation. */
 struct probe_flow {
     uint8_t protocol;
     struct probe_target local;
@@ -29,18 +29,18 @@ struct probe_flow {
 
 void probe_translator_close(struct probe_translator *translator);
 
-/* Makes FLOW for the socket FD, which it binds unless it has a port. It sets the local end of FLOW,
- * and replaces an earlier flow with the same ends. Returns PROBE_PENDING, or the result of the
- * probe. */
+/* Creates FLOW for the socket FD, and binds FD unless it has a port. Sets the local end of FLOW,
+ * and replaces an earlier flow with the same ends. Returns PROBE_PENDING on success, and else the
+ * probe's result. */
 struct probe_result probe_source_begin(const struct probe_source *source, int fd,
                                        struct probe_flow *flow);
 
-/* Deletes FLOW, so that the next socket with its port keeps its source. */
+/* Deletes FLOW, so that the next socket with the same port isn't translated. */
 void probe_source_end(const struct probe_source *source, const struct probe_flow *flow);
 
-/* Deletes the flow from the UDP socket FD to TARGET if that is an address of this node. It may have
- * begun before lbstate's rules, and taken a detour (detours.h) that clients can't take. Each probe
- * would renew it. A failure is logged; the next probe tries again. */
+/* Deletes the flow from the UDP socket FD to TARGET, if TARGET is on this node. That flow may be
+ * older than lbstate's rules, and take a detour (detours.h) that clients can't take. Each probe
+ * would keep it alive. A failure is logged; the next probe tries again. */
 void probe_source_forget_own(struct probe_translator *translator, int fd,
                              const struct probe_target *target);
 

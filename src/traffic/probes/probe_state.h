@@ -56,28 +56,28 @@ struct probe_subscriber {
     struct queue link;
 };
 
-/* What the probes of a target have found since this node began them. */
+/* The results of a target's probes since this node began them. The times are by the loop's clock. */
 struct probe_history {
-    uint64_t started_ms;    /* The loop's time for the last probe that has a result. 0: none has. */
-    uint64_t passing_ms;    /* The same for the end of the first pass since the last failure. */
-    uint32_t n_failures;    /* Another role is none. */
+    uint64_t started_ms;    /* When the last probe with a result began. 0: none has one. */
+    uint64_t passing_ms;    /* When the first pass since the last failure ended. */
+    uint32_t n_failures;    /* An answer that shows another role doesn't count. */
     enum probe_cause cause; /* Of the last probe. */
 };
 
-/* It begins zeroed, apart from the status in COUNT. */
+/* What the probes of one target have found. It begins zeroed, apart from the status in COUNT. */
 struct probe_state {
     struct probe_count count;
     struct probe_timing timing;
-    char *reason; /* Why it fails; see probe_reason_yields(). NULL: it never has. */
+    char *reason; /* Why the target fails; see probe_reason_yields(). NULL: it never has. */
     struct probe_streak streak;
     struct probe_history history;
 
-    /* A node may have 30,000 probes, so these share a word. While OUTCOME is unknown, the status is
-     * what the first subscriber knew. */
+    /* A node may have 30,000 probes, so these members share a word. While OUTCOME is unknown, the
+     * status in COUNT is the one that the first subscriber knew. */
     enum probe_outcome outcome : 8;
     enum probe_cause cause : 8; /* Of REASON. */
-    bool has_new_reason : 1;    /* The subscribers don't know it yet. */
-    bool is_awaited : 1;        /* See prober_renew(). */
+    bool has_new_reason : 1;    /* The subscribers haven't been told REASON yet. */
+    bool is_awaited : 1;        /* The next result is told in any case; see prober_renew(). */
     uint8_t n_voids;            /* Void results in a row, up to PROBE_VOIDS_MAX. */
 };
 
@@ -111,12 +111,12 @@ void probe_state_introduce(const struct probe_state *state, const struct check_s
 void probe_state_tell(const struct probe_state *state, const struct check_settings *settings,
                       struct probe_subscriber *subscriber);
 
-/* RESULT has passed or failed. The times are those of the loop. */
+/* Records RESULT, which must be a pass or a failure. The times are by the loop's clock. */
 void probe_state_add_to_history(struct probe_state *state, const struct check_settings *settings,
                                 const struct probe_result *result, uint64_t started_ms,
                                 uint64_t now_ms);
 
-/* RESULT has failed. Its reason replaces the kept one, if that yields. False: out of memory. */
+/* Keeps the reason of the failure RESULT, if probe_reason_yields() agrees. False: out of memory. */
 bool probe_state_keep_reason(struct probe_state *state, const struct check_settings *settings,
                              const struct probe_result *result);
 

@@ -8,10 +8,10 @@
 #define LOAD_PER_S 1000
 #define HTTPS_LOAD 5
 
-/* With the defaults of a lan network. Three silences in a row must bring a target back within 6 s. */
+/* The wait for an ICMP error in a lan network: three silent probes must bring a target back within 6 s. */
 #define SHORT_SILENCE_MS 1250
 
-#define SHOWN_MAX_MS (UINT64_C(1) << 53) /* Readers of JSON keep such a number exactly. */
+#define SHOWN_MAX_MS (UINT64_C(1) << 53) /* JSON parsers keep numbers up to this exactly. */
 
 static void count_miss(struct probe_timing *timing, const struct check_settings *settings)
 {
@@ -85,7 +85,7 @@ bool probe_timing_count(struct probe_timing *timing, const struct probe_result *
         count_miss(timing, settings);
     }
     if (has_hung && is_spared) {
-        return false; /* It may still be working off the side probes that found it slow. */
+        return false; /* The server may still be answering the earlier side probes. */
     }
     timing->answer_ms = is_answer ? (uint16_t)MIN(result->waited_ms, UINT16_MAX) : 0;
     if (timing->state == PROBE_TIMING_UNRESPONSIVE && result->decision == PROBE_PASSED &&
@@ -120,8 +120,8 @@ bool probe_timing_is_overdue(const struct probe_timing *timing, uint64_t waited_
             waited_ms >= probe_timing_alone_ms(timing, settings->prompt_ms));
 }
 
-/* A target may return just after a side probe has begun. Whole intervals after that one would keep its
- * clients away for 7 s. */
+/* A recovering target is probed at half the interval. It may return just after a side probe has
+ * begun, and whole intervals would then keep its clients away for 7 s. */
 uint32_t probe_timing_gap_ms(const struct probe_timing *timing, const struct probe_count *count,
                              uint32_t interval_ms, const struct check_settings *settings)
 {
@@ -146,7 +146,7 @@ unsigned probe_timing_load(const struct check_settings *settings)
     return settings->type == CHECK_HTTPS ? HTTPS_LOAD : 1;
 }
 
-/* In whole seconds, so that the turns of the probes seldom change. */
+/* The interval grows in whole seconds, so that the turns of the probes seldom change. */
 uint32_t probe_timing_interval_ms(const struct check_settings *settings, size_t load)
 {
     size_t stretched_ms = MIN(howmany(load, LOAD_PER_S), CHECK_OVN_INTERVAL_MS / 1000) * 1000;

@@ -10,15 +10,15 @@
  * Only a target whose last answer came in time becomes unresponsive; any other becomes slow at once.
  * From both states, n_successes passes in time lead back to prompt.
  *
- * In both, a target goes offline when a probe has waited for all of TIMEOUT_MS. But one that has answered
- * late gets no side probes, and its failures are counted as always. A load balancer with another target
- * gives up an unresponsive one at once (prober_give_up()). Without PROMPT_MS a target stays prompt. */
+ * In both states, a target goes offline when a probe has waited for all of TIMEOUT_MS. But one that has
+ * answered late gets no side probes, and its failures are counted as always. A load balancer with another
+ * target gives up an unresponsive one at once (prober_give_up()). Without PROMPT_MS all stay prompt. */
 #ifndef LBSTATE_TRAFFIC_PROBE_TIMING_H
 #define LBSTATE_TRAFFIC_PROBE_TIMING_H
 
 #include "traffic/probes/probe_rules.h"
 
-/* The latest error for a datagram is that of a failed ARP request, after 3 s. */
+/* The longest wait for a datagram's ICMP error. The latest is that of failed ARP, after 3 s. */
 #define PROBE_SILENCE_MAX_MS 5000
 
 enum probe_timing_state { PROBE_TIMING_PROMPT, PROBE_TIMING_UNRESPONSIVE, PROBE_TIMING_SLOW };
@@ -37,22 +37,22 @@ struct probe_timing {
 
     /* Private. */
     bool has_missed;    /* The waiting probe has been counted as a miss already. */
-    uint16_t answer_ms; /* That the last answer took. 0: a probe has failed since. */
+    uint16_t answer_ms; /* How long the last answer took. 0: a probe has failed since. */
     uint32_t n_against; /* Probes in a row that contradict the state. */
 };
 
-/* False: no side probes are sent. */
+/* True: the target gets side probes while a probe waits. */
 bool probe_timing_has_sides(const struct probe_timing *timing,
                             const struct check_settings *settings);
 
-/* Returns how long a probe waits alone, before its first side probe. INTERVAL_MS is that in effect. */
+/* Returns how long a probe waits before its first side probe. INTERVAL_MS is the interval in effect. */
 uint32_t probe_timing_alone_ms(const struct probe_timing *timing, uint32_t interval_ms);
 
-/* A side probe has failed, beside a probe that has waited for WAITED_MS. */
+/* Counts a failed side probe, beside a probe that has waited for WAITED_MS. */
 void probe_timing_count_side(struct probe_timing *timing, uint64_t waited_ms,
                              const struct check_settings *settings);
 
-/* A probe begins. */
+/* Call it when a regular probe begins. */
 void probe_timing_begin(struct probe_timing *timing);
 
 /* Counts the RESULT of a probe, or of a side probe that has passed in its place. True: the target goes
@@ -60,12 +60,12 @@ void probe_timing_begin(struct probe_timing *timing);
 bool probe_timing_count(struct probe_timing *timing, const struct probe_result *result,
                         const struct check_settings *settings);
 
-/* True: the last answer didn't come in time. */
+/* True: the last answer took PROMPT_MS or longer. */
 bool probe_timing_was_late(const struct probe_timing *timing,
                            const struct check_settings *settings);
 
-/* True: the next holder must not expect answers in time. The stored health has this, so answers that vary
- * around the timeout change it only with the state. */
+/* True: the next holder must not expect answers in time. The stored health has this value. To save
+ * writes, answers that vary around the timeout change it only when they change the state. */
 bool probe_timing_is_late(const struct probe_timing *timing, const struct check_settings *settings);
 
 /* True: the target misses the provisional timeout, and not because it has always answered late. */
@@ -75,31 +75,31 @@ bool probe_timing_is_slow(const struct probe_timing *timing, const struct check_
 bool probe_timing_is_overdue(const struct probe_timing *timing, uint64_t waited_ms,
                              const struct check_settings *settings);
 
-/* Returns the gap before the next probe of a target with COUNT. INTERVAL_MS is that in effect. */
+/* Returns the time until the next probe of a target with COUNT. INTERVAL_MS is the interval in effect. */
 uint32_t probe_timing_gap_ms(const struct probe_timing *timing, const struct probe_count *count,
                              uint32_t interval_ms, const struct check_settings *settings);
 
-/* Returns what a target with SETTINGS adds to the load of a node. */
+/* Returns what a target with SETTINGS adds to the LOAD of probe_timing_interval_ms(). */
 unsigned probe_timing_load(const struct check_settings *settings);
 
-/* Returns the interval in effect on a node with LOAD. */
+/* Returns the interval in effect: a default interval grows with LOAD, the sum over a tenant's targets. */
 uint32_t probe_timing_interval_ms(const struct check_settings *settings, size_t load);
 
-/* True: SETTINGS have both the interval and the timeout of a lan network. */
+/* True: SETTINGS have both the default interval and the default timeout of a lan network. */
 bool probe_timing_has_short_defaults(const struct check_settings *settings);
 
 /* Returns how long a datagram that needs no answer waits for an error. */
 uint32_t probe_timing_silence_ms(const struct check_settings *settings);
 
-/* The times of a check, for users. */
+/* The times of a check, as they are shown to users. */
 struct probe_limits {
     uint32_t timeout_ms; /* The longest wait of one probe. */
     uint64_t
         offline_ms; /* A target that falls silent is offline within this time. 0: silence passes. */
-    uint64_t give_up_ms; /* The same if it is given up. 0: that is no sooner. */
+    uint64_t give_up_ms; /* The same for a target that is given up. 0: that is no sooner. */
 };
 
-/* SETTINGS and PROTOCOL are the results of check_settings_resolve(). INTERVAL_MS is that in effect. */
+/* SETTINGS and PROTOCOL come from check_settings_resolve(). INTERVAL_MS is the interval in effect. */
 struct probe_limits probe_timing_limits(const struct check_settings *settings, uint8_t protocol,
                                         uint32_t interval_ms);
 

@@ -20,7 +20,7 @@ struct probe_tools {
     struct probe_queues queues; /* The owner initialises and closes them. */
 
     /* Only for probe_attempt.c. */
-    struct tls_thread *tls_thread;     /* NULL until it is needed. */
+    struct tls_thread *tls_thread;     /* NULL until a probe needs it. */
     struct route_lookup *route_lookup; /* The same. */
     struct probe_translator translator;
     struct detours detours;
@@ -29,7 +29,7 @@ struct probe_tools {
     struct response_drain response_drain;
 };
 
-/* A listen address as a source. It has its own UDP sockets, because a flow has only one source. */
+/* A listen address as a source of probes. It has its own UDP sockets, because a flow has one source. */
 struct probe_sender {
     struct hash_entry entry;
     struct probe_source source;
@@ -41,10 +41,10 @@ struct probe_sender {
 /* False: out of memory; TOOLS needn't be closed then. */
 bool probe_tools_init(struct probe_tools *tools, uv_loop_t *loop);
 
-/* There must be no subject. The loop frees the memory. */
+/* All subjects must be closed. The memory is freed later, by the loop. */
 void probe_tools_close(struct probe_tools *tools);
 
-/* False: the kernel can't be asked now. The next call tries again. */
+/* Opens ROUTE_LOOKUP unless it is open. False: that has failed, and the next call tries again. */
 bool probe_tools_open_route_lookup(struct probe_tools *tools);
 
 /* Returns the sender of ADDRESS, which the caller releases. NULL: out of memory. */

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #define ERROR_PAUSE_MS  1100
-#define DATAGRAM_GAP_MS 1 /* To one host. */
+#define DATAGRAM_GAP_MS 1 /* Between two datagrams to one host. */
 #define LATE_ERRORS_MAX 4
 #define REFUSAL_MS      3000 /* An error comes each second, and is noted up to a second later. */
 #define READS_MAX       256  /* At a time, from each queue of a socket. */
@@ -26,7 +26,7 @@ struct udp_prober {
     struct probe_source source;
     struct udp_socket *sockets[2]; /* For IPv4 and IPv6; NULL until it is needed. */
     struct hash_table hosts;       /* By address. */
-    struct hash_table probes;      /* By target: one of those that have it. */
+    struct hash_table probes;      /* By target. It has one of each ring of SIBLINGS. */
 };
 
 struct host {
@@ -35,7 +35,7 @@ struct host {
     struct udp_prober *prober;
     size_t n_probes;
     struct queue waiting;
-    struct queue sent; /* In that order. */
+    struct queue sent; /* In the order of sending. */
     uv_timer_t timer;  /* It runs while no datagram may be sent. */
 };
 
@@ -49,7 +49,7 @@ struct udp_probe {
     void *data;
 
     enum { UDP_IDLE, UDP_WAITING, UDP_SENT } state;
-    struct queue link; /* In a queue of the host, unless it is idle. */
+    struct queue link; /* In a queue of the host, unless the probe is idle. */
     uint32_t silence_ms;
     uv_timer_t timer;
 
@@ -95,7 +95,7 @@ static void finish(struct udp_probe *probe, struct probe_result result)
 
 static void on_host_ready(uv_timer_t *timer);
 
-/* The host has sent an error for PROBE. It may have dropped those for later datagrams. */
+/* The host has sent an error for PROBE. Its rate limit may have dropped the errors for later datagrams. */
 static void pause_host(struct udp_probe *probe)
 {
     struct host *host = probe->host;
@@ -156,7 +156,7 @@ void udp_prober_note_refusal(struct udp_prober *prober, const struct probe_targe
     } while (probe != first);
 }
 
-/* False: there is none. */
+/* False: no error is waiting. */
 static bool read_error(struct udp_socket *socket)
 {
     struct report {
@@ -187,7 +187,7 @@ static bool read_error(struct udp_socket *socket)
         const struct probe_target sender = probe_target_from_socket(&report.sender);
         const struct probe_target probed = probe_target_from_socket(&target);
 
-        /* A host may answer from another of its addresses, but only it knows its ports. */
+        /* A host may send the error from another of its addresses, but only the host itself knows its ports. */
         handle_reply(socket->prober, &target, (int)report.error.ee_errno,
                      report.error.ee_errno == ECONNREFUSED ||
                          ip_compare(&sender.address, &probed.address) == 0);
@@ -195,7 +195,7 @@ static bool read_error(struct udp_socket *socket)
     return true;
 }
 
-/* False: there is none. The latest ICMP error also fails one call on the socket. */
+/* False: no answer is waiting. The latest ICMP error also fails one call on the socket. */
 static bool read_answer(struct udp_socket *socket)
 {
     union socket_address sender = {0};
@@ -300,7 +300,7 @@ static int open_socket(struct udp_prober *prober, bool is_ipv6)
     return 0;
 }
 
-/* Returns PROBE_PENDING if it was sent. */
+/* Returns PROBE_PENDING if the datagram was sent. */
 static struct probe_result send_datagram(struct udp_prober *prober,
                                          const struct probe_target *target, const char *payload)
 {
@@ -327,7 +327,7 @@ static struct probe_result send_datagram(struct udp_prober *prober,
             return result;
         }
     }
-    /* A call may report the ICMP error for another target instead, but an own error persists. */
+    /* A call may fail with the ICMP error of another target, but an error of this datagram persists. */
     for (unsigned n_tries = 0; n_tries < 4; n_tries++) {
         if (sendto(prober->sockets[is_ipv6]->fd, bytes, size, 0, &address.any, sizeof address) >=
             0) {

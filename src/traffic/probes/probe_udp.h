@@ -1,9 +1,9 @@
 /* probe_udp.h - probes UDP ports by datagrams that need no answer. An ICMP error fails a probe; an answer or
  * silence passes it.
  *
- * Silence takes long, so all probes of a family and source share one socket. A host sends about one ICMP error
- * a second, and drops the others. So after each of its errors the datagrams that may have met that
- * limit are sent again, a second later. */
+ * Waiting for an error takes long, so all probes of a family and source share one socket. A host sends
+ * about one ICMP error a second, and drops the others. So a second after each error, the datagrams
+ * whose errors the host may have dropped are sent again. */
 #ifndef LBSTATE_TRAFFIC_PROBE_UDP_H
 #define LBSTATE_TRAFFIC_PROBE_UDP_H
 
@@ -14,32 +14,32 @@
 struct udp_prober;
 struct udp_probe;
 
-/* The address of SOURCE may have the family 0 for the node's own. Its translator is borrowed. Returns
- * NULL without memory. */
+/* SOURCE with an address of family 0 means the node's own address. Its translator is borrowed.
+ * NULL: out of memory. */
 struct udp_prober *udp_prober_new(uv_loop_t *loop, struct probe_source source);
 
-/* There must be no probe. The loop frees the memory. */
+/* All probes must have been freed. The memory is freed later, by the loop. */
 void udp_prober_free(struct udp_prober *prober);
 
-/* TARGET has lately sent an error to somebody with the source of PROBER. For a few seconds silence
- * then fails its probes, because the host may have no error left for them. */
+/* TARGET has just sent an ICMP error to a client with the same source address as PROBER. For a few
+ * seconds, silence then fails its probes, because the host's rate limit may drop their errors. */
 void udp_prober_note_refusal(struct udp_prober *prober, const struct probe_target *target);
 
-/* PAYLOAD is borrowed: the text of healthcheck.send, or NULL. ON_RESULT must not stop or free a probe. NULL: out of memory. */
+/* PAYLOAD (healthcheck.send, or NULL) is borrowed. ON_RESULT must not stop or free a probe. NULL: out of memory. */
 struct udp_probe *udp_probe_new(struct udp_prober *prober, const struct probe_target *target,
                                 const char *payload, uint32_t silence_ms,
                                 void (*on_result)(void *data, const struct probe_result *result),
                                 void *data);
 
-/* After these no result follows. PROBE may be NULL. */
+/* ON_RESULT isn't called after either of these. PROBE may be NULL. */
 void udp_probe_stop(struct udp_probe *probe);
 void udp_probe_free(struct udp_probe *probe);
 
-/* Takes one of the errors that have come after a datagram of PROBE was given up, as that for a dead
- * host does. 0: there is none. PROBE may be NULL. */
+/* Returns and consumes the errno value of an ICMP error that came after PROBE had stopped waiting,
+ * as the error for a dead host does. 0: there is none. PROBE may be NULL. */
 int udp_probe_take_late_error(struct udp_probe *probe);
 
-/* The result follows, but not before this returns. Then the probe can be started again. */
+/* Sends the datagram. ON_RESULT follows, but not before this returns. Then PROBE can start again. */
 void udp_probe_start(struct udp_probe *probe);
 
 #endif

@@ -151,7 +151,7 @@ void prober_remove(struct prober *prober, struct probe_subscriber *subscriber)
 {
     struct probe *probe = subscriber->probe;
     const struct check_settings settings =
-        *probe->subject.key.settings; /* It outlives the probe. */
+        *probe->subject.key.settings; /* A copy, which outlives the probe. */
 
     subscriber->probe = NULL;
     if (subscriber->responsiveness == PROBE_GIVEN_UP) {

@@ -11,55 +11,55 @@
 
 #include <uv.h>
 
-/* Listen addresses that are sources of probes at a time. Each has probes and UDP sockets of its own,
- * and takes an entry in the targets' tables of neighbours, which by default end at 1,024. */
+/* So many listen addresses may be sources of probes at a time. Each has its own probes and UDP
+ * sockets, and takes an entry in the targets' neighbour tables, which by default hold 1,024. */
 #define PROBER_SOURCES_MAX 256
 
 struct prober;
 
 struct prober *prober_open(uv_loop_t *loop);
 
-/* There must be no subscriber. */
+/* All subscribers must have been removed. CLOSED may be NULL. */
 void prober_close(struct prober *prober, void (*closed)(void *data), void *data);
 
-/* False: ADDRESS must not be the source of a subscriber, because of PROBER_SOURCES_MAX, or the
- * usage_counts_bound() of TENANT among those. */
+/* False: ADDRESS must not be a subscriber's source. The node has PROBER_SOURCES_MAX sources, or
+ * TENANT has used up its quota of them (usage_counts_bound()). */
 bool prober_takes_source(const struct prober *prober, uint64_t tenant, const struct ip *address);
 
-/* Adds the tenants whose probes have waited for long to OUT (probe_queues.h). */
+/* Adds to OUT the tenants whose probes have been queued for too long (probe_queues.h). */
 void prober_find_behind(const struct prober *prober, struct usage_counts *out);
 
-/* The node's way to the targets may have changed. Those that are online are probed at once, each at
- * most once in its interval. */
+/* Probes the online targets at once, each at most once in its interval. Call it when the node's
+ * routes to the targets may have changed. */
 void prober_hurry(struct prober *prober);
 
-/* Clients that had the node's address as their source have got ICMP errors from this UDP target,
- * and no answer. They may have left no error for its probes. */
+/* Notes that clients with the node's address as their source have got ICMP errors and no answer
+ * from this UDP target. The target's rate limit may then drop the errors for its probes. */
 void prober_note_refusal(struct prober *prober, const struct ip *address, uint16_t port);
 
-/* Returns the interval of SETTINGS, or a longer one if that is the default and their tenant has many targets. */
+/* Returns the interval of SETTINGS, or a longer one if it is the default and their tenant has many targets. */
 uint32_t prober_get_interval_ms(const struct prober *prober, const struct check_settings *settings);
 
-/* For probe_once.h. */
+/* Returns what all attempts share, for probe_once.h. */
 struct probe_tools *prober_get_tools(struct prober *prober);
 
 /* Probes the target of CHECK, whose status is what the subscriber knows. If the probes know better,
- * ON_STATUS is called soon, but not before this returns. An unknown target is probed at once, and
+ * ON_CHANGE is called soon, but not before this returns. An unknown target is probed at once, and
  * its first result decides. To keep a target's state across an edit, add the new subscriber before
  * removing the old one. Of CHECK, only the address, protocol, first port and status count. The texts
  * of SETTINGS are copied. */
 void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
                 const struct service_check *check, const struct check_settings *settings);
 
-/* The subscriber has ignored its callbacks, and takes the target for offline. They soon follow as if it
- * were new. */
+/* For a subscriber that has ignored ON_CHANGE, and takes the target for offline. It begins anew
+ * with that status, and soon learns what the probes have found. */
 void prober_remind(struct probe_subscriber *subscriber);
 
-/* As prober_hurry(), for the subscriber's target. It does nothing after a failure, so that the
- * further ones take as long as the settings say. */
+/* As prober_hurry(), for the subscriber's target. It does nothing after a failed probe, so that
+ * going offline takes as long as the settings say. */
 void prober_hurry_one(struct probe_subscriber *subscriber);
 
-/* Returns the usual time in which the subscriber's target accepts a probe. 0: it isn't known. */
+/* Returns the usual time that a probe takes to connect to the subscriber's target. 0: it isn't known. */
 uint32_t prober_get_connect_ms(const struct probe_subscriber *subscriber);
 
 struct probe_history prober_get_history(const struct probe_subscriber *subscriber);
@@ -67,14 +67,14 @@ struct probe_history prober_get_history(const struct probe_subscriber *subscribe
 /* True: the last probe of the subscriber's target has passed, and no answer is overdue. */
 bool prober_is_answering(const struct probe_subscriber *subscriber);
 
-/* The target is offline for this subscriber alone, as long as it is unresponsive. ON_STATUS follows
- * soon, but not before this returns. */
+/* Takes an unresponsive target offline for this subscriber alone, as long as it stays unresponsive.
+ * ON_CHANGE follows soon, but not before this returns. */
 void prober_give_up(struct probe_subscriber *subscriber);
 
 /* Probes the subscriber's target now, in place of an attempt that is under way. */
 void prober_repeat(struct probe_subscriber *subscriber);
 
-/* As prober_repeat(). ON_OUTCOME follows its result, even if that changes nothing. */
+/* As prober_repeat(). The subscriber's freshness is PROBE_AWAITED until the result, which ON_CHANGE tells. */
 void prober_renew(struct probe_subscriber *subscriber);
 
 void prober_remove(struct prober *prober, struct probe_subscriber *subscriber);

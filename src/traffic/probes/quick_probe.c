@@ -10,15 +10,15 @@
 #define TIMEOUT_MS     200
 #define TIMEOUT_FACTOR 4
 
-/* For a target of unknown distance, and for one that has a verdict. The probe's SYN would be repeated
- * after a second. */
+/* The timeout for a target of unknown distance, and for one that has a symptom. It ends before the
+ * kernel repeats the probe's SYN, after a second. */
 #define LONG_TIMEOUT_MS 900
 
 /* A silent target gets a last SYN, a second after that of its next probe: from the control, or as a
  * repetition. The verdict still comes before the SYN that a client sends after 3 s. */
 #define LAST_TIMEOUT_MS 1400
 
-/* After so long the SYN was probably repeated. A single such sample says nothing of the distance. */
+/* After so long the SYN was probably repeated. One such sample says nothing of the target's distance. */
 #define REPEATED_MS  1000
 #define USUAL_MAX_MS 5000
 

@@ -32,7 +32,7 @@ static void on_timeout(uv_timer_t *timer)
     end(timer->data);
 }
 
-/* The last stream closes the sockets of all streams, whose callback this may be. */
+/* Closes from a timer: the last stream closes the streams' sockets, and this may be their callback. */
 static void on_ready(void *data)
 {
     struct draining_connection *draining = data;

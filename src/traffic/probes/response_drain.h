@@ -9,9 +9,9 @@
 #include "base/queue.h"
 #include "traffic/probes/probe_connection.h"
 
-#define RESPONSE_DRAIN_MAX 64 /* Each takes a descriptor. A further one ends the oldest. */
+#define RESPONSE_DRAIN_MAX 64 /* Connections, each with a descriptor. One more ends the oldest. */
 
-/* It must not move. All members are private. */
+/* The connections being drained. The struct must not move in memory. All members are private. */
 struct response_drain {
     uv_loop_t *loop;
     struct queue connections;
@@ -20,7 +20,7 @@ struct response_drain {
 
 void response_drain_init(struct response_drain *response_drain, uv_loop_t *loop);
 
-/* Closes the connections. The loop frees the memory. */
+/* Closes the connections. The memory is freed later, by the loop. */
 void response_drain_close(struct response_drain *response_drain);
 
 /* Takes over CONNECTION, which is established and has its result. */

@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* Backends answer from the same address to the same few ports. So the high half of a stream's own
- * sequence numbers names it, and all that it sends must fit into the low half. */
+/* Backends answer from the same address to the same few ports. So the high half of a stream's
+ * sequence numbers identifies the stream, and all that it sends must fit into the low half. */
 #define NUMBER_SHIFT 16
 #define SENT_MAX     0x8000U
 #define START_MASK   (~(uint32_t)0xc000)
@@ -19,13 +19,13 @@
 
 #define SILENCE_MS 3000 /* The kernel's sockets wait as long for a MAC address. */
 
-/* Each wait is twice as long as the one before. */
+/* The first waits before a repetition. Each further wait is twice as long. */
 #define RESOLVE_MS     2
 #define RESOLVE_MAX_MS 128
 #define REPEAT_MS      500
 #define REPEAT_MAX_MS  4000
 
-/* It has no padding. */
+/* The addresses and ports of a connection. The struct has no padding, since it is a key. */
 struct ends {
     struct ip listen;
     struct probe_target backend;
@@ -49,16 +49,16 @@ struct stream {
     void *data;
 
     int result;
-    bool has_ended; /* The backend has sent all. */
+    bool has_ended; /* The backend has sent all its data. */
     bool is_reset;
-    bool owes_ack; /* For the handshake. A probe that only connects sends a reset instead. */
+    bool owes_ack; /* The handshake's ACK. A probe that only connects sends a reset instead. */
     bool is_reminded;
     bool may_hurry; /* The SYN may be repeated once before the timer does that. */
     uint64_t opened_ms;
     uint32_t wait_ms;
     uint32_t start;          /* The sequence number of the SYN. */
     uint32_t unacknowledged; /* That of the first byte of SENT. */
-    uint32_t expected;       /* The backend's next one. */
+    uint32_t expected;       /* The backend's next sequence number. */
     struct buffer sent;
     struct buffer received;
 };
@@ -175,7 +175,7 @@ static void on_timer(uv_timer_t *timer)
     }
 }
 
-/* These three return true if the owner has news. */
+/* The next three functions return true if the owner's ON_READY must be called. */
 
 static bool hear_handshake(struct stream *stream, const struct tcp_segment *segment)
 {
@@ -263,8 +263,8 @@ static void reset_former(struct stream *stream, const struct tcp_segment *segmen
     }
 }
 
-/* The segment's acknowledgement names no stream. The wire also shows packets that the node only
- * forwards, so a segment without the ends of a stream must get no answer. */
+/* Handles a segment whose acknowledgement identifies no stream. The wire also shows packets that the
+ * node only forwards, so a segment without the addresses and ports of a stream must get no answer. */
 static void hear_stray(struct streams *streams, const struct tcp_segment *segment)
 {
     struct queue *all = queue_of_port(streams, segment->to.port);
@@ -299,8 +299,8 @@ static void on_segment(void *data, const struct tcp_segment *segment)
     }
 }
 
-/* The random start chooses the port. If the ports took turns, each of 16 targets would always get the
- * same one, which a firewall may still take for the last connection. False: all are in use. */
+/* The random first sequence number chooses the port. If the ports took turns, each of 16 targets would always
+ * get the same one, and a firewall may take that for the previous connection. False: all are in use. */
 static bool choose_port(struct stream *stream)
 {
     for (unsigned i = 0; i < WIRE_PORTS; i++) {
@@ -313,7 +313,7 @@ static bool choose_port(struct stream *stream)
     return false;
 }
 
-/* False: there is no free number, or no random one. */
+/* Chooses the first sequence number. False: none is free, or the system gives no random bytes. */
 static bool choose_start(struct stream *stream)
 {
     struct error error;
@@ -372,7 +372,7 @@ static void on_closed(uv_handle_t *handle)
     free(handle->data);
 }
 
-/* A backend may have answered a SYN that seems lost. */
+/* A stream sends its reset also if its SYN seems lost, because the backend may have answered it. */
 void stream_close(struct stream *stream)
 {
     if (stream->result == 0 && !stream->owes_ack && !stream->has_ended && !stream->is_reset) {

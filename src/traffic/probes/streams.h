@@ -3,8 +3,8 @@
  *
  * The kernel's sockets can't do that. They choose the next hop by the destination, which is the same
  * for all backends. A rule that rewrites the address isn't allowed in a user namespace on new
- * kernels. So this is as much of TCP as one short exchange on a link needs. It takes segments
- * only in their order, and ends with a reset. All functions and callbacks run on the loop. */
+ * kernels. So a *stream* implements as much of TCP as one short exchange on a link needs. It takes
+ * segments only in order, and ends with a reset. All functions and callbacks run on the loop. */
 #ifndef LBSTATE_TRAFFIC_STREAMS_H
 #define LBSTATE_TRAFFIC_STREAMS_H
 
@@ -19,7 +19,7 @@
 
 struct stream;
 
-/* What all streams share. It has sockets only while it has users. The owner zeroes it and sets LOOP. */
+/* What all streams share. Its sockets are open only while it has users. The owner zeroes it and sets LOOP. */
 struct streams {
     uv_loop_t *loop;
 
@@ -34,20 +34,20 @@ struct streams {
 
 void streams_take(struct streams *streams);
 
-/* The user's streams must be closed. */
+/* Ends a use that streams_take() began. The user's streams must be closed. */
 void streams_release(struct streams *streams);
 
-/* The functions below are for users. */
+/* The functions below need a preceding streams_take(). */
 
-/* Finds the route to ADDRESS. It is HOP_UNKNOWN after a failure. */
+/* Returns the route to ADDRESS. Its kind is HOP_UNKNOWN after a failure. */
 struct hop streams_find_hop(struct streams *streams, const struct ip *address);
 
 struct stream_options {
     struct ip listen;
     struct probe_target backend;
-    struct hop hop; /* To the backend: HOP_INTERFACE, without a gateway. */
+    struct hop hop; /* The route to the backend: HOP_INTERFACE, without a router. */
 
-    /* The handshake has ended, or stream_receive() has news. It may close the stream. */
+    /* The handshake has ended, or stream_receive() has data or an end. The function may close the stream. */
     void (*on_ready)(void *data);
     void *data;
 };
@@ -56,8 +56,8 @@ struct stream_options {
 int stream_open(struct streams *streams, const struct stream_options *options,
                 struct stream **ret_stream);
 
-/* After an exchange, a FIN precedes the reset unless the backend has sent one. The loop frees the
- * memory. */
+/* Sends a reset. After an exchange, a FIN precedes it unless the backend has sent one. The memory
+ * is freed later, by the loop. */
 void stream_close(struct stream *stream);
 
 /* Returns the result of the handshake: 0, EINPROGRESS, ECONNREFUSED or EHOSTUNREACH. */
@@ -68,7 +68,7 @@ int stream_get_result(const struct stream *stream);
 ssize_t stream_send(struct stream *stream, const char *data, size_t size);
 ssize_t stream_receive(struct stream *stream, char *out, size_t size);
 
-/* Has ON_READY called soon if stream_receive() has more. */
+/* Calls ON_READY soon, if stream_receive() has more to return. */
 void stream_remind(struct stream *stream);
 
 #endif

@@ -6,7 +6,7 @@
 #include "traffic/net/probe_target.h"
 #include "traffic/net/socket_marks.h"
 
-#define TCP_SEGMENT_DATA_MAX 536 /* Of those that are sent. Every host takes so much. */
+#define TCP_SEGMENT_DATA_MAX 536 /* Bytes of data in a sent segment. Every host accepts so many. */
 #define TCP_SEGMENT_SIZE_MAX (64 + TCP_SEGMENT_DATA_MAX)
 #define TCP_SEGMENT_WINDOW   RULESET_PROBE_WINDOW
 
@@ -18,14 +18,14 @@ struct tcp_segment {
     uint8_t flags;    /* TH_SYN and so on. */
     const char *data; /* Borrowed. */
     size_t size;
-    uint16_t mark; /* Only for writing; see ip_packet.h. */
-    uint8_t hops;  /* The TTL. For writing, 0 stands for that of a client. */
+    uint16_t mark; /* Only for writing: the mark in the IP header (ip_packet.h). */
+    uint8_t hops;  /* The TTL. For writing, 0 stands for a client's usual TTL. */
 };
 
-/* Returns the size of the packet. */
+/* Writes the IP packet with SEGMENT to OUT, and returns its size. */
 size_t tcp_segment_write(const struct tcp_segment *segment, uint8_t out[TCP_SEGMENT_SIZE_MAX]);
 
-/* False: DATA is something else, a fragment, or cut off. The checksum isn't verified. */
+/* False: the IP packet DATA isn't TCP, is a fragment, or is truncated. The checksum isn't verified. */
 bool tcp_segment_parse(const uint8_t *data, size_t size, struct tcp_segment *ret_segment);
 
 #endif

@@ -13,14 +13,14 @@
 #include <stdlib.h>
 
 #define RESUMPTION_US (TLS_RESUMPTION_MS * UINT64_C(1000))
-#define PAUSE_US      (30 * RESUMPTION_US) /* Without tickets, after one may have caused a failure. */
+#define PAUSE_US      (30 * RESUMPTION_US) /* No tickets are offered after one may have failed. */
 
 struct tls_thread {
     uv_async_t async;
     pthread_t id;
     SSL_CTX *context; /* Only the thread uses it. NULL until it is needed. */
 
-    pthread_mutex_t lock; /* For the rest, and for LINK and IS_WAITING of the sessions. */
+    pthread_mutex_t lock; /* For the members below, and the sessions' LINK and IS_WAITING. */
     pthread_cond_t has_work;
     struct queue begun;
     struct queue fresh;
@@ -40,12 +40,12 @@ struct tls_session {
     bool is_waiting; /* In BEGUN or FRESH. */
 
     /* Only for the loop. */
-    void (*on_step)(void *data); /* NULL: it is closed, and is freed after its step. */
+    void (*on_step)(void *data); /* NULL: the session is closed, and freed after its step. */
     void *data;
     bool is_busy;
     uint64_t step_started_us;
     uint64_t own_us;
-    struct tls_ticket *ticket; /* Borrowed until it is closed, or NULL. */
+    struct tls_ticket *ticket; /* Borrowed until the session is closed, or NULL. */
     uint64_t created_us;
 
     /* These belong to the thread while IS_BUSY. */
@@ -87,7 +87,7 @@ static X509_STORE *new_store(const char *pem)
         X509_free(certificate);
     }
     BIO_free(text);
-    ERR_clear_error(); /* The end of the text is one. */
+    ERR_clear_error(); /* OpenSSL reports the end of the text as an error. */
     if (!ok) {
         X509_STORE_free(store);
         return NULL;
@@ -157,7 +157,7 @@ static struct probe_result describe_failure(const struct tls_session *s)
     return result;
 }
 
-/* Returns the result of the last call of OpenSSL; 1: the response is full. */
+/* Returns the result of the last call of OpenSSL, or 1 if the response's buffer is full. */
 static int talk(struct tls_session *s)
 {
     struct buffer *response = &s->output.response;
@@ -270,7 +270,7 @@ static void free_session(struct tls_session *session)
     free(session);
 }
 
-/* It takes only what is done by now, so a busy thread can't keep the loop here. */
+/* Takes only the sessions that are done by now, so a busy thread can't keep the loop here. */
 static void on_done(uv_async_t *async)
 {
     struct tls_thread *thread = async->data;
@@ -421,7 +421,7 @@ void tls_session_note_success(struct tls_session *session)
         !SSL_SESSION_is_resumable(SSL_get0_session(session->ssl))) {
         return;
     }
-    /* Without this, SSL_free() would void the state. It sends nothing. */
+    /* Without this, SSL_free() would invalidate the ticket. The call sends nothing. */
     SSL_set_shutdown(session->ssl, SSL_SENT_SHUTDOWN | SSL_RECEIVED_SHUTDOWN);
     assert(ticket->state == NULL);
     ticket->state = SSL_get1_session(session->ssl);

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define PACKET_SIZE_MAX (TCP_SEGMENT_WINDOW + 120) /* A network card joins segments. */
+#define PACKET_SIZE_MAX (TCP_SEGMENT_WINDOW + 120) /* A network card may join segments. */
 #define READS_MAX       256                        /* At a time. */
 
 #define N_RECENT 64
@@ -90,8 +90,8 @@ static bool attach_ports(const struct wire *wire, bool is_ipv4)
     return attach(wire->fd, code, sizeof code / sizeof *code);
 }
 
-/* Newer kernels serve a socket for IP after IP itself, and must then copy each packet that they forward. A
- * socket for all protocols gets a packet before. False: see errno. */
+/* Newer kernels serve a packet socket for IP after the IP stack, and must then copy each packet
+ * that they forward. A socket for all protocols is served before the IP stack. False: see errno. */
 static bool open_sockets(struct wire *wire, int family)
 {
     const struct sockaddr_ll address = {.sll_family = AF_PACKET, .sll_protocol = htons(ETH_P_ALL)};
@@ -102,7 +102,7 @@ static bool open_sockets(struct wire *wire, int family)
             return false;
         }
     }
-    /* Without a protocol it receives nothing, until it has its filter and is bound. */
+    /* Without a protocol the socket receives nothing, until it has its filter and is bound. */
     wire->fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     return wire->fd >= 0 && attach_ports(wire, family == 4) && probe_socket_enlarge(wire->fd) &&
            setsockopt(wire->fd, SOL_PACKET, PACKET_IGNORE_OUTGOING, &on, sizeof on) == 0 &&
@@ -119,8 +119,8 @@ static void close_sockets(const struct wire *wire)
     }
 }
 
-/* The socket gets a frame on a port, and again on its bond, bridge or VLAN interface. A segment that the
- * backend repeats arrives on the same interface, and isn't taken for such a duplicate. */
+/* The socket gets a frame from the physical interface, and again from its bond, bridge or VLAN. A segment
+ * that the backend repeats arrives on the same interface, and isn't taken for such a duplicate. */
 static bool is_duplicate(struct wire *wire, const struct tcp_segment *segment, int interface)
 {
     struct arrival *last = &wire->recent[(segment->sequence ^ segment->acknowledged) % N_RECENT];

@@ -1,8 +1,8 @@
 /* wire.h - sends TCP segments of one family to a chosen MAC address, and receives the answers.
  *
- * They pass neither the node's routes nor its firewall, as those of direct return's clients don't. The
- * node's own TCP gets the answers too, and would reset them. So they come to a few ports whose sockets
- * discard everything. All functions and callbacks run on the loop. */
+ * Like the packets of direct return's clients, the segments bypass the node's routes and firewall. The
+ * node's own TCP gets the answers too, and would reset them. So the segments come from a few ports
+ * whose sockets discard everything. All functions and callbacks run on the loop. */
 #ifndef LBSTATE_TRAFFIC_WIRE_H
 #define LBSTATE_TRAFFIC_WIRE_H
 
@@ -24,13 +24,13 @@ typedef void wire_receiver(void *data, const struct tcp_segment *segment);
 int wire_open(uv_loop_t *loop, int family, wire_receiver *receive, void *data,
               struct wire **ret_wire);
 
-/* The loop frees the memory. WIRE may be NULL. The kernel takes some milliseconds for it. */
+/* Closing takes the kernel some milliseconds. The loop frees the memory later. WIRE may be NULL. */
 void wire_close(struct wire *wire);
 
-/* Returns a port for the source of segments. INDEX is below WIRE_PORTS. */
+/* Returns one of the source ports for segments. INDEX is below WIRE_PORTS. */
 uint16_t wire_get_port(const struct wire *wire, unsigned index);
 
-/* A segment that can't be sent is lost, as it may be on the link. */
+/* A segment that can't be sent is dropped without an error, like one that the link loses. */
 void wire_send(const struct wire *wire, uint32_t interface, const struct mac *receiver,
                const struct tcp_segment *segment);
 
