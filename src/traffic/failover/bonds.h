@@ -1,5 +1,5 @@
-/* bonds.h - the warning of a dead link in a bond. The bond goes on with its other links, so nothing else
- * shows that the next loss cuts the node off. On the loop. */
+/* bonds.h - warns of a dead link in a bond. The bond goes on with its other links, so nothing else
+ * shows that the next loss cuts the node off. Runs on the loop. */
 #ifndef LBSTATE_TRAFFIC_BONDS_H
 #define LBSTATE_TRAFFIC_BONDS_H
 
@@ -7,8 +7,8 @@
 #include "traffic/direct/entrances.h"
 #include "traffic/link/link.h"
 
-/* Sets or clears its finding in FINDINGS. It names the first dead link of a bond that is one of PARENTS, or lies
- * below one through VLANs and a bridge. */
+/* Sets or clears the warning in FINDINGS. The warning names the first dead link of a bond that is
+ * one of PARENTS, or lies below one through VLANs and a bridge. */
 void bonds_check(struct findings *findings, const struct link *link,
                  const struct entrances *parents);
 

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-/* A holder that is blocked says so once a second. */
+/* A blocked holder sends FRAME_BLOCKED once a second, so this node hears one within this time. */
 #define BLOCK_HEARD_US UINT64_C(1500000)
 
 void conflict_check_follow(struct conflict_check *conflict_check,
@@ -18,7 +18,8 @@ void conflict_check_follow(struct conflict_check *conflict_check,
     }
 }
 
-/* This node may have started after the announcements. */
+/* True: the last holder has served the address. If this node has missed the announcements, it is
+ * enough that the holder has answered pings for a while without saying that it is blocked. */
 static bool was_served(const struct conflict_check *conflict_check, const struct link *link)
 {
     if (conflict_check->usage != USAGE_UNKNOWN) {

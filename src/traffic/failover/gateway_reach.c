@@ -28,7 +28,8 @@ struct default_route gateway_reach_find_route(void *data, const struct interface
         hop = route_lookup_find_default_through(routes, (uint32_t)interface->index, &own);
         route.exists |= hop.gateway.family != 0;
     }
-    /* A listen address has its own failover, and its holder can't ask for it. */
+    /* A gateway that is a listen address isn't checked: it has its own failover, and its holder
+     * would get no answer. */
     if (hop.gateway.family != 0 && vips_find(vips, &hop.gateway) == NULL) {
         route.interface = (int)hop.interface.index;
         route.gateway = hop.gateway;
@@ -43,7 +44,8 @@ struct client_search {
     bool is_found;
 };
 
-/* The key is an address, a protocol and a port. For UDP the set also has the clients on the link. */
+/* The key is an address, a protocol and a port. Only TCP counts: UDP includes clients on the
+ * link. */
 static void note_port(void *data, const struct raw_element *element)
 {
     struct client_search *search = data;
@@ -84,8 +86,8 @@ void gateway_reach_close(struct vips *vips)
     nfnetlink_close(vips->clients_socket);
 }
 
-/* A node that has never had a default route may have all clients on the link. The program of --notify may
- * take the route from a standby, and add it again with the address. */
+/* True: the fault may harm nobody. A node that never had a gateway may have all clients on the
+ * link. The program of --notify may remove a standby's route, and add it again with the address. */
 static bool may_be_harmless(const struct vip *vip)
 {
     const struct gateway *gateway = vip->gateway;
@@ -96,8 +98,8 @@ static bool may_be_harmless(const struct vip *vip)
     return gateway->is_backup || gateway->has_clients;
 }
 
-/* A gateway that has never answered any node may have no clients behind it. The replies of direct return
- * pass no node, so only the way of the requests counts for it. */
+/* A gateway that has never answered any node may have no clients behind it. With direct return the
+ * replies pass no node, so only a gateway that has answered this node counts. */
 static bool loses_clients(const struct gateway *gateway, bool is_direct)
 {
     if (is_direct) {
@@ -107,7 +109,8 @@ static bool loses_clients(const struct gateway *gateway, bool is_direct)
            (gateway->state == GATEWAY_SILENT && gateway->peers != PEERS_NO_BETTER);
 }
 
-/* The other nodes are unfit before the one that has the address, so that it goes to none of them. */
+/* The node that has the address becomes unfit last, so that no equally bad node gets the
+ * address. */
 static enum finding_severity judge(const struct vip *vip, const struct catalog_record *record)
 {
     enum gateway_peers needed = vip_is_wanted(vip) ? PEERS_BETTER_FOR_LONG : PEERS_BETTER;
@@ -121,15 +124,15 @@ static enum finding_severity judge(const struct vip *vip, const struct catalog_r
     return loses_clients(vip->gateway, vip->is_direct) ? FINDING_UNSERVED : FINDING_WARNING;
 }
 
-/* A rule may route the replies without a default route. So unless another node has one, only the clients
- * can show a fault (host_path.h). */
+/* An `ip rule` may route the replies without a default route. So a missing route is a fault only if
+ * another node has one; otherwise host/host_path.h judges by the clients. */
 static bool has_fault(const struct gateway *gateway, bool is_direct)
 {
     return gateway->state == GATEWAY_SILENT ||
            (gateway->state == GATEWAY_UNROUTED && gateway->peers != PEERS_NO_BETTER && !is_direct);
 }
 
-/* Before schema 7, the records read as if the key were false. */
+/* Before schema 7, every record reads as if GATEWAY_FAILOVER_KEY were false. */
 static const char *advise_on_key(const struct gateway *gateway, const struct catalog_record *record)
 {
     if (!record->has_gateway_failover) {

@@ -30,7 +30,7 @@ static bool is_own(const struct handover *handover)
     return handover->state == HANDOVER_WANTED || handover->state == HANDOVER_REQUESTED;
 }
 
-/* Begins the wait of STATE anew, also if VIP has STATE already. */
+/* Enters STATE and restarts its wait, also if VIP is in STATE already. */
 static void enter(struct vip *vip, enum handover_state state)
 {
     struct handovers *all = &vip->vips->handovers;
@@ -66,8 +66,8 @@ void handover_note_request(struct vip *vip, const struct frame *request)
     vips_mark(vip);
 }
 
-/* A daemon that hears nobody, or has just been cut off, announces the address because it takes this
- * node for dead. */
+/* Only a daemon that hears this node can have granted the request. One that hears nobody, or has
+ * just been cut off, announces the address because it takes this node for dead. */
 bool handover_is_granted(const struct vip *vip, const struct frame *frame)
 {
     const struct segments *segments = link_get_segments(vip->vips->link);
@@ -106,8 +106,8 @@ static void request(struct vip *vip)
 {
     bool is_sent;
 
-    /* A daemon that was frozen has read the last request late. Its probes may have met a recovery that
-     * this node hasn't seen yet, and it would grant the next request. */
+    /* A daemon that was frozen has read the last request late, and its probes may see a recovery
+     * that this node hasn't seen yet. So this node probes again before its next request. */
     if (note_daemons(vip) && vip->handover.state == HANDOVER_REQUESTED && vip->health != NULL &&
         vip->reach.lacks_port) {
         health_repeat_failed(vip->health);
@@ -116,7 +116,7 @@ static void request(struct vip *vip)
     }
     is_sent = link_request_handover(vip->vips->link, &vip->address, vip->handover.interface,
                                     vip->handover.needs_gateway);
-    /* The other nodes probe now. They must not be the first to see a recovery. */
+    /* The request makes the other nodes probe. This node does, too, to see a recovery no later. */
     if (is_sent && vip->handover.state == HANDOVER_WANTED && vip->health != NULL) {
         health_repeat_failed(vip->health);
     }

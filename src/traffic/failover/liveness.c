@@ -8,7 +8,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define ITEMS_MAX 64 /* Of "heard" and of "stand_ins". */
+#define ITEMS_MAX 64 /* The most entries in a lease's "heard", and in its "stand_ins". */
 
 void liveness_close(struct liveness *liveness)
 {
@@ -20,7 +20,7 @@ void liveness_close(struct liveness *liveness)
     }
 }
 
-/* The ids of members are positive as signed numbers. */
+/* Member ids are at most INT64_MAX, so the set high bits keep a MAC address apart from them. */
 uint64_t liveness_id_of(const struct frame *frame)
 {
     uint64_t id = UINT64_MAX;
@@ -96,8 +96,8 @@ static void count(struct liveness_address *entry, struct liveness_group *group)
     group->n_served += entry->facts.is_served;
 }
 
-/* Usually the holder has had a group's first address for the longest time, so the holder surely
- * knows of that address. */
+/* A new address goes last. The holder has usually had the first one longest, so it surely answers
+ * for that one. */
 void liveness_set(struct liveness *liveness, struct liveness_address *entry,
                   const struct liveness_facts *facts, bool has_spoken)
 {
@@ -155,7 +155,8 @@ static void unite(struct liveness *liveness, struct liveness_group *group)
     }
 }
 
-/* GROUP keeps its observed address, because the pings for another one must prove the kernel anew. */
+/* GROUP keeps its pinged address, because a change would restart the test of the holder's
+ * kernel. */
 void liveness_regroup(struct liveness *liveness, struct liveness_group *group,
                       const struct silence *silence)
 {
@@ -214,7 +215,7 @@ void liveness_settle(struct liveness *liveness, struct link *link)
     liveness->has_changed = false;
 }
 
-/* True: GROUP has a successor that answers. */
+/* True: a machine other than the stored holder has the addresses of GROUP, and answers. */
 static bool hears_successor(const struct liveness_group *group, const struct link *link,
                             bool *ret_is_failing)
 {
@@ -239,7 +240,7 @@ size_t liveness_count_served(const struct liveness *liveness)
     return n;
 }
 
-/* Only a holder notes a successor that is no known member. */
+/* Only the stored holder tracks a successor that is no known member, so all these are yielded. */
 size_t liveness_count_yielded(const struct liveness *liveness, const struct link *link)
 {
     size_t n = 0;
@@ -260,7 +261,7 @@ struct heard {
     struct silence silence;
 };
 
-/* Each holder counts with the link on which it was heard last. */
+/* A holder on several links counts with its shortest silence. */
 static size_t gather_heard(const struct liveness *liveness, const struct link *link,
                            struct heard all[ITEMS_MAX])
 {
@@ -285,7 +286,7 @@ static size_t gather_heard(const struct liveness *liveness, const struct link *l
     return n;
 }
 
-/* Lowers *LEFT_MS to the time until a holder with the silence SILENT_MS counts as lost. */
+/* Writes SILENT_MS under KEY, and lowers *LEFT_MS to the time until the holder counts as lost. */
 static void write_silence(struct json_writer *w, const char *key, uint64_t silent_ms,
                           unsigned extra_failover_ms, uint64_t *left_ms)
 {
@@ -315,7 +316,8 @@ static uint64_t write_heard(const struct liveness *liveness, const struct link *
             write_silence(w, "kernel_silent_ms", silence->kernel_ms, liveness->extra_failover_ms,
                           &left_ms);
         }
-        /* A daemon without records serves by the rules of its last run, and checks no backend. */
+        /* A daemon without records checks no backend, so it can't say that its clients are
+         * served. */
         if (silence->is_private &&
             (silence->speaker.revision != 0 || silence->speaker.is_failing)) {
             json_write_integer_member(w, "failing", silence->speaker.is_failing);

@@ -1,6 +1,6 @@
-/* liveness.h - listens on each link for the other machines that have addresses, by one address of
- * each machine. The leader needs the result to tell a dead holder from a holder whose lbstated is
- * away. A stand-in needs it to take over. */
+/* liveness.h - finds out whether the other holders are alive. It groups the addresses by machine
+ * and link, and has one address of each group pinged. The leader needs the result to tell a dead
+ * holder from one whose lbstated is away. A stand-in needs it to take over. */
 #ifndef LBSTATE_TRAFFIC_LIVENESS_H
 #define LBSTATE_TRAFFIC_LIVENESS_H
 
@@ -9,35 +9,35 @@
 #include "traffic/link/link.h"
 
 struct liveness {
-    struct liveness_group *groups; /* Read-only. NULL: none. */
+    struct liveness_group *groups; /* A linked list, or NULL. Read-only. */
 
-    /* Set by the owner: see catalog_get_extra_failover_ms(). The leader waits so much longer for a silent holder. */
+    /* The leader waits so much longer than usual for a silent holder. Set by the owner. */
     unsigned extra_failover_ms;
 
     bool has_changed; /* Private. */
 };
 
-/* What the addresses of a group share. */
+/* Addresses with the same key are in one group. */
 struct liveness_key {
-    uint64_t holder_id; /* By the store. */
-    uint64_t member_id; /* Who is asked: the holder, or its successor by liveness_id_of(). */
+    uint64_t holder_id; /* The holder that the store names. */
+    uint64_t member_id; /* The pinged machine: the holder, or its successor's liveness_id_of(). */
     int interface;
-    bool is_stranded; /* A holder that lives may not answer for the addresses. */
+    bool is_stranded; /* The holder may not answer for the addresses, although it is alive. */
 };
 
-/* Which addresses with its key a group takes. */
+/* Which kinds of address a group takes; see liveness_regroup(). */
 enum liveness_kind { LIVENESS_ANY, LIVENESS_BALANCERS, LIVENESS_FLOATING };
 
-/* Read-only. */
+/* The addresses that one machine has on one link. Read-only. */
 struct liveness_group {
     struct liveness_group *next;
     struct liveness_key key;
-    struct queue addresses; /* The first address is observed. */
+    struct queue addresses; /* Only the first address is pinged. */
     size_t n_addresses;
     size_t n_taken;  /* The addresses for which this node stands in. */
     size_t n_served; /* Those of N_TAKEN for which this node answers. */
     struct pinged *pinged;
-    /* The member's silence is over, but the link doesn't know before liveness_settle(). */
+    /* The member has just spoken, so liveness_settle() will restart the count of its silence. */
     bool restarts;
 
     /* Private. */
@@ -51,40 +51,40 @@ struct liveness_group {
 
 struct liveness_facts {
     struct liveness_key key;
-    struct route route; /* The address of its subnet is the listen address. */
-    bool is_quick;      /* The address' network shortens the failover. */
+    struct route route; /* Its subnet.address is replaced by the listen address. */
+    bool is_quick;      /* The network has a traffic.failover_ms below the default. */
     bool is_floating;
     bool is_taken;
     bool is_served;
 };
 
-/* An address for which another machine should answer. Embedded in its owner, and zeroed at first. */
+/* An address for which another machine should answer. Embedded in its owner; zeroed at first. */
 struct liveness_address {
     /* Read-only. */
-    struct liveness_group *group; /* NULL: the entry isn't set. */
+    struct liveness_group *group; /* NULL: liveness_set() hasn't added the entry. */
     struct queue in_group;
     struct liveness_facts facts;
 };
 
-/* The addresses needn't have been removed. The link frees its part. */
+/* Frees the groups, even if they still have addresses. The link frees their pings. */
 void liveness_close(struct liveness *liveness);
 
-/* HAS_SPOKEN: the member has just claimed the address. So the member isn't silent, and is asked for
- * this address. */
+/* Adds or updates ENTRY. HAS_SPOKEN: the member has just claimed the address, so its silence ends,
+ * and this address becomes the pinged one. */
 void liveness_set(struct liveness *liveness, struct liveness_address *entry,
                   const struct liveness_facts *facts, bool has_spoken);
 
-/* Does nothing unless ENTRY is set. */
+/* Removes ENTRY from its group, if it has one. */
 void liveness_remove(struct liveness *liveness, struct liveness_address *entry);
 
-/* A daemon without records finds its load balancers in the rules, and its floating addresses on the
- * interface. Either may be gone. So each kind has a group of its own until the daemon has records. To be
- * called with each new SILENCE of GROUP. It may add a group at the list's head, and frees none. */
+/* Call it with each new SILENCE of GROUP. While the pinged daemon has no records, this splits GROUP
+ * into load balancers and floating addresses: such a daemon finds those in the rules and on the
+ * interface, and either may be gone. It may add a group at the list's head, and frees none. */
 void liveness_regroup(struct liveness *liveness, struct liveness_group *group,
                       const struct silence *silence);
 
-/* Returns the member's id of the sender of FRAME. If the id is unknown, the sender's MAC address
- * stands for it. */
+/* Returns the member id of the sender of FRAME. If that is unknown, returns a number above
+ * INT64_MAX that contains the sender's MAC address. */
 uint64_t liveness_id_of(const struct frame *frame);
 
 static inline bool liveness_is_member(uint64_t id)
@@ -92,14 +92,14 @@ static inline bool liveness_is_member(uint64_t id)
     return id != 0 && id <= INT64_MAX;
 }
 
-/* Tells LINK what to ask for. */
+/* Passes the changes of the groups on to LINK, which sends the pings. Frees empty groups. */
 void liveness_settle(struct liveness *liveness, struct link *link);
 
 /* Returns for how many addresses this node answers as a stand-in. */
 size_t liveness_count_served(const struct liveness *liveness);
 
-/* Returns how many addresses are yielded to machines that serve them, and that no entry of
- * "stand_ins" covers. */
+/* Returns how many addresses this node has yielded to machines that serve them, but are no known
+ * members. The "stand_ins" of a lease don't count those. */
 size_t liveness_count_yielded(const struct liveness *liveness, const struct link *link);
 
 /* Writes the members "heard" and "stand_ins" of a lease, for the member OWN_ID. Returns the

@@ -1,4 +1,5 @@
-/* shutdown.h - lets short connections finish before this node gives its addresses up. On the loop. */
+/* shutdown.h - lets short connections finish before the node gives its addresses up. On the
+ * loop. */
 #ifndef LBSTATE_TRAFFIC_SHUTDOWN_H
 #define LBSTATE_TRAFFIC_SHUTDOWN_H
 
@@ -7,7 +8,7 @@
 
 enum shutdown_drain { DRAIN_NONE, DRAIN_BEFORE_LEAVING, DRAIN_WHILE_SILENT };
 
-/* Zeroed at first. It must live until the loop has ended. */
+/* The state of the drain. Zeroed at first, and must live until the loop has ended. */
 struct shutdown {
     /* Private. */
     enum shutdown_drain drain;
@@ -17,15 +18,15 @@ struct shutdown {
     struct syn_relay *relay; /* May be NULL. */
 };
 
-/* Calls session_leave(), now or after the drain. To be called at most once. */
+/* Begins the drain, and calls session_leave() now or after the drain. Call it at most once. */
 void shutdown_begin(struct shutdown *shutdown, uv_loop_t *loop, struct session *session,
                     const struct vips *vips);
 
-/* To be called after the session has stopped, and before the floating addresses are removed. Without a
- * leader, it blocks for the drain. */
+/* Call it after the session has stopped, and before the floating addresses are removed. Without a
+ * leader, the drain happens here, and the call blocks. */
 void shutdown_finish_drain(struct shutdown *shutdown);
 
-/* Blocks until the next holders have the waiting clients, or until the pause has ended. */
+/* Blocks until the next holders have got the kept SYNs, or until the pause has ended. */
 void shutdown_close(struct shutdown *shutdown);
 
 #endif

@@ -1,10 +1,10 @@
 /* syn_pause.h - makes new TCP clients wait while this node hands its addresses over.
  *
- * A move resets the connections of NAT and of floating addresses, however short they are. So the rules drop
- * their SYNs just before, and log them for syn_relay.h.
+ * A move resets the connections of NAT and of floating addresses, however short they are. So the
+ * rules drop new SYNs just before the move, and log them for syn_relay.h.
  *
- * A packet over loopback begins the pause of an address, as in mute.h. The pause ends by itself, also if the
- * daemon dies. */
+ * The daemon starts the pause of an address by sending a packet to the rules over loopback. The
+ * pause ends by itself, even if the daemon dies. */
 #ifndef LBSTATE_TRAFFIC_SYN_PAUSE_H
 #define LBSTATE_TRAFFIC_SYN_PAUSE_H
 
@@ -12,7 +12,7 @@
 #include "rules/ip.h"
 
 #define SYN_PAUSE_MS    2000
-#define SYN_PAUSE_GROUP 27748 /* For nflog.h. */
+#define SYN_PAUSE_GROUP 27748 /* The NFLOG group of the dropped SYNs. */
 
 /* Drops the SYNs to ADDRESS for SYN_PAUSE_MS, if the rules are loaded. Doesn't block. ERROR_IO. */
 MUST_CHECK int syn_pause_begin(const struct ip *address, struct error *error);

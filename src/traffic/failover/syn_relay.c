@@ -24,11 +24,11 @@
 #define MS UINT64_C(1000)
 
 #define TURN_MS     10
-#define LINGER_MS   150  /* After the last move: for slow neighbours, and the delay of nflog.h. */
-#define REPEATED_MS 1000 /* By then the client has sent another SYN, or has given up. */
-#define BATCHES_MAX 64   /* Of frames, for one socket in one turn. */
+#define LINGER_MS   150  /* The relay's time after the last move, for slow neighbours and NFLOG. */
+#define REPEATED_MS 1000 /* A kept SYN expires then: its client has repeated it, or given up. */
+#define BATCHES_MAX 64   /* The most batches of frames that one turn reads from a socket. */
 
-/* The longest header. A client of TCP Fast Open repeats the data that is cut off. */
+/* Only the TCP header is kept. A client of TCP Fast Open sends its data again. */
 #define SEGMENT_SIZE_MAX 60
 
 static const enum socket_kind announcement_kinds[] = {SOCKET_ARP, SOCKET_ND};
@@ -38,7 +38,7 @@ struct destination {
     struct hash_entry entry;
     struct paused_address address;
     bool has_moved;
-    struct mac holder; /* Only if HAS_MOVED. */
+    struct mac holder; /* With HAS_MOVED: the machine that has announced the address. */
 };
 
 struct syn {
@@ -58,12 +58,12 @@ struct syn_relay {
     size_t n_sent;
     struct syn kept[SYN_RELAY_KEPT_MAX]; /* Oldest first. */
     size_t n_kept;
-    struct hash_table table; /* Of DESTINATIONS. */
+    struct hash_table table; /* DESTINATIONS by address. */
     size_t n_moved;
     struct destination destinations[];
 };
 
-/* Only the link of the address counts. A SYN from another link would evade the next holder's firewall. */
+/* Only the address's own link counts: a SYN from another would evade the next holder's firewall. */
 static struct destination *find(const struct syn_relay *relay, const struct ip *ip, int interface)
 {
     struct destination *found = hash_table_object(hash_table_find(&relay->table, ip, sizeof *ip),
@@ -118,7 +118,7 @@ static bool send_syn(int fd, const struct syn *syn)
     return sendto(fd, syn->packet, syn->size, 0, (const struct sockaddr *)&to, sizeof to) >= 0;
 }
 
-/* A SYN that the interface doesn't take stays for the next turn. */
+/* Sends the kept SYNs whose address has moved. One that the interface refuses stays for later. */
 static void send_syns(struct syn_relay *relay)
 {
     const uint64_t now_us = clock_monotonic_us();
@@ -170,7 +170,8 @@ static int read_announcements(struct syn_relay *relay, int fd, struct error *err
     return rv;
 }
 
-/* The sleep follows the announcements, so that routers and backends know the next holder before they answer. */
+/* The relay sleeps after reading announcements, so that routers and backends learn the next holder
+ * before they answer a SYN. */
 static void *run(void *data)
 {
     struct syn_relay *relay = data;

@@ -11,7 +11,7 @@ void ties_set(struct vip *vip, const struct ip *with)
     vip->vips->n_tied += vip->tie.with.family != 0;
 }
 
-/* Halves the path, so that a long chain of keys is walked once. */
+/* Union-find with path halving, so that a long chain of ties is walked only once. */
 static struct vip_tie *find_root(struct vip_tie *tie)
 {
     while (tie->parent != tie) {
@@ -21,8 +21,8 @@ static struct vip_tie *find_root(struct vip_tie *tie)
     return tie;
 }
 
-/* Addresses that name the same missing record are a group, as for the leader. MISSING has the first
- * tie for each such record. NULL: TIE has no partner so far. */
+/* Addresses that are tied to the same missing record form a group, as they do for the leader.
+ * MISSING has the first tie for each such record. NULL: TIE has no partner so far. */
 static struct vip_tie *find_partner(struct vips *vips, struct hash_table *missing,
                                     struct vip_tie *tie)
 {

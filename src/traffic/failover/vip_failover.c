@@ -7,10 +7,10 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-/* A confirmed holder waits this long for the leader to give the next address to its stand-in. */
+/* A confirmed holder waits this long for the leader to assign a yielded address to its stand-in. */
 #define HAND_OVER_US UINT64_C(3000000)
 
-/* The first request for a hand-over finds this much silence for each address on the dead link. */
+/* If a link dies, its holder has been silent this long when its first hand-over request arrives. */
 #define FALLING_SILENT_MS (FAILOVER_HANDOVER_GAP_MS - 2 * PINGS_INTERVAL_MS)
 
 enum takeover vip_failover_judge(const struct silence *silence, unsigned failover_ms, bool is_unfit)
@@ -18,8 +18,7 @@ enum takeover vip_failover_judge(const struct silence *silence, unsigned failove
     const struct line *line = &silence->line;
     uint64_t wait_ms =
         FAILOVER_TURN_MS * (uint64_t)(line->n_before + (is_unfit ? line->n_others : 0));
-    /* A public answer doesn't say that a daemon stops. A daemon that this node hasn't heard may
-     * have said so. */
+    /* Only a private answer says whether the daemon stops. Without one, it may be restarting. */
     bool may_restart = !silence->is_private || silence->speaker.is_stopping;
     unsigned daemon_ms = may_restart ? FAILOVER_STOPPING_MS : FAILOVER_SILENT_MS;
 
@@ -39,7 +38,7 @@ static void restart(struct vip *vip, enum vip_state state, struct vip_cause caus
     vip_enter(vip, state, cause);
 }
 
-/* The node wants the address that the machine with PEER_ID has had. */
+/* Begins to take the address that the machine with PEER_ID has had. */
 static void take_from(struct vip *vip, uint64_t peer_id, const char *reason)
 {
     restart(vip, VIP_PROBING,
@@ -62,7 +61,7 @@ static void note_successor(struct vip *vip, uint64_t successor)
                                           .has_spoken = true};
 }
 
-/* The sender of FRAME has the address now. */
+/* Gives the address up to the sender of FRAME. */
 static void yield(struct vip *vip, const struct frame *frame, const char *reason)
 {
     vip_enter(vip, vip->is_assigned ? VIP_YIELDED : VIP_BACKUP,
@@ -85,7 +84,8 @@ void vip_failover_follow(struct vip *vip, const struct catalog_record *record, b
     uint64_t holder = record == NULL ? 0 : record->holder;
     bool stands_in = vip_stands_in(vip) && !is_assigned && holder != 0;
 
-    /* An address that was yielded before the records came stays yielded. */
+    /* A new holder resets the state. The first known holder doesn't, so a yielded address stays
+     * so. */
     if (holder != s->holder && s->holder != 0) {
         if (stands_in) {
             stop_standing_in(vip, "The leader has given it to another member");
@@ -94,12 +94,14 @@ void vip_failover_follow(struct vip *vip, const struct catalog_record *record, b
         *s = (struct vip_failover){0};
     }
     s->holder = holder;
-    /* An earlier run may have stood in. If it hasn't, the holder meets this node's challenges. */
+    /* An adopted address may be one for which the last run stood in. If not, the real holder
+     * answers this node's challenges, and wins. */
     if (vip->is_adopted && vip->vips->member_id != 0) {
         vip->is_adopted = false;
         stands_in = vip_is_answered(vip) && !is_assigned && holder != 0;
     }
-    /* A machine without a known id may be the holder. One with this node's id is its clone or original. */
+    /* A successor without a known id may be the holder. One with this node's id is a clone, and
+     * stays. */
     if ((s->successor == holder && holder != vip->vips->member_id) ||
         (!is_assigned && !liveness_is_member(s->successor))) {
         s->successor = 0;
@@ -185,12 +187,13 @@ bool vip_failover_on_usage(struct vip *vip, const struct frame *frame)
     if (vip_is_answered(vip) || s->holder == 0) {
         return false;
     }
-    /* The holder answers pings for an address while this node loads the rules to take it. */
+    /* While this node loads the rules to take the address, the old holder still answers pings. */
     if ((s->is_pulled || s->is_handed_over) && frame->is_private &&
         frame->priority < PRIORITY_PULLED) {
         return false;
     }
-    /* A holder that is about to answer gives way only to a stand-in that has met its probe. */
+    /* A stored holder that is about to answer yields only to a stand-in that has answered its
+     * probe. */
     if (vip_is_wanted(vip)) {
         if (vip->is_assigned && !(is_stand_in && !vip->is_held)) {
             return false;
@@ -206,7 +209,7 @@ bool vip_failover_on_usage(struct vip *vip, const struct frame *frame)
     return true;
 }
 
-/* False: the silence of GROUP allows no judgement now. */
+/* False: the silence of GROUP is unknown or outdated now. */
 static bool get_silence(const struct vips *vips, const struct liveness_group *group,
                         struct silence *ret_silence)
 {
@@ -226,7 +229,7 @@ static bool fails(const struct vip *vip)
     return vip_is_answered(vip) && vip->reach.lacks_port;
 }
 
-/* A pulled load balancer would be pulled again after its hand-over, unless the whole group leaves. */
+/* A pulled load balancer is handed over only with its whole group, or it would be pulled again. */
 enum handover_need vip_failover_get_need(const struct vip *vip)
 {
     enum handover_need need = vip_is_answered(vip) && !vip->is_assigned && vip->vips->n_tied > 0
@@ -271,7 +274,8 @@ static struct tie_facts describe(const struct vip *vip)
                       link_get_silence(vip->vips->link, group->pinged, &silence) &&
                       silence.daemon_ms >= FAILOVER_PULL_MS && !silence.line.is_isolated;
     } else if (vip->failover.successor != 0) {
-        /* Nobody pulls from a stand-in, so the stand-in must hand each address over. */
+        /* Tied addresses are never pulled from a stand-in, so the stand-in must hand each one
+         * over. */
         facts.would_stay = !is_asked_and_passes(vip);
         facts.is_apart =
             get_silence(vip->vips, group, &silence) && silence.daemon_ms < FAILOVER_SILENT_MS;
@@ -283,8 +287,8 @@ static struct tie_facts describe(const struct vip *vip)
     return facts;
 }
 
-/* Only the first node in line announces without a challenge, and only if it has heard the other
- * machine fall silent. */
+/* Only the first node in line announces without a challenge, and only if it has itself heard the
+ * holder before the silence. */
 static void take(struct vip *vip, const struct silence *silence, enum takeover takeover)
 {
     bool is_machine = takeover == TAKEOVER_MACHINE_SILENT;
@@ -304,12 +308,13 @@ void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
     struct vips *vips = vip->vips;
     struct vip_failover *s = &vip->failover;
 
-    /* Only a node that doesn't have the address watches it. */
+    /* Only a node that pings the address for another machine can be its successor. */
     if (vip->monitored.group == NULL || vip_is_wanted(vip) || !vips_is_willing(vips) ||
         frame->speaker.revision > (uint64_t)vips->catalog.revision) {
         return;
     }
-    /* A sender that is cut off may not know that a third node has the address by now. */
+    /* Only the pinged machine may ask: a sender that is cut off may not know that it has lost the
+     * address. */
     if (liveness_id_of(frame) != vip->monitored.group->key.member_id) {
         return;
     }
@@ -320,14 +325,15 @@ void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
     }
 }
 
-/* All requested addresses of a group are taken at once, or the sender would keep the rest. */
+/* All requested addresses of a tied group are taken at once, or the sender would keep the rest. */
 static bool takes_over(const struct vip *vip, struct tie_facts facts)
 {
     if (facts.offer == NEED_NONE || facts.is_refused || !is_asked_and_passes(vip) ||
         (facts.offer == NEED_GATEWAY && facts.lacks_gateway)) {
         return false;
     }
-    /* A floating address whose service fails goes to any that passes, and pulls its group from a holder. */
+    /* A floating address whose service fails goes to any node whose service passes. That node then
+     * pulls the tied addresses from the holder. */
     return (vip->floating != NULL && vip->failover.successor == 0 && facts.offer == NEED_ANY) ||
            (!facts.is_unfit && !facts.would_stay);
 }
@@ -353,8 +359,8 @@ static void grant(struct vip *vip, struct tie_facts facts)
     vip->conflict_check.usage = USAGE_SERVED;
 }
 
-/* Requests come in bursts, for which the groups are gathered once. A grant must not wait for a
- * timer: takers that decide together meet in a contest, whose winner is the same for each address. */
+/* Requests come in bursts, so the groups are gathered once for a burst. A grant must not wait for a
+ * timer: nodes that take addresses at the same time get the same winner for each address. */
 void vip_failover_grant(struct vips *vips)
 {
     if (!vips->failovers.has_offers) {
@@ -389,16 +395,16 @@ void vip_failover_on_handover_taken(struct vip *vip, const struct frame *frame)
     yield(vip, frame, reason);
 }
 
-/* An evacuated node is the last resort. That node's own service may be stopped for the
- * maintenance. */
+/* An evacuated node stands in only as the last resort. For a floating address its service must
+ * pass, because that may be stopped for the maintenance. */
 static bool may_stand_in(const struct vip *vip, const struct line *line)
 {
     return vips_is_willing(vip->vips) || (vips_can_stand_in(vip->vips) && line->n_others == 0 &&
                                           (vip->floating == NULL || floats_passes(vip)));
 }
 
-/* On a split link the leader knows that both sides live, and the clients may reach both. Old
- * records may have an address that is deleted, so the daemon with newer records decides. */
+/* Nobody stands in on a split link: the leader knows that both sides live, and clients may reach
+ * both. Nor does a node with outdated records, which may still have a deleted address. */
 static void consider(struct vips *vips, const struct liveness_group *group,
                      const struct silence *silence)
 {
@@ -428,8 +434,9 @@ static void consider(struct vips *vips, const struct liveness_group *group,
     }
 }
 
-/* Nobody pulls from a stand-in, so it must hand over all that it has of a group. Two takers may have
- * split a group. It then goes to the lower member's id, unless that member couldn't serve all of it. */
+/* Nobody pulls from a stand-in, so a stand-in must hand over all that it has of a group. If two
+ * stand-ins have split a group, it goes to the lower member id, unless that one can't serve it
+ * all. */
 static enum handover_need find_group_need(const struct vips *vips, struct tie_facts facts)
 {
     if (facts.fails ||
@@ -441,7 +448,7 @@ static enum handover_need find_group_need(const struct vips *vips, struct tie_fa
                : NEED_NONE;
 }
 
-/* True: the holder has won other addresses on the link of VIP back. So it isn't silent there, and this
+/* True: the holder has won back other addresses on VIP's link. So it isn't silent there, and this
  * stand-in would never pull the rest of the group. */
 static bool misses_pull(const struct vip *vip, struct tie_facts facts,
                         const struct silence *silence)
@@ -451,8 +458,8 @@ static bool misses_pull(const struct vip *vip, struct tie_facts facts,
            silence->daemon_ms < FALLING_SILENT_MS;
 }
 
-/* The holder may still answer for a tied address on another link. If the holder has a leader, the
- * leader moves both addresses. */
+/* Pulls the addresses that are tied to taken ones, for which the holder may still answer on another
+ * link. If the holder has a leader, the leader moves them instead. */
 static void follow_ties(const struct liveness_group *group, const struct silence *silence)
 {
     bool may_pull = group->key.member_id == group->key.holder_id && silence->is_private &&
@@ -472,7 +479,8 @@ static void follow_ties(const struct liveness_group *group, const struct silence
             s->group_need = need;
             vips_mark(vip);
         }
-        /* The holder has taken such an address back at this node's request, and would do so again. */
+        /* The holder takes a failing pulled address back on request, so pulling again would
+         * loop. */
         s->was_pulled_in_vain = facts.fails && (s->is_pulled || s->was_pulled_in_vain);
         if (s->is_pulled && !facts.is_taken) {
             stop_standing_in(vip, "The address to which it is tied has left");
@@ -540,7 +548,8 @@ void vip_failover_take(struct vips *vips)
     }
 }
 
-/* A move back to this node would reset the connections again. */
+/* The address stays with a sound successor, because a move back would reset the connections
+ * again. */
 bool vip_failover_hands_over(const struct vip *vip)
 {
     const struct vips *vips = vip->vips;
@@ -564,8 +573,7 @@ static bool has_unwilling_successor(const struct vip *vip)
            !silence.speaker.is_stopping;
 }
 
-/* True: the successor of VIP answers, and this node's own service, its way to the backends or its
- * gateway fails. */
+/* True: the successor of VIP answers, while this node's service, backends or gateway fail. */
 static bool is_better_off(const struct vip *vip)
 {
     bool has_fault =
@@ -577,8 +585,8 @@ static bool is_better_off(const struct vip *vip)
            silence.daemon_ms < FAILOVER_SILENT_MS;
 }
 
-/* A lease has room for only a few hundred refusals, so the wait for the leader lasts while
- * addresses move. */
+/* A lease can report only a few hundred yielded addresses. So the wait for the leader starts again
+ * whenever their number changes. */
 void vip_failover_confirm(struct vips *vips, uint64_t until_us, bool was_confirmed)
 {
     struct vip_failovers *all = &vips->failovers;

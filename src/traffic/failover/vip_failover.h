@@ -1,6 +1,6 @@
-/* vip_failover.h - who has an address while the holder that the store names doesn't have it.
- * Decides when this node stands in, yields, and takes back (doc/development/traffic-protocol.md). A
- * part of vips.h. */
+/* vip_failover.h - moves addresses without the leader. It decides when this node stands in for a
+ * silent holder, yields an address, and takes it back (doc/development/traffic-protocol.md). A part
+ * of vips.h. */
 #ifndef LBSTATE_TRAFFIC_VIP_FAILOVER_H
 #define LBSTATE_TRAFFIC_VIP_FAILOVER_H
 
@@ -14,28 +14,27 @@ struct vips;
 /* Embedded in struct vip, and zeroed at first. */
 struct vip_failover {
     /* Read-only. */
-    uint64_t successor; /* The other machine that has the address, by liveness_id_of(). 0: none. */
-    bool is_urgent;     /* See struct claim_terms, also for the next. */
+    uint64_t successor; /* The liveness_id_of() a machine that has the address instead, or 0. */
+    bool is_urgent;     /* This and IS_PULLED become the terms of the claim (link/claims.h). */
     bool is_pulled;
-    bool was_pulled_in_vain; /* It was pulled, and the group's clients fail here ever since. */
+    bool was_pulled_in_vain; /* This node has pulled the address, and the group has failed since. */
 
     /* Private. */
-    enum handover_need group_need; /* For which this stand-in gives up the group of traffic.with. */
-    enum handover_need
-        offer;           /* Until vip_failover_grant(): a request has come, and the checks pass. */
-    bool is_handed_over; /* So a holder that lives doesn't answer for the address. */
-    bool has_spoken;     /* See liveness_set(). */
+    enum handover_need group_need; /* Why this stand-in gives up its group of tied addresses. */
+    enum handover_need offer;      /* The need of a request that vip_failover_grant() may grant. */
+    bool is_handed_over; /* Taken on request, so the holder is alive but doesn't answer for it. */
+    bool has_spoken;     /* The successor has just claimed the address. */
     uint64_t holder;
 };
 
 /* Embedded in struct vips, and zeroed at first. */
 struct vip_failovers {
-    bool has_silence; /* Set by the owner: see on_silence() of the link. */
+    bool has_silence; /* Set by the owner when the link has sent a round of pings. */
 
     /* Private. */
     bool has_offers;
-    size_t n_yielded;       /* At the last confirmation. */
-    uint64_t takes_back_us; /* The end of the wait for the leader. */
+    size_t n_yielded;       /* The number of yielded addresses at the last confirmation. */
+    uint64_t takes_back_us; /* Yielded addresses that the leader hasn't moved return then. */
 };
 
 enum takeover {
@@ -44,46 +43,48 @@ enum takeover {
     TAKEOVER_DAEMON_SILENT,
 };
 
-/* Decides whether this node takes an address of the machine with SILENCE now. Pure. */
+/* Decides whether this node now takes an address from the machine whose silence is SILENCE.
+ * Pure. */
 enum takeover vip_failover_judge(const struct silence *silence, unsigned failover_ms,
                                  bool is_unfit);
 
-/* Follows the store, and decides whether the node should have the address. To be called first in
+/* Applies the stored holder, and decides whether the node should have the address. Call it first in
  * each update of VIP, before its IS_ASSIGNED changes. RECORD may be NULL. CAN_SERVE: the node has
  * the rules and a working interface. */
 void vip_failover_follow(struct vip *vip, const struct catalog_record *record, bool is_assigned,
                          bool can_serve);
 
-/* Has liveness.h listen for the machine that should answer for VIP, on the link of ROUTE. If ROUTE
- * is NULL, the node listens for no machine. */
+/* Makes liveness.h ping the machine that should answer for VIP, on the link of ROUTE. A NULL ROUTE
+ * stops the pings for VIP. */
 void vip_failover_watch(struct vip *vip, const struct catalog_record *record,
                         const struct route *route);
 
-/* For the link's callbacks with these names. The caller marks VIP if the second returns true. */
+/* Handle on_yielded() and on_usage() of link/link.h. If the second returns true, mark VIP. */
 void vip_failover_on_yielded(struct vip *vip, const struct frame *frame);
 bool vip_failover_on_usage(struct vip *vip, const struct frame *frame);
 
-/* Returns which node should take VIP from this one, even without a leader. */
+/* Returns what kind of node should take VIP from this one without a leader, or NEED_NONE. */
 enum handover_need vip_failover_get_need(const struct vip *vip);
 
-/* With FRAME, another daemon asks for a hand-over of the address of VIP. May mark VIP. */
+/* Handles FRAME, in which another daemon asks for a hand-over of VIP's address. May mark VIP. */
 void vip_failover_on_handover(struct vip *vip, const struct frame *frame);
 
-/* Takes those of the requested addresses that this node would serve, and marks their VIPs. No VIP may be
- * marked before. */
+/* Takes the requested addresses that this node can serve, and marks their VIPs. Call it only while
+ * no VIP is marked. */
 void vip_failover_grant(struct vips *vips);
 
-/* FRAME announces the address that this node is handing over. */
+/* Yields VIP, because FRAME shows that another daemon has granted this node's hand-over request. */
 void vip_failover_on_handover_taken(struct vip *vip, const struct frame *frame);
 
-/* Takes the addresses of silent machines, and marks their VIPs. No VIP may be marked before. */
+/* Takes the addresses of silent machines, and marks their VIPs. No VIP may be marked at the
+ * call. */
 void vip_failover_take(struct vips *vips);
 
-/* True: the leader should give VIP, which is yielded, to its successor. */
+/* True: the leader should assign the yielded VIP to the machine that has it now. */
 bool vip_failover_hands_over(const struct vip *vip);
 
-/* See vips_confirm(). The link has UNTIL_US already. WAS_CONFIRMED: the last confirmation had not
- * ended yet. */
+/* Takes yielded addresses back, because the store confirms this node until UNTIL_US. Call it after
+ * link_confirm(). WAS_CONFIRMED: the previous confirmation was still valid. */
 void vip_failover_confirm(struct vips *vips, uint64_t until_us, bool was_confirmed);
 
 #endif

@@ -21,7 +21,7 @@ enum frame_kind {
     /* The kinds from here to FRAME_HELLO_REPLY exist only as private frames. */
     FRAME_BLOCKED,  /* The address is assigned to the sender, but the sender may not use it. */
     FRAME_HANDOVER, /* The sender's clients fail, so it asks another node to take the address. */
-    FRAME_FAILURE_REPORT, /* The sender's self-test of the address fails, and its RPC fails, too. */
+    FRAME_FAILURE_REPORT, /* The sender's self-test fails, and lbstated can't tell the holder. */
     FRAME_ROUTER_REPORT,  /* The router has brought routed clients of the address to a holder. */
     FRAME_SINGLE_TARGET,  /* The target that a port with traffic.balance=single has chosen. */
     FRAME_HELLO,          /* Asks daemons whether they hear the sender. Has no address. */

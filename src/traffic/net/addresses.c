@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
-/* "lb". Without a route, a metric has no effect. */
+/* The metric that marks a floating address: "lb" in ASCII. Without a route it has no effect. */
 #define MARK 27746
 
 #define LIST_ATTEMPTS 5 /* Other programs change addresses, too, which interrupts a dump. */
@@ -86,7 +86,7 @@ static void begin_change(union rtnetlink_buffer *buffer, uint16_t type, uint16_t
     header->ifa_family = ip->family == 4 ? AF_INET : AF_INET6;
     header->ifa_prefixlen = (uint8_t)(8 * size_of(ip));
     header->ifa_index = (uint32_t)address->interface;
-    /* With the second one, IPv4 removes no address that has another length. */
+    /* With IFA_ADDRESS, IPv4 doesn't delete the same address with another prefix length. */
     mnl_attr_put(&buffer->header, IFA_LOCAL, size_of(ip), ip->bytes);
     mnl_attr_put(&buffer->header, IFA_ADDRESS, size_of(ip), ip->bytes);
 }

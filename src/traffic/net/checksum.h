@@ -14,7 +14,7 @@ static inline uint32_t checksum_add(uint32_t sum, const uint8_t *data, size_t si
     return sum;
 }
 
-/* Writes the checksum of a message whose words have SUM. */
+/* Folds SUM, a result of checksum_add(), and writes the checksum in network order. */
 static inline void checksum_put(uint32_t sum, uint8_t out[2])
 {
     while (sum > UINT16_MAX) {

@@ -8,7 +8,7 @@
 #include <linux/if_ether.h>
 #include <string.h>
 
-#define MARK 27747 /* That of floating addresses is one less. */
+#define MARK 27747 /* The metric that marks an offer. Floating addresses have 27746. */
 
 #define LIST_ATTEMPTS 5 /* Other programs change addresses, too, which interrupts a dump. */
 
@@ -29,8 +29,8 @@ void export_interface_close(struct export_interface *exports)
     }
 }
 
-/* Returns the payload of the attribute with TYPE and SIZE between FIRST and END, or NULL. The SIZE 0
- * stands for any. */
+/* Returns the payload of the attribute with TYPE and SIZE between FIRST and END, or NULL. The SIZE
+ * 0 matches any size. */
 static const void *find_between(const void *first, const char *end, uint16_t type, size_t size)
 {
     for (const struct nlattr *at = first; mnl_attr_ok(at, (int)(end - (const char *)at));
@@ -65,7 +65,7 @@ static int read_bridge(const struct nlmsghdr *message, void *data)
     const struct ifinfomsg *header = mnl_nlmsg_get_payload(message);
     const void *mac = find(message, sizeof *header, IFLA_ADDRESS, ETH_ALEN);
     const char *info = find(message, sizeof *header, IFLA_LINKINFO, 0);
-    /* The kind is the first attribute in there. */
+    /* IFLA_INFO_KIND is the first attribute in IFLA_LINKINFO, so the search needs no exact end. */
     const char *kind = info == NULL ? NULL
                                     : find_between(info, mnl_nlmsg_get_payload_tail(message),
                                                    IFLA_INFO_KIND, sizeof "bridge");
@@ -80,7 +80,7 @@ static int read_bridge(const struct nlmsghdr *message, void *data)
     return MNL_CB_OK;
 }
 
-/* The index stays 0 if there is no such interface. */
+/* Reads the bridge of RANK. Its index stays 0 if there is no such interface. */
 static int get_bridge(struct export_interface *exports, enum offer_rank rank,
                       struct bridge *ret_bridge)
 {
@@ -103,7 +103,7 @@ static int delete_bridge(struct export_interface *exports, enum offer_rank rank)
 }
 
 /* A bridge without ports loses its carrier for good when its MAC address changes, and FRR then
- * ignores it. udev replaces a random MAC address, but not one that was set to the same value. */
+ * ignores it. udev replaces a random MAC address, so this sets the same one explicitly. */
 static int make_bridge(struct export_interface *exports, enum offer_rank rank,
                        struct bridge *ret_bridge)
 {
@@ -231,8 +231,8 @@ int export_interface_adopt(struct export_interface *exports, struct buffer *all)
     return errno_value;
 }
 
-/* A single IPv4 address is a peer, which doesn't make it local. FRR would never withdraw a peer of
- * IPv6, and BIRD takes the subnet of a shorter prefix from the local address. */
+/* A single IPv4 address is added as a point-to-point peer, so that it isn't local. The others can't
+ * be: FRR would never withdraw an IPv6 peer, and BIRD takes a subnet from the local address. */
 static void begin_change(const struct export_interface *exports, union rtnetlink_buffer *buffer,
                          uint16_t type, const struct exported_address *shown)
 {

@@ -1,9 +1,9 @@
-/* export_interface.h - the two bridges on which a routing daemon finds the offered addresses,
- * through rtnetlink (doc/development/traffic-protocol.md).
+/* export_interface.h - the two bridges on which a routing daemon finds the addresses that this node
+ * offers for BGP (doc/development/traffic-protocol.md).
  *
  * The bridges have no ports. Each address on them has a lifetime, and a metric that marks it as an
- * offer. The functions block only for the kernel's lock. Those that return an int without an ERROR
- * return 0 or an errno. */
+ * offer. The functions use rtnetlink, and block only for the kernel's lock. Those that return an
+ * int and take no ERROR return 0 or an errno. */
 #ifndef LBSTATE_TRAFFIC_EXPORT_INTERFACE_H
 #define LBSTATE_TRAFFIC_EXPORT_INTERFACE_H
 
@@ -15,7 +15,7 @@
 struct nlmsghdr;
 
 struct exported_address {
-    struct ip_subnet subnet; /* A listen address, with the length of a host or of its route. */
+    struct ip_subnet subnet; /* A listen address, with the prefix length of a host or its route. */
     enum offer_rank rank;
 };
 
@@ -23,10 +23,11 @@ struct exported_address {
 struct export_interface {
     /* Private. */
     struct mnl_socket *socket;
-    uint32_t indexes[OFFER_PREFERRED + 1]; /* By rank. 0: there is no such bridge. */
+    /* The interface index for each rank. 0: no such bridge. */
+    uint32_t indexes[OFFER_PREFERRED + 1];
 };
 
-/* Leaves the bridges and their addresses. */
+/* Closes the socket. The bridges and their addresses stay. */
 void export_interface_close(struct export_interface *exports);
 
 /* Finds the bridges of an earlier run, and appends a struct exported_address to ALL for each of
@@ -40,15 +41,15 @@ MUST_CHECK int export_interface_repair(struct export_interface *exports, struct 
 /* Removes the bridges with all their addresses. It is no error if there are none. ERROR_IO. */
 MUST_CHECK int export_interface_remove(struct export_interface *exports, struct error *error);
 
-/* Adds or renews SHOWN. Its rank isn't OFFER_NONE, here and below. */
+/* Adds the address SHOWN to its bridge, or renews it. SHOWN never has the rank OFFER_NONE. */
 MUST_CHECK int export_interface_put(struct export_interface *exports,
                                     const struct exported_address *shown, unsigned lifetime_s);
 
-/* As export_routes_disown(), after export_interface_put(). */
+/* Calls export_routes_disown() for SHOWN. Call it after export_interface_put(). */
 bool export_interface_disown(struct export_interface *exports,
                              const struct exported_address *shown);
 
-/* An address that can't be taken away expires. */
+/* Removes SHOWN from its bridge. If that fails, the address expires. */
 void export_interface_take(struct export_interface *exports, const struct exported_address *shown);
 
 /* True: MESSAGE describes an offered address. It may be any message of rtnetlink. */

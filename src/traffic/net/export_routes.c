@@ -6,10 +6,10 @@
 #include <errno.h>
 #include <string.h>
 
-/* Above that of the local route which a backend of direct return has, and below that of an offer. */
+/* Above the metric of a DSR backend's local route for the address, and below that of an offer. */
 #define METRIC 27746
 
-/* It outlasts the offer, also while the daemon restarts. */
+/* An IPv6 route outlasts its offer, also while the daemon restarts. */
 #define LIFETIME_S 8
 
 const struct ip export_routes_source = {4, {169, 254, 76, 1}};
@@ -43,7 +43,7 @@ static void put_address(struct request *request, uint16_t type, const struct ip 
     mnl_attr_put(&request->buffer.header, type, count_bits(ip) / 8, ip->bytes);
 }
 
-/* The kernel refuses a route that it has already, and tells nobody of that. */
+/* With NLM_F_APPEND, a route that exists already gives EEXIST, and causes no notification. */
 static struct rtmsg *begin(struct request *request, uint16_t type, const struct ip_subnet *to)
 {
     uint16_t flags = type == RTM_NEWROUTE ? NLM_F_CREATE | NLM_F_APPEND : 0;
@@ -59,7 +59,7 @@ static struct rtmsg *begin(struct request *request, uint16_t type, const struct 
     return route;
 }
 
-/* True: the kernel has done it, or had the route already. */
+/* Sends the request. True: it has succeeded, or the route existed already. */
 static bool finish(struct request *request)
 {
     int errno_value = rtnetlink_ask(request->socket, &request->buffer, NULL, NULL);
@@ -77,8 +77,8 @@ static bool delete_kernel_route(struct request *request, struct ip address)
     return finish(request);
 }
 
-/* This route goes with the bridge's last IPv4 address. While a host has a local route of its own making, the
- * kernel also judges the sources of packets by its routes, and not by its addresses. */
+/* Adds a local route for export_routes_source, which lasts until the bridge has no IPv4 address.
+ * With such a route, the kernel also checks packets' sources by routes instead of by addresses. */
 static bool add_source(struct request *request)
 {
     const struct ip_subnet host = {export_routes_source, 32};
@@ -90,13 +90,13 @@ static bool add_source(struct request *request)
     return finish(request);
 }
 
-/* The route that gives the node's own clients their SOURCE, which is NULL for a deletion. IPv6 chooses an
- * offered address as the source only if that is the destination. Its route expires, and each addition
- * renews it.
+/* Begins the request for the route that gives clients on the node their SOURCE; NULL deletes it.
+ * IPv6 chooses an offered address as the source only for that destination, so a host route is
+ * enough. That route expires, and each addition renews it.
  *
- * An IPv4 route covers the whole route, and goes with the bridge's last IPv4 address. It is in the table
- * `main`, because with any `ip rule` the table `local` overrides narrower routes. Routing daemons take
- * it for the kernel's route of the offered address, and import neither from the table. */
+ * The IPv4 route covers the whole offer, and lasts until the bridge has no IPv4 address. It is in
+ * the table `main`, because with any `ip rule` the table `local` overrides narrower routes. Routing
+ * daemons take it for the kernel's own route of the offer, and import neither. */
 static void begin_own_route(struct request *request, const struct ip_subnet *offered,
                             const struct ip *source)
 {
@@ -133,7 +133,7 @@ static void delete_own_route(struct request *request, const struct ip_subnet *of
     (void)finish(request);
 }
 
-/* The kernel's answer for a packet of the node. */
+/* The result of a route lookup for a packet that the node itself sends. */
 struct way {
     struct ip source; /* The family 0: there is none. */
     bool is_local;
@@ -158,7 +158,7 @@ static int read_way(const struct nlmsghdr *message, void *data)
     return MNL_CB_OK;
 }
 
-/* TO is an IPv6 address. */
+/* Looks up the route to the IPv6 address TO. */
 static struct way find_way(struct request *request, const struct ip *to)
 {
     struct rtmsg *route = rtnetlink_begin(&request->buffer, RTM_GETROUTE, NLM_F_ACK, sizeof *route);
@@ -171,9 +171,9 @@ static struct way find_way(struct request *request, const struct ip *to)
     return way;
 }
 
-/* That of the default route is the one that the node's clients have without the offer. The kernel
- * chooses one only for a destination with a route, so a node without a default route gets one for an
- * address of RFC 6666's discard prefix. That route goes with the bridge. */
+/* Returns the IPv6 source that clients on the node have without the offer: that of the default
+ * route. The kernel chooses a source only if there is a route. So a node without a default route
+ * gets one to an address in RFC 6666's discard prefix, which is deleted with the bridge. */
 static struct ip choose_source(struct request *request)
 {
     static const struct ip far = {6, {0x20, 0}};
@@ -187,8 +187,8 @@ static struct ip choose_source(struct request *request)
     return source;
 }
 
-/* An addition doesn't change the source of an existing route, so that is replaced after the node's
- * addresses have changed. On a backend of direct return the address stays local. */
+/* Adding a route again doesn't change its source, so the route is replaced if the node's addresses
+ * have changed. On a backend of direct return the address stays local. */
 static bool disown_ipv6(struct request *request, const struct ip_subnet *offered)
 {
     const struct ip wanted = choose_source(request);
@@ -230,7 +230,8 @@ bool export_routes_disown(struct mnl_socket **socket, uint32_t index,
                     add_own_route(&request, offered, &export_routes_source) &&
                     delete_kernel_route(&request, offered->address);
     }
-    /* The ends of a whole route are its addresses for anycast and broadcast. */
+    /* The kernel also adds anycast and broadcast routes for the first and last address of a
+     * subnet. */
     if (offered->prefix < count_bits(&offered->address)) {
         (void)delete_kernel_route(&request, get_end(offered, false));
         (void)delete_kernel_route(&request, get_end(offered, true));

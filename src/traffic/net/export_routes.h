@@ -1,12 +1,12 @@
-/* export_routes.h - keeps an offered address from being one of the node's own.
+/* export_routes.h - keeps the kernel from treating an address that is offered for BGP as local.
  *
- * The kernel makes each IPv6 address on a bridge local, and the address of a whole IPv4 route. It
- * would answer for these whenever the rules are gone, and would drop the direct answers that come from
- * them. So their routes leave the table `local`. The node's own clients get a route with another
- * source instead, so that their answers still reach them.
+ * The kernel makes an IPv6 address on a bridge local, and also the address of a whole IPv4 route.
+ * It would answer for these whenever the rules are gone, and would drop direct answers that come
+ * from them. So their routes are deleted from the table `local`. Clients on the node itself get a
+ * route with another source address, so that answers still reach them.
  *
- * INDEX is that of the bridge, and SOCKET is for rtnetlink_ask(). The functions block only for the
- * kernel's lock. */
+ * INDEX is the bridge's interface index, and SOCKET is for rtnetlink_ask(). The functions block
+ * only for the kernel's lock. */
 #ifndef LBSTATE_TRAFFIC_EXPORT_ROUTES_H
 #define LBSTATE_TRAFFIC_EXPORT_ROUTES_H
 
@@ -14,15 +14,15 @@
 
 struct mnl_socket;
 
-/* The near end of each single IPv4 offer, and the source of the node's own IPv4 clients. */
+/* The local end of each point-to-point IPv4 offer, and the source of IPv4 clients on the node. */
 extern const struct ip export_routes_source;
 
-/* Follows each addition and renewal of OFFERED on the bridge. False: the kernel had no local route for it.
- * For a new IPv6 address, it makes one a moment later. */
+/* Call it after each addition or renewal of OFFERED on the bridge. False: the kernel had no local
+ * route for OFFERED. For a new IPv6 address, the kernel adds that route a moment later. */
 bool export_routes_disown(struct mnl_socket **socket, uint32_t index,
                           const struct ip_subnet *offered);
 
-/* Deletes what export_routes_disown() has added for OFFERED. That also goes with the bridge. */
+/* Deletes the route that export_routes_disown() has added. Deleting the bridge does that, too. */
 void export_routes_forget(struct mnl_socket **socket, uint32_t index,
                           const struct ip_subnet *offered);
 

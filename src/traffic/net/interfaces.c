@@ -68,7 +68,8 @@ int interfaces_open(struct interfaces **ret_interfaces, struct error *error)
     }
     code = inventory_watch_open(&interfaces->watch, error);
     code = code != ERROR_NONE ? code : interfaces_reload(interfaces, &has_changed, error);
-    /* The change that has interrupted the dump has left a notification. */
+    /* An interrupted dump is no failure: the change has left a notification, which causes a
+     * reload. */
     if (code != ERROR_NONE && code != ERROR_UNAVAILABLE) {
         interfaces_close(interfaces);
         return code;
@@ -107,7 +108,7 @@ bool interfaces_depend_on_routes(const struct interfaces *interfaces)
     return false;
 }
 
-/* Returns the end of a sentence about the interface. NULL: it can exchange frames. */
+/* Returns the fault as the end of "The interface NAME ...". NULL: it can exchange frames. */
 static const char *fault_of(const struct interface *interface, int family)
 {
     if (!interface->is_ethernet) {
@@ -135,9 +136,9 @@ static const struct interface *find_name(const struct inventory *inventory, cons
     return NULL;
 }
 
-/* Of equally narrow subnets, one on a working interface wins. But that is of no use while the kernel
- * sends the answers into a dead one. This holds for both families, because the other nodes ping a
- * holder for only one of its addresses. */
+/* Among equally narrow subnets a working interface wins, unless the kernel still routes the answers
+ * into a dead one. The dead one then wins for both families, because the other nodes ping a holder
+ * for only one of its addresses. */
 static const struct interface *find_subnet(const struct inventory *inventory,
                                            const struct ip_subnet *subnet)
 {
@@ -249,7 +250,7 @@ const struct ip_subnet *interfaces_get_subnet(const struct interfaces *interface
     return NULL;
 }
 
-/* Of several IPv4 addresses, the first one is the machine's usual one. */
+/* Among equally good IPv4 addresses, the interface's primary one wins. */
 struct ip interfaces_find_own(const struct interfaces *interfaces,
                               const struct interface *interface, const struct ip *near)
 {
@@ -337,7 +338,7 @@ static const struct interface_address *find_address(const struct inventory *inve
                                                  sizeof key, inventory_compare_addresses);
 }
 
-/* Equal addresses are side by side, and the loopback interface has an address only once. */
+/* The addresses are sorted, so a copy on another interface would be next to the one found. */
 bool interfaces_loop_back(const struct interfaces *interfaces, const struct ip *address)
 {
     const struct inventory *now = &interfaces->now;

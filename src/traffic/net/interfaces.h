@@ -11,7 +11,8 @@
 
 #define INTERFACE_NAME_SIZE 16
 
-/* lbtrafficd has switched the forwarding of an interface with this tag on. */
+/* The value of net.ipv4.conf.NAME.tag that marks an interface on which lbtrafficd enabled
+ * forwarding. */
 #define INTERFACE_OWN_TAG 27746 /* "lb" */
 
 struct interface {
@@ -21,36 +22,36 @@ struct interface {
     uint32_t mtu;
     int master;    /* The index of its bridge, bond or VRF. 0: it has none. */
     int vlan_base; /* For a VLAN, the index of the interface below it. 0: none in this namespace. */
-    bool is_ethernet; /* It uses ARP and neighbour discovery. */
+    bool is_ethernet; /* The interface uses ARP and neighbour discovery. */
     bool is_bridge;
     bool is_bond;
     bool is_loopback;
-    bool is_port; /* Of a bridge or bond, which takes its frames. */
+    bool is_port; /* The interface is a port of a bridge or bond, which takes its frames. */
     bool is_up;
     bool has_carrier;
     bool forwards_ipv4;
     bool forwards_ipv6;
     bool host_forwards_ipv4; /* net.ipv4.ip_forward. */
     uint32_t tag;            /* net.ipv4.conf.NAME.tag. */
-    struct ip ipv4;          /* Its first address. The family 0: it has none. */
+    struct ip ipv4;          /* The first IPv4 address. The family 0: there is none. */
     bool has_ipv6;
     struct ip ipv6; /* If HAS_IPV6: one of its addresses, link-local if it has one. */
 
-    /* No other interface has the same. It changes when frames may have been missed, or neighbours
-     * have to learn anew: after a restart, a loss of the carrier, or a change of the MAC address.
-     * It is never 0. */
+    /* A number that is unique among the interfaces, and never 0. It changes when frames may have
+     * been missed, or neighbours have to learn anew: after the interface was down, has lost its
+     * carrier, or has changed its MAC address. */
     uint64_t epoch;
 
     /* Private. */
     uint32_t n_carrier_changes;
     bool was_down;
-    bool has_spare;   /* It has no carrier, and another interface is in one of its subnets, too. */
-    bool keeps_route; /* It still has the route of such a subnet. */
+    bool has_spare;   /* No carrier, and another interface is in one of the same subnets. */
+    bool keeps_route; /* The kernel still routes such a subnet through this interface. */
 };
 
 struct interfaces;
 
-/* True: a rule of nftables can have its name in quotes. */
+/* True: the name of INTERFACE can be quoted in an nftables rule. */
 static inline bool interface_has_plain_name(const struct interface *interface)
 {
     return strpbrk(interface->name, "\"\\*") == NULL;
@@ -60,30 +61,31 @@ static inline bool interface_has_plain_name(const struct interface *interface)
 MUST_CHECK int interfaces_open(struct interfaces **ret_interfaces, struct error *error);
 void interfaces_close(struct interfaces *interfaces);
 
-/* The descriptor is readable, or has an error, when there are notifications. Then call
+/* The descriptor becomes readable, or has an error, when an interface may have changed. Then call
  * interfaces_read_notifications(), and if that returns true, soon interfaces_reload(). */
 int interfaces_fd(const struct interfaces *interfaces);
 bool interfaces_read_notifications(struct interfaces *interfaces);
 
-/* True: a change of the routes needs interfaces_reload(), too. It causes no notification. */
+/* True: call interfaces_reload() also after a change of routes, which interfaces_fd() doesn't
+ * show. */
 bool interfaces_depend_on_routes(const struct interfaces *interfaces);
 
-/* Reads the interfaces again. Pointers to the former ones stay valid only if it fails, or if
- * nothing has changed. ERROR_UNAVAILABLE: they changed meanwhile. ERROR_IO, ERROR_NO_MEMORY. */
+/* Reads the interfaces again. Earlier pointers stay valid only if this fails, or nothing has
+ * changed. ERROR_UNAVAILABLE: a change has interrupted the reading. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int interfaces_reload(struct interfaces *interfaces, bool *ret_has_changed,
                                  struct error *error);
 
-/* Returns the interface named PARENT, or for "" that with the narrowest subnet around SUBNET.
- * NULL: there is none, or it can't exchange frames of that family now. */
+/* Returns the interface named PARENT, or for "" the one with the narrowest subnet around SUBNET.
+ * NULL: there is none, or it can't exchange frames of SUBNET's family now. */
 const struct interface *interfaces_find(const struct interfaces *interfaces,
                                         const struct ip_subnet *subnet, const char *parent);
 
-/* Checks that interfaces_find() finds one, and with FORWARDS that it forwards the family.
- * ERROR_NOT_FOUND: the node has no such interface. ERROR_UNAVAILABLE says what else is wrong. */
+/* Checks that interfaces_find() succeeds, and with FORWARDS that the interface forwards the family.
+ * ERROR_NOT_FOUND: the node has no such interface. ERROR_UNAVAILABLE: the interface has a fault. */
 MUST_CHECK int interfaces_check(const struct interfaces *interfaces, const struct ip_subnet *subnet,
                                 const char *parent, bool forwards, struct error *error);
 
-/* Returns the sentence that INTERFACE doesn't forward FAMILY. NULL: it does. */
+/* Returns a message if INTERFACE doesn't forward FAMILY, and otherwise NULL. */
 const char *interfaces_find_forwarding_fault(const struct interface *interface, int family);
 
 /* As interfaces_find(), whether the interface works or not. */
@@ -94,29 +96,30 @@ const struct interface *interfaces_locate(const struct interfaces *interfaces,
 const struct interface *interfaces_next(const struct interfaces *interfaces,
                                         const struct interface *previous);
 
-/* NULL: there is none. */
+/* Returns the interface with INDEX, or NULL. */
 const struct interface *interfaces_get(const struct interfaces *interfaces, int index);
 
-/* Returns the lowest address of the interface with INDEX, IPv4 first, with its prefix. NULL: it has none. */
+/* Returns the lowest address of the interface INDEX, IPv4 first, with its prefix length, or
+ * NULL. */
 const struct ip_subnet *interfaces_get_subnet(const struct interfaces *interfaces, int index);
 
-/* Returns an address of INTERFACE, which may be NULL, with the family of NEAR: one in its subnet, or else
- * any that needs no scope, or else the loopback address. */
+/* Returns an address of INTERFACE in the family of NEAR. It prefers one in NEAR's subnet, and takes
+ * no link-local one. Without any, or for a NULL INTERFACE, it returns the loopback address. */
 struct ip interfaces_find_own(const struct interfaces *interfaces,
                               const struct interface *interface, const struct ip *near);
 
-/* Returns an address of FAMILY from which this machine can send to a router on the interface with INDEX:
- * a global one of that interface, or else of the loopback interface or a dummy one, or else of any. The
- * family 0: there is none. */
+/* Returns a global address of FAMILY from which this machine can send to a router on the interface
+ * with INDEX. It prefers that interface's own, then one of a loopback or dummy interface, then any.
+ * The family 0: there is none. */
 struct ip interfaces_find_source(const struct interfaces *interfaces, int index, int family);
 
-/* Returns the name of the only Ethernet interface that has a global address of FAMILY, which is 4 or 6.
+/* Returns the name of the only Ethernet interface with a global address of FAMILY, which is 4 or 6.
  * "": there is none, or there are several. */
 const char *interfaces_name_only(const struct interfaces *interfaces, int family);
 
-/* Returns an interface of which SUBNET contains an address, or the peer of one. A single address on the
- * loopback interface or a dummy one doesn't count: a backend of direct return has its listen address
- * there. NULL: there is none. */
+/* Returns an interface whose address, or point-to-point peer, lies in SUBNET; or NULL. A host
+ * address on a loopback or dummy interface doesn't count: a backend of direct return has its listen
+ * address there. */
 const struct interface *interfaces_find_covered(const struct interfaces *interfaces,
                                                 const struct ip_subnet *subnet);
 

@@ -13,13 +13,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#define NOTIFICATIONS_MAX 256 /* That are read at a time. */
+#define NOTIFICATIONS_MAX 256 /* The most that one call reads. */
 #define CARRIER_FLAGS     (IFF_RUNNING | IFF_LOWER_UP)
 
 struct inventory_watch {
     struct mnl_socket *socket;
 
-    /* While notifications are read. */
+    /* Valid only during inventory_watch_read(). */
     struct inventory *inventory;
     bool has_news;
 };
@@ -27,7 +27,7 @@ struct inventory_watch {
 /* Returns ARRAY with a zeroed element after its N elements. NULL: out of memory. */
 static void *extend(void *array, size_t n, size_t size)
 {
-    bool is_full = (n & (n - 1)) == 0; /* Its capacity is a power of two. */
+    bool is_full = (n & (n - 1)) == 0; /* The array's capacity is a power of two. */
     char *extended = is_full ? reallocarray(array, n == 0 ? 1 : 2 * n, size) : array;
 
     if (extended != NULL) {
@@ -82,7 +82,7 @@ static const char *get_text(const struct nlattr *attribute)
                : mnl_attr_get_str(attribute);
 }
 
-/* TYPE asks for the kind of the interface, or for that of its master. */
+/* TYPE is IFLA_INFO_KIND for the interface's kind, or IFLA_INFO_SLAVE_KIND for its master's. */
 static const char *get_kind(const struct nlattr *link_info, uint16_t type)
 {
     return get_text(find_nested(link_info, type));
@@ -95,7 +95,7 @@ static bool is_port(const struct nlattr *link_info)
     return strcmp(kind, "bridge") == 0 || strcmp(kind, "bond") == 0;
 }
 
-/* The settings of IPv4 are an array, whose numbers begin at 1. */
+/* IFLA_INET_CONF is an array of the IPv4 settings, whose IPV4_DEVCONF_* numbers begin at 1. */
 static uint32_t get_tag(const struct nlattr *families)
 {
     const struct nlattr *settings = find_nested(find_nested(families, AF_INET), IFLA_INET_CONF);
@@ -202,7 +202,7 @@ static int add_forwarding(const struct nlmsghdr *message, void *data)
             inventory->interfaces[i].host_forwards_ipv4 = forwards != 0;
         }
     } else if (header->ncm_family == AF_INET6 && index == NETCONFA_IFINDEX_ALL) {
-        /* One switch decides for all interfaces. */
+        /* IPv6 has one forwarding switch for all interfaces. */
         for (size_t i = 0; i < inventory->n_interfaces; i++) {
             inventory->interfaces[i].forwards_ipv6 = forwards != 0;
         }
@@ -224,7 +224,7 @@ static int dump(uint16_t type, size_t header_size, mnl_cb_t add, struct inventor
 
     rtnetlink_begin(&buffer, type, NLM_F_DUMP, header_size);
     if (type == RTM_GETLINK) {
-        /* With any mask the kernel also makes each part large enough for the largest interface. */
+        /* With any mask, the kernel sizes each part of the dump for the largest interface. */
         mnl_attr_put_u32(&buffer.header, IFLA_EXT_MASK, RTEXT_FILTER_SKIP_STATS);
     }
     return rtnetlink_ask(NULL, &buffer, add, inventory);
@@ -244,7 +244,7 @@ static bool is_shared(const struct inventory *inventory, const struct interface_
     return false;
 }
 
-/* Returns an address in the other half of SUBNET, which hardly is one of this machine. */
+/* Returns an address in the other half of SUBNET, which is unlikely to be one of this machine. */
 static struct ip pick_neighbour(const struct ip_subnet *subnet)
 {
     struct ip neighbour = subnet->address;
@@ -255,7 +255,8 @@ static struct ip pick_neighbour(const struct ip_subnet *subnet)
     return neighbour;
 }
 
-/* The kernel uses a route without a carrier, unless ignore_routes_with_linkdown is set. */
+/* Sets HAS_SPARE and KEEPS_ROUTE. The kernel keeps using a route whose interface has no carrier,
+ * unless ignore_routes_with_linkdown is set. */
 static int find_kept_routes(struct inventory *inventory, struct error *error)
 {
     struct route_lookup *routes = NULL;
@@ -343,7 +344,8 @@ int inventory_watch_fd(const struct inventory_watch *watch)
     return mnl_socket_get_fd(watch->socket);
 }
 
-/* An interface may be up again before the next dump. Each renewal of an address is notified. */
+/* Notes an interface that went down, because it may be up again before the next dump. Floating and
+ * offered addresses are ignored, because each renewal causes a notification. */
 static int note_change(const struct nlmsghdr *message, void *data)
 {
     struct inventory_watch *watch = data;
@@ -374,7 +376,7 @@ bool inventory_watch_read(struct inventory_watch *watch, struct inventory *inven
         }
         if (size < 0 ||
             mnl_cb_run(&buffer, (size_t)size, 0, 0, note_change, watch) == MNL_CB_ERROR) {
-            /* Notifications are lost. */
+            /* Notifications were lost, so any interface may have been down. */
             watch->has_news = true;
             for (size_t i = 0; i < inventory->n_interfaces; i++) {
                 inventory->interfaces[i].was_down = true;

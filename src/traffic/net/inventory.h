@@ -8,13 +8,13 @@
 
 struct interface_address {
     struct ip own;
-    struct ip_subnet subnet; /* For a point-to-point address, that of the peer. */
+    struct ip_subnet subnet; /* For a point-to-point address, the peer's subnet. */
     int interface;
     uint32_t scope;
 };
 
-/* The arrays are zeroed before they are filled, so that inventories can be
- * compared as bytes. */
+/* A snapshot of the interfaces. The arrays are zeroed before they are filled, so that two snapshots
+ * can be compared as bytes. */
 struct inventory {
     struct interface *interfaces; /* Ordered by index. */
     size_t n_interfaces;
@@ -22,11 +22,11 @@ struct inventory {
     size_t n_addresses;
 };
 
-/* The kernel's notifications of changes. */
+/* A subscription to the kernel's notifications about interfaces and addresses. */
 struct inventory_watch;
 
-/* INVENTORY must be zeroed, and may have arrays after a failure, too. ERROR_UNAVAILABLE: a change has
- * interrupted the reading. ERROR_IO, ERROR_NO_MEMORY. */
+/* Fills INVENTORY, which must be zeroed, and needs inventory_close() after a failure, too.
+ * ERROR_UNAVAILABLE: a change has interrupted the reading. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int inventory_read(struct inventory *inventory, struct error *error);
 
 /* ERROR_IO, ERROR_NO_MEMORY. */

@@ -1,23 +1,23 @@
-/* ip_packet.h - the header of IPv4 or IPv6 in the packets that lbtrafficd makes and reads itself. Pure
- * functions. */
+/* ip_packet.h - writes and parses the IPv4 or IPv6 header of the packets that lbtrafficd handles
+ * itself. Pure functions. */
 #ifndef LBSTATE_TRAFFIC_IP_PACKET_H
 #define LBSTATE_TRAFFIC_IP_PACKET_H
 
 #include "rules/ip.h"
 
-#define IP_PACKET_HEADER_MAX 40 /* Of those that are written. */
+#define IP_PACKET_HEADER_MAX 40 /* The largest header that ip_packet_finish() writes. */
 
 struct ip_packet {
     struct ip from;
     struct ip to; /* Of the same family. */
     uint8_t protocol;
     uint8_t hops;
-    uint16_t mark; /* The identification, or the low bits of the flow label. */
-    size_t size;   /* Of the payload. */
+    uint16_t mark; /* IPv4's identification, or the low 16 bits of IPv6's flow label. */
+    size_t size;   /* The size of the payload. */
 
-    /* Only parsed. */
-    const uint8_t *payload; /* Borrowed. */
-    bool is_cut;            /* SIZE is only the beginning: of a quote, or a first fragment. */
+    /* Set only by ip_packet_parse(). */
+    const uint8_t *payload; /* Points into the parsed data. */
+    bool is_cut;            /* The payload is truncated, as in an ICMP error or a first fragment. */
 };
 
 static inline size_t ip_packet_header_size(int family)
@@ -25,15 +25,16 @@ static inline size_t ip_packet_header_size(int family)
     return family == 4 ? 20 : IP_PACKET_HEADER_MAX;
 }
 
-/* OUT has the payload of TCP or UDP behind the room for the header, and a zero after it. Writes the
- * header, and the payload's checksum at its byte CHECKSUM_AT. Returns the size of the packet. */
+/* Writes the IP header at OUT, and the TCP or UDP checksum at byte CHECKSUM_AT of the payload,
+ * which must follow the header's room and end with an extra zero byte. Returns the packet's
+ * size. */
 size_t ip_packet_finish(const struct ip_packet *packet, size_t checksum_at, uint8_t *out);
 
-/* False: DATA lacks a whole header, or is a later fragment of IPv4. Extension headers of IPv6 count as
- * the payload. No checksum is verified, because a packet from a virtual machine has none yet. */
+/* False: DATA lacks a whole header, or is a later IPv4 fragment. IPv6 extension headers count as
+ * payload. No checksum is verified, because a packet from a virtual machine may have none yet. */
 bool ip_packet_parse(const uint8_t *data, size_t size, struct ip_packet *ret_packet);
 
-/* Numbers in network order. */
+/* These write and read numbers in network order. */
 
 static inline void ip_packet_put_16(uint8_t *out, size_t value)
 {

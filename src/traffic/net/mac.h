@@ -8,7 +8,7 @@
 #define MAC_SIZE      6
 #define MAC_TEXT_SIZE 18
 
-/* Of the private frames of link/frame.h: the first EtherType of IEEE 802 for local use. */
+/* The EtherType of link/frame.h's private frames: IEEE 802's first one for local experiments. */
 #define FRAME_PRIVATE_TYPE 0x88b5
 
 struct mac {

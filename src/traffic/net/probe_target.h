@@ -1,4 +1,4 @@
-/* probe_target.h - an address and a port, and what the sockets of probes share. */
+/* probe_target.h - an address with a port, and helpers for the sockets of probes. */
 #ifndef LBSTATE_TRAFFIC_PROBE_TARGET_H
 #define LBSTATE_TRAFFIC_PROBE_TARGET_H
 
@@ -9,7 +9,7 @@
 #include <netinet/in.h>
 #include <string.h>
 
-/* It has no padding, so it can be the key of a table. */
+/* The struct has no padding, so it can be the key of a hash table. */
 struct probe_target {
     struct ip address;
     uint32_t port;
@@ -37,7 +37,7 @@ static inline union socket_address probe_target_to_socket(const struct probe_tar
     return address;
 }
 
-/* The result is all zeros for other families. */
+/* Returns all zeros unless ADDRESS is AF_INET or AF_INET6. */
 static inline struct probe_target probe_target_from_socket(const union socket_address *address)
 {
     struct probe_target probe_target = {0};
@@ -54,8 +54,8 @@ static inline struct probe_target probe_target_from_socket(const union socket_ad
     return probe_target;
 }
 
-/* Keeps other tables from translating the probes of FD, because they don't translate clients either.
- * Without CAP_NET_ADMIN there are no rules that would care. False: see errno. */
+/* Marks FD so that other nftables tables translate its probes no more than they do clients. EPERM
+ * is ignored, because without CAP_NET_ADMIN the daemon has no rules. False: see errno. */
 static inline bool probe_socket_mark(int fd)
 {
     const uint32_t priority = RULESET_PROBE;
@@ -64,8 +64,8 @@ static inline bool probe_socket_mark(int fd)
            errno == EPERM;
 }
 
-/* Makes room for many packets: those that wait for ARP count as unsent. Without CAP_NET_ADMIN the
- * system's limit applies. False: see errno. */
+/* Enlarges the buffers of FD, because packets that wait for ARP still count as unsent. Without
+ * CAP_NET_ADMIN the system's limit applies. False: see errno. */
 static inline bool probe_socket_enlarge(int fd)
 {
     const int size = 2 * 1024 * 1024;

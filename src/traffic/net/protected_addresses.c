@@ -9,8 +9,7 @@
 #define INTERVAL_MS 1000
 
 struct ip_list {
-    struct ip
-        all[PROTECTED_ADDRESSES_MEMBERS_MAX + 2]; /* With room for the two default gateways. */
+    struct ip all[PROTECTED_ADDRESSES_MEMBERS_MAX + 2]; /* Plus the two default gateways. */
     size_t n;
 };
 
@@ -24,7 +23,7 @@ struct protected_addresses {
     struct ip_list gateways;
 };
 
-/* True: LIST had other addresses. */
+/* Replaces the content of LIST. True: the content has changed. */
 static bool replace(struct ip_list *list, const struct ip *addresses, size_t n)
 {
     bool differs = n != list->n || memcmp(list->all, addresses, n * sizeof *addresses) != 0;
@@ -41,7 +40,7 @@ static void add_gateway(struct ip_list *list, struct hop hop)
     }
 }
 
-/* True: they have changed. */
+/* Looks the gateways up again. True: they have changed. */
 static bool find_gateways(struct protected_addresses *protected_addresses)
 {
     struct ip_list found = {.n = 0};
@@ -111,7 +110,8 @@ void protected_addresses_read_members(struct protected_addresses *protected_addr
         const char *text = json_string_value(json_array_get(texts, i));
         uint16_t port = (uint16_t)json_integer_value(json_array_get(ports, i));
 
-        /* An address with a zone is link-local, and no listen address. */
+        /* An address with a zone doesn't parse. It is link-local, so no listen address can equal
+         * it. */
         if (text != NULL && ip_parse(text, &found.all[found.n])) {
             has_new_port |= protected_addresses->ports[found.n] != port;
             protected_addresses->ports[found.n++] = port;

@@ -18,7 +18,7 @@
 struct route_lookup {
     struct mnl_socket *requests;
     struct mnl_socket *notifications;
-    struct hop cache[N_CACHED]; /* By the index of the interface. */
+    struct hop cache[N_CACHED]; /* The interfaces' settings, by index modulo N_CACHED. */
 };
 
 static struct mnl_socket *open_socket(void)
@@ -86,7 +86,7 @@ static bool is_policy(const uint8_t *notification)
            header.nlmsg_type == RTM_DELRULE;
 }
 
-/* Each notification is a datagram, whose payload begins with a family. */
+/* Reads only the start of each notification: the header, and the family that begins the payload. */
 unsigned route_lookup_refresh(struct route_lookup *route_lookup)
 {
     uint8_t start[NLMSG_HDRLEN + 1] = {0};
@@ -116,8 +116,8 @@ static int stop_at_address(const struct nlmsghdr *message, void *data)
     return MNL_CB_STOP;
 }
 
-/* False also if the kernel doesn't tell. SIOCGIFADDR would miss an address with a label such as eth0:1.
- * With strict checks, the kernel lists only the addresses of the interface INDEX. */
+/* True: the interface INDEX certainly has no IPv4 address. SIOCGIFADDR would miss one with a label
+ * such as eth0:1. NETLINK_GET_STRICT_CHK makes the kernel list only that interface's addresses. */
 static bool lacks_ipv4(uint32_t index)
 {
     struct mnl_socket *socket = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
@@ -151,7 +151,7 @@ static struct hop describe(struct route_lookup *route_lookup, uint32_t index)
     if (if_indextoname(index, hop.interface.name) == NULL) {
         return (struct hop){0};
     }
-    /* Rules compare the bytes behind the name, too. */
+    /* Firewall rules compare all bytes of a name, so those after its end must be zero. */
     memset(hop.interface.name + strlen(hop.interface.name), 0,
            IF_NAMESIZE - strlen(hop.interface.name));
     memcpy(request.ifr_name, hop.interface.name, IF_NAMESIZE);
@@ -167,7 +167,7 @@ static struct hop describe(struct route_lookup *route_lookup, uint32_t index)
     return hop;
 }
 
-/* The address begins OFFSET bytes into the payload. */
+/* Reads the IP address that begins OFFSET bytes into the payload of ATTRIBUTE. */
 static struct ip read_address(const struct nlattr *attribute, size_t offset)
 {
     size_t size = mnl_attr_get_payload_len(attribute) - offset;
@@ -212,7 +212,8 @@ static struct hop read_route(struct route_lookup *route_lookup, const struct nlm
     return hop;
 }
 
-/* Without an ENTRY the packet is this host's own, and SOURCE may be NULL. A WAY_OUT of 0 is any interface. */
+/* ENTRY is the incoming interface, or 0 for this host's own packet, whose SOURCE may be NULL.
+ * WAY_OUT is the outgoing interface, or 0 for any. */
 static struct hop ask_through(struct route_lookup *route_lookup, const struct ip *address,
                               const struct ip *source, uint32_t entry, uint32_t way_out,
                               uint32_t mark)
@@ -245,7 +246,7 @@ static struct hop ask_through(struct route_lookup *route_lookup, const struct ip
     if (message->nlmsg_type != NLMSG_ERROR) {
         return read_route(route_lookup, message);
     }
-    /* The last two are for routes of the types prohibit and blackhole. */
+    /* EACCES and EINVAL come from routes of the types prohibit and blackhole. */
     failure = -((const struct nlmsgerr *)mnl_nlmsg_get_payload(message))->error;
     return (struct hop){.kind = failure == ENETUNREACH || failure == EHOSTUNREACH ||
                                         failure == EACCES || failure == EINVAL
@@ -264,7 +265,7 @@ struct hop route_lookup_find(struct route_lookup *route_lookup, const struct ip 
     return ask(route_lookup, address, NULL, 0, 0);
 }
 
-/* The kernel wants a source that could arrive there. The listen address stands for the clients. */
+/* The lookup needs a source that could arrive on FRONT, so LISTEN stands for the clients. */
 struct hop route_lookup_find_forwarded(struct route_lookup *route_lookup, const struct ip *address,
                                        const struct ip *listen, uint32_t front)
 {
@@ -278,7 +279,8 @@ struct hop route_lookup_find_forwarded(struct route_lookup *route_lookup, const 
     return forwarded.kind == HOP_LOCAL || forwarded.has_carrier ? forwarded : own;
 }
 
-/* No network has these addresses, so they have no route of their own. Nothing is sent to them. */
+/* No network has these addresses, so only a default route leads to them. Nothing is sent to
+ * them. */
 static const struct ip far[] = {{4, {240, 0, 0, 1}}, {6, {0x20, 0}}};
 
 struct hop route_lookup_find_default(struct route_lookup *route_lookup, int family)
@@ -292,8 +294,8 @@ struct hop route_lookup_find_default_from(struct route_lookup *route_lookup,
     return ask(route_lookup, &far[source->family == 6], source, 0, 0);
 }
 
-/* With a source, IPv6 takes the interface only for a wish. Without a route, IPv4 takes the address for a
- * neighbour. */
+/* The result must be checked: with a source, IPv6 may ignore the requested interface, and without a
+ * route, IPv4 assumes that the destination is on the link. */
 struct hop route_lookup_find_default_through(struct route_lookup *route_lookup, uint32_t index,
                                              const struct ip *source)
 {
@@ -391,7 +393,7 @@ static const struct nlmsghdr *ask_of_neighbour(struct route_lookup *route_lookup
     return message;
 }
 
-/* False: the entry of MESSAGE has none. */
+/* False: the neighbour entry in MESSAGE has no MAC address. */
 static bool read_mac(const struct nlmsghdr *message, uint8_t ret_mac[ETH_ALEN])
 {
     const char *end = mnl_nlmsg_get_payload_tail(message);
@@ -422,7 +424,7 @@ bool route_lookup_find_neighbour(struct route_lookup *route_lookup, uint32_t ind
         memcpy(&entry, mnl_nlmsg_get_payload(answer), sizeof(entry));
         is_known = read_mac(answer, ret_mac);
     }
-    /* The request would take a permanent entry, or another program's, from its owner. */
+    /* NTF_USE would overwrite a permanent entry, or one that another program manages. */
     if (answer != NULL && (entry.ndm_state & ~(NUD_STALE | NUD_FAILED)) == 0 &&
         (entry.ndm_flags & ~NTF_ROUTER) == 0) {
         ask_of_neighbour(route_lookup, buffer, NEIGHBOUR_USE, address, index);
@@ -444,7 +446,8 @@ bool route_lookup_recheck_neighbour(struct route_lookup *route_lookup, const str
     if (answer == NULL) {
         return false;
     }
-    /* In any other state the kernel asks already. Other flags mark another program's entry. */
+    /* In any other state the kernel is resolving already. Other flags mark another program's
+     * entry. */
     neighbour = mnl_nlmsg_get_payload(answer);
     if (answer->nlmsg_type != RTM_NEWNEIGH ||
         (neighbour->ndm_state & (NUD_REACHABLE | NUD_STALE | NUD_DELAY)) == 0 ||

@@ -1,5 +1,5 @@
-/* route_lookup.h - through which interface this host reaches an address, and that interface's
- * settings. The kernel answers at once, so the functions may run on the loop. */
+/* route_lookup.h - asks the kernel for routes, their interfaces' settings, and neighbour entries.
+ * The kernel answers at once, so the functions may run on the loop. */
 #ifndef LBSTATE_TRAFFIC_ROUTE_LOOKUP_H
 #define LBSTATE_TRAFFIC_ROUTE_LOOKUP_H
 
@@ -24,24 +24,23 @@ enum hop_kind {
 struct hop {
     enum hop_kind kind;
 
-    /* For HOP_INTERFACE; else zero. The settings are those of IPv4. */
+    /* The rest is zero unless KIND is HOP_INTERFACE. The settings are those for IPv4. */
     struct hop_interface interface;
     bool has_carrier;
-    bool is_broadcast; /* Of the address. */
-    struct ip
-        gateway; /* Towards the address; for IPv4 it may be IPv6. The family 0: it needs none. */
-    struct ip source; /* Of this host's own packets. The family 0: it has none. */
+    bool is_broadcast; /* The destination is a broadcast address. */
+    struct ip gateway; /* The next hop; IPv4 may have an IPv6 one. The family 0: none. */
+    struct ip source;  /* The source of this host's own packets. The family 0: none. */
     bool refuses_forwarding;
     bool host_forwards;     /* net.ipv4.ip_forward. */
     bool has_strict_filter; /* rp_filter is 1, or has that effect. */
-    bool lacks_loose_mode;  /* rp_filter is on. Without an IPv4 address, Linux takes 2 for 1. */
+    bool lacks_loose_mode;  /* rp_filter is on, and strict even at 2: no IPv4 address. */
 };
 
-/* Bits. */
+/* The bits in the result of route_lookup_refresh(). */
 enum {
-    ROUTE_LOOKUP_CHANGED = 1,        /* An interface, a route or a setting has changed, */
-    ROUTE_LOOKUP_CHANGED_IPV4 = 2,   /* and it concerns IPv4, */
-    ROUTE_LOOKUP_CHANGED_POLICY = 4, /* or it is a rule, or a setting such as rp_filter. */
+    ROUTE_LOOKUP_CHANGED = 1,        /* An interface, a route or a setting has changed. */
+    ROUTE_LOOKUP_CHANGED_IPV4 = 2,   /* The change concerns IPv4. */
+    ROUTE_LOOKUP_CHANGED_POLICY = 4, /* An `ip rule`, or a setting such as rp_filter. */
 };
 
 struct route_lookup;
@@ -55,51 +54,50 @@ void route_lookup_close(struct route_lookup *route_lookup);
 /* The descriptor is readable, or has an error, when route_lookup_refresh() has work. */
 int route_lookup_get_fd(const struct route_lookup *route_lookup);
 
-/* Returns what has changed since the last call. The results below may be as old as that call. */
+/* Returns what has changed since the last call, and empties the cache of interfaces' settings. */
 unsigned route_lookup_refresh(struct route_lookup *route_lookup);
 
-/* Finds the route of this host's own packets. */
+/* Finds the route that this host's own packets take to ADDRESS. */
 struct hop route_lookup_find(struct route_lookup *route_lookup, const struct ip *address);
 
-/* The same. If that doesn't work, it finds the route of packets that arrive for LISTEN on the
- * interface with the index FRONT, which a rule or a VRF may choose. FRONT may be 0. */
+/* As route_lookup_find(). If that route is missing or has no carrier, finds the one for packets to
+ * LISTEN that arrive on the interface FRONT, which a rule or a VRF may choose. FRONT may be 0. */
 struct hop route_lookup_find_forwarded(struct route_lookup *route_lookup, const struct ip *address,
                                        const struct ip *listen, uint32_t front);
 
 /* Finds the default route of FAMILY, which is 4 or 6. */
 struct hop route_lookup_find_default(struct route_lookup *route_lookup, int family);
 
-/* The same for packets from SOURCE, an address of this host, by which a rule may choose. */
+/* Finds the default route for packets from this host's address SOURCE, which a rule may match. */
 struct hop route_lookup_find_default_from(struct route_lookup *route_lookup,
                                           const struct ip *source);
 
-/* Finds a default route through the interface with INDEX, which a higher metric may hide, or a rule may
- * choose by SOURCE, an address of that interface. HOP_NONE: there is none with a gateway. */
+/* Finds a default route through the interface INDEX, even if a better one hides it, or a rule
+ * chooses it by SOURCE, an address of that interface. HOP_NONE: there is none with a gateway. */
 struct hop route_lookup_find_default_through(struct route_lookup *route_lookup, uint32_t index,
                                              const struct ip *source);
 
-/* True: the packets of SOURCE have a default route, which a rule may choose by that address, by the
- * interface that leads to it, or by a mark. With GUESSES_MARKS, any mark that a rule names is taken to
- * be theirs; otherwise they have none. False also if the kernel doesn't answer. */
+/* True: packets from SOURCE have a default route, which a rule may choose by that address, by the
+ * interface that leads to it, or by a mark. With GUESSES_MARKS, each mark that a rule names is
+ * tried; otherwise the packets have no mark. False also if the kernel doesn't answer. */
 bool route_lookup_has_default_from(struct route_lookup *route_lookup, const struct ip *source,
                                    bool guesses_marks);
 
 struct hop route_lookup_find_interface(struct route_lookup *route_lookup, const char *name);
 
-/* Reads the MAC address of a machine on the interface with INDEX. The kernel then asks for it on the
- * link if it is in doubt, as it does for a packet. False: it isn't known now. */
+/* Reads the MAC address of ADDRESS from the neighbour table of the interface INDEX. If the entry is
+ * missing or stale, the kernel resolves it, as for a packet. False: the MAC isn't known now. */
 bool route_lookup_find_neighbour(struct route_lookup *route_lookup, uint32_t index,
                                  const struct ip *address, uint8_t ret_mac[ETH_ALEN]);
 
-/* Has the kernel ask for ADDRESS on the link now, instead of trusting its last answer for up to 45 s.
- * It does nothing for an address behind a router, or with a permanent entry. False: the kernel
- * refuses. */
+/* Makes the kernel resolve ADDRESS again now, instead of trusting its entry for up to 45 s. Does
+ * nothing for an address behind a router, or with a permanent entry. False: the kernel refuses. */
 bool route_lookup_recheck_neighbour(struct route_lookup *route_lookup, const struct ip *address);
 
-/* True: ADDRESS is on a link of this host, and the kernel has asked for it without an answer so far. */
+/* True: ADDRESS is on a link of this host, and hasn't answered the kernel's ARP or ND so far. */
 bool route_lookup_lacks_neighbour(struct route_lookup *route_lookup, const struct ip *address);
 
-/* The same, or the kernel still uses an old answer while it asks again. */
+/* As route_lookup_lacks_neighbour(), but also true while the kernel verifies an old entry. */
 bool route_lookup_awaits_neighbour(struct route_lookup *route_lookup, const struct ip *address);
 
 #endif

@@ -8,7 +8,7 @@
 
 union rtnetlink_buffer {
     struct nlmsghdr header;
-    uint64_t alignment; /* Some requests have members of this type. */
+    uint64_t alignment; /* Some requests have 64-bit members. */
     char bytes[32768];  /* The most that the kernel puts into one part of a dump. */
 };
 
@@ -16,11 +16,11 @@ union rtnetlink_buffer {
 void *rtnetlink_begin(union rtnetlink_buffer *buffer, uint16_t type, uint16_t flags,
                       size_t header_size);
 
-/* Sends the request in BUFFER, which must ask for a dump or an acknowledgement. Passes the answers to
- * TAKE, which may be NULL. Returns 0, or an errno. EINTR: a change has interrupted the dump.
+/* Sends the request in BUFFER, which must ask for a dump or an acknowledgement. Passes the answers
+ * to TAKE, which may be NULL. Returns 0, or an errno. EINTR: a change has interrupted the dump.
  *
- * *SOCKET is opened if it is NULL, and the caller closes it. A failure other than a refusal closes it,
- * because it may have the rest of a dump. If SOCKET itself is NULL, the request has a socket of its own. */
+ * *SOCKET is opened if it is NULL, and the caller closes it. A failure other than the kernel's
+ * refusal closes it, since it may hold the rest of a dump. A NULL SOCKET means a temporary one. */
 int rtnetlink_ask(struct mnl_socket **socket, union rtnetlink_buffer *buffer, mnl_cb_t take,
                   void *data);
 

@@ -1,4 +1,4 @@
-/* single_target.h - the target of a port with traffic.balance=single, as the nodes tell and save it. */
+/* single_target.h - the chosen target of a port with traffic.balance=single, as sent and stored. */
 #ifndef LBSTATE_TRAFFIC_SINGLE_TARGET_H
 #define LBSTATE_TRAFFIC_SINGLE_TARGET_H
 
@@ -6,10 +6,10 @@
 
 struct single_target {
     struct ip target;
-    uint16_t target_port; /* These two are the first of their ranges. */
+    uint16_t target_port; /* For a range of ports, the first port. The same for LISTEN_PORT. */
     uint16_t listen_port;
     uint8_t protocol;
-    uint32_t generation; /* Rises with each choice for the port, and may wrap. 0: there is none. */
+    uint32_t generation; /* Rises with each choice for the port, and may wrap. 0: no choice. */
 };
 
 #endif

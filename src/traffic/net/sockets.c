@@ -30,7 +30,7 @@ int sockets_find_server(uint8_t protocol, const struct probe_target *target, boo
         .sdiag_protocol = protocol,
         .id.idiag_cookie = {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE},
     };
-    /* For UDP, the kernel takes the destination for the local end. */
+    /* For UDP, sock_diag expects the local address in the destination fields. */
     memcpy(is_tcp ? request->id.idiag_src : request->id.idiag_dst, target->address.bytes,
            target->address.family == 4 ? 4 : 16);
     *(is_tcp ? &request->id.idiag_sport : &request->id.idiag_dport) = htons((uint16_t)target->port);
@@ -50,7 +50,7 @@ int sockets_find_server(uint8_t protocol, const struct probe_target *target, boo
     return ERROR_NONE;
 }
 
-/* The columns begin with the socket's address, its protocol, its port and its groups. */
+/* LINE is from NETLINK_SOCKETS. It begins with a socket's address, protocol, port and groups. */
 static bool follows_flows(const char *line)
 {
     char *rest;

@@ -10,7 +10,7 @@
 MUST_CHECK int sockets_find_server(uint8_t protocol, const struct probe_target *target,
                                    bool *ret_is_found, struct error *error);
 
-/* Finds out whether a program follows the new flows, as conntrackd does. ERROR_IO. */
+/* Finds out whether a program subscribes to conntrack's new flows, as conntrackd does. ERROR_IO. */
 MUST_CHECK int sockets_find_flow_follower(bool *ret_is_found, struct error *error);
 
 #endif

@@ -34,7 +34,7 @@ long sysctl_read_ipv4(const char *interface, const char *name)
     return for_all > own ? for_all : own;
 }
 
-/* A line of names precedes each line of values. */
+/* In /proc/net/netstat, a line of names precedes each line of values. */
 long sysctl_read_counter(const char *name)
 {
     FILE *file = fopen("/proc/self/net/netstat", "re");
