@@ -3,6 +3,7 @@
 #include "base/stop_limit.h"
 #include "lbstate/lbstate.h"
 #include "rules/traffic/traffic_body.h"
+#include "traffic/host/host_commands.h"
 #include "traffic/host/own_forwarding.h"
 #include "traffic/lock.h"
 #include "traffic/net/sysctl.h"
@@ -65,7 +66,7 @@ static const char *describe_success(void)
 static int check_host(const struct traffic_options *options)
 {
     struct buffer report = {0};
-    unsigned n_of_host = forwarding_check_host(options->has_own_forwarding, &report);
+    unsigned n_of_host = host_check(options->has_own_forwarding, &report);
     unsigned n_lacks = n_of_host + check_notify(&report, options->notify);
     const char *text =
         n_lacks == 0 && report.size == 0 ? describe_success() : buffer_string(&report);
@@ -122,7 +123,7 @@ static int clean_up(const char *socket)
 
     if (rv == ERROR_NONE) {
         leave(socket);
-        rv = forwarding_clean_up(&error);
+        rv = host_clean_up(&error);
         lock_release(&lock);
     }
     if (rv != ERROR_NONE) {

@@ -12,6 +12,7 @@
 #include "traffic/kernel/address_state.h"
 #include "traffic/kernel/foreign_changes.h"
 #include "traffic/kernel/loader.h"
+#include "traffic/kernel/needed_rules.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/ruleset_job.h"
 #include "traffic/kernel/ruleset_queue.h"
@@ -54,15 +55,9 @@ struct forwarding {
     bool has_new_entrances;
     struct timeouts timeouts;
     bool clamps;
-    bool has_own_targets;       /* A service has had one. */
-    bool has_bgp;               /* The same. */
-    bool has_barriers;          /* A service has needed one. */
-    bool has_source_pools;      /* A service has had one. */
-    bool has_affinity;          /* A service has had an affinity timeout. */
-    bool has_connection_events; /* A service has had least connections. */
-    size_t n_floating;          /* Of the noted services. */
+    struct ruleset_extras needed; /* Without its pointers. */
+    size_t n_floating;            /* Of the noted services. */
     struct mute mute;
-    bool needs_mute;
     bool has_mute; /* The last rebuild has loaded its rules. */
     bool needs_rebuild;
     bool may_rebuild; /* Once a tick, so that two programs can't fight at full speed. */
@@ -152,6 +147,12 @@ static bool use_spare_rebuild(struct forwarding *forwarding)
     forwarding->n_spare_rebuilds--;
     forwarding->may_rebuild = true;
     return true;
+}
+
+static void request_rebuild(struct forwarding *forwarding)
+{
+    forwarding->needs_rebuild = true;
+    forwarding->may_rebuild = true;
 }
 
 /* For causes that can come again and again. */
@@ -289,8 +290,7 @@ int forwarding_open(const struct forwarding_options *options, struct forwarding 
     struct elements held = {0};
 
     forwarding->options = *options;
-    forwarding->needs_rebuild = true;
-    forwarding->may_rebuild = true;
+    request_rebuild(forwarding);
     (void)timeouts_read_host(&forwarding->timeouts);
     follow_br_netfilter(forwarding);
     ruleset_queue_init(&forwarding->queue);
@@ -345,13 +345,11 @@ void forwarding_unobserve(struct forwarding *forwarding)
 static void note(struct forwarding *forwarding, struct frontend *frontend,
                  struct address_state state)
 {
-    bool had_floating = forwarding->n_floating > 0;
-
     forwarding->n_floating -= address_state_is_floating(&frontend->noted);
     forwarding->n_floating += address_state_is_floating(&state);
-    if (had_floating != (forwarding->n_floating > 0)) {
-        forwarding->needs_rebuild = true;
-        forwarding->may_rebuild = true;
+    if (forwarding->needed.has_floating != (forwarding->n_floating > 0)) {
+        forwarding->needed.has_floating = forwarding->n_floating > 0;
+        request_rebuild(forwarding);
     }
     ruleset_queue_assign(&frontend->noted, state);
     ruleset_queue_note(&forwarding->queue, frontend);
@@ -363,20 +361,8 @@ void forwarding_set(struct forwarding *forwarding, const struct service *service
     struct frontend *frontend = ruleset_queue_get(&forwarding->queue, &service->address);
 
     note(forwarding, frontend, (struct address_state){shared, frontend->noted.is_held});
-    if ((service->has_own_target && !forwarding->has_own_targets) ||
-        (service->is_bgp && !forwarding->has_bgp) ||
-        (service->source_pool.n > 0 && !forwarding->has_source_pools) ||
-        (service->affinity_timeout_s != 0 && !forwarding->has_affinity) ||
-        (!forwarding->has_connection_events && service_has_least_connections(service)) ||
-        (barriers_are_needed(service) && !forwarding->has_barriers)) {
-        forwarding->has_barriers |= barriers_are_needed(service);
-        forwarding->has_own_targets |= service->has_own_target;
-        forwarding->has_affinity |= service->affinity_timeout_s != 0;
-        forwarding->has_connection_events |= service_has_least_connections(service);
-        forwarding->has_bgp |= service->is_bgp;
-        forwarding->has_source_pools |= service->source_pool.n > 0;
-        forwarding->needs_rebuild = true;
-        forwarding->may_rebuild = true;
+    if (needed_rules_add(&forwarding->needed, service)) {
+        request_rebuild(forwarding);
     }
     if (service->idle_timeout_s != 0 &&
         timeouts_add_idle(&forwarding->timeouts, service->idle_timeout_s)) {
@@ -423,8 +409,7 @@ void forwarding_set_bridges(struct forwarding *forwarding, const struct bridges 
 {
     if (memcmp(bridges, &forwarding->bridges, sizeof(*bridges)) != 0) {
         forwarding->bridges = *bridges;
-        forwarding->needs_rebuild = true;
-        forwarding->may_rebuild = true;
+        request_rebuild(forwarding);
         start_job(forwarding);
     }
 }
@@ -454,8 +439,7 @@ void forwarding_follow_interfaces(struct forwarding *forwarding,
                   LOG_INTEGER("interfaces", list.n));
         forwarding->own_forwarding = list;
         forwarding->must_configure_interfaces = true;
-        forwarding->needs_rebuild = true;
-        forwarding->may_rebuild = true;
+        request_rebuild(forwarding);
     }
     start_job(forwarding);
 }
@@ -490,10 +474,9 @@ enum barriers_gap forwarding_get_barriers_gap(const struct forwarding *forwardin
 
 void forwarding_expect_floating(struct forwarding *forwarding)
 {
-    if (!forwarding->needs_mute) {
-        forwarding->needs_mute = true;
-        forwarding->needs_rebuild = true;
-        forwarding->may_rebuild = true;
+    if (!forwarding->needed.has_mute) {
+        forwarding->needed.has_mute = true;
+        request_rebuild(forwarding);
     }
 }
 
@@ -571,26 +554,12 @@ static int finish_change(struct forwarding *forwarding, const struct load_change
     return code;
 }
 
-static void note_mute(struct forwarding *forwarding, bool has_failed)
-{
-    const struct error *arp = &loader_get_optional_errors(forwarding->loader)->arp;
-
-    forwarding->has_mute =
-        forwarding->job.extras.has_mute && !has_failed && arp->code == ERROR_NONE;
-    if (arp->code != ERROR_NONE && !has_failed) {
-        log_event(LOG_LEVEL_WARNING, "forwarding",
-                  "Can't load the rules for ARP; floating addresses are renewed twice a second",
-                  LOG_TEXT("error", arp->message));
-    }
-}
-
 static void note_barriers(struct forwarding *forwarding)
 {
     forwarding->barriers_gap = barriers_get_gap(&forwarding->barriers);
     if (forwarding->needs_plain_marks != barriers_need_plain_marks(&forwarding->barriers)) {
         forwarding->needs_plain_marks = !forwarding->needs_plain_marks;
-        forwarding->needs_rebuild = true;
-        forwarding->may_rebuild = true;
+        request_rebuild(forwarding);
     }
 }
 
@@ -598,7 +567,7 @@ static void finish_job(uv_work_t *work, int status)
 {
     struct forwarding *forwarding = work->data;
     struct ruleset_job *job = &forwarding->job;
-    const struct optional_rules_errors *optional = loader_get_optional_errors(forwarding->loader);
+    const struct left_out_rules *left_out = loader_get_left_out(forwarding->loader);
     bool has_failed = job->error.code != ERROR_NONE;
     bool is_news;
 
@@ -618,24 +587,16 @@ static void finish_job(uv_work_t *work, int status)
         bool was_flushed =
             forwarding->reported_number != 0 && !loader_has_found_table(forwarding->loader);
 
-        forwarding->lacks_bridges = optional->bridges.code != ERROR_NONE;
+        forwarding->lacks_bridges = left_out->bridges.code != ERROR_NONE;
         forwarding->n_flushes += was_flushed;
         /* The loader may have missed that event. After a failure, the table may never have existed. */
         if (was_flushed && forwarding->n_failed_rebuilds == 0) {
             foreign_changes_note_missing_table(&forwarding->foreign_changes);
         }
         forwarding->n_failed_rebuilds = has_failed ? forwarding->n_failed_rebuilds + 1 : 0;
-        note_mute(forwarding, has_failed);
-    }
-    if (job->rebuilds && forwarding->lacks_bridges) {
-        log_event(LOG_LEVEL_WARNING, "forwarding",
-                  "Can't load the rules for bridges; clients fail if br_netfilter is on",
-                  LOG_TEXT("error", optional->bridges.message));
-    }
-    if (job->rebuilds && optional->timeouts.code != ERROR_NONE) {
-        log_event(LOG_LEVEL_WARNING, "forwarding",
-                  "Can't set the timeouts of flows; `lbtrafficd --check` says what is lost",
-                  LOG_TEXT("error", optional->timeouts.message));
+        forwarding->has_mute =
+            job->extras.has_mute && !has_failed && left_out->arp.code == ERROR_NONE;
+        ruleset_fallback_log(left_out, has_failed);
     }
     forwarding->needs_rebuild |= has_failed;
     forwarding->must_configure_interfaces |=
@@ -751,7 +712,7 @@ static void start_job(struct forwarding *forwarding)
     if (!rebuilds && !needs_change(forwarding)) {
         return;
     }
-    if (rebuilds && forwarding->has_barriers) {
+    if (rebuilds && forwarding->needed.has_barriers) {
         barriers_prepare(&forwarding->barriers);
         forwarding->needs_plain_marks = barriers_need_plain_marks(&forwarding->barriers);
     }
@@ -768,23 +729,17 @@ static void start_job(struct forwarding *forwarding)
         .bridges = forwarding->has_br_netfilter ? forwarding->bridges : (struct bridges){.n = 0},
         .entrances = forwarding->entrances,
         .timeouts = forwarding->timeouts,
-        .extras = {.has_own_targets = forwarding->has_own_targets,
-                   .has_floating = forwarding->n_floating > 0,
-                   .has_bgp = forwarding->has_bgp,
-                   .has_mute = forwarding->needs_mute,
-                   .has_barriers = forwarding->has_barriers && !forwarding->needs_plain_marks,
-                   .has_source_pools = forwarding->has_source_pools,
-                   .has_affinity = forwarding->has_affinity,
-                   .own_forwarding = &job->own_forwarding,
-                   .has_connection_events = forwarding->has_connection_events,
-                   .timeouts = &job->timeouts},
+        .extras = forwarding->needed,
         .keeps_alive = forwarding->needs_keep_alive && !rebuilds,
-        .sets_clamp = forwarding->has_bgp && forwarding->last_number != 0 &&
+        .sets_clamp = forwarding->needed.has_bgp && forwarding->last_number != 0 &&
                       (rebuilds || forwarding->clamps != job->clamps),
         .clamps = forwarding->clamps,
         .changes = calloc((rebuilds ? forwarding->queue.frontends.n_entries : n) + 1,
                           sizeof(*job->changes)),
     };
+    job->extras.has_barriers &= !forwarding->needs_plain_marks;
+    job->extras.own_forwarding = &job->own_forwarding;
+    job->extras.timeouts = &job->timeouts;
     while (job->changes != NULL && rebuilds &&
            (frontend = ruleset_queue_next(&forwarding->queue, frontend)) != NULL) {
         add_change(forwarding, frontend);

@@ -1,12 +1,10 @@
 /* forwarding.h - makes the kernel translate the packets of services.
  *
  * The rules are in one nftables table. libuv's thread pool applies them, because loading many
- * takes a second. All functions and callbacks run on the loop, and none of them blocks, except the
- * last two. */
+ * takes a second. All functions and callbacks run on the loop, and none of them blocks. */
 #ifndef LBSTATE_TRAFFIC_FORWARDING_H
 #define LBSTATE_TRAFFIC_FORWARDING_H
 
-#include "base/buffer.h"
 #include "traffic/catalog/service.h"
 #include "traffic/direct/barriers.h"
 #include "traffic/direct/entrances.h"
@@ -135,13 +133,5 @@ struct forwarding_observer {
 struct loader *forwarding_observe(struct forwarding *forwarding,
                                   const struct forwarding_observer *observer);
 void forwarding_unobserve(struct forwarding *forwarding);
-
-/* Appends a line to REPORT for each thing that this host lacks, with the remedy. Returns their
- * number, without what only direct return needs. Changes nothing. HAS_OWN_FORWARDING is as in options.h. */
-unsigned forwarding_check_host(bool has_own_forwarding, struct buffer *report);
-
-/* Deletes the offers, the table, the flows that it has translated, and the barriers. Restores the
- * forwarding of the interfaces. */
-MUST_CHECK int forwarding_clean_up(struct error *error);
 
 #endif

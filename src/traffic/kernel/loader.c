@@ -35,7 +35,7 @@ struct loader {
     size_t n_keeping_source; /* Of the loaded services. */
     bool screens_targets;    /* One of them was loaded since the last flush of its targets. */
     struct buffer postponed; /* Of struct postponed. */
-    struct optional_rules_errors optional_errors;
+    struct left_out_rules left_out;
     bool has_found_table; /* At the last rebuild. */
 
     size_t n_direct;            /* Of the loaded services. */
@@ -578,11 +578,11 @@ int loader_rebuild(struct loader *loader, const struct bridges *bridges,
                    struct ruleset_extras extras, struct load_change *changes, size_t n_changes,
                    struct error *error)
 {
-    const struct optional_rules rules = {.socket = loader->socket,
-                                         .ruleset = loader->ruleset,
-                                         .transactions = loader->transactions,
-                                         .extras = extras,
-                                         .errors = &loader->optional_errors};
+    const struct ruleset_fallback rules = {.socket = loader->socket,
+                                           .ruleset = loader->ruleset,
+                                           .transactions = loader->transactions,
+                                           .extras = extras,
+                                           .errors = &loader->left_out};
     struct elements found = {0};
     struct load load = {.loader = loader, .found = &found};
     int code;
@@ -593,9 +593,9 @@ int loader_rebuild(struct loader *loader, const struct bridges *bridges,
     loader->n_direct = 0;
     loader->n_keeping_source = 0;
     loader->has_direct_rules = false;
-    code = optional_rules_load(&rules, bridges, error);
+    code = ruleset_fallback_load(&rules, bridges, error);
     code = code != ERROR_NONE ? code : keep_alive(loader, false, error);
-    optional_rules_load_arp(&rules);
+    ruleset_fallback_load_arp(&rules);
     code = code != ERROR_NONE ? code : prepare_direct(loader, changes, n_changes, true, error);
     for (enum set_id set = 0; code == ERROR_NONE && !set_is_former(set); set++) {
         code = sets_collect(loader->socket, set, &found, error);
@@ -617,9 +617,9 @@ int loader_rebuild(struct loader *loader, const struct bridges *bridges,
     return code;
 }
 
-const struct optional_rules_errors *loader_get_optional_errors(const struct loader *loader)
+const struct left_out_rules *loader_get_left_out(const struct loader *loader)
 {
-    return &loader->optional_errors;
+    return &loader->left_out;
 }
 
 bool loader_has_found_table(const struct loader *loader)

@@ -6,7 +6,7 @@
 #include "traffic/catalog/service.h"
 #include "traffic/host/bridges.h"
 #include "traffic/kernel/element.h"
-#include "traffic/kernel/optional_rules.h"
+#include "traffic/kernel/ruleset_fallback.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/transactions.h"
 
@@ -59,7 +59,7 @@ void loader_keep_former(struct loader *loader, struct mnl_socket *socket,
                         const struct elements *former);
 
 /* Returns why the last rebuild has left out optional rules. It belongs to LOADER. */
-const struct optional_rules_errors *loader_get_optional_errors(const struct loader *loader);
+const struct left_out_rules *loader_get_left_out(const struct loader *loader);
 
 /* See RULESET_ALIVE_SET. A rebuild includes it. */
 MUST_CHECK int loader_keep_alive(struct loader *loader, struct error *error);

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "test/lib/cmocka_all.h"
+#include "traffic/host/host_commands.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -340,7 +341,7 @@ int fixture_tear_down(void **state)
     }
     close_module();
     assert_int_equal(uv_loop_close(&fixture.loop), 0);
-    return forwarding_clean_up(&error);
+    return host_clean_up(&error);
 }
 
 void fixture_restart(void)

@@ -2,6 +2,7 @@
 #include "test/lib/cmocka_all.h"
 #include "test/unit/traffic/forwarding_fixture.h"
 #include "traffic/flows/counters.h"
+#include "traffic/host/host_commands.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -276,7 +277,7 @@ static void affinity_survives_a_new_table_and_a_failure(void **state)
     }
     assert_int_equal(seen, 7);
 
-    assert_int_equal(forwarding_clean_up(&error), ERROR_NONE);
+    assert_int_equal(host_clean_up(&error), ERROR_NONE);
     fixture_restart();
     web.checks[0].status = CHECK_OFFLINE;
     fixture_serve(&web.service);
@@ -751,7 +752,7 @@ static void assert_report(const char *command, unsigned n_lines, const char *par
     struct buffer report = {0};
 
     assert_true(lan_run(NODE, command));
-    assert_int_equal(forwarding_check_host(false, &report), n_lines);
+    assert_int_equal(host_check(false, &report), n_lines);
     assert_non_null(strstr(buffer_string(&report), part));
     buffer_close(&report);
 }
@@ -787,7 +788,7 @@ static void the_clean_up_removes_table_and_flows(void **state)
     web_serve(&web);
     assert_int_equal(lan_exchange(fd).error, 0);
     fixture_restart();
-    assert_int_equal(forwarding_clean_up(&error), ERROR_NONE);
+    assert_int_equal(host_clean_up(&error), ERROR_NONE);
     assert_true(lan_run(NODE, "test -z \"$(nft list ruleset)\""));
     /* A flow that was left would go on in the new table. */
     web.service.n_ports = 0;

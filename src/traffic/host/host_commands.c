@@ -1,10 +1,10 @@
-/* The two functions of forwarding.h that work without the module: the check and the clean-up. */
+#include "traffic/host/host_commands.h"
+
 #include "traffic/direct/barriers.h"
 #include "traffic/flows/flows.h"
 #include "traffic/host/firewall_check.h"
 #include "traffic/host/own_forwarding.h"
 #include "traffic/host/sysctl_files.h"
-#include "traffic/kernel/forwarding.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/sets.h"
 #include "traffic/net/addresses.h"
@@ -160,7 +160,7 @@ static unsigned check_netfilter(bool has_own_forwarding, struct buffer *report)
     return n + n_drops;
 }
 
-unsigned forwarding_check_host(bool has_own_forwarding, struct buffer *report)
+unsigned host_check(bool has_own_forwarding, struct buffer *report)
 {
     unsigned n = check_capability(report, CAP_NET_ADMIN, "CAP_NET_ADMIN");
 
@@ -191,7 +191,7 @@ static int remove_floating_addresses(struct error *error)
     return code;
 }
 
-int forwarding_clean_up(struct error *error)
+int host_clean_up(struct error *error)
 {
     struct elements services = {0};
     struct mnl_socket *socket = NULL;

@@ -1,7 +1,7 @@
-/* optional_rules.h - loads the rules, and leaves out those optional ones that the kernel refuses.
+/* ruleset_fallback.h - loads the rules, and leaves out those optional ones that the kernel refuses.
  * The functions block, and run in the thread that uses the loader. */
-#ifndef LBSTATE_TRAFFIC_OPTIONAL_RULES_H
-#define LBSTATE_TRAFFIC_OPTIONAL_RULES_H
+#ifndef LBSTATE_TRAFFIC_RULESET_FALLBACK_H
+#define LBSTATE_TRAFFIC_RULESET_FALLBACK_H
 
 #include "traffic/host/bridges.h"
 #include "traffic/kernel/ruleset.h"
@@ -10,27 +10,30 @@
 struct mnl_socket;
 
 /* Why rules were left out. ERROR_NONE: they are loaded, or weren't asked for. */
-struct optional_rules_errors {
+struct left_out_rules {
     struct error bridges;
     struct error timeouts; /* See timeouts.h. */
     struct error arp;      /* The table of that family. */
 };
 
 /* All pointers are borrowed for one call. */
-struct optional_rules {
+struct ruleset_fallback {
     struct mnl_socket *socket;
     struct ruleset *ruleset;
     struct transactions *transactions;
     struct ruleset_extras extras;
-    struct optional_rules_errors *errors; /* Each call sets those of its rules. */
+    struct left_out_rules *errors; /* Each call sets those of its rules. */
 };
 
 /* Loads the table inet, and replaces one that doesn't fit the rules. The errors are those of
  * ruleset_load() and nfnetlink.h. */
-MUST_CHECK int optional_rules_load(const struct optional_rules *rules,
-                                   const struct bridges *bridges, struct error *error);
+MUST_CHECK int ruleset_fallback_load(const struct ruleset_fallback *rules,
+                                     const struct bridges *bridges, struct error *error);
 
 /* Loads the table arp if the extras ask for it. Floating addresses work without it. */
-void optional_rules_load_arp(const struct optional_rules *rules);
+void ruleset_fallback_load_arp(const struct ruleset_fallback *rules);
+
+/* Logs what a rebuild has left out, on any thread. HAS_FAILED: the rebuild has failed as a whole. */
+void ruleset_fallback_log(const struct left_out_rules *left_out, bool has_failed);
 
 #endif

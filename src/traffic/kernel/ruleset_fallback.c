@@ -1,10 +1,11 @@
-#include "traffic/kernel/optional_rules.h"
+#include "traffic/kernel/ruleset_fallback.h"
 
+#include "base/log.h"
 #include "traffic/kernel/sets.h"
 
 #include <linux/netfilter.h>
 
-static int run_ruleset(const struct optional_rules *rules, bool replaces,
+static int run_ruleset(const struct ruleset_fallback *rules, bool replaces,
                        const struct bridges *bridges, struct ruleset_extras extras,
                        struct error *error)
 {
@@ -18,7 +19,7 @@ static int run_ruleset(const struct optional_rules *rules, bool replaces,
 }
 
 /* Declares only the objects that the table lacks (timeouts.h). */
-static int run_with_timeouts(const struct optional_rules *rules, bool replaces,
+static int run_with_timeouts(const struct ruleset_fallback *rules, bool replaces,
                              const struct bridges *bridges, struct error *error)
 {
     struct ruleset_extras extras = rules->extras;
@@ -39,7 +40,7 @@ static int run_with_timeouts(const struct optional_rules *rules, bool replaces,
 }
 
 /* A kernel may be built without timeouts for single flows. It serves with those of the host. */
-static int try_timeouts(const struct optional_rules *rules, bool replaces,
+static int try_timeouts(const struct ruleset_fallback *rules, bool replaces,
                         const struct bridges *bridges, struct error *error)
 {
     struct ruleset_extras extras = rules->extras;
@@ -59,7 +60,7 @@ static int try_timeouts(const struct optional_rules *rules, bool replaces,
 }
 
 /* Most hosts work without the rules for bridges, so a failure of those ends nothing. */
-static int try_bridges(const struct optional_rules *rules, bool replaces,
+static int try_bridges(const struct ruleset_fallback *rules, bool replaces,
                        const struct bridges *bridges, struct error *error)
 {
     int code = try_timeouts(rules, replaces, bridges, error);
@@ -76,8 +77,8 @@ static int try_bridges(const struct optional_rules *rules, bool replaces,
     return code;
 }
 
-int optional_rules_load(const struct optional_rules *rules, const struct bridges *bridges,
-                        struct error *error)
+int ruleset_fallback_load(const struct ruleset_fallback *rules, const struct bridges *bridges,
+                          struct error *error)
 {
     int code;
 
@@ -92,12 +93,31 @@ int optional_rules_load(const struct optional_rules *rules, const struct bridges
     return code;
 }
 
-void optional_rules_load_arp(const struct optional_rules *rules)
+void ruleset_fallback_load_arp(const struct ruleset_fallback *rules)
 {
     struct error *error = &rules->errors->arp;
 
     error_clear(error);
     if (rules->extras.has_mute && transactions_begin(rules->transactions, error) == ERROR_NONE) {
         (void)transactions_end(rules->transactions, ruleset_load_arp(rules->ruleset, error));
+    }
+}
+
+void ruleset_fallback_log(const struct left_out_rules *left_out, bool has_failed)
+{
+    if (left_out->arp.code != ERROR_NONE && !has_failed) {
+        log_event(LOG_LEVEL_WARNING, "forwarding",
+                  "Can't load the rules for ARP; floating addresses are renewed twice a second",
+                  LOG_TEXT("error", left_out->arp.message));
+    }
+    if (left_out->bridges.code != ERROR_NONE) {
+        log_event(LOG_LEVEL_WARNING, "forwarding",
+                  "Can't load the rules for bridges; clients fail if br_netfilter is on",
+                  LOG_TEXT("error", left_out->bridges.message));
+    }
+    if (left_out->timeouts.code != ERROR_NONE) {
+        log_event(LOG_LEVEL_WARNING, "forwarding",
+                  "Can't set the timeouts of flows; `lbtrafficd --check` says what is lost",
+                  LOG_TEXT("error", left_out->timeouts.message));
     }
 }
