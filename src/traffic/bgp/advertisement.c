@@ -9,26 +9,28 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* Longer than an election, and than a restart of lbstated. */
+/* An unconfirmed node's records count as stale after this, which outlasts an election or
+ * restart. */
 #define STALE_AFTER_US UINT64_C(10000000)
 
-/* A holder's report follows another node's result within the interval of the check, and this time. */
+/* The holder reports a change at most one interval plus this time after another node has seen
+ * it. */
 #define REPORT_MS    1000
 #define GRACE_MAX_MS 11000
 
 enum fitness {
-    FITNESS_DOWN, /* No backend is reached, although the store or another node has some. */
+    FITNESS_DOWN, /* This node reaches no backend, although another node or the store does. */
     FITNESS_NONE,
     FITNESS_PARTIAL, /* Some ports work. */
-    FITNESS_FULL,    /* As far as it is known, no node is better. */
+    FITNESS_FULL,    /* No node is known to serve the address better. */
 };
 
-/* Why the node offers an address as it does. choose_state() takes the first that applies. */
+/* The reason for an offer's rank. choose_state() takes the first that applies. */
 enum offer_state {
     OFFER_STATE_REFUSED,     /* The node can't serve the address, or its network has no BGP. */
     OFFER_STATE_PENDING,     /* The first offer waits for the lease, the rules or the flows. */
     OFFER_STATE_ADOPTED,     /* The offer of the last run stays until the node knows better. */
-    OFFER_STATE_WITHHELD,    /* Clients would fail here, or the node is to get none. */
+    OFFER_STATE_WITHHELD,    /* Clients would fail here, or the node should get no clients. */
     OFFER_STATE_LAST_RESORT, /* A standby, because another node may serve better. */
     OFFER_STATE_USUAL,
 };
@@ -67,9 +69,9 @@ static bool has_online_target(const struct service *service)
     return false;
 }
 
-/* Returns a check that fails only here while a port is down, or NULL. A port that is down everywhere is
- * no reason to turn clients to another node. A confirmed holder is about to report its own ports that
- * are down, and the leader then moves the address if a move helps. */
+/* While a port is down, returns a check that fails only on this node, or NULL. A port that is down
+ * everywhere is no reason to turn clients to another node. A confirmed holder gets NULL: it reports
+ * its ports, and the leader moves the address if that helps. */
 static const struct service_check *find_own_failure(const struct vip *vip,
                                                     const struct catalog_record *record)
 {
@@ -81,7 +83,7 @@ static const struct service_check *find_own_failure(const struct vip *vip,
                : health_find_dissent(vip->health, record, CHECK_OFFLINE);
 }
 
-/* True: a lower rank would make the router spread connections of NAT anew, and so reset them. */
+/* True: the VIP's whole route has NAT, whose connections a change of the rank would reset. */
 static bool shares_rank_with_nat(const struct vip *vip, const struct catalog_record *record)
 {
     const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
@@ -95,7 +97,8 @@ static struct vip *get_vip_in_grace_period(const struct queue *link)
     return queue_object(link, struct vip, advertisement.in_grace_periods);
 }
 
-/* The holder may just not have noticed the same death yet. RECORD is NULL unless the node serves it. */
+/* A port that is down only here gets a grace period, because the holder may not have noticed the
+ * same failure yet. RECORD is NULL unless the node serves it. */
 static void update_grace_period(struct vip *vip, const struct catalog_record *record)
 {
     struct advertisement *own = &vip->advertisement;
@@ -148,7 +151,7 @@ static uint64_t get_outage_wait_ms(const struct vip *vip)
     return wait_ms;
 }
 
-/* RECORD is NULL unless the node serves it. */
+/* Tracks whether VIP has no usable backend here. RECORD is NULL unless the node serves it. */
 static void update_outage(struct vip *vip, const struct catalog_record *record)
 {
     struct outage *outage = &vip->advertisement.outage;
@@ -167,8 +170,8 @@ static void update_outage(struct vip *vip, const struct catalog_record *record)
     }
 }
 
-/* The leader can't give an address to a node that it doesn't hear, so only hellos show that one
- * reaches the backends. That node may just not have noticed the same death yet. */
+/* The leader can't give an address to a node that it doesn't hear, so only hellos show that such a
+ * node has backends. This node waits before it gives way, in case the other is only late. */
 static void review_outages(struct vips *vips)
 {
     struct advertisements *all = &vips->advertisements;
@@ -211,12 +214,13 @@ bool advertisement_has_backends(const struct vips *vips)
            all->n_unserved == 0 && all->uplinks != NULL && !uplinks_lack_peering(all->uplinks);
 }
 
-/* A finding for all addresses is a fault of connection tracking, which direct return doesn't need. */
+/* A node-wide finding about backends is a fault of conntrack, which direct return doesn't need. */
 static enum fitness judge(const struct vip *vip, const struct catalog_record *record)
 {
     const struct vips *vips = vip->vips;
 
-    /* As a standby, a holder that no leader replaces would keep a share of the clients for good. */
+    /* Withhold the offer: as a standby, a holder that no leader replaces would keep some
+     * clients. */
     if ((vip->reach.is_cut_from_all && is_stale(vips)) || vip->advertisement.outage.gives_way) {
         return FITNESS_DOWN;
     }
@@ -231,7 +235,8 @@ static enum fitness judge(const struct vip *vip, const struct catalog_record *re
     return has_online_target(vip->health->service) ? FITNESS_PARTIAL : FITNESS_DOWN;
 }
 
-/* FRR prefers the route of the loopback interface to that of a bridge, and FRR 8 confuses both. */
+/* True: lo has the address, too. FRR prefers that route to a bridge's, and FRR 8 confuses the
+ * two. */
 static bool is_hidden(const struct vip *vip, const struct catalog_record *record)
 {
     const struct vips *vips = vip->vips;
@@ -241,7 +246,8 @@ static bool is_hidden(const struct vip *vip, const struct catalog_record *record
            link_is_on_loopback(vips->link, &vip->address);
 }
 
-/* The result lasts until the node is confirmed: its clients stop failing once they go elsewhere. */
+/* IS_CUT_OFF lasts until the node is confirmed, because the evidence ends when the clients
+ * leave. */
 static void update_cut_off(struct vip *vip)
 {
     const struct advertisements *all = &vip->vips->advertisements;
@@ -254,8 +260,8 @@ static void update_cut_off(struct vip *vip)
     }
 }
 
-/* An unfit holder still offers, because the other nodes may have the same fault. RECORD is NULL unless
- * the node serves it. */
+/* An unfit holder still offers, because the other nodes may have the same fault. RECORD is NULL
+ * unless the node serves it. */
 static enum offer_state choose_state(const struct vip *vip, const struct catalog_record *record)
 {
     bool has_lease = vip->vips->member_id != 0;
@@ -277,7 +283,7 @@ static enum offer_state choose_state(const struct vip *vip, const struct catalog
         (!vip->is_assigned && (!wants || fitness == FITNESS_NONE))) {
         return OFFER_STATE_WITHHELD;
     }
-    /* Without checks, a stale holder has no other way to leave backends that it has lost. */
+    /* Without health checks, only IS_CUT_OFF tells a stale holder that it has lost its backends. */
     if (fitness != FITNESS_FULL || (!wants && record->service->is_direct) ||
         (vip->is_assigned && record->service->n_checks == 0 && vip->advertisement.is_cut_off)) {
         return OFFER_STATE_LAST_RESORT;
@@ -285,8 +291,8 @@ static enum offer_state choose_state(const struct vip *vip, const struct catalog
     return OFFER_STATE_USUAL;
 }
 
-/* Another node must not give way to this one for an address that can't be served here. RECORD may be
- * NULL. */
+/* Counts the checked addresses that this node can't serve, so that no other node gives way to it.
+ * RECORD may be NULL. */
 static void count_unserved(struct vip *vip, const struct catalog_record *record,
                            enum offer_state state)
 {
@@ -332,8 +338,8 @@ static bool report_missing_backends(struct vip *vip)
     return true;
 }
 
-/* Connections that pass other nodes go on, because each node ends them only in its own rules. A node
- * that waits for the holder's result ends none: it is about to give way, and they then survive. */
+/* Connections through other nodes go on, because each node resets them only in its own rules. A
+ * node in its grace period resets none: it is about to give way, and they then survive. */
 bool advertisement_closes_missed(const struct vip *vip, const struct catalog_record *record)
 {
     return vip->advertisement.missing_backends.is_behind &&
@@ -350,7 +356,7 @@ static bool report_kept_share(struct vip *vip, const struct catalog_record *reco
     return true;
 }
 
-/* The store has only the holder's results. */
+/* Warns of a backend that fails only here. The store has only the holder's results. */
 static bool report_dissent(struct vip *vip, const struct catalog_record *record)
 {
     const struct service_check *check =
@@ -366,15 +372,15 @@ static bool report_dissent(struct vip *vip, const struct catalog_record *record)
     return true;
 }
 
-/* Whose connections a withdrawal of an address without a usable backend may end. */
+/* Which open connections keep an address without a usable backend from being withdrawn. */
 enum drain {
     DRAIN_NONE,
-    DRAIN_ELSEWHERE, /* Any node that leaves a whole route makes the router spread all of them anew. */
+    DRAIN_ELSEWHERE, /* On other nodes: leaving a whole route moves their connections, too. */
     DRAIN_HERE,
 };
 
-/* A node that makes no offer has no connections, so the holder's finding is enough for it. Only with
- * direct return does a node see those of the others. */
+/* A node that makes no offer has no connections, so it relies on the holder's stored result. Only
+ * with direct return does a node see the other nodes' connections. */
 static enum drain find_drain(const struct vip *vip, const struct catalog_record *record)
 {
     const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
@@ -401,8 +407,9 @@ static enum drain find_drain(const struct vip *vip, const struct catalog_record 
                : DRAIN_NONE;
 }
 
-/* After each change of the record, a drained backend counts as draining for a moment. That must not
- * attract the clients of another site. RECORD is NULL unless the node serves it. */
+/* A withdrawal stays done, although a drained backend counts as draining for a moment after each
+ * change: an offer would attract another site's clients. RECORD is NULL unless the node serves
+ * it. */
 static void update_withdrawal(struct vip *vip, const struct catalog_record *record)
 {
     struct advertisement *own = &vip->advertisement;
@@ -443,7 +450,8 @@ static const struct ip *find_covered_target(const struct vips *vips, const struc
                : NULL;
 }
 
-/* A narrower route may still lead to the backend. A refusal would let one record end a whole route. */
+/* Only a warning: a narrower route may lead to the backend, and a refusal would end the whole
+ * route. */
 static bool report_covered_target(struct vip *vip, const struct catalog_record *record,
                                   const struct route *route)
 {
@@ -470,8 +478,8 @@ static bool report_subnet(struct vip *vip, const struct catalog_record *record)
     return true;
 }
 
-/* The router has turned to the new holder, which resets the connections of NAT. Their flows here
- * would hold up each drain for days. */
+/* After a move, the router sends to the new holder, which resets the connections of NAT. This node
+ * forgets their flows, which would otherwise hold up each drain for days. */
 static void note_holder(struct vip *vip, const struct catalog_record *record)
 {
     struct advertisement *advertisement = &vip->advertisement;
@@ -497,7 +505,8 @@ static void mark_anchor(const struct aggregate *aggregate, const struct vip *upd
     }
 }
 
-/* Stale records alone lower no share: each change of a route's rank moves connections of NAT. */
+/* Stale records alone don't weaken an address: each change of a route's rank moves NAT
+ * connections. */
 static enum aggregate_share judge_share(const struct vip *vip, const struct catalog_record *record,
                                         enum offer_state state)
 {
@@ -506,7 +515,7 @@ static enum aggregate_share judge_share(const struct vip *vip, const struct cata
     if (state == OFFER_STATE_PENDING) {
         return SHARE_PENDING;
     }
-    /* Backends that fail only here do speak against this node. */
+    /* A withdrawn address lowers the route's rank only if its backends fail on this node alone. */
     if (is_withdrawn(vip)) {
         return lacks_port(vip, record) || vip->advertisement.outage.gives_way ? SHARE_NONE
                                                                               : SHARE_WITHDRAWN;
@@ -514,7 +523,7 @@ static enum aggregate_share judge_share(const struct vip *vip, const struct cata
     if (rank == OFFER_NONE) {
         return SHARE_NONE;
     }
-    /* With NAT, the usual rank of a standby is also that of one that lacks a port. */
+    /* With NAT the rank doesn't show a lacking port, because a standby has that rank anyway. */
     return is_willing(vip->vips) && rank == get_usual_rank(vip, record) &&
                    !lacks_port(vip, record) &&
                    vip->vips->advertisements.records != RECORDS_OUTDATED &&
@@ -523,7 +532,7 @@ static enum aggregate_share judge_share(const struct vip *vip, const struct cata
                : SHARE_WEAK;
 }
 
-/* A record that no node can serve doesn't count. */
+/* A record that no node can serve doesn't count for the rank of its route. */
 static void update_offer(struct vip *vip, const struct catalog_record *record,
                          const struct route *route, enum offer_state state)
 {
@@ -607,7 +616,8 @@ void advertisement_forget(struct vip *vip)
     missing_backends_forget(vip);
 }
 
-/* The leader can't tell a stale node that its link to backends without checks is dead. */
+/* Counts the isolated links to backends. A stale node can't learn from the leader that one is
+ * dead. */
 static size_t count_dead_links(struct vips *vips, const struct link_survey *survey)
 {
     return survey->n_isolated > 0 && (survey->has_confirmed ||
@@ -637,7 +647,7 @@ static bool judge_records(struct vips *vips)
     return all->records != before || all->n_dead_links > n_dead_before;
 }
 
-/* The node has no health checks, and can't tell whether its rules lack a record. */
+/* Without records the node has no health checks, and its rules may lack an address of the route. */
 void advertisement_review_adopted(struct vips *vips)
 {
     if (vips->advertisements.n_offered > 0 && judge_records(vips) &&

@@ -1,4 +1,4 @@
-/* What a node tells of its offers, in leases and to `lbctl lb check`. A part of advertisement.h. */
+/* Reports the node's offers in leases and to `lbctl lb check`. A part of advertisement.h. */
 #include "traffic/bgp/advertisement.h"
 
 #include "rules/traffic/offer.h"

@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-/* As long as a drain of direct return waits for a silent member. */
+/* A route counts as needed so long after a node said so. A DSR drain waits as long for a member. */
 #define NEEDED_US UINT64_C(5000000)
 
 void aggregates_close(struct aggregates *aggregates)
@@ -52,7 +52,7 @@ void aggregates_join(struct aggregates *aggregates, struct aggregate_member *mem
     if (member->aggregate == NULL) {
         member->aggregate = aggregate;
         queue_init(&member->in_served);
-        /* A member that never was pending is from an earlier run, whose offer goes on. */
+        /* A member that is served at once is from an earlier run, so the route's offer goes on. */
         aggregate->rank = share >= SHARE_WEAK ? OFFER_STANDBY : aggregate->rank;
     } else {
         aggregate->counts[member->share]--;

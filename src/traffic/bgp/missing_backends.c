@@ -4,20 +4,23 @@
 
 #include <sys/param.h>
 
-/* In one answer. A node with more tells nothing. */
+/* The limits of one answer. A node that would exceed one sends no counts. */
 #define ADDRESSES_MAX   1024
 #define WEAK_ROUTES_MAX 16
 
-/* Stands for the count of an address or a whole route to which the router shouldn't turn. */
+/* Sent instead of a count, for an address or a whole route that the router shouldn't prefer
+ * here. */
 #define WEAK (-1)
 
-/* Another node notices a death up to an interval later, and its result needs this time to come. */
+/* Another node notices a death up to an interval later, and its result takes this long to
+ * arrive. */
 #define DELAY_MS 1000
 
-/* After this time without a better node, the wait begins anew, */
+/* After this time without a better node, the wait for CONFIRM_MS starts again. */
 #define GAP_US UINT64_C(1500000)
 
-/* and after this one a node is no longer behind. One lost probe of the better node is shorter. */
+/* After this time without a better node, IS_BEHIND ends. It outlasts one lost probe of that
+ * node. */
 #define HOLD_US UINT64_C(6000000)
 
 static void count_target(struct vip *vip, const struct target *target)
@@ -161,9 +164,9 @@ void missing_backends_write(const struct vips *vips, struct json_writer *w)
     json_write_object_end(w);
 }
 
-/* Each doubt counts against the other node, and only a sure failure against this one. So nodes that
- * notice a death or a recovery one after the other seldom differ. A node that is behind stays so until
- * its targets are online. */
+/* The other node's count includes uncertain targets, and this node's only failing ones. So nodes
+ * that notice a change at different times seldom differ. A node that is behind counts its offline
+ * targets, and so stays behind until they are online. */
 static bool is_better(const json_t *told, const struct vip *vip)
 {
     const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;

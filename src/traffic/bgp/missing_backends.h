@@ -1,9 +1,9 @@
-/* missing_backends.h - whether another node reaches more backends of a direct address behind BGP.
+/* missing_backends.h - finds out whether another node reaches more backends of an address with
+ * direct return behind BGP. A part of vips.h.
  *
- * The router sends an open connection to any preferred node, and it hangs at one that has lost its
- * backend. So the nodes tell each other how many targets they miss, and one that misses more than
- * another is *behind*. The node that misses the fewest never is, so a dead backend changes no offer.
- * A part of vips.h. */
+ * The router sends an open connection to any preferred node, and it hangs at a node that has lost
+ * its backend. So the nodes compare how many targets they miss. A node that misses more than
+ * another is *behind*. The best node never is, so a dead backend changes no offer. */
 #ifndef LBSTATE_TRAFFIC_MISSING_BACKENDS_H
 #define LBSTATE_TRAFFIC_MISSING_BACKENDS_H
 
@@ -22,11 +22,11 @@ struct missing_backends {
     /* Private. The counts leave out disabled targets. */
     bool is_weak;
     uint32_t n_uncertain; /* Targets that aren't online, or whose last probe hasn't passed. */
-    uint32_t n_offline;   /* A part of those. */
-    uint32_t n_failing;   /* A part of those, whose last probe has failed, too. */
-    uint32_t confirm_ms;  /* For so long another node must be better. */
-    uint64_t first_us;    /* Since then another node has been better. 0: none is. */
-    uint64_t last_us;     /* When one last said so. */
+    uint32_t n_offline;   /* Of those, the offline targets. */
+    uint32_t n_failing;   /* Of those, the targets whose last probe has failed, too. */
+    uint32_t confirm_ms;  /* Another node must be better so long before IS_BEHIND is set. */
+    uint64_t first_us;    /* Since when another node has been better. 0: none is. */
+    uint64_t last_us;     /* When another node was last seen to be better. */
     struct queue link;
 };
 
@@ -34,15 +34,15 @@ struct missing_backends {
  * and the node lacks the best rank of its role for another reason than IS_BEHIND. */
 void missing_backends_update(struct vip *vip, bool is_weak);
 
-/* For a VIP that is about to be freed. */
+/* Removes VIP from the list. Call it before VIP is freed. */
 void missing_backends_forget(struct vip *vip);
 
-/* Writes the counts into an answer to another node, unless this node can be no better. Their member keeps
- * its released name, "shortfalls". */
+/* Writes the counts as "shortfalls" into a JSON answer for another node. Writes nothing if this
+ * node can't be the better one. */
 void missing_backends_write(const struct vips *vips, struct json_writer *w);
 
-/* Takes that member of another node's answer, and marks each VIP whose IS_BEHIND changes. NULL only
- * lets time pass, and must come every few seconds while no node answers. NOW_US is monotonic. */
+/* Compares with TOLD, another node's "shortfalls", and marks each VIP whose IS_BEHIND changes.
+ * While no node answers, call it with NULL every few seconds. NOW_US is monotonic. */
 void missing_backends_compare(struct vips *vips, const json_t *told, uint64_t now_us);
 
 #endif

@@ -12,11 +12,11 @@
 #include <sys/param.h>
 
 /* A turn has at most this many changes, and as many renewals. A larger burst could overflow the
- * socket on which the routing daemon hears of them. */
+ * routing daemon's netlink socket. */
 #define TURN_MAX 32
 #define TURN_MS  10
 
-/* Offers are renewed each second. The rest is for a daemon that stalls, or crashes and starts again. */
+/* Offers are renewed each second. The longer lifetime covers a stall or a crash of the daemon. */
 #define LIFETIME_S 3
 #define STOPPING_S (FAILOVER_STOPPING_MS / 1000)
 
@@ -26,7 +26,7 @@ struct offer {
     struct hash_entry entry;
     struct exported_address wanted;
     struct exported_address shown;
-    bool has_waited; /* See get_next_change(). */
+    bool has_waited; /* get_next_change() has put the change behind the others once. */
     uint64_t renewed_us;
     struct queue in_changes;
     struct queue in_renewals;
@@ -43,10 +43,10 @@ struct offers {
     struct queue new;      /* IPv6 addresses that the kernel is about to make local. */
 
     uint64_t turn_us;   /* The earliest time of the next turn. */
-    uint64_t repair_us; /* The same for the next look at the bridges. */
+    uint64_t repair_us; /* The earliest time to check the bridges again. */
     bool has_bridges;
 
-    /* Their codes are ERROR_NONE while all is well. */
+    /* The last errors. Their codes are ERROR_NONE while all is well. */
     struct error of_bridges;
     struct error of_family[2];
 };
@@ -98,8 +98,8 @@ static bool is_route(const struct exported_address *shown)
            shown->subnet.prefix < (shown->subnet.address.family == 4 ? 32 : 128);
 }
 
-/* Another address may still stand for the route of OFFER. If that one left later, the kernel or the
- * routing daemon would drop the route with it. */
+/* Removes the address that has stood for OFFER's route so far. If that address were removed later,
+ * the kernel or the routing daemon would drop the route with it. */
 static void take_former_anchor(struct offers *offers, const struct offer *offer)
 {
     for (struct offer *other = next(offers, NULL); other != NULL; other = next(offers, other)) {
@@ -112,8 +112,8 @@ static void take_former_anchor(struct offers *offers, const struct offer *offer)
     }
 }
 
-/* The old offer goes first: FRR 8 confuses the routes of an address that is on both bridges. One that
- * fails is tried again as a renewal. */
+/* Applies OFFER. The old address is removed first, because FRR 8 confuses the routes of an address
+ * that is on both bridges. After a failure, the next renewal adds the address. */
 static void show(struct offers *offers, struct offer *offer)
 {
     int family = offer->wanted.subnet.address.family;
@@ -149,7 +149,7 @@ static void show(struct offers *offers, struct offer *offer)
     queue_push(&offers->renewals, &offer->in_renewals);
 }
 
-/* A new bridge gets its addresses back as renewals. */
+/* Makes missing bridges. The renewals then put the addresses back. */
 static void repair(struct offers *offers, uint64_t now_us)
 {
     offers->has_bridges = true;
@@ -159,7 +159,7 @@ static void repair(struct offers *offers, uint64_t now_us)
     }
 }
 
-/* The offer of a route ends after those that replace it have begun. There must be a change. */
+/* Pops a change; there must be one. A route's offer ends only after its replacements have begun. */
 static struct offer *get_next_change(struct offers *offers)
 {
     for (;;) {
@@ -187,7 +187,8 @@ static uint64_t get_renewal_us(const struct offers *offers)
     return oldest == NULL ? CLOCK_NEVER_US : oldest->renewed_us + SECOND_US;
 }
 
-/* An offer waits here until its first renewal at the latest. */
+/* Deletes the local routes of new IPv6 offers once the kernel has made them. A renewal does,
+ * too. */
 static void disown_new(struct offers *offers)
 {
     for (unsigned n = 0; n < 2 * TURN_MAX && !queue_empty(&offers->new); n++) {
@@ -209,7 +210,7 @@ static void take_turn(struct offers *offers, uint64_t now_us)
     for (unsigned n = 0; n < TURN_MAX && !queue_empty(&offers->changes); n++) {
         show(offers, get_next_change(offers));
     }
-    /* Those that are due soon come along, so that a few offers need few turns. */
+    /* Offers that are due soon are renewed now, so that a few offers need few turns. */
     for (unsigned n = 0; n < TURN_MAX && get_renewal_us(offers) <= now_us + SECOND_US / 10; n++) {
         show(offers, get_oldest(offers));
     }

@@ -1,8 +1,8 @@
-/* offers.h - keeps the addresses that this node offers on the bridges of export_interface.h.
+/* offers.h - keeps the addresses that this node offers on the bridges of net/export_interface.h.
  *
- * The kernel and the routing daemon search all addresses for each change and each renewal. So both
- * are paced, and suit about a thousand addresses. Without an offer there is no bridge
- * and no timer. All functions run on the loop. */
+ * The kernel and the routing daemon search all addresses at each change and renewal. So both are
+ * paced, which suits about a thousand addresses. Without an offer there is no bridge and no timer.
+ * All functions run on the loop. */
 #ifndef LBSTATE_TRAFFIC_OFFERS_H
 #define LBSTATE_TRAFFIC_OFFERS_H
 
@@ -12,9 +12,9 @@
 
 struct offers;
 
-/* Calls ADOPTS for each offer of an earlier run. If that returns true, the offer is renewed until it is
- * set otherwise. The others end. Sets *RET_OFFERS first, so that the daemon can close the offers if it
- * ends for lack of memory meanwhile. */
+/* Calls ADOPTS for each offer that an earlier run has left. The offer ends unless ADOPTS returns
+ * true; then it is renewed until offers_set() changes it. *RET_OFFERS is set first, so that the
+ * daemon can close the offers if it runs out of memory meanwhile. */
 void offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct exported_address *shown),
                  void *data, struct offers **ret_offers);
 
@@ -22,17 +22,18 @@ void offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct export
  * NULL. The loop must run afterwards. */
 void offers_close(struct offers *offers, bool withdraws);
 
-/* Notes a change of the offer that has the address of WANTED. */
+/* Sets the rank and prefix for WANTED's address; OFFER_NONE ends its offer. See offers_apply(). */
 void offers_set(struct offers *offers, const struct exported_address *wanted);
 
-/* Makes each preferred offer of a whole route a standby, and applies that. */
+/* Lowers the offer of each whole route to a standby, and applies the change. */
 void offers_lower_routes(struct offers *offers);
 
-/* Applies the first changes at once, and the others soon. Cheap if there are none. */
+/* Applies the changes of offers_set(): the first ones at once, the others soon. Cheap without
+ * any. */
 void offers_apply(struct offers *offers);
 
-/* Returns why the kernel refuses the offers of FAMILY, which is 4 or 6. NULL: it doesn't. The text is
- * valid until the loop goes on. */
+/* Returns why the kernel refuses the offers of FAMILY, which is 4 or 6, or NULL. The text is valid
+ * until the loop goes on. */
 const char *offers_get_failure(const struct offers *offers, int family);
 
 #endif

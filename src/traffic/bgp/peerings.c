@@ -13,10 +13,10 @@
 #define BGP_PORT 179
 #define DSCP_CS6 48
 
-/* The shortest OPEN and a KEEPALIVE, which accepts the other end's OPEN (RFC 4271). */
+/* The bytes that open a session in each direction: the shortest OPEN and a KEEPALIVE (RFC 4271). */
 #define GREETING_SIZE (29 + 19)
 
-/* netinet/tcp.h has these, but a struct tcp_info without the bytes. */
+/* <netinet/tcp.h> has these states, but its struct tcp_info lacks the counters of bytes. */
 #define STATE_ESTABLISHED 1
 #define STATE_SYN_SENT    2
 

@@ -9,19 +9,19 @@
 
 struct peering {
     struct ip peer;
-    uint32_t interface; /* To which the socket is bound, as with a link-local peer. 0: none. */
+    uint32_t interface; /* The index of the interface to which the socket is bound, or 0. */
 };
 
 struct peerings {
-    struct peering all[PEERINGS_MAX]; /* In no order. Further ones are left out. */
+    struct peering all[PEERINGS_MAX]; /* Unordered. Any further sessions are left out. */
     size_t n;
     struct ip called[PEERINGS_MAX]; /* The peers to which a routing daemon is still connecting. */
     size_t n_called;
 };
 
-/* Lists the connections from or to the port of BGP on which both ends have opened a session. The kernel
- * also completes connections for a frozen daemon; those don't count. A socket that connects is a routing
- * daemon's if it has the traffic class CS6, as those of BIRD and FRR do. It walks the kernel's table of
+/* Lists the TCP connections of BGP's port on which both ends have opened a session, unlike those
+ * that the kernel has accepted for a frozen daemon. A connecting socket counts as a routing
+ * daemon's if it has the traffic class CS6, as with BIRD and FRR. This walks the kernel's table of
  * connections, which may take milliseconds. False: the kernel doesn't tell. */
 MUST_CHECK bool peerings_list(struct peerings *ret_peerings);
 

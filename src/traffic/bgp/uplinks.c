@@ -14,20 +14,21 @@
 
 #define INTERVAL_MS 1000
 
-/* A restart of the routing daemon moves no address, as one of lbtrafficd doesn't. */
+/* A session may be missing so long, so that a restart of the routing daemon moves no address. */
 #define RESTART_US (FAILOVER_STOPPING_MS * UINT64_C(1000))
 
-/* Longer than routing daemons pause between their attempts: BIRD by default up to five minutes. */
+/* A peer is remembered for longer than routing daemons wait to reconnect: BIRD up to five
+ * minutes. */
 #define PEER_MEMORY_US (600 * UINT64_C(1000000))
 
-/* A router may keep the routes of a lost session for so long: FRR by default through a graceful restart.
- * Meanwhile a delivery proves something only for a short time. */
+/* A router may keep the routes of a lost session so long, as FRR does in a graceful restart.
+ * Meanwhile a delivered packet proves a session only for SHORT_PROOF_US. */
 #define STALE_ROUTES_US (360 * UINT64_C(1000000))
 #define SHORT_PROOF_US  (20 * UINT64_C(1000000))
 
 static_assert(PEERINGS_MAX <= UPLINK_ROUTERS_MAX, "Each session may have a router");
 
-/* It has no padding, so that lists can be compared as bytes. */
+/* The struct has no padding, so that lists of routers can be compared as bytes. */
 struct router {
     uint32_t interface;
     struct ip next_hop;
@@ -35,7 +36,7 @@ struct router {
 };
 
 struct peer {
-    struct ip address; /* The family 0: the place is free. */
+    struct ip address; /* The family 0: the entry is free. */
     uint64_t seen_us;
 };
 
@@ -47,11 +48,11 @@ struct peered {
 };
 
 struct family {
-    struct router gateway;   /* Of the last default route, which may have come from a router. */
-    uint64_t lacks_after_us; /* Unless a session is seen until then. */
+    struct router gateway;   /* The last default gateway, which a BGP peer may have announced. */
+    uint64_t lacks_after_us; /* LACKS_PEERING is set then, unless a session is seen before. */
     bool lacks_peering;
     bool has_had_peering;
-    uint64_t proven_until_us; /* By a delivery without a session. */
+    uint64_t proven_until_us; /* Until then a delivered packet counts as proof of a session. */
 };
 
 struct uplinks {
@@ -60,11 +61,11 @@ struct uplinks {
     void *data;
     const struct interfaces *interfaces;
     struct route_lookup *route_lookup;
-    struct router routers[PEERINGS_MAX]; /* In the order of their bytes. */
+    struct router routers[PEERINGS_MAX]; /* Sorted as bytes. */
     size_t n_routers;
     struct peered peered[PEERINGS_MAX];
     size_t n_peered;
-    struct peer peers[PEERINGS_MAX]; /* Also those without a session. */
+    struct peer peers[PEERINGS_MAX]; /* Includes the peers that have no session now. */
     struct family families[2];
     bool have_frr;
 };
@@ -105,7 +106,7 @@ static bool is_on_link(const struct router *router)
     return ip_compare(&router->next_hop, &router->peer) == 0;
 }
 
-/* Returns N_PEERED if NAME has had no peer. */
+/* Returns the index of the interface NAME in PEERED, or N_PEERED if it has had no peer. */
 static size_t find_peered(const struct uplinks *uplinks, const char *name)
 {
     size_t i = 0;
@@ -134,7 +135,7 @@ static int compare_routers(const void *a, const void *b)
     return memcmp(a, b, sizeof(struct router));
 }
 
-/* This and the next five return true after a change. */
+/* This and the next five functions update UPLINKS, and return true after a change. */
 static bool note_peer(struct uplinks *uplinks, const struct ip *address, uint64_t now_us)
 {
     struct peer *oldest = &uplinks->peers[0];
@@ -220,7 +221,7 @@ static bool find_gateway(struct uplinks *uplinks, int family)
     return compare_routers(gateway, &before) != 0;
 }
 
-/* PEERINGS is NULL if they are unknown. */
+/* PEERINGS is NULL if the kernel hasn't listed the sessions. */
 static bool judge_family(struct uplinks *uplinks, const struct peerings *peerings, int family)
 {
     struct family *state = &uplinks->families[family == 6];
@@ -308,8 +309,8 @@ void uplinks_close(struct uplinks *uplinks)
     }
 }
 
-/* A peer may be a route reflector, which a management link leads to, or which is on that link. See
- * uplinks.h. */
+/* False: the peer may be a route reflector on or behind a management link; uplinks.h has the
+ * rule. */
 static bool brings_clients(const struct uplinks *uplinks, const struct router *router, int family,
                            const char *parent)
 {
@@ -366,7 +367,7 @@ size_t uplinks_get_routers(const struct uplinks *uplinks, int family, const char
         out[n] = (struct uplink_router){
             routers[i]->interface, routers[i]->next_hop,
             interfaces_find_source(uplinks->interfaces, interface->index, family)};
-        /* Several peers may be behind one router. The order puts those side by side. */
+        /* Several peers may be behind one router. Sorting has made such duplicates adjacent. */
         n +=
             out[n].source.family != 0 && (n == 0 || memcmp(&out[n - 1], &out[n], sizeof *out) != 0);
     }

@@ -12,15 +12,15 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* The kernel answers for an address so long after the daemon's last turn. This time outlasts any
- * silence that causes no move, and ends before the last announcement of the next holder. The kernel
- * counts whole seconds. */
+/* The kernel answers for an address so long after the daemon's last turn. This outlasts any silence
+ * that causes no move, and ends before the next holder's last announcement. The kernel counts whole
+ * seconds. */
 #define ANSWER_S MUTE_VOUCH_MIN_S
 #define TURN_US  UINT64_C(500000)
 
-/* ntpd looks for new addresses only after 2 s without a message about any address, and each renewal
- * is such a message. So an address for which the kernel will fall silent gets a longer lifetime,
- * and all addresses are renewed together. The kernel may remove an address a second late. */
+/* ntpd looks for new addresses only after 2 s without a netlink message about any address, and each
+ * renewal causes one. So an address that mute.h guards gets a longer lifetime, and all addresses
+ * are renewed together. The kernel may remove an address a second late. */
 #define LIFETIME_S 7
 #define RENEWAL_US UINT64_C(4000000)
 
@@ -30,8 +30,8 @@ _Static_assert(RENEWAL_US + 2 * TURN_US <= (LIFETIME_S - ANSWER_S) * UINT64_C(10
 _Static_assert(ANSWER_S + (FAILOVER_MAX_MS - FAILOVER_SILENT_MS + 999) / 1000 <= MUTE_VOUCH_MAX_S,
                "The rules have each time");
 
-/* Services often fail on all nodes at once. The holder may then have let the address go already,
- * for a node that the leader took for fit. If that node refused, no node would have the address. */
+/* A node still takes an address so long after its service has failed. Services often fail on all
+ * nodes at once. If the node that the leader has just chosen refused, no node would have it. */
 #define GRACE_US UINT64_C(2000000)
 
 #define RETRY_US       UINT64_C(5000000)
@@ -55,7 +55,7 @@ static unsigned get_lifetime_s(const struct floating *floating)
     return LIFETIME_S + floating->extra_failover_ms / 1000;
 }
 
-/* The rules must not silence an administrator's address that replaces the floating one. */
+/* Makes the rules forget ADDRESS, so that they don't mute it if an administrator adds it again. */
 static void stop_vouching(const struct vips *vips, const struct ip *address)
 {
     forwarding_vouch(vips->forwarding, address, 0);
@@ -167,7 +167,8 @@ static const struct interface *find_interface(const struct vip *vip, const struc
     return route == NULL ? NULL : link_find_place(vip->vips->link, &vip->address, route->parent);
 }
 
-/* With the last IPv4 address of an interface, the kernel deletes all its IPv4 routes. */
+/* An IPv4 address needs an interface with another one: with the last, the kernel deletes all
+ * routes. */
 static void judge_interface(struct floating *floating, const struct interface *interface)
 {
     floating->is_refused =
@@ -195,7 +196,8 @@ void floats_follow(struct vip *vip, const struct catalog_record *record, const s
     const struct interface *interface = find_interface(vip, route);
 
     floating->extra_failover_ms = MAX(record->failover_ms, FAILOVER_SILENT_MS) - FAILOVER_SILENT_MS;
-    /* Without backends, the node may know no other machine by which to tell a dead port. */
+    /* Without backends, the gateway may be the only neighbour by which the node can test its
+     * link. */
     if (interface != NULL) {
         target_routes_expect_gateway(vip->vips->target_routes, vip->address.family,
                                      (uint32_t)interface->index);
@@ -238,8 +240,8 @@ bool floats_has_other_role(const struct vip *vip)
     return own_service_has_other_role(&vip->floating->service);
 }
 
-/* The first result takes a moment. A refusal meanwhile would move a new address, and the addresses
- * tied to it. */
+/* A node without a first result refuses only if another holder exists. Otherwise it would move a
+ * new address, and the addresses that are tied to it. */
 const char *floats_get_refusal(const struct vip *vip, bool has_other_holder)
 {
     const struct floating *floating = vip->floating;
@@ -260,7 +262,8 @@ static void report(struct vip *vip)
 {
     const struct floating *floating = vip->floating;
 
-    /* Another role is no fault of a standby. Its refusal keeps the address away. */
+    /* On a standby, another role is no fault. The node's refusal is enough to keep the address
+     * away. */
     if (floats_has_other_role(vip) && !floats_is_ready(vip) && !vip->is_assigned) {
         findings_clear(vip->findings, OWNER_FLOATS);
     } else {
@@ -295,7 +298,7 @@ void floats_update(struct vip *vip, const struct route *route)
     report(vip);
 }
 
-/* An address that the interface has already is recognised by the next list. */
+/* ERROR_CONFLICT is ignored: review() finds an address that the interface has already. */
 static void add(struct floating *floating)
 {
     const struct placed_address address = {floating->vip->address, floating->interface};
@@ -327,7 +330,7 @@ void floats_on_announcing(struct vip *vip)
     }
 }
 
-/* What a review does with the addresses that stay. */
+/* What review() does with the addresses that stay on their interfaces. */
 enum upkeep {
     UPKEEP_NONE,
     UPKEEP_TURN,
@@ -335,9 +338,9 @@ enum upkeep {
     UPKEEP_PARTING
 };
 
-/* Nobody vouches for an unverified address: after a pause of the daemon, the kernel must stay silent
- * until the contest is over. Where the rules can't silence the kernel, only a short lifetime ends
- * its answers. */
+/* Vouches for the address (mute.h), and renews it. An unverified address isn't vouched for: after a
+ * freeze of the daemon, the kernel must stay silent until the contest is over. An address that the
+ * rules don't guard gets a short lifetime, which ends the kernel's answers instead. */
 static int keep(struct floating *floating, enum upkeep upkeep, struct error *error)
 {
     const struct vips *vips = floating->vip->vips;
@@ -397,7 +400,7 @@ static int review(struct vips *vips, enum upkeep upkeep, struct error *error)
     return rv;
 }
 
-/* A kernel answers at once, so an unverified address stays off the interface. */
+/* The kernel would answer at once, so an unverified address stays off the interface. */
 static void add_missing(struct vips *vips)
 {
     for (struct floating *i = next(&vips->floats, NULL); i != NULL; i = next(&vips->floats, i)) {
@@ -458,7 +461,7 @@ void floats_settle(struct vips *vips)
     }
 }
 
-/* The addresses get a short lifetime, because the rules stop vouching for them. */
+/* The addresses get a short lifetime, because the rules no longer guard them. */
 void floats_part(struct vips *vips)
 {
     struct floats *floats = &vips->floats;

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-/* Some services open a socket for each address, soon after the address appears. */
+/* Some services open a socket for each address, which takes a moment after an address appears. */
 #define DEAF_AFTER_US UINT64_C(2000000)
 
 static bool is_probed(const struct own_service *service)
@@ -34,15 +34,16 @@ static bool has_new_rules(const struct own_service *service)
     return service->firewall_epoch != service->readings->firewall_epoch;
 }
 
-/* Only rules that were read after a socket has appeared show whether it is Docker's. */
+/* True: the socket may be Docker's proxy. Only firewall rules that were read after it appeared can
+ * tell. */
 static bool may_be_proxy(const struct own_service *service)
 {
     return service->readings->firewall.has_docker &&
            (service->readings->taken_us < service->opened_us || has_new_rules(service));
 }
 
-/* No probe reaches a service that is bound to the floating address alone. But a probe that only
- * connects would pass if, and only if, that socket listens. */
+/* No probe reaches a service that is bound only to the floating address. But a probe that only
+ * connects would pass exactly if that socket listens, so the socket replaces the probe. */
 int own_service_look(struct own_service *service, bool has_address, struct error *error)
 {
     uint64_t now_us = clock_monotonic_us();
@@ -159,11 +160,12 @@ void own_service_follow(struct own_service *service, struct prober *prober,
         ip_compare(&check.address, &service->check.address) == 0) {
         return;
     }
-    if (is_container && service->has_socket) { /* The probes so far couldn't reach the service. */
+    /* The earlier probes couldn't reach the service, so their result doesn't count. */
+    if (is_container && service->has_socket) {
         check.status = CHECK_UNKNOWN;
         service->listens_us = 0;
     }
-    settings.port = 0; /* Reasons would begin with the port. */
+    settings.port = 0; /* Otherwise each failure's reason would begin with the port. */
     *next = (struct probe_subscriber){.data = service, .on_change = on_probes_change};
     prober_add(prober, next, &check, &settings);
     if (is_probed(service)) {
