@@ -19,7 +19,7 @@ echo "$numbers" | sed 's/.*/    {"&", &},/'
 echo '    {NULL, 0}};'
 echo 'const struct rule_line rule_lines[] = {'
 awk '
-function quote(text) { gsub(/"/, "\\\"", text); return "\"" text "\"" }
+function quote(text) { gsub(/"/, "\\\\&", text); return "\"" text "\"" }
 function put(depth, kind, name, text, ipv6_text) {
     printf "    {%d, RULE_%s, %s, %s, %s},\n", depth, kind, quote(name), quote(text), ipv6_text
 }

@@ -1,8 +1,7 @@
 #include "traffic/kernel/rule_text.h"
 
+#include <ctype.h>
 #include <string.h>
-
-#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyz_0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
 struct word {
     const char *start;
@@ -22,6 +21,7 @@ struct expansion {
     struct buffer *out;
     int family;          /* 4 or 6. 0: no outer line has chosen one. */
     bool needs_family;   /* The current line does, and has none. */
+    bool is_discarding;  /* An outer `if` will remove the text, so one round of `for` is enough. */
     struct word unknown; /* START is NULL while all names were known. */
 };
 
@@ -47,9 +47,25 @@ static struct word take_word(const char **text)
     return word;
 }
 
+/* *TEXT is behind a dollar sign. */
+static struct word take_name(const char **text)
+{
+    struct word name = {*text, 0};
+
+    if (**text == '{') {
+        name = (struct word){*text + 1, strcspn(*text + 1, "}")};
+        *text = name.start + name.size + (name.start[name.size] == '}');
+        return name;
+    }
+    for (; isalnum((unsigned char)**text) || **text == '_'; ++*text) {
+        name.size++;
+    }
+    return name;
+}
+
 static bool are_equal(struct word a, struct word b)
 {
-    return a.size == b.size && memcmp(a.start, b.start, a.size) == 0;
+    return a.size == b.size && *a.start == *b.start && memcmp(a.start, b.start, a.size) == 0;
 }
 
 static const struct scope *find_scope(const struct scope *scope, struct word name)
@@ -79,7 +95,7 @@ static const char *find_value(struct expansion *expansion, struct word name)
 static void write_constant(struct expansion *expansion, struct word name)
 {
     for (const struct rule_number *number = rule_numbers; number->expression != NULL; number++) {
-        if (are_equal(to_word(number->expression), name)) {
+        if (*number->expression == *name.start && are_equal(to_word(number->expression), name)) {
             buffer_printf(expansion->out, "%lld", number->value);
             return;
         }
@@ -90,15 +106,13 @@ static void write_constant(struct expansion *expansion, struct word name)
 static void substitute(struct expansion *expansion, const struct scope *scope, const char *text)
 {
     for (const char *dollar; (dollar = strchr(text, '$')) != NULL;) {
-        const bool has_braces = dollar[1] == '{';
-        const char *start = dollar + 1 + has_braces;
-        const struct word name = {start, has_braces ? strcspn(start, "}")
-                                                    : strspn(start, NAME_CHARACTERS)};
+        const char *rest = dollar + 1;
+        const struct word name = take_name(&rest);
         const struct scope *found = find_scope(scope, name);
         const struct rule_line *line = found == NULL ? NULL : found->definition;
 
         buffer_append(expansion->out, text, (size_t)(dollar - text));
-        text = start + name.size + (has_braces && start[name.size] == '}');
+        text = rest;
         if (found == NULL) {
             write_constant(expansion, name);
         } else if (line == NULL) {
@@ -127,9 +141,8 @@ static void write_round(struct expansion *expansion, const struct scope *scope,
     }
 }
 
-/* For `for` and `include`. */
-static void write_repetition(struct expansion *expansion, const struct scope *scope,
-                             const struct rule_line *line)
+static void write_for_or_include(struct expansion *expansion, const struct scope *scope,
+                                 const struct rule_line *line)
 {
     const char *words =
         line->text[0] == '$' ? find_value(expansion, to_word(line->text + 1)) : line->text;
@@ -140,7 +153,7 @@ static void write_repetition(struct expansion *expansion, const struct scope *sc
     if (line->kind == RULE_FOR) {
         do {
             write_round(expansion, scope, line, line->names, &words);
-        } while (*words != '\0');
+        } while (*words != '\0' && !expansion->is_discarding);
         expansion->out->size = is_empty ? size : expansion->out->size;
     } else if ((found = find_scope(scope, to_word(words))) != NULL && found->definition != NULL) {
         write_lines(expansion, scope, found->definition + 1, found->definition->depth);
@@ -149,20 +162,19 @@ static void write_repetition(struct expansion *expansion, const struct scope *sc
     }
 }
 
-/* For text and `if`. */
-static void write_line(struct expansion *expansion, const struct scope *scope,
-                       const struct rule_line *line)
+static void write_text_or_if(struct expansion *expansion, const struct scope *scope,
+                             const struct rule_line *line)
 {
     struct buffer *out = expansion->out;
     const size_t size = out->size;
-    bool is_wanted = true;
+    const bool was_discarding = expansion->is_discarding;
 
     substitute(expansion, scope, line->text);
     if (expansion->needs_family) {
         expansion->needs_family = false;
         out->size = size;
         for (expansion->family = 4; expansion->family <= 6; expansion->family += 2) {
-            write_line(expansion, scope, line);
+            write_text_or_if(expansion, scope, line);
         }
         expansion->family = 0;
         return;
@@ -170,11 +182,12 @@ static void write_line(struct expansion *expansion, const struct scope *scope,
     if (line->kind == RULE_TEXT) {
         buffer_append_char(out, '\n');
     } else {
-        is_wanted = (out->size > size) == (line->kind == RULE_IF);
+        expansion->is_discarding |= (out->size > size) != (line->kind == RULE_IF);
         out->size = size;
     }
     write_lines(expansion, scope, line + 1, line->depth);
-    out->size = is_wanted ? out->size : size;
+    out->size = expansion->is_discarding ? size : out->size;
+    expansion->is_discarding = was_discarding;
 }
 
 /* Writes LINE and the following ones, as long as they are deeper than OUTER_DEPTH. */
@@ -191,9 +204,9 @@ static void write_lines(struct expansion *expansion, const struct scope *scope,
             return;
         }
         if (line->kind == RULE_FOR || line->kind == RULE_INCLUDE) {
-            write_repetition(expansion, scope, line);
+            write_for_or_include(expansion, scope, line);
         } else {
-            write_line(expansion, scope, line);
+            write_text_or_if(expansion, scope, line);
         }
     }
 }

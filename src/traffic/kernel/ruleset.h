@@ -39,7 +39,7 @@ struct ruleset_extras {
     bool has_mute;         /* Those of mute.h. */
     bool has_barriers;     /* Those of barriers.h. */
     bool has_source_pools; /* Those of source_slots.h. */
-    bool has_affinity;     /* Those of affinity_rules.h. */
+    bool has_affinity;     /* Those of affinity.nft. */
     bool has_connection_events; /* Those of connection_events.h. */
 
     const struct own_forwarding *own_forwarding; /* Borrowed for a load. May be NULL. */
