@@ -15,21 +15,22 @@ N_CHANGED_PER_OTHER = 3  # Of the tests that CI runs while those of the changes 
 
 
 def of_changes(tests: Sequence[Job], changed: Sequence[str], sources: Sources) -> list[Job]:
-    """Returns those of TESTS that concern the CHANGED files.
+    """Returns those of TESTS that concern the CHANGED files, or a folder above such a file.
 
     A file that few tests concern comes first, since a random share would most likely miss those.
     """
     table = folders.read_table()
     used = {job: sources.used_by([job.test, f"{job.test}.c"]) for job in tests}
-    of_folder = functools.cache(lambda name: set(
-        folders.matching((job.test for job in tests), table.get(name, []))))
-    groups = []
+    of_folder = functools.cache(lambda name: [
+        job for job in tests if folders.matching([job.test], table.get(name, []))])
+    groups: list[list[Job]] = []
     for file in changed:
         folder = str(pathlib.PurePath(file).parent)
         group = [job for job in tests if file in used[job]]
         if file.startswith(("src/", "include/")):
-            row = of_folder("client" if file.startswith("include/") else folder[len("src/"):])
-            group += [job for job in tests if job.test in row]
+            name = "client" if file.startswith("include/") else folder[len("src/"):]
+            group += of_folder(name)
+            groups += map(of_folder, folders.with_parents(table, name))
         elif not group and file.endswith((".c", ".h")):  # The tests of its folder may share it.
             group = [job for job in tests if job.test.startswith(f"{folder}/")]
         groups.append(group)

@@ -7,6 +7,8 @@ import re
 GENERATOR_INPUTS = ("src/entity/*", "test/unit/kind/*", "test/golden/*/*")
 C_LITERAL_OR_COMMENT = re.compile(
     rb""""[^"\\\n]*(?:\\.[^"\\\n]*)*"|'[^'\\\n]*(?:\\.[^'\\\n]*)*'|/\*.*?\*/|//[^\n]*""", re.S)
+# The build strips no comment from a line that continues another.
+NFT_CONTINUED_OR_COMMENT = re.compile(rb"^((?:.*\\.*\n)+.*)|^ *#.*\n| *#.*", re.M)
 # The compilers warn of the first two in a comment, and read the third. contrib/tarball/check-needs
 # looks for the names of curl's options.
 FOR_BUILDS = rb"./\*|\?\?|(?i:fall[s -]*thr)|CURL(M?OPT|INFO)_|generate-database:"
@@ -36,7 +38,7 @@ def code(file: str, text: bytes) -> bytes:
     if file.endswith((".c", ".h")):
         return c_code(text, FOR_BUILDS)
     if file.startswith("src/") and file.endswith(".nft"):
-        return re.sub(rb"(?m)^[ \t]*#.*\n", b"", text)
+        return NFT_CONTINUED_OR_COMMENT.sub(rb"\1", text)
     if file.endswith(".py"):
         try:
             program = ast.unparse(ast.parse(text)).encode()

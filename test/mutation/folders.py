@@ -36,6 +36,10 @@ def with_subfolders(table: Table, name: str) -> list[str]:
     return [other for other in table if f"{other}/".startswith(f"{folder}/")]
 
 
+def with_parents(table: Table, folder: str) -> list[str]:
+    return [other for other in table if f"{folder}/".startswith(f"{other}/")]
+
+
 def matching(tests: Iterable[str], patterns: list[str]) -> list[str]:
     """TESTS are named as make names them, such as test/unit/test_base."""
     return [test for test in tests if any(fnmatchcase(test, f"test/{p}") for p in patterns)]

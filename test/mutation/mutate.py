@@ -61,7 +61,7 @@ def is_about(test: str, path: str) -> bool:
 
 
 class Judge:
-    """Runs the tests of a change's folder."""
+    """Runs the tests of a change's folder, and of the folders above it."""
 
     def __init__(self, tree: Tree, table: folders.Table, only: list[str]) -> None:
         self.tree = tree
@@ -72,7 +72,9 @@ class Judge:
 
     def check_unchanged(self, folder: str) -> None:
         if folder not in self.seconds:
-            tests = folders.matching(self.tests, self.table[folder])
+            tests = folders.matching(self.tests, [
+                pattern for each in folders.with_parents(self.table, folder)
+                for pattern in self.table[each]])
             self.seconds[folder] = self.tree.measure(tests) if tests else {}
         if not self.seconds[folder]:
             raise Refusal(f"No test of {folder} runs here")

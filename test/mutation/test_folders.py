@@ -50,6 +50,11 @@ def test_a_folder_has_the_tests_of_its_subfolders():
     assert run("src/api/relay/", tests).stdout.split() == tests[1:2]
 
 
+def test_a_subfolder_has_its_parents_and_no_namesake():
+    assert folders.with_parents(TABLE, "ctl/commands/cluster") == [
+        "ctl", "ctl/commands", "ctl/commands/cluster"]
+
+
 def test_an_unknown_folder_gets_the_known_ones():
     result = run("rule", [])
     assert (result.returncode, result.stdout) == (1, "")

@@ -33,6 +33,7 @@ FILES = {
     "test/lib/test.bash": "",
     "test/unit/test_store.c": "",
     "test/unit/fixture.h": "",
+    "test/unit/records/cluster/test_other.c": "",
 }
 TESTS = ("test/x/a.py", "test/x/b.sh", "test/unit/test_store")
 
@@ -80,6 +81,16 @@ def test_ci_finds_the_tests_of_a_change(top, files, expected):
     assert [job.test for job in jobs] == expected
 
 
+@pytest.mark.parametrize("file, expected", [
+    ("src/records/cluster/a.c", ["records/cluster/test_a", "records/test_b", "records/test_c"]),
+    ("src/records/a.c", ["records/test_b", "records/test_c"]),
+    ("test/unit/records/cluster/fixture.h", ["records/cluster/test_a"])])
+def test_ci_finds_the_tests_of_a_subfolder_and_of_its_parents(top, file, expected):
+    names = ["records/test_b", "records/test_c", "records/cluster/test_a", "rules/test_d"]
+    jobs = [shell(name, test=f"test/unit/{name}") for name in names]
+    assert [job.name for job in budget.of_changes(jobs, [file], Sources(top))] == expected
+
+
 @pytest.mark.parametrize("day, is_new", [(2, True), (3, False)])
 def test_a_change_is_new_for_some_commits_or_hours(top, day, is_new):
     commit(top, "test/x/a.py", day=2)
@@ -118,7 +129,8 @@ def test_all_goes_on_where_it_stopped(top, capsys):
 @pytest.mark.parametrize("file, expected", [
     ("src/store/store.c", "abc"), ("src/new.h", "abc"), ("doc/guide.md", "a"),
     ("test/x/helper.py", "a"), ("test/lib/test.bash", "b"), ("test/unit/test_store.c", "c"),
-    ("test/unit/fixture.h", "abc"), ("test/README.md", "")])
+    ("test/unit/fixture.h", "abc"), ("test/README.md", ""),
+    ("test/unit/records/cluster/test_other.c", "")])
 def test_all_runs_again_what_a_change_concerns(top, file, expected):
     run_all(top)
     (top / file).write_text("changed\n")
@@ -186,7 +198,9 @@ def test_a_linter_reads_comments(top, reads, file, is_read):
     ("src/entity/a.h", '/* db:"omit" */', '/* api:"x" */', False),
     ("test/golden/right/a/input.h", "/* x */", "/* y */", False),
     ("src/a.nft", "# x\ndrop\n", "drop\n    # y\n", True),
-    ("src/a.nft", 'comment "# x"\n', 'comment "# y"\n', False),
+    ("src/a.nft", "drop # x\naccept\n", "drop\naccept # y\n", True),
+    ("src/a.nft", "drop # x\naccept\n", "dropaccept\n", False),
+    ("src/a.nft", "a \\\n# x\ndrop\n", "a \\\ndrop\n", False),
     ("test/a.nft", "# x\n", "# y\n", False),
     ("a.py", "a = 1  # x", "# y\na = 1", True),
     ("a.py", "a = '# x'", "a = '# y'", False),
